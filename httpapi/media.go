@@ -131,7 +131,7 @@ func downloadMedia(c *call, p rest.DownloadMediaParams, _ rest.None) error {
 	if media.VariesByTeam(c.session, id, f) {
 		return c.servePersonalized(p, f)
 	}
-	if p.Thumbnail && f.Owner != "" {
+	if p.Thumbnail && f.Team != "" {
 		return c.serveThumbnail(id, f)
 	}
 	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) {
@@ -166,7 +166,7 @@ func (c *call) serveThumbnail(id string, f *media.File) error {
 		return c.serveContent(id, f, func() (io.ReadSeekCloser, error) { return c.game.Media.Open(ctx, c.session, f) })
 	}
 
-	small := media.File{Blob: partition.Blob{Owner: f.Owner, Type: picture.JPEG, Size: int64(len(thumbnail))}}
+	small := media.File{Blob: partition.Blob{Team: f.Team, Type: picture.JPEG, Size: int64(len(thumbnail))}}
 	return c.serveContent(id+"-thumbnail", &small, func() (io.ReadSeekCloser, error) {
 		return struct {
 			io.ReadSeeker
@@ -193,7 +193,7 @@ func (c *call) serveContent(id string, f *media.File, open func() (io.ReadSeekCl
 
 	h := c.W.Header()
 	h.Set("ETag", etag)
-	if f.Owner == "" && !f.NoStore {
+	if f.Team == "" && !f.NoStore {
 		h.Set("Cache-Control", immutableFile)
 	} else { // a team's photo or answer must not outlast a sign-out or an erasure
 		h.Set("Cache-Control", "private, no-store, no-transform")

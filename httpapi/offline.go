@@ -94,7 +94,7 @@ func downloadPackFile(c *call, p rest.PackFilePath, _ rest.None) error {
 	}
 	// The response has neither the type nor the name of the plaintext. An owner keeps it out of the browser's
 	// cache, where it would be a second copy.
-	shown := &media.File{Blob: partition.Blob{Owner: p.Team, Size: f.Size}}
+	shown := &media.File{Blob: partition.Blob{Team: p.Team, Size: f.Size}}
 	return c.serveContent(f.Name, shown, func() (io.ReadSeekCloser, error) {
 		plain, err := c.openFile(&media.File{Blob: f.Blob()})
 		if err != nil {

@@ -71,7 +71,7 @@ func TestPerTeamSharing(t *testing.T) {
 		h.get(&report, "/shared_answers?consistency=strong&"+query, apitest.Organizer)
 		var got []string
 		for _, s := range report.SharedAnswers {
-			got = append(got, fmt.Sprintf("%s (%s) from %s (%s)", s.Team, s.TeamName, s.Owner, s.OwnerName))
+			got = append(got, fmt.Sprintf("%s (%s) from %s (%s)", s.Team, s.TeamName, s.Source, s.SourceName))
 		}
 		if !slices.Equal(got, want) || report.Total != total {
 			t.Errorf("got %q of %d, want %q of %d", got, report.Total, want, total)

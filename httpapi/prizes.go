@@ -41,7 +41,8 @@ func (c *call) restPrize(p *prizes.Prize) rest.Prize {
 	return out
 }
 
-// winnersListing is the same on every route, because a prize has the first page of its winners.
+// winnersListing returns the listing for the page tokens of a prize's winners. It is the same on every route, because
+// the response for a prize has the first page of winners, and its token continues on the route that lists them.
 func (c *call) winnersListing(prize string) listing {
 	l := c.listing(prize)
 	l.route = rest.ListPrizeWinners.Path

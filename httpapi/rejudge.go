@@ -22,7 +22,7 @@ var rejudgeRoutes = []route{
 }
 
 func rejectDryRunInURL(c *call) error {
-	if c.R.URL.Query().Has("dry_run") { // ignoring it would turn a preview into a change
+	if c.R.URL.Query().Has("dry_run") { // ignoring the parameter would turn a preview into a change
 		return problem.Invalid("dry_run", "belongs in the body, not in the URL")
 	}
 	return nil
@@ -46,7 +46,7 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 		HuntVersion: c.session.Version(),
 		Progress:    rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
 	}
-	if step.Done { // teams may have been added or deleted on the way
+	if step.Done { // the total was an estimate, because teams can be added or deleted during a rejudge
 		out.Progress.Total = step.Next.Teams
 	} else {
 		out.NextPageToken = rejudgeToken(l, out.HuntVersion, step.Next)
@@ -62,8 +62,8 @@ func rejudgeOf(in *rest.NewRejudge) organize.Rejudge {
 	}
 }
 
-// rejudgeToken returns the page token of the next step. It has the hunt's version, so that a step can detect an edit
-// since the first one.
+// rejudgeToken returns the page token of the next step. The token contains the hunt's version, so that a later step can
+// detect an edit that was made since the first step.
 func rejudgeToken(l listing, version uint64, next organize.RejudgeCursor) string {
 	var w wire.Writer
 	w.Uvarint(version)

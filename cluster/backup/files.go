@@ -107,7 +107,7 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	for i := 0; i < len(refs) && !lost; i++ {
 		ref = refs[i]
 		st := j.conf.Meta.State()
-		group := rpc.GroupOf(st.PartitionOf(st.SlotOf(ref.Hunt, ref.Owner)))
+		group := rpc.GroupOf(st.PartitionOf(st.SlotOf(ref.Hunt, ref.Team)))
 		resp, err := referenceMethod.CallLeader(ctx, j.conf.Router, group, ref)
 		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "check whether it was deleted: %v", err)
@@ -116,7 +116,7 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	}
 
 	// An archive can do without a deleted upload. Without this file it would lack a whole hunt that still exists.
-	if !lost && ref.Owner == partition.StateOwner {
+	if !lost && ref.Team == partition.StateFileTeam {
 		return fsm.Errorf(fsm.Conflict,
 			"the hunt was loaded during the backup, and its earlier state has been deleted since; try again")
 	}
@@ -128,7 +128,7 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 		j.entry.Lost++
 		if j.entry.Lost <= maxLostLogged {
 			j.conf.Log.Error("a file is lost, and the backup lacks it; upload it again or delete it",
-				"backup", j.entry.ID, "hunt", ref.Hunt.ID, "team", ref.Owner, "hash", hex.EncodeToString(ref.Hash[:]))
+				"backup", j.entry.ID, "hunt", ref.Hunt.ID, "team", ref.Team, "hash", hex.EncodeToString(ref.Hash[:]))
 		}
 	}
 	return j.archive.Add(format.Section{Kind: format.MissingFile, Hash: ref.Hash, Size: ref.Size}, nil)
@@ -151,8 +151,8 @@ func (s *Service) serveReference(
 	}
 	if err == nil {
 		r.View(func(m *partition.Machine) {
-			_, resp.Exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash)
-			err = m.CheckOwner(ref.Hunt, ref.Owner)
+			_, resp.Exists = m.Blob(ref.Hunt, ref.Team, ref.Hash)
+			err = m.CheckTeam(ref.Hunt, ref.Team)
 		})
 	}
 	return resp, err

@@ -110,7 +110,7 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 
 	// A transfer that breaks is repeated, so the job records only a complete one.
 	for _, ref := range refs {
-		if ref.Owner == partition.StateOwner {
+		if ref.Team == partition.StateFileTeam {
 			j.states.add(ref)
 		} else {
 			j.uploads.add(ref)

@@ -5,7 +5,7 @@ var prizeMutants = []Mutant{
 	{
 		"prize-overrun", "all teams of a claim win if anything is left",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "if len(e.winners) == int(l.Left(p)) {",
+			"fsm/game/rule_prize_decide.go", "if len(e.winners) == int(l.Left(p)) {",
 			`if len(e.winners) == int(l.Left(p)) && (l.Left(p) == 0 || !mutant.On("prize-overrun")) {`,
 		}},
 	},
@@ -16,7 +16,7 @@ var prizeMutants = []Mutant{
 			`	outcomes := map[view.Claimant]view.TeamPrize{}
 	if mutant.On("prize-early-win") {
 		for _, w := range l.Winners {
-			outcomes[w.Claimant] = view.TeamPrize{ID: o.prize, State: view.PrizeWon, Number: w.Number}
+			outcomes[w.Claimant] = view.TeamPrize{ID: ledger.prize, State: view.PrizeWon, Number: w.Number}
 		}
 		decisions = decisions[len(l.Winners):]
 	}
@@ -40,8 +40,8 @@ var prizeMutants = []Mutant{
 	{
 		"prize-no-fence", "a prize that was taken back is available under the version in which it was gone",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "!p.Codes && l.Left(p) == 0 {",
-			`!p.Codes && l.Left(p) == 0 && !mutant.On("prize-no-fence") {`,
+			"fsm/game/rule_prize_decide.go", "freesUnit && l.Left(p) == 0 {",
+			`freesUnit && l.Left(p) == 0 && !mutant.On("prize-no-fence") {`,
 		}},
 	},
 	{
@@ -64,8 +64,8 @@ var prizeMutants = []Mutant{
 	{
 		"prize-not-suspended", "a restored cluster awards prizes before they are resumed",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "&& l.Resumed >= h.Rules.Recovered\n",
-			"&& (l.Resumed >= h.Rules.Recovered || mutant.On(\"prize-not-suspended\"))\n",
+			"fsm/game/rule_prize_decide.go", "suspended := l.Resumed < h.Rules.Recovered\n",
+			"suspended := l.Resumed < h.Rules.Recovered && !mutant.On(\"prize-not-suspended\")\n",
 		}},
 	},
 	{
@@ -78,14 +78,14 @@ var prizeMutants = []Mutant{
 	{
 		"prize-no-turns", "a later solve overtakes a submission that waits for a judge",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "waits := ahead > 0 &&",
-			`waits := !mutant.On("prize-no-turns") && ahead > 0 &&`,
+			"fsm/game/rule_prize_decide.go", "mustWait := reserved > 0 &&",
+			`mustWait := !mutant.On("prize-no-turns") && reserved > 0 &&`,
 		}},
 	},
 	{
 		"prize-gift-overrun", "staff can give a prize of which none is left",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "case len(e.winners) > int(l.Left(p)):",
+			"fsm/game/rule_prize_decide.go", "case len(e.winners) > int(l.Left(p)):",
 			`case len(e.winners) > int(l.Left(p)) && !mutant.On("prize-gift-overrun"):`,
 		}},
 	},
@@ -106,7 +106,7 @@ var prizeMutants = []Mutant{
 	{
 		"prize-no-reconcile", "a restored owner ignores the wins that only teams have recorded",
 		[]Change{{
-			"fsm/game/rule_prize_owner.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
+			"fsm/game/rule_prize_decide.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
 		}},
 	},
 }

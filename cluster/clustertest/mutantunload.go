@@ -60,8 +60,8 @@ var unloadMutants = []Mutant{
 	{
 		"unload-backup-lacks", "a backup succeeds without a state file that was collected meanwhile",
 		[]Change{{
-			"cluster/backup/files.go", "	if !lost && ref.Owner == partition.StateOwner {\n",
-			"	if !lost && ref.Owner == partition.StateOwner && !mutant.On(\"unload-backup-lacks\") {\n",
+			"cluster/backup/files.go", "	if !lost && ref.Team == partition.StateFileTeam {\n",
+			"	if !lost && ref.Team == partition.StateFileTeam && !mutant.On(\"unload-backup-lacks\") {\n",
 		}},
 	},
 }

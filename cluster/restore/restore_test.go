@@ -98,7 +98,7 @@ func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section)
 	rules, err := doc.Rules(rules.Open)
 	must(t, err)
 	st := sampleController(t)
-	file := partition.Blob{Hash: sha256.Sum256(photo), Owner: "red", Size: int64(len(photo)), Location: "s3://old/key"}
+	file := partition.Blob{Hash: sha256.Sum256(photo), Team: "red", Size: int64(len(photo)), Location: "s3://old/key"}
 	for _, row := range st.Partitions() {
 		var b partition.Batch
 		b.Add(1, partition.Init(row.ID, row.Range, row.Epoch))

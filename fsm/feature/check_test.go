@@ -61,11 +61,20 @@ func TestFeaturesHaveNames(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// An error names a setting that the rules share with the document by its field in the document.
+	settings, err := os.ReadFile("../game/rules/settings.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	_, items, _ := strings.Cut(string(formats), "\n")
 	for line := range strings.Lines(items) {
 		columns := strings.Fields(line) // use, owner, key, name, type, level
 		owner, field, typ := columns[1], columns[3], columns[4]
 		if level, _ := strconv.Atoi(columns[5]); level <= 2 || strings.Contains(owner, "/document") {
+			continue
+		}
+		if strings.HasPrefix(owner, "fsm/game/rules.") && strings.Contains(string(settings), "\n\t"+field+" ") {
 			continue
 		}
 		if field == "-" { // a row of a registry

@@ -6,7 +6,7 @@ import "slices"
 // feature, because a Go identifier means nothing to an organizer. A name is the subject of "needs", so it is singular.
 //
 // A type stands for all of its fields, and %v for the value of an enumeration. The fields of a hunt's document are not
-// listed: they have their names in the document.
+// listed: they have their names in the document. That includes the settings in fsm/game/rules/settings.go.
 var gated = map[string][]string{
 	// Level 2.
 	"the answer kind %v":       {"answer.Kind"},
@@ -69,14 +69,12 @@ var gated = map[string][]string{
 	"scoring by a team's current division": {
 		"game.registered.divisionOnly", "game.patched.divisionOnly", "game.rejudged.moved",
 	},
-	"a clue that breaks no tie": {
-		"rules.Clue.NoTieBreak", "state.History.NoTieBreak", "game.ExcerptClue.NoTieBreak",
-	},
+	"a clue that breaks no tie": {"state.History.NoTieBreak", "game.ExcerptClue.NoTieBreak"},
 	"awarding a prize": {
 		"game.AwardPrize", "view.GetEntrants", "view.ListRunnersUp", "rules.Prize.Ranks", "view.Winner.Awarded",
 		"view.Winner.Rank", "game.prizeRecorded.awarded", "game.prizeRecorded.rank", "view.PrizeStatus.Withdrawn",
 	},
-	"a prize that waits for a judge": {"game.submitted.provisional", "game.ClaimPrize.Ahead"},
+	"a prize that waits for a judge": {"game.submitted.provisional", "game.ClaimPrize.PendingBefore"},
 	"a limit of wins per address": {
 		"rules.Prize.PerAddress", "view.ListHeldGroups", "game.ForgetAddresses", "game.ClaimPrize.Addresses",
 		"game.RecordPrize.HeldAt", "game.prizeRecorded.heldAt", "game.Submit.Address", "game.submitted.address",

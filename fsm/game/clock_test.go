@@ -13,7 +13,7 @@ import (
 // TestPenaltySumDoesNotOverflow adds more time than a Duration holds. The team must stay last.
 func TestPenaltySumDoesNotOverflow(t *testing.T) {
 	m, compiled := populated(t, 2, 0), tenClues()
-	compiled.Finish, compiled.Ranking = "clue-0", []rules.Criterion{rules.ByElapsed}
+	compiled.FinishClue, compiled.Ranking = "clue-0", []rules.Criterion{rules.ByElapsed}
 	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 	for i := range 2 {
 		applyOne(t, m, &Adjust{

@@ -93,14 +93,14 @@ func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
 		b.addJournal(id, []partition.Record{recordOfEvent(gone)}, nil)
 	}
 
-	for owner, l := range h.ledgers.Scan { // a compacted ledger may not fit in an entry
+	for ledgerID, l := range h.ledgers.Scan { // a compacted ledger may not fit in an entry
 		e := l.unchanged()
 		records := []partition.Record{recordOfEvent(e)}
 		for winners := range slices.Chunk(l.winners.Values(), winnersPerRecord) {
 			e.winners = winners
 			records = append(records, recordOfEvent(e))
 		}
-		b.addJournal(owner, records, nil)
+		b.addJournal(ledgerID, records, nil)
 	}
 }
 

@@ -136,7 +136,7 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 	if _, expires := rep.Command.(*Expire); expires {
 		h.Rules = new(*h.Rules)
 		h.Rules.State = rules.Closed
-		h.Rules.Ends = 1
+		h.Rules.EndsAt = 1
 		h.Rules.Retain = max(rep.Retain, time.Microsecond)
 	}
 	rec, err := rep.Command.decide(h, journal.Derived.(*state.Team), at)

@@ -38,7 +38,7 @@ func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fs
 	}
 
 	percent := u.Percent()
-	if percent < LargeTeamPercent || !isBudgeted(cmd) {
+	if percent < LargeTeamPercent || kindOf(cmd).unbudgeted {
 		return nil
 	}
 
@@ -63,37 +63,8 @@ func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fs
 // Memory implements partition.Hunt.
 func (h *hunt) Memory() (used, budget int64) { return h.teamsMemory + h.RulesMemory, h.Rules.Budget }
 
-// estimateMemory counts the requests twice, because the journal has them too.
-func (e *deleted) estimateMemory() int64 {
-	return int64(state.TombstoneMemory + 2*state.RequestMemory*len(e.Retired))
-}
-
 func (h *hunt) updateMemory(t *state.Team) {
 	h.teamsMemory -= t.Memory
 	t.Memory = t.EstimateMemory()
 	h.teamsMemory += t.Memory
-}
-
-func sumTeamsMemory(h *hunt) (sum int64) {
-	for t := range h.AllTeams() {
-		sum += t.Memory
-	}
-	for _, gone := range h.deleted.Values() {
-		sum += gone.estimateMemory()
-	}
-	for _, l := range h.ledgers.Values() {
-		sum += l.estimateMemory()
-	}
-	return sum
-}
-
-// isBudgeted reports whether cmd's records stop when the hunt's budget is used up. Those that settle a prize do not:
-// they are few for each solve, and it would remain pending.
-func isBudgeted(cmd Command) bool {
-	switch cmd.(type) {
-	case *RecordPrize, *ClaimPrize, *AwardPrize, *ForgetAddresses, *AckWinners, *MarkWinner,
-		*ReconcilePrize, *ResumePrize:
-		return false
-	}
-	return true
 }

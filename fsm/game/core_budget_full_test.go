@@ -113,7 +113,7 @@ func memoryWorkloads() map[string]memoryWorkload {
 		}},
 		"files": {20, func(i, n int) operation {
 			b := partition.Blob{
-				Hash: [32]byte{byte(n)}, Owner: benchTeam(i), Type: "image/jpeg", Location: strings.Repeat("x", 150),
+				Hash: [32]byte{byte(n)}, Team: benchTeam(i), Type: "image/jpeg", Location: strings.Repeat("x", 150),
 			}
 			return partition.AddBlob(budgetHunt, b, partition.BlobUsage{Files: 20, Bytes: 1})
 		}},

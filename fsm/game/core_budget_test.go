@@ -60,7 +60,7 @@ func TestFullHunt(t *testing.T) {
 	if o := applyOne(t, m, benchSubmit(0, 3)); o.Err != nil || !o.Submission.Replayed {
 		t.Errorf("a retry: %v", o.Err)
 	}
-	upload := partition.AddBlob(budgetHunt, partition.Blob{Owner: benchTeam(0)},
+	upload := partition.AddBlob(budgetHunt, partition.Blob{Team: benchTeam(0)},
 		partition.BlobUsage{Files: 1, Bytes: 1})
 	if err := applyOne(t, m, upload).Err; err != partition.ErrBudget {
 		t.Errorf("an upload: %v", err)
@@ -117,7 +117,10 @@ func TestAccountedRules(t *testing.T) {
 	compiled := tenClues()
 	compiled.Clues[0].Unlock = rules.Cond{Op: rules.MinScore, K: 1}
 	for i := range 1_000 {
-		clue := rules.Clue{ID: fsm.ClueID(fmt.Sprint("priced-", i)), Skip: &rules.Skip{Cost: 1}}
+		clue := rules.Clue{
+			ID:           fsm.ClueID(fmt.Sprint("priced-", i)),
+			ClueSettings: rules.ClueSettings{Skip: &rules.Skip{Cost: 1}},
+		}
 		for j := range 30 {
 			clue.Hints = append(clue.Hints, rules.Hint{ID: fmt.Sprint("hint-", j), Cost: 1, Requires: "hint-0"})
 		}

@@ -6,7 +6,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -61,12 +60,12 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 
-		switch {
+		switch teamless, isTeamless := cmd.(teamlessCommand); {
 		case rec.rewrite != nil:
 			h.countRewrite(t)
 			err = h.commitRewrite(tx, c, rec)
-		case rules.IsPrizeOwner(c.Team) && len(rec.events) > 0:
-			err = h.commitLedger(tx, c, rec)
+		case isTeamless && len(rec.events) > 0:
+			err = teamless.commit(h, tx, c, rec)
 		default:
 			err = h.commit(tx, cmd, t, rec, now)
 		}
@@ -119,29 +118,25 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		}
 	}
 	if rec.cell != nil {
-		var tags partition.Tags // no subscriber shows the reports of phones
-		if rec.cell.Name != phonesCell {
-			tags = TagPage
-		}
-		tx.SetCell(*rec.cell, tags)
+		tx.SetCell(*rec.cell, rec.cellTags)
 		h.chargeCells(tx)
 	}
 	if len(rec.events) == 0 {
 		return nil
 	}
 
+	var followUp func(*partition.Tx)
+	if followed, ok := cmd.(followedCommand); ok {
+		followUp = followed.planFollowUp(h, t, rec, now)
+	}
+
 	// Append calls Fold, which changes t.
 	rec.checkLevel(h.level())
-	pending := h.pendingButGone(t)
 	if err := tx.Append(h.scratch.encode(rec), tags); err != nil {
 		return err
 	}
-
-	h.recordMove(tx, t, rec.moved, now)
-
-	// A solve may earn a prize of which none is left. Recording the miss now saves asking the prize's owner.
-	if len(h.gone.Prizes) > 0 && kindOf(cmd).number == kindSubmit {
-		h.recordMisses(tx, t, pending, now)
+	if followUp != nil {
+		followUp(tx)
 	}
 	return nil
 }

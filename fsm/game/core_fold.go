@@ -5,7 +5,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -35,20 +34,16 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 		return err
 	}
 
-	// Two kinds of journal belong to no team: a prize's ledger, and a tombstone.
-	if rules.IsPrizeOwner(id) {
-		return h.foldLedger(id, j, rec)
-	}
-	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
-		h.deleted.Set(id, gone)
-		h.teamsMemory += gone.estimateMemory()
-		return nil
+	if e, ok := rec.events[0].(teamlessEvent); ok {
+		return e.foldJournal(h, id, j, rec)
 	}
 
 	t, exists := j.Derived.(*state.Team)
 	switch _, registers := rec.events[0].(*registered); {
 	case exists == registers || !exists && j.Len() > 1:
 		return errors.New("the first record, and no other, must register the team")
+	case !exists && !isTeamID(id):
+		return errors.New("the journal registers a team under an id that no team can have")
 	case rec.at > now:
 		return state.ErrTimeOrder
 	case !exists:
@@ -96,9 +91,12 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	changedAt := t.ChangedAt
 	guess, _ := rec.events[0].(*submitted)
 	switch solve := find[*solved](rec); {
-	case guess == nil || h.repricedBy(t, rec):
+	case h.UsesUnlockTimes:
+		// Any record can move the unlock of a clue that is already solved. For example, a guess that was made offline
+		// can show that the team had the clue earlier.
+		h.UpdateAwards(t)
 		t.Totals = h.Total(t, fsm.Never)
-	case h.RanksReleaseTime: // a guess that was made offline can move the unlock of a clue that is already solved
+	case guess == nil || h.repricedBy(t, rec):
 		t.Totals = h.Total(t, fsm.Never)
 	case solve != nil: // the usual case needs no recount
 		p := t.Progress(solve.clue)

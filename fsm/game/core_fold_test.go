@@ -239,14 +239,14 @@ var arbitraryOthers = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(c *DecideLate) { c.IDs = append(c.IDs, 2, 3) }),
 	arbitrary(func(c *RecordPrize) { c.Prize = "mug" }),
-	arbitrary(func(c *ClaimPrize) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *AwardPrize) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *ForgetAddresses) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *AckWinners) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *MarkWinner) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *FencePrize) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *ReconcilePrize) { c.Team = mugOwner.Team }),
-	arbitrary(func(c *ResumePrize) { c.Team = mugOwner.Team }),
+	arbitrary(func(c *ClaimPrize) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *AwardPrize) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *ForgetAddresses) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *AckWinners) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *MarkWinner) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *FencePrize) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *ReconcilePrize) { c.Team = mugLedger.Team }),
+	arbitrary(func(c *ResumePrize) { c.Team = mugLedger.Team }),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(c *ShiftStart) { c.By %= MaxShift }),
 	arbitrary(func(*DeleteTeam) {}),
@@ -310,7 +310,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 		tags[kindOfEvent(tombstone).number] = true
 	}
 	for _, c := range goldenCommands(nil) {
-		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites || c.Command.Header().Team == mugOwner.Team {
+		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites || c.Command.Header().Team == mugLedger.Team {
 			kinds[encode(c.Command).Kind] = true
 		}
 	}

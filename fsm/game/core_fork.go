@@ -9,6 +9,7 @@ import (
 	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -98,6 +99,11 @@ func (s *checkpointState) restoreNames(names []ClueNames) error {
 
 // ClueID returns the id or the placeholder of clue i of the hunt.
 func (f *Fork) ClueID(i int) fsm.ClueID { return f.hunt.Rules.Clues[i].ID }
+
+// ClueSettings returns the settings of a clue that Team lists.
+func (f *Fork) ClueSettings(id fsm.ClueID) rules.ClueSettings {
+	return f.hunt.Rules.Clues[f.hunt.Index[id]].ClueSettings
+}
 
 // Advance moves the time forward to now, unless it is already later. It starts at the time of the checkpoint.
 func (f *Fork) Advance(now fsm.Time) { f.now = max(f.now, now) }

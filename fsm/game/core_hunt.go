@@ -31,7 +31,7 @@ type hunt struct {
 	encoded []byte                            // of Durable
 	deleted ordered.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
 
-	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by owner; nor are these
+	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by rules.LedgerID; these ids are not in Teams either
 	gone    gonePrizes                            // under the installed version
 
 	teamsMemory int64 // bytes of the teams, tombstones and ledgers
@@ -155,6 +155,10 @@ func (h *hunt) checkToken(t *state.Team, id fsm.TeamID, generation uint32) *fsm.
 	return nil
 }
 
+// isTeamID reports whether a team can have an id. A journal that never belongs to a team, such as the ledger of a
+// prize, has an id that no team can have.
+func isTeamID(id fsm.TeamID) bool { return fsm.ValidID(string(id)) }
+
 func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
 
 // LookupKeys implements partition.Hunt. The keys are those of the join codes, which a player can type without a hunt.
@@ -170,7 +174,7 @@ func (h *hunt) LookupKeys() []uint64 {
 // Deleted implements partition.Hunt.
 func (h *hunt) Deleted(id fsm.TeamID) bool {
 	_, found := h.deleted.Get(id)
-	return found || h.wasVisitor(id) || rules.IsPrizeOwner(id)
+	return found || h.wasVisitor(id) || rules.IsLedgerID(id)
 }
 
 // Forget implements partition.Hunt.
@@ -196,6 +200,20 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child.teamsMemory = sumTeamsMemory(child)
 	h.teamsMemory -= child.teamsMemory
 	return child
+}
+
+// sumTeamsMemory recounts h.teamsMemory.
+func sumTeamsMemory(h *hunt) (sum int64) {
+	for t := range h.AllTeams() {
+		sum += t.Memory
+	}
+	for _, gone := range h.deleted.Values() {
+		sum += gone.estimateMemory()
+	}
+	for _, l := range h.ledgers.Values() {
+		sum += l.estimateMemory()
+	}
+	return sum
 }
 
 // withoutTeams returns a hunt with the same rules, which shares nothing that Install modifies.

@@ -94,18 +94,20 @@ const (
 // branchedHunt returns a random hunt with a shared beginning and two branches, one of which has the finish.
 func branchedHunt(g *generator) *rules.Hunt {
 	r := &rules.Hunt{
-		OfflineAll: true, Ranking: []rules.Criterion{rules.ByPoints, rules.ByElapsed}, Starts: epoch,
-		Clock: rules.Clock{Enabled: true, Grace: time.Hour, ClaimedTimes: g.one(2)},
+		OfflineAll:   true,
+		Ranking:      []rules.Criterion{rules.ByPoints, rules.ByElapsed},
+		HuntSettings: rules.HuntSettings{StartsAt: epoch},
+		Clock:        rules.Clock{Enabled: true, Grace: time.Hour, ClaimedTimes: g.one(2)},
 	}
 	if g.one(2) {
 		r.Clock.Limit = 10*time.Minute + g.seconds(600)
 	}
 	if g.one(2) {
-		r.Ends = epoch + state.Micros(10*time.Minute+g.seconds(600))
+		r.EndsAt = epoch + state.Micros(10*time.Minute+g.seconds(600))
 	}
 	for i := range branchedSize {
 		c := rules.Clue{
-			ID: fsm.ClueID(fmt.Sprint("c", i)), Points: int64(10 + g.pick(50)),
+			ID: fsm.ClueID(fmt.Sprint("c", i)), ClueSettings: rules.ClueSettings{Points: int64(10 + g.pick(50))},
 			Hints: []rules.Hint{{ID: "h", Cost: 3, Penalty: time.Second, After: g.seconds(40)}},
 			Wrong: rules.WrongAnswer{Cost: 1},
 		}
@@ -122,7 +124,7 @@ func branchedHunt(g *generator) *rules.Hunt {
 		}
 		r.Clues = append(r.Clues, c)
 	}
-	r.Finish = r.Clues[branchedSize-1].ID
+	r.FinishClue = r.Clues[branchedSize-1].ID
 	r.Clues[branchedSize-1].Skip = nil
 	return r
 }
@@ -175,7 +177,7 @@ func playApart(t *testing.T, g *generator, r *rules.Hunt) (queues [2][]Command, 
 		}
 		setClaim(cmd, now, Contact{At: epoch, Phone: uint32(1 + phone)})
 		queues[phone] = append(queues[phone], cmd)
-		if clue == r.Finish && o.Submission != nil && o.Submission.Verdict == view.VerdictCorrect {
+		if clue == r.FinishClue && o.Submission != nil && o.Submission.Verdict == view.VerdictCorrect {
 			break
 		}
 	}
@@ -215,7 +217,7 @@ func TestPhonesMergeInAnyOrder(t *testing.T) {
 		r := branchedHunt(g)
 		queues, online := playApart(t, g, r)
 		want := mergedOf(online, r)
-		if slices.Contains(want.Solved, r.Finish) {
+		if slices.Contains(want.Solved, r.FinishClue) {
 			finished++
 		}
 		const interleaved = 2 // otherwise the order is the phone that returns first
@@ -262,8 +264,10 @@ func TestPhonesMergeOnOneClue(t *testing.T) {
 			OfflineAll: true, Ranking: []rules.Criterion{rules.ByPoints},
 			Clock: rules.Clock{Enabled: true, ClaimedTimes: g.one(2)},
 			Clues: []rules.Clue{{
-				ID: "c", Points: 1000, Skip: &rules.Skip{Cost: 100}, Hints: []rules.Hint{{ID: "h", Cost: 10}},
-				Wrong: rules.WrongAnswer{Cost: 1, IfSolved: g.one(2)},
+				ID:           "c",
+				ClueSettings: rules.ClueSettings{Points: 1000, Skip: &rules.Skip{Cost: 100}},
+				Hints:        []rules.Hint{{ID: "h", Cost: 10}},
+				Wrong:        rules.WrongAnswer{Cost: 1, IfSolved: g.one(2)},
 			}},
 		}
 		phones := [2]*machine{machineWithTeam(t, r), machineWithTeam(t, r)}
@@ -333,7 +337,7 @@ func TestFalseClaimsGainNothing(t *testing.T) {
 func TestGraceAfterFinishNeedsLevel2(t *testing.T) {
 	r := &rules.Hunt{
 		Ranking: []rules.Criterion{rules.ByPoints}, Clock: rules.Clock{Enabled: true, Grace: time.Hour},
-		Finish: "home", Clues: []rules.Clue{{ID: "a"}, {ID: "home"}},
+		HuntSettings: rules.HuntSettings{FinishClue: "home"}, Clues: []rules.Clue{{ID: "a"}, {ID: "home"}},
 	}
 	guess := func(clue fsm.ClueID) operation {
 		e := to("red", string(clue))

@@ -31,7 +31,7 @@ func (r Reader) now() fsm.Time { return max(r.scope.Now, r.logTime()) }
 
 // lookup returns a team if the partition has it and the token is valid.
 func (r Reader) lookup(id fsm.TeamID, generation uint32) (*hunt, *state.Team, error) {
-	if err := r.m.CheckOwner(r.scope.Hunt, id); err != nil {
+	if err := r.m.CheckTeam(r.scope.Hunt, id); err != nil {
 		return nil, nil, err
 	}
 	if r.hunt == nil {

@@ -20,6 +20,7 @@ type record struct {
 	replayed bool            // read from the journal for a retry; not stored
 	rewrite  *rewrite        // set by a command that replaces the journal; not stored
 	cell     *partition.Cell // set by a command that overwrites one; not stored
+	cellTags partition.Tags  // of the change of cell; 0 if no subscriber shows it
 	moved    []movedSolve    // set by a move to another division, which further records follow; not stored
 }
 
@@ -138,17 +139,8 @@ func (rec *record) changesScore() bool {
 // changedClue returns the clue whose solve, accepted guesses or earlier charges rec changes, or NoClue.
 func (rec *record) changedClue() uint32 {
 	for _, e := range rec.events {
-		switch e := e.(type) {
-		case *solved:
-			return e.clue
-		case *unsolved:
-			return e.clue
-		case *hintTaken:
-			if e.earlier {
-				return e.clue
-			}
-		case *rejudged:
-			return e.clue
+		if e, ok := e.(repricingEvent); ok && e.changedClue() != state.NoClue {
+			return e.changedClue()
 		}
 	}
 	return state.NoClue

@@ -32,20 +32,44 @@ type Command interface {
 	result(h *hunt, t *state.Team, rec *record) any
 }
 
-// unjournaled is a command that changes the hunt's State instead of a team's journal.
-type unjournaled interface {
-	// apply runs if decide has accepted the command. It returns the tags of the change, or 0 if
-	// subscribers need not learn of it.
-	apply(h *hunt, t *state.Team, now fsm.Time) partition.Tags
-}
+// The optional methods of a command.
+type (
+	// unjournaled is a command that changes the hunt's State instead of a team's journal.
+	unjournaled interface {
+		// apply runs if decide has accepted the command. It returns the tags of the change, or 0 if
+		// subscribers need not learn of it.
+		apply(h *hunt, t *state.Team, now fsm.Time) partition.Tags
+	}
 
-// commandKind describes a type of Command.
+	// teamlessCommand is addressed to a journal that belongs to no team. Its events are teamlessEvents.
+	teamlessCommand interface {
+		// commit appends the record that decide has returned, if it has events.
+		commit(h *hunt, tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error
+	}
+
+	// followedCommand may append further records to its team's journal after its own.
+	followedCommand interface {
+		// planFollowUp sees t before rec is appended. It returns the function that appends the further records once
+		// rec is folded, or nil if there are none. The command has succeeded by then, so the function cannot fail.
+		planFollowUp(h *hunt, t *state.Team, rec *record, now fsm.Time) func(*partition.Tx)
+	}
+)
+
+// commandKind describes a type of Command. The zero value of each property is the safe one.
 type commandKind struct {
 	number       partition.Kind // in logs and journals, from partition.FirstGameKind; never changed or reused
 	player       bool           // allowed without an organizer's credentials; counts against the team's quota
 	optionalKey  bool           // allowed without an idempotency key
 	optionalTeam bool           // decide is called with a nil team if it does not exist
 	essential    bool           // allowed on a full disk: it deletes data, revokes a credential or is part of a read
+
+	// unbudgeted allows the command when the hunt's budget is used up. Something else must then limit its records.
+	unbudgeted bool
+	// staffDecision means that staff can give or take a solve with the command. A rejudge leaves the play in place that
+	// preceded it; see guessReplay.lastDecision.
+	staffDecision bool
+	// offline means that a phone applies the command without a connection. Fork.decide needs a case for it.
+	offline bool
 
 	// A Move also declares these.
 	action     string     // its name in the audit log
@@ -107,6 +131,18 @@ type (
 	// installed rules.
 	scoredEvent interface {
 		rescore(l *scoreLedger, at fsm.Time)
+	}
+
+	// repricingEvent can change what the earlier charges of a clue cost, as a solve does if wrong answers have a price
+	// only once the clue is solved. changedClue returns that clue's number, or state.NoClue.
+	repricingEvent interface {
+		changedClue() uint32
+	}
+
+	// teamlessEvent belongs in a journal that has no state.Team, such as the tombstone of a deleted team. If a record
+	// begins with such an event, foldJournal validates and folds the whole record, in place of the events' fold.
+	teamlessEvent interface {
+		foldJournal(h *hunt, id fsm.TeamID, j *partition.Journal, rec *record) error
 	}
 )
 

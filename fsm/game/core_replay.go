@@ -8,14 +8,15 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Whether a guess counts depends on what the team had unlocked when it made it, and so on its earlier guesses. After
-// a correction of the hunt or a move to another division, that must be found out again. A replay does so: it starts
-// from the team without its own solves, and its caller adds those that count, in the order of play.
+// Whether a guess counts depends on what the team had unlocked at that time, and so on its earlier guesses. After a
+// correction of the hunt or a move to another division, that must be found out again. A replay starts from a copy of
+// the team without its own solves, and its caller adds the solves that count, in the order of play.
 //
 // A replay changes nothing. What it finds is recorded by ordinary rejudged events, one clue at a time.
 
-// replay is a team at some point of its past play. The team's hints, skips, spent clues and purchases, and what staff
-// have unlocked or granted, are there from the start: each has its time, and so unlocks nothing earlier.
+// replay is a team at some point of its past play. The team's hints, skips, spent clues and purchases are there from
+// the start, and so are the unlocks and solves that staff granted. That is safe, because each of these has its time,
+// and unlocks nothing before that time.
 type replay struct {
 	h    *hunt
 	team state.Team
@@ -33,8 +34,9 @@ func newReplay(h *hunt, t *state.Team) *replay {
 	r.team.Clues = t.Clues.Clone()
 	r.work = t.Clues.Len() + len(t.Adjustments)
 
-	// Too much work rejects a command, so all replicas must count alike, and older ones have only the estimate in
-	// evaluate. A query has no level.
+	// Too much work rejects a command, so all replicas must count the same work. Replicas of an older version count
+	// only the estimate in evaluate, so a command counts more only from workLevel on. A query has no level, and need
+	// not agree with other replicas.
 	if level := h.level(); level == 0 || level >= workLevel {
 		r.h = h.countingUnlocks(&r.work)
 	}
@@ -79,8 +81,8 @@ func (r *replay) solvedAt(clue uint32) fsm.Time {
 	return fsm.Never
 }
 
-// wasUnlocked reports whether the installed rules, had they always applied, had given the team clue i of the rules by
-// a time of play. With orEarlierRules it is enough that the rules of that time had.
+// wasUnlocked reports whether the team would have had clue i of the rules by a time of play, if the installed rules had
+// always applied. With orEarlierRules, it also suffices that the rules of that time had unlocked the clue.
 func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
 	r.evaluate()
 	return r.current.HadBy(i, played) || orEarlierRules && r.historical.HadBy(i, played)
@@ -111,7 +113,7 @@ func (r *replay) wasPlaying(clue uint32, timing state.Timing) bool {
 		return false
 	}
 
-	finish, exists := h.Index[h.Rules.Finish]
+	finish, exists := h.Index[h.Rules.FinishClue]
 	if !exists || !h.Rules.Clock.Enabled || timing.AfterFinish {
 		return true
 	}
@@ -140,8 +142,8 @@ func (d staffDecisions) after(a *state.Adjustment, id uint32) staffDecisions {
 	return d
 }
 
-// courseHistory says for each record of a team's journal, from 1, whether the team was then in a division with another
-// course than the given one. It is nil if it never was.
+// courseHistory says for each record of a team's journal, from 1, whether the team was then on another course than that
+// of a given division. It is nil if the team was always on that course.
 type courseHistory []bool
 
 func newCourseHistory(h *hunt, t *state.Team, division string) courseHistory {

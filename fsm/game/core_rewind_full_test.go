@@ -36,11 +36,11 @@ func withoutSchedule(op operation) operation {
 		if err != nil {
 			break
 		}
-		compiled.Starts = 0
-		compiled.Ends = 0
+		compiled.StartsAt = 0
+		compiled.EndsAt = 0
 		compiled.Pauses = nil
 		for i := range compiled.Clues {
-			compiled.Clues[i].Closes = 0
+			compiled.Clues[i].ClosesAt = 0
 			for j := range compiled.Clues[i].Hints {
 				compiled.Clues[i].Hints[j].At = 0
 			}

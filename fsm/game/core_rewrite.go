@@ -6,7 +6,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -71,7 +70,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 	}
 	if w.journal.Len() > 0 {
 		tags := TagProgress | TagRewritten
-		if rules.IsPrizeOwner(c.Team) { // subscribers follow only teams
+		if !isTeamID(c.Team) { // subscribers follow only teams
 			tags = 0
 		}
 		if err := tx.Replace(&w.journal, tags); err != nil {

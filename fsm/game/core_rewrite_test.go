@@ -235,7 +235,7 @@ func checkReset(t *testing.T, h *history, old view.Team, before results) {
 			SealedCode: v.SealedCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
 		}
 	}
-	played := slices.ContainsFunc(got.Clues, func(c view.Clue) bool {
+	played := slices.ContainsFunc(got.Clues, func(c view.UnlockedClue) bool {
 		return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending
 	})
 	if !reflect.DeepEqual(identity(got), identity(old)) || played || got.Listed || got.Submitted != 0 ||

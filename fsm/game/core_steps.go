@@ -60,7 +60,7 @@ func (h *hunt) unlockSteps(t *state.Team) int { return h.Gates.Cost.StepsFor(t) 
 // countScore counts the computation of a team's totals.
 func (r Reader) countScore(t *state.Team) {
 	r.count(scoreSteps(t))
-	if r.hunt.RanksReleaseTime {
+	if r.hunt.UsesUnlockTimes {
 		r.count(r.hunt.unlockSteps(t))
 	}
 }

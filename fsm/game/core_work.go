@@ -51,14 +51,14 @@ func CheckUnlockCost(next, previous *rules.Hunt) error {
 		cost.Steps(), MaxUnlockSteps)
 }
 
-// rankingLimit returns the steps that the unlocks of all teams in one partition may take together, if the hunt ranks
-// by release time. Each new version of such a hunt evaluates them all. The limit grows with the hunt's budget, so that
+// rankingLimit returns the steps that the unlocks of all teams in one partition may take together, if the hunt uses
+// unlock times. Each new version of such a hunt evaluates them all. The limit grows with the hunt's budget, so that
 // an admin can allow a large event.
 func rankingLimit(budget int64) int { return int(max(MaxRankingSteps, budget/budgetBytesPerStep)) }
 
 // rankingSteps returns what each team counts toward the rankingLimit.
 func rankingSteps(r *rules.Hunt) int {
-	if !r.Ranks(rules.ByReleaseTime) {
+	if !r.UsesUnlockTimes() {
 		return 0
 	}
 	return state.UnlockCostOf(r).Steps()
@@ -107,7 +107,7 @@ func (h *hunt) pastUnlockLimit(next *rules.Hunt) (fits func(state.UnlockCost) bo
 		// Dropping a revision changes release times, and so may change the winner. The cost for all teams therefore
 		// follows what they have played. For example, a calendar with a condition on the score gets a revision for
 		// each day's clue, but its teams have too few solves to make those expensive.
-		return !next.Ranks(rules.ByReleaseTime) ||
+		return !next.UsesUnlockTimes() ||
 			past.StepsForAll(h.Teams.Len(), h.teamsMemory) <= rankingLimit(next.Budget)
 	}
 }
@@ -127,7 +127,7 @@ func (h *hunt) checkScoreHistory(t *state.Team) *fsm.Error {
 // checkRoomToRank returns BudgetExceeded if another team would exceed the rankingLimit, under the installed rules or
 // under the past ones.
 func (h *hunt) checkRoomToRank() *fsm.Error {
-	if !h.RanksReleaseTime || h.level() < workLevel {
+	if !h.UsesUnlockTimes || h.level() < workLevel {
 		return nil
 	}
 	teams := h.Teams.Len() + 1
@@ -163,7 +163,7 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 	steps += bodyByteSteps * len(c.Body)
 	if t != nil {
 		steps += 2*entrySteps*j.Len() + unlocks*t.Clues.Len()
-	} else if h.RanksReleaseTime { // the records of a new team are ranked
+	} else if h.UsesUnlockTimes { // the records of a new team are ranked
 		steps += h.Gates.Cost.Steps()
 	}
 	return steps

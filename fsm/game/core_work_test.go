@@ -24,7 +24,11 @@ func chainedRules(clues, timers int) *rules.Hunt {
 
 	r := &rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints, rules.ByReleaseTime}}
 	for i := range clues {
-		clue := rules.Clue{ID: fsm.ClueID(fmt.Sprint("clue-", i)), Points: 10, Unlock: round}
+		clue := rules.Clue{
+			ID:           fsm.ClueID(fmt.Sprint("clue-", i)),
+			ClueSettings: rules.ClueSettings{Points: 10},
+			Unlock:       round,
+		}
 		if i+1 < clues {
 			afterNext := rules.Cond{Op: rules.SinceUnlock, Clue: uint16(i + 1), Delay: time.Second}
 			clue.Unlock = rules.Cond{Op: rules.All, Of: []rules.Cond{round, afterNext}}
@@ -189,7 +193,10 @@ func TestCalendarKeepsItsRevisions(t *testing.T) {
 	r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByReleaseTime}
 	r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 20}
 	for day := range days {
-		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprint("day-", day)), Points: 10})
+		r.Clues = append(r.Clues, rules.Clue{
+			ID:           fsm.ClueID(fmt.Sprint("day-", day)),
+			ClueSettings: rules.ClueSettings{Points: 10},
+		})
 		if err := installNext(t, m, r); err != nil {
 			t.Fatal(err)
 		}
@@ -330,7 +337,7 @@ func BenchmarkLongestInstallation(b *testing.B) {
 			// Another start replaces every gate.
 			var versions [2][]byte
 			for i := range versions {
-				r.Starts = fsm.Time(1 + i)
+				r.StartsAt = fsm.Time(1 + i)
 				versions[i] = r.Encode()
 			}
 			for version := uint64(3); b.Loop(); version++ {

@@ -34,7 +34,11 @@ func workloadRules() *rules.Hunt {
 	// the default
 	cooldown := rules.Cooldown{After: 10, Base: 5 * time.Second, Max: 5 * time.Minute, FactorPercent: 200}
 	for i := range workloadClues {
-		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprint("c", i)), Points: 10, Cooldown: cooldown})
+		r.Clues = append(r.Clues, rules.Clue{
+			ID:           fsm.ClueID(fmt.Sprint("c", i)),
+			ClueSettings: rules.ClueSettings{Points: 10},
+			Cooldown:     cooldown,
+		})
 	}
 	return r
 }

@@ -57,12 +57,17 @@ func drawRules(t *rapid.T, ranking []rules.Criterion, dates bool) func(fsm.Time)
 		return state.Micros(earliest + drawMinutes(t, label, 60))
 	}
 	r := rules.Hunt{
-		Ranking: ranking, Finish: raceFinish, Starts: date("start", time.Second), Ends: date("end", 2*time.Hour),
+		Ranking: ranking,
+		HuntSettings: rules.HuntSettings{
+			FinishClue: raceFinish,
+			StartsAt:   date("start", time.Second),
+			EndsAt:     date("end", 2*time.Hour),
+		},
 	}
-	r.Unranked = flip("unranked")
-	r.Precision = rapid.SampledFrom([]time.Duration{0, time.Second, 7 * time.Minute}).Draw(t, "precision")
-	if r.Starts == 0 && r.Ranks(rules.ByFinish) { // without a start, the time of day is truncated
-		r.Precision = min(r.Precision, time.Second)
+	r.UnrankedAfterEnd = flip("unranked")
+	r.TimePrecision = rapid.SampledFrom([]time.Duration{0, time.Second, 7 * time.Minute}).Draw(t, "precision")
+	if r.StartsAt == 0 && r.Ranks(rules.ByFinish) { // without a start, the time of day is truncated
+		r.TimePrecision = min(r.TimePrecision, time.Second)
 	}
 	if !flip("no clock") {
 		r.Clock = rules.Clock{Enabled: true, TeamStart: flip("team start"), Limit: drawMinutes(t, "limit", 90)}
@@ -75,14 +80,18 @@ func drawRules(t *rapid.T, ranking []rules.Criterion, dates bool) func(fsm.Time)
 	}
 	pause := date("pause", time.Minute)
 	for i, id := range raceClues {
-		c := rules.Clue{ID: id, Points: rapid.SampledFrom([]int64{50, 0, 100}).Draw(t, "points"), Bonuses: raceTeams}
+		c := rules.Clue{
+			ID:           id,
+			ClueSettings: rules.ClueSettings{Points: rapid.SampledFrom([]int64{50, 0, 100}).Draw(t, "points")},
+			Bonuses:      raceTeams,
+		}
 		cost := rapid.Int64Range(0, 20).Draw(t, "cost")
 		penalty := drawMinutes(t, "penalty", 5)
 		c.Hints = []rules.Hint{{ID: "h", Cost: 20 - cost, Penalty: penalty, At: date("hint", time.Minute)}}
 		c.Skip = &rules.Skip{Cost: cost, Penalty: penalty}
 		// A cost that is due only with the finish is a reason not to finish, and the organizer has asked for it.
 		c.Wrong = rules.WrongAnswer{Cost: cost, Penalty: penalty, IfSolved: id != raceFinish && flip("if solved")}
-		c.Closes = date("closing", time.Hour)
+		c.ClosesAt = date("closing", time.Hour)
 		if i > 0 && flip("gated") {
 			c.Unlock = rapid.SampledFrom([]rules.Cond{
 				{Op: rules.Solved, Clue: uint16(i - 1)},
@@ -95,9 +104,9 @@ func drawRules(t *rapid.T, ranking []rules.Criterion, dates bool) func(fsm.Time)
 	return func(origin fsm.Time) *rules.Hunt {
 		moved := must(rules.Decode(uncompressed(&r)))
 		moved.Opened = origin
-		times := []*fsm.Time{&moved.Starts, &moved.Ends}
+		times := []*fsm.Time{&moved.StartsAt, &moved.EndsAt}
 		for i := range moved.Clues {
-			times = append(times, &moved.Clues[i].Closes, &moved.Clues[i].Hints[0].At)
+			times = append(times, &moved.Clues[i].ClosesAt, &moved.Clues[i].Hints[0].At)
 		}
 		for _, at := range times {
 			if *at != 0 {

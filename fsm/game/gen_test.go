@@ -252,25 +252,29 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 
 // rules returns a random selection of clues in random order. Their conditions may form cycles.
 func (g *generator) rules() *rules.Hunt {
-	r := &rules.Hunt{Unranked: g.one(2), Registration: g.one(2), Retain: time.Second}
+	r := &rules.Hunt{
+		HuntSettings: rules.HuntSettings{UnrankedAfterEnd: g.one(2)},
+		Registration: g.one(2),
+		Retain:       time.Second,
+	}
 	if g.one(8) {
 		r.State = rules.State(g.pick(4))
 	}
 	if g.one(3) {
-		r.Starts = g.now - fsm.Time(g.pick(20)-2)*1_000_000
+		r.StartsAt = g.now - fsm.Time(g.pick(20)-2)*1_000_000
 	}
 	if g.one(3) {
-		r.Ends = g.now + fsm.Time(g.pick(200))*1_000_000
+		r.EndsAt = g.now + fsm.Time(g.pick(200))*1_000_000
 	}
 	for _, c := range g.shuffled(int(rules.ByReleaseTime) + 1)[:1+g.pick(rules.MaxCriteria)] {
 		r.Ranking = append(r.Ranking, rules.Criterion(c))
 	}
 	if g.one(2) {
-		r.Finish = g.clue()
+		r.FinishClue = g.clue()
 		r.FinishRequired = !g.one(3)
 	}
 	r.Opened = epoch + state.Micros(g.seconds(100))
-	r.Precision = [...]time.Duration{0, 0, time.Second, 7 * time.Second}[g.pick(4)]
+	r.TimePrecision = [...]time.Duration{0, 0, time.Second, 7 * time.Second}[g.pick(4)]
 	if g.one(5) {
 		r.Divisions = []rules.Division{g.division("north"), g.division("south")}[:2-g.pick(4)/3]
 	}
@@ -286,7 +290,11 @@ func (g *generator) rules() *rules.Hunt {
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
 	priced := g.one(2)
 	for _, n := range clues {
-		c := rules.Clue{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
+		c := rules.Clue{
+			ID:           fsm.ClueID("clue-" + strconv.Itoa(n)),
+			ClueSettings: rules.ClueSettings{Points: int64(g.pick(4) * 5)},
+			Parts:        g.parts(),
+		}
 		c.MaxDecay, c.Bonuses = c.Points/5*int64(g.pick(2)), uint32(g.pick(4))
 		if g.one(3) {
 			c.Limit = uint32(1 + g.pick(4))

@@ -58,9 +58,17 @@ func golden(t *testing.T, version int, name string, now []byte) []byte {
 
 func goldenRules() *rules.Hunt {
 	return &rules.Hunt{
-		State: rules.Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
-		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.BySolveTime}, Finish: "gate",
-		Opened: epoch - 5, FinishRequired: true, Precision: time.Millisecond, Revoked: []fsm.ClueID{"lost"},
+		State: rules.Open,
+		HuntSettings: rules.HuntSettings{
+			StartsAt:         epoch,
+			EndsAt:           epoch + 3_600_000_000,
+			UnrankedAfterEnd: true,
+			FinishClue:       "gate",
+			TimePrecision:    time.Millisecond,
+		},
+		Registration: true,
+		Ranking:      []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.BySolveTime},
+		Opened:       epoch - 5, FinishRequired: true, Revoked: []fsm.ClueID{"lost"},
 		Divisions: []rules.Division{{ID: "north", Rounds: []string{"one", "two"}, Limit: time.Hour}, {ID: "south"}},
 		Clock: rules.Clock{
 			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
@@ -71,15 +79,17 @@ func goldenRules() *rules.Hunt {
 		StartKeys: 3,
 		Clues: []rules.Clue{
 			{
-				ID: "start", Round: "one", Points: 10, Limit: 3,
+				ID: "start", Round: "one", ClueSettings: rules.ClueSettings{Points: 10}, Limit: 3,
 				Hints: []rules.Hint{
 					{ID: "h1", Cost: 3, Penalty: time.Minute, After: time.Microsecond},
 					{ID: "h2", At: epoch + 1, Requires: "h1"},
 				},
 			},
 			{
-				ID: "gate", Points: 1_000_000, Wrong: rules.WrongAnswer{Cost: 1, Penalty: time.Minute, IfSolved: true},
-				Cooldown: rules.Cooldown{After: 1, Base: time.Second, Max: time.Minute, FactorPercent: 150},
+				ID:           "gate",
+				ClueSettings: rules.ClueSettings{Points: 1_000_000},
+				Wrong:        rules.WrongAnswer{Cost: 1, Penalty: time.Minute, IfSolved: true},
+				Cooldown:     rules.Cooldown{After: 1, Base: time.Second, Max: time.Minute, FactorPercent: 150},
 				Unlock: rules.Cond{Op: rules.All, Of: []rules.Cond{
 					{Op: rules.Solved, Clue: 0},
 					{Op: rules.Any, Of: []rules.Cond{{Op: rules.Solved, Clue: 0}, {Op: rules.Always}}},
@@ -90,8 +100,12 @@ func goldenRules() *rules.Hunt {
 				}},
 			},
 			{
-				ID: "well", Round: "two", Closes: epoch + 60_000_000,
-				Skip: &rules.Skip{After: time.Microsecond, Cost: 2, Penalty: time.Minute},
+				ID:    "well",
+				Round: "two",
+				ClueSettings: rules.ClueSettings{
+					ClosesAt: epoch + 60_000_000,
+					Skip:     &rules.Skip{After: time.Microsecond, Cost: 2, Penalty: time.Minute},
+				},
 				Unlock: rules.Cond{Op: rules.Any, Of: []rules.Cond{
 					{Op: rules.SinceStart, Delay: time.Second},
 					{Op: rules.SinceSolve, Clue: 1, Delay: time.Minute},
@@ -102,7 +116,7 @@ func goldenRules() *rules.Hunt {
 				}},
 			},
 			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
-			{ID: "vault", KeyCost: 2, GivesKeys: 1},
+			{ID: "vault", ClueSettings: rules.ClueSettings{KeyCost: 2, GivesKeys: 1}},
 			{ID: "oak", Arrive: rules.ArriveByStation},
 		},
 		Prizes: []rules.Prize{{ID: "mug", Clue: "start", Count: 5, Codes: true}}, Recovered: 1,

@@ -235,8 +235,9 @@ func tenClues() *rules.Hunt {
 	r := &rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints, rules.ByLastSolve}}
 	for i := range 10 {
 		r.Clues = append(r.Clues, rules.Clue{
-			ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &rules.Skip{Cost: 1},
-			Hints: []rules.Hint{{ID: "h", Cost: 1}},
+			ID:           fsm.ClueID(fmt.Sprintf("clue-%d", i)),
+			ClueSettings: rules.ClueSettings{Points: 10, Skip: &rules.Skip{Cost: 1}},
+			Hints:        []rules.Hint{{ID: "h", Cost: 1}},
 		})
 	}
 	return r

@@ -64,11 +64,19 @@ func realHunt(t testing.TB, edit func(*rules.Hunt)) *machine {
 	}
 	readJSON(t, filepath.Join(realHuntDir, "hunt.json"), &doc)
 	compiled := &rules.Hunt{
-		Starts: doc.Starts, Ends: doc.Ends, Unranked: true, Finish: doc.Finish,
+		HuntSettings: rules.HuntSettings{
+			StartsAt:         doc.Starts,
+			EndsAt:           doc.Ends,
+			UnrankedAfterEnd: true,
+			FinishClue:       doc.Finish,
+		},
 		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByLastSolve},
 	}
 	for _, c := range doc.Clues {
-		compiled.Clues = append(compiled.Clues, rules.Clue{ID: c.ID, Points: c.Points})
+		compiled.Clues = append(compiled.Clues, rules.Clue{
+			ID:           c.ID,
+			ClueSettings: rules.ClueSettings{Points: c.Points},
+		})
 	}
 	edit(compiled)
 	m := newMachine()

@@ -177,9 +177,9 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 		for _, division := range []string{"", "north", "south"} {
 			compareBoard(t, m.reader, id, h, division)
 		}
-		if h.rules.FinishRequired && h.rules.Ends > *h.now { // a read needs no command to see the end
+		if h.rules.FinishRequired && h.rules.EndsAt > *h.now { // a read needs no command to see the end
 			later := *h
-			later.now = new(h.rules.Ends + state.Micros(h.rules.Clock.Grace))
+			later.now = new(h.rules.EndsAt + state.Micros(h.rules.Clock.Grace))
 			compareBoard(t, m.At(*later.now), id, &later, "")
 		}
 	}

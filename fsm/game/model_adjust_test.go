@@ -120,15 +120,15 @@ func (t *modelTeam) playedAfter(at fsm.Time) bool {
 }
 
 func (h *modelHunt) over(now fsm.Time) bool {
-	return h.rules.State == rules.Closed || h.rules.Ends != 0 && now >= h.rules.Ends && !h.rules.Unranked
+	return h.rules.State == rules.Closed || h.rules.EndsAt != 0 && now >= h.rules.EndsAt && !h.rules.UnrankedAfterEnd
 }
 
-func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
+func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 	rule := &h.rules.Clues[i]
-	c := view.Clue{
+	c := view.UnlockedClue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
 		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
-		GivesKeys: rule.GivesKeys,
+		GivesKeys: uint32(rule.GivesKeys),
 	}
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
@@ -152,7 +152,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 		if useless || h.over(now) {
 			hint = view.Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
 		}
-		if ends := h.rules.Ends; ends != 0 && now >= ends && !useless && h.rules.State != rules.Closed {
+		if ends := h.rules.EndsAt; ends != 0 && now >= ends && !useless && h.rules.State != rules.Closed {
 			hint = view.Hint{ID: r.ID, AvailableAt: hint.AvailableAt}
 			if graceEnd := timer(h.resumed(now), ends, h.rules.Clock.Grace); now < graceEnd {
 				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
@@ -250,7 +250,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	case now < hints[j].AvailableAt, hints[j].Requires != "":
 		return rejected(HintNotAvailable)
 	default:
-		if t.Kind != view.Test && (r.Ends == 0 || now < r.Ends) {
+		if t.Kind != view.Test && (r.EndsAt == 0 || now < r.EndsAt) {
 			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
 		}
 		t.hints = append(t.hints, result)
@@ -278,7 +278,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		return rejected(fsm.Invalid)
 	case c.At != 0 && h.start(t) == fsm.Never:
 		return rejected(fsm.Conflict)
-	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.Ends, 0, c.At)),
+	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.EndsAt, 0, c.At)),
 		h.finished(t) && c.At > h.finishTime(t.now().solved):
 		return rejected(fsm.Invalid)
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
@@ -323,7 +323,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 // counts reports whether t can play at a time, and would score.
 func (h *modelHunt) counts(t *modelTeam, now fsm.Time) bool {
 	return h.rules.State == rules.Open && t.Status != view.Disqualified && t.Kind != view.Test &&
-		h.clockRejection(t, 0, now) == fsm.Internal && h.meets(h.rules.Ends, 0, now)
+		h.clockRejection(t, 0, now) == fsm.Internal && h.meets(h.rules.EndsAt, 0, now)
 }
 
 func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {

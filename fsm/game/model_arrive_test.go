@@ -27,7 +27,7 @@ func triesToArrive(c *Submit, rule *rules.Clue) bool {
 func (h *modelHunt) awaiting(t *modelTeam, targets []Target, claimed, at fsm.Time) (clues []int) {
 	for i, rule := range h.rules.Clues {
 		named := slices.ContainsFunc(targets, func(to Target) bool { return to.Clue == rule.ID && to.Match == Arrived })
-		if named && t.away(&rule) && t.skips[rule.ID] == nil && h.meets(rule.Closes, claimed, at) {
+		if named && t.away(&rule) && t.skips[rule.ID] == nil && h.meets(rule.ClosesAt, claimed, at) {
 			clues = append(clues, i)
 		}
 	}
@@ -56,7 +56,7 @@ func (h *modelHunt) verdictWithArrivals(t *modelTeam, c *Submit, targets []Targe
 
 // complete reports whether a team, whose clues are listed, has earned the ending.
 func (h *modelHunt) complete(t *modelTeam, shown *view.Team) bool {
-	if h.rules.Finish != "" {
+	if h.rules.FinishClue != "" {
 		return shown.Clock.Finished
 	}
 	for i, rule := range h.rules.Clues {
@@ -64,6 +64,7 @@ func (h *modelHunt) complete(t *modelTeam, shown *view.Team) bool {
 			return false
 		}
 	}
-	left := slices.DeleteFunc(slices.Clone(shown.Clues), func(c view.Clue) bool { return c.Done() })
-	return len(left) < len(shown.Clues) && !slices.ContainsFunc(left, func(c view.Clue) bool { return !c.Closed })
+	left := slices.DeleteFunc(slices.Clone(shown.Clues), func(c view.UnlockedClue) bool { return c.Done() })
+	isOpen := func(c view.UnlockedClue) bool { return !c.Closed }
+	return len(left) < len(shown.Clues) && !slices.ContainsFunc(left, isOpen)
 }

@@ -58,7 +58,7 @@ func (h *modelHunt) scheduled(t *modelTeam) fsm.Time {
 	if t.Kind == view.Test {
 		return t.StartsAt
 	}
-	return cmp.Or(t.StartsAt, h.rules.Starts)
+	return cmp.Or(t.StartsAt, h.rules.StartsAt)
 }
 
 func (h *modelHunt) start(t *modelTeam) fsm.Time {
@@ -105,7 +105,7 @@ func (h *modelHunt) limitAfter(t *modelTeam, pauses fsm.Pauses, adjusted time.Du
 
 // truncated returns the greatest multiple of the precision that is at most us.
 func (h *modelHunt) truncated(us fsm.Time) fsm.Time {
-	unit := max(state.Micros(h.rules.Precision), 1)
+	unit := max(state.Micros(h.rules.TimePrecision), 1)
 	multiple := us / unit * unit
 	if multiple > us {
 		return multiple - unit
@@ -121,8 +121,8 @@ func (h *modelHunt) timeTo(t *modelTeam, at fsm.Time) (us fsm.Time, fromOpening 
 	case start == fsm.Never:
 		start = t.Created
 	case t.StartsAt == 0 && h.timeLimit(t) == 0:
-		start = cmp.Or(r.Starts, r.Opened)
-		fromOpening = r.Starts == 0
+		start = cmp.Or(r.StartsAt, r.Opened)
+		fromOpening = r.StartsAt == 0
 	}
 	if at < start {
 		return h.truncated(at - start), fromOpening
@@ -131,10 +131,10 @@ func (h *modelHunt) timeTo(t *modelTeam, at fsm.Time) (us fsm.Time, fromOpening 
 }
 
 func (h *modelHunt) finish(solved map[fsm.ClueID]*modelSolve) *modelSolve {
-	if !slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == h.rules.Finish }) {
+	if !slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == h.rules.FinishClue }) {
 		return nil
 	}
-	return solved[h.rules.Finish]
+	return solved[h.rules.FinishClue]
 }
 
 func (h *modelHunt) finished(t *modelTeam) bool {
@@ -142,7 +142,7 @@ func (h *modelHunt) finished(t *modelTeam) bool {
 }
 
 func (h *modelHunt) hasFinish(t *modelTeam) bool {
-	return h.finish(t.solved) != nil && t.inDivision(h.rules.Finish)
+	return h.finish(t.solved) != nil && t.inDivision(h.rules.FinishClue)
 }
 
 // finishTime returns the time of a valued finish, or of the last solve that arrived after it.
@@ -164,7 +164,7 @@ func (h *modelHunt) afterFinish(t *modelTeam, c *Submit, at fsm.Time) bool {
 	}
 	finish := h.finish(t.solved).At
 	if i := h.clueOf(t, c); i >= 0 && h.open(t, i) {
-		if h.rules.Clues[i].ID == h.rules.Finish || h.unlockedAt(t, i) >= finish {
+		if h.rules.Clues[i].ID == h.rules.FinishClue || h.unlockedAt(t, i) >= finish {
 			return false
 		}
 	}
@@ -181,9 +181,9 @@ func (h *modelHunt) meets(deadline, claimed, at fsm.Time) bool {
 func (h *modelHunt) claim(t *modelTeam, c *Submit, at fsm.Time) fsm.Time {
 	claimed, closes := c.ClaimedAt, fsm.Time(0)
 	if i := h.clueOf(t, c); claimed > 0 && i >= 0 && h.open(t, i) {
-		claimed, closes = max(claimed, h.unlockedAt(t, i)), h.rules.Clues[i].Closes
+		claimed, closes = max(claimed, h.unlockedAt(t, i)), h.rules.Clues[i].ClosesAt
 	}
-	for _, deadline := range []fsm.Time{h.rules.Ends, closes, h.limitAt(t, h.rules.Pauses)} {
+	for _, deadline := range []fsm.Time{h.rules.EndsAt, closes, h.limitAt(t, h.rules.Pauses)} {
 		if h.meets(deadline, claimed, at) && !h.meets(deadline, 0, at) {
 			return claimed
 		}
@@ -200,7 +200,7 @@ func (h *modelHunt) clockRejectionIf(t *modelTeam, finished bool, claimed, at fs
 	switch r := h.rules; {
 	case at < h.scheduled(t):
 		return fsm.HuntNotOpen
-	case !r.Unranked && !h.meets(r.Ends, claimed, at):
+	case !r.UnrankedAfterEnd && !h.meets(r.EndsAt, claimed, at):
 		return fsm.HuntOver
 	case h.start(t) == fsm.Never:
 		return fsm.HuntNotOpen
@@ -211,7 +211,8 @@ func (h *modelHunt) clockRejectionIf(t *modelTeam, finished bool, claimed, at fs
 }
 
 func (h *modelHunt) answerRejection(t *modelTeam, c *Submit, at fsm.Time) fsm.Kind {
-	if i := h.clueOf(t, c); at >= h.scheduled(t) && h.finished(t) && i >= 0 && h.rules.Clues[i].ID == h.rules.Finish {
+	if i := h.clueOf(t, c); at >= h.scheduled(t) && h.finished(t) &&
+		i >= 0 && h.rules.Clues[i].ID == h.rules.FinishClue {
 		return fsm.Internal
 	}
 	return h.clockRejectionIf(t, h.finished(t) && !h.afterFinish(t, c, at), h.claim(t, c, at), at)
@@ -250,7 +251,7 @@ func (h *modelHunt) score(t *modelTeam) int64 {
 // ended reports whether the hunt was closed, or had ended with its grace period, at an instant.
 func (h *modelHunt) ended(at fsm.Time) bool {
 	r := h.rules
-	return r.State == rules.Closed && h.closed <= at || r.State != rules.Draft && !h.meets(r.Ends, 1, at)
+	return r.State == rules.Closed && h.closed <= at || r.State != rules.Draft && !h.meets(r.EndsAt, 1, at)
 }
 
 func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {
@@ -319,8 +320,8 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	case expired:
 		k.State = view.ClockLate
 	}
-	if !r.Unranked || now < r.Ends {
-		k.Deadline = r.Ends
+	if !r.UnrankedAfterEnd || now < r.EndsAt {
+		k.Deadline = r.EndsAt
 	}
 	if start != fsm.Never && (h.stateFor(t) != rules.Draft || h.scheduled(t) != 0) {
 		k.Start = start

@@ -73,7 +73,7 @@ func (t *modelTeam) accept(c *Submit, rule *rules.Clue) (verdict view.Verdict, r
 	return verdict, c.Reply
 }
 
-func (t *modelTeam) viewGuesses(c *view.Clue, rule *rules.Clue) {
+func (t *modelTeam) viewGuesses(c *view.UnlockedClue, rule *rules.Clue) {
 	c.Found, c.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
 	solve := t.solve(rule.ID)
 	var photo *modelGuess
@@ -125,7 +125,7 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 			return one.Part != 0 && g.part == one.Part
 		})
 		switch {
-		case t.done(one.Target) != fsm.Never || !h.meets(h.rules.Clues[i].Closes, h.claim(t, &one, at), at):
+		case t.done(one.Target) != fsm.Never || !h.meets(h.rules.Clues[i].ClosesAt, h.claim(t, &one, at), at):
 		case !found && t.away(&h.rules.Clues[i]) == (one.Match == Arrived):
 			advancing = append(advancing, &one)
 		case one.Match == Arrived:
@@ -142,7 +142,7 @@ func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) view.Sub
 	return view.Submission{
 		Number: uint32(len(t.subs) + 1), Key: c.Key, At: at, Version: h.version,
 		Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player,
-		Ranked:    t.Kind != view.Test && h.meets(h.rules.Ends, h.claim(t, c, at), at),
+		Ranked:    t.Kind != view.Test && h.meets(h.rules.EndsAt, h.claim(t, c, at), at),
 		ClaimedAt: c.ClaimedAt, InGrace: h.claim(t, c, at) != 0,
 	}
 }

@@ -94,7 +94,7 @@ func (h *modelHunt) wasPossible(past *modelTeam, s modelOwnSolve) bool {
 	if h.rules.Clock.LatePer == 0 && !h.meets(h.limitAt(past, h.rules.Pauses), s.claimed, s.At) {
 		return false
 	}
-	if h.finished(past) && !s.afterFinish && s.clue != h.rules.Finish && h.finish(past.solved).At < s.At {
+	if h.finished(past) && !s.afterFinish && s.clue != h.rules.FinishClue && h.finish(past.solved).At < s.At {
 		return false
 	}
 	return h.wasUnlocked(past, s.clue, s.At)

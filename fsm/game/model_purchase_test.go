@@ -43,18 +43,18 @@ func (h *modelHunt) offeredAt(t *modelTeam, i int) fsm.Time {
 // cannotBuy reports whether an offered clue has closed or is too expensive.
 func (h *modelHunt) cannotBuy(t *modelTeam, i int) bool {
 	rule := h.rules.Clues[i]
-	return h.offeredAt(t, i) <= *h.now && (!h.meets(rule.Closes, 0, *h.now) || h.balance(t) < int64(rule.KeyCost))
+	return h.offeredAt(t, i) <= *h.now && (!h.meets(rule.ClosesAt, 0, *h.now) || h.balance(t) < int64(rule.KeyCost))
 }
 
 // listOffer adds a locked clue to a view if it is offered, and returns when that changes.
 func (h *modelHunt) listOffer(t *modelTeam, i int, shown *view.Team) fsm.Time {
 	rule := h.rules.Clues[i]
 	from := h.offeredAt(t, i)
-	if from > *h.now || !h.meets(rule.Closes, 0, *h.now) {
+	if from > *h.now || !h.meets(rule.ClosesAt, 0, *h.now) {
 		return from
 	}
-	shown.Keys.Offers = append(shown.Keys.Offers, view.Offer{Clue: rule.ID, Cost: rule.KeyCost, From: from})
-	return rule.Closes
+	shown.Keys.Offers = append(shown.Keys.Offers, view.Offer{Clue: rule.ID, Cost: uint32(rule.KeyCost), From: from})
+	return rule.ClosesAt
 }
 
 func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
@@ -68,12 +68,12 @@ func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
 	case i >= 0 && h.open(t, i):
 	case i < 0 || h.offeredAt(t, i) > now:
 		return rejected(fsm.ClueLocked)
-	case !h.meets(h.rules.Clues[i].Closes, 0, now):
+	case !h.meets(h.rules.Clues[i].ClosesAt, 0, now):
 		return rejected(fsm.ClueClosed)
 	case h.cannotBuy(t, i):
 		return rejected(NotEnoughKeys)
 	default:
-		result.KeyCost = h.rules.Clues[i].KeyCost
+		result.KeyCost = uint32(h.rules.Clues[i].KeyCost)
 		entry := view.Entry{At: now, Type: "purchase", Clue: c.Clue, Value: int64(result.KeyCost)}
 		t.purchases = append(t.purchases, entry)
 		t.record(entry)
@@ -90,7 +90,7 @@ func (g *generator) purchase(e partition.Envelope) Command {
 func (g *generator) addKeys(r *rules.Hunt) {
 	r.StartKeys = uint32(g.pick(5))
 	for i := range r.Clues {
-		r.Clues[i].KeyCost = uint32(g.pick(3))
-		r.Clues[i].GivesKeys = uint32(g.pick(3))
+		r.Clues[i].KeyCost = g.pick(3)
+		r.Clues[i].GivesKeys = g.pick(3)
 	}
 }

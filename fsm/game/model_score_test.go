@@ -81,7 +81,7 @@ func (t *modelTeam) priced(
 			c.dueAt = solve.At
 		}
 		switch hint := rules.FindHint(rule.Hints, c.hint); {
-		case c.kind == "hint" && !(&modelHunt{rules: v.Hunt}).meets(rule.Closes, 1, c.at):
+		case c.kind == "hint" && !(&modelHunt{rules: v.Hunt}).meets(rule.ClosesAt, 1, c.at):
 			continue
 		case c.kind == "hint" && hint != nil:
 			c.cost = hint.Cost
@@ -102,8 +102,8 @@ func (t *modelTeam) priced(
 
 // within reports whether an event of t lies within the schedule of r.
 func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
-	started := at >= r.Starts || t.StartsAt != 0 && at >= t.StartsAt
-	return started && (&modelHunt{rules: r}).meets(r.Ends, claimed, at)
+	started := at >= r.StartsAt || t.StartsAt != 0 && at >= t.StartsAt
+	return started && (&modelHunt{rules: r}).meets(r.EndsAt, claimed, at)
 }
 
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {

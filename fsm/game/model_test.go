@@ -249,7 +249,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	if c.Public && !h.rules.Registration {
 		return rejected(fsm.Forbidden)
 	}
-	if r := h.rules; c.Public && (r.State == rules.Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
+	if r := h.rules; c.Public && (r.State == rules.Closed || r.EndsAt != 0 && now >= r.EndsAt && !r.UnrankedAfterEnd) {
 		return rejected(fsm.HuntOver)
 	}
 	if !h.allowsDivision(c.Division) || h.declared(c.Categories) != c.Categories {
@@ -407,7 +407,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule(), r.Pauses), fsm.Cooldown},
 		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
 		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
-		{unsolved && (t.skips[target.ID] != nil || !h.meets(target.Closes, h.claim(t, c, at), at)), fsm.ClueClosed},
+		{unsolved && (t.skips[target.ID] != nil || !h.meets(target.ClosesAt, h.claim(t, c, at), at)), fsm.ClueClosed},
 		{t.away(target) && !triesToArrive(c, target), fsm.NotArrived},
 		{!t.away(target) && triesToArrive(c, target), fsm.Internal},
 		{unsolved && target.Limit > 0 && t.attempts(target.ID) >= t.limit(target), fsm.AttemptsExhausted},
@@ -550,7 +550,7 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 		if s.Ranked {
 			v.LastSolve = max(v.LastSolve, s.At)
 			present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == clue })
-			if present && clue == h.rules.Finish {
+			if present && clue == h.rules.FinishClue {
 				v.FinishedAt = h.finishTime(t.now().solved)
 			}
 		}
@@ -574,7 +574,7 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 		v.Rank[1+i] = map[rules.Criterion]int64{
 			rules.ByPoints:    -v.Score,
 			rules.BySolves:    -int64(v.Solves),
-			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.Starts)),
+			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.StartsAt)),
 			rules.ByLastSolve: orLast(lastTimed, toLastSolve),
 			rules.ByLastScore: orLast(lastScore, toLastScore),
 			rules.ByElapsed:   elapsedKey,

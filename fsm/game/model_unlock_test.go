@@ -49,8 +49,8 @@ func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 			h.versions[i].pauses = h.rules.Pauses
 		}
 		postponed := *v.Hunt
-		if compiled.Starts > now {
-			postponed.Starts, h.versions[i].Hunt = compiled.Starts, &postponed
+		if compiled.StartsAt > now {
+			postponed.StartsAt, h.versions[i].Hunt = compiled.StartsAt, &postponed
 		}
 	}
 	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points, nil})
@@ -220,7 +220,7 @@ func routeOf(r *rules.Hunt, round string) rules.Route {
 // roundOf returns the indexes of a round's clues, with the finish clue separately.
 func roundOf(r *rules.Hunt, round string) (stations, finish []int) {
 	for i, c := range r.Clues {
-		if c.Round == round && c.ID == r.Finish {
+		if c.Round == round && c.ID == r.FinishClue {
 			finish = []int{i}
 		} else if c.Round == round {
 			stations = append(stations, i)
@@ -267,11 +267,11 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 	for _, j := range order[:max(slices.Index(order, i), 0)] {
 		c := &r.Clues[j]
 		passed := t.inDivision(c.ID) && min(t.done(c.ID), cmp.Or(t.firstPhoto[c.ID], fsm.Never)) <= at
-		if !passed && (c.Closes == 0 || at < c.Closes) {
+		if !passed && (c.ClosesAt == 0 || at < c.ClosesAt) {
 			pending++
 		}
 	}
-	return pending == 0 || pending < routeOf(r, r.Clues[i].Round).Open && r.Clues[i].ID != r.Finish
+	return pending == 0 || pending < routeOf(r, r.Clues[i].Round).Open && r.Clues[i].ID != r.FinishClue
 }
 
 // listClues sets the Clues, Route and NextChange of a view.
@@ -298,8 +298,8 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
 	}
-	if r := h.rules; r.FinishRequired && r.Ends != 0 && shown.FinishedAt == 0 {
-		changes = append(changes, timer(r.Pauses, r.Ends, r.Clock.Grace))
+	if r := h.rules; r.FinishRequired && r.EndsAt != 0 && shown.FinishedAt == 0 {
+		changes = append(changes, timer(r.Pauses, r.EndsAt, r.Clock.Grace))
 	}
 	if r := h.rules; h.finished(t) && r.Clock.Grace != 0 && r.State != rules.Closed {
 		end := timer(r.Pauses, h.finish(t.solved).At, r.Clock.Grace)
@@ -314,15 +314,15 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 }
 
 // viewSkip adds closing and skipping to a clue's view. It reports whether no answer can count.
-func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now fsm.Time) (useless bool) {
-	c.ClosesAt, c.Closed, c.Skipped = rule.Closes, !h.meets(rule.Closes, 0, now), t.skips[rule.ID] != nil
+func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.UnlockedClue, now fsm.Time) (useless bool) {
+	c.ClosesAt, c.Closed, c.Skipped = rule.ClosesAt, !h.meets(rule.ClosesAt, 0, now), t.skips[rule.ID] != nil
 	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == fsm.Never {
 		c.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty),
 			AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
 		}
 	}
-	return t.done(rule.ID) != fsm.Never || !h.meets(rule.Closes, 1, now)
+	return t.done(rule.ID) != fsm.Never || !h.meets(rule.ClosesAt, 1, now)
 }
 
 type modelSkip struct{ at fsm.Time }
@@ -363,7 +363,7 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 				locked = append(locked, j)
 			}
 		}
-		if t.Kind != view.Test && h.meets(r.Ends, 0, now) {
+		if t.Kind != view.Test && h.meets(r.EndsAt, 0, now) {
 			result.Cost, result.Penalty = clue.Skip.Cost, clue.Skip.Penalty
 		}
 		t.skips[c.Clue] = &modelSkip{now}
@@ -416,7 +416,7 @@ func (g *generator) addRoutes(r *rules.Hunt) {
 		c := &r.Clues[i]
 		c.Round = [...]string{"", "", "east", "east", "west"}[g.pick(5)]
 		if g.one(15) {
-			c.Closes = g.now + state.Micros(g.seconds(150))
+			c.ClosesAt = g.now + state.Micros(g.seconds(150))
 		}
 		if c.Round == "east" || g.one(4) {
 			c.Skip = &rules.Skip{After: 20 * g.seconds(2), Cost: int64(g.pick(8)), Penalty: g.seconds(3)}
@@ -428,9 +428,9 @@ func (g *generator) addRoutes(r *rules.Hunt) {
 		}
 	}
 	if last := g.lastRules; last != nil && g.one(2) {
-		r.Starts = last.Starts
+		r.StartsAt = last.StartsAt
 		r.Clock = last.Clock
-		r.Finish = last.Finish
+		r.FinishClue = last.FinishClue
 		r.Routes = last.Routes
 		r.Clues = slices.Clone(last.Clues)
 		c := &r.Clues[g.pick(len(r.Clues))]

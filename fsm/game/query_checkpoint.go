@@ -127,7 +127,7 @@ func foundParts(h *hunt, t *state.Team) map[fsm.ClueID][]uint32 {
 
 // isMove reports whether a Fork applies commands of a kind.
 func isMove(kind partition.Kind) bool {
-	return kind == kindSubmit || kind == kindOf((*TakeHint)(nil)).number || kind == kindOf((*SkipClue)(nil)).number
+	return commands[kind] != nil && commands[kind].offline
 }
 
 // redactEvent removes what a team may not see. TestEveryTextIsRedactedOrShown fails if it misses a text.

@@ -37,7 +37,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 
 	x := &Export{Excerpt: Excerpt{Offset: q.Offset}, Len: uint32(t.Journal.Len()), Epoch: t.Epoch}
 	if q.Offset == 0 {
-		x.Files = slices.DeleteFunc(r.m.BlobsOwnedBy(r.scope.Hunt, q.Team), func(b partition.Blob) bool {
+		x.Files = slices.DeleteFunc(r.m.BlobsOfTeam(r.scope.Hunt, q.Team), func(b partition.Blob) bool {
 			return b.Expires != 0 // an upload that no submission has used
 		})
 	}

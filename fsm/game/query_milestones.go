@@ -23,13 +23,13 @@ func rewindCursor(k view.Cursor, r fsm.Rewind) view.Cursor {
 }
 
 func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, _ error) {
-	owned := r.m.Info().Range
+	local := r.m.Info().Range
 	now := r.logTime()
 
 	// There is a page for each cursor whose slots overlap the partition's.
 	for _, c := range q.Cursors {
-		first := max(c.Slots.First, owned.First)
-		last := min(c.Slots.Last, owned.Last)
+		first := max(c.Slots.First, local.First)
+		last := min(c.Slots.Last, local.Last)
 		if first <= last {
 			pages = append(pages, view.Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
 		}
@@ -75,7 +75,7 @@ func (h *hunt) describeMilestone(k view.Cursor) view.Milestone {
 	if e := find[*solved](rec); e != nil {
 		m.Clue = h.ClueID(e.clue)
 		m.SolvedAt = rec.at - e.age
-		m.Finish = m.Clue == h.Rules.Finish
+		m.Finish = m.Clue == h.Rules.FinishClue
 	}
 	return m
 }

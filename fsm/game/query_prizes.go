@@ -10,16 +10,16 @@ import (
 )
 
 func (r Reader) GetLedger(q view.GetLedger) (*view.Ledger, error) {
-	owner := rules.PrizeOwner(q.Prize)
-	if err := r.m.CheckOwner(r.scope.Hunt, owner); err != nil {
+	ledgerID := rules.LedgerID(q.Prize)
+	if err := r.m.CheckTeam(r.scope.Hunt, ledgerID); err != nil {
 		return nil, err
 	}
 	if r.hunt == nil {
 		return new(view.Ledger), nil
 	}
 
-	l := r.hunt.ledgerOf(owner)
-	out := r.hunt.viewLedger(owner)
+	l := r.hunt.ledgerOf(ledgerID)
+	out := r.hunt.viewLedger(ledgerID)
 	add := func(number uint32) bool {
 		if number != q.After && len(out.Winners) < q.Limit {
 			w, _ := l.winners.Get(number)
@@ -165,14 +165,15 @@ func (r Reader) GetTeamNames(q view.GetTeamNames) ([]string, error) {
 type PrizeWork struct {
 	Prize   string
 	Version uint64 // of the installed rules
-	Ready   int    // the claims of the partition's teams that wait for nothing
-	// Unjudged is the number of its claims that wait for a judge. It is 0 unless there is other work.
+	Ready   int    // the number of the partition's claims that the ledger can decide now
+	// Unjudged is the number of the partition's claims that wait for a judge. These alone are no work, but a change of
+	// their number can let a ready claim through.
 	Unjudged int
 
-	// These are set only in the owner's partition.
+	// These are set only in the partition that has the prize's ledger.
 	Undelivered  bool
 	Unreconciled bool
-	FencedAt     fsm.Time // 0 unless Version is fenced
+	FencedAt     fsm.Time // when Version was fenced, or 0
 	// ForgetBefore, unless it is 0, is the time of the last win whose address must now be erased.
 	ForgetBefore fsm.Time
 }
@@ -187,8 +188,8 @@ func (r Reader) PrizeWork(now fsm.Time) (list []PrizeWork) {
 	for i, p := range h.Rules.Prizes {
 		ready, unjudged := h.CountPending(i)
 		work := PrizeWork{Ready: ready}
-		if owner := rules.PrizeOwner(p.ID); r.m.CheckOwner(r.scope.Hunt, owner) == nil {
-			l := h.ledgerOf(owner)
+		if ledgerID := rules.LedgerID(p.ID); r.m.CheckTeam(r.scope.Hunt, ledgerID) == nil {
+			l := h.ledgerOf(ledgerID)
 			work.Undelivered = l.undelivered.Len() > 0
 			work.Unreconciled = l.Reconciled < h.Rules.Recovered
 			work.ForgetBefore = l.expiredAddresses(h.Rules.Retain, now)

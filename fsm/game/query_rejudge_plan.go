@@ -9,19 +9,20 @@ import (
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
 )
 
-// PlanRejudges is the query that plays the teams' recorded guesses again under the installed rules. Its result has the
-// commands that would change something. Once they have been sent, in any order, the same query finds none.
+// PlanRejudges is the query that replays the teams' recorded guesses, in order, under the installed rules. Its result
+// has the Rejudge commands that would change something. Once those commands have been sent, in any order, the same
+// query returns an empty plan.
 //
-// Each command of Teams lists in Right all guesses that match one clue, whether or not they count, and in Wrong the
-// accepted ones that no longer match. The replay decides which of the former count: a code counts for one clue, and
-// only while that is unlocked and the team's clock runs. A scan may instead be the arrival at a clue. Arrivals that the
-// replay finds decide which scans count, but are not recorded.
+// The caller has matched the guesses. Each command in Teams lists in Right all guesses that match one clue, and in
+// Wrong the accepted guesses that no longer match. But a guess that matches need not count, and that is what the replay
+// decides. A code counts for one clue, and only while that clue is unlocked and the team's clock runs. The scan of a
+// station may instead be the arrival at a clue. The replay uses such arrivals to decide which scans count, but does not
+// record them.
 //
-// Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or those of
-// its time say so. With Revoke and for all clues, only the installed rules decide.
+// Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or the
+// rules of that time unlock it. With Revoke and without a Clue, the replay is strict: only the installed rules decide.
 //
 // The query fails with TooLarge if a team's replay exceeds state.MaxWork.
 type PlanRejudges struct {
@@ -68,7 +69,7 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 type guessReplay struct {
 	*replay
 	query  *PlanRejudges
-	actual *state.Team // as it is now
+	actual *state.Team // the team as it is now; replay.team is the team as the replay rebuilds it
 
 	// strict means that an accepted guess must have been possible under the installed rules.
 	strict  bool
@@ -80,7 +81,7 @@ type guessReplay struct {
 	arrivals map[uint32][]int // by journal position: the clues whose station it scans, as positions in the rules
 	arrived  map[int]bool     // by position in the rules: the arrivals so far
 
-	guesses []uint32              // the journal positions that have uses or arrivals
+	guesses []uint32              // the journal positions of the guesses to replay
 	uses    map[uint32][]guessUse // by journal position
 	clues   []*replayedClue       // by position in the rules; nil for a clue that no guess may count for
 
@@ -91,15 +92,15 @@ type guessReplay struct {
 type guessUse struct {
 	clue     int // position in the rules
 	part     uint32
-	right    bool // it matches under the installed rules
-	accepted bool // it counts for the clue now
-	wrong    bool // it is accepted, and known not to match
+	right    bool // the guess matches under the installed rules
+	accepted bool // the guess counts for the clue now
+	wrong    bool // the guess is accepted, but known not to match
 }
 
 // replayedClue is what the replay has found for one clue.
 type replayedClue struct {
-	counted  map[uint32]bool // journal positions
-	right    []RightGuess    // those of them that match
+	counted  map[uint32]bool // the journal positions of the guesses that count
+	right    []RightGuess    // the counted guesses that match the installed answers
 	parts    []uint32
 	complete bool
 }
@@ -118,14 +119,11 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 		mistakes:      map[uint32][]uint64{},
 		clues:         make([]*replayedClue, len(h.Numbers)),
 	}
-	g.team.Wrong = slices.Clone(t.Wrong) // see count
+	g.team.Wrong = slices.Clone(t.Wrong) // count excuses wrong answers in place
 	g.work += t.Journal.Len() + len(h.Numbers)
 
-	byStaff := []partition.Kind{
-		kindOf((*Adjust)(nil)).number, kindOf((*Undo)(nil)).number, kindOf((*Decide)(nil)).number,
-	}
 	for seq := t.Journal.Len(); seq > 0 && g.strict && g.lastDecision == 0; seq-- {
-		if slices.Contains(byStaff, t.Journal.At(seq-1).Kind) {
+		if commands[t.Journal.At(seq-1).Kind].staffDecision {
 			g.lastDecision = uint32(seq)
 		}
 	}
@@ -162,7 +160,8 @@ func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudg
 		g.play(seq, e, timing)
 		g.spendAttempt(seq, e, timing)
 
-		// As in withArrivals, a scan serves all open clues of its station, also those that it has just unlocked.
+		// As in withArrivals, a scan is the arrival at all open clues of its station, including a clue that the same
+		// scan has just unlocked.
 		for _, i := range g.arrivals[seq] {
 			g.arrived[i] = g.arrived[i] || g.awaitsArrival(i, seq, timing)
 		}
@@ -178,11 +177,13 @@ func (g *guessReplay) isAway(i int, seq uint32) bool {
 	p := g.actual.Progress(g.h.Numbers[i])
 	rule := &g.h.Rules.Clues[i]
 
-	// Accepted guesses do not show that the team had the task. An earlier rejudge may have accepted them after an
-	// arrival that it did not record.
+	// Team.Away takes an accepted guess for proof of an arrival. Here it is no proof: an earlier rejudge may have
+	// accepted the guess after an arrival that it did not record.
 	p.Solved = false
 	p.Accepted = state.AcceptancesOf(nil)
-	return rule.Arrive != rules.NoArrival && !g.arrived[i] && (g.actual.Away(rule, &p) || seq <= p.Arrival)
+
+	awaitsReplayedArrival := rule.Arrive != rules.NoArrival && !g.arrived[i]
+	return awaitsReplayedArrival && (g.actual.Away(rule, &p) || seq <= p.Arrival)
 }
 
 // awaitsArrival reports whether a scan of the station of clue i of the rules would have been the arrival there.
@@ -190,12 +191,12 @@ func (g *guessReplay) awaitsArrival(i int, seq uint32, timing state.Timing) bool
 	p := g.actual.Progress(g.h.Numbers[i])
 	played := timing.Played()
 	done := g.solvedAt(p.Clue) <= played || p.Skipped && p.SkippedAt < played
-	closed := g.h.Missed(g.h.Rules.Clues[i].Closes, timing.GraceClaim, timing.Counted())
+	closed := g.h.Missed(g.h.Rules.Clues[i].ClosesAt, timing.GraceClaim, timing.Counted())
 	return !done && !closed && g.isAway(i, seq) && g.wasUnlocked(i, played, !g.strict)
 }
 
-// findUses lists the clues that each guess has been accepted for or matches, in the order of the rules. It leaves out
-// the clues that the team's division lacks, which keep their state.
+// findUses fills g.uses: for each guess, the clues that it matches or has been accepted for, in the order of the rules.
+// It leaves out the clues that the team's division lacks, so those clues keep their state.
 func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 	byClue := map[int]*Rejudge{}
 	for j := range matched {
@@ -219,6 +220,7 @@ func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 		g.clues[i] = &replayedClue{counted: map[uint32]bool{}}
 		g.work += len(g.actual.Suspended()) / 4
 
+		// First come the guesses that match the clue, and then the accepted guesses that do not.
 		suspended := g.actual.SuspendedGuesses(p)
 		isAccepted := func(seq uint32) bool { return p.HasAccepted(seq) && !suspended[seq] }
 		isRight := map[uint32]bool{}
@@ -249,10 +251,11 @@ func (g *guessReplay) addUse(seq uint32, use guessUse) {
 func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 	played := timing.Played()
 
-	// A code that stays accepted is used up, unless an earlier guess has made it unnecessary. If it no longer matches
-	// that clue, as when two codes were swapped, it also counts for the one that it matches.
-	taken := false
-	used := false
+	// First count the guess for each clue that keeps it in any case. That uses a code up, with two exceptions. An
+	// earlier guess may have solved the clue, so that the code was not needed. Or the code no longer matches that clue,
+	// as when an organizer has swapped two codes; it then also counts for the clue that it matches now.
+	taken := false // some clue has the guess as a matching answer, or as its arrival
+	used := false  // and that clue needed it
 	for _, use := range g.uses[seq] {
 		if g.stays(use, e) {
 			taken = taken || use.right
@@ -264,8 +267,8 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 		return
 	}
 
-	// As in resolveClue, a code counts for the first clue that needs it, as its answer or as the arrival. If none does,
-	// it may still have been played before a teammate's solve, which the clue's command finds out.
+	// As in resolveClue, a code counts for the first clue that needs it, either as its answer or as the arrival. The
+	// search for an answer therefore ends at the first clue that awaits the arrival.
 	firstArrival := len(g.clues)
 	for _, i := range g.arrivals[seq] {
 		if i < firstArrival && g.awaitsArrival(i, seq, timing) {
@@ -274,6 +277,8 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 		}
 	}
 
+	// If no clue needs the guess, it is given to a clue that is already solved, preferably a clue that has accepted it.
+	// The guess may have been played offline before a teammate's solve, and that clue's Rejudge then moves the solve.
 	var spare *guessUse
 	for j, use := range g.uses[seq] {
 		if use.clue > firstArrival {
@@ -296,19 +301,21 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 	}
 }
 
-// stays reports whether an accepted guess counts whatever the replay finds. Photos are for staff to revoke, and what
-// was erased cannot be judged again.
+// stays reports whether an accepted guess keeps counting, whatever the replay finds.
 func (g *guessReplay) stays(use guessUse, e *submitted) bool {
-	return use.accepted && (e.isForStaff() || e.erased || !g.strict && !(g.query.Revoke && use.wrong))
+	cannotBeMatched := e.isForStaff() || e.erased // only staff revoke a photo, and an erased guess has no text
+	mayBeRevoked := g.strict || g.query.Revoke && use.wrong
+	return use.accepted && (cannotBeMatched || !mayBeRevoked)
 }
 
 // isNeeded reports whether a guess would bring the team closer to solving a clue.
 func (g *guessReplay) isNeeded(use guessUse, e *submitted, played fsm.Time) bool {
 	found := g.clues[use.clue]
 	parts := &g.h.Rules.Clues[use.clue].Parts
-	if found.complete || g.solvedAt(g.h.Numbers[use.clue]) <= played { // the latter by staff
+	if found.complete || g.solvedAt(g.h.Numbers[use.clue]) <= played { // staff may have granted the solve
 		return false
 	}
+
 	isNewPart := slices.Contains(parts.IDs, use.part) && !slices.Contains(found.parts, use.part)
 	return parts.Needed == 0 || isNewPart || e.isForStaff() && use.part == 0
 }
@@ -321,17 +328,18 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 	played := timing.Played()
 
 	revokedByStaff := seq < g.decisions[p.Clue].unsolvedAt
-	closed := h.Missed(rule.Closes, timing.GraceClaim, timing.Counted())
-	// What a team sends after a solve uses no attempt. If that solve was a wrong answer to a quiz question, the team
-	// must not get the points for having tried the other choices afterwards.
+	closed := h.Missed(rule.ClosesAt, timing.GraceClaim, timing.Counted())
+	// A guess at a solved clue uses no attempt. If the rejudge finds that the solve was a wrong answer to a quiz
+	// question, the team must not get the points for having tried the other choices afterwards.
 	afterLastAttempt := e.verdict == view.VerdictAlreadySolved && g.wasSpentBefore(p.Clue, seq)
 	if revokedByStaff || closed || afterLastAttempt || !g.wasPlaying(p.Clue, timing) {
 		return false
 	}
 
-	// A code without a clue is recorded whatever the state of its clue. Any other guess shows that the team had the
-	// clue, under the rules and in the division of that time.
-	if e.clue != p.Clue && !use.accepted {
+	// A code without a clue is recorded whatever the state of its clue, so the replay must check that the team had the
+	// clue. Any other guess was recorded only because the team had the clue, under the rules and in the division of
+	// that time. That suffices unless the replay is strict, or the team was then on another course.
+	if newForClue := e.clue != p.Clue && !use.accepted; newForClue {
 		if g.isAway(use.clue, seq) || p.Skipped && p.SkippedAt < played {
 			return false
 		}
@@ -342,12 +350,12 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 		return true
 	}
 
-	// Staff may have taken away what had unlocked the clue, such as a photo that counted until it was rejected. They
-	// have left the later solves, and so does a rejudge.
+	// The clue was locked in the replay. But staff may have taken away what had unlocked it, such as a photo that
+	// counted until a judge rejected it. That decision left the team's later solves in place, and so does a rejudge.
 	return use.accepted && seq < g.lastDecision && !g.actualUnlocks.ReachedBy(use.clue, played)
 }
 
-// count lets a guess count for a clue, and solves that once it is complete.
+// count lets a guess count for a clue, and solves the clue in the replay once it is complete.
 func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.Time) {
 	n := g.h.Numbers[use.clue]
 	found := g.clues[use.clue]
@@ -362,8 +370,8 @@ func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.T
 		found.parts = append(found.parts, use.part)
 	}
 
-	// A guess that does not match may be a part of an earlier version of the clue. It solves nothing, unless the
-	// clue's solve rests on it.
+	// A guess that counts without matching may be a part of an earlier version of the clue. Such a guess solves
+	// nothing, unless the team's present solve rests on it.
 	whole := parts.Needed == 0 || e.isForStaff() && use.part == 0
 	completes := whole && (use.right || was.Solved) || !whole && len(found.parts) >= int(parts.Needed)
 	revokes := g.query.Revoke && g.mayChange(use.clue)
@@ -380,6 +388,7 @@ func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.T
 	}
 }
 
+// mayChange reports whether the query covers clue i of the rules.
 func (g *guessReplay) mayChange(i int) bool {
 	return cmp.Or(g.query.Clue, g.h.Rules.Clues[i].ID) == g.h.Rules.Clues[i].ID
 }
@@ -424,13 +433,14 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 		}
 	}
 
-	// If the rejudge is interrupted, the team should not have a solve without the earlier ones that led to it.
+	// If the rejudge is interrupted, the team should not have a solve without the earlier solves that led to it.
 	slices.SortStableFunc(plan, func(a, b PlannedRejudge) int { return cmp.Compare(a.Change.At, b.Change.At) })
 	return plan, nil
 }
 
-// isConfirmed reports whether the replay has found for clue i of the rules what is true of most: the one guess that has
-// solved it still does, and nothing else counts. Its command would then have no effect.
+// isConfirmed reports whether the replay has only confirmed the solve of clue i of the rules: one guess solved the
+// clue, that guess still counts, and no other guess does. That is the usual case, in which the clue's command would
+// have no effect and need not be evaluated.
 func (g *guessReplay) isConfirmed(i int) bool {
 	was := g.actual.Progress(g.h.Numbers[i])
 	guess := was.Accepted.Last()

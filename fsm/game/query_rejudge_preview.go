@@ -9,7 +9,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// TeamRejudges are the commands of one team, at most one per clue and without their envelopes.
+// TeamRejudges holds the Rejudge commands for one team, without their envelopes. A clue has at most one command.
 type TeamRejudges struct {
 	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	Clues []Rejudge  `cbor:"2,keyasint,omitempty"`
@@ -32,10 +32,10 @@ func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
 	return nil
 }
 
-// PreviewRejudges is the query for the changes that commands would make. Sending the command of each
-// change, in this order, makes them, and leaves none that would have an effect.
+// PreviewRejudges is the query for the changes that Rejudge commands would make. The caller makes the changes by
+// sending the command of each change, in the order of the result. No command has an effect after that.
 //
-// It is used until the cluster has the feature level of PlanRejudges.
+// The query is used only while the cluster is below the feature level of PlanRejudges.
 type PreviewRejudges struct {
 	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
 	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
@@ -67,9 +67,11 @@ func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, e
 	return changes, nil
 }
 
-// previewTeam applies the commands to copies of t. A solve can unlock a clue early enough for a
-// code that was sent without a clue, so the commands with such codes come last, and are evaluated
-// again after each change.
+// previewTeam applies the commands to copies of t, and returns their changes.
+//
+// Commands can depend on each other. For example, a team scanned the code of clue B while B was locked. If a rejudge
+// moves the solve of clue A to before that scan, B was unlocked in time, and the scan counts. The commands with such
+// codes therefore come last, and are evaluated again after each change.
 func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes []view.ClueChange, _ *fsm.Error) {
 	var independent, dependent []*Rejudge
 	for i := range cmds {
@@ -110,7 +112,7 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 	return changes, nil
 }
 
-// hasForeignCode reports whether a right guess was recorded for no clue, or for another one.
+// hasForeignCode reports whether a right guess was recorded for no clue, or for another clue.
 func (cmd *Rejudge) hasForeignCode(t *state.Team, clue uint32) bool {
 	var d guessDecoder
 	return slices.ContainsFunc(cmd.Right, func(g RightGuess) bool {
@@ -135,7 +137,7 @@ func afterRejudge(h *hunt, t *state.Team, rec *record) *state.Team {
 	p.Ranked = false
 	p.Award = 0
 	if solve := find[*solved](rec); solve != nil {
-		p = solve.apply(&h.Scoring, t, p, rec.at)
+		p = solve.apply(&h.Ruleset, t, p, rec.at)
 	}
 	after.Clues.Set(p)
 	after.Totals = h.Total(&after, fsm.Never)

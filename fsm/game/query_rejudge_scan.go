@@ -43,7 +43,7 @@ func (r Reader) GetSpan(q view.GetSpan) (view.Span, error) {
 }
 
 func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
-	if q.Purpose != view.ScanWrong { // which does not depend on the partition's rules
+	if q.Purpose != view.ScanWrong { // a list of wrong answers does not depend on the partition's rules
 		if err := r.checkVersion(q.Version); err != nil {
 			return page, err
 		}
@@ -99,11 +99,15 @@ func chooseGuess(
 	e, at := d.decode(t, seq)
 	g = view.RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
 	forAnyClue := e.implicit && !e.withheld
-	if e.verdict == view.VerdictArrived && !(s.Arrivals && forAnyClue) || e.withheld && e.clue == state.NoClue {
+	unwantedArrival := e.verdict == view.VerdictArrived && !(s.Arrivals && forAnyClue)
+	withheldCode := e.withheld && e.clue == state.NoClue
+	if unwantedArrival || withheldCode {
 		return g, false
 	}
 
-	if forAnyClue { // it may be the code of any clue now, and a rejudge may have accepted it for any
+	// A code that was sent without a clue may match any clue now, and an earlier rejudge may have accepted it for any
+	// clue.
+	if forAnyClue {
 		for p := range t.Clues.All() {
 			addAcceptance(&g, h, p)
 		}
@@ -133,6 +137,7 @@ func chooseGuess(
 	}
 }
 
+// addAcceptance adds p's clue to g.AcceptedFor, if the guess counts for that clue and the hunt still has it.
 func addAcceptance(g *view.RecordedGuess, h *hunt, p state.Progress) {
 	if !p.HasAccepted(g.Seq) {
 		return

@@ -8,11 +8,14 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// A wrong answer to a quiz question unlocks what follows, so a replay plays those answers too. The usual case is a
-// question whose wrong choice was marked as right: the teams that chose it lose its points, but no later ones.
+// A quiz question is a clue that continues: the wrong answer that uses its last attempt spends the clue, and unlocks
+// what a solve would. A replay must therefore play wrong answers too.
+//
+// For example, an organizer has marked the wrong choice as right, and corrects that. The teams that chose it lose the
+// points of that question. But their answer now spends the question, so they keep the solves of the later questions.
 
-// prepareSpending adds the guesses at clues that continue to the replay. If only the installed rules decide, it also
-// forgets which clues the team has spent under earlier ones.
+// prepareSpending adds the guesses at quiz questions to the replay. In a strict replay, it also forgets which clues the
+// team has spent under earlier rules.
 func (g *guessReplay) prepareSpending() {
 	for _, n := range g.h.Numbers {
 		if p := g.team.Progress(n); g.strict && p.Spent != 0 {
@@ -34,13 +37,15 @@ func (g *guessReplay) prepareSpending() {
 	}
 }
 
-// continuingClue returns the position in the rules of a guess's clue, if that continues and the rejudge may change it.
+// continuingClue returns the position in the rules of a guess's clue, and whether that clue is a quiz question that the
+// rejudge may change.
 func (g *guessReplay) continuingClue(e *submitted) (int, bool) {
 	i, exists := g.h.Index[g.h.ClueID(e.clue)]
 	return i, exists && g.h.Rules.Clues[i].Continues && g.mayChange(i) && g.actual.Counts(e.clue)
 }
 
-// spendAttempt follows play. It counts a wrong answer to a clue that continues, and spends the clue at its limit.
+// spendAttempt is called after play. It counts a wrong answer to a quiz question, and spends the question at its limit
+// of attempts.
 func (g *guessReplay) spendAttempt(seq uint32, e *submitted, timing state.Timing) {
 	i, continues := g.continuingClue(e)
 	played := timing.Played()
@@ -48,13 +53,15 @@ func (g *guessReplay) spendAttempt(seq uint32, e *submitted, timing state.Timing
 		return
 	}
 
-	// As in wasPossible, what staff have taken away since does not undo the team's later play.
+	// A strict replay ignores an answer to a locked question. As in wasPossible, the exception is a question that is
+	// locked only because staff have since taken away what had unlocked it.
 	lockedByStaff := seq < g.lastDecision && !g.actualUnlocks.ReachedBy(i, played)
 	if g.strict && !g.wasUnlocked(i, played, false) && !lockedByStaff {
 		return
 	}
 
-	// A repetition uses no attempt. The verdict incorrect shows that the guess was none.
+	// A repeated answer uses no attempt. A guess with the verdict incorrect was no repetition, or it would have been a
+	// duplicate.
 	earlier := g.mistakes[e.clue]
 	g.work += len(earlier) / 16
 	if e.verdict != view.VerdictIncorrect && slices.Contains(earlier, e.digest) {
@@ -82,8 +89,8 @@ func (g *guessReplay) isMistake(i int, seq uint32, e *submitted) bool {
 	case view.VerdictIncorrect:
 		return true
 	case view.VerdictCorrect, view.VerdictPartial, view.VerdictAlreadySolved:
-		// It does not match any longer. A scan of another station is no answer to the clue, and what was erased or is
-		// for staff has not been matched again.
+		// The guess was not judged wrong, but no longer matches. It is still no mistake if it was the scan of another
+		// station, which is no answer to this clue. Nor is a photo or an erased guess, which was not matched again.
 		return !e.implicit && !e.erased && !e.isForStaff()
 	default:
 		return false

@@ -14,10 +14,10 @@ import (
 )
 
 // viewClue returns what t sees of clue i of the rules, which it has unlocked.
-func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.Clue {
+func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.UnlockedClue {
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
-	v := view.Clue{
+	v := view.UnlockedClue{
 		ID:            rule.ID,
 		Attempts:      p.Attempts,
 		Limit:         state.AttemptLimit(rule, p),
@@ -25,11 +25,11 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		Ranked:        p.Ranked,
 		UnlockedAt:    unlockedAt,
 		NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
-		ClosesAt:      rule.Closes,
-		Closed:        h.Missed(rule.Closes, 0, now),
+		ClosesAt:      rule.ClosesAt,
+		Closed:        h.Missed(rule.ClosesAt, 0, now),
 		Skipped:       p.Skipped,
 		Spent:         p.Spent != 0 && !p.Solved,
-		GivesKeys:     rule.GivesKeys,
+		GivesKeys:     uint32(rule.GivesKeys),
 	}
 	if skip := h.SkipTerms(rule, p); skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
@@ -91,7 +91,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		expect(at)
 		if at > logTime { // the clue is locked, but may be for sale
 			offer := u.Offer(i)
-			switch closes := h.Rules.Clues[i].Closes; {
+			switch closes := h.Rules.Clues[i].ClosesAt; {
 			case offer.From > logTime:
 				expect(offer.From)
 				remaining = remaining || h.DivisionHas(u.T, uint16(h.Numbers[i]))
@@ -107,14 +107,14 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
 		remaining = remaining || !clue.Done() && !clue.Closed
-		finishSpent = finishSpent || clue.Spent && clue.ID == h.Rules.Finish
+		finishSpent = finishSpent || clue.Spent && clue.ID == h.Rules.FinishClue
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
 	}
 
-	shown.Complete = shown.Clock.Finished || finishSpent || h.Rules.Finish == "" && played && !remaining
+	shown.Complete = shown.Clock.Finished || finishSpent || h.Rules.FinishClue == "" && played && !remaining
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
 		expect(h.Scoring.GraceEnds)
 	}
@@ -130,7 +130,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 const maxAcceptedText = 256
 
 // viewGuesses adds the team's parts, accepted guesses and pending photo to v.
-func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress) {
+func viewGuesses(t *state.Team, v *view.UnlockedClue, rule *rules.Clue, p state.Progress) {
 	v.Pending = p.Pending != 0 && !p.Solved
 	v.Unjudged = p.Solved && t.Unjudged(p) != nil
 	v.Found = state.PartsFound(&rule.Parts, p)

@@ -64,10 +64,10 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 }
 
 func (r Reader) GetBlob(q view.GetBlob) (found []partition.Blob, _ error) {
-	if b, ok := r.m.Blob(r.scope.Hunt, q.Owner, q.Hash); ok {
+	if b, ok := r.m.Blob(r.scope.Hunt, q.Team, q.Hash); ok {
 		found = append(found, b)
 	}
-	return found, r.m.CheckOwner(r.scope.Hunt, q.Owner)
+	return found, r.m.CheckTeam(r.scope.Hunt, q.Team)
 }
 
 func (r Reader) GetHuntBlobs(q view.GetHuntBlobs) (found []partition.Blob, _ error) {
@@ -76,7 +76,7 @@ func (r Reader) GetHuntBlobs(q view.GetHuntBlobs) (found []partition.Blob, _ err
 			found = append(found, b)
 		}
 	}
-	return found, r.m.CheckOwner(r.scope.Hunt, "")
+	return found, r.m.CheckTeam(r.scope.Hunt, "")
 }
 
 func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {

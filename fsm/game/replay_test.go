@@ -34,10 +34,12 @@ type courseGuess struct {
 func (g *generator) course() course {
 	const clues = 6
 	r := &rules.Hunt{
-		Ranking:   []rules.Criterion{rules.ByPoints, rules.ByElapsed, rules.ByLastSolve},
-		Divisions: []rules.Division{{ID: "north", Rounds: []string{"east"}}, {ID: "south", Rounds: []string{"west"}}},
-		Clock:     rules.Clock{Enabled: g.one(2)},
-		Finish:    "clue-5",
+		Ranking: []rules.Criterion{rules.ByPoints, rules.ByElapsed, rules.ByLastSolve},
+		Divisions: []rules.Division{
+			{ID: "north", Rounds: []string{"east"}}, {ID: "south", Rounds: []string{"west"}},
+		},
+		Clock:        rules.Clock{Enabled: g.one(2)},
+		HuntSettings: rules.HuntSettings{FinishClue: "clue-5"},
 	}
 	for i := range r.Divisions {
 		if g.one(4) {
@@ -53,14 +55,14 @@ func (g *generator) course() course {
 	tr := course{rules: r}
 	for i := range clues {
 		c := rules.Clue{
-			ID: fsm.ClueID("clue-" + strconv.Itoa(i)), Points: int64(5 * g.pick(4)),
+			ID: fsm.ClueID("clue-" + strconv.Itoa(i)), ClueSettings: rules.ClueSettings{Points: int64(5 * g.pick(4))},
 			Round: [...]string{"", "east", "east", "west"}[g.pick(4)],
 		}
 		if i > 0 && g.one(2) {
 			c.Unlock = g.cond(i, 1)
 		}
 		if g.one(10) {
-			c.Closes = epoch + fsm.Time(g.pick(40))*1_000_000
+			c.ClosesAt = epoch + fsm.Time(g.pick(40))*1_000_000
 		}
 		stations := g.shuffled(courseStations)[:1+g.pick(5)/4]
 		if len(stations) > 1 {

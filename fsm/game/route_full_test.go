@@ -47,13 +47,13 @@ func TestUnlocksAreKept(t *testing.T) {
 	checked := 0
 	for seed := range uint64(20) {
 		gen, m := newGenerator(seeded(seed), 1, 3, 400, 1_000), newMachine()
-		shown := map[fsm.TeamID][]view.Clue{}
+		shown := map[fsm.TeamID][]view.UnlockedClue{}
 		for range 600 {
 			now, op := gen.next()
 			if c, ok := op.(*partition.Command); ok && c.Kind == partition.KindInstallHunt {
 				compiled, _ := rules.Decode(installedRules(c))
 				compiled.State = rules.Open
-				compiled.Starts = min(compiled.Starts, m.LogTime())
+				compiled.StartsAt = min(compiled.StartsAt, m.LogTime())
 				compiled.Clock.TeamStart = false
 				compiled.Divisions = nil
 				c.Body = wire.Marshal(partition.Installation{Rules: compiled.Encode()})
@@ -87,7 +87,7 @@ func TestUnlocksAreKept(t *testing.T) {
 						t.Fatalf("seed %d: %T locked %s for %s", seed, op, c.ID, id)
 					}
 				}
-				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c view.Clue) bool {
+				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c view.UnlockedClue) bool {
 					return lists(shown[id], c.ID)
 				})...)
 			}
@@ -98,8 +98,8 @@ func TestUnlocksAreKept(t *testing.T) {
 	}
 }
 
-func lists(clues []view.Clue, id fsm.ClueID) bool {
-	return slices.ContainsFunc(clues, func(c view.Clue) bool { return c.ID == id })
+func lists(clues []view.UnlockedClue, id fsm.ClueID) bool {
+	return slices.ContainsFunc(clues, func(c view.UnlockedClue) bool { return c.ID == id })
 }
 
 func hasClue(m *machine, e *partition.Envelope, id fsm.ClueID) bool {

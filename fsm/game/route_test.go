@@ -18,7 +18,7 @@ import (
 // route reads a script's options for closing, skipping and routes.
 func (s *script) route(r *rules.Hunt, c *rules.Clue, w words) {
 	if v, ok := w.opt["closes"]; ok {
-		c.Closes = epoch + s.span(v)
+		c.ClosesAt = epoch + s.span(v)
 	}
 	if f := strings.Split(w.opt["skip"], "/"); len(f) == 3 {
 		c.Skip = &rules.Skip{After: s.duration(f[0]), Cost: int64(s.number(f[1])), Penalty: s.duration(f[2])}
@@ -83,8 +83,9 @@ func TestWilliamsIsBalanced(t *testing.T) {
 
 func spreadRules(stations ...int) *rules.Hunt {
 	r := &rules.Hunt{
-		Finish: "finish", Routes: []rules.Route{{Round: "r", Open: 1, Spread: true}},
-		Clues: []rules.Clue{{ID: "finish", Round: "r"}},
+		HuntSettings: rules.HuntSettings{FinishClue: "finish"},
+		Routes:       []rules.Route{{Round: "r", Open: 1, Spread: true}},
+		Clues:        []rules.Clue{{ID: "finish", Round: "r"}},
 	}
 	for _, n := range stations {
 		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("station-%d", n)), Round: "r"})

@@ -16,7 +16,7 @@ import (
 )
 
 func init() {
-	registerCommand[Adjust](commandKind{number: 21})
+	registerCommand[Adjust](commandKind{number: 21, staffDecision: true})
 	registerEvent[adjusted](eventKind{number: 10, name: "adjusted", command: new(Adjust)})
 }
 

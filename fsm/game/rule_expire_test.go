@@ -12,7 +12,7 @@ import (
 func retainForAnHour(t *testing.T, m *machine, ends fsm.Time) {
 	rules := tenClues()
 	rules.Retain = time.Hour
-	rules.Ends = ends
+	rules.EndsAt = ends
 	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, rules.Encode()))
 }
 

@@ -19,6 +19,7 @@ func init() {
 	registerCommand[TakeHint](commandKind{
 		number:     20,
 		player:     true,
+		offline:    true,
 		action:     "team.take_hint",
 		result:     new(view.HintResult),
 		rejections: []fsm.Kind{fsm.ClueLocked, HintNotAvailable, fsm.NotArrived, fsm.AttemptsExhausted},
@@ -162,7 +163,7 @@ func (cmd *TakeHint) isLate(h *hunt, t *state.Team, i int, claim timeClaim, timi
 	if h.level() < 3 || !claim.hasContact() || t.Kind == view.Test || claim.earliest() >= h.Deadline(t, cmd.Clue, now) {
 		return false
 	}
-	closed := h.Missed(h.Rules.Clues[i].Closes, timing.GraceClaim, timing.Counted())
+	closed := h.Missed(h.Rules.Clues[i].ClosesAt, timing.GraceClaim, timing.Counted())
 	if !closed && h.CheckTiming(t, timing, now) == nil {
 		return false
 	}
@@ -214,6 +215,14 @@ func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
 		Paid:     state.PriceOf(e.cost, e.penalty),
 		IfSolved: e.whileClosed,
 	}, !e.free
+}
+
+// changedClue implements repricingEvent. Only a hint that replaces another phone's purchase changes an earlier charge.
+func (e *hintTaken) changedClue() uint32 {
+	if !e.earlier {
+		return state.NoClue
+	}
+	return e.clue
 }
 
 func (e *hintTaken) rescore(l *scoreLedger, at fsm.Time) {

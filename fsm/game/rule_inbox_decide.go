@@ -19,7 +19,7 @@ import (
 // (Item.Counted), or is pending until a judge accepts it.
 
 func init() {
-	registerCommand[Decide](commandKind{number: 29})
+	registerCommand[Decide](commandKind{number: 29, staffDecision: true})
 	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), inbox: true})
 }
 

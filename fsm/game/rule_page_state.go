@@ -60,6 +60,7 @@ func (cmd *SetPageState) decide(h *hunt, t *state.Team, now fsm.Time) (record, *
 		return record{}, fsm.Errorf(fsm.Conflict, "the state has changed since that version; read it again")
 	}
 
+	rec.cellTags = TagPage
 	rec.cell = &partition.Cell{
 		Name: string(cmd.Clue),
 		Data: cmd.Data,

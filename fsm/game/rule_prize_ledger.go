@@ -22,29 +22,30 @@ func init() {
 	registerEvent[ledgerChanged](eventKind{number: 81, command: new(ClaimPrize)})
 }
 
-// prizeLedger is the fold of the journal of a prize's owner.
+// prizeLedger is the list of one prize's winners. It is derived from a journal, as a team is, which is stored under a
+// rules.LedgerID.
 //
-// Invariants, enforced by foldLedger:
+// Invariants, enforced by ledgerChanged.foldJournal:
 //
-//  1. A number belongs to one claimant forever, and a claimant has one number. The exception is an award that
-//     follows a revocation, which gives the claimant a higher one.
+//  1. A number belongs to one claimant forever, and a claimant has one number. The exception is a claimant to which
+//     staff award the prize again after a revocation: it gets a second, higher number.
 //  2. No number exceeds Issued, which never decreases.
 type prizeLedger struct {
 	view.PrizeStatus
 	winners     ordered.Map[uint32, view.Winner] // by number
-	numbers     map[fsm.TeamID][]uint32          // several if the id was used again
-	undelivered ordered.Set[uint32]
+	numbers     map[fsm.TeamID][]uint32          // a team has several if it won again, or if a new team reused its id
+	undelivered ordered.Set[uint32]              // the numbers of the entries that have changed since their delivery
 	fencedAt    fsm.Time
 
 	addressed ordered.Set[uint32] // the numbers of the winners that have an address
-	byAddress map[uint64]uint32   // how many those are, including revoked ones
+	byAddress map[uint64]uint32   // the wins of each address, including revoked wins
 
 	records, entries, bytes int // in the journal
 }
 
-// ledgerOf returns an empty ledger if the owner has none.
-func (h *hunt) ledgerOf(owner fsm.TeamID) *prizeLedger {
-	if l, ok := h.ledgers.Get(owner); ok {
+// ledgerOf returns the ledger with an id. It returns an empty ledger before the first record.
+func (h *hunt) ledgerOf(ledgerID fsm.TeamID) *prizeLedger {
+	if l, ok := h.ledgers.Get(ledgerID); ok {
 		return l
 	}
 	return newPrizeLedger()
@@ -70,8 +71,9 @@ func (l *prizeLedger) find(c view.Claimant) (latest view.Winner, found bool) {
 	return latest, latest.Number != 0
 }
 
-// expiredAddresses returns the time up to which the winners' addresses should be erased, or 0 if none is due. Each
-// erasure rewrites the ledger, so it includes those that would be due within a tenth of the retention period.
+// expiredAddresses returns the time of the last win whose address should be erased now, or 0 if no address has expired.
+// Each erasure rewrites the whole ledger, so it also takes the addresses that would expire within a tenth of the
+// retention period.
 func (l *prizeLedger) expiredAddresses(retain time.Duration, now fsm.Time) fsm.Time {
 	if at := l.addressesExpireAt(retain); at == fsm.Never || at > now {
 		return 0
@@ -80,7 +82,7 @@ func (l *prizeLedger) expiredAddresses(retain time.Duration, now fsm.Time) fsm.T
 	return now - period + period/10
 }
 
-// addressesExpireAt returns when the oldest of the winners' addresses is due, or Never.
+// addressesExpireAt returns when the oldest of the winners' addresses expires, or Never.
 func (l *prizeLedger) addressesExpireAt(retain time.Duration) fsm.Time {
 	at := fsm.Never
 	period := fsm.Time(retain.Microseconds())
@@ -93,8 +95,8 @@ func (l *prizeLedger) addressesExpireAt(retain time.Duration) fsm.Time {
 	return at
 }
 
-// estimateMemory leaves out the winners within the prize's count, which the catalog deducts from the whole
-// budget. The share of one partition could not hold them.
+// estimateMemory counts only the winners beyond the prize's count, which are the released ones. The catalog deducts the
+// room for the other winners from the hunt's whole budget, because one partition's share might not hold them.
 func (l *prizeLedger) estimateMemory() int64 {
 	const ledgerMemory = 1 << 10
 	if l.records == 0 {
@@ -108,14 +110,14 @@ func (l *prizeLedger) equal(other *prizeLedger) bool {
 		slices.Equal(l.undelivered.Items(), other.undelivered.Items())
 }
 
-// ledgerChanged is the only event of an owner's journal. It sets the counters, and adds or replaces winners.
+// ledgerChanged is the only event of a ledger's journal. It sets the counters, and adds or replaces winners.
 type ledgerChanged struct {
 	issued                      uint32
 	fenced, reconciled, resumed uint64
 	winners                     []view.Winner
 }
 
-// unchanged returns an event without effect.
+// unchanged returns an event that repeats the ledger's counters, for a command to modify.
 func (l *prizeLedger) unchanged() *ledgerChanged {
 	return &ledgerChanged{issued: l.Issued, fenced: l.Fenced, reconciled: l.Reconciled, resumed: l.Resumed}
 }
@@ -162,8 +164,9 @@ func hasAddedFields(w view.Winner) bool {
 	return w.Awarded || w.Rank != 0 || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
 }
 
-// codeAddedFields is wire.Added for fields of the elements of a list that was coded before. Its elements have no frames
-// and cannot grow, so the new fields of all of them follow together, provided that isSet holds for one.
+// codeAddedFields is wire.Added for new fields of the elements of a list. The elements were released without frames, so
+// they cannot grow in place. The new fields of all elements therefore follow together, after the list. They are omitted
+// unless isSet holds for some element.
 func codeAddedFields[T any](c *wire.Codec, number uint8, list []T, isSet func(T) bool, fields func(*wire.Codec, *T)) {
 	if len(list) == 0 { // the usual submission saves an allocation
 		return
@@ -180,7 +183,7 @@ func codeAddedFields[T any](c *wire.Codec, number uint8, list []T, isSet func(T)
 func (*ledgerChanged) points() int64 { return 0 }
 
 func (*ledgerChanged) fold(*hunt, *state.Team, fsm.Time) error {
-	return errors.New("a team's journal has an event of a prize's owner")
+	return errors.New("a team's journal has an event of a prize's ledger")
 }
 
 func (*ledgerChanged) describe(*hunt, *state.Team, *view.Entry) {}
@@ -195,23 +198,23 @@ func (e *ledgerChanged) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
 	}
 }
 
-// foldLedger is Fold for a prize's owner.
-func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) error {
-	l := h.ledgerOf(owner)
-	e := find[*ledgerChanged](rec)
-	if e == nil || len(rec.events) > 1 || e.issued < l.Issued || e.issued > rules.MaxWinners {
+// foldJournal implements teamlessEvent.
+func (e *ledgerChanged) foldJournal(h *hunt, ledgerID fsm.TeamID, j *partition.Journal, rec *record) error {
+	l := h.ledgerOf(ledgerID)
+	issuedInRange := l.Issued <= e.issued && e.issued <= rules.MaxWinners
+	if !rules.IsLedgerID(ledgerID) || len(rec.events) > 1 || !issuedInRange {
 		return errors.New("the record is not a valid change of a prize's ledger")
 	}
 
 	if l.records == 0 {
-		h.ledgers.Set(owner, l)
+		h.ledgers.Set(ledgerID, l)
 	}
 	h.teamsMemory -= l.estimateMemory()
 
 	if e.fenced != l.Fenced {
 		l.fencedAt = rec.at
 	}
-	if e.reconciled != l.Reconciled { // the teams' partitions may have lost what was delivered
+	if e.reconciled != l.Reconciled { // after a recovery, teams may have lost entries that were delivered
 		for _, w := range l.winners.Values() {
 			w.Delivered = false
 			l.put(w)
@@ -236,16 +239,18 @@ func (h *hunt) foldLedger(owner fsm.TeamID, j *partition.Journal, rec *record) e
 	return nil
 }
 
-// contradicts reports whether w's number has another claimant, or its claimant another number that w cannot
-// follow.
+// contradicts reports whether w would break invariant 1: its number belongs to another claimant, or its claimant
+// already has another number.
 func (l *prizeLedger) contradicts(w view.Winner) bool {
 	if old, taken := l.winners.Get(w.Number); taken {
 		return old.Claimant != w.Claimant
 	}
 	earlier, hasNumber := l.find(w.Claimant)
-	return hasNumber && !(w.Awarded && earlier.Revoked && earlier.Number < w.Number)
+	awardedAgain := w.Awarded && earlier.Revoked && earlier.Number < w.Number
+	return hasNumber && !awardedAgain
 }
 
+// put adds or replaces an entry, and updates the counters and indexes.
 func (l *prizeLedger) put(w view.Winner) {
 	if old, exists := l.winners.Get(w.Number); exists {
 		w.Team = old.Team
@@ -256,6 +261,7 @@ func (l *prizeLedger) put(w view.Winner) {
 	}
 	l.winners.Set(w.Number, w)
 	l.count(w, 1)
+
 	if w.Delivered {
 		l.undelivered.Delete(w.Number)
 	} else {
@@ -268,6 +274,7 @@ func (l *prizeLedger) put(w view.Winner) {
 	}
 }
 
+// count adds an entry to the counters (sign 1), or removes it from them (sign -1).
 func (l *prizeLedger) count(w view.Winner, sign int) {
 	if w.Address != 0 {
 		l.byAddress[w.Address] += uint32(sign)
@@ -286,21 +293,23 @@ func (l *prizeLedger) count(w view.Winner, sign int) {
 	}
 }
 
-// needsCompaction reports whether the journal is near a limit, or consists mostly of replaced entries. All winners
-// together take at most 15 MiB.
+// needsCompaction reports whether the journal is near a limit, or consists mostly of entries that later records have
+// replaced. Compacting always makes room, because all winners together take at most 15 MiB.
 func (l *prizeLedger) needsCompaction() bool {
 	const slack = 1024
 	return l.records+l.entries > 2*l.winners.Len()+slack ||
 		l.records > partition.MaxRecords/2 || l.bytes > partition.MaxJournal-2*partition.MaxEntry
 }
 
-// commitLedger is commit for a prize's owner. Its changes have no tags, so subscribers ignore them.
-func (h *hunt) commitLedger(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
+// commit implements teamlessCommand. The change has no tags, because subscribers follow only teams.
+func (ledgerCommand) commit(h *hunt, tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
 	rec.checkLevel(h.level())
 	l := h.ledgerOf(c.Team)
 	if !l.needsCompaction() {
 		return tx.AppendUnkeyed(c.Kind, marshal(rec), 0)
 	}
+
+	// Replace the journal by two records: the whole ledger as it is, and the command's change.
 	all := l.unchanged()
 	all.winners = l.winners.Values()
 	var compacted partition.Journal
@@ -312,9 +321,9 @@ func (h *hunt) commitLedger(tx *partition.Tx, c *partition.Command, rec *record)
 	return tx.Replace(&compacted, 0)
 }
 
-// viewLedger returns a prize's status, and those of the claimants that are winners.
-func (h *hunt) viewLedger(owner fsm.TeamID, claimants ...view.Claimant) *view.Ledger {
-	l := h.ledgerOf(owner)
+// viewLedger returns a prize's status, with the latest win of each given claimant that has won.
+func (h *hunt) viewLedger(ledgerID fsm.TeamID, claimants ...view.Claimant) *view.Ledger {
+	l := h.ledgerOf(ledgerID)
 	out := &view.Ledger{PrizeStatus: l.PrizeStatus, Version: h.Version, Undelivered: l.undelivered.Len()}
 	for _, c := range claimants {
 		if w, ok := l.find(c); ok {

@@ -20,19 +20,24 @@ import (
 const kindRecordPrize partition.Kind = 80
 
 func init() {
-	registerCommand[RecordPrize](commandKind{number: kindRecordPrize, optionalKey: true, essential: true})
+	// A solve causes only a few of these records. If the budget rejected them, its prize would remain pending.
+	registerCommand[RecordPrize](commandKind{
+		number: kindRecordPrize, optionalKey: true, essential: true, unbudgeted: true,
+	})
 	registerEvent[prizeRecorded](eventKind{number: 80, name: "prize", command: new(RecordPrize), profile: true})
 }
 
-// RecordPrize copies a decision of a prize's owner to a team's journal; its result is the team's []TeamPrize.
-// Such commands may be repeated and reordered. It is NotFound if the team has been deleted, and Conflict if a
-// recovery has happened since the decision.
+// RecordPrize copies a decision of a prize's ledger to a team's journal; its result is the team's []TeamPrize. The
+// decision is a win, a miss, or a hold for approval. Copies may be repeated, and may arrive in any order.
+//
+// It is NotFound if the team has been deleted, and Conflict if a recovery has happened since the decision.
 type RecordPrize struct {
 	partition.Envelope `cbor:"-"`
 	Prize              string      `cbor:"1,keyasint,omitempty"`
-	DecidedUnder       uint64      `cbor:"2,keyasint,omitempty"` // the owner's version of the hunt
+	DecidedUnder       uint64      `cbor:"2,keyasint,omitempty"` // the hunt's version in the ledger's partition
 	Winner             view.Winner `cbor:"3,keyasint,omitempty"` // without a Number if the team has missed it
-	// HeldAt, unless it is 0, turns a miss into a wait for approval; see view.Ledger.
+	// HeldAt is set, in a decision without a Number, if the team has not missed the prize but must wait for approval.
+	// It is the limit per address that the team has reached.
 	HeldAt uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 }
 
@@ -50,7 +55,8 @@ func (cmd *RecordPrize) validate() *fsm.Error {
 
 var errRecovered = fsm.Errorf(fsm.Conflict, "the cluster was recovered during the request; repeat it")
 
-// requireVersion makes the leader install a version that another partition already has.
+// requireVersion returns Stale if another partition has a later version of the hunt than this one. The leader then
+// installs that version, and proposes the command again.
 func (h *hunt) requireVersion(version uint64) *fsm.Error {
 	if h.Version < version {
 		return fsm.Errorf(fsm.Stale, "needs version %d, but version %d is installed", version, h.Version)
@@ -65,15 +71,15 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 
 	w := &cmd.Winner
 	switch {
-	case w.Claimant != t.Claimant():
+	case w.Claimant != t.Claimant(): // the claimant was deleted, and a new team has its id
 		return record{}, errNoTeam(t.ID)
 	case cmd.DecidedUnder < h.Rules.Recovered:
 		return record{}, errRecovered
-	case w.Number == 0 && cmd.HeldAt != 0 && cmd.HeldAt == t.Outcome(cmd.Prize).HeldAt: // a repetition
+	case w.Number == 0 && cmd.HeldAt != 0 && cmd.HeldAt == t.Outcome(cmd.Prize).HeldAt: // a repeated hold
 		return newRecord(now), nil
 	case w.Number == 0 && cmd.settlesMiss(h, t):
 		return newRecord(now, &prizeRecorded{prize: cmd.Prize, heldAt: cmd.HeldAt}), nil
-	case w.Number == 0:
+	case w.Number == 0: // an outdated miss or hold
 		return newRecord(now), nil
 	}
 
@@ -88,17 +94,20 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 		undos:     w.Undos,
 	}
 
-	// Staff can award a prize again that they have taken back. That win has a higher number, and replaces the other.
+	// Staff can take a prize back, and then award it to the same team again. The second win has a higher number. It
+	// replaces the first, and a late copy of the first is ignored.
 	old := t.Outcome(cmd.Prize)
-	if old.IsFinal() && old.Revoked && w.Awarded && old.Number < w.Number {
+	awardedAgain := old.Revoked && w.Awarded && old.Number < w.Number
+	if old.IsFinal() && awardedAgain {
 		return newRecord(now, e), nil
 	}
-	if old.IsFinal() && old.Awarded && w.Number < old.Number {
+	superseded := old.Awarded && w.Number < old.Number
+	if old.IsFinal() && superseded {
 		return newRecord(now), nil
 	}
 
-	// Copies may be repeated and reordered, so a recorded win keeps its number, and only gains flags. The exception
-	// is a copy with more undos: it is newer, and may clear the collection.
+	// This copy may be older than the recorded win. The win therefore keeps its number, and stays collected or revoked
+	// once it is. The exception is a copy with more undos: that copy is newer, and may clear the collection.
 	if old.IsFinal() && old.Number != 0 {
 		collected := old.CollectedAt != 0
 		e.number = old.Number
@@ -108,25 +117,29 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 			e.collected = collected || e.collected && e.undos == old.Undos
 			e.undos = old.Undos
 		}
-		if e.collected == collected && e.revoked == old.Revoked && e.undos == old.Undos {
+
+		unchanged := e.collected == collected && e.revoked == old.Revoked && e.undos == old.Undos
+		if unchanged {
 			return newRecord(now), nil
 		}
 	}
 	return newRecord(now, e), nil
 }
 
-// settlesMiss reports whether a miss still applies. A later version may have more to win.
+// settlesMiss reports whether a miss or a hold still applies: the team is still pending, and the hunt has not changed
+// since the decision. For example, a later version may have raised the prize's count.
 func (cmd *RecordPrize) settlesMiss(h *hunt, t *state.Team) bool {
 	return cmd.DecidedUnder == h.Version &&
 		slices.ContainsFunc(h.Rules.Prizes, func(p rules.Prize) bool { return p.ID == cmd.Prize && h.CanClaim(t, p) })
 }
 
-// gonePrizes are those of which the partition has learned that none is left under a version of the hunt.
+// gonePrizes lists the prizes that have run out under one version of the hunt, as far as this partition knows.
 type gonePrizes struct {
 	Version uint64   `cbor:"1,keyasint,omitempty"`
 	Prizes  []string `cbor:"2,keyasint,omitempty"`
 }
 
+// apply implements unjournaled. A miss shows that the prize is gone, which the partition remembers for later solves.
 func (cmd *RecordPrize) apply(h *hunt, t *state.Team, _ fsm.Time) partition.Tags {
 	missed := cmd.Winner.Number == 0 && cmd.HeldAt == 0
 	if missed && cmd.settlesMiss(h, t) && !slices.Contains(h.gone.Prizes, cmd.Prize) {
@@ -139,7 +152,8 @@ func (*RecordPrize) matches(*hunt, *record) bool { return true }
 
 func (*RecordPrize) result(h *hunt, t *state.Team, _ *record) any { return h.ViewPrizes(t, "") }
 
-// pendingButGone returns a bit for each prize of the rules that is gone, and pending for t. t may be nil.
+// pendingButGone returns the prizes that are pending for t although they are gone. Bit i stands for prize i of the
+// rules. t may be nil.
 func (h *hunt) pendingButGone(t *state.Team) (prizes uint32) {
 	for i, p := range h.Rules.Prizes {
 		if slices.Contains(h.gone.Prizes, p.ID) && h.CanClaim(t, p) {
@@ -149,8 +163,20 @@ func (h *hunt) pendingButGone(t *state.Team) (prizes uint32) {
 	return prizes
 }
 
-// recordMisses settles the prizes that are gone, and that the current submission has made pending. If one may
-// have been pending before, the owner may have a win that has not been delivered, and must be asked.
+// planFollowUp implements followedCommand. A guess may solve the clue of a prize that the partition knows to be gone.
+// Recording the miss at once saves a claim at the ledger.
+func (*Submit) planFollowUp(h *hunt, t *state.Team, _ *record, now fsm.Time) func(*partition.Tx) {
+	if len(h.gone.Prizes) == 0 {
+		return nil
+	}
+	pendingBefore := h.pendingButGone(t)
+	return func(tx *partition.Tx) { h.recordMisses(tx, t, pendingBefore, now) }
+}
+
+// recordMisses records a miss for each prize that is gone, and that the current submission has made pending.
+//
+// A team that has been pending before may have a win in the ledger that is not delivered yet, so its claim must go to
+// the ledger. That applies to the prizes in pendingBefore, and to any team that was reset or has lost a solve.
 func (h *hunt) recordMisses(tx *partition.Tx, t *state.Team, pendingBefore uint32, now fsm.Time) {
 	if t.ResetAt != 0 || t.LostSolve {
 		return
@@ -160,7 +186,7 @@ func (h *hunt) recordMisses(tx *partition.Tx, t *state.Team, pendingBefore uint3
 		if missed&(1<<i) != 0 {
 			rec := newRecord(now, &prizeRecorded{prize: p.ID})
 			h.setScoreAfter(t, &rec)
-			_ = tx.AppendUnkeyed(kindRecordPrize, h.scratch.encode(&rec), TagProgress) // or it remains pending
+			_ = tx.AppendUnkeyed(kindRecordPrize, h.scratch.encode(&rec), TagProgress) // if full, t stays pending
 		}
 	}
 }
@@ -197,7 +223,7 @@ func (*prizeRecorded) points() int64 { return 0 }
 
 func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 	old := t.Outcome(e.prize)
-	// A win that follows a miss, a hold or a revocation has its own time.
+	// A later copy of a win keeps the win's time. A new win, after a miss, a hold or a revocation, gets its own time.
 	if old.Number == 0 || old.Revoked && !e.revoked {
 		old.At = at
 	}
@@ -250,18 +276,18 @@ func (e *prizeRecorded) fields(f *field.Walker) {
 	field.Ranged(f, "held_at_limit", &e.heldAt, 0, rules.MaxPrizeCount)
 }
 
-// detach clears the version, so that an imported win is shown only once the new hunt's owner has confirmed it.
+// detach clears the version, so that an imported win is shown only once the new hunt's ledger has confirmed it.
 func (e *prizeRecorded) detach(*hunt, *state.Team) { e.version = 0 }
 
 func (e *prizeRecorded) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) { e.version = 0 }
 
-// missesPrize reports whether rec is a miss or a hold, which unlike a win does not outlast a reset.
+// missesPrize reports whether rec is a miss or a hold. A reset discards such a record, but keeps a win.
 func (rec *record) missesPrize() bool {
 	e := find[*prizeRecorded](rec)
 	return e != nil && e.number == 0
 }
 
-// codeTeamPrizes codes what a partition sets of the prizes of a clue, as added fields of a submission.
+// codeTeamPrizes codes the prizes in the result of a submission, without the fields that the serving node sets.
 func codeTeamPrizes(c *wire.Codec, list *[]view.TeamPrize) {
 	wire.AddedList(c, 80, list, rules.MaxPrizes, codeTeamPrize)
 	waits := func(p view.TeamPrize) bool { return p.Wait != view.NoWait }

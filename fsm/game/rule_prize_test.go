@@ -17,21 +17,21 @@ import (
 	"cairn/fsm/wire"
 )
 
-var mugOwner = to(rules.PrizeOwner("mug"), "")
+var mugLedger = to(rules.LedgerID("mug"), "")
 
 // prizeCommands has each command of prizes, for a team that has won.
 func prizeCommands(team partition.Envelope, version uint64) []Command {
-	owner := team
-	owner.Team = mugOwner.Team
+	toLedger := team
+	toLedger.Team = mugLedger.Team
 	w := view.Winner{Claimant: view.Claimant{Team: team.Team, Generation: 1}, Number: 1, At: epoch}
 	return []Command{
-		&ReconcilePrize{Envelope: owner, Recovered: 1, Winners: []view.Winner{w}, Done: true},
-		&ResumePrize{Envelope: owner, Recovered: 1, Skip: 1},
-		&ClaimPrize{Envelope: owner, Teams: []view.Claimant{{Team: "late", Generation: 1}}, PendingUnder: version},
+		&ReconcilePrize{Envelope: toLedger, Recovered: 1, Winners: []view.Winner{w}, Done: true},
+		&ResumePrize{Envelope: toLedger, Recovered: 1, Skip: 1},
+		&ClaimPrize{Envelope: toLedger, Teams: []view.Claimant{{Team: "late", Generation: 1}}, PendingUnder: version},
 		&RecordPrize{Envelope: team, Prize: "mug", DecidedUnder: version, Winner: w},
-		&AckWinners{Envelope: owner, Winners: []view.Winner{w}, ReadUnder: version},
-		&MarkWinner{Envelope: owner, Winner: team.Team, Number: 1, Revoke: true, Collector: 7},
-		&FencePrize{Envelope: owner, Through: version},
+		&AckWinners{Envelope: toLedger, Winners: []view.Winner{w}, ReadUnder: version},
+		&MarkWinner{Envelope: toLedger, Winner: team.Team, Number: 1, Revoke: true, Collector: 7},
+		&FencePrize{Envelope: toLedger, Through: version},
 	}
 }
 
@@ -67,12 +67,12 @@ func (p *prizePartition) send(op operation) partition.Result {
 
 // call returns an empty ledger after a rejection.
 func (p *prizePartition) call(cmd Command) *view.Ledger {
-	*cmd.Header() = mugOwner
+	*cmd.Header() = mugLedger
 	l, _ := DecodeResult[view.Ledger](p.send(cmd).Body)
 	return l
 }
 
-func (p *prizePartition) read() Reader { return NewReader(p.Machine, mugOwner.Ref()) }
+func (p *prizePartition) read() Reader { return NewReader(p.Machine, mugLedger.Ref()) }
 
 func (p *prizePartition) ledger(undelivered bool) *view.Ledger {
 	l, _ := p.read().GetLedger(view.GetLedger{Prize: "mug", Limit: view.MaxPage, Undelivered: undelivered})
@@ -109,10 +109,10 @@ func (p *prizePartition) restart() {
 
 // prizeNetwork runs the protocol between two partitions, one message at a time.
 type prizeNetwork struct {
-	owner, teams *prizePartition
-	version      uint64
-	count        uint32
-	inFlight     []func()
+	ledgers, teams *prizePartition
+	version        uint64
+	count          uint32
+	inFlight       []func()
 }
 
 func (n *prizeNetwork) post(message func()) { n.inFlight = append(n.inFlight, message) }
@@ -120,7 +120,7 @@ func (n *prizeNetwork) post(message func()) { n.inFlight = append(n.inFlight, me
 func (n *prizeNetwork) newVersion() {
 	n.version++
 	version, count := n.version, n.count
-	n.post(func() { n.owner.install(version, count, 0) })
+	n.post(func() { n.ledgers.install(version, count, 0) })
 	n.post(func() { n.teams.install(version, count, 0) })
 }
 
@@ -129,7 +129,7 @@ func (n *prizeNetwork) sweep() {
 	pending, _ := n.teams.read().ListPendingClaims(view.ListPendingClaims{Prize: "mug", Version: version})
 	for _, claim := range pending {
 		n.post(func() {
-			l := n.owner.call(&ClaimPrize{Teams: []view.Claimant{claim.Claimant}, PendingUnder: version})
+			l := n.ledgers.call(&ClaimPrize{Teams: []view.Claimant{claim.Claimant}, PendingUnder: version})
 			if l.Gone {
 				l.Winners = []view.Winner{{Claimant: claim.Claimant}}
 			}
@@ -141,11 +141,11 @@ func (n *prizeNetwork) sweep() {
 }
 
 func (n *prizeNetwork) deliver() {
-	l := n.owner.ledger(true)
+	l := n.ledgers.ledger(true)
 	for _, w := range l.Winners {
 		n.post(func() {
 			if n.teams.record(l.Version, w) == nil {
-				n.post(func() { n.owner.call(&AckWinners{Winners: []view.Winner{w}, ReadUnder: l.Version}) })
+				n.post(func() { n.ledgers.call(&AckWinners{Winners: []view.Winner{w}, ReadUnder: l.Version}) })
 			}
 		})
 	}
@@ -164,7 +164,7 @@ func TestPrizeProtocol(t *testing.T) {
 
 func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 	const teams = 10
-	n := &prizeNetwork{owner: newPrizePartition(t, 2), teams: newPrizePartition(t, 2), version: 1, count: 2}
+	n := &prizeNetwork{ledgers: newPrizePartition(t, 2), teams: newPrizePartition(t, 2), version: 1, count: 2}
 	seen := map[fsm.TeamID]view.TeamPrize{}
 	check := func() (won uint32) {
 		holders := map[uint32]bool{}
@@ -183,9 +183,9 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 		if won > n.count || int(won) != len(holders) {
 			t.Fatalf("%d teams hold %d numbers of %d", won, len(holders), n.count)
 		}
-		// An undelivered version or a fence must keep the owner from awarding what the teams' partition calls gone.
-		if l := n.owner.ledger(false); n.teams.read().hunt.gone.Version == l.Version && l.Fenced < l.Version &&
-			l.Left(n.owner.read().hunt.Rules.Prizes[0]) > 0 {
+		// An undelivered version or a fence must keep the ledger from awarding what the teams' partition calls gone.
+		if l := n.ledgers.ledger(false); n.teams.read().hunt.gone.Version == l.Version && l.Fenced < l.Version &&
+			l.Left(n.ledgers.read().hunt.Rules.Prizes[0]) > 0 {
 			t.Fatalf("the prize is marked as gone, but the ledger is %+v", l)
 		}
 		return won
@@ -200,7 +200,7 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 		case action < 12:
 			n.deliver()
 		case action < 14:
-			n.owner.call(&MarkWinner{Winner: team, Revoke: true})
+			n.ledgers.call(&MarkWinner{Winner: team, Revoke: true})
 		case action < 15:
 			n.count += random.Uint32N(2)
 			n.newVersion()
@@ -219,7 +219,7 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 		}
 		check()
 	}
-	n.owner.restart()
+	n.ledgers.restart()
 	n.teams.restart()
 	for _, heal := range []func(){n.newVersion, n.deliver, n.newVersion, n.sweep, n.deliver} {
 		for heal(); len(n.inFlight) > 0; n.inFlight = n.inFlight[1:] {
@@ -227,8 +227,8 @@ func runPrizeProtocol(t *testing.T, random *rand.Rand) {
 			check()
 		}
 	}
-	work := append(n.owner.read().PrizeWork(epoch), n.teams.read().PrizeWork(epoch)...)
-	if l := n.owner.ledger(false); len(work) > 0 || check() != l.Won || l.Issued == 0 {
+	work := append(n.ledgers.read().PrizeWork(epoch), n.teams.read().PrizeWork(epoch)...)
+	if l := n.ledgers.ledger(false); len(work) > 0 || check() != l.Won || l.Issued == 0 {
 		t.Errorf("%d teams have won; the ledger is %+v, and the work %+v", check(), l, work)
 	}
 }
@@ -238,7 +238,7 @@ func TestPrizeRecovery(t *testing.T) {
 	claim := &ClaimPrize{Teams: []view.Claimant{firstClaimant("blue")}, PendingUnder: 2}
 	p.solve("red", "k")
 	p.solve("blue", "k")
-	_ = p.record(1, view.Winner{Claimant: firstClaimant("red"), Number: 3}) // the owner has lost it
+	_ = p.record(1, view.Winner{Claimant: firstClaimant("red"), Number: 3}) // the ledger has lost it
 	p.install(2, 6, 2)
 	if err := p.record(1, view.Winner{Claimant: firstClaimant("blue"), Number: 4}); err != errRecovered {
 		t.Errorf("a decision of the lost history: %v", err)
@@ -273,7 +273,7 @@ func TestLedgerIsCompacted(t *testing.T) {
 		p.call(&MarkWinner{Winner: team.Team, Collector: 1 << 63})
 	}
 	p.restart()
-	if l := p.read().hunt.ledgerOf(mugOwner.Team); l.Collected != count || l.records >= int(3*count) {
+	if l := p.read().hunt.ledgerOf(mugLedger.Team); l.Collected != count || l.records >= int(3*count) {
 		t.Errorf("%+v in %d records", l.PrizeStatus, l.records)
 	}
 }
@@ -301,12 +301,12 @@ func firstClaimant(id fsm.TeamID) view.Claimant { return view.Claimant{Team: id,
 
 // TestCollectionCopiesInAnyOrder delivers each state of a win that is collected, undone, and so on.
 func TestCollectionCopiesInAnyOrder(t *testing.T) {
-	owner := newPrizePartition(t, 1)
-	copies := owner.call(&ClaimPrize{Teams: []view.Claimant{firstClaimant("red")}, PendingUnder: 1}).Winners
+	ledgers := newPrizePartition(t, 1)
+	copies := ledgers.call(&ClaimPrize{Teams: []view.Claimant{firstClaimant("red")}, PendingUnder: 1}).Winners
 	for i := range uint64(4) {
-		copies = append(copies, owner.call(&MarkWinner{Winner: "red", Undo: i%2 == 1, Collector: i}).Winners[0])
+		copies = append(copies, ledgers.call(&MarkWinner{Winner: "red", Undo: i%2 == 1, Collector: i}).Winners[0])
 	}
-	owner.restart()
+	ledgers.restart()
 
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
@@ -415,11 +415,11 @@ func TestAddressesAreErased(t *testing.T) {
 		t.Errorf("before and at the end of the retention period, the work is %+v and %+v", early, due)
 	}
 	p.send(&Erase{Envelope: to("red", ""), Nicknames: true})
-	p.send(&ForgetAddresses{Envelope: mugOwner, Teams: []fsm.TeamID{"blue"}, Before: epoch - 1})
+	p.send(&ForgetAddresses{Envelope: mugLedger, Teams: []fsm.TeamID{"blue"}, Before: epoch - 1})
 	if n := stored(); n != 2 {
 		t.Errorf("after the team's erasure the hash is stored %d times, want only the ledger's", n)
 	}
-	p.send(&ForgetAddresses{Envelope: mugOwner, Before: epoch})
+	p.send(&ForgetAddresses{Envelope: mugLedger, Before: epoch})
 	p.restart()
 	if n, l := stored(), p.ledger(false); n != 0 || l.Won != 1 || l.Collected != 1 || l.Undelivered != 1 {
 		t.Errorf("the hash is stored %d times, and the ledger is %+v", n, l)

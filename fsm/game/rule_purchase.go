@@ -69,8 +69,8 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 		return record{}, locked
 	}
 	rule := &h.Rules.Clues[i]
-	if h.Missed(rule.Closes, 0, now) {
-		return record{}, fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", rule.ID, rule.Closes)
+	if h.Missed(rule.ClosesAt, 0, now) {
+		return record{}, fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", rule.ID, rule.ClosesAt)
 	}
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
@@ -82,7 +82,8 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 		return record{}, fsm.Errorf(NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
 			rule.ID, rule.KeyCost, balance)
 	}
-	return newRecord(now, &purchased{clue: h.Numbers[i], cost: rule.KeyCost, balance: left, player: cmd.Player}), nil
+	e := &purchased{clue: h.Numbers[i], cost: uint32(rule.KeyCost), balance: left, player: cmd.Player}
+	return newRecord(now, e), nil
 }
 
 func (cmd *BuyClue) matches(h *hunt, rec *record) bool {

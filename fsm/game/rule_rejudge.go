@@ -19,39 +19,43 @@ func init() {
 	registerEvent[rejudged](eventKind{number: 14, name: "rejudged", command: new(Rejudge)})
 }
 
-// Rejudge applies new outcomes of a team's recorded guesses to one clue; its result is a
-// ClueChange. The sender has matched the guesses of a scan against the envelope's Version. The
-// command is idempotent, and is accepted in every state of the hunt and of the team.
+// Rejudge corrects one clue of one team after an organizer has edited the answers; its result is a ClueChange. The
+// sender has read the team's guesses in a scan, and has matched them against the envelope's Version. The command is
+// idempotent, and is accepted in every state of the hunt and of the team.
 //
-// The clue is solved by the first guess with which the team has everything that the clue needs, at
-// the time of that guess. A later solve moves to that time. What followed on the clue is then
-// free, and so are the accepted guesses. Attempts and strikes remain as they were recorded; but see Spent.
+// The clue is solved by the first guess with which the team has everything that the clue needs, at the time of that
+// guess. For example, a team sent "color" at 10:00, which was judged wrong, and solved the clue with "colour" at 10:20.
+// Once "color" is an answer too, the solve moves to 10:00. The accepted guess then costs nothing, and neither do the
+// hints and wrong answers that followed it. Attempts and strikes remain as they were recorded, except as Spent
+// describes.
 //
-// A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
-// closing time, or is a code without a clue that was sent while the clue was locked or before the team arrived.
+// A right guess still does not count if it preceded an AdjustUnsolve that is in effect, or missed the clue's closing
+// time. Nor does a code without a clue, if it was sent while the clue was locked or before the team arrived.
 //
-// Only a difference from the clue's state is recorded, so a preview runs the same code without the commit.
-// The command fails with PreconditionFailed if the scan is outdated.
+// The command records only what differs from the clue's state, so a preview runs the same code without the commit. It
+// fails with PreconditionFailed if the scan is outdated.
 type Rejudge struct {
 	partition.Envelope `cbor:"-"`
 	Clue               fsm.ClueID   `cbor:"1,keyasint,omitempty"`
-	Mark               view.Mark    `cbor:"2,keyasint,omitempty"` // of the scan
+	Mark               view.Mark    `cbor:"2,keyasint,omitempty"` // the last record that the scan has read
 	Right              []RightGuess `cbor:"3,keyasint,omitempty"` // in ascending order
 
-	// With Revoke, the accepted guesses in Wrong no longer count, and a solve moves later or is
-	// removed unless the others support it. Solves that staff granted, photos and erased guesses remain.
+	// With Revoke, the accepted guesses in Wrong no longer count. Unless the remaining guesses support the solve, it
+	// moves to a later time or is removed. Solves that staff granted, photos and erased guesses remain.
 	Revoke bool     `cbor:"4,keyasint,omitempty"`
 	Wrong  []uint32 `cbor:"5,keyasint,omitempty"` // positions in the journal, in ascending order
 
-	// Rivals are the other clues that a station's code in Right is right for. A guess that one of them has
-	// accepted does not count for this clue.
+	// Rivals are the other clues that a code in Right also matches, as when two clues share a station. One scan solves
+	// one clue, so a guess that a rival has accepted does not count for this clue.
 	Rivals []fsm.ClueID `cbor:"6,keyasint,omitempty"`
 
-	// Replayed means that PlanRejudges has chosen Right, so the team had the clue's task for each of those guesses.
+	// Replayed means that PlanRejudges has chosen Right. Its replay has already checked that the team had the clue's
+	// task at each of those guesses.
 	Replayed bool `cbor:"110,keyasint,omitempty" level:"3"`
 
-	// Spent is the journal position of the wrong answer with which PlanRejudges has found the clue to be spent, or 0.
-	// If the team loses its solve, it then keeps what follows the clue, and gets no further attempt.
+	// Spent is for a quiz question. It is the journal position of the wrong answer that used the last attempt in the
+	// replay of PlanRejudges, or 0. A team that loses its solve then keeps the clues that follow, and gets no further
+	// attempt.
 	Spent uint32 `cbor:"190,keyasint,omitempty" level:"3"`
 }
 
@@ -108,7 +112,8 @@ type review struct {
 	was  state.Progress
 }
 
-// review checks the command's references.
+// review prepares the evaluation of cmd. It fails if cmd names a clue or a guess that does not exist, as after a reset
+// of the team.
 func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 	i, exists := h.Index[cmd.Clue]
 	if !exists {
@@ -132,8 +137,9 @@ func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 	return &review{Rejudge: cmd, h: h, t: t, i: i, rule: &h.Rules.Clues[i], was: t.Progress(h.Numbers[i])}, nil
 }
 
-// guessedSince reports whether the team has sent a guess after the scan that may have been right
-// without being accepted. Revoking a solve or a part would overlook it.
+// guessedSince reports whether the team has sent a guess after the scan that was not judged, because the clue was
+// solved or the guess was a duplicate. That guess may be right, and a revocation that is based on the scan would
+// overlook it.
 func (r *review) guessedSince(m view.Mark) bool {
 	var d guessDecoder
 	for seq := m.Seq + 1; int(seq) <= r.t.Journal.Len(); seq++ {
@@ -156,7 +162,7 @@ func (r *review) staffDecisions() (d staffDecisions) {
 	return d
 }
 
-// acceptedByRivals returns a set of journal positions.
+// acceptedByRivals returns the journal positions of the guesses that count for one of the Rivals.
 func (r *review) acceptedByRivals() map[uint32]bool {
 	taken := map[uint32]bool{}
 	for _, clue := range r.Rivals {
@@ -169,8 +175,8 @@ func (r *review) acceptedByRivals() map[uint32]bool {
 	return taken
 }
 
-// candidates returns the guesses that may count, in ascending order: the right ones, and those
-// that were accepted and are not revoked.
+// candidates returns the guesses that may count for the clue, in ascending order. These are the guesses in Right, and
+// the guesses that were accepted before and are not revoked.
 func (r *review) candidates() (list []state.Acceptance) {
 	var d guessDecoder
 	unsolvedAt := r.staffDecisions().unsolvedAt
@@ -186,13 +192,15 @@ func (r *review) candidates() (list []state.Acceptance) {
 		// A code without a clue is recorded even if its clue is locked, or the team has yet to arrive.
 		tooEarly := !r.Replayed && e.clue != r.was.Clue &&
 			(unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
-		tooLate := r.h.Missed(r.rule.Closes, e.graceClaim, e.queued.CountedTime(at))
+		tooLate := r.h.Missed(r.rule.ClosesAt, e.graceClaim, e.queued.CountedTime(at))
 		barred := g.Seq < unsolvedAt || taken[g.Seq] || tooEarly || tooLate
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
 	}
 
+	// A guess that was accepted before stays a candidate, unless it is known to be wrong. An erased guess cannot be
+	// matched again, so it is never known to be wrong.
 	suspended := r.t.SuspendedGuesses(r.was)
 	for _, a := range r.was.Accepted.List() {
 		_, right := slices.BinarySearchFunc(r.Right, a.Seq, func(g RightGuess, seq uint32) int {
@@ -200,9 +208,11 @@ func (r *review) candidates() (list []state.Acceptance) {
 		})
 		_, wrong := slices.BinarySearch(r.Wrong, a.Seq)
 		wrong = wrong && !r.isErased(a)
-		// A part of an earlier version does not solve a clue that now has no parts.
+
+		// If an edit has removed the clue's parts, a guess that was only a part must not solve the clue now.
 		solving := r.was.Solved && r.was.SolvedBy == 0 && (r.solveTime(a.Seq) == r.was.SolvedAt || r.isWholePhoto(a))
-		if !right && !wrong && !suspended[a.Seq] && (solving || r.rule.Parts.Needed > 0) {
+		stays := !right && !wrong && !suspended[a.Seq] // a right guess was added above
+		if stays && (solving || r.rule.Parts.Needed > 0) {
 			list = append(list, a)
 		}
 	}
@@ -211,7 +221,8 @@ func (r *review) candidates() (list []state.Acceptance) {
 	return list
 }
 
-// accepted returns the first candidate of each part, up to the one that completes the clue.
+// accepted returns the guesses that count, in the order of play: the first candidate for each part, up to the candidate
+// that completes the clue. complete reports whether they solve the clue.
 func (r *review) accepted() (list []state.Acceptance, complete bool) {
 	parts := &r.rule.Parts
 	candidates := r.candidates()
@@ -226,8 +237,9 @@ func (r *review) accepted() (list []state.Acceptance, complete bool) {
 		if parts.Needed == 0 {
 			return []state.Acceptance{a}, true
 		}
-		if slices.Contains(parts.IDs, a.Part) &&
-			!(state.Progress{Accepted: state.AcceptancesOf(list)}).HasPart(a.Part) {
+
+		found := state.Progress{Accepted: state.AcceptancesOf(list)}
+		if slices.Contains(parts.IDs, a.Part) && !found.HasPart(a.Part) {
 			list = append(list, a)
 			if len(list) == int(parts.Needed) {
 				return list, true
@@ -237,8 +249,8 @@ func (r *review) accepted() (list []state.Acceptance, complete bool) {
 	return list, false
 }
 
-// solveTime returns the time of a solve by the guess at a journal position. The present solve keeps its time,
-// which another phone's guess may have moved; see earlierSolve.
+// solveTime returns the time at which a solve by the guess at a journal position counts. If that guess has made the
+// present solve, the solve keeps its time, because a teammate's offline guess may have moved it; see earlierSolve.
 func (r *review) solveTime(seq uint32) fsm.Time {
 	if r.was.Offline && r.rule.Parts.Needed == 0 && seq == r.was.Accepted.Last() {
 		return r.was.SolvedAt
@@ -259,8 +271,8 @@ func (r *review) isErased(a state.Acceptance) bool {
 // isWholePhoto reports whether a is a photo that was accepted for the whole clue, not for a part.
 func (r *review) isWholePhoto(a state.Acceptance) bool { return a.Part == 0 && r.isPhoto(a) }
 
-// withPhotos adds the accepted photos that a list does not have. They are for staff to revoke,
-// and support the solve again if a later rejudge takes the others away.
+// withPhotos adds the accepted photos that a list of guesses lacks. Only staff can revoke a photo. It stays accepted
+// even while typed answers solve the clue, and supports the solve again if a later rejudge revokes those answers.
 func (r *review) withPhotos(list []state.Acceptance) []state.Acceptance {
 	all := slices.Clone(list)
 	for _, a := range r.was.Accepted.List() {
@@ -272,7 +284,7 @@ func (r *review) withPhotos(list []state.Acceptance) []state.Acceptance {
 	return all
 }
 
-// events returns the events that bring the clue to its new state, or none if it is in that state.
+// events returns the events that bring the clue to its new state, or nil if nothing changes.
 func (r *review) events(now fsm.Time) []event {
 	accepted, complete := r.accepted()
 	e := &rejudged{
@@ -302,7 +314,7 @@ func (r *review) events(now fsm.Time) []event {
 	switch {
 	case r.was.Solved && solvedAt == r.was.SolvedAt, keeps && solvedAt > r.was.SolvedAt:
 		return nil
-	case solvedBy != 0:
+	case solvedBy != 0: // the organizer's grant solves the clue
 		granted := find[*solved](recordAt(r.t, r.t.Adjustment(solvedBy).Seq))
 		granted.age = now - solvedAt
 		effects = append(revocation(r.was), r.h.completeSolve(r.t, *granted, now, now))
@@ -312,8 +324,9 @@ func (r *review) events(now fsm.Time) []event {
 			return nil // the guess was made outside the hunt, and the team would lose its points
 		}
 	default: // the clue is not solved afterwards
-		// A move to another division may have suspended this solve. Its guesses then count only as long as it stands,
-		// so they must go with it. Otherwise a repeated rejudge would remove them.
+		// Find the parts that remain without the solve. If a move to another division has suspended a solve, the
+		// guesses of that solve count only while the clue is solved. They must be dropped now, or a second rejudge
+		// would still find a change to make.
 		unsolved := *r
 		unsolved.was.Solved = false
 		unsolved.was.SolvedAt = 0
@@ -325,6 +338,7 @@ func (r *review) events(now fsm.Time) []event {
 		if !r.was.Solved && !slices.ContainsFunc(r.rule.Parts.IDs, partChanged) {
 			return nil
 		}
+
 		e.after = state.Completion(r.rule, after)
 		effects = revocation(r.was)
 		if r.Spent != 0 && r.was.Spent == 0 {
@@ -339,8 +353,9 @@ func (r *review) events(now fsm.Time) []event {
 	return r.h.rejudgeRecord(r.t, e, effects, now).events
 }
 
-// rejudgeRecord returns the record of e and its effects on the solve. It sets e.refund: whatever the score changes by
-// besides the solve's points comes from the clue's charges.
+// rejudgeRecord returns the record of e, followed by its effects on the solve. It also sets e.refund, which is the
+// change of the score minus the points of those effects. For example, if the solve moves to before a hint that cost 10
+// points, the refund is 10.
 func (h *hunt) rejudgeRecord(t *state.Team, e *rejudged, effects []event, now fsm.Time) record {
 	rec := newRecord(now, append([]event{e}, effects...)...)
 	e.refund = h.ledgerAfter(t, &rec).score - t.Score - rec.points()
@@ -459,6 +474,8 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 	}
 	return c.require(e.clue, p.Solved, e.after == view.CompletionSolved)
 }
+
+func (e *rejudged) changedClue() uint32 { return e.clue }
 
 func (e *rejudged) rescore(l *scoreLedger, _ fsm.Time) {
 	l.excuse(e.clue, e.accepted)

@@ -43,7 +43,7 @@ var ErrRestoreInterrupted = fsm.Errorf(fsm.Conflict, "the hunt changed during th
 func (*RestoreTeam) FeatureLevel() feature.Level { return 2 }
 
 func (cmd *RestoreTeam) validate() *fsm.Error {
-	if !fsm.ValidID(string(cmd.Team)) && !rules.IsPrizeOwner(cmd.Team) {
+	if !fsm.ValidID(string(cmd.Team)) && !rules.IsLedgerID(cmd.Team) {
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
 	}
 	return nil

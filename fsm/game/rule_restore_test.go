@@ -82,7 +82,7 @@ func TestRestoreMergesDictionaries(t *testing.T) {
 	first := populated(t, 1, 4)
 	current := first.hunt("h", 1).Rules
 	earlier := *current
-	earlier.Clues = []rules.Clue{{ID: "removed", Points: 7}}
+	earlier.Clues = []rules.Clue{{ID: "removed", ClueSettings: rules.ClueSettings{Points: 7}}}
 	second := newMachine()
 	for _, op := range []operation{
 		partition.Init(0, fsm.SplitSlots(1)[0], 1),
@@ -124,11 +124,12 @@ func TestRestoreLargeJournals(t *testing.T) {
 		team := fsm.TeamID(fmt.Sprint(strings.Repeat("t", 60), ledger.Issued))
 		ledger.put(view.Winner{Claimant: view.Claimant{Team: team}, Number: ledger.Issued, CollectedAt: epoch})
 	}
-	from.ledgers.Set(mugOwner.Team, ledger)
+	from.ledgers.Set(mugLedger.Team, ledger)
 	got := restoreInto(t, epoch, fsm.HuntRef{ID: "h", Incarnation: 1}, from).hunt("h", 1)
-	if team, _ := got.Teams.Get(benchTeam(0)); team.Journal.Len() != 701 || !got.ledgerOf(mugOwner.Team).equal(ledger) {
+	team, _ := got.Teams.Get(benchTeam(0))
+	if team.Journal.Len() != 701 || !got.ledgerOf(mugLedger.Team).equal(ledger) {
 		t.Errorf("the journal has %d records, and the ledger %+v",
-			team.Journal.Len(), got.ledgerOf(mugOwner.Team).PrizeStatus)
+			team.Journal.Len(), got.ledgerOf(mugLedger.Team).PrizeStatus)
 	}
 }
 

@@ -17,6 +17,7 @@ func init() {
 	registerCommand[SkipClue](commandKind{
 		number:     25,
 		player:     true,
+		offline:    true,
 		action:     "team.skip",
 		result:     new(view.SkipResult),
 		rejections: []fsm.Kind{fsm.ClueLocked, fsm.ClueClosed, SkipNotAvailable, fsm.AttemptsExhausted},

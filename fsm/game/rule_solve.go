@@ -42,7 +42,7 @@ type solved struct {
 // completeSolve completes e, a solve of t in a record of time at, with its outcome. now is the log
 // time, which differs from at for an import.
 func (h *hunt) completeSolve(t *state.Team, e solved, at, now fsm.Time) *solved {
-	p := e.apply(&h.Scoring, t, t.Progress(e.clue), at)
+	p := e.apply(&h.Ruleset, t, t.Progress(e.clue), at)
 	e.ranked = p.Ranked
 	e.award = p.Award
 	e.unlocked = h.UnlockedBy(t, p, now)
@@ -110,7 +110,7 @@ func (h *hunt) restoreSolve(t *state.Team, was state.Progress, now fsm.Time) *so
 }
 
 // apply returns p after the solve, which is part of a record of time at.
-func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm.Time) state.Progress {
+func (e *solved) apply(h *state.Ruleset, t *state.Team, p state.Progress, at fsm.Time) state.Progress {
 	p.Solved = true
 	p.Practice = e.practice
 	p.SolvedAt = at - e.age
@@ -119,7 +119,9 @@ func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm
 	p.ClaimedAt = e.claimedAt
 	p.Offline = e.offline
 	p.AfterFinish = e.afterFinish
-	p.Ranked, p.Award = s.ScoreSolve(t, &p)
+
+	scorer := h.Scorer(t)
+	scorer.Score(&p)
 	return p
 }
 
@@ -163,7 +165,7 @@ func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if e.releasedAt != 0 {
 		t.ImportRelease(e.clue, e.releasedAt)
 	}
-	h.SetProgress(t, e.apply(&h.Scoring, t, p, at))
+	h.SetProgress(t, e.apply(&h.Ruleset, t, p, at))
 	return nil
 }
 
@@ -192,8 +194,10 @@ func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 	}
 }
 
+func (e *solved) changedClue() uint32 { return e.clue }
+
 func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
-	p := e.apply(&l.h.Scoring, &l.t, state.Progress{Clue: e.clue}, at)
+	p := e.apply(l.h, &l.t, state.Progress{Clue: e.clue}, at)
 	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {
 		p.Award = l.valuer.Award(l.t.ID, &p)
 		l.solves.Set(p)
@@ -251,6 +255,8 @@ func (e *unsolved) fields(f *field.Walker) {
 	f.Clue("clue", &e.clue)
 	f.Points("points", &e.award)
 }
+
+func (e *unsolved) changedClue() uint32 { return e.clue }
 
 func (e *unsolved) rescore(l *scoreLedger, _ fsm.Time) {
 	l.score -= l.solves.Get(e.clue).Award

@@ -25,7 +25,7 @@ import (
 //	rule_submit_result.go    the response, also to a retry
 
 func init() {
-	registerCommand[Submit](commandKind{number: kindSubmit, player: true})
+	registerCommand[Submit](commandKind{number: kindSubmit, player: true, offline: true})
 	registerEvent[submitted](eventKind{number: eventSubmitted, name: "submitted", command: new(Submit)})
 }
 
@@ -265,7 +265,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if e.verdict == view.VerdictCorrect {
 		// In a hunt with a clock, solving the finish clue ends the team's play. A client that wants to ask the
 		// player first sets NoFinish. Unlike the rejections of checkClue, this one reveals a right answer.
-		endsPlay := h.Rules.Clock.Enabled && clue == h.Rules.Finish
+		endsPlay := h.Rules.Clock.Enabled && clue == h.Rules.FinishClue
 		if cmd.NoFinish && endsPlay {
 			return record{}, fsm.Errorf(WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
@@ -301,7 +301,7 @@ func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing stat
 	// A phone without a signal may have solved this clue before the server received a teammate's finish. Such a
 	// guess still counts during the grace period. If it counts later than the finish does, the finish moves to it
 	// (see finishTime in package state), so that no team can stop its clock and go on scoring.
-	afterFinish := timing.AfterFinish && clue != h.Rules.Finish
+	afterFinish := timing.AfterFinish && clue != h.Rules.FinishClue
 
 	e := &h.scratch.decided
 	*e = submitted{

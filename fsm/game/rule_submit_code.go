@@ -51,7 +51,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 			counted = claimed
 		}
 		p := t.Progress(h.Numbers[i])
-		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, counted)
+		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].ClosesAt, claimed, counted)
 		away := t.Away(&h.Rules.Clues[i], &p)
 		isArrival := target.Match == Arrived
 

@@ -67,8 +67,23 @@ func (e *deleted) code(c *wire.Codec) {
 
 func (*deleted) points() int64 { return 0 }
 
-func (*deleted) fold(*hunt, *state.Team, fsm.Time) error {
-	return errors.New("a tombstone must be the only event of its journal")
+var errTombstone = errors.New("a tombstone must be the only event of its journal")
+
+func (*deleted) fold(*hunt, *state.Team, fsm.Time) error { return errTombstone }
+
+// foldJournal implements teamlessEvent.
+func (e *deleted) foldJournal(h *hunt, id fsm.TeamID, j *partition.Journal, rec *record) error {
+	if j.Len() > 1 || len(rec.events) > 1 || !isTeamID(id) {
+		return errTombstone
+	}
+	h.deleted.Set(id, e)
+	h.teamsMemory += e.estimateMemory()
+	return nil
+}
+
+// estimateMemory counts the requests twice, because the journal has them too.
+func (e *deleted) estimateMemory() int64 {
+	return int64(state.TombstoneMemory + 2*state.RequestMemory*len(e.Retired))
 }
 
 func (*deleted) describe(*hunt, *state.Team, *view.Entry) {}

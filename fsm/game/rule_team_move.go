@@ -153,6 +153,14 @@ func ownSolves(h *hunt, t *state.Team) (solves []state.Progress) {
 	return solves
 }
 
+// planFollowUp implements followedCommand.
+func (*PatchTeam) planFollowUp(h *hunt, t *state.Team, rec *record, now fsm.Time) func(*partition.Tx) {
+	if len(rec.moved) == 0 {
+		return nil
+	}
+	return func(tx *partition.Tx) { h.recordMove(tx, t, rec.moved, now) }
+}
+
 // recordMove appends a record for each change that planMove has found. The move itself has been folded.
 func (h *hunt) recordMove(tx *partition.Tx, t *state.Team, changes []movedSolve, now fsm.Time) {
 	for _, after := range changes {

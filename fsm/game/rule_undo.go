@@ -14,7 +14,7 @@ import (
 )
 
 func init() {
-	registerCommand[Undo](commandKind{number: 22})
+	registerCommand[Undo](commandKind{number: 22, staffDecision: true})
 	registerEvent[undone](eventKind{number: 11, name: "undone", command: new(Undo)})
 }
 

@@ -38,9 +38,9 @@ func (tr *trail) install(budget int64) {
 	r := tenClues()
 	r.Registration = true
 	r.Visitors = true
-	r.Finish = "clue-2"
+	r.FinishClue = "clue-2"
 	r.Retain = time.Hour
-	r.Ends = epoch + state.Micros(1000*time.Hour)
+	r.EndsAt = epoch + state.Micros(1000*time.Hour)
 	r.Budget = budget
 	tr.version++
 	tr.do(partition.InstallHunt("h", 1, tr.version, fsm.Layout{}, r.Encode()))

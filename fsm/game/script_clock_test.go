@@ -64,7 +64,7 @@ func (s *script) clock(inc fsm.Incarnation, team fsm.TeamID) string {
 // placeRules reads "[requires=finish] [precision=D] [opened=TIME] [revoked=CLUE] [divisions=ID/ROUND/LIMIT,…]".
 func (s *script) placeRules(r *rules.Hunt, w words) {
 	r.FinishRequired = w.opt["requires"] == "finish"
-	r.Precision = s.duration(cmp.Or(w.opt["precision"], "0"))
+	r.TimePrecision = s.duration(cmp.Or(w.opt["precision"], "0"))
 	r.Opened = s.instant(w.opt["opened"])
 	if id := w.opt["revoked"]; id != "" {
 		r.Revoked = []fsm.ClueID{fsm.ClueID(id)}

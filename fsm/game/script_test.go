@@ -369,7 +369,12 @@ func (s *script) duration(v string) time.Duration {
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN] [wrong=COST/PENALTY[/solved]] [staff=1]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *rules.Hunt {
-	r := &rules.Hunt{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
+	r := &rules.Hunt{
+		HuntSettings: rules.HuntSettings{
+			FinishClue:       fsm.ClueID(w.opt["finish"]),
+			UnrankedAfterEnd: w.opt["after_end"] == "unranked",
+		},
+	}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
 	r.StartKeys = uint32(s.number("0" + w.opt["keys"]))
 	r.OfflineAll = w.opt["offline"] == "all"
@@ -377,7 +382,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 	r.State = map[string]rules.State{
 		"": rules.Open, "draft": rules.Draft, "paused": rules.Paused, "closed": rules.Closed,
 	}[w.opt["state"]]
-	for name, at := range map[string]*fsm.Time{"starts": &r.Starts, "ends": &r.Ends} {
+	for name, at := range map[string]*fsm.Time{"starts": &r.StartsAt, "ends": &r.EndsAt} {
 		if v, ok := w.opt[name]; ok {
 			*at = epoch + s.span(v)
 		}
@@ -405,13 +410,13 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 	}
 	for _, line := range below {
 		w := args(line)
-		c := rules.Clue{ID: fsm.ClueID(w.at[0]), Points: int64(s.number(w.at[1]))}
+		c := rules.Clue{ID: fsm.ClueID(w.at[0]), ClueSettings: rules.ClueSettings{Points: int64(s.number(w.at[1]))}}
 		if v, ok := w.opt["limit"]; ok {
 			c.Limit = uint32(s.number(v))
 		}
 		c.Cooldown = s.cooldown(w.opt["cooldown"])
-		c.KeyCost = uint32(s.number("0" + w.opt["costs"]))
-		c.GivesKeys = uint32(s.number("0" + w.opt["gives"]))
+		c.KeyCost = int(s.number("0" + w.opt["costs"]))
+		c.GivesKeys = int(s.number("0" + w.opt["gives"]))
 		if needed, ids, ok := strings.Cut(w.opt["parts"], "/"); ok {
 			c.Parts.Needed = uint32(s.number(needed))
 			for id := range strings.SplitSeq(ids, ",") {

@@ -35,7 +35,7 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 	}
 	for _, m := range hs {
 		for i := range teams {
-			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckOwner(ref, id) == nil {
+			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckTeam(ref, id) == nil {
 				all.Teams[id] = m.teamQueries(ref, id)
 			}
 		}
@@ -67,7 +67,7 @@ func (m *machine) teamQueries(ref fsm.HuntRef, id fsm.TeamID) []any {
 	team, err := m.Team(ref.ID, ref.Incarnation, id)
 	tail, _ := m.Tail(ref.ID, ref.Incarnation, id, 0, partition.MaxRecords) // also of a tombstone
 	byCode, _ := m.TeamByJoinCode(ref, fsm.SlotOf(ref.ID, deref(team).ID), deref(team).SealedCode)
-	return []any{deref(team), err, tail, byCode, m.BlobsOwnedBy(ref, id)}
+	return []any{deref(team), err, tail, byCode, m.BlobsOfTeam(ref, id)}
 }
 
 func (all *merged) addStats(s view.Stats) {
@@ -126,7 +126,7 @@ func TestSplitIsInvisible(t *testing.T) {
 			if c.ForTeam() && n%400 > 390 && h.gen.one(3) { // a deleted team is soon created again
 				c = Encode(&DeleteTeam{Envelope: c.Envelope})
 			} else if c.ForTeam() && h.gen.one(20) {
-				photo := partition.Blob{Hash: sha256.Sum256([]byte{byte(h.gen.pick(9))}), Owner: c.Team, Size: 100}
+				photo := partition.Blob{Hash: sha256.Sum256([]byte{byte(h.gen.pick(9))}), Team: c.Team, Size: 100}
 				c = partition.AddBlob(h.ref, photo, partition.BlobUsage{Files: 3, Bytes: 1_000})
 			}
 			want := whole.apply(t, now, c)

@@ -82,12 +82,12 @@ func TestModelSplits(t *testing.T) {
 // halves are the partitions that splits have made of one.
 type halves []*machine
 
-// apply sends a team's command to its owner, and any other to all. The rest get a Tick, so
+// apply sends a team's command to its partition, and any other to all. The rest get a Tick, so
 // that all have the same log time. It returns the results.
 func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (results []partition.Result) {
 	for _, m := range hs {
 		var b batch
-		addressed := !c.NeedsHunt() || m.CheckOwner(c.Ref(), c.Team) == nil
+		addressed := !c.NeedsHunt() || m.CheckTeam(c.Ref(), c.Team) == nil
 		if addressed {
 			b.Add(now, c)
 		} else {
@@ -105,14 +105,14 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 	return results
 }
 
-// tick returns a command that advances the log time of m as c does that of its owner.
+// tick returns a command that advances the log time of m as c does that of its own partition.
 func (hs halves) tick(m *machine, c *partition.Command) operation {
-	owned := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckOwner(c.Ref(), c.Team) == nil })
-	if !owned || !c.ForTeam() {
+	routed := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckTeam(c.Ref(), c.Team) == nil })
+	if !routed || !c.ForTeam() {
 		return partition.ConsistencyCheck()
 	}
 	for i := 0; ; i++ {
-		if m.CheckOwner(c.Ref(), benchTeam(i)) == nil {
+		if m.CheckTeam(c.Ref(), benchTeam(i)) == nil {
 			return &Tick{Envelope: partition.Envelope{Hunt: c.Hunt, Incarnation: c.Incarnation, Team: benchTeam(i)}}
 		}
 	}

@@ -65,10 +65,10 @@ func (h *history) nextOfAnyKind() (fsm.Time, operation) {
 	return now, op
 }
 
-// generatedPrize has its owner in slots that the splits of a history leave to the parent.
+// generatedPrize has its ledger in slots that the splits of a history leave to the parent.
 var generatedPrize = func() string {
 	for id := "p"; ; id += "p" {
-		if fsm.SlotOf("hunt-0", rules.PrizeOwner(id)) < fsm.Slots/2 {
+		if fsm.SlotOf("hunt-0", rules.LedgerID(id)) < fsm.Slots/2 {
 			return id
 		}
 	}
@@ -92,29 +92,31 @@ func (g *generator) addPrizeAndVisitors(install *partition.Command) {
 func (h *history) prizeCommand(team partition.Envelope, current *hunt) Command {
 	g := h.gen
 	team.Key = ""
-	owner := team
-	owner.Team = rules.PrizeOwner(generatedPrize)
+	toLedger := team
+	toLedger.Team = rules.LedgerID(generatedPrize)
 	claimant := view.Claimant{Team: team.Team, Generation: 1}
 	if t, exists := current.Teams.Get(team.Team); exists {
 		claimant = t.Claimant()
 	}
-	w, _ := current.ledgerOf(owner.Team).find(claimant)
+	w, _ := current.ledgerOf(toLedger.Team).find(claimant)
 	w.Claimant = claimant
 	version := current.Version - uint64(g.pick(8)/7)
 	recovered := current.Rules.Recovered
 	recorded := must(NewReader(h.Machine, h.ref).ListRecordedWinners(view.ListRecordedWinners{Prize: generatedPrize}))
 	cmds := []Command{
-		&ClaimPrize{Envelope: owner, Teams: []view.Claimant{claimant}, PendingUnder: version},
+		&ClaimPrize{Envelope: toLedger, Teams: []view.Claimant{claimant}, PendingUnder: version},
 		&RecordPrize{Envelope: team, Prize: generatedPrize, DecidedUnder: version, Winner: w},
-		&AckWinners{Envelope: owner, Winners: []view.Winner{w}, ReadUnder: version},
-		&MarkWinner{Envelope: owner, Winner: team.Team, Revoke: g.one(3), Collector: 7},
-		&MarkWinner{Envelope: owner, Winner: team.Team, Undo: true, Collector: uint64(g.pick(3))},
-		&ClaimPrize{Envelope: owner, Teams: []view.Claimant{claimant}, PendingUnder: version, Addresses: []uint64{9}},
-		&AwardPrize{Envelope: owner, Teams: []view.Claimant{claimant}, Ranks: []uint32{2}, ChosenUnder: version},
-		&ForgetAddresses{Envelope: owner, Teams: []fsm.TeamID{team.Team}},
-		&FencePrize{Envelope: owner, Through: version},
-		&ReconcilePrize{Envelope: owner, Recovered: recovered, Winners: recorded, Done: !g.one(4)},
-		&ResumePrize{Envelope: owner, Recovered: recovered, Skip: uint32(g.pick(2))},
+		&AckWinners{Envelope: toLedger, Winners: []view.Winner{w}, ReadUnder: version},
+		&MarkWinner{Envelope: toLedger, Winner: team.Team, Revoke: g.one(3), Collector: 7},
+		&MarkWinner{Envelope: toLedger, Winner: team.Team, Undo: true, Collector: uint64(g.pick(3))},
+		&ClaimPrize{
+			Envelope: toLedger, Teams: []view.Claimant{claimant}, PendingUnder: version, Addresses: []uint64{9},
+		},
+		&AwardPrize{Envelope: toLedger, Teams: []view.Claimant{claimant}, Ranks: []uint32{2}, ChosenUnder: version},
+		&ForgetAddresses{Envelope: toLedger, Teams: []fsm.TeamID{team.Team}},
+		&FencePrize{Envelope: toLedger, Through: version},
+		&ReconcilePrize{Envelope: toLedger, Recovered: recovered, Winners: recorded, Done: !g.one(4)},
+		&ResumePrize{Envelope: toLedger, Recovered: recovered, Skip: uint32(g.pick(2))},
 	}
 	return cmds[g.pick(len(cmds))]
 }
@@ -122,14 +124,14 @@ func (h *history) prizeCommand(team partition.Envelope, current *hunt) Command {
 // partitionCommand returns a step of a split, or a command for files.
 func (h *history) partitionCommand(now fsm.Time) operation {
 	g := h.gen
-	blob := partition.Blob{Hash: [32]byte{byte(g.pick(2))}, Owner: g.team(), Size: 1}
+	blob := partition.Blob{Hash: [32]byte{byte(g.pick(2))}, Team: g.team(), Size: 1}
 	if g.one(2) {
 		blob.Expires = now
 	}
 	slots := h.Info().Range
 	cmds := []operation{
 		partition.AddBlob(h.ref, blob, partition.BlobUsage{Files: 2, Bytes: 2}),
-		partition.RemoveBlob(h.ref, blob.Owner, blob.Hash),
+		partition.RemoveBlob(h.ref, blob.Team, blob.Hash),
 		partition.Split(uint64(1+g.pick(2)), slots, slots.Last-fsm.Slot(g.pick(2_000))),
 		partition.FinishSplit(uint64(1 + g.pick(2))),
 	}

@@ -21,12 +21,12 @@ const (
 )
 
 // Blob is a reference to a file whose content is stored outside the log. Like a journal, it
-// belongs to the slot of its hunt and owner, and is deleted with the hunt.
+// belongs to the slot of its hunt and team, and is deleted with the hunt.
 type Blob struct {
-	Hash  [sha256.Size]byte `cbor:"1,keyasint,omitzero"`  // of the content
-	Owner fsm.TeamID        `cbor:"2,keyasint,omitempty"` // empty if the hunt itself owns the file
-	Size  int64             `cbor:"3,keyasint,omitempty"`
-	Type  string            `cbor:"4,keyasint,omitempty"` // chosen by the application
+	Hash [sha256.Size]byte `cbor:"1,keyasint,omitzero"`  // of the content
+	Team fsm.TeamID        `cbor:"2,keyasint,omitempty"` // that uploaded it; empty for a file of the hunt itself
+	Size int64             `cbor:"3,keyasint,omitempty"`
+	Type string            `cbor:"4,keyasint,omitempty"` // chosen by the application
 	// Location names the content in an object store. If it is empty, the partition's replicas hold it.
 	Location string `cbor:"5,keyasint,omitempty"`
 	// Expires is zero for a permanent reference. A temporary one is removed after this time, unless
@@ -41,22 +41,22 @@ type BlobUsage struct {
 }
 
 // AddBlob returns the command that adds a reference, whose content must already be durable. It
-// is TooLarge if the owner's usage would exceed quota. If the owner has a reference with this
+// is TooLarge if the team's usage would exceed quota. If the team has a reference with this
 // hash, the command succeeds and changes only the expiry of a temporary one.
 // The result's body is the stored Blob, in the tagged encoding.
 func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
 	return addBlob(h, addBlobBody{Blob: b, Quota: quota})
 }
 
-// AddObject is AddBlob for a Location that was derived from the owner's slot. It is Moved if the
-// owner has another slot, because the hunt has spread since.
+// AddObject is AddBlob for a Location that was derived from the team's slot. It is Moved if the
+// team has another slot, because the hunt has spread since.
 func AddObject(h fsm.HuntRef, b Blob, quota BlobUsage, slot fsm.Slot) *Command {
 	return addBlob(h, addBlobBody{Blob: b, Quota: quota, Slot: &slot})
 }
 
 func addBlob(h fsm.HuntRef, body addBlobBody) *Command {
 	return &Command{
-		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: body.Blob.Owner},
+		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: body.Blob.Team},
 		Body: wire.Marshal(body),
 	}
 }
@@ -68,9 +68,9 @@ type addBlobBody struct {
 }
 
 // RemoveBlob returns the command that removes a reference, if it exists.
-func RemoveBlob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) *Command {
+func RemoveBlob(h fsm.HuntRef, team fsm.TeamID, hash [sha256.Size]byte) *Command {
 	return &Command{
-		Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team},
 		Body: wire.Marshal(Blob{Hash: hash}),
 	}
 }
@@ -80,15 +80,15 @@ func (b *Blob) inRange() bool {
 }
 
 func compareBlobs(a, b Blob) int {
-	return cmp.Or(bytes.Compare(a.Hash[:], b.Hash[:]), cmp.Compare(a.Owner, b.Owner))
+	return cmp.Or(bytes.Compare(a.Hash[:], b.Hash[:]), cmp.Compare(a.Team, b.Team))
 }
 
 // blobs holds the references of one incarnation of a hunt. Only refs is durable.
 type blobs struct {
-	refs    ordered.Set[Blob] // by hash, then owner
-	byOwner ordered.Set[Blob] // the same, by owner and then hash
+	refs    ordered.Set[Blob] // by hash, then team
+	byTeam  ordered.Set[Blob] // the same, by team and then hash
 	usage   ordered.Map[fsm.TeamID, BlobUsage]
-	owned   BlobUsage // by all teams
+	ofTeams BlobUsage // by all teams
 
 	byExpiry  ordered.Set[Blob] // the temporary references
 	temporary int64             // their bytes
@@ -96,11 +96,11 @@ type blobs struct {
 
 func newBlobs() *blobs {
 	byHash := func(a, b Blob) bool { return compareBlobs(a, b) < 0 }
-	byOwner := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Owner, b.Owner), compareBlobs(a, b)) < 0 }
+	byTeam := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Team, b.Team), compareBlobs(a, b)) < 0 }
 	byExpiry := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Expires, b.Expires), compareBlobs(a, b)) < 0 }
 	return &blobs{
 		refs:     ordered.NewSet(byHash),
-		byOwner:  ordered.NewSet(byOwner),
+		byTeam:   ordered.NewSet(byTeam),
 		byExpiry: ordered.NewSet(byExpiry),
 		usage:    ordered.NewMap[fsm.TeamID, BlobUsage](),
 	}
@@ -108,19 +108,19 @@ func newBlobs() *blobs {
 
 func (s *blobs) add(b Blob) {
 	s.refs.Set(b)
-	s.byOwner.Set(b)
-	s.count(b.Owner, 1, b.Size)
+	s.byTeam.Set(b)
+	s.count(b.Team, 1, b.Size)
 	if b.Expires != 0 {
 		s.byExpiry.Set(b)
 		s.temporary += b.Size
 	}
 }
 
-// remove deletes the reference with the hash and owner of key, if there is one.
+// remove deletes the reference with the hash and team of key, if there is one.
 func (s *blobs) remove(key Blob) {
 	if b, ok := s.refs.Delete(key); ok {
-		s.byOwner.Delete(b)
-		s.count(b.Owner, -1, -b.Size)
+		s.byTeam.Delete(b)
+		s.count(b.Team, -1, -b.Size)
 		if b.Expires != 0 {
 			s.byExpiry.Delete(b)
 			s.temporary -= b.Size
@@ -128,24 +128,24 @@ func (s *blobs) remove(key Blob) {
 	}
 }
 
-func (s *blobs) ownedBy(owner fsm.TeamID) (found []Blob) {
-	s.byOwner.Ascend(Blob{Owner: owner}, func(b Blob) bool {
-		if b.Owner == owner {
+func (s *blobs) ofTeam(team fsm.TeamID) (found []Blob) {
+	s.byTeam.Ascend(Blob{Team: team}, func(b Blob) bool {
+		if b.Team == team {
 			found = append(found, b)
 		}
-		return b.Owner == owner
+		return b.Team == team
 	})
 	return found
 }
 
-func (s *blobs) count(owner fsm.TeamID, files, size int64) {
-	u, _ := s.usage.Get(owner)
-	s.usage.Set(fsm.TeamID(strings.Clone(string(owner))), BlobUsage{u.Files + files, u.Bytes + size})
+func (s *blobs) count(team fsm.TeamID, files, size int64) {
+	u, _ := s.usage.Get(team)
+	s.usage.Set(fsm.TeamID(strings.Clone(string(team))), BlobUsage{u.Files + files, u.Bytes + size})
 	if u.Files+files == 0 {
-		s.usage.Delete(owner)
+		s.usage.Delete(team)
 	}
-	if owner != "" {
-		s.owned = BlobUsage{s.owned.Files + files, s.owned.Bytes + size}
+	if team != "" {
+		s.ofTeams = BlobUsage{s.ofTeams.Files + files, s.ofTeams.Bytes + size}
 	}
 }
 
@@ -154,7 +154,7 @@ func (s *blobs) admit(b Blob, quota BlobUsage, memory Usage) (existing Blob, fou
 	if existing, found = s.refs.Get(b); found {
 		return existing, true, nil
 	}
-	switch u, _ := s.usage.Get(b.Owner); {
+	switch u, _ := s.usage.Get(b.Team); {
 	case u.Files >= quota.Files:
 		err = fsm.Errorf(fsm.TooLarge, "the limit of %d uploaded files has been reached", quota.Files)
 	case u.Bytes+b.Size > quota.Bytes:
@@ -175,7 +175,7 @@ func (s *blobs) apply(c *Command, slot fsm.Slot, memory Usage) (Result, error) {
 		return applyBody(c, func(body expireBody) Result { return s.expire(c.Team, body) })
 	case KindRemoveBlob:
 		return applyBody(c, func(b Blob) Result {
-			s.remove(Blob{Hash: b.Hash, Owner: c.Team})
+			s.remove(Blob{Hash: b.Hash, Team: c.Team})
 			return Result{}
 		})
 	default:
@@ -183,9 +183,9 @@ func (s *blobs) apply(c *Command, slot fsm.Slot, memory Usage) (Result, error) {
 	}
 }
 
-func (s *blobs) applyAdd(owner fsm.TeamID, slot fsm.Slot, body addBlobBody, memory Usage) Result {
+func (s *blobs) applyAdd(team fsm.TeamID, slot fsm.Slot, body addBlobBody, memory Usage) Result {
 	b := body.Blob
-	if !b.inRange() || b.Owner != owner {
+	if !b.inRange() || b.Team != team {
 		return Result{Err: fsm.Errorf(fsm.Internal, "malformed blob reference")}
 	}
 	if body.Slot != nil && *body.Slot != slot {
@@ -220,17 +220,17 @@ func (m *Machine) CheckBlob(h fsm.HuntRef, b Blob, quota BlobUsage) error {
 	return nil
 }
 
-// Blob returns an owner's reference to the content with the given hash, also if the hunt is unloaded.
-func (m *Machine) Blob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) (Blob, bool) {
+// Blob returns a team's reference to the content with the given hash, also if the hunt is unloaded.
+func (m *Machine) Blob(h fsm.HuntRef, team fsm.TeamID, hash [sha256.Size]byte) (Blob, bool) {
 	if s := m.Stub(h); s != nil {
-		if found, ok := m.stubs.byHash.Get(stubBlob{&Blob{Hash: hash, Owner: owner}, &s.Hunt}); ok {
+		if found, ok := m.stubs.byHash.Get(stubBlob{&Blob{Hash: hash, Team: team}, &s.Hunt}); ok {
 			return *found.blob, true
 		}
 	}
-	return m.blobsOf(h).refs.Get(Blob{Hash: hash, Owner: owner})
+	return m.blobsOf(h).refs.Get(Blob{Hash: hash, Team: team})
 }
 
-// BlobsWithHash returns up to limit references to the content with the given hash, ordered by owner.
+// BlobsWithHash returns up to limit references to the content with the given hash, ordered by team.
 func (m *Machine) BlobsWithHash(h fsm.HuntRef, hash [sha256.Size]byte, limit int) (found []Blob) {
 	m.blobsOf(h).refs.Ascend(Blob{Hash: hash}, func(b Blob) bool {
 		if b.Hash != hash || len(found) == limit {
@@ -242,26 +242,26 @@ func (m *Machine) BlobsWithHash(h fsm.HuntRef, hash [sha256.Size]byte, limit int
 	return found
 }
 
-// BlobsOwnedBy returns an owner's references, ordered by hash.
-func (m *Machine) BlobsOwnedBy(h fsm.HuntRef, owner fsm.TeamID) []Blob {
-	return m.blobsOf(h).ownedBy(owner)
+// BlobsOfTeam returns a team's references, ordered by hash.
+func (m *Machine) BlobsOfTeam(h fsm.HuntRef, team fsm.TeamID) []Blob {
+	return m.blobsOf(h).ofTeam(team)
 }
 
-// BlobOwner identifies the holder of a reference among all hunts.
-type BlobOwner struct {
+// BlobReferrer identifies, among all hunts, the team or the hunt that has a reference.
+type BlobReferrer struct {
 	Hunt fsm.HuntRef
-	Team fsm.TeamID // see Blob.Owner
+	Team fsm.TeamID // see Blob.Team
 }
 
-// BlobOwners yields the owners in all hunts of the references to a file that the replicas hold.
-func (m *Machine) BlobOwners(hash [sha256.Size]byte) iter.Seq[BlobOwner] {
-	return func(yield func(BlobOwner) bool) {
+// BlobReferrers yields the teams and hunts that have a reference to a file that the replicas hold.
+func (m *Machine) BlobReferrers(hash [sha256.Size]byte) iter.Seq[BlobReferrer] {
+	return func(yield func(BlobReferrer) bool) {
 		more := true
 		m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 			if h.blobs != nil {
 				h.blobs.refs.Ascend(Blob{Hash: hash}, func(b Blob) bool {
 					if b.Hash == hash && b.Location == "" {
-						more = yield(BlobOwner{fsm.HuntRef{ID: id, Incarnation: h.incarnation}, b.Owner})
+						more = yield(BlobReferrer{fsm.HuntRef{ID: id, Incarnation: h.incarnation}, b.Team})
 					}
 					return more && b.Hash == hash
 				})
@@ -270,7 +270,7 @@ func (m *Machine) BlobOwners(hash [sha256.Size]byte) iter.Seq[BlobOwner] {
 		})
 		m.stubs.ascendHash(hash, func(e stubBlob) bool {
 			if more && e.blob.Hash == hash && e.blob.Location == "" {
-				more = yield(BlobOwner{*e.hunt, e.blob.Owner})
+				more = yield(BlobReferrer{*e.hunt, e.blob.Team})
 			}
 			return more && e.blob.Hash == hash
 		})
@@ -284,7 +284,7 @@ func (m *Machine) HuntBlobUsage(h fsm.HuntRef) BlobUsage {
 }
 
 // TeamBlobUsage returns the storage used by all of a hunt's teams in this partition.
-func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).owned }
+func (m *Machine) TeamBlobUsage(h fsm.HuntRef) BlobUsage { return m.blobsOf(h).ofTeams }
 
 // Blobs returns the references of all hunts, including state files and Outgoing ones. It takes constant time per
 // loaded hunt and, like Freeze, needs exclusive access. The result is unaffected by later entries.

@@ -25,9 +25,9 @@ func (rulesOnly) Verify(Hunt) error { return nil }
 
 func newRulesOnly([]byte) (Hunt, error) { return rulesOnly{}, nil }
 
-func usageOf(blobs []Blob, counts func(owner fsm.TeamID) bool) (u BlobUsage) {
+func usageOf(blobs []Blob, counts func(team fsm.TeamID) bool) (u BlobUsage) {
 	for _, b := range blobs {
-		if counts(b.Owner) {
+		if counts(b.Team) {
 			u = BlobUsage{u.Files + 1, u.Bytes + b.Size}
 		}
 	}
@@ -54,7 +54,7 @@ func TestBlobs(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				b := drawBlob(t)
-				u := usageOf(model, func(owner fsm.TeamID) bool { return owner == b.Owner })
+				u := usageOf(model, func(team fsm.TeamID) bool { return team == b.Team })
 				known := slices.Contains(model, b)
 				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
 				before, earlier := slices.Clone(model), m.Blobs()
@@ -70,7 +70,7 @@ func TestBlobs(t *testing.T) {
 			},
 			"remove": func(*rapid.T) {
 				b := drawBlob(t)
-				apply(RemoveBlob(h, b.Owner, b.Hash))
+				apply(RemoveBlob(h, b.Team, b.Hash))
 				model = slices.DeleteFunc(model, func(other Blob) bool { return other == b })
 			},
 			"expire": func(t *rapid.T) {
@@ -101,7 +101,7 @@ func TestBlobs(t *testing.T) {
 			"": func(t *rapid.T) {
 				got := slices.Collect(m.Blobs())
 				if !slices.Equal(got, model) ||
-					m.TeamBlobUsage(h) != usageOf(model, func(owner fsm.TeamID) bool { return owner != "" }) {
+					m.TeamBlobUsage(h) != usageOf(model, func(team fsm.TeamID) bool { return team != "" }) {
 					t.Fatalf("got %+v using %+v, want %+v", got, m.TeamBlobUsage(h), model)
 				}
 			},
@@ -113,6 +113,6 @@ func drawBlob(t *rapid.T) Blob {
 	n := rapid.Byte().Draw(t, "n") % 5
 	return Blob{
 		Hash: [32]byte{n}, Expires: fsm.Time(n % 3), Size: int64(n),
-		Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner"),
+		Team: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "team"),
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Limits of one owner's temporary references; see Blob.Expires. Beyond them AddBlob is RateLimited.
+// Limits of one team's temporary references; see Blob.Expires. Beyond them AddBlob is RateLimited.
 // Evicting older references instead would not bound the disk, because their content remains for a while. A caller
 // that deletes the content can make room with a Replacement.
 const (
@@ -23,7 +23,7 @@ const maxExpired = 1024
 
 func (s *blobs) admitTemporary(b Blob) *fsm.Error {
 	u := BlobUsage{Files: 1, Bytes: b.Size}
-	for _, other := range s.ownedBy(b.Owner) {
+	for _, other := range s.ofTeam(b.Team) {
 		if other.Expires != 0 {
 			u.Files++
 			u.Bytes += other.Size
@@ -56,7 +56,7 @@ func (m *Machine) ExpireBlobs(h fsm.HuntRef, now fsm.Time) *Command {
 	if !ok || first.Expires > now {
 		return nil
 	}
-	to := Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: first.Owner} // any team of this partition
+	to := Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: first.Team} // any team of this partition
 	return &Command{Kind: KindExpireBlobs, Envelope: to, Body: wire.Marshal(expireBody{Now: now})}
 }
 
@@ -66,22 +66,22 @@ type expireBody struct {
 	Replace *Replacement `cbor:"2,keyasint,omitempty" level:"3"`
 }
 
-// Replacement removes an owner's temporary references, the first to expire first, until another of Size bytes is
+// Replacement removes a team's temporary references, the first to expire first, until another of Size bytes is
 // within MaxTemporaryBytes. The result's body is the removed Blobs, as a list in the tagged encoding.
 type Replacement struct {
 	Size int64 `cbor:"1,keyasint,omitempty" level:"3"`
 }
 
-// Command returns the command for the references of one owner.
-func (r Replacement) Command(h fsm.HuntRef, owner fsm.TeamID) *Command {
+// Command returns the command for the references of one team.
+func (r Replacement) Command(h fsm.HuntRef, team fsm.TeamID) *Command {
 	return &Command{
-		Kind: KindExpireBlobs, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Kind: KindExpireBlobs, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team},
 		Body: wire.Marshal(expireBody{Replace: &r}),
 	}
 }
 
-func (s *blobs) replace(owner fsm.TeamID, r Replacement) Result {
-	temporary := slices.DeleteFunc(s.ownedBy(owner), func(b Blob) bool { return b.Expires == 0 })
+func (s *blobs) replace(team fsm.TeamID, r Replacement) Result {
+	temporary := slices.DeleteFunc(s.ofTeam(team), func(b Blob) bool { return b.Expires == 0 })
 	slices.SortStableFunc(temporary, func(a, b Blob) int { return cmp.Compare(a.Expires, b.Expires) })
 	room := int64(MaxTemporaryBytes)
 	for _, b := range temporary {
@@ -100,9 +100,9 @@ func (s *blobs) replace(owner fsm.TeamID, r Replacement) Result {
 	return Result{Body: wire.Marshal(removed)}
 }
 
-func (s *blobs) expire(owner fsm.TeamID, body expireBody) Result {
+func (s *blobs) expire(team fsm.TeamID, body expireBody) Result {
 	if body.Replace != nil {
-		return s.replace(owner, *body.Replace)
+		return s.replace(team, *body.Replace)
 	}
 
 	for range maxExpired {
@@ -120,7 +120,7 @@ func (m *Machine) TemporaryBlobBytes(h fsm.HuntRef) int64 { return m.blobsOf(h).
 
 // Blob returns the team's reference to the content with the given hash.
 func (tx *Tx) Blob(hash [sha256.Size]byte) (Blob, bool) {
-	return tx.hunt.blobs.refs.Get(Blob{Hash: hash, Owner: tx.journal.team})
+	return tx.hunt.blobs.refs.Get(Blob{Hash: hash, Team: tx.journal.team})
 }
 
 // KeepBlob makes a result of Blob permanent. It ignores the zero Blob.

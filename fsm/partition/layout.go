@@ -81,18 +81,18 @@ func (h *hunt) slotOf(id fsm.HuntID, team fsm.TeamID) fsm.Slot {
 	return h.layout.Slot(fsm.SlotOf(id, team))
 }
 
-// owns reports whether a team's slot is in the range. No partition owns an overlong id.
-func (m *Machine) owns(h *hunt, id fsm.HuntID, team fsm.TeamID) bool {
+// covers reports whether a team's slot is in the range. No partition covers an overlong id.
+func (m *Machine) covers(h *hunt, id fsm.HuntID, team fsm.TeamID) bool {
 	return len(team) <= fsm.MaxID && m.info.Range.Contains(h.slotOf(id, team))
 }
 
-// CheckOwner returns Moved if the team belongs to another partition. Where the hunt is not installed that is
+// CheckTeam returns Moved if the team belongs to another partition. Where the hunt is not installed that is
 // unknown, and the caller must compare the slot that the catalog gives.
-func (m *Machine) CheckOwner(ref fsm.HuntRef, team fsm.TeamID) error {
+func (m *Machine) CheckTeam(ref fsm.HuntRef, team fsm.TeamID) error {
 	return m.CheckHash(ref, fsm.SlotOf(ref.ID, team))
 }
 
-// CheckHash is CheckOwner for the teams whose fsm.SlotOf is hash.
+// CheckHash is CheckTeam for the teams whose fsm.SlotOf is hash.
 func (m *Machine) CheckHash(ref fsm.HuntRef, hash fsm.Slot) error {
 	if layout, ok := m.Layout(ref); ok && !m.info.Range.Contains(layout.Final().Slot(hash)) {
 		return ErrMoved

@@ -53,13 +53,13 @@ type layoutWorld struct {
 	slots   map[fsm.TeamID]fsm.Slot // where each team was created
 }
 
-func (w *layoutWorld) owner(slot fsm.Slot) *Machine {
+func (w *layoutWorld) partitionOf(slot fsm.Slot) *Machine {
 	return w.parts[slices.IndexFunc(w.parts, func(m *Machine) bool { return m.Info().Range.Contains(slot) })]
 }
 
 // send routes a command by the catalog, as a leader would, and reports whether it was applied.
 func (w *layoutWorld) send(team fsm.TeamID) bool {
-	m := w.owner(w.catalog.Slot(fsm.SlotOf("h", team)))
+	m := w.partitionOf(w.catalog.Slot(fsm.SlotOf("h", team)))
 	do(w.t, m, InstallHunt("h", 1, 1, w.catalog, []byte("rules")))
 	before, _ := m.Layout(layoutHunt)
 	res := do(w.t, m, say(team, "", "hello"))
@@ -73,13 +73,13 @@ func (w *layoutWorld) send(team fsm.TeamID) bool {
 }
 
 func (w *layoutWorld) record() {
-	if layout, ok := w.owner(w.catalog.Home).Layout(layoutHunt); ok && !layout.Final().Small {
+	if layout, ok := w.partitionOf(w.catalog.Home).Layout(layoutHunt); ok && !layout.Final().Small {
 		w.catalog = layout.Final()
 	}
 }
 
 func (w *layoutWorld) split(at fsm.Slot) {
-	m := w.owner(at)
+	m := w.partitionOf(at)
 	if at == m.Info().Range.First {
 		return
 	}
@@ -105,7 +105,7 @@ func (w *layoutWorld) check() {
 		w.t.Fatalf("%d partitions hold %d of %d teams", holders, found, len(w.slots))
 	}
 	for team, slot := range w.slots {
-		if w.owner(slot).hunt("h").teams[team] == nil {
+		if w.partitionOf(slot).hunt("h").teams[team] == nil {
 			w.t.Fatalf("team %s has left slot %d", team, slot)
 		}
 	}
@@ -150,7 +150,7 @@ func TestSharesAcrossSpread(t *testing.T) {
 	for at := fsm.Slot(1000); at < 50_000; at += 1000 {
 		w.split(at)
 	}
-	home := w.owner(7)
+	home := w.partitionOf(7)
 	for i := range 20 * fsm.HomeTeams {
 		w.send(fsm.TeamID(fmt.Sprint("t", i/20)))
 		if u := home.Usage(layoutHunt); u.Share < u.Used+countedBudget/10 {
@@ -184,7 +184,7 @@ func TestCatalogAheadOfHome(t *testing.T) {
 	if !w.send("lost") || !w.send("later") || w.slots["later"] == 7 {
 		t.Errorf("slots: %v", w.slots)
 	}
-	if err := w.owner(7).Check(); err != nil || w.owner(7).CheckOwner(layoutHunt, "extra") != nil {
+	if err := w.partitionOf(7).Check(); err != nil || w.partitionOf(7).CheckTeam(layoutHunt, "extra") != nil {
 		t.Errorf("the extra team has lost its slot: %v", err)
 	}
 }
@@ -192,8 +192,8 @@ func TestCatalogAheadOfHome(t *testing.T) {
 // TestObjectAfterSpread checks that an object whose key has the home slot is not given to a team that lives elsewhere.
 func TestObjectAfterSpread(t *testing.T) {
 	w := newLayoutWorld(t, 7)
-	add := func(owner fsm.TeamID) *fsm.Error {
-		return do(t, w.parts[0], AddObject(layoutHunt, Blob{Owner: owner, Location: "x"}, BlobUsage{Files: 1}, 7)).Err
+	add := func(team fsm.TeamID) *fsm.Error {
+		return do(t, w.parts[0], AddObject(layoutHunt, Blob{Team: team, Location: "x"}, BlobUsage{Files: 1}, 7)).Err
 	}
 	w.send("first")
 	if err := add("uploader"); err != nil {
@@ -205,7 +205,7 @@ func TestObjectAfterSpread(t *testing.T) {
 	w.record()
 	w.send("late")
 	if w.catalog.Slot(fsm.SlotOf("h", "uploader")) != 7 {
-		t.Error("the owner of a file was not pinned")
+		t.Error("the team that uploaded a file was not pinned")
 	}
 	if err := add("late"); err == nil || err.Kind != fsm.Moved {
 		t.Errorf("got %v, want Moved", err)

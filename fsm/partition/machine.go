@@ -20,7 +20,7 @@ import (
 //
 // Invariants, verified by Check:
 //
-//  1. The slot of every team, and of every blob's owner, is in the partition's range.
+//  1. The slot of every team, and of every blob's Team, is in the partition's range.
 //  2. A hunt's installed incarnation is later than its deleted one.
 //  3. A journal is not empty, and has at most one record per kind and idempotency key.
 //  4. The game's state equals the fold of the journals under the installed rules.
@@ -387,12 +387,12 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	h := m.hunt(c.Hunt)
 	switch {
 	case len(c.Hunt) > fsm.MaxID:
-		return Result{Err: ErrMoved}, nil // no partition owns an overlong id
+		return Result{Err: ErrMoved}, nil // no partition covers an overlong id
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.NotFound, "hunt %s no longer exists", c.Hunt)}, nil
 	case c.Incarnation > h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
-	case !m.owns(h, c.Hunt, c.Team):
+	case !m.covers(h, c.Hunt, c.Team):
 		// The sender's table is out of date, or a split was committed while this command was queued.
 		return Result{Err: ErrMoved}, nil
 	case h.stub != nil:

@@ -109,7 +109,7 @@ func TestRestoredBacklogHasNoObjectsOfOldCluster(t *testing.T) {
 	do(t, m, AddBlob(smallHunt, second, BlobUsage{Files: 9, Bytes: 9}))
 
 	restored := corrected(t, m.Freeze().ForNewCluster(func(fsm.HuntRef) bool { return true }))
-	if refs := restored.BlobsOwnedBy(smallHunt, "a"); len(refs) != 2 || refs[0].Location+refs[1].Location != "" {
+	if refs := restored.BlobsOfTeam(smallHunt, "a"); len(refs) != 2 || refs[0].Location+refs[1].Location != "" {
 		t.Errorf("the references are %+v", refs)
 	}
 }

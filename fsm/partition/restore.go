@@ -333,8 +333,8 @@ func (s *snapshotReader) blob(id fsm.HuntID, h *hunt) error {
 	if !b.inRange() {
 		r.Fail("blob %x exceeds a limit", b.Hash)
 	}
-	if last, found := h.blobs.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.owns(h, id, b.Owner) {
-		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Owner)
+	if last, found := h.blobs.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.covers(h, id, b.Team) {
+		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Team)
 	}
 	h.blobs.add(b)
 	return r.Done()
@@ -369,7 +369,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	switch {
 	case len(h.teams) > 0 && j.team <= s.lastTeam:
 		r.Fail("team %q is out of order after %q", j.team, s.lastTeam)
-	case !s.m.owns(h, id, j.team):
+	case !s.m.covers(h, id, j.team):
 		r.Fail("team %q belongs to another partition", j.team)
 	case len(log) == 0:
 		r.Fail("team %q has no records", j.team)

@@ -30,7 +30,7 @@ import (
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
 //
 // Hunts are ordered by id, and each is followed by its teams in the order of
-// their ids and by its blobs in the order of hash and owner, so equal states have
+// their ids and by its blobs in the order of hash and team, so equal states have
 // equal snapshots. The stubs follow all hunts, likewise in order and each with its
 // blobs. A quarantined hunt is written as its base, followed by its backlog.
 // Checksums are the store's job.

@@ -10,7 +10,7 @@ import (
 // protocol is described in cluster/internal/replica/split.go.
 //
 // A split moves the upper slots of a partition, the parent, to a new one, the child. Between Split and
-// FinishSplit the parent no longer owns those slots, but keeps their state, unchanged, as the outgoing part of
+// FinishSplit the parent no longer covers those slots, but keeps their state, unchanged, as the outgoing part of
 // its own. Every replica of the parent can therefore seed a replica of the child, even if it received the parent
 // as a snapshot, and the data is always on a majority of one of the two groups.
 
@@ -29,7 +29,7 @@ type outgoing struct {
 
 // Split returns the command that gives up the slots from at upward. The id distinguishes it from
 // other splits of the same slots, which an unsafe recovery can cause. The command is a Conflict
-// unless the partition owns exactly slots and has no Outgoing, and Invalid if a part would be empty.
+// unless the partition covers exactly slots and has no Outgoing, and Invalid if a part would be empty.
 //
 // The parent keeps the audit log. Applying the command takes time in proportion to the teams.
 func Split(id uint64, slots fsm.Range, at fsm.Slot) *Command {
@@ -53,13 +53,13 @@ func FinishSplit(id uint64) *Command {
 func (m *Machine) split(body splitBody) *fsm.Error {
 	slots := body.Slots
 	at := body.At
-	switch owned := m.info.Range; {
+	switch current := m.info.Range; {
 	case at <= slots.First || at > slots.Last:
 		return fsm.Errorf(fsm.Invalid, "cannot split slots %d to %d at %d", slots.First, slots.Last, at)
-	case slots != owned:
+	case slots != current:
 		// The request was planned from an old table, or is a retry of a split that has been applied.
 		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d",
-			m.info.Partition, owned.First, owned.Last, slots.First, slots.Last)
+			m.info.Partition, current.First, current.Last, slots.First, slots.Last)
 	case m.outgoing != nil:
 		return fsm.Errorf(fsm.Conflict, "partition %d has not finished its previous split", m.info.Partition)
 	}
@@ -139,7 +139,7 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	h.blobs = newBlobs()
 	child.blobs = newBlobs()
 	refs.Scan(func(b Blob) bool {
-		if moves(b.Owner) {
+		if moves(b.Team) {
 			child.blobs.add(b)
 		} else {
 			h.blobs.add(b)

@@ -11,8 +11,8 @@ import (
 	"cairn/fsm/ordered"
 )
 
-// StateOwner is the Blob.Owner of a state file. It is not a valid id, so no upload has this owner.
-const StateOwner fsm.TeamID = "(state)"
+// StateFileTeam is the Blob.Team of a state file. It is not a valid id, so no upload has it.
+const StateFileTeam fsm.TeamID = "(state)"
 
 // Stub is what a partition keeps of an unloaded hunt; see unload.go. It is immutable, so snapshots share it.
 type Stub struct {
@@ -24,14 +24,14 @@ type Stub struct {
 	deleted        fsm.Incarnation // see hunt.deleted
 	layout         fsm.Layout
 	teams, records uint32   // see HuntContents
-	uploads        []Blob   // the hunt's references, by hash and then owner
+	uploads        []Blob   // the hunt's references, by hash and then team
 	keys           []uint64 // its LookupKeys, in ascending order
 	received       []byte   // the beginning of the state file, while a load is unfinished
 }
 
 // stateFile returns the reference to a state file. Without a Location it is on the replicas, whatever holds uploads.
 func stateFile(hash [sha256.Size]byte, size int64) Blob {
-	return Blob{Hash: hash, Owner: StateOwner, Size: size}
+	return Blob{Hash: hash, Team: StateFileTeam, Size: size}
 }
 
 // HasKey reports whether a key is among the hunt's Hunt.LookupKeys.

@@ -83,7 +83,7 @@ func (tx *Tx) Replace(j *Journal, tags Tags) *fsm.Error {
 	return nil
 }
 
-// Remove deletes any team of the hunt, and returns the references that it owned. Nothing of the team
+// Remove deletes any team of the hunt, and returns its references to files. Nothing of the team
 // remains, so its id and its idempotency keys are unknown again. The audit log does not record it.
 func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
 	h := tx.hunt
@@ -91,14 +91,14 @@ func (tx *Tx) Remove(team fsm.TeamID, tags Tags) []Blob {
 	h.state.Forget(team)
 	h.bytes -= h.teams[team].bytes()
 	delete(h.teams, team)
-	owned := h.blobs.ownedBy(team)
-	for _, b := range owned {
+	removed := h.blobs.ofTeam(team)
+	for _, b := range removed {
 		tx.m.undo.saveBlobs()
 		h.blobs.remove(b)
 	}
 	tx.Discard()
 	tx.m.changes = append(tx.m.changes, Change{Hunt: tx.cmd.Ref(), Team: team, Tags: tags})
-	return owned
+	return removed
 }
 
 // SaveState must precede any change of what Hunt.State returns, so that the change can be undone after a panic. The
@@ -108,15 +108,15 @@ func (tx *Tx) SaveState() { tx.m.undo.saveState() }
 // Discard reports that the command removes data of the team; see Machine.Discarded.
 func (tx *Tx) Discard() { tx.m.discarded = true }
 
-// RemoveBlobs removes the references that the team owns, and returns them.
+// RemoveBlobs removes the team's references to files, and returns them.
 func (tx *Tx) RemoveBlobs() []Blob {
-	owned := tx.hunt.blobs.ownedBy(tx.journal.team)
-	for _, b := range owned {
+	removed := tx.hunt.blobs.ofTeam(tx.journal.team)
+	for _, b := range removed {
 		tx.m.undo.saveBlobs()
 		tx.hunt.blobs.remove(b)
 		tx.changed = true
 	}
-	return owned
+	return removed
 }
 
 func (tx *Tx) checkTeams() *fsm.Error {

@@ -14,7 +14,7 @@ import (
 var (
 	smallHunt   = fsm.HuntRef{ID: "h", Incarnation: 2}
 	smallLayout = fsm.Layout{Small: true, Home: 1000}
-	upload      = Blob{Hash: [32]byte{7}, Owner: "a", Size: 1, Location: "s3://bucket/key"}
+	upload      = Blob{Hash: [32]byte{7}, Team: "a", Size: 1, Location: "s3://bucket/key"}
 )
 
 func atLevel3(c *Command) *Command {
@@ -91,7 +91,7 @@ func TestUnloadRejectsChangedHunt(t *testing.T) {
 }
 
 func TestHuntsThatStayLoaded(t *testing.T) {
-	temporary := Blob{Hash: [32]byte{8}, Owner: "a", Size: 1, Expires: 9}
+	temporary := Blob{Hash: [32]byte{8}, Team: "a", Size: 1, Expires: 9}
 	for name, change := range map[string]*Command{
 		"temporary upload": AddBlob(smallHunt, temporary, BlobUsage{Files: 9, Bytes: 9}),
 		"spread":           InstallHunt("h", smallHunt.Incarnation, 1, fsm.Layout{Home: 1000}, []byte("rules")),
@@ -130,7 +130,7 @@ func TestStubStandsInForHunt(t *testing.T) {
 	if got := slices.Collect(m.Blobs()); !slices.Equal(got, []Blob{stub.File, upload}) {
 		t.Errorf("the references are %v", got)
 	}
-	if _, ok := m.Blob(smallHunt, "a", upload.Hash); !ok || len(slices.Collect(m.BlobOwners(stub.File.Hash))) != 1 {
+	if _, ok := m.Blob(smallHunt, "a", upload.Hash); !ok || len(slices.Collect(m.BlobReferrers(stub.File.Hash))) != 1 {
 		t.Error("a reference cannot be looked up")
 	}
 	first := m.UnloadedBlobs([32]byte{}, 1)

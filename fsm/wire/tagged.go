@@ -60,6 +60,9 @@ func must[T any](v T, err error) T {
 //	cbor:"7,keyasint,omitzero"    an array, a time.Time, or a struct with such a field
 //	cbor:"-"                      not encoded; required on unexported fields
 //
+// An embedded struct may have no tag. Its fields are then encoded as those of the embedding struct, with which they
+// share the keys.
+//
 // Marshal panics if the type of v breaks this rule.
 func Marshal(v any) []byte {
 	t := reflect.TypeOf(v)
@@ -115,13 +118,13 @@ func checkTags(t reflect.Type, seen map[reflect.Type]bool) error {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		return checkTags(t.Elem(), seen)
 	case reflect.Struct:
-		return checkFields(t, seen)
+		return checkFields(t, map[int]bool{}, seen)
 	}
 	return nil
 }
 
-func checkFields(t reflect.Type, seen map[reflect.Type]bool) error {
-	used := map[int]bool{}
+// checkFields checks the fields of a struct, and adds their keys to used.
+func checkFields(t reflect.Type, used map[int]bool, seen map[reflect.Type]bool) error {
 	for f := range t.Fields() {
 		tag := f.Tag.Get("cbor")
 		if tag == "-" {
@@ -129,6 +132,13 @@ func checkFields(t reflect.Type, seen map[reflect.Type]bool) error {
 		}
 		if !f.IsExported() {
 			return fmt.Errorf(`%v.%s is not exported: export it, or tag it cbor:"-"`, t, f.Name)
+		}
+
+		if tag == "" && f.Anonymous && f.Type.Kind() == reflect.Struct && f.Type != timeType {
+			if err := checkFields(f.Type, used, seen); err != nil {
+				return err
+			}
+			continue
 		}
 
 		want := "keyasint,omitempty"

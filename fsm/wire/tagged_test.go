@@ -62,6 +62,27 @@ func TestTaggedRoundTrip(t *testing.T) {
 	}
 }
 
+// Settings is embedded without a tag.
+type Settings struct {
+	B int `cbor:"2,keyasint,omitempty"`
+}
+
+func TestEmbeddedFieldsAreEncodedInPlace(t *testing.T) {
+	type flat struct {
+		A int `cbor:"1,keyasint,omitempty"`
+		B int `cbor:"2,keyasint,omitempty"`
+	}
+	type embedding struct {
+		Settings
+		A int `cbor:"1,keyasint,omitempty"`
+	}
+
+	got, want := Marshal(&embedding{Settings{B: 7}, 5}), Marshal(&flat{A: 5, B: 7})
+	if string(got) != string(want) {
+		t.Errorf("got %x, want %x", got, want)
+	}
+}
+
 func TestCheckTags(t *testing.T) {
 	for name, v := range map[string]any{
 		"no tag":     []struct{ A int }{},
@@ -71,6 +92,10 @@ func TestCheckTags(t *testing.T) {
 		}{},
 		"array": struct {
 			A [2]int `cbor:"1,keyasint,omitempty"`
+		}{},
+		"key of an embedded struct": struct {
+			Settings
+			A int `cbor:"2,keyasint,omitempty"`
 		}{},
 		"reused key": struct {
 			A, B int `cbor:"1,keyasint,omitempty"`

@@ -168,12 +168,12 @@ type WrongAnswers struct {
 
 // SharedAnswer reports that a team sent another team's answer.
 type SharedAnswer struct {
-	Clue      fsm.ClueID `json:"clue"`       // The clue's id.
-	At        fsm.Time   `json:"at"`         // When the team first sent it.
-	Team      fsm.TeamID `json:"team"`       // The team that sent the answer.
-	TeamName  string     `json:"team_name"`  // Its current name.
-	Owner     fsm.TeamID `json:"owner"`      // The team whose answer it is.
-	OwnerName string     `json:"owner_name"` // Its current name.
+	Clue       fsm.ClueID `json:"clue"`       // The clue's id.
+	At         fsm.Time   `json:"at"`         // When the team first sent it.
+	Team       fsm.TeamID `json:"team"`       // The team that sent the answer.
+	TeamName   string     `json:"team_name"`  // Its current name.
+	Source     fsm.TeamID `json:"owner"`      // The team whose answer it is.
+	SourceName string     `json:"owner_name"` // Its current name.
 }
 
 // SharedAnswers lists the teams that sent another team's answer.

@@ -123,7 +123,7 @@ func TestPrizesAcrossSplits(t *testing.T) {
 	const write = 10 * time.Millisecond
 	runPrizes(t, 3, 1, func(t *testing.T, r *prizeRun) {
 		for i, prize := range clustertest.PrizeIDs()[:4] {
-			owner := rules.PrizeOwner(prize)
+			owner := rules.LedgerID(prize)
 			r.giveaway.Solve(0, clustertest.Entrant(prizeEntrants-1), prize, prize)
 			r.slowDown(write)
 			r.solveDuring(prize, func() {
@@ -143,7 +143,7 @@ func TestPrizesAcrossSplits(t *testing.T) {
 func TestPrizeOwnerWithoutQuorum(t *testing.T) {
 	runPrizes(t, 5, 5, func(t *testing.T, r *prizeRun) {
 		prize := clustertest.PrizeIDs()[0]
-		victims, teams := r.chooseOutage(r.partitionOf(rules.PrizeOwner(prize)))
+		victims, teams := r.chooseOutage(r.partitionOf(rules.LedgerID(prize)))
 		r.die(r.rng, victims, true)
 		for _, team := range teams {
 			r.until("the solve is acknowledged", func() bool {
@@ -187,7 +187,7 @@ func TestPrizesRestoredMidRace(t *testing.T) {
 		before := r.takeBackup()
 		owners := map[fsm.PartitionID]bool{}
 		for _, prize := range prizes {
-			owner := r.partitionOf(rules.PrizeOwner(prize)).ID
+			owner := r.partitionOf(rules.LedgerID(prize)).ID
 			owners[owner] = true
 			n := 1
 			for r.partitionOf(clustertest.Entrant(n)).ID == owner {

@@ -350,7 +350,7 @@ func (s *sim) keptPhoto(h HuntRef) [][]byte {
 	photos := s.photos(4, 0)
 	r := s.caughtUpLeader(s.homeOf(h))
 	var kept partition.Blob
-	r.View(func(m *partition.Machine) { kept = m.BlobsOwnedBy(h, team(0))[0] })
+	r.View(func(m *partition.Machine) { kept = m.BlobsOfTeam(h, team(0))[0] })
 	kept.Expires = 0
 	s.do("keep the photo", func(ctx context.Context) error {
 		return onlyErr(r.Execute(ctx, partition.AddBlob(h, kept, partition.BlobUsage{})))

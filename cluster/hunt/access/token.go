@@ -177,7 +177,8 @@ func CheckGeneration(
 	// A replica may accept the token if its state is recent. Its rejection is not final, because it may not know a new
 	// team or token yet. But a request that was shed is not repeated.
 	if c == engine.Stale {
-		_, age, err := call.Read(call.Owner(ctx, e, engine.Key{Hunt: h, Team: team}, c), view.Scope{Hunt: h}, check)
+		read := call.PartitionOf(ctx, e, engine.Key{Hunt: h, Team: team}, c)
+		_, age, err := call.Read(read, view.Scope{Hunt: h}, check)
 		recentlyValid := err == nil && time.Duration(age) < maxTokenStaleness
 		if recentlyValid || fsm.KindOf(err) == fsm.Overloaded {
 			return err

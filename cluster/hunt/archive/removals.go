@@ -168,7 +168,7 @@ func (s *Service) repeatRemovals(ctx context.Context, h *catalog.Hunt, x *extrac
 
 	before := len(x.Blobs)
 	x.Blobs = slices.DeleteFunc(x.Blobs, func(b partition.Blob) bool {
-		return deletedFiles[b.Hash] || withoutFiles[b.Owner]
+		return deletedFiles[b.Hash] || withoutFiles[b.Team]
 	})
 	return Removals{
 		Complete:     complete,

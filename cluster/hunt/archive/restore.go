@@ -303,7 +303,7 @@ func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.Ba
 // restoreFile skips a file that the backup lacks. It applies no quota, because the file was within one.
 func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract, b partition.Blob) error {
 	f := x.files[hex.EncodeToString(b.Hash[:])]
-	if found, err := call.ReadBlob(ctx, s.engine, hunt, b.Owner, b.Hash); err != nil || len(found) > 0 || f == nil {
+	if found, err := call.ReadBlob(ctx, s.engine, hunt, b.Team, b.Hash); err != nil || len(found) > 0 || f == nil {
 		return err
 	}
 
@@ -315,7 +315,7 @@ func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract,
 
 	_, err = s.engine.Blobs().Put(ctx, engine.Upload{
 		Hunt:  hunt,
-		Owner: b.Owner,
+		Owner: b.Team,
 		Type:  b.Type,
 		Quota: partition.BlobUsage{Files: math.MaxInt64, Bytes: math.MaxInt64},
 		Write: func(w io.Writer) error {

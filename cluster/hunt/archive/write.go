@@ -126,11 +126,11 @@ var extensions = map[string]string{
 	"application/vnd.pmtiles": ".pmtiles",
 }
 
-// File adds a file of the hunt, or a photo if b has an owner. Most are compressed already.
+// File adds a file of the hunt, or a photo if b belongs to a team. Most are compressed already.
 func (w *Writer) File(b partition.Blob, content io.Reader) error {
 	dir := mediaDir
-	if b.Owner != "" {
-		dir = path.Join(photosDir, string(b.Owner))
+	if b.Team != "" {
+		dir = path.Join(photosDir, string(b.Team))
 	}
 	mediaType, _, _ := strings.Cut(b.Type, ";")
 	file, err := w.create(fmt.Sprintf("%s/%x%s", dir, b.Hash, extensions[mediaType]), zip.Store)

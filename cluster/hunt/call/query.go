@@ -21,7 +21,7 @@ func Read[R any](partition engine.ReadFunc, scope view.Scope, q view.Query[R]) (
 func ReadTeam[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency, q view.Query[R],
 ) (R, engine.Staleness, error) {
-	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
+	result, age, err := Read(PartitionOf(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
 	if fsm.KindOf(err) != fsm.NotFound {
 		return result, age, err
 	}
@@ -55,8 +55,8 @@ func ReadAll[R any](
 	})
 }
 
-// Owner returns the partition that owns a routing key, for Read.
-func Owner(ctx context.Context, e engine.Engine, key engine.Key, c engine.Consistency) engine.ReadFunc {
+// PartitionOf returns the partition that covers a routing key, for Read.
+func PartitionOf(ctx context.Context, e engine.Engine, key engine.Key, c engine.Consistency) engine.ReadFunc {
 	return func(query []byte) ([]byte, engine.Staleness, error) { return e.Read(ctx, key, c, query) }
 }
 
@@ -98,12 +98,12 @@ func Paginate[T any](
 	return all, oldest, nil
 }
 
-// ReadBlob returns an owner's reference to a file, or an empty list.
+// ReadBlob returns the reference of a team, or of the hunt if team is empty, to a file, or an empty list.
 func ReadBlob(
-	ctx context.Context, e engine.Engine, h fsm.HuntRef, owner fsm.TeamID, hash [32]byte,
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, hash [32]byte,
 ) ([]partition.Blob, error) {
-	list, _, err := ReadTeam(ctx, e, view.Scope{Hunt: h}, owner, engine.Default,
-		view.GetBlob{Owner: owner, Hash: hash})
+	list, _, err := ReadTeam(ctx, e, view.Scope{Hunt: h}, team, engine.Default,
+		view.GetBlob{Team: team, Hash: hash})
 	return list, err
 }
 

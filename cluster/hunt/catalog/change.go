@@ -248,7 +248,7 @@ func (c *Catalog) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
 	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	ref := fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}
-	home := call.Owner(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
+	home := call.PartitionOf(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
 	history, _, _ := call.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
 	return history
 }

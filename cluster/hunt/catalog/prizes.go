@@ -25,8 +25,9 @@ func winnersMemory(r *rules.Hunt) (bytes int) {
 	return bytes
 }
 
-// fencePrizes returns Conflict if replacing a version's document by next would take a prize or a code from its
-// winner. The prizes that next reduces get no further winners under that version, so the check remains valid.
+// fencePrizes returns Conflict if replacing a version's document by next would take a prize or a code from its winner.
+// It fences each prize that next reduces: such a prize gets no further winner under that version, so the check remains
+// valid until the edit is committed.
 func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *document.Document) error {
 	st := c.meta.State()
 	entry, _ := st.Hunt(next.ID)
@@ -50,7 +51,8 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 		}
 	}
 
-	// The ledger of a prize that is no longer in play outlasts it, and no later erasure would find its addresses.
+	// The ledger of a removed prize remains stored, but no later erasure would look for it. The winners' addresses are
+	// therefore erased now.
 	for i := range h.Document.Prizes {
 		old := &h.Document.Prizes[i]
 		removed := cmp.Or(next.Prize(old.ID), new(document.Prize)).Rule().Count == 0
@@ -74,8 +76,8 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 
 	// A fence suspends the awarding of the prize until the hunt's next version. Players should not wait for an edit
 	// that is rejected anyway, so the ledger is first checked without one.
-	owner := rules.PrizeOwner(old.ID)
-	ledger, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, owner, engine.Default,
+	ledgerID := rules.LedgerID(old.ID)
+	ledger, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, ledgerID, engine.Default,
 		view.GetLedger{Prize: old.ID})
 	if err != nil {
 		return err
@@ -84,9 +86,9 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 		return err
 	}
 
-	// The fence returns a ledger that no longer grows, and that one decides.
+	// The fence returns a ledger that no longer grows, so the second check is final.
 	ledger, _, err = call.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
-		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: ledgerID},
 		Through:  h.Version,
 	})
 	if err != nil {
@@ -95,7 +97,9 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	if ledger.Reconciled < h.Recovered {
 		return game.ErrUnreconciled
 	}
-	if moved && ledger.Undelivered > 0 { // such a winner could be told that it has missed the prize for the new clue
+
+	// A team whose win is not delivered yet could solve the new clue, and be told that it has missed the prize.
+	if moved && ledger.Undelivered > 0 {
 		return &fsm.Error{
 			Kind: fsm.Unavailable, After: 2 * time.Second,
 			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
@@ -104,8 +108,8 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	return checkPrizeEdit(old, next, ledger.Used(old.Rule()), ledger.Taken(old.Rule()))
 }
 
-// checkPrizeEdit returns Conflict unless next keeps the part of old that is used, and has room for the teams that
-// have taken it.
+// checkPrizeEdit returns Conflict unless next keeps the codes that old has issued, and has room for its winners. For
+// used and taken, see view.PrizeStatus.
 func checkPrizeEdit(old, next *document.Prize, used, taken uint32) error {
 	issued := old.Codes[:min(int(used), len(old.Codes))]
 	before, after := old.Rule(), next.Rule()
@@ -123,9 +127,9 @@ func checkPrizeEdit(old, next *document.Prize, used, taken uint32) error {
 	return nil
 }
 
-// ForgetAddresses sends cmd to the owner of a prize.
+// ForgetAddresses sends cmd to the ledger of a prize.
 func (c *Catalog) ForgetAddresses(ctx context.Context, h fsm.HuntRef, prize string, cmd game.ForgetAddresses) error {
-	cmd.Envelope = partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rules.PrizeOwner(prize)}
+	cmd.Envelope = partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rules.LedgerID(prize)}
 	_, _, err := call.Propose[view.Rewritten](ctx, c.engine, admission.Operator, &cmd)
 	return err
 }

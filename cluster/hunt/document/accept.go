@@ -45,7 +45,7 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	// Answers are tried before nudges, so a nudge that the new answer matches would be invalid. Translations are
 	// stored by path, and removing a nudge changes the paths of the later ones. The nudges are therefore removed
 	// from the tree, in which each one holds its own translations.
-	accepts := answer.NewMatcher(&answer.Clue{Answers: []answer.Answer{added}})
+	accepts := answer.NewMatcher(&answer.Guessable{Answers: []answer.Answer{added}})
 	root := d.tree(writer{})
 	nudges := root.child("clues").elems[d.index[clue]].child("nudges")
 	for i, nudge := range slices.Backward(c.Nudges) {

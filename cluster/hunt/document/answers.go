@@ -38,8 +38,8 @@ type Choice struct {
 }
 
 // Guessable returns the part of a clue that defines which guesses it takes.
-func (d *Document) Guessable(c *Clue) *answer.Clue {
-	out := &answer.Clue{
+func (d *Document) Guessable(c *Clue) *answer.Guessable {
+	out := &answer.Guessable{
 		ID: string(c.ID), Hunt: string(d.ID), Series: string(d.Series),
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
@@ -187,7 +187,7 @@ func writeAnswer(w *writer, from *answer.Answer) node {
 
 // readValue reads the value of an answer, whose type depends on the kind.
 func readValue(in inputValue, to *string) {
-	switch a := in.owner.(*answer.Answer); {
+	switch a := in.parent.(*answer.Answer); {
 	case a.Kind == answer.Text && in.kind == objectNode:
 		readTextAnswer(in, strings.TrimSuffix(in.path, ".value"), a)
 	case a.Kind == answer.Number:
@@ -284,7 +284,7 @@ func (v *validator) checkAnswers(path string, c *Clue) {
 }
 
 // checkAnswer checks one answer or nudge of c, and its translations.
-func (v *validator) checkAnswer(path string, a *answer.Answer, c *answer.Clue) {
+func (v *validator) checkAnswer(path string, a *answer.Answer, c *answer.Guessable) {
 	value := under(path, "value")
 	if problem := input.LineProblem(a.Value, 0, MaxAnswerChars, input.PastedControls); problem.Text != "" {
 		v.problem(value, "%s", problem)
@@ -327,7 +327,7 @@ func (p *Problems) reporter(path string) answer.Report {
 }
 
 // checkNudge rejects the kinds and fields that only an answer may have.
-func (v *validator) checkNudge(path string, a *answer.Answer, c *answer.Clue) {
+func (v *validator) checkNudge(path string, a *answer.Answer, c *answer.Guessable) {
 	switch {
 	case a.Kind.Judged() || a.Kind == answer.Staff:
 		v.problem(under(path, "kind"), "a near miss cannot be an answer that staff judge")
@@ -415,7 +415,7 @@ func (v *validator) countRegexSize(path string, c *Clue) bool {
 }
 
 // checkShadowed reports nudges and parts that no guess can reach, because an earlier answer accepts it.
-func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Clue) {
+func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Guessable) {
 	parts, _ := c.parts()
 	if len(c.Nudges) == 0 && parts == nil {
 		return

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"time"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
@@ -31,15 +30,13 @@ type Clue struct {
 	After string `field:"after" as:"markdown" use:"service" level:"2"`
 	// Markdown. Teams see it once the hunt is closed, or earlier if the hunt sets solutions.
 	Solution string `field:"solution" as:"markdown" use:"service"`
-	// The clue's value, or with scoring its initial value. An edit applies to past solves.
-	Points int64 `field:"points" max:"MaxPoints"`
+
+	rules.ClueSettings
+
 	// Makes the value fall as more teams solve the clue.
 	Scoring *Scoring `field:"scoring"`
 	// Bonuses for the first, second and further teams to solve it.
 	FirstSolves []int64 `field:"first_solves" items:"MaxBonuses" max:"MaxPoints"`
-	// With false, its points count, but the time of its solve counts for no ranking key, as for a survey. The default
-	// is true.
-	NoTieBreak bool `field:"tie_break" as:"negated" level:"3"`
 	// The clue's place on the map.
 	Location *Location `field:"location" use:"matcher"`
 	// The options of a multiple-choice clue.
@@ -54,22 +51,14 @@ type Clue struct {
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`
-	// The keys that a team pays for the clue. Its unlock then only offers it.
-	KeyCost int `field:"key_cost" max:"MaxKeys" level:"2"`
 	// Markdown without files. A team sees it with the title while the clue is offered for keys.
 	Teaser string `field:"teaser" as:"reply" use:"service" level:"2"`
-	// The keys that a team gets for solving or skipping the clue.
-	GivesKeys int `field:"gives_keys" max:"MaxKeys" level:"2"`
 	// Downloads.
 	Files []File `field:"files" as:"file" items:"100" use:"service"`
 	// Teams take them in any order, unless one requires another.
 	Hints []Hint `field:"hints" items:"MaxHints"`
 	// Overrides the hunt's.
 	Attempts Attempts `field:"attempts"`
-	// From then on, the clue takes no guesses.
-	ClosesAt fsm.Time `field:"closes_at"`
-	// Lets a team give up the clue and unlock what its solve would.
-	Skip *Skip `field:"skip"`
 	// Labels that teams see, such as a category.
 	Tags []string `field:"tags" as:"title" items:"32" use:"service"`
 	// Up to 4 KiB of any data for your own apps. Teams can read it.
@@ -85,56 +74,36 @@ type CourseSize struct {
 	ClimbM  float64 `json:"course_climb_m,omitempty"`
 }
 
-// rule compiles the clue.
+// rule compiles the clue. It copies the shared settings as a whole, and derives the rest.
 func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 	rule := rules.Clue{
-		ID:       c.ID,
-		Round:    c.Round,
-		Points:   c.Points,
-		MaxDecay: c.Points - c.lowestValue(),
-		Bonuses:  uint32(len(c.FirstSolves)),
-		Parts:    c.partsRule(),
-		Unlock:   conditions.unlock(c),
-		Limit:    d.attemptLimit(c),
-		Cooldown: c.Attempts.cooldown(d.Attempts),
-		Closes:   c.ClosesAt,
-		Skip:     c.Skip.rule(),
-		Wrong:    d.WrongAnswer(c),
-		Staff:    c.HasKind(answer.Staff),
-		Arrive:   c.Arrive.rule(),
+		ClueSettings: c.ClueSettings,
 
-		KeyCost:   uint32(c.KeyCost),
-		GivesKeys: uint32(c.GivesKeys),
-
-		NoTieBreak: c.NoTieBreak,
-		Continues:  d.continues(c),
+		ID:        c.ID,
+		Round:     c.Round,
+		MaxDecay:  c.Points - c.lowestValue(),
+		Bonuses:   uint32(len(c.FirstSolves)),
+		Parts:     c.partsRule(),
+		Unlock:    conditions.unlock(c),
+		Limit:     d.attemptLimit(c),
+		Cooldown:  c.Attempts.cooldown(d.Attempts),
+		Wrong:     d.WrongAnswer(c),
+		Staff:     c.HasKind(answer.Staff),
+		Arrive:    c.Arrive.rule(),
+		Continues: d.continues(c),
 	}
 	for _, h := range c.Hints {
-		rule.Hints = append(rule.Hints, h.rule())
+		rule.Hints = append(rule.Hints, h.Hint)
 	}
 	return rule
 }
 
 // Hint is help that a team can take once.
 type Hint struct {
-	// Unique in the clue.
-	ID string `field:"id,required" as:"id"`
-	// Markdown.
-	Text string `field:"text,required" as:"markdown" use:"service"`
-	// The price in points. An edit applies to the teams that have taken the hint.
-	Cost int64 `field:"cost" max:"MaxPoints"`
-	// Added to the team's time.
-	Penalty time.Duration `field:"penalty"`
-	// From the team's unlock of the clue until the hint is available.
-	After time.Duration `field:"after"`
-	// The hint is not available before this time.
-	At fsm.Time `field:"at"`
-	// The id of a hint of this clue that a team must take first.
-	Requires string `field:"requires" as:"hint"`
-}
+	rules.Hint
 
-func (h *Hint) rule() rules.Hint {
-	return rules.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After, At: h.At, Requires: h.Requires}
+	// Markdown.
+	Text string `field:"text,required" as:"markdown" follows:"id" use:"service"`
 }
 
 // checkHints checks that each hint of a clue can be reached.
@@ -164,23 +133,6 @@ func (v *validator) checkHints(path string, hints []Hint) {
 			v.problem(where, "leads to hints that require each other, so no team could take this one")
 		}
 	}
-}
-
-// Skip is the terms of giving up a clue. By default that is free and possible at once.
-type Skip struct {
-	// From the team's unlock of the clue until it may skip it.
-	After time.Duration `field:"after"`
-	// The price in points.
-	Cost int64 `field:"cost" max:"MaxPoints"`
-	// Added to the team's time.
-	Penalty time.Duration `field:"penalty"`
-}
-
-func (s *Skip) rule() *rules.Skip {
-	if s == nil {
-		return nil
-	}
-	return &rules.Skip{After: s.After, Cost: s.Cost, Penalty: s.Penalty}
 }
 
 func init() {

@@ -49,6 +49,7 @@ func (d *Document) ClueContent(c *Clue) content.Clue {
 		Worth:    content.Worth{Value: c.Points},
 		After:    c.After,
 		Solution: c.Solution,
+		Settings: c.ClueSettings,
 	}
 
 	for i := range d.Prizes {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/content"
@@ -72,14 +71,11 @@ type Document struct {
 	MaxTeams int `field:"max_teams" min:"1" max:"MaxTeams" advice:"leave it out for 500" use:"service"`
 	// The state at creation. A draft hides its clues. The default is open.
 	State string `field:"state" as:"state" default:"open" use:"service"`
-	// The default is immediately.
-	StartsAt fsm.Time `field:"starts_at"`
-	// The default is never.
-	EndsAt fsm.Time `field:"ends_at"`
+
+	rules.HuntSettings
+
 	// The IANA name of the zone in which staff see times and results are exported, such as Europe/Berlin.
 	TimeZone string `field:"time_zone" as:"zone" use:"service"`
-	// Whether guesses after the end are rejected, which is the default, or judged without counting.
-	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked"`
 	// From then on, only organizers see the effect of play on the leaderboard.
 	FreezeAt fsm.Time `field:"freeze_at" use:"service"`
 	// Whether the freeze ends with the hunt, or when an organizer ends it, which is the default.
@@ -88,10 +84,6 @@ type Document struct {
 	NoLeaderboard bool `field:"leaderboard" enum:"shown none" use:"service" level:"2"`
 	// The criteria that order the leaderboard, most significant first. The default is points, then last_score.
 	Ranking []string `field:"ranking" as:"ranking" items:"-" default:"[\"points\", \"last_score\"]"`
-	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
-	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h"`
-	// The clue whose solve is the finish. With a clock, it ends a team's play.
-	FinishClue fsm.ClueID `field:"finish_clue" as:"clue"`
 	// What a team needs for a place once the hunt has ended. The default is finish with a late_penalty and a
 	// finish_clue, and otherwise nothing.
 	PlaceRequires string `field:"place_requires" enum:"finish nothing"`
@@ -162,21 +154,18 @@ type Document struct {
 // Compile is Rules without the check of the size.
 func (d *Document) Compile(state rules.State) *rules.Hunt {
 	compiled := &rules.Hunt{
+		HuntSettings: d.HuntSettings,
+
 		State:        state,
-		Starts:       d.StartsAt,
-		Ends:         d.EndsAt,
-		Unranked:     d.UnrankedAfterEnd,
 		Registration: d.OpenRegistration(),
 		Visitors:     d.HasVisitors(),
 		OfflineAll:   d.Offline == OfflineAll,
-		Finish:       d.FinishClue,
 		StartKeys:    uint32(d.Keys.Start),
 		Retain:       d.Privacy.Retain.Period,
 		Clock:        d.ClockRule(),
 		CodeCooldown: Attempts{}.cooldown(d.Attempts),
 		Routes:       d.routes(),
 		Clues:        make([]rules.Clue, len(d.Clues)),
-		Precision:    d.TimePrecision,
 		Divisions:    d.divisions(),
 		Categories:   d.categories(),
 		Prizes:       d.prizes(),

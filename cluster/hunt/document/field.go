@@ -27,6 +27,7 @@ import (
 //	missing   replaces the message about a required field that is not set
 //	default   its value if it is absent, as JSON. Such a field must reject its zero value
 //	with      another field that must be present exactly if this one is
+//	follows   the field after which it stands, if that is not where it is declared
 //	kinds     in a union, the values of the field "kind" that have it; by default all
 //	use       "matcher" or "service" if it is not compiled into the rules; its own fields inherit that
 //	level     the feature level that introduced it; see package feature
@@ -35,11 +36,14 @@ import (
 // Its doc comment is its description in the schema, so it addresses organizers. A field that is
 // zero or has its default is not written. A new field therefore changes the stored form only of the
 // documents that use it.
+//
+// The fields of an embedded struct, such as rules.ClueSettings, count as fields of the struct that embeds it.
 type field struct {
 	name     string
 	index    []int // as for reflect.Value.FieldByIndex
 	tag      reflect.StructTag
 	codec    *codec
+	inline   bool // it belongs to a struct behind a pointer, which may be nil
 	required bool
 	always   bool
 	with     string
@@ -91,7 +95,7 @@ func limit(tag reflect.StructTag, key string) int64 {
 var fieldCache sync.Map // from reflect.Type to []*field
 
 // fieldsOf returns the fields of a struct in their canonical order, which is that of their
-// declaration. It panics if a tag is invalid.
+// declaration except for the tag "follows". It panics if a tag is invalid.
 func fieldsOf(t reflect.Type) []*field {
 	if cached, ok := fieldCache.Load(t); ok {
 		return cached.([]*field)
@@ -99,22 +103,49 @@ func fieldsOf(t reflect.Type) []*field {
 
 	var fields []*field
 	for declared := range t.Fields() {
-		switch declared.Tag.Get("field") {
-		case "":
-		case ",inline":
+		switch name := declared.Tag.Get("field"); {
+		case name == "" && declared.Anonymous:
+			for inner := range declared.Type.Fields() {
+				inner.Index = slices.Concat(declared.Index, inner.Index)
+				fields = append(fields, newField(inner))
+			}
+		case name == "":
+		case name == ",inline":
 			for inner := range declared.Type.Elem().Fields() {
 				inner.Index = slices.Concat(declared.Index, inner.Index)
 				// The inner field inherits the outer one's tags, such as level. Its own take precedence, because
 				// StructTag.Get returns the first match.
 				inner.Tag += " " + declared.Tag
-				fields = append(fields, newField(inner))
+				f := newField(inner)
+				f.inline = true
+				fields = append(fields, f)
 			}
 		default:
 			fields = append(fields, newField(declared))
 		}
 	}
 
+	fields = inCanonicalOrder(fields)
 	fieldCache.Store(t, fields)
+	return fields
+}
+
+// inCanonicalOrder moves each field that has the tag "follows" behind the field that the tag names.
+func inCanonicalOrder(declared []*field) []*field {
+	fields := slices.Clone(declared)
+	for _, f := range declared {
+		name := f.tag.Get("follows")
+		if name == "" {
+			continue
+		}
+
+		fields = slices.DeleteFunc(fields, func(other *field) bool { return other == f })
+		previous := slices.IndexFunc(fields, func(other *field) bool { return other.name == name })
+		if previous < 0 {
+			panic("document: no field to follow in " + f.tag)
+		}
+		fields = slices.Insert(fields, previous+1, f)
+	}
 	return fields
 }
 
@@ -154,14 +185,10 @@ func literalTree(text string) *node {
 
 // get returns the field's value in a struct. It is invalid if the field belongs to a nil inline.
 func (f *field) get(object reflect.Value) reflect.Value {
-	value := object.Field(f.index[0])
-	switch {
-	case len(f.index) == 1:
-		return value
-	case value.IsNil():
+	if f.inline && object.Field(f.index[0]).IsNil() {
 		return reflect.Value{}
 	}
-	return value.Elem().Field(f.index[1])
+	return object.FieldByIndex(f.index)
 }
 
 // allocate is like get, but creates a nil inline.
@@ -189,7 +216,7 @@ func isUnset(value reflect.Value) bool {
 	rest := reflect.New(value.Type()).Elem()
 	rest.Set(value)
 	for _, f := range fieldsOf(value.Type()) {
-		if len(f.index) == 1 && f.isDefault(f.get(rest)) {
+		if !f.inline && f.isDefault(f.get(rest)) {
 			f.get(rest).SetZero()
 		}
 	}
@@ -236,7 +263,7 @@ func (in inputValue) variant(to any, kind string) {
 		value := inputValue{
 			node:     &in.elems[i],
 			path:     under(in.path, key),
-			owner:    to,
+			parent:   to,
 			problems: in.problems,
 			texts:    in.texts,
 		}
@@ -319,22 +346,22 @@ func each[T any](root any, format string, visit func(path string, value *T)) {
 	})
 }
 
-// walk is like each for several formats, without translations. owner is the struct that has the value.
-func walk(root any, formats []string, visit func(path, format string, value, owner reflect.Value)) {
+// walk is like each for several formats, without translations. parent is the struct that has the value.
+func walk(root any, formats []string, visit func(path, format string, value, parent reflect.Value)) {
 	wanted := func(format string) bool { return slices.Contains(formats, format) }
-	var descend func(c *codec, path string, value, owner reflect.Value)
-	descend = func(c *codec, path string, value, owner reflect.Value) {
+	var descend func(c *codec, path string, value, parent reflect.Value)
+	descend = func(c *codec, path string, value, parent reflect.Value) {
 		switch {
 		case wanted(c.format):
-			visit(path, c.format, value, owner)
+			visit(path, c.format, value, parent)
 		case value.Kind() == reflect.Pointer:
-			descend(c.elem, path, value.Elem(), owner)
+			descend(c.elem, path, value.Elem(), parent)
 		case value.Kind() == reflect.Slice:
 			for i := range value.Len() {
-				descend(c.elem, at(path, i), value.Index(i), owner)
+				descend(c.elem, at(path, i), value.Index(i), parent)
 			}
 		case c.elem != nil: // an OrNone
-			descend(c.elem, path, value.Field(0), owner)
+			descend(c.elem, path, value.Field(0), parent)
 		default:
 			for _, f := range c.fields {
 				if slices.ContainsFunc(f.codec.contains, wanted) && !isUnset(f.get(value)) {

@@ -35,12 +35,12 @@ func innermost(c *codec) *codec {
 // declaration is a field of the document.
 type declaration struct {
 	*field
-	owner reflect.Type
-	use   string // its own, or inherited
+	parent reflect.Type
+	use    string // its own, or inherited
 }
 
 func (d declaration) String() string {
-	return fmt.Sprintf("the field %s of %s", d.name, d.owner.Name())
+	return fmt.Sprintf("the field %s of %s", d.name, d.parent.Name())
 }
 
 func declarations() (all []declaration) {
@@ -52,7 +52,7 @@ func declarations() (all []declaration) {
 		}
 		seen[t] = true
 		for _, f := range fieldsOf(t) {
-			d := declaration{field: f, owner: t, use: cmp.Or(f.tag.Get("use"), use)}
+			d := declaration{field: f, parent: t, use: cmp.Or(f.tag.Get("use"), use)}
 			all = append(all, d)
 			visit(declaringType(innermost(f.codec).typ), d.use)
 		}
@@ -134,7 +134,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 		// Alternatives that exclude each other may have rows in a table instead of examples.
 		inTable := d.use != "" && strings.Contains(reference, "| `"+d.name+": ")
 		switch {
-		case d.name == "part_id", d.name == "center", d.owner.Name() == "Point": // the server sets them
+		case d.name == "part_id", d.name == "center", d.parent.Name() == "Point": // the server sets them
 		case !documented[d.field] && !inTable:
 			t.Errorf("%v is in no example of docs/organize/hunt-file.md", d)
 		case d.use == "" && !compiled[d.field]:
@@ -144,7 +144,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 }
 
 var validTag = regexp.MustCompile(`^( ?(field:"[a-z_]*(,required|,always|,inline)*"|use:"(matcher|service)"|` +
-	`(as|enum|min|max|items|advice|missing|default|with|kinds|schema|level):"(\\.|[^"\\])+"))+$`)
+	`(as|enum|min|max|items|advice|missing|default|with|follows|kinds|schema|cbor|level):"(\\.|[^"\\])+"))+$`)
 
 func TestDeclarations(t *testing.T) {
 	for _, d := range declarations() {
@@ -157,11 +157,11 @@ func TestDeclarations(t *testing.T) {
 		if d.codec.typ.Kind() == reflect.Slice && d.tag.Get("items") == "" {
 			t.Errorf("%v has no limit: add the tag items", d)
 		}
-		inline := len(d.index) > 1 // it is written only if its struct is present
-		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always && !inline || d.required) {
+		// An inline field is written only if its struct is present.
+		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always && !d.inline || d.required) {
 			t.Errorf("%v would make documents need its level that do not set it", d)
 		}
-		if d.tag.Get("level") != "" && d.owner == reflect.TypeFor[conditionFields]() {
+		if d.tag.Get("level") != "" && d.parent == reflect.TypeFor[conditionFields]() {
 			t.Errorf("%v is not kept in a Document: give the level to its operator", d)
 		}
 		c := innermost(d.codec)
@@ -186,10 +186,10 @@ func TestUnsetFieldsAreNotStored(t *testing.T) {
 		"LatePenalty": "points", "Point": "lat lon", "Scoring": "curve minimum decay",
 	}
 	for _, d := range declarations() {
-		object := reflect.New(d.owner).Elem()
+		object := reflect.New(d.parent).Elem()
 		setDefaults(object)
-		written := newCodec(d.owner, "").write(&writer{}, object)
-		if written.child(d.name) != nil && !slices.Contains(strings.Fields(exceptions[d.owner.Name()]), d.name) {
+		written := newCodec(d.parent, "").write(&writer{}, object)
+		if written.child(d.name) != nil && !slices.Contains(strings.Fields(exceptions[d.parent.Name()]), d.name) {
 			t.Errorf("%v is written although it is not set", d)
 		}
 	}

@@ -227,7 +227,7 @@ func (c *codec) initList(tag reflect.StructTag) {
 type inputValue struct {
 	*node
 	path     string
-	owner    any // points to the struct that has the value as a field
+	parent   any // points to the struct that has the value as a field
 	problems *Problems
 	texts    *textReader // nil outside a document
 }

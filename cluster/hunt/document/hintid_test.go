@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"cairn/fsm/feature"
+
+	"cairn/fsm/game/rules"
 )
 
 func TestCorrectedHintKeepsItsID(t *testing.T) {
@@ -17,7 +19,8 @@ func TestCorrectedHintKeepsItsID(t *testing.T) {
 		d := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":["x"]}]}`)
 		var previous string
 		for _, text := range texts {
-			d.Clues[0].Hints = append(d.Clues[0].Hints, Hint{ID: ImportedHintID(text), Text: text, Requires: previous})
+			hint := Hint{Hint: rules.Hint{ID: ImportedHintID(text), Requires: previous}, Text: text}
+			d.Clues[0].Hints = append(d.Clues[0].Hints, hint)
 			previous = ImportedHintID(text)
 		}
 		return storeAt(t, before, d, feature.Latest)

@@ -143,7 +143,7 @@ func (l *Location) maxAccuracyM() float64 {
 
 // Form returns the description of the clue's guesses for teams that have unlocked it.
 func (c *Clue) Form() content.Form {
-	guessable := answer.Clue{Answers: c.Answers}
+	guessable := answer.Guessable{Answers: c.Answers}
 	l := c.Location
 	f := content.Form{Kinds: guessable.Kinds(), Multiple: guessable.Multiple(), MaxAccuracyM: c.maxAccuracyM()}
 	for _, choice := range c.Choices {
@@ -174,7 +174,7 @@ func (c *Clue) Form() content.Form {
 
 // maxAccuracyM returns the one limit of all positions that are sent to the clue, or 0 if it uses none.
 func (c *Clue) maxAccuracyM() float64 {
-	return cmp.Or((&answer.Clue{Answers: c.Answers}).MaxAccuracyM(), c.Location.maxAccuracyM())
+	return cmp.Or((&answer.Guessable{Answers: c.Answers}).MaxAccuracyM(), c.Location.maxAccuracyM())
 }
 
 // AllowsAutoCheckIn reports whether a phone may check in to a clue without a tap. away means that its team has yet

@@ -9,9 +9,9 @@ import (
 func NewMatcher(d *Document) *match.Matcher { return match.New(d.Matchable()) }
 
 // Matchable returns the arguments of match.New. The lists of answers and nudges are shared with d.
-func (d *Document) Matchable() (match.Hunt, []*match.Clue) {
+func (d *Document) Matchable() (match.Hunt, []*match.Matchable) {
 	hunt := match.Hunt{ID: string(d.ID), Series: string(d.Series)}
-	clues := make([]*match.Clue, len(d.Clues))
+	clues := make([]*match.Matchable, len(d.Clues))
 	for i := range d.Clues {
 		clues[i] = d.matchableClue(&d.Clues[i])
 		hunt.HasCodes = hunt.HasCodes || clues[i].HasShortCode || len(clues[i].Codes) > 0
@@ -19,9 +19,9 @@ func (d *Document) Matchable() (match.Hunt, []*match.Clue) {
 	return hunt, clues
 }
 
-func (d *Document) matchableClue(c *Clue) *match.Clue {
-	m := &match.Clue{
-		Clue:         *d.Guessable(c),
+func (d *Document) matchableClue(c *Clue) *match.Matchable {
+	m := &match.Matchable{
+		Guessable:    *d.Guessable(c),
 		Open:         c.HasKind(answer.Open),
 		Arrival:      d.matchableArrival(c),
 		UsesPosition: c.UsesPosition(),

@@ -159,7 +159,7 @@ func (v *validator) checkPlaceholders(d *Document) {
 }
 
 func (d *Document) warnPerTeam(w *Problems) {
-	owners := map[string]*Clue{} // by secret
+	bySecret := map[string]*Clue{} // by secret
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		switch {
@@ -172,12 +172,12 @@ func (d *Document) warnPerTeam(w *Problems) {
 		case len(c.Secret) < minSecret:
 			w.add(0, under(at("clues", i), "secret"),
 				"is short, so a team may work it out from its own answer; use at least %d random characters", minSecret)
-		case owners[c.Secret] != nil:
+		case bySecret[c.Secret] != nil:
 			w.add(0, under(at("clues", i), "secret"),
 				"is also that of %s, so a team's answer to one clue reveals its answer to the other",
-				quote(owners[c.Secret].DisplayTitle()))
+				quote(bySecret[c.Secret].DisplayTitle()))
 		default:
-			owners[c.Secret] = c
+			bySecret[c.Secret] = c
 		}
 	}
 }

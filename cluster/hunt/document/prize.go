@@ -153,8 +153,8 @@ func (d *Document) RemovePrizeCodes() {
 	}
 }
 
-// prizes compiles the prizes. It leaves out those that have neither a count nor codes yet, so that no team's solve is
-// passed over before they get them.
+// prizes compiles the prizes. It leaves out a prize that has neither a count nor codes yet, as in a new run. Otherwise
+// the teams that solve its clue before the codes are added would miss it.
 func (d *Document) prizes() (list []rules.Prize) {
 	for i := range d.Prizes {
 		if p := d.Prizes[i].Rule(); p.Count > 0 {
@@ -246,7 +246,8 @@ func (d *Document) warnPrizes(w *Problems) {
 }
 
 // warnUnearnedPrizes reports the prizes that a team can win without playing the hunt. A prize on a puzzle that is open
-// from the start is not one of them: it is meant for that puzzle. A prize on the finish is meant for the whole hunt.
+// from the start is not reported, because it rewards only that puzzle. A prize on the finish is meant to reward the
+// whole hunt.
 func (d *Document) warnUnearnedPrizes(w *Problems) {
 	if len(d.Prizes) == 0 {
 		return
@@ -277,16 +278,16 @@ func (d *Document) warnUnearnedPrizes(w *Problems) {
 // needsOnlyPress reports whether a team can solve the clue from anywhere by pressing Continue.
 func (c *Clue) needsOnlyPress() bool { return c.HasKind(answer.Continue) && !c.needsPresence() }
 
-// passesIdle reports whether a team can get past a clue without an effort. To be sure that it has the keys, the clue
-// must leave it with as many as it had.
+// passesIdle reports whether a team can get past a clue without an effort. The clue must also return the keys that it
+// costs, so that the team is sure to afford the next clue.
 func (d *Document) passesIdle(c *Clue) bool {
 	affordable := c.KeyCost <= d.Keys.Start && c.KeyLoss() == 0
 	guessesPast := d.continues(c) && !c.needsPresence()
 	return affordable && (c.Skip != nil || c.needsOnlyPress() || guessesPast)
 }
 
-// warnSharedPrizeClues reports each prize whose clue also wins an earlier one. Organizers list gold, silver and bronze
-// that way, and expect three winners.
+// warnSharedPrizeClues reports each prize whose clue also wins an earlier prize. Organizers list gold, silver and
+// bronze that way, and expect three winners.
 func (d *Document) warnSharedPrizeClues(w *Problems) {
 	first := map[fsm.ClueID]*Prize{}
 	for i := range d.Prizes {
@@ -304,8 +305,8 @@ func (d *Document) warnSharedPrizeClues(w *Problems) {
 	}
 }
 
-// warnRankPrizes reports each prize whose ranks also win an earlier one, and each that compares teams on different
-// courses.
+// warnRankPrizes reports each prize whose ranks also win an earlier prize, and each prize that compares teams on
+// different courses.
 func (d *Document) warnRankPrizes(w *Problems) {
 	divisions := d.divisions()
 	coursesDiffer := slices.ContainsFunc(divisions, func(other rules.Division) bool {

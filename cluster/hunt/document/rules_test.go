@@ -29,10 +29,12 @@ func TestRules(t *testing.T) {
 	solved := func(i uint16) rules.Cond { return rules.Cond{Op: rules.Solved, Clue: i} }
 	two := rules.Cond{Op: rules.AtLeast, K: 1, Of: []rules.Cond{solved(0)}}
 	want := &rules.Hunt{
-		State: rules.Paused, Starts: 1e6, Ends: 2e6, Unranked: true, Registration: true,
-		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves}, Finish: "b",
+		State:        rules.Paused,
+		HuntSettings: rules.HuntSettings{StartsAt: 1e6, EndsAt: 2e6, UnrankedAfterEnd: true, FinishClue: "b"},
+		Registration: true,
+		Ranking:      []rules.Criterion{rules.ByFinish, rules.BySolves},
 		Clues: []rules.Clue{
-			{ID: "a", Round: "one", Points: 5},
+			{ID: "a", Round: "one", ClueSettings: rules.ClueSettings{Points: 5}},
 			{ID: "b", Round: "two", Limit: 3, Unlock: two},
 			{ID: "c", Round: "two", Unlock: rules.Cond{Op: rules.All, Of: []rules.Cond{
 				two, {Op: rules.Any, Of: []rules.Cond{solved(1), solved(0)}},
@@ -97,7 +99,7 @@ func TestAcceptedRulesDecode(t *testing.T) {
 		clue := Clue{Answers: []answer.Answer{{Value: "x"}}}
 		for i := range hints {
 			clue.Hints = append(clue.Hints, Hint{
-				ID: fmt.Sprintf("%064d", i), Text: "x", Cost: 1, Penalty: time.Hour, After: time.Hour,
+				Hint: rules.Hint{ID: fmt.Sprintf("%064d", i), Cost: 1, Penalty: time.Hour, After: time.Hour}, Text: "x",
 			})
 		}
 		for i := range rules.MaxClues {

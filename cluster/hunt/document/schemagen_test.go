@@ -174,7 +174,10 @@ func (g *schemaGenerator) object(t reflect.Type) keywords {
 func (g *schemaGenerator) description(t reflect.Type, f *field) string {
 	outer := t.Field(f.index[0])
 	text := g.comments[t.String()+"."+outer.Name]
-	if len(f.index) > 1 {
+	if outer.Anonymous && !f.inline {
+		text = g.comments[outer.Type.String()+"."+t.FieldByIndex(f.index).Name]
+	}
+	if f.inline {
 		inner := g.comments[outer.Type.Elem().String()+"."+t.FieldByIndex(f.index).Name]
 		if text != "" {
 			inner = " " + strings.ToLower(inner[:1]) + inner[1:]
@@ -196,7 +199,8 @@ func readComments(t *testing.T) map[string]string {
 	}
 	own, _ := filepath.Glob("*.go")
 	nested, _ := filepath.Glob("*/*.go")
-	for _, path := range append(own, nested...) {
+	shared, _ := filepath.Glob("../../../fsm/game/rules/*.go")
+	for _, path := range slices.Concat(own, nested, shared) {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

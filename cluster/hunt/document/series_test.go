@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
 
 func TestShiftKeepsTimesOfDay(t *testing.T) {
@@ -28,9 +29,12 @@ func TestShiftKeepsTimesOfDay(t *testing.T) {
 		},
 	} {
 		times, want := timesIn2027(t, tt.times), timesIn2027(t, tt.want)
-		d := &Document{TimeZone: tt.zone, StartsAt: times[0], EndsAt: times[len(times)-1]}
+		d := &Document{
+			TimeZone:     tt.zone,
+			HuntSettings: rules.HuntSettings{StartsAt: times[0], EndsAt: times[len(times)-1]},
+		}
 		for _, at := range times[1 : len(times)-1] {
-			d.Clues = append(d.Clues, Clue{ClosesAt: at})
+			d.Clues = append(d.Clues, Clue{ClueSettings: rules.ClueSettings{ClosesAt: at}})
 		}
 
 		d.Shift(times[0], want[0])

@@ -38,8 +38,8 @@ func (t *huntText) in(code string) string {
 // texts returns, in canonical order, what can be translated of a document that has languages.
 func (d *Document) texts() (texts []huntText) {
 	d = d.original()
-	walk(d, textFormats, func(path, format string, value, owner reflect.Value) {
-		if format == "value" && pointerTo[answer.Answer](owner).Kind != answer.Text {
+	walk(d, textFormats, func(path, format string, value, parent reflect.Value) {
+		if format == "value" && pointerTo[answer.Answer](parent).Kind != answer.Text {
 			return
 		}
 		texts = append(texts, d.text(path, format, value.String()))

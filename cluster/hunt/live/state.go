@@ -63,7 +63,7 @@ type state struct {
 
 // shownClue is a clue that the client has.
 type shownClue struct {
-	progress *view.Clue // the team's other streams may share it, so it is replaced and not modified
+	progress *view.UnlockedClue // the team's other streams may share it, so it is replaced and not modified
 	value    show.ClueValue
 	digest   uint64 // in a dynamic hunt, without the value
 
@@ -97,7 +97,7 @@ func newState(r *teamRead, hunt *catalog.Hunt, overview *hunts.View, shown *show
 }
 
 // setClue records how the clue at an index is shown.
-func (s *state) setClue(i int, progress *view.Clue, shown *show.Clue, h *hasher) {
+func (s *state) setClue(i int, progress *view.UnlockedClue, shown *show.Clue, h *hasher) {
 	c := &s.clues[i]
 	c.progress = progress
 	c.value = show.ClueValue{ID: shown.ID, Value: shown.Value, Solved: shown.Solved}

@@ -55,7 +55,7 @@ func (s *StateStream) update(ctx context.Context, guesses []*view.Submission) (*
 
 	// Apply the guesses to a copy of the team that has only the clues that may have changed.
 	team := s.state.team
-	team.Clues = show.List(touched, func(i *int) view.Clue { return *s.state.clues[*i].progress })
+	team.Clues = show.List(touched, func(i *int) view.UnlockedClue { return *s.state.clues[*i].progress })
 	c := newChanges(nil)
 	for _, guess := range guesses {
 		c.Timeline = append(c.Timeline, team.Apply(guess))

@@ -62,9 +62,9 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 	case visible:
 		found, err = s.HuntFile(ctx, session.Ref(), hash)
 	case session.Judges():
-		// A judge gets only a reference that a team owns. The hunt's own files may give away clues.
+		// A judge gets only the reference of a team. The hunt's own files may give away clues.
 		found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
-		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Owner != "" }); err == nil && i >= 0 {
+		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Team != "" }); err == nil && i >= 0 {
 			return &File{Blob: found[i]}, nil
 		}
 		found = nil
@@ -198,13 +198,13 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 		return fsm.Errorf(fsm.Conflict, "the hunt refers to this file; remove it from the hunt first")
 	}
 
-	// Any number of teams may have uploaded the same content, and a read returns only maxOwners references of each
+	// Any number of teams may have uploaded the same content, and a read returns only maxReferences references of each
 	// partition. So this repeats until a read finds none.
 	act := session.Act().Describe("media.delete", "media/"+id, "")
 	for removed := false; ; removed = true {
 		found, err := findBlobs(ctx, s.engine, session.Ref(), hash)
 		for i := 0; err == nil && i < len(found); i++ {
-			cmd := partition.RemoveBlob(session.Ref(), found[i].Owner, hash)
+			cmd := partition.RemoveBlob(session.Ref(), found[i].Team, hash)
 			cmd.Act = &act
 			_, err = s.engine.Propose(ctx, cmd)
 		}
@@ -222,12 +222,12 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 	}
 }
 
-// maxOwners is the number of references to one file that a partition returns at a time.
-const maxOwners = 100
+// maxReferences is the number of references to one file that a partition returns at a time.
+const maxReferences = 100
 
 // findBlobs returns references to a file from all partitions.
 func findBlobs(ctx context.Context, e engine.Engine, h fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
 	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, engine.Default,
-		view.FindBlobs{Hash: hash, Limit: maxOwners})
+		view.FindBlobs{Hash: hash, Limit: maxReferences})
 	return slices.Concat(parts...), err
 }

@@ -52,7 +52,7 @@ func (s *Service) currentThumbnailPeriod() int64 {
 // the file itself. Only staff get thumbnails, so that strangers who register teams cannot keep a node drawing.
 // Drawing is charged to the caller, and is left out unless mayDraw is set.
 func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
-	isPhoto := f.Owner != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
+	isPhoto := f.Team != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
 	if !session.IsStaff() || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
 	}

@@ -30,7 +30,7 @@ const (
 // DefaultPhotoQuota is the default of the bytes that all teams of one hunt may upload.
 const DefaultPhotoQuota = 10 << 30
 
-// Quotas of one owner. A self-registered team has the small one until an organizer issues it a new token.
+// Quotas of one team or hunt. A self-registered team has the small one until an organizer issues it a new token.
 var (
 	fileQuota     = partition.BlobUsage{Files: 10_000, Bytes: 4 << 30}
 	teamQuota     = partition.BlobUsage{Files: 1000, Bytes: 512 << 20}
@@ -39,7 +39,7 @@ var (
 
 // Upload is a file to be stored.
 type Upload struct {
-	// Team owns the file, which must then be a photo. It defaults to the calling team. An organizer
+	// Team gets the file, which must then be a photo. It defaults to the calling team. An organizer
 	// leaves it empty to store a file of the hunt, which may be anything but a secret.
 	Team fsm.TeamID
 	Size int64 // announced by the client; negative if unknown
@@ -63,7 +63,7 @@ func uploadAct(session *access.Session, u Upload) func(partition.Blob) *audit.Ac
 			return u.Bulk
 		}
 		return new(session.Act().Describe("media.upload", "media/"+hex.EncodeToString(b.Hash[:]),
-			audit.Details(audit.Labeled("team", b.Owner), b.Type, fmt.Sprint(b.Size, " bytes"))))
+			audit.Details(audit.Labeled("team", b.Team), b.Type, fmt.Sprint(b.Size, " bytes"))))
 	}
 }
 

@@ -111,7 +111,7 @@ func numberParts(parts []uint32) {
 }
 
 // addUses records the codes of clue i in b.uses.
-func (b *sectionBuilder) addUses(i int, m *match.Clue) {
+func (b *sectionBuilder) addUses(i int, m *match.Matchable) {
 	if key := m.Arrival.Code; key != "" {
 		b.uses[key] = append(b.uses[key], payload.Use{Clue: i, Arrives: true})
 	}
@@ -125,7 +125,7 @@ func (b *sectionBuilder) addUses(i int, m *match.Clue) {
 }
 
 // addCodes moves the sealed codes of clue i from m to their own sections.
-func (b *sectionBuilder) addCodes(i int, m *match.Clue) {
+func (b *sectionBuilder) addCodes(i int, m *match.Matchable) {
 	move := func(node seal.Node, key, reply string) {
 		b.add(node, payload.Code{Key: key, Reply: reply, Uses: b.uses[key]})
 		m.Codes = slices.DeleteFunc(m.Codes, func(other string) bool { return other == key })
@@ -137,7 +137,7 @@ func (b *sectionBuilder) addCodes(i int, m *match.Clue) {
 	}
 
 	// A sealed answer leaves a placeholder, so that the others keep their indexes. The matcher needs the original.
-	whole := m.Clue
+	whole := m.Guessable
 	m.Answers = slices.Clone(m.Answers)
 	matcher := sync.OnceValue(func() *answer.Matcher { return answer.NewMatcher(&whole) })
 	for j, a := range whole.Answers {
@@ -151,10 +151,10 @@ func (b *sectionBuilder) addCodes(i int, m *match.Clue) {
 }
 
 // hasUnsealedCode takes a clue that has passed addCodes.
-func hasUnsealedCode(m *match.Clue) bool { return len(m.Codes) > 0 || m.HasShortCode }
+func hasUnsealedCode(m *match.Matchable) bool { return len(m.Codes) > 0 || m.HasShortCode }
 
 // addClue adds the sections that a team can read once it has unlocked clue i, has its task, and has solved it.
-func (b *sectionBuilder) addClue(i int, m *match.Clue) {
+func (b *sectionBuilder) addClue(i int, m *match.Matchable) {
 	c := b.doc.ClueContent(&b.doc.Clues[i])
 	heading := payload.Heading{ID: b.doc.Clues[i].ID, Content: c.Heading}
 	heading.RoundIndex = slices.IndexFunc(b.texts.Rounds, func(r content.Round) bool { return r.ID == c.Round })
@@ -186,7 +186,7 @@ func (b *sectionBuilder) addClue(i int, m *match.Clue) {
 }
 
 // taskMatch returns what a phone with the task of clue i may know of its answers.
-func (b *sectionBuilder) taskMatch(i int, m *match.Clue) payload.Match {
+func (b *sectionBuilder) taskMatch(i int, m *match.Matchable) payload.Match {
 	if b.all {
 		uses := map[string][]payload.Use{}
 		for _, key := range m.Codes {

@@ -134,7 +134,7 @@ func (s *Service) FindFile(ctx context.Context, session *access.Session, name st
 // Blob returns the plaintext's reference.
 func (f *File) Blob() partition.Blob { return f.blob }
 
-// Encrypt returns the ciphertext of a file, and takes ownership of the content of its Blob. Each read waits for the
+// Encrypt returns the ciphertext of a file, and takes over the content of its Blob. Each read waits for the
 // team's turn, and fails with Overloaded if ctx ends first. The result is not safe for concurrent use.
 func (s *Service) Encrypt(
 	ctx context.Context, session *access.Session, f *File, plain io.ReadSeekCloser,

@@ -60,7 +60,8 @@ func (s source) readFeed(
 	if f.Team == "" {
 		return call.ReadAll(ctx, s.Engine, s.scope(), c, q)
 	}
-	page, age, err := call.Read(call.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt, Team: f.Team}, c), s.scope(), q)
+	read := call.PartitionOf(ctx, s.Engine, engine.Key{Hunt: s.Hunt, Team: f.Team}, c)
+	page, age, err := call.Read(read, s.scope(), q)
 	return []view.FeedPage{page}, age, err
 }
 

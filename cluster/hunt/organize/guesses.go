@@ -55,7 +55,7 @@ type Rejudge struct {
 	Accept string     // a further text answer of the clue; see document.Accept
 	Team   fsm.TeamID // empty for all teams
 
-	// For all steps but the first: the Next of the previous one, and the Version of its session.
+	// Each step but the first continues the previous step: it has that step's Next, and the Version of its session.
 	From    RejudgeCursor
 	Version uint64
 }

@@ -209,15 +209,15 @@ func (s *Inbox) File(ctx context.Context, session *access.Session, id, mediaID s
 	linksToFile := func(text string) bool { return strings.Contains(text, "media:"+mediaID) }
 
 	hash, ok := catalog.ParseMediaID(mediaID)
-	var owner fsm.TeamID // empty for a file of the hunt
+	var uploader fsm.TeamID // empty for a file of the hunt
 	switch {
 	case ok && mediaID == item.Media:
-		owner = item.Key.Team
+		uploader = item.Key.Team
 	case !ok || !slices.ContainsFunc(texts, linksToFile):
 		return nil, media.ErrNoFile
 	}
 
-	found, err := call.ReadBlob(ctx, s.engine, session.Ref(), owner, hash)
+	found, err := call.ReadBlob(ctx, s.engine, session.Ref(), uploader, hash)
 	if err != nil {
 		return nil, err
 	}

@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// maxChanges is the number of changes at which a step ends with the current team.
+	// maxChanges limits the changes of one step. The step ends after the team with which it reaches the limit.
 	maxChanges = 2_000
-	// maxPreview is the number of guesses at which a preview query ends with the current team.
+	// maxPreview limits the guesses of one query for a plan. The query ends after the team with which it reaches the
+	// limit.
 	maxPreview = 256
 	// maxCommits bounds the teams whose changes are being committed at a time.
 	maxCommits = 64
@@ -48,14 +49,14 @@ type RejudgeStep struct {
 	Total   int // teams of the hunt
 }
 
-// Rejudge judges the guesses of a bounded number of teams that follow the cursor. It keeps no
-// state: what it changes follows from the journals and the version, so after any failure the
-// same call, or a new rejudge, makes exactly the changes that are missing.
+// Rejudge does one step of a rejudge: it judges the guesses of a bounded number of teams that follow the cursor. It
+// keeps no state, because its changes follow from the journals and the hunt's version. After any failure, the same call
+// or a new rejudge therefore makes exactly the changes that are still missing.
 //
-// If it fails after it has made changes, it returns them and the old cursor instead of the
-// error, because a retry could not report them. An error that persists is returned by that retry.
+// If the step fails after it has made some changes, it returns those changes and the old cursor, and no error. A retry
+// could not report the changes, because they are no longer missing. If the error persists, the retry returns it.
 func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCursor) (*RejudgeStep, error) {
-	// While an upgrade is not finalized, a rejudge does what the older nodes do.
+	// Replaying the guesses in order needs feature level 3. Below that level, a rejudge does what the older nodes do.
 	err := s.Engine.Metadata().CheckLevel(ctx, game.PlanRejudges{})
 	if err != nil && fsm.KindOf(err) != fsm.Conflict {
 		return nil, err
@@ -67,6 +68,7 @@ func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCurso
 		return nil, err
 	}
 
+	// A team may play between the scan of its guesses and the commit. The batch is then read again.
 	step := &RejudgeStep{Next: from, Total: b.total}
 	for range maxStepAttempts {
 		if err = s.judgeBatch(ctx, o, b, step); !errors.Is(err, errTeamChanged) {
@@ -81,7 +83,7 @@ func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCurso
 	return step, nil
 }
 
-// judgeBatch adds the changes of a batch to step, and advances its cursor unless it fails.
+// judgeBatch adds the changes of a batch to step, and advances its cursor unless the batch fails.
 func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step *RejudgeStep) error {
 	plans, err := s.plan(ctx, o, b)
 	if err != nil {
@@ -92,7 +94,7 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	}
 
 	// The response lists every change, so the step ends early once it has maxChanges. The cursor is a team's id, so
-	// it ends only between teams.
+	// a step ends only between teams.
 	next := b.until
 	changes := 0
 	for i, p := range plans {
@@ -121,7 +123,7 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 // teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
 type teamPlan struct {
 	game.TeamRejudges
-	commands []game.Rejudge // one for each change
+	commands []game.Rejudge // parallel to changes, until commit
 	changes  []view.ClueChange
 }
 
@@ -176,7 +178,8 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 		g := &t.Guesses[i]
 
 		// A guess from the wrong location used no attempt and cost nothing. A team could thus try every answer from
-		// afar, and hope that the location is corrected later. So only its first such answer to a clue can gain.
+		// afar, and hope that the location is corrected later. So only the team's first such answer to a clue
+		// can become right.
 		if g.Free {
 			firstFree[g.Clue] = cmp.Or(firstFree[g.Clue], g.Answer)
 			if g.Answer != firstFree[g.Clue] && g.AcceptedFor == nil {
@@ -200,7 +203,8 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 			}
 		}
 
-		// The targets of a bare code depend only on the code, so its repetitions add no rivals.
+		// The clues that a code matches depend only on the code, if it has neither a clue nor a position. A repetition
+		// of such a code therefore adds no rivals.
 		if g.Clue == "" && g.AcceptedFor == nil && !g.Position.Valid {
 			rivalsKnown[g.Answer] = true
 		}
@@ -215,15 +219,16 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 		}
 	}
 
-	// A code without a clue can be right for other clues than the one that is being rejudged. A replay needs to
-	// know that, and changes only the one clue.
+	// A code without a clue can match other clues than the clue that is being rejudged. A replay needs the commands of
+	// those clues, to decide which clue gets the code, and changes only the selected clue. Without a replay they are
+	// dropped.
 	out.Clues = slices.DeleteFunc(out.Clues, func(cmd game.Rejudge) bool {
 		return o.Clue != "" && cmd.Clue != o.Clue && !s.replays
 	})
 	return out
 }
 
-// withRivals returns the rivals of cmd together with the other targets of one of its guesses, sorted.
+// withRivals returns cmd.Rivals, sorted, with the other clues that one of cmd's guesses is right for.
 func withRivals(cmd *game.Rejudge, targets []game.Target) []fsm.ClueID {
 	rivals := cmd.Rivals
 	for _, t := range targets {
@@ -234,8 +239,9 @@ func withRivals(cmd *game.Rejudge, targets []game.Target) []fsm.ClueID {
 	return rivals
 }
 
-// rightTargets returns the clues that a guess is right for. A station's code that has solved one of its clues
-// does not count for the others, unless a replay decides that.
+// rightTargets returns the clues that a guess is right for. The code of a station can match several clues, but counts
+// for only one. A replay decides which. Without a replay, a code that has already solved a clue is right only for that
+// clue.
 func (s source) rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
 	right := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
 	if s.replays {
@@ -249,7 +255,7 @@ func (s source) rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game
 	return right
 }
 
-// decidable reports whether a guess that does not match is known to be wrong.
+// decidable reports whether a guess that does not match is known to be wrong. Only such a guess can be revoked.
 func decidable(g *view.RecordedGuess, m game.Match) bool {
 	if m == game.PoorFix || m == game.NearMiss {
 		return false // the current version would have asked the team for a more accurate position
@@ -258,15 +264,15 @@ func decidable(g *view.RecordedGuess, m game.Match) bool {
 		return true
 	}
 
-	// The guess has no position. The current version may have asked the team for one, or the guess was only a
-	// position, which has been erased since.
+	// The guess has no position, so two cases remain open. The current version may require a position, which the team
+	// would have been asked for. Or the guess was only a position, which has been erased since.
 	return m != game.NotThere && g.Answer != ""
 }
 
-// preview sets the changes of the plans of one partition.
+// preview asks one partition what the plans of its teams would change, and sets their commands and changes.
 func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPlan) error {
 	for len(plans) > 0 {
-		// A query runs under the state machine's lock, so each takes only about maxPreview guesses.
+		// A query runs under the state machine's lock, so each query takes only about maxPreview guesses.
 		var teams []game.TeamRejudges
 		byTeam := map[fsm.TeamID]*teamPlan{}
 		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
@@ -323,7 +329,7 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 	var group engine.Group
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
-		// The team may have played since the preview, and a command may fail, so only results are reported.
+		// The team may have played since the preview, and a command may fail, so only committed changes are reported.
 		p.changes = nil
 		if len(p.commands) == 0 {
 			continue

@@ -35,7 +35,7 @@ const (
 	// partitionRecords limits one partition's share of batchRecords, which is in memory at one time.
 	partitionRecords = 8 << 10
 	// maxScans is the number of partitions that a batch reads at a time. On two cores, a second
-	// one shortens a dry run by a third but can quadruple the players' p99 latency.
+	// scan shortens a dry run by a third but can quadruple the players' p99 latency.
 	maxScans = 1
 )
 

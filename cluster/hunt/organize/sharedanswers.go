@@ -19,20 +19,20 @@ import (
 const (
 	// MaxSharedAnswers is the number of rows that a report keeps.
 	MaxSharedAnswers = 1_000
-	// maxCandidates is the number of guesses at which a search looks up their owners, to bound its memory.
+	// maxCandidates is the number of guesses at which a search looks up whose answers they are, to bound its memory.
 	maxCandidates = 64 << 10
 	// teamsPerQuery bounds how long a search delays Apply.
 	teamsPerQuery = 256
 )
 
-// SharedAnswer is the first guess in which Team sent the answer of Owner.
+// SharedAnswer is the first guess in which Team sent the answer of Source.
 type SharedAnswer struct {
-	Clue      fsm.ClueID
-	At        fsm.Time
-	Team      fsm.TeamID
-	TeamName  string
-	Owner     fsm.TeamID
-	OwnerName string
+	Clue       fsm.ClueID
+	At         fsm.Time
+	Team       fsm.TeamID
+	TeamName   string
+	Source     fsm.TeamID
+	SourceName string
 }
 
 // SharedAnswers is the report of teams that sent another team's answer.
@@ -88,11 +88,11 @@ func (s source) FindSharedAnswers(ctx context.Context, clue fsm.ClueID) (*Shared
 			return nil, err
 		}
 
-		// Finding the owners takes a scan of all teams, so the candidates of many batches share one.
+		// Finding the sources takes a scan of all teams, so the candidates of many batches share one.
 		candidates = append(candidates, slices.Concat(parts...)...)
 		after = b.until
 		if len(candidates) >= maxCandidates || after == "" {
-			shared, err := s.findOwners(ctx, candidates)
+			shared, err := s.findSources(ctx, candidates)
 			if err != nil {
 				return nil, err
 			}
@@ -128,9 +128,9 @@ func (s source) candidates(_ engine.ReadFunc, teams []view.TeamGuesses) (list []
 
 func cloneID(id fsm.TeamID) fsm.TeamID { return fsm.TeamID(strings.Clone(string(id))) }
 
-// findOwners returns the candidates that are another team's answer. It computes one HMAC for each team of the hunt
+// findSources returns the candidates that are another team's answer. It computes one HMAC for each team of the hunt
 // and each clue that has a candidate.
-func (s source) findOwners(ctx context.Context, candidates []candidate) (shared []SharedAnswer, _ error) {
+func (s source) findSources(ctx context.Context, candidates []candidate) (shared []SharedAnswer, _ error) {
 	if len(candidates) == 0 {
 		return nil, nil
 	}
@@ -138,10 +138,10 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 	// An answer cannot be traced back to its team, because it is an HMAC of the team's id. So the tags that were
 	// sent are collected, and every team's tags are computed and looked up among them.
 	taggers := map[fsm.ClueID]*answer.Tagger{}
-	owners := map[clueTag]fsm.TeamID{}
+	sources := map[clueTag]fsm.TeamID{}
 	names := map[fsm.TeamID]string{}
 	for _, c := range candidates {
-		owners[c.clueTag] = ""
+		sources[c.clueTag] = ""
 		names[c.team] = ""
 		if taggers[c.clue] == nil {
 			taggers[c.clue] = answer.NewTagger(s.Document.Clue(c.clue).Secret)
@@ -152,8 +152,8 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 		_, involved := names[t.ID]
 		for clue, tagger := range taggers {
 			key := clueTag{clue, tagger.Tag(string(t.ID))}
-			if _, sent := owners[key]; sent {
-				owners[key] = cloneID(t.ID)
+			if _, sent := sources[key]; sent {
+				sources[key] = cloneID(t.ID)
 				involved = true
 			}
 		}
@@ -166,14 +166,14 @@ func (s source) findOwners(ctx context.Context, candidates []candidate) (shared 
 	}
 
 	for _, c := range candidates {
-		if owner := owners[c.clueTag]; owner != "" && owner != c.team {
+		if from := sources[c.clueTag]; from != "" && from != c.team {
 			shared = append(shared, SharedAnswer{
-				Clue:      c.clue,
-				At:        c.at,
-				Team:      c.team,
-				TeamName:  names[c.team],
-				Owner:     owner,
-				OwnerName: names[owner],
+				Clue:       c.clue,
+				At:         c.at,
+				Team:       c.team,
+				TeamName:   names[c.team],
+				Source:     from,
+				SourceName: names[from],
 			})
 		}
 	}
@@ -216,7 +216,7 @@ func (r *SharedAnswers) add(shared []SharedAnswer) {
 	slices.SortFunc(all, func(a, b SharedAnswer) int {
 		return cmp.Or(
 			cmp.Compare(b.At, a.At), cmp.Compare(a.Team, b.Team),
-			cmp.Compare(a.Clue, b.Clue), cmp.Compare(a.Owner, b.Owner),
+			cmp.Compare(a.Clue, b.Clue), cmp.Compare(a.Source, b.Source),
 		)
 	})
 	r.List = slices.Clone(all[:min(len(all), MaxSharedAnswers)])

@@ -79,7 +79,7 @@ func Preview(draft *document.Draft, id fsm.ClueID, away bool, now fsm.Time) (*sh
 
 	// No partition has the draft, so the progress that one would report for the clue is built here.
 	limit, parts := doc.Allowance(clue)
-	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
+	progress := view.UnlockedClue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, hint := range clue.Hints {
 		progress.Hints = append(progress.Hints, view.Hint{
 			ID:          hint.ID,
@@ -90,9 +90,8 @@ func Preview(draft *document.Draft, id fsm.ClueID, away bool, now fsm.Time) (*sh
 		})
 	}
 	if away && clue.Arrive != nil {
-		progress = view.Clue{ID: id, UnlockedAt: now, ClosesAt: clue.ClosesAt, Away: true}
+		progress = view.UnlockedClue{ID: id, UnlockedAt: now, ClosesAt: clue.ClosesAt, Away: true}
 	}
-	progress.GivesKeys = uint32(max(clue.GivesKeys, 0))
 	if skip := clue.Skip; skip != nil {
 		progress.Skip = &view.SkipOffer{
 			Cost:        skip.Cost,
@@ -107,9 +106,9 @@ func Preview(draft *document.Draft, id fsm.ClueID, away bool, now fsm.Time) (*sh
 	hunt := &show.Hunt{
 		Begun: true,
 		Texts: new(content.Hunt),
-		Clue:  func(*view.Clue) (content.Clue, bool) { return texts, true },
+		Clue:  func(*view.UnlockedClue) (content.Clue, bool) { return texts, true },
 	}
-	team := &view.Team{Clues: []view.Clue{progress}, Clock: new(view.Clock)}
+	team := &view.Team{Clues: []view.UnlockedClue{progress}, Clock: new(view.Clock)}
 	shown := show.Show(hunt, team, show.Player, show.Full, now).Clues[0]
 
 	shown.After = texts.After // the editor has no way to solve the clue

@@ -17,7 +17,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// This file has the wins that staff decide for single teams. rank.go has those by rank.
+// This file has the wins that staff decide for single teams. rank.go has the awards by rank.
 
 // Limits of the lists from which staff choose.
 const (
@@ -25,27 +25,29 @@ const (
 	listedHeldGroups = 100
 )
 
-// Give awards a prize that is left to a competing team, even one that has missed it or has not solved its clue. It has
-// no effect if the team holds it. Only a prize by rank can go to a team that it was taken back from, because ranks can
-// change back. It needs permission.Organize.
+// Give awards a unit of a prize to a competing team, even if the team has missed the prize or has not solved its clue.
+// It has no effect if the team already holds the prize.
+//
+// A team from which the prize was taken back cannot get it again. The exception is a prize by rank, because a
+// correction can restore the team's rank. Give needs permission.Organize.
 func (s *Service) Give(
 	ctx context.Context, session *access.Session, prize string, team fsm.TeamID, waived Waivers,
 ) (*show.Winner, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
 	p := session.Hunt().Document.Prize(prize)
 	cmd := &game.AwardPrize{ChosenUnder: session.Version()}
 
-	e, err := o.entrant(ctx, team)
+	e, err := ledger.entrant(ctx, team)
 	if err == nil && p.ByRank() {
-		cmd.Replaces, err = o.revokedNumber(ctx, e.Claimant)
+		cmd.Replaces, err = ledger.revokedNumber(ctx, e.Claimant)
 	}
 	switch {
 	case err != nil:
 		return nil, err
-	case e.WonUnder != 0 && cmd.Replaces == 0: // the owner only has to confirm it
+	case e.WonUnder != 0 && cmd.Replaces == 0: // a retry: the team holds the prize, and the ledger only confirms that
 	case !e.Competes:
 		return nil, fsm.Errorf(fsm.Conflict,
 			"team %s cannot win, because it is a test team, a guest, hidden or disqualified", team)
@@ -64,17 +66,19 @@ func (s *Service) Give(
 
 	cmd.Teams = []view.Claimant{e.Claimant}
 	cmd.Act = new(session.Act().Describe("prize.give", "team/"+string(team), "prize "+prize))
-	l, err := o.propose(ctx, cmd)
+	l, err := ledger.propose(ctx, cmd)
 	if err != nil {
 		return nil, err
 	}
+
+	// The ledger skips a team that has a number, so the win that it returns may be a revoked one.
 	if l.Winners[0].Revoked && p.ByRank() {
-		return nil, game.ErrPrizeChanging // the team has yet to learn of the revocation
+		return nil, game.ErrPrizeChanging // the revocation is not delivered yet, so a retry will succeed
 	} else if l.Winners[0].Revoked {
 		return nil, fsm.Errorf(fsm.Conflict, "the prize was taken back from team %s, which cannot win it again", team)
 	}
 
-	if err := s.deliver(ctx, o, l); err != nil {
+	if err := s.deliver(ctx, ledger, l); err != nil {
 		return nil, incomplete(err)
 	}
 	if p, err = s.lookup(ctx, session, prize, l.Version); err != nil {
@@ -83,10 +87,10 @@ func (s *Service) Give(
 	return &s.describe(ctx, session, p, l.Winners)[0], nil
 }
 
-// revokedNumber returns the number of a team's latest win if that was taken back, and otherwise 0. It reads all
+// revokedNumber returns the number of a team's latest win if that win was revoked, and otherwise 0. It reads all
 // winners, of which a prize by rank has few.
-func (o owner) revokedNumber(ctx context.Context, team view.Claimant) (uint32, error) {
-	l, err := o.readAll(ctx)
+func (ledger ledgerClient) revokedNumber(ctx context.Context, team view.Claimant) (uint32, error) {
+	l, err := ledger.readAll(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -104,21 +108,21 @@ func (o owner) revokedNumber(ctx context.Context, team view.Claimant) (uint32, e
 }
 
 // entrant returns a team that a request's body names, or NotFound.
-func (o owner) entrant(ctx context.Context, team fsm.TeamID) (view.Entrant, error) {
+func (ledger ledgerClient) entrant(ctx context.Context, team fsm.TeamID) (view.Entrant, error) {
 	if !fsm.ValidID(string(team)) {
 		return view.Entrant{}, input.Invalid("team", "must be the id of a team")
 	}
-	q := view.GetEntrants{Prize: o.prize, Teams: []fsm.TeamID{team}}
-	if err := o.engine.Metadata().CheckLevel(ctx, q); err != nil {
+	q := view.GetEntrants{Prize: ledger.prize, Teams: []fsm.TeamID{team}}
+	if err := ledger.engine.Metadata().CheckLevel(ctx, q); err != nil {
 		return view.Entrant{}, err
 	}
 
-	found, _, err := call.ReadTeam(ctx, o.engine, view.Scope{Hunt: o.hunt}, team, engine.Default, q)
+	found, _, err := call.ReadTeam(ctx, ledger.engine, view.Scope{Hunt: ledger.hunt}, team, engine.Default, q)
 	if err != nil {
 		return view.Entrant{}, err
 	}
 	if len(found) == 0 {
-		return view.Entrant{}, fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", o.hunt.ID, team)
+		return view.Entrant{}, fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", ledger.hunt.ID, team)
 	}
 	return found[0], nil
 }
@@ -157,7 +161,8 @@ func (s *Service) Held(
 		return nil, 0, err
 	}
 
-	// The teams of one address are in several partitions. The group with the earliest claim stands for all.
+	// The teams of one address may be in several partitions, each of which reports a group. Those groups are merged,
+	// and shown under their earliest claim.
 	groups := slices.Concat(parts...)
 	slices.SortFunc(groups, func(a, b view.HeldGroup) int { return a.First.Compare(b.First.PendingClaim) })
 	positions := map[uint64]int{} // in list, by address
@@ -175,13 +180,15 @@ func (s *Service) Held(
 	return list[:min(len(list), listedHeldGroups)], teams, nil
 }
 
-// Approve lets the wins that are held compete for what is left of a prize, in the order of their solves. Unless team
-// is empty, it approves only those from the address of that team, and none if it is not held. It needs
-// permission.Organize.
+// Approve claims a prize again for the teams that are held for approval, now without the limit per address. They win in
+// the order of their solves, and miss the prize once it runs out.
+//
+// If team is set, only the teams from that team's address are approved, and no team is approved unless that team is
+// held. Approve needs permission.Organize.
 func (s *Service) Approve(
 	ctx context.Context, session *access.Session, prize string, team fsm.TeamID,
 ) (won, missed int, _ error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -192,7 +199,7 @@ func (s *Service) Approve(
 	q := view.ListPendingClaims{Prize: prize, Version: session.Version(), Held: true}
 	var target string
 	if team != "" {
-		e, err := o.entrant(ctx, team)
+		e, err := ledger.entrant(ctx, team)
 		if err != nil || e.Wait != view.WaitForApproval {
 			return 0, 0, err
 		}
@@ -214,7 +221,7 @@ func (s *Service) Approve(
 		}
 		detail := fmt.Sprintf("prize %s, %d teams", prize, len(cmd.Teams))
 		cmd.Act = new(session.Act().Describe("prize.approve", target, detail))
-		l, err := o.propose(ctx, cmd)
+		l, err := ledger.propose(ctx, cmd)
 		switch {
 		case err != nil:
 			return 0, 0, afterProgress(won+missed > 0, err)
@@ -224,7 +231,7 @@ func (s *Service) Approve(
 			return 0, 0, afterProgress(won+missed > 0, game.ErrPrizeChanging)
 		}
 
-		if outcomes := o.recordClaim(ctx, cmd.Teams, l); len(outcomes) < len(cmd.Teams) {
+		if outcomes := ledger.recordClaim(ctx, cmd.Teams, l); len(outcomes) < len(cmd.Teams) {
 			return 0, 0, incomplete(game.ErrPrizeChanging)
 		}
 		won += len(l.Winners)
@@ -235,7 +242,8 @@ func (s *Service) Approve(
 	}
 }
 
-// afterProgress converts the error of a request that has several steps, if an earlier one has had an effect.
+// afterProgress converts the error of a request that has several steps. If an earlier step has had an effect, the
+// outcome of the request is unknown, even if the step that failed was not applied.
 func afterProgress(progress bool, err error) error {
 	if progress && call.Unconfirmed(err) {
 		return fsm.Errorf(fsm.OutcomeUnknown, "only a part of the request is confirmed; repeat it to finish the rest")

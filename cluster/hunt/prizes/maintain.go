@@ -30,14 +30,15 @@ const (
 	maxSweepPause = 10 * time.Minute
 )
 
-// Maintain finishes the prize work that requests have left in the partitions that this node leads. It finds that
-// work in its local replicas, so it sends nothing unless there is some. The next call retries what fails.
+// Maintain finishes what requests have left undone in the partitions that this node leads: pending claims, undelivered
+// entries, expired fences and reconciliations. It looks for that work in its local replicas, so it sends nothing while
+// there is no work. The next call retries what fails.
 func (s *Service) Maintain(ctx context.Context) {
 	var jobs engine.Group
 	jobs.SetLimit(maxJobs)
 	now := s.engine.Metadata().Now()
 
-	// Only the stalls of work that still exists are carried over.
+	// Start with an empty map, so that a stall is forgotten once its work no longer exists.
 	s.mu.Lock()
 	stalls := s.stalls
 	s.stalls = map[stallKey]stall{}
@@ -95,9 +96,10 @@ type stallKey struct {
 	prize     string
 }
 
-// stall is work that was tried without an error, and has remained the same. Such claims wait behind a submission
-// that no judge may ever decide, so an abandoned hunt must not be swept every two seconds forever. The pause delays
-// few claims, because a judge's decision causes a sweep of its own.
+// stall is work that was tried without an error, and has remained the same. That happens to claims that wait behind an
+// unjudged submission. In an abandoned hunt no judge will ever decide it, and the hunt must not be swept every two
+// seconds forever. Sweeps therefore become rarer as the stall ages. That delays few claims, because a judge's decision
+// starts a sweep of its own.
 type stall struct {
 	work         game.PrizeWork
 	since, tried fsm.Time
@@ -122,8 +124,8 @@ func (s *Service) setStall(key stallKey, value stall) {
 	s.stalls[key] = value
 }
 
-// finish does the work that the replica r has left for one prize. mayWait reports whether all of it is claims that
-// can remain because of a judge.
+// finish does the work that the replica r has reported for one prize. mayWait is true if that work consists only of
+// claims that may have to wait for a judge, so that the same work may well be reported again.
 func (s *Service) finish(
 	ctx context.Context, r engine.Replica, ref fsm.HuntRef, work game.PrizeWork,
 ) (mayWait bool, _ error) {
@@ -136,10 +138,10 @@ func (s *Service) finish(
 		return false, err
 	}
 
-	// After a recovery the ledger may lack wins, and nothing can be decided until it has them.
-	o := s.owner(ref, work.Prize)
+	// After a recovery the ledger may lack wins, and no claim can be decided until they are restored.
+	ledger := s.ledgerOf(ref, work.Prize)
 	if work.Unreconciled {
-		reconcile := func(ctx context.Context) error { return s.reconcile(ctx, h, o) }
+		reconcile := func(ctx context.Context) error { return s.reconcile(ctx, h, ledger) }
 		return false, withTimeout(ctx, reconcileTimeout, reconcile)
 	}
 
@@ -147,8 +149,8 @@ func (s *Service) finish(
 	var errs []error
 	step := func(f func(context.Context) error) { errs = append(errs, withTimeout(ctx, catalog.MaintainTimeout, f)) }
 
-	// A fence should be followed by a new version of the hunt. If the node that set it has crashed, or its edit was
-	// rejected, none comes, and the owner would never decide a claim again.
+	// A fence should be followed by a new version of the hunt. If the node that set the fence has crashed, or its edit
+	// was rejected, no version follows, and the ledger would never decide a claim again.
 	fenceExpired := work.FencedAt != 0 &&
 		s.engine.Metadata().Now().Std().Sub(work.FencedAt.Std()).Abs() > fenceTimeout
 	if fenceExpired {
@@ -156,7 +158,7 @@ func (s *Service) finish(
 	}
 
 	if work.Undelivered {
-		step(func(ctx context.Context) error { return s.deliverAll(ctx, o) })
+		step(func(ctx context.Context) error { return s.deliverAll(ctx, ledger) })
 	}
 
 	if work.ForgetBefore != 0 {
@@ -171,16 +173,20 @@ func (s *Service) finish(
 			_, err := s.callSweep(ctx, h, work.Prize)
 			return err
 		})
-		// The aggregator's sweep needs every partition of the hunt. This partition's teams must depend only on
-		// its own quorum and the owner's, so after a failure their claims are sent from here. But if an
-		// earlier submission may await a judge in the partition that failed, they must wait for it.
+
+		// The aggregator's sweep fails if any partition of the hunt lacks a quorum. This partition's teams should
+		// depend only on their own partition and the ledger's, so after a failure their claims are sent from here. That
+		// is not possible for a prize that keeps turns: the partition that failed may have an earlier submission that
+		// awaits a judge.
 		if keepsTurns {
 			errs = append(errs, err)
 		} else if err != nil {
-			step(func(ctx context.Context) error { return o.sweepReplica(ctx, h, r) })
+			step(func(ctx context.Context) error { return ledger.sweepReplica(ctx, h, r) })
 		}
 	}
-	return keepsTurns && !work.Undelivered && work.FencedAt == 0, errors.Join(errs...)
+
+	onlyClaims := !work.Undelivered && work.FencedAt == 0
+	return keepsTurns && onlyClaims, errors.Join(errs...)
 }
 
 func withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
@@ -189,7 +195,8 @@ func withTimeout(ctx context.Context, timeout time.Duration, f func(context.Cont
 	return f(ctx)
 }
 
-// liftFence gives the hunt a version after a fenced one. An edit of the fenced version then fails.
+// liftFence advances the hunt past a fenced version, so that the ledger decides claims again. If the edit that set the
+// fence is still under way, it then fails, because it is based on the fenced version.
 func (s *Service) liftFence(ctx context.Context, ref fsm.HuntRef, fenced uint64) error {
 	if _, err := s.engine.Metadata().Propose(ctx, &controller.AdvanceHunt{Hunt: ref, Past: fenced}); err != nil {
 		return err
@@ -216,21 +223,24 @@ func (s *Service) serveSweep(ctx context.Context, h *catalog.Hunt, prize string)
 		list = func(q view.ListPendingClaims) ([]view.PendingClaim, error) { return listTurns(q, listAll) }
 	}
 
-	// A sweep that is under way may have read the claims before the caller's change, so a caller that has only
-	// joined one runs or joins the next as well.
+	// Concurrent callers share a sweep. But a sweep that is already under way may have read the claims before this
+	// caller's change. A caller that has only joined a sweep therefore runs or joins the next sweep as well.
 	var err error
 	for attempt, ran := 0, false; attempt < 2 && !ran && err == nil; attempt++ {
 		_, err, _ = s.sweeps.Do(fmt.Sprint(h.Incarnation, " ", prize), func() (any, error) {
 			ran = true
-			return nil, s.owner(h.Ref(), prize).sweep(ctx, h, list)
+			return nil, s.ledgerOf(h.Ref(), prize).sweep(ctx, h, list)
 		})
 	}
 	return struct{}{}, err
 }
 
-// listTurns returns the claims to a prize that keeps turns. Partitions are not read at one instant, so one list can
-// have a claim and lack an earlier submission of another partition. A second list has every submission that
-// preceded a claim of the first. Its other claims only keep their turns for now.
+// listTurns returns the claims to a prize that keeps turns.
+//
+// Partitions are not read at one instant. A list can therefore have blue's claim, and lack the photo that red sent to
+// another partition just before. A second list, read afterwards, has every submission that preceded a claim of the
+// first list. The claims that are new in the second list have no such guarantee, so they are marked as waiting: they
+// keep their turns, but are not decided yet.
 func listTurns(
 	q view.ListPendingClaims, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
 ) ([]view.PendingClaim, error) {
@@ -253,54 +263,57 @@ func listTurns(
 }
 
 // sweepReplica settles the pending claims of one local replica.
-func (o owner) sweepReplica(ctx context.Context, h *catalog.Hunt, r engine.Replica) error {
-	return o.sweep(ctx, h, func(q view.ListPendingClaims) (list []view.PendingClaim, err error) {
-		r.View(func(m *partition.Machine) { list, err = game.NewReader(m, o.hunt).ListPendingClaims(q) })
+func (ledger ledgerClient) sweepReplica(ctx context.Context, h *catalog.Hunt, r engine.Replica) error {
+	return ledger.sweep(ctx, h, func(q view.ListPendingClaims) (list []view.PendingClaim, err error) {
+		r.View(func(m *partition.Machine) { list, err = game.NewReader(m, ledger.hunt).ListPendingClaims(q) })
 		return list, err
 	})
 }
 
 // sweep settles the claims that list returns, for at most about stepTimeout.
-func (o owner) sweep(
+func (ledger ledgerClient) sweep(
 	ctx context.Context, h *catalog.Hunt, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
 ) error {
-	status, err := o.read(ctx, view.GetLedger{})
+	status, err := ledger.read(ctx, view.GetLedger{})
 	if err != nil {
 		return err
 	}
 	suspended := status.Resumed < h.Recovered
 	fenced := status.Fenced >= h.Version
-	declared := h.Document.Prize(o.prize)
+	declared := h.Document.Prize(ledger.prize)
 	if suspended || fenced || declared == nil {
-		return nil // the owner would decide no claim
+		return nil // the ledger would decide no claim
 	}
 
 	for began := time.Now(); time.Since(began) < stepTimeout; {
-		pending, err := list(view.ListPendingClaims{Prize: o.prize, Version: h.Version})
+		pending, err := list(view.ListPendingClaims{Prize: ledger.prize, Version: h.Version})
 		if err != nil || len(pending) == 0 {
 			return err
 		}
+
+		// Each partition returns at most one batch, so beyond one batch the merged list may have gaps.
 		slices.SortFunc(pending, view.PendingClaim.Compare)
-		pending = pending[:min(len(pending), rules.MaxPrizeBatch)] // beyond that, a partition's list may have gaps
+		pending = pending[:min(len(pending), rules.MaxPrizeBatch)]
 		cmd := newClaim(h.Version, pending, declared.PerAddress)
 		if len(cmd.Teams) == 0 {
 			return nil
 		}
 
-		// If even the first claim must wait for earlier turns, the owner's log need not have the command.
+		// If all remaining units are reserved ahead of even the first claim, the command would have no effect. It is
+		// not sent, so that a stalled prize does not fill the log of the ledger's partition.
 		left := status.Left(declared.Rule())
-		mustWait := left > 0 && len(cmd.Ahead) > 0 && cmd.Ahead[0] >= left
+		mustWait := left > 0 && len(cmd.PendingBefore) > 0 && cmd.PendingBefore[0] >= left
 		if mustWait && status.Undelivered == 0 {
 			return nil
 		}
 
-		status, err = o.propose(ctx, cmd)
+		status, err = ledger.propose(ctx, cmd)
 		if err != nil {
 			return err
 		}
 
-		// Only a full batch can have left claims over. If none was settled, the next batch would be the same.
-		settled := o.recordClaim(ctx, cmd.Teams, status)
+		// Further claims can remain only after a full batch. If no claim was settled, the next batch would be the same.
+		settled := ledger.recordClaim(ctx, cmd.Teams, status)
 		if len(settled) == 0 || len(pending) < rules.MaxPrizeBatch {
 			break
 		}
@@ -309,15 +322,15 @@ func (o owner) sweep(
 }
 
 // deliverAll delivers the ledger's undelivered entries. It continues after a failure, so that a partition without
-// a quorum does not hold up the winners in the others.
-func (s *Service) deliverAll(ctx context.Context, o owner) (failed error) {
+// a quorum does not hold up the winners in other partitions.
+func (s *Service) deliverAll(ctx context.Context, ledger ledgerClient) (failed error) {
 	q := view.GetLedger{Undelivered: true, Limit: rules.MaxPrizeBatch}
 	for {
-		l, err := o.read(ctx, q)
+		l, err := ledger.read(ctx, q)
 		if err != nil || len(l.Winners) == 0 {
 			return cmp.Or(failed, err)
 		}
-		if err := s.deliver(ctx, o, l); err != nil {
+		if err := s.deliver(ctx, ledger, l); err != nil {
 			failed = err
 		}
 		if len(l.Winners) < q.Limit {
@@ -327,10 +340,11 @@ func (s *Service) deliverAll(ctx context.Context, o owner) (failed error) {
 	}
 }
 
-// deliver records entries in their teams' journals, and acknowledges those that arrive or whose team is deleted.
-func (s *Service) deliver(ctx context.Context, o owner, l *view.Ledger) (failed error) {
+// deliver records the entries of l in their teams' journals. It then acknowledges each entry that was recorded, or
+// whose team has been deleted.
+func (s *Service) deliver(ctx context.Context, ledger ledgerClient, l *view.Ledger) (failed error) {
 	ack := &game.AckWinners{ReadUnder: l.Version}
-	for i, res := range o.record(ctx, l, l.Winners) {
+	for i, res := range ledger.record(ctx, l, l.Winners) {
 		if res.Err == nil || res.Err.Kind == fsm.NotFound {
 			ack.Winners = append(ack.Winners, l.Winners[i])
 		} else {
@@ -341,20 +355,21 @@ func (s *Service) deliver(ctx context.Context, o owner, l *view.Ledger) (failed 
 		return failed
 	}
 
-	// Acknowledging a revocation frees its place. If the prize was gone, the owner then fences its version, because
-	// partitions rely on a prize staying gone within a version. No team can win the place until the next one.
-	after, err := o.propose(ctx, ack)
+	// Acknowledging a revocation frees its unit. If the prize was gone, the ledger then fences the hunt's version,
+	// because partitions rely on a prize staying gone within a version. Lifting the fence lets a team win the unit.
+	after, err := ledger.propose(ctx, ack)
 	revoked := slices.ContainsFunc(ack.Winners, func(w view.Winner) bool { return w.Revoked })
 	if err == nil && revoked && after.Fenced != 0 {
-		err = s.liftFence(ctx, o.hunt, after.Fenced)
+		err = s.liftFence(ctx, ledger.hunt, after.Fenced)
 	}
 	return cmp.Or(failed, err)
 }
 
 // reconcile adds the wins in the teams' journals to the ledger.
-func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, o owner) error {
-	// A decision from before the recovery may still be in flight. Once every partition has the new version, none
-	// records it, so the scan below sees every win that a journal will ever have from that time.
+func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, ledger ledgerClient) error {
+	// A decision from before the recovery may still be on its way to a team. A partition rejects such a decision once
+	// it has the new version. The version is therefore installed everywhere first, so that no old win can be recorded
+	// after the scan below.
 	err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
 		_, err := s.catalog.Publish(ctx, h)
 		return err
@@ -363,27 +378,27 @@ func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, o owner) error
 		return err
 	}
 
-	lists, _, err := engine.Gather(ctx, s.engine, o.hunt, engine.Default, o.recordedWinners)
+	lists, _, err := engine.Gather(ctx, s.engine, ledger.hunt, engine.Default, ledger.recordedWinners)
 	if err != nil {
 		return err
 	}
 	for winners := range slices.Chunk(slices.Concat(lists...), rules.MaxPrizeBatch) {
-		if _, err := o.propose(ctx, &game.ReconcilePrize{Recovered: h.Recovered, Winners: winners}); err != nil {
+		if _, err := ledger.propose(ctx, &game.ReconcilePrize{Recovered: h.Recovered, Winners: winners}); err != nil {
 			return err
 		}
 	}
 
-	if _, err := o.propose(ctx, &game.ReconcilePrize{Recovered: h.Recovered, Done: true}); err != nil {
+	if _, err := ledger.propose(ctx, &game.ReconcilePrize{Recovered: h.Recovered, Done: true}); err != nil {
 		return err
 	}
-	return s.deliverAll(ctx, o)
+	return s.deliverAll(ctx, ledger)
 }
 
 // recordedWinners returns the wins in the journals of one partition's teams.
-func (o owner) recordedWinners(read engine.ReadFunc) (all []view.Winner, _ error) {
-	q := view.ListRecordedWinners{Prize: o.prize}
+func (ledger ledgerClient) recordedWinners(read engine.ReadFunc) (all []view.Winner, _ error) {
+	q := view.ListRecordedWinners{Prize: ledger.prize}
 	for {
-		page, _, err := call.Read(read, view.Scope{Hunt: o.hunt}, q)
+		page, _, err := call.Read(read, view.Scope{Hunt: ledger.hunt}, q)
 		all = append(all, page...)
 		if err != nil || len(page) < rules.MaxPrizeBatch {
 			return all, err

@@ -48,7 +48,7 @@ func (t *ticket) code(c *wire.Codec) {
 	wire.String(c, &t.Prize)
 	wire.String(c, &t.Team)
 	number := uint64(t.Number)
-	wire.Fixed64(c, &number) // so that the length does not reveal it
+	wire.Fixed64(c, &number) // so that the ticket's length does not reveal the number
 	t.Number = uint32(number)
 }
 

@@ -53,11 +53,12 @@ func (o *obstacle) or(err error) error {
 // Waivers are the preconditions of awarding a prize by rank that an organizer has set aside.
 type Waivers struct {
 	Frozen bool // the winners may be announced during a freeze
-	// LatePlay need not be decided. Any team can send more of it at any time, and could otherwise block the awarding.
+	// LatePlay awards the prizes although staff have not decided all late play. Any team can send more late play at any
+	// time, and could otherwise block the awarding.
 	LatePlay bool
 }
 
-// findObstacle has all preconditions of awarding a prize by rank. It returns the first that does not hold, or nil.
+// findObstacle checks all preconditions of awarding a prize by rank. It returns the first one that fails, or nil.
 func (s *Service) findObstacle(ctx context.Context, session *access.Session, waived Waivers) (*obstacle, error) {
 	if !isOver(session.Hunt(), s.engine.Metadata().Now()) {
 		return &obstacle{"not_over", "end the hunt, or wait for its end and its grace period"}, nil
@@ -84,7 +85,7 @@ func (s *Service) findObstacle(ctx context.Context, session *access.Session, wai
 		return &obstacle{"unjudged", "decide the photos, videos and open answers in the inbox first"}, nil
 	}
 
-	// This comes last, so that a client which reports it knows that nothing else is in the way.
+	// The freeze is checked last, so that a client which offers to waive it knows that no other obstacle remains.
 	if session.Frozen() && !waived.Frozen {
 		return &obstacle{"frozen", "the leaderboard is frozen, and the winners would be shown to everyone; " +
 			"reveal it first, or confirm that with while_frozen"}, nil
@@ -102,7 +103,8 @@ func isOver(h *catalog.Hunt, now fsm.Time) bool {
 	return now >= d.EndsAt && (d.Grace() == 0 || now >= h.Pauses.Add(d.EndsAt, d.Grace()))
 }
 
-// ranking is the teams that can win a prize by rank, best first, with their ranks among themselves.
+// ranking lists the teams that can win a prize by rank, best first. Their ranks count only these teams: for a prize of
+// one division, the best team of that division has rank 1.
 type ranking []show.Candidate
 
 // rank returns the rank of a team, or 0.
@@ -139,7 +141,8 @@ func (r *rankings) of(ctx context.Context, p *document.Prize) (list ranking, err
 	for _, row := range r.results {
 		selected := (p.Division == "" || row.Division == p.Division) &&
 			(p.Category == "" || row.Categories.Has(p.Category))
-		if !selected || row.Rank == 0 || row.Solves == 0 && row.Score == 0 {
+		hasPlayed := row.Solves != 0 || row.Score != 0
+		if !selected || row.Rank == 0 || !hasPlayed {
 			continue
 		}
 
@@ -175,7 +178,7 @@ func (s *Service) readRankPrizes(ctx context.Context, session *access.Session) (
 		if err != nil {
 			return nil, err
 		}
-		l, err := s.owner(session.Ref(), p.ID).readAll(ctx)
+		l, err := s.ledgerOf(session.Ref(), p.ID).readAll(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -185,10 +188,10 @@ func (s *Service) readRankPrizes(ctx context.Context, session *access.Session) (
 }
 
 // readAll returns the ledger with all of its winners.
-func (o owner) readAll(ctx context.Context) (*view.Ledger, error) {
+func (ledger ledgerClient) readAll(ctx context.Context) (*view.Ledger, error) {
 	var winners []view.Winner
 	for q := (view.GetLedger{Limit: view.MaxPage}); ; q.After = winners[len(winners)-1].Number {
-		l, err := o.read(ctx, q)
+		l, err := ledger.read(ctx, q)
 		if err != nil {
 			return nil, err
 		}
@@ -204,11 +207,14 @@ func (o owner) readAll(ctx context.Context) (*view.Ledger, error) {
 // and silver are.
 func (p *rankPrize) excludes(other *rankPrize) bool {
 	a, b := ranksOf(p.Prize), ranksOf(other.Prize)
-	return a.Division == b.Division && a.Category == b.Category && (a.Last < b.First || b.Last < a.First)
+	sameList := a.Division == b.Division && a.Category == b.Category
+	disjoint := a.Last < b.First || b.Last < a.First
+	return sameList && disjoint
 }
 
-// passedOver returns the teams that p does not go to by itself: those that have had it, and those that hold a prize
-// which excludes it. The latter happens after a tie, or if the ranks have changed since another was awarded.
+// passedOver returns the teams that Award skips for p: the teams that have ever had p, and the teams that hold a prize
+// which excludes p. For example, if two teams share rank 1 and staff have given gold to one of them, silver skips that
+// team. The same happens if the ranks have changed since gold was awarded.
 func (p *rankPrize) passedOver(all []rankPrize) map[fsm.TeamID]bool {
 	teams := map[fsm.TeamID]bool{}
 	for i := range all {
@@ -222,10 +228,12 @@ func (p *rankPrize) passedOver(all []rankPrize) map[fsm.TeamID]bool {
 	return teams
 }
 
-// plan compares a prize with the ranks.
+// plan compares a prize's winners with the current ranks. It finds the teams that are due, and any tie that staff must
+// decide.
 //
 // Teams that share a rank fill as many positions, so two teams with rank 1 compete for the prizes of ranks 1 and 2.
-// They get a prize without a choice only if it has a position for each of them.
+// Such teams are due only if the prize has a position for each of them. For example, both teams are due a prize for the
+// ranks 1 to 3, but staff must choose which team gets a prize for rank 1.
 func (p *rankPrize) plan(all []rankPrize) show.RankPrize {
 	out := show.RankPrize{Prize: p.ID, Title: p.DisplayTitle(), Ranks: ranksOf(p.Prize)}
 	out.Due = []show.Candidate{}
@@ -241,6 +249,7 @@ func (p *rankPrize) plan(all []rankPrize) show.RankPrize {
 	passedOver := p.passedOver(all)
 	var ties []tie
 	for _, group := range p.groups() {
+		// A team that already holds the prize fills one of its group's positions.
 		for _, c := range group.teams {
 			if holds[c.Team] {
 				group.positions--
@@ -254,14 +263,15 @@ func (p *rankPrize) plan(all []rankPrize) show.RankPrize {
 			out.Due = append(out.Due, group.teams...)
 			left -= n
 		default:
-			// What is left for these teams must not go to a later one.
+			// Staff must choose. The units for this group are set aside, so that they do not go to a team of a worse
+			// rank.
 			group.positions = min(group.positions, left)
 			left -= group.positions
 			ties = append(ties, group)
 		}
 	}
 
-	// Staff decide one tie at a time. There is a second only if the prize's ranks begin and end within one.
+	// Staff decide one tie at a time. A prize has two ties only if both its first and its last rank fall within a tie.
 	if i := slices.IndexFunc(ties, func(t tie) bool { return t.positions > 0 }); i >= 0 {
 		out.Tied = ties[i].teams[:min(len(ties[i].teams), listedTied)]
 		out.Choices = ties[i].positions
@@ -293,7 +303,8 @@ func (p *rankPrize) holders() []show.Holder {
 	return list
 }
 
-// tie is the teams that share a rank, which may be one, and how many of their positions win a prize.
+// tie is a group of teams that share a rank, with the number of the group's positions that win the prize. The group may
+// consist of a single team.
 type tie struct {
 	teams     []show.Candidate
 	positions int
@@ -326,7 +337,7 @@ func planAll(session *access.Session, all []rankPrize) *show.Awarding {
 	return out
 }
 
-// Preview returns what Award would do, and whether the ranks have changed since it was done. It needs
+// Preview returns what Award would do, and whether the ranks have changed since the last award. It needs
 // permission.Organize.
 func (s *Service) Preview(ctx context.Context, session *access.Session) (*show.Awarding, error) {
 	if err := session.Require(permission.Organize); err != nil {
@@ -349,8 +360,8 @@ func (s *Service) Preview(ctx context.Context, session *access.Session) (*show.A
 }
 
 // Award gives each prize by rank to the teams that are due, and returns what remains to be decided. It takes no prize
-// from a team. Each prize is one command, so after an error the request can be repeated to finish the others. It needs
-// permission.Organize.
+// from a team. Each prize is one command, so after an error the request can be repeated for the remaining prizes. It
+// needs permission.Organize.
 func (s *Service) Award(ctx context.Context, session *access.Session, waived Waivers) (*show.Awarding, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
@@ -371,7 +382,8 @@ func (s *Service) Award(ctx context.Context, session *access.Session, waived Wai
 		return nil, fsm.Errorf(fsm.Conflict, "prize %s is suspended after a restore; resume it first", plans[i].Prize)
 	}
 
-	// All ledgers are written before any team is told, so that a partition without a quorum holds up only its own.
+	// All ledgers are written before any win is delivered. A partition without a quorum then delays only the wins of
+	// its own teams.
 	progress := false
 	for i, plan := range plans {
 		if len(plan.Due) > 0 {
@@ -381,10 +393,11 @@ func (s *Service) Award(ctx context.Context, session *access.Session, waived Wai
 			progress = true
 		}
 	}
+
 	var failed error
 	for _, p := range all {
 		if p.ledger.Undelivered > 0 {
-			failed = cmp.Or(s.deliverAll(ctx, s.owner(session.Ref(), p.ID)), failed)
+			failed = cmp.Or(s.deliverAll(ctx, s.ledgerOf(session.Ref(), p.ID)), failed)
 		}
 	}
 	if failed != nil {
@@ -395,9 +408,9 @@ func (s *Service) Award(ctx context.Context, session *access.Session, waived Wai
 
 // awardDue adds teams to a prize's ledger, and updates p.ledger.
 func (s *Service) awardDue(ctx context.Context, session *access.Session, p *rankPrize, due []show.Candidate) error {
-	// The results do not have the generations by which the ledger tells teams with the same id apart.
-	o := s.owner(session.Ref(), p.ID)
-	found, err := o.entrantsOf(ctx, show.List(due, func(c *show.Candidate) view.Winner {
+	// The ledger identifies a team by its id and its generation. The results have only the ids, so the teams are read.
+	ledger := s.ledgerOf(session.Ref(), p.ID)
+	found, err := ledger.entrantsOf(ctx, show.List(due, func(c *show.Candidate) view.Winner {
 		return view.Winner{Claimant: view.Claimant{Team: c.Team}}
 	}))
 	if err != nil {
@@ -418,7 +431,7 @@ func (s *Service) awardDue(ctx context.Context, session *access.Session, p *rank
 	}
 
 	cmd.Act = new(session.Act().Describe("prize.award", "", fmt.Sprintf("prize %s, %d teams", p.ID, len(due))))
-	l, err := o.propose(ctx, cmd)
+	l, err := ledger.propose(ctx, cmd)
 	if err != nil {
 		return err
 	}
@@ -427,15 +440,15 @@ func (s *Service) awardDue(ctx context.Context, session *access.Session, p *rank
 	return nil
 }
 
-// nextInRank returns the best teams from the prize's first rank on that have never had it. A team that holds a prize
-// for other ranks is among them, because staff may want to move every team up.
+// nextInRank returns the best teams, from the prize's first rank on, that have never had the prize. That includes a
+// team that holds a prize for other ranks: if the winner of gold is disqualified, staff may want to move silver up.
 func (s *Service) nextInRank(ctx context.Context, session *access.Session, prize string) ([]show.Candidate, error) {
 	p := rankPrize{Prize: session.Hunt().Document.Prize(prize)}
 	var err error
 	if p.ranking, err = s.newRankings(session).of(ctx, p.Prize); err != nil {
 		return nil, err
 	}
-	if p.ledger, err = s.owner(session.Ref(), prize).readAll(ctx); err != nil {
+	if p.ledger, err = s.ledgerOf(session.Ref(), prize).readAll(ctx); err != nil {
 		return nil, err
 	}
 
@@ -462,8 +475,8 @@ type announcedWin struct {
 	At    fsm.Time   `cbor:"5,keyasint,omitempty"`
 }
 
-// Announced returns the winners of the prizes by rank for the big screen, at most cache.MaxAge old. There are none
-// while the hunt is not over. In a hunt without a leaderboard, only displays and staff get them. It needs
+// Announced returns the winners of the prizes by rank for the big screen, at most cache.MaxAge old. The list is empty
+// until the hunt is over. In a hunt without a leaderboard, only displays and staff get the list. Announced needs
 // permission.Read.
 func (s *Service) Announced(ctx context.Context, session *access.Session) (list []show.Award, _ error) {
 	if err := session.RequireReader(); err != nil {
@@ -502,15 +515,15 @@ func (s *Service) readAnnounced(ctx context.Context, h *catalog.Hunt, _ struct{}
 		if !p.ByRank() {
 			continue
 		}
-		o := s.owner(h.Ref(), p.ID)
-		l, err := o.read(ctx, view.GetLedger{Limit: ListedWinners})
+		ledger := s.ledgerOf(h.Ref(), p.ID)
+		l, err := ledger.read(ctx, view.GetLedger{Limit: ListedWinners})
 		if err != nil {
 			return nil, err
 		}
 
 		holders := slices.DeleteFunc(l.Winners, func(w view.Winner) bool { return w.Revoked })
 		holders = holders[:min(len(holders), announcedWinners)]
-		entrants, err := o.entrantsOf(ctx, holders)
+		entrants, err := ledger.entrantsOf(ctx, holders)
 		if err != nil {
 			return nil, err
 		}

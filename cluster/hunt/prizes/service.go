@@ -35,7 +35,7 @@ type Service struct {
 	sweeps    singleflight.Group
 
 	mu      sync.Mutex
-	batches map[batchKey]*batch // the latest of each key, until its claim has returned
+	batches map[batchKey]*batch // the latest batch of each key, until its claim has returned
 	stalls  map[stallKey]stall  // of the last run of Maintain
 }
 
@@ -48,52 +48,55 @@ func New(
 	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
 	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
 		func(ctx context.Context, h *catalog.Hunt, prize string) (*view.Ledger, error) {
-			return s.owner(h.Ref(), prize).read(ctx, view.GetLedger{})
+			return s.ledgerOf(h.Ref(), prize).read(ctx, view.GetLedger{})
 		})
 	return s
 }
 
-// owner is a client of one prize's owner: the partition that holds its ledger, and decides which teams win.
-type owner struct {
+// ledgerClient sends commands and queries to the ledger of one prize, which decides which teams win.
+type ledgerClient struct {
 	engine engine.Engine
 	hunt   fsm.HuntRef
 	prize  string
 }
 
-func (s *Service) owner(hunt fsm.HuntRef, prize string) owner { return owner{s.engine, hunt, prize} }
+func (s *Service) ledgerOf(hunt fsm.HuntRef, prize string) ledgerClient {
+	return ledgerClient{s.engine, hunt, prize}
+}
 
 // admissionClass is the class of the protocol's commands. It ranks above players' requests, so that under overload
 // the solves that were admitted finish before more are admitted. The commands cannot flood it, because a node sends
 // only one claim at a time for each prize.
 const admissionClass = admission.Operator
 
-// propose addresses cmd to the owner, and commits it.
-func (o owner) propose(ctx context.Context, cmd game.Command) (*view.Ledger, error) {
+// propose addresses cmd to the ledger, and commits it.
+func (ledger ledgerClient) propose(ctx context.Context, cmd game.Command) (*view.Ledger, error) {
 	e := cmd.Header()
-	e.Hunt = o.hunt.ID
-	e.Incarnation = o.hunt.Incarnation
-	e.Team = rules.PrizeOwner(o.prize)
-	l, _, err := call.Propose[view.Ledger](ctx, o.engine, admissionClass, cmd)
+	e.Hunt = ledger.hunt.ID
+	e.Incarnation = ledger.hunt.Incarnation
+	e.Team = rules.LedgerID(ledger.prize)
+	l, _, err := call.Propose[view.Ledger](ctx, ledger.engine, admissionClass, cmd)
 	return l, err
 }
 
-func (o owner) read(ctx context.Context, q view.GetLedger) (*view.Ledger, error) {
-	q.Prize = o.prize
-	key := engine.Key{Hunt: o.hunt, Team: rules.PrizeOwner(o.prize)}
-	l, _, err := call.Read(call.Owner(ctx, o.engine, key, engine.Default), view.Scope{Hunt: o.hunt}, q)
+func (ledger ledgerClient) read(ctx context.Context, q view.GetLedger) (*view.Ledger, error) {
+	q.Prize = ledger.prize
+	key := engine.Key{Hunt: ledger.hunt, Team: rules.LedgerID(ledger.prize)}
+	l, _, err := call.Read(call.PartitionOf(ctx, ledger.engine, key, engine.Default), view.Scope{Hunt: ledger.hunt}, q)
 	return l, err
 }
 
-// record copies the decisions that the owner has made in l to the teams' journals, and returns a result for each.
-func (o owner) record(ctx context.Context, l *view.Ledger, decisions []view.Winner) []partition.Result {
+// record copies decisions of the ledger to the teams' journals, and returns a result for each decision. l is the
+// response in which the ledger made them.
+func (ledger ledgerClient) record(ctx context.Context, l *view.Ledger, decisions []view.Winner) []partition.Result {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	cmds := make([]*partition.Command, len(decisions))
 	for i, w := range decisions {
-		w.Address = 0 // the team's copy does not have it
+		w.Address = 0 // the team's copy of a win has no address
 		cmd := &game.RecordPrize{
-			Envelope:     partition.Envelope{Hunt: o.hunt.ID, Incarnation: o.hunt.Incarnation, Team: w.Team},
-			Prize:        o.prize,
+			Envelope:     partition.Envelope{Hunt: ledger.hunt.ID, Incarnation: ledger.hunt.Incarnation, Team: w.Team},
+			Prize:        ledger.prize,
 			DecidedUnder: l.Version,
 			Winner:       w,
 		}
@@ -102,5 +105,5 @@ func (o owner) record(ctx context.Context, l *view.Ledger, decisions []view.Winn
 		}
 		cmds[i] = call.Encode(admissionClass, cmd)
 	}
-	return o.engine.ProposeAll(ctx, cmds)
+	return ledger.engine.ProposeAll(ctx, cmds)
 }

@@ -20,12 +20,12 @@ import (
 const (
 	// settleTimeout bounds how long the response to a solve waits for its prizes.
 	settleTimeout = 2 * time.Second
-	// stepTimeout bounds a wait for teams' partitions, so that one without a quorum does not stop the others.
+	// stepTimeout bounds a wait for teams' partitions, so that a partition without a quorum does not hold up the rest.
 	stepTimeout = 1500 * time.Millisecond
 )
 
-// HashAddress returns what is stored of the network address of a team's guess, or 0 if none is needed. The hash is
-// keyed, because there are few enough addresses to try them all, and differs between hunts.
+// HashAddress returns the hash that is stored in place of the network address of a guess, or 0 if the hunt needs no
+// address. The hash is keyed, because there are few enough addresses to try them all. It differs between hunts.
 func (s *Service) HashAddress(session *access.Session, address string) uint64 {
 	st := s.engine.Metadata().State()
 	if entry, _ := st.Hunt(session.Ref().ID); !entry.HasPrizes || address == "" || session.IsStaff() || st.Level() < 3 {
@@ -35,8 +35,9 @@ func (s *Service) HashAddress(session *access.Session, address string) uint64 {
 	return binary.BigEndian.Uint64(sum) | 1
 }
 
-// Settle decides the pending prizes of the team's submission, and calls Complete. What it cannot decide in time
-// remains pending, and Maintain finishes it. address is a result of HashAddress. It authorizes nothing.
+// Settle claims the pending prizes in the result of a guess, replaces them with their outcomes, and calls Complete. A
+// prize that is not decided in time remains pending, and Maintain settles it later. address is a result of HashAddress.
+// Settle authorizes nothing.
 func (s *Service) Settle(ctx context.Context, session *access.Session, address uint64, result *view.Submission) error {
 	if result == nil {
 		return nil
@@ -50,8 +51,8 @@ func (s *Service) Settle(ctx context.Context, session *access.Session, address u
 // isReady reports whether a prize is pending, and waits for no decision of staff.
 func isReady(p view.TeamPrize) bool { return p.State == view.PrizePending && p.Wait == view.NoWait }
 
-// SettleClue decides the claims to a clue's prizes that a judge's decision has let through. Maintain finishes what
-// fails. It authorizes nothing.
+// SettleClue is called after a judge's decision about a clue. It settles the claims to the clue's prizes that have
+// waited for that decision. If it fails, Maintain settles them later. It authorizes nothing.
 func (s *Service) SettleClue(ctx context.Context, h *catalog.Hunt, clue fsm.ClueID) {
 	ctx, cancel := withinResponse(ctx)
 	defer cancel()
@@ -62,8 +63,8 @@ func (s *Service) SettleClue(ctx context.Context, h *catalog.Hunt, clue fsm.Clue
 	}
 }
 
-// keepsTurns reports whether a claim to a prize may have to wait behind a submission that a judge has yet to decide.
-// That may be in any partition, so only a sweep of all of them can decide such a claim.
+// keepsTurns reports whether a claim to a prize may have to wait behind an earlier submission that awaits a judge. That
+// submission may be in any partition, so only a sweep of all partitions can decide the claim.
 func (s *Service) keepsTurns(h *catalog.Hunt, prize string) bool {
 	p := h.Document.Prize(prize)
 	return p != nil && h.Document.NeedsJudge(p) && s.engine.Metadata().State().Level() >= 3
@@ -71,13 +72,14 @@ func (s *Service) keepsTurns(h *catalog.Hunt, prize string) bool {
 
 // withinResponse returns the context for settling prizes after a request's own command.
 func withinResponse(ctx context.Context) (context.Context, context.CancelFunc) {
-	// The command is committed, so its response must not time out. Half of the remaining time is left for it.
+	// The command is committed, so its response must not time out. Settling takes at most half of the time
+	// that remains.
 	timeout := settleTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
 
-	// This request may be the one that sends a batch with other teams' claims, so it continues if its own client
+	// This request may send a batch with other teams' claims, so it continues if its own client
 	// disconnects.
 	return context.WithTimeout(context.WithoutCancel(ctx), timeout)
 }
@@ -138,7 +140,7 @@ type batchKey struct {
 	version uint64
 }
 
-// batch holds the claims that arrive while the previous batch is at the owner, as in a group commit.
+// batch holds the claims that arrive while the previous batch is at the ledger, as in a group commit.
 type batch struct {
 	claims   []view.PendingClaim // guarded by Service.mu until closed is set
 	closed   bool
@@ -148,7 +150,7 @@ type batch struct {
 }
 
 // claim returns a team's recorded outcome, if it gets one in time. The caller that starts a batch sends it, and
-// the others wait.
+// the callers that join the batch wait.
 func (s *Service) claim(ctx context.Context, key batchKey, claim view.PendingClaim) (view.TeamPrize, bool) {
 	s.mu.Lock()
 	previous := s.batches[key]
@@ -189,15 +191,15 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	b.closed = true
 	s.mu.Unlock()
 
-	o := s.owner(key.hunt, key.prize)
+	ledger := s.ledgerOf(key.hunt, key.prize)
 	cmd := newClaim(key.version, b.claims, 0)
 	var l *view.Ledger
 	err := engine.Contain(s.log, key.hunt.ID, func() (err error) { // the next batch is waiting
-		l, err = o.propose(ctx, cmd)
+		l, err = ledger.propose(ctx, cmd)
 		return err
 	})
 
-	// The next batch may go to the owner while this one is recorded in the teams' partitions.
+	// The next batch may go to the ledger while this batch is recorded in the teams' partitions.
 	s.mu.Lock()
 	if s.batches[key] == b {
 		delete(s.batches, key)
@@ -206,29 +208,38 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	close(b.claimed)
 
 	if err == nil {
-		b.outcomes = o.recordClaim(ctx, cmd.Teams, l)
+		b.outcomes = ledger.recordClaim(ctx, cmd.Teams, l)
 	}
 }
 
-// newClaim returns the command for those of the claims that do not wait for a judge. Each that does keeps its turn
-// ahead of those that follow it in the list. But unless perAddress is 0, one address keeps only that many turns.
+// newClaim returns the command for a list of claims, which are in the order of their turns. A claim that waits for a
+// judge is left out, but reserves a unit of the prize ahead of all later claims. For example, if red waits for a judge
+// and blue follows, the command names only blue, with PendingBefore = 1.
+//
+// Unless perAddress is 0, one network address reserves at most that many units. Otherwise a player could block the
+// prize by sending photos from many teams.
 func newClaim(version uint64, claims []view.PendingClaim, perAddress int) *game.ClaimPrize {
 	cmd := &game.ClaimPrize{PendingUnder: version}
-	var ahead uint32
-	turns := map[uint64]int{} // by address
+	var reserved uint32
+	unjudged := map[uint64]int{} // by address
 	for _, c := range claims {
 		if c.Wait != view.WaitForJudge {
 			cmd.Teams = append(cmd.Teams, c.Claimant)
 			cmd.Addresses = append(cmd.Addresses, c.Address)
-			cmd.Ahead = append(cmd.Ahead, ahead)
-		} else if turns[c.Address]++; perAddress == 0 || c.Address == 0 || turns[c.Address] <= perAddress {
-			ahead++
+			cmd.PendingBefore = append(cmd.PendingBefore, reserved)
+			continue
+		}
+
+		unjudged[c.Address]++
+		beyondLimit := perAddress != 0 && c.Address != 0 && unjudged[c.Address] > perAddress
+		if !beyondLimit {
+			reserved++
 		}
 	}
 
-	// Until an upgrade is finalized these are all zero, and must be left out.
+	// Both lists need feature level 3. Below it their elements are all zero, and the lists must be omitted.
 	cmd.Addresses = unlessZero(cmd.Addresses)
-	cmd.Ahead = unlessZero(cmd.Ahead)
+	cmd.PendingBefore = unlessZero(cmd.PendingBefore)
 	return cmd
 }
 
@@ -239,12 +250,12 @@ func unlessZero[T uint32 | uint64](list []T) []T {
 	return list
 }
 
-// recordClaim records the owner's response to a claim, and returns the outcomes that the teams then have.
-func (o owner) recordClaim(
+// recordClaim records the ledger's response to a claim, and returns the outcomes that the teams then have.
+func (ledger ledgerClient) recordClaim(
 	ctx context.Context, teams []view.Claimant, l *view.Ledger,
 ) map[view.Claimant]view.TeamPrize {
 	// The response lists only the winners. The other teams have missed the prize if it is gone, and otherwise stay
-	// pending. A miss is a decision without a number, and so is a win that is held for approval.
+	// pending. A miss is a decision without a number, and so is a hold for approval.
 	decisions := l.Winners
 	won := map[view.Claimant]bool{}
 	for _, w := range l.Winners {
@@ -261,13 +272,13 @@ func (o owner) recordClaim(
 
 	// An outcome is reported only as the team's journal has it. A team whose command failed stays pending.
 	outcomes := map[view.Claimant]view.TeamPrize{}
-	for i, res := range o.record(ctx, l, decisions) {
+	for i, res := range ledger.record(ctx, l, decisions) {
 		list, err := call.Result[[]view.TeamPrize](ctx, &res)
 		if err != nil {
 			continue
 		}
 		for _, p := range *list {
-			if p.ID == o.prize && !isReady(p) {
+			if p.ID == ledger.prize && !isReady(p) {
 				outcomes[decisions[i].Claimant] = p
 			}
 		}

@@ -58,7 +58,7 @@ func (s *Service) get(ctx context.Context, session *access.Session, prize string
 	var ledger *view.Ledger
 	var err error
 	if session.Organizes() {
-		ledger, err = s.owner(session.Ref(), prize).read(ctx, view.GetLedger{Limit: ListedWinners + 1})
+		ledger, err = s.ledgerOf(session.Ref(), prize).read(ctx, view.GetLedger{Limit: ListedWinners + 1})
 	} else {
 		ledger, err = s.statuses.Get(ctx, session.Hunt(), prize)
 	}
@@ -96,7 +96,8 @@ func (s *Service) get(ctx context.Context, session *access.Session, prize string
 	return out, nil
 }
 
-// lookup returns a prize once the session has at least the given version, which may bring new codes or a freeze.
+// lookup returns a prize of the session's hunt. It first updates the session to at least the given version, because the
+// ledger may be ahead of this node, and a later version may bring new codes or a freeze.
 func (s *Service) lookup(
 	ctx context.Context, session *access.Session, prize string, version uint64,
 ) (*document.Prize, error) {
@@ -114,15 +115,15 @@ func (s *Service) lookup(
 	return p, nil
 }
 
-// authorize returns the owner of a prize that the hunt has.
+// authorize checks the caller's permission, and returns the ledger of a prize that the hunt has.
 func (s *Service) authorize(
 	ctx context.Context, session *access.Session, need permission.Level, prize string,
-) (owner, error) {
+) (ledgerClient, error) {
 	if err := session.Require(need); err != nil {
-		return owner{}, err
+		return ledgerClient{}, err
 	}
 	_, err := s.lookup(ctx, session, prize, 0)
-	return s.owner(session.Ref(), prize), err
+	return s.ledgerOf(session.Ref(), prize), err
 }
 
 // describe returns ledger entries as staff see them: with the teams' names and any warnings, and for an organizer with
@@ -134,9 +135,9 @@ func (s *Service) describe(
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	checksTeams := s.engine.Metadata().State().Level() >= 3
-	read := s.owner(session.Ref(), p.ID).entrantsOf
+	read := s.ledgerOf(session.Ref(), p.ID).entrantsOf
 	if !checksTeams {
-		read = s.owner(session.Ref(), p.ID).namesOf
+		read = s.ledgerOf(session.Ref(), p.ID).namesOf
 	}
 	entrants, err := read(ctx, list)
 
@@ -172,26 +173,26 @@ func (s *Service) describe(
 }
 
 // readWinners runs a query about winners. A single winner needs only its own partition.
-func readWinners[R any](ctx context.Context, o owner, list []view.Winner, q view.Query[R]) ([]R, error) {
-	scope := view.Scope{Hunt: o.hunt}
+func readWinners[R any](ctx context.Context, ledger ledgerClient, list []view.Winner, q view.Query[R]) ([]R, error) {
+	scope := view.Scope{Hunt: ledger.hunt}
 	switch len(list) {
 	case 0:
 		return nil, nil
 	case 1:
-		part, _, err := call.ReadTeam(ctx, o.engine, scope, list[0].Team, engine.Default, q)
+		part, _, err := call.ReadTeam(ctx, ledger.engine, scope, list[0].Team, engine.Default, q)
 		return []R{part}, err
 	}
-	parts, _, err := call.ReadAll(ctx, o.engine, scope, engine.Default, q)
+	parts, _, err := call.ReadAll(ctx, ledger.engine, scope, engine.Default, q)
 	return parts, err
 }
 
 // entrantsOf returns the teams that have the ids of the winners. It needs feature level 3.
-func (o owner) entrantsOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
-	q := view.GetEntrants{Prize: o.prize}
+func (ledger ledgerClient) entrantsOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
+	q := view.GetEntrants{Prize: ledger.prize}
 	for _, w := range list {
 		q.Teams = append(q.Teams, w.Team)
 	}
-	parts, err := readWinners(ctx, o, list, q)
+	parts, err := readWinners(ctx, ledger, list, q)
 
 	found := map[view.Claimant]view.Entrant{}
 	for _, e := range slices.Concat(parts...) {
@@ -200,15 +201,15 @@ func (o owner) entrantsOf(ctx context.Context, list []view.Winner) (map[view.Cla
 	return found, err
 }
 
-// namesOf is entrantsOf until an upgrade is finalized. It sets only the names.
-func (o owner) namesOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
+// namesOf replaces entrantsOf while the cluster is below feature level 3. It sets only the teams' names.
+func (ledger ledgerClient) namesOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
 	var q view.GetTeamNames
 	for _, w := range list {
 		q.Teams = append(q.Teams, w.Claimant)
 	}
-	parts, err := readWinners(ctx, o, list, q)
+	parts, err := readWinners(ctx, ledger, list, q)
 
-	// Each partition returns a list parallel to q.Teams, with the names of the teams that it has.
+	// Each partition returns a list parallel to q.Teams, in which only its own teams have names.
 	found := map[view.Claimant]view.Entrant{}
 	for _, names := range parts {
 		for i, name := range names {
@@ -224,11 +225,11 @@ func (o owner) namesOf(ctx context.Context, list []view.Winner) (map[view.Claima
 func (s *Service) Winners(
 	ctx context.Context, session *access.Session, prize string, after uint32, limit int,
 ) ([]show.Winner, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
-	l, err := o.read(ctx, view.GetLedger{After: after, Limit: min(limit, view.MaxPage)})
+	l, err := ledger.read(ctx, view.GetLedger{After: after, Limit: min(limit, view.MaxPage)})
 	if err != nil {
 		return nil, err
 	}
@@ -241,29 +242,29 @@ func (s *Service) Winners(
 
 // Redeem marks the prize of a team's ticket as collected. It needs permission.Judge.
 func (s *Service) Redeem(ctx context.Context, session *access.Session, key, text string) (*show.Collection, error) {
-	o, cmd, err := s.authorizeTicket(session, text)
+	ledger, cmd, err := s.authorizeTicket(session, text)
 	if err != nil {
 		return nil, err
 	}
-	return s.collect(ctx, session, o, key, cmd)
+	return s.collect(ctx, session, ledger, key, cmd)
 }
 
 // Unredeem undoes the collection of the prize of a team's ticket. It needs permission.Judge.
 func (s *Service) Unredeem(ctx context.Context, session *access.Session, key, text string) (*show.Winner, error) {
-	o, cmd, err := s.authorizeTicket(session, text)
+	ledger, cmd, err := s.authorizeTicket(session, text)
 	if err != nil {
 		return nil, err
 	}
-	return s.uncollect(ctx, session, o, key, cmd)
+	return s.uncollect(ctx, session, ledger, key, cmd)
 }
 
-// authorizeTicket returns the owner of a ticket's prize, and a command that names its winner.
-func (s *Service) authorizeTicket(session *access.Session, text string) (owner, *game.MarkWinner, error) {
+// authorizeTicket returns the ledger of a ticket's prize, and a command that names its winner.
+func (s *Service) authorizeTicket(session *access.Session, text string) (ledgerClient, *game.MarkWinner, error) {
 	if err := session.Require(permission.Judge); err != nil {
-		return owner{}, nil, err
+		return ledgerClient{}, nil, err
 	}
 	t, err := openTicket(s.engine, session.Ref(), text)
-	return s.owner(session.Ref(), t.Prize), &game.MarkWinner{Winner: t.Team, Number: t.Number}, err
+	return s.ledgerOf(session.Ref(), t.Prize), &game.MarkWinner{Winner: t.Team, Number: t.Number}, err
 }
 
 // Uncollect undoes the collection of the prize of the request's team. For number, see game.MarkWinner. It needs
@@ -271,27 +272,27 @@ func (s *Service) authorizeTicket(session *access.Session, text string) (owner, 
 func (s *Service) Uncollect(
 	ctx context.Context, session *access.Session, key, prize string, number uint32,
 ) (*show.Winner, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
-	return s.uncollect(ctx, session, o, key, &game.MarkWinner{Winner: session.Team(), Number: number})
+	return s.uncollect(ctx, session, ledger, key, &game.MarkWinner{Winner: session.Team(), Number: number})
 }
 
 func (s *Service) uncollect(
-	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
+	ctx context.Context, session *access.Session, ledger ledgerClient, key string, cmd *game.MarkWinner,
 ) (*show.Winner, error) {
 	cmd.Undo = true
 	cmd.Collector = requestID(session, key)
-	l, p, err := s.mark(ctx, session, o, "prize.uncollect", cmd)
+	l, p, err := s.mark(ctx, session, ledger, "prize.uncollect", cmd)
 	if err != nil {
 		return nil, err
 	}
-	_ = s.deliver(ctx, o, l) // as in collect
+	_ = s.deliver(ctx, ledger, l) // if this fails, Maintain delivers the change
 	return &s.describe(ctx, session, p, l.Winners)[0], nil
 }
 
-// requestID is the same for a request and its retries.
+// requestID returns an id that is the same for a request and its retries.
 func requestID(session *access.Session, key string) uint64 {
 	return xxhash.Sum64String(session.Who().Token + "\x00" + key)
 }
@@ -301,26 +302,26 @@ func requestID(session *access.Session, key string) uint64 {
 func (s *Service) Collect(
 	ctx context.Context, session *access.Session, key, prize string, number uint32,
 ) (*show.Collection, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
-	return s.collect(ctx, session, o, key, &game.MarkWinner{Winner: session.Team(), Number: number})
+	return s.collect(ctx, session, ledger, key, &game.MarkWinner{Winner: session.Team(), Number: number})
 }
 
 func (s *Service) collect(
-	ctx context.Context, session *access.Session, o owner, key string, cmd *game.MarkWinner,
+	ctx context.Context, session *access.Session, ledger ledgerClient, key string, cmd *game.MarkWinner,
 ) (*show.Collection, error) {
-	// The owner keeps the first collector. A retry has the same one and succeeds, while a second desk has another,
-	// and learns that the prize was already handed out.
+	// The ledger keeps the id of the first request that collects a prize. A retry has the same id, and succeeds. A
+	// second desk has another id, and learns that the prize was already handed out.
 	cmd.Collector = requestID(session, key)
-	l, p, err := s.mark(ctx, session, o, "prize.collect", cmd)
+	l, p, err := s.mark(ctx, session, ledger, "prize.collect", cmd)
 	if err != nil {
 		return nil, err
 	}
 
 	// The ledger alone decides whether a prize is collected. If the team's copy fails here, Maintain delivers it.
-	_ = s.deliver(ctx, o, l)
+	_ = s.deliver(ctx, ledger, l)
 	return &show.Collection{
 		Prize:            p.ID,
 		Title:            p.DisplayTitle(),
@@ -329,23 +330,23 @@ func (s *Service) collect(
 	}, nil
 }
 
-// mark commits cmd at the owner, with an entry in the audit log.
+// mark commits cmd at the ledger, with an entry in the audit log.
 func (s *Service) mark(
-	ctx context.Context, session *access.Session, o owner, action string, cmd *game.MarkWinner,
+	ctx context.Context, session *access.Session, ledger ledgerClient, action string, cmd *game.MarkWinner,
 ) (*view.Ledger, *document.Prize, error) {
 	if !fsm.ValidID(string(cmd.Winner)) {
 		return nil, nil, session.NoTeam()
 	}
-	cmd.Act = new(session.Act().Describe(action, "team/"+string(cmd.Winner), "prize "+o.prize))
-	l, err := o.propose(ctx, cmd)
+	cmd.Act = new(session.Act().Describe(action, "team/"+string(cmd.Winner), "prize "+ledger.prize))
+	l, err := ledger.propose(ctx, cmd)
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := s.lookup(ctx, session, o.prize, l.Version)
+	p, err := s.lookup(ctx, session, ledger.prize, l.Version)
 	return l, p, incomplete(err)
 }
 
-// incomplete converts an error that occurs after the owner has committed a change, so that the caller does not
+// incomplete converts an error that occurs after the ledger has committed a change, so that the caller does not
 // take the change for failed.
 func incomplete(err error) error {
 	if call.Unconfirmed(err) {
@@ -360,19 +361,19 @@ func incomplete(err error) error {
 func (s *Service) Revoke(
 	ctx context.Context, session *access.Session, prize string, number uint32,
 ) (*show.Winner, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
 
 	cmd := &game.MarkWinner{Winner: session.Team(), Number: number, Revoke: true}
-	l, p, err := s.mark(ctx, session, o, "prize.revoke", cmd)
+	l, p, err := s.mark(ctx, session, ledger, "prize.revoke", cmd)
 	if err != nil {
 		return nil, err
 	}
 
-	// The place is free only once the team's journal has the revocation, so that two teams never show it as won.
-	if err := s.deliver(ctx, o, l); err != nil {
+	// The unit is free only once the team's journal has the revocation, so that two teams never both show it as won.
+	if err := s.deliver(ctx, ledger, l); err != nil {
 		return nil, incomplete(err)
 	}
 	return &s.describe(ctx, session, p, l.Winners)[0], nil
@@ -380,7 +381,7 @@ func (s *Service) Revoke(
 
 // Resume ends a prize's suspension, and writes off up to skip of what is left. It needs permission.Organize.
 func (s *Service) Resume(ctx context.Context, session *access.Session, prize string, skip int) (*Prize, error) {
-	o, err := s.authorize(ctx, session, permission.Organize, prize)
+	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
@@ -388,14 +389,14 @@ func (s *Service) Resume(ctx context.Context, session *access.Session, prize str
 		return nil, input.Invalid("skip", "must be from 0 to %d", rules.MaxPrizeCount)
 	}
 
-	// Maintain may not have finished the recovery yet. The ledger must have the teams' wins, and the teams the
-	// ledger's, before new claims are decided.
+	// Maintain may not have finished the recovery yet. Before new claims are decided, the ledger must have the wins in
+	// the teams' journals, and the teams must have the wins in the ledger.
 	h := session.Hunt()
-	l, err := o.read(ctx, view.GetLedger{})
+	l, err := ledger.read(ctx, view.GetLedger{})
 	if err == nil && l.Reconciled < h.Recovered {
-		err = s.reconcile(ctx, h, o)
+		err = s.reconcile(ctx, h, ledger)
 	} else if err == nil && l.Resumed < h.Recovered {
-		err = s.deliverAll(ctx, o)
+		err = s.deliverAll(ctx, ledger)
 	}
 	if err != nil {
 		return nil, err
@@ -403,7 +404,7 @@ func (s *Service) Resume(ctx context.Context, session *access.Session, prize str
 
 	cmd := &game.ResumePrize{Recovered: h.Recovered, Skip: uint32(skip)}
 	cmd.Act = new(session.Act().Describe("prize.resume", "", fmt.Sprintf("prize %s, skip %d", prize, skip)))
-	if _, err := o.propose(ctx, cmd); err != nil {
+	if _, err := ledger.propose(ctx, cmd); err != nil {
 		return nil, err
 	}
 

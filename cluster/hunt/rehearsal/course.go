@@ -102,7 +102,7 @@ func (c *course) setStarts() {
 // compile encodes the course's rules, and estimates the steps of evaluating them.
 func (c *course) compile() {
 	hunt := *c.rules
-	hunt.Starts = c.start
+	hunt.StartsAt = c.start
 	hunt.Opened = setupTime
 	hunt.Divisions = nil
 	hunt.Clues = nil

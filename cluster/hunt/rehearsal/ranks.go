@@ -96,7 +96,7 @@ func (c *course) laterStarts(fast *team) (starts []fsm.Time) {
 func (c *course) checkLateStart(fast *team) {
 	// Times are rounded to the precision, so the slower team must lose more than that over all its clues.
 	slower := c.repeat(fast)
-	precision := micros(c.rules.Precision)
+	precision := micros(c.rules.TimePrecision)
 	slower.work += max(second, precision/fsm.Time(max(len(fast.solved), 1))+1)
 
 	for _, start := range c.laterStarts(fast) {
@@ -150,7 +150,7 @@ func (c *course) checkNotFinishing(fast *team) {
 	times := []fsm.Time{0}
 	if due := s.start + s.limit; clock.LatePer != 0 && s.limit != 0 && due < c.ends-second {
 		times = append(times, min(due+max(20*minute, s.limit/2, micros(clock.LatePer)), c.ends-second))
-		if over := due + micros(clock.LateMax+c.rules.Precision) + second; clock.LateMax != 0 && over < c.ends {
+		if over := due + micros(clock.LateMax+c.rules.TimePrecision) + second; clock.LateMax != 0 && over < c.ends {
 			times = append(times, over)
 		}
 	}

@@ -163,7 +163,7 @@ type Offer struct {
 
 // clue returns an unlocked clue. Its texts are revealed in stages: the heading with the unlock, the task with the
 // team's arrival, a hint when it is taken, and the text that follows the clue with the solve.
-func clue(c *content.Clue, progress *view.Clue, withSolution bool, now fsm.Time) Clue {
+func clue(c *content.Clue, progress *view.UnlockedClue, withSolution bool, now fsm.Time) Clue {
 	out := Clue{
 		ID:         progress.ID,
 		Round:      c.Round,
@@ -176,7 +176,7 @@ func clue(c *content.Clue, progress *view.Clue, withSolution bool, now fsm.Time)
 		Value:       c.Value,
 		Solved:      c.Solved,
 		FirstSolves: c.FirstSolves,
-		GivesKeys:   progress.GivesKeys,
+		GivesKeys:   uint32(max(c.Settings.GivesKeys, 0)), // the preview of a draft may have any value
 		Skip:        progress.Skip,
 
 		State:         clueState(progress, "open"),
@@ -212,7 +212,7 @@ func clue(c *content.Clue, progress *view.Clue, withSolution bool, now fsm.Time)
 }
 
 // addTask adds what a team sees once it has arrived.
-func (c *Clue) addTask(task *content.Task, progress *view.Clue) {
+func (c *Clue) addTask(task *content.Task, progress *view.UnlockedClue) {
 	c.Prompt = task.Prompt
 	c.Files = List(task.Files, func(f *content.File) File { return File(*f) })
 	c.Tags = task.Tags
@@ -257,7 +257,7 @@ func (c *Clue) addForm(form *content.Form, autoCheckIn bool) {
 }
 
 // clueState returns the state's name in the API. Two bodies have different words for a clue that can be answered.
-func clueState(c *view.Clue, answerable string) string {
+func clueState(c *view.UnlockedClue, answerable string) string {
 	switch {
 	case c.SolvedAt != 0:
 		return "solved"
@@ -272,7 +272,7 @@ func clueState(c *view.Clue, answerable string) string {
 }
 
 // cooldownEnd returns nil unless a cooldown is running.
-func cooldownEnd(c *view.Clue, now fsm.Time) *fsm.Time {
+func cooldownEnd(c *view.UnlockedClue, now fsm.Time) *fsm.Time {
 	if c.NextAttemptAt <= now {
 		return nil
 	}

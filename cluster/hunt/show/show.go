@@ -57,7 +57,7 @@ type Hunt struct {
 	Texts  *content.Hunt
 	// Clue returns the texts and the value of an unlocked clue. It returns false if the caller does not have them:
 	// the clue belongs to another version of the hunt, or a phone cannot decrypt it.
-	Clue func(*view.Clue) (content.Clue, bool)
+	Clue func(*view.UnlockedClue) (content.Clue, bool)
 	// Teaser returns the title and the teaser of a clue that is for sale, or false likewise.
 	Teaser func(fsm.ClueID) (title, teaser string, ok bool)
 }
@@ -95,7 +95,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 
 	// A partition lists the first clues of a team as unlocked even before the start, and those of a disqualified
 	// team too. Everything below is derived from these three values, and never from t's own.
-	var clues []view.Clue
+	var clues []view.UnlockedClue
 	var offers []view.Offer
 	complete := false
 	if h.ShowsClues(t, who) {
@@ -112,7 +112,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	}
 
 	if detail == Progress {
-		s.Team.Clues = List(clues, func(c *view.Clue) TeamClue { return teamClue(c, now) })
+		s.Team.Clues = List(clues, func(c *view.UnlockedClue) TeamClue { return teamClue(c, now) })
 		if who == Organizer {
 			s.Team.Route = t.Route
 		}
@@ -152,7 +152,7 @@ func (h *Hunt) ShowsClues(t *view.Team, who Viewer) bool { return h.Begun && !Ba
 func Barred(t *view.Team, who Viewer) bool { return t.Status == view.Disqualified && who != Organizer }
 
 // showsSolution reports whether a team sees the solution of a clue. complete is view.Team.Complete.
-func (h *Hunt) showsSolution(t *view.Team, c *view.Clue, complete bool) bool {
+func (h *Hunt) showsSolution(t *view.Team, c *view.UnlockedClue, complete bool) bool {
 	if h.Closed {
 		return true
 	}

@@ -40,7 +40,7 @@ func mark(v reflect.Value, name string) {
 type scene struct {
 	hunt Hunt
 	team view.Team
-	clue *view.Clue
+	clue *view.UnlockedClue
 	who  Viewer
 }
 
@@ -58,7 +58,7 @@ func newScene() *scene {
 	texts.Hints[0].ID = s.clue.Hints[0].ID
 	s.hunt.Texts.Rounds[0].ID = texts.Round
 
-	s.hunt.Clue = func(*view.Clue) (content.Clue, bool) { return texts, true }
+	s.hunt.Clue = func(*view.UnlockedClue) (content.Clue, bool) { return texts, true }
 	s.hunt.Teaser = func(fsm.ClueID) (string, string, bool) { return "<offer.Title>", "<offer.Teaser>", true }
 	return s
 }

@@ -176,7 +176,7 @@ func teamPrizes(list []view.TeamPrize) (out []TeamPrize) {
 	return out
 }
 
-func teamClue(c *view.Clue, now fsm.Time) TeamClue {
+func teamClue(c *view.UnlockedClue, now fsm.Time) TeamClue {
 	out := TeamClue{
 		ID:            c.ID,
 		State:         clueState(c, "unlocked"),

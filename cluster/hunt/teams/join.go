@@ -127,7 +127,7 @@ func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, 
 
 // ByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func ByJoinCode(ctx context.Context, e engine.Engine, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
-	id, _, err := call.Read(call.Owner(ctx, e, engine.Key{Hunt: h, Hash: new(code.Slot())}, engine.Default),
+	id, _, err := call.Read(call.PartitionOf(ctx, e, engine.Key{Hunt: h, Hash: new(code.Slot())}, engine.Default),
 		view.Scope{Hunt: h}, view.FindJoinCode{Slot: code.Slot(), Code: encryptJoinCode(e, code)})
 	return id, err
 }

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -35,9 +36,9 @@ func TestBegun(t *testing.T) {
 	} {
 		h := &catalog.Hunt{
 			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
-			Document: &document.Document{StartsAt: c.starts},
+			Document: &document.Document{HuntSettings: rules.HuntSettings{StartsAt: c.starts}},
 		}
-		team := &view.Team{Kind: c.kind, Clues: make([]view.Clue, 2)}
+		team := &view.Team{Kind: c.kind, Clues: make([]view.UnlockedClue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1
 		}
@@ -64,7 +65,10 @@ func TestBegunAtOwnStart(t *testing.T) {
 		{"closed before its start", "closed", 100, now + 1, 150, view.ClockOver, false},
 		{"paused before its start", "paused", 100, 180, 150, view.ClockPaused, false},
 	} {
-		doc := &document.Document{StartsAt: c.hunt, Clock: document.Clock{Enabled: true, TeamStart: true}}
+		doc := &document.Document{
+			HuntSettings: rules.HuntSettings{StartsAt: c.hunt},
+			Clock:        document.Clock{Enabled: true, TeamStart: true},
+		}
 		h := &catalog.Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
 		if got := begun(h, &view.Team{StartsAt: c.own, Clock: &view.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)

@@ -64,7 +64,7 @@ func (s *Service) ShowClues(
 
 	hunt.Closed = Closed(h, t)
 	hunt.Texts = h.Document.Content()
-	hunt.Clue = func(progress *view.Clue) (content.Clue, bool) {
+	hunt.Clue = func(progress *view.UnlockedClue) (content.Clue, bool) {
 		declared := h.Document.Clue(progress.ID)
 		if declared == nil {
 			return content.Clue{}, false
@@ -135,7 +135,7 @@ func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
 	if t.Kind == view.Test {
 		return !catalog.IsDraft(&h.Hunt) || t.Clock != nil && t.Clock.State != view.ClockWaiting
 	}
-	played := slices.ContainsFunc(t.Clues, func(c view.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
+	played := slices.ContainsFunc(t.Clues, func(c view.UnlockedClue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
 	return catalog.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
 }
 

@@ -97,7 +97,7 @@ func (s *Service) chargeUpload(payer string, b partition.Blob) error {
 	switch {
 	case payer == "" || s.accounts.charge(payer, b, quota):
 		return nil
-	case b.Owner != "":
+	case b.Team != "":
 		return engine.ErrManyUploads
 	}
 	return engine.ErrFileQuota(quota)

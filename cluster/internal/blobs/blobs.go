@@ -83,7 +83,7 @@ type Service struct {
 // New opens the node's blob stores and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) (s *Service, err error) {
 	s = &Service{conf: conf, ctx: ctx, fetcher: newFetcher(ctx, conf.Router)}
-	s.uploads.stored = map[blob.Hash]map[partition.BlobOwner]time.Time{}
+	s.uploads.stored = map[blob.Hash]map[partition.BlobReferrer]time.Time{}
 	s.smallPuts = newPutQueue(maxSmallPuts, maxTenantSmallPuts)
 	s.largePuts = newPutQueue(maxLargePuts, maxTenantLargePuts)
 	s.collector = &objectCollector{service: s, terms: map[*replica.Replica]*leaderTerm{}}
@@ -191,7 +191,7 @@ func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {
 // partitionOf returns the partition of a file's owner, according to this node's table and catalog.
 func (s *Service) partitionOf(hunt fsm.HuntRef, b partition.Blob) fsm.PartitionID {
 	st := s.conf.Meta.State()
-	return st.PartitionOf(st.SlotOf(hunt, b.Owner))
+	return st.PartitionOf(st.SlotOf(hunt, b.Team))
 }
 
 // likelyHolders returns all members, starting with this node and the partition's target replicas.

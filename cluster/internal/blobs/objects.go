@@ -67,7 +67,7 @@ func (s *Service) objectKey(location string) (string, error) {
 
 // uploadID identifies the reference that an upload creates.
 type uploadID struct {
-	owner partition.BlobOwner
+	owner partition.BlobReferrer
 	hash  blob.Hash
 }
 
@@ -149,7 +149,7 @@ func (u objectUpload) create(ctx context.Context, slot fsm.Slot) (location strin
 // has not left the partition.
 func (u objectUpload) checkLeads(term uint64, slot fsm.Slot) (err error) {
 	u.replica.View(func(m *partition.Machine) {
-		err = m.CheckOwner(u.hunt, u.blob.Owner) // which passes if the hunt has been deleted
+		err = m.CheckTeam(u.hunt, u.blob.Team) // which passes if the hunt has been deleted
 		if !m.Info().Range.Contains(slot) {
 			err = partition.ErrMoved
 		}

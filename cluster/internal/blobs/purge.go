@@ -80,9 +80,9 @@ var purgeMethod = rpc.Method[purgeRequest, struct{}]{ID: rpc.IDBlobPurge}
 // servePurge keeps a durable file that another owner refers to or is uploading. The request's own
 // references do not count, because this node's replicas may not have applied their removal yet.
 func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req purgeRequest) (none struct{}, err error) {
-	owners := map[blob.Hash][]partition.BlobOwner{}
+	owners := map[blob.Hash][]partition.BlobReferrer{}
 	for _, b := range req.Removed {
-		owners[b.Hash] = append(owners[b.Hash], partition.BlobOwner{Hunt: req.Hunt, Team: b.Owner})
+		owners[b.Hash] = append(owners[b.Hash], partition.BlobReferrer{Hunt: req.Hunt, Team: b.Team})
 	}
 
 	hunt, _ := s.conf.Meta.State().HuntByIncarnation(req.Hunt.Incarnation)
@@ -104,7 +104,7 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 }
 
 // removeDurable deletes the durable copy of a file, unless an owner other than those of except needs it.
-func (s *Service) removeDurable(hash blob.Hash, except []partition.BlobOwner) error {
+func (s *Service) removeDurable(hash blob.Hash, except []partition.BlobReferrer) error {
 	return s.uploads.release(hash, except, func() error {
 		if !s.durable.Contains(hash) {
 			return nil
@@ -133,10 +133,10 @@ func (s *Service) purgeAgain() {
 
 // referenced reports whether a local replica has a reference to a file, other than those of except,
 // and whether all of the node's references are known.
-func (s *Service) referenced(hash blob.Hash, except []partition.BlobOwner) (found, known bool) {
+func (s *Service) referenced(hash blob.Hash, except []partition.BlobReferrer) (found, known bool) {
 	known = s.visitReferences(func(r *replica.Replica) {
 		r.View(func(m *partition.Machine) {
-			for owner := range m.BlobOwners(hash) {
+			for owner := range m.BlobReferrers(hash) {
 				found = found || !slices.Contains(except, owner)
 			}
 		})
@@ -148,21 +148,21 @@ func (s *Service) referenced(hash blob.Hash, except []partition.BlobOwner) (foun
 // such a file may not have been committed yet.
 type recentUploads struct {
 	mu     sync.Mutex
-	stored map[blob.Hash]map[partition.BlobOwner]time.Time
+	stored map[blob.Hash]map[partition.BlobReferrer]time.Time
 }
 
-func (u *recentUploads) add(hash blob.Hash, owner partition.BlobOwner) {
+func (u *recentUploads) add(hash blob.Hash, owner partition.BlobReferrer) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.stored[hash] == nil {
-		u.stored[hash] = map[partition.BlobOwner]time.Time{}
+		u.stored[hash] = map[partition.BlobReferrer]time.Time{}
 	}
 	u.stored[hash][owner] = time.Now()
 }
 
 // release drops the uploads of some owners. If no others remain, it calls remove, during which no
 // upload can begin.
-func (u *recentUploads) release(hash blob.Hash, owners []partition.BlobOwner, remove func() error) error {
+func (u *recentUploads) release(hash blob.Hash, owners []partition.BlobReferrer, remove func() error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, owner := range owners {

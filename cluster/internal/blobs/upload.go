@@ -95,7 +95,7 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, pinned *blob.Reade
 		return b, nil, err
 	}
 
-	b = partition.Blob{Owner: u.Owner, Type: u.Type}
+	b = partition.Blob{Team: u.Owner, Type: u.Type}
 	b.Hash, b.Size = w.Sum()
 	if u.Expires != nil {
 		b.Expires = u.Expires()
@@ -211,7 +211,7 @@ func (s *Service) serveCommit(
 	}
 
 	if s.conf.Objects != nil {
-		unlock, err := s.lockUpload(ctx, uploadID{partition.BlobOwner{Hunt: req.Hunt, Team: b.Owner}, b.Hash})
+		unlock, err := s.lockUpload(ctx, uploadID{partition.BlobReferrer{Hunt: req.Hunt, Team: b.Team}, b.Hash})
 		if err != nil {
 			return fail(putFailure(err), err)
 		}
@@ -222,12 +222,12 @@ func (s *Service) serveCommit(
 	// reference, and so its location.
 	exists := false
 	r.View(func(m *partition.Machine) {
-		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
+		if old, ok := m.Blob(req.Hunt, b.Team, b.Hash); ok {
 			b = old
 			exists = true
 			b.Expires = req.Blob.Expires
 		}
-		err = m.CheckOwner(req.Hunt, b.Owner)
+		err = m.CheckTeam(req.Hunt, b.Team)
 		if err == nil {
 			err = m.CheckBlob(req.Hunt, b, req.Quota)
 		}
@@ -243,7 +243,7 @@ func (s *Service) serveCommit(
 	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
 	inObjectStore := b.Location != "" || s.conf.Objects != nil && !exists
 	if inObjectStore {
-		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Owner)
+		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Team)
 		upload := objectUpload{service: s, replica: r, hunt: req.Hunt, blob: b, origin: from}
 		if exists {
 			err = upload.replace(ctx)
@@ -287,7 +287,7 @@ func (s *Service) serveCommit(
 	// The voters may have changed before the reference was committed, when Guard could not see it.
 	// After a split, the voters that count are those of another partition.
 	if err = copies.ensure(ctx, b); err == nil {
-		r.View(func(m *partition.Machine) { err = m.CheckOwner(req.Hunt, b.Owner) })
+		r.View(func(m *partition.Machine) { err = m.CheckTeam(req.Hunt, b.Team) })
 	}
 	if err != nil {
 		return resp, fsm.Errorf(fsm.OutcomeUnknown, "the partition's replicas changed during the upload; repeat it")
@@ -415,7 +415,7 @@ var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore}
 // serveStore verifies an existing copy, which also keeps it from being collected before the
 // reference arrives.
 func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req storeRequest) (none struct{}, _ error) {
-	s.uploads.add(req.Blob.Hash, partition.BlobOwner{Hunt: req.Hunt, Team: req.Blob.Owner})
+	s.uploads.add(req.Blob.Hash, partition.BlobReferrer{Hunt: req.Hunt, Team: req.Blob.Team})
 	if s.durable.Verify(req.Blob.Hash, req.Blob.Size) == nil {
 		return none, nil
 	}

@@ -307,7 +307,7 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 
 	var hashes []blob.Hash
 	for b := range machine.Blobs() {
-		if b.Owner == partition.StateOwner {
+		if b.Team == partition.StateFileTeam {
 			hashes = append(hashes, b.Hash)
 		}
 	}

@@ -9,18 +9,17 @@ import (
 	"cairn/fsm"
 )
 
-// Clue holds the rules of one clue.
+// Clue holds the rules of one clue: its settings, and what the document derives from other fields.
 type Clue struct {
+	ClueSettings
+
 	ID       fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Round    string     `cbor:"2,keyasint,omitempty"` // empty if the clue is in no round
-	Points   int64      `cbor:"3,keyasint,omitempty"`
 	Limit    uint32     `cbor:"4,keyasint,omitempty"` // of incorrect answers; 0 means unlimited
 	Unlock   Cond       `cbor:"5,keyasint,omitempty"` // includes the round's condition
 	Cooldown Cooldown   `cbor:"6,keyasint,omitempty"`
 	Hints    []Hint     `cbor:"7,keyasint,omitempty"`
 	Parts    Parts      `cbor:"8,keyasint,omitempty"`
-	Closes   fsm.Time   `cbor:"9,keyasint,omitempty"`  // zero if the clue never closes
-	Skip     *Skip      `cbor:"10,keyasint,omitempty"` // nil if the clue cannot be skipped
 
 	// Dynamic values and bonuses are applied on reading; see Valuation.
 	// MaxDecay is Points minus the lowest value, which solves keep if the clue is removed.
@@ -30,14 +29,7 @@ type Clue struct {
 	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
 	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
 
-	// A clue with a KeyCost is only offered once Unlock holds; see game.BuyClue.
-	KeyCost   uint32 `cbor:"95,keyasint,omitempty" level:"2"`
-	GivesKeys uint32 `cbor:"96,keyasint,omitempty" level:"2"` // while it is solved or skipped
-
 	Arrive Arrival `cbor:"20,keyasint,omitempty" level:"2"`
-
-	// NoTieBreak leaves the time of its solve out of every criterion that is a time. Its points count.
-	NoTieBreak bool `cbor:"120,keyasint,omitempty" level:"3"`
 
 	// Continues makes the wrong answer that reaches Limit unlock what a solve would, as in a quiz.
 	Continues bool `cbor:"190,keyasint,omitempty" level:"3"`
@@ -69,7 +61,7 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("the price of a wrong answer is out of range")
 	case c.Arrive > ArriveByPosition:
 		return fmt.Errorf("the kind of arrival is unknown")
-	case max(c.KeyCost, c.GivesKeys) > MaxKeys:
+	case min(c.KeyCost, c.GivesKeys) < 0 || max(c.KeyCost, c.GivesKeys) > MaxKeys:
 		return fmt.Errorf("the clue costs or gives more than %d keys", MaxKeys)
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
@@ -91,17 +83,6 @@ func (c *Clue) validate(conds *CondValidator) error {
 
 // MaxHints limits the hints of one clue.
 const MaxHints = 100
-
-// Hint holds the rules of one hint. Its text is only in the hunt's document.
-type Hint struct {
-	ID      string        `cbor:"1,keyasint,omitempty"`
-	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
-	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
-	// After is the time from the team's unlock of the clue until the hint is available.
-	After    time.Duration `cbor:"4,keyasint,omitempty"`
-	At       fsm.Time      `cbor:"5,keyasint,omitempty"` // it is not available earlier
-	Requires string        `cbor:"6,keyasint,omitempty"` // a hint of the clue that the team must take first
-}
 
 func validateHints(hints []Hint) error {
 	if len(hints) > MaxHints {
@@ -125,13 +106,6 @@ func FindHint(hints []Hint, id string) *Hint {
 		return &hints[i]
 	}
 	return nil
-}
-
-// Skip holds the terms on which a team may give up a clue.
-type Skip struct {
-	After   time.Duration `cbor:"1,keyasint,omitempty"` // from the team's unlock of the clue until it may skip
-	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
-	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
 }
 
 func (r *Skip) valid() bool { return validPrice(r.Cost, r.Penalty) && validDurations(r.After) }

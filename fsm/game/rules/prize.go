@@ -13,11 +13,11 @@ import (
 const (
 	MaxPrizes     = 16
 	MaxPrizeCount = 100_000
-	// MaxPrizeRank is the last rank that can win a prize. One command awards all of them.
+	// MaxPrizeRank is the last rank that can win a prize. One command must hold the winners of all ranks.
 	MaxPrizeRank = 500
 	// MaxCollectionUndos limits how often the collection of one win is undone.
 	MaxCollectionUndos = 20
-	// MaxWinners includes those whose prize was taken back. One record of a journal can hold them all.
+	// MaxWinners limits the entries of a ledger, including revoked wins. One record of a journal can hold them all.
 	MaxWinners = 120_000
 	// MaxPrizeBatch limits the teams of one command or query.
 	MaxPrizeBatch = 512
@@ -25,15 +25,17 @@ const (
 	WinnerMemory = 256
 )
 
-// Prize goes to the first Count competing teams that solve Clue, or else to teams that are chosen by their ranks.
+// Prize has Count units. They go to the first competing teams that solve Clue or, without a clue, to the teams that
+// staff choose by their ranks.
 type Prize struct {
 	ID    string     `cbor:"1,keyasint,omitempty"`
 	Clue  fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Count uint32     `cbor:"3,keyasint,omitempty"`
-	// Codes means that a winner's number selects a code, so one that is taken back is not replaced.
+	// Codes means that a winner's number selects a voucher code. A revoked winner has seen its code, so that unit
+	// cannot go to another team.
 	Codes bool `cbor:"4,keyasint,omitempty"`
-	// Ranks is the number of ranks that win, in place of a Clue. No more teams hold the prize at a time, even if it
-	// has further codes. Partitions do not know which ranks these are.
+	// Ranks is the number of ranks that win, in place of a Clue: 3 for the ranks 4 to 6. At most that many teams hold
+	// the prize at a time, even if it has spare codes. Partitions do not know which ranks win.
 	Ranks uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 	// PerAddress is the number of wins from one network address beyond which staff must approve. 0 means no limit.
 	PerAddress uint32 `cbor:"161,keyasint,omitempty" level:"3"`
@@ -49,15 +51,15 @@ func (r *Hunt) LimitsAddresses(clue fsm.ClueID) bool {
 	})
 }
 
-const prizeOwnerPrefix = "$"
+const ledgerPrefix = "$"
 
-// PrizeOwner returns the id under which a prize's ledger is stored and routed. It is not a valid id of a team.
-func PrizeOwner(prize string) fsm.TeamID {
-	return fsm.TeamID(fmt.Sprintf("%s%016x", prizeOwnerPrefix, xxhash.Sum64String(prize)))
+// LedgerID returns the id under which a prize's ledger is stored and routed. It is not a valid id of a team.
+func LedgerID(prize string) fsm.TeamID {
+	return fsm.TeamID(fmt.Sprintf("%s%016x", ledgerPrefix, xxhash.Sum64String(prize)))
 }
 
-// IsPrizeOwner reports whether id has the form of a result of PrizeOwner.
-func IsPrizeOwner(id fsm.TeamID) bool { return id != "" && id[:1] == prizeOwnerPrefix }
+// IsLedgerID reports whether id has the form of a result of LedgerID.
+func IsLedgerID(id fsm.TeamID) bool { return id != "" && id[:1] == ledgerPrefix }
 
 func (r *Hunt) validPrizes() bool {
 	if len(r.Prizes) > MaxPrizes {

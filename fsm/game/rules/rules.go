@@ -13,14 +13,11 @@ import (
 // Hunt is the part of a hunt's document that partitions need. It contains no
 // prompts and no answers.
 type Hunt struct {
-	State  State    `cbor:"1,keyasint,omitempty"`
-	Starts fsm.Time `cbor:"2,keyasint,omitempty"` // zero means unbounded
-	Ends   fsm.Time `cbor:"3,keyasint,omitempty"` // likewise
-	// Unranked records submissions after Ends without points, instead of rejecting them.
-	Unranked     bool        `cbor:"4,keyasint,omitempty"`
+	HuntSettings
+
+	State        State       `cbor:"1,keyasint,omitempty"`
 	Registration bool        `cbor:"5,keyasint,omitempty"` // teams may register themselves
 	Ranking      []Criterion `cbor:"6,keyasint,omitempty"`
-	Finish       fsm.ClueID  `cbor:"7,keyasint,omitempty"` // empty if the hunt has no finish clue
 	Clock        Clock       `cbor:"8,keyasint,omitempty"`
 	// Pauses come from the catalog, so they are the same in every partition.
 	Pauses       fsm.Pauses    `cbor:"9,keyasint,omitempty"`
@@ -41,10 +38,9 @@ type Hunt struct {
 	// Opened is when the hunt was created or last left draft. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`
 	// FinishRequired leaves a team without a finish without a rank, once play has ended.
-	FinishRequired bool          `cbor:"17,keyasint,omitempty"`
-	Precision      time.Duration `cbor:"18,keyasint,omitempty"` // ranked times are multiples of it; 0 means exact
-	Divisions      []Division    `cbor:"19,keyasint,omitempty"` // empty if teams may have any
-	Revoked        []fsm.ClueID  `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
+	FinishRequired bool         `cbor:"17,keyasint,omitempty"`
+	Divisions      []Division   `cbor:"19,keyasint,omitempty"` // empty if teams may have any
+	Revoked        []fsm.ClueID `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
 
 	// Categories are the sorted ids of the categories that teams can be in.
 	Categories []string `cbor:"120,keyasint,omitempty" level:"3"`
@@ -75,6 +71,10 @@ func (r *Hunt) validDivisions() bool {
 
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
+
+// UsesUnlockTimes reports whether a team's score or rank depends on when it unlocked its clues. Such a hunt costs more:
+// each record scores all of its team's solves again, the number of teams is limited, and archives state the unlocks.
+func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) }
 
 // UsesKeys reports whether teams get or spend keys.
 func (r *Hunt) UsesKeys() bool {
@@ -107,7 +107,7 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "%d clues exceed the limit of %d", len(r.Clues), MaxClues)
 	case len(r.Ranking) > MaxCriteria:
 		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
-	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
+	case r.FinishClue != "" && !fsm.ValidID(string(r.FinishClue)):
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
 	case r.Retain < 0 || r.Retain > MaxRetain:
 		return fsm.Errorf(fsm.Invalid, "the retention period is out of range")
@@ -121,7 +121,7 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a division is out of range")
 	case !r.validCategories():
 		return fsm.Errorf(fsm.Invalid, "a category is out of range")
-	case !validDurations(r.Precision) || len(r.Revoked) > MaxClues:
+	case !validDurations(r.TimePrecision) || len(r.Revoked) > MaxClues:
 		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
 	case !r.validPrizes():
 		return fsm.Errorf(fsm.Invalid, "a prize is repeated or out of range")
@@ -156,10 +156,10 @@ func (r *Hunt) Validate() error {
 }
 
 // Ended reports whether the hunt's scheduled end has passed.
-func (r *Hunt) Ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
+func (r *Hunt) Ended(at fsm.Time) bool { return r.EndsAt != 0 && at >= r.EndsAt }
 
 // Over reports whether the hunt accepts no more play.
-func (r *Hunt) Over(at fsm.Time) bool { return r.State == Closed || r.Ended(at) && !r.Unranked }
+func (r *Hunt) Over(at fsm.Time) bool { return r.State == Closed || r.Ended(at) && !r.UnrankedAfterEnd }
 
 // State is the organizer's switch for a hunt.
 type State uint8

@@ -13,10 +13,10 @@ type PhotoUsage struct {
 	Temporary int64 `cbor:"2,keyasint,omitempty"` // of uploads that no guess has named yet
 }
 
-// GetBlob returns an owner's reference to a file, or an empty list.
+// GetBlob returns the reference of a team, or of the hunt, to a file, or an empty list.
 type GetBlob struct {
-	Owner fsm.TeamID        `cbor:"1,keyasint,omitempty"` // empty for the hunt
-	Hash  [sha256.Size]byte `cbor:"2,keyasint,omitzero"`
+	Team fsm.TeamID        `cbor:"1,keyasint,omitempty"` // empty for the hunt
+	Hash [sha256.Size]byte `cbor:"2,keyasint,omitzero"`
 }
 
 func (GetBlob) Number() Number[[]partition.Blob] { return 24 }
@@ -32,7 +32,7 @@ type GetHuntBlobs struct {
 func (GetHuntBlobs) Number() Number[[]partition.Blob] { return 55 }
 func (q GetHuntBlobs) InRange() bool                  { return len(q.Hashes) <= MaxHuntBlobs }
 
-// FindBlobs returns the references of any owners to a file.
+// FindBlobs returns the references of the hunt and of any teams to a file.
 type FindBlobs struct {
 	Hash  [sha256.Size]byte `cbor:"1,keyasint,omitzero"`
 	Limit int               `cbor:"2,keyasint,omitempty"`

@@ -39,7 +39,8 @@ type TeamPrize struct {
 	Number    uint32     `cbor:"3,keyasint,omitempty"` // see Winner; it reveals a count, so teams do not get it
 	Revoked   bool       `cbor:"4,keyasint,omitempty"`
 	Collected bool       `cbor:"5,keyasint,omitempty"`
-	// Version is the version of the hunt under which the prize is pending, or from which it has the team's code.
+	// Version is a version of the hunt. For a pending prize, it is the version in the team's partition. For a win, it
+	// is the version of the decision: that document and all later ones have the team's code.
 	Version    uint64 `cbor:"6,keyasint,omitempty"`
 	Generation uint32 `cbor:"7,keyasint,omitempty"` // see Claimant
 
@@ -53,7 +54,7 @@ type TeamPrize struct {
 	Ticket string     `cbor:"11,keyasint,omitempty"`
 }
 
-// Claimant identifies a team to a prize's owner.
+// Claimant identifies a team in a prize's ledger.
 type Claimant struct {
 	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	// Generation is that of the team's first token, which distinguishes it from a deleted team with the same id.
@@ -69,13 +70,13 @@ type Winner struct {
 	Collector   uint64   `cbor:"5,keyasint,omitempty"` // identifies the request that collected it
 	Revoked     bool     `cbor:"6,keyasint,omitempty"`
 	Delivered   bool     `cbor:"7,keyasint,omitempty"` // the team's journal has all of the above
-	Released    bool     `cbor:"8,keyasint,omitempty"` // the revocation has been delivered
+	Released    bool     `cbor:"8,keyasint,omitempty"` // the team's journal has the revocation too
 
 	// Awarded means that staff gave the prize, so that it depends on no solve.
 	Awarded bool   `cbor:"160,keyasint,omitempty" level:"3"`
-	Rank    uint32 `cbor:"161,keyasint,omitempty" level:"3"` // the team's when it got a prize by rank, or 0
+	Rank    uint32 `cbor:"161,keyasint,omitempty" level:"3"` // at the time of an award by rank, or 0
 	Address uint64 `cbor:"162,keyasint,omitempty" level:"3"` // see PendingClaim; 0 once it is erased
-	// Undos counts the collections that were undone. Of two copies, the one with more is the newer.
+	// Undos counts the collections that were undone. Of two copies of a win, the copy with more undos is newer.
 	Undos  uint32 `cbor:"163,keyasint,omitempty" level:"3"`
 	Undoer uint64 `cbor:"164,keyasint,omitempty" level:"3"` // identifies the request of the last undo
 }
@@ -83,18 +84,18 @@ type Winner struct {
 // PrizeStatus is the state of a prize's ledger. It is zero until the ledger's first change.
 type PrizeStatus struct {
 	Issued    uint32 `cbor:"1,keyasint,omitempty"` // the highest number that was assigned or written off
-	Released  uint32 `cbor:"2,keyasint,omitempty"` // see Winner
+	Released  uint32 `cbor:"2,keyasint,omitempty"` // winners whose revocation is delivered
 	Won       uint32 `cbor:"3,keyasint,omitempty"` // winners that are not revoked
-	Collected uint32 `cbor:"4,keyasint,omitempty"` // of those
+	Collected uint32 `cbor:"4,keyasint,omitempty"` // winners that are not revoked, and have collected
 	// Withdrawn counts the awards of staff that are revoked, but not yet released.
 	Withdrawn uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 
 	Fenced     uint64 `cbor:"5,keyasint,omitempty"` // no claim is decided up to this version of the hunt
-	Reconciled uint64 `cbor:"6,keyasint,omitempty"` // the last rules.Hunt.Recovered for which that was done
-	Resumed    uint64 `cbor:"7,keyasint,omitempty"` // likewise
+	Reconciled uint64 `cbor:"6,keyasint,omitempty"` // the last rules.Hunt.Recovered that was reconciled
+	Resumed    uint64 `cbor:"7,keyasint,omitempty"` // the last rules.Hunt.Recovered that was resumed
 }
 
-// Used returns how much of the prize's count is not available.
+// Used returns how many of the prize's units are not available. A code stays used even if its win is revoked.
 func (s *PrizeStatus) Used(p rules.Prize) uint32 {
 	if p.Codes {
 		return s.Issued
@@ -111,8 +112,8 @@ func (s *PrizeStatus) Left(p rules.Prize) uint32 {
 	return left
 }
 
-// Taken returns how many of the prize's places are with a team or were written off. Those of a prize by rank are never
-// written off, because the ranks tell who the winners were that a restore has lost.
+// Taken returns how many of the prize's units are with a team or were written off. The units of a prize by rank are
+// never written off: if a restore has lost its winners, the ranks show which teams they were.
 func (s *PrizeStatus) Taken(p rules.Prize) uint32 {
 	if p.ByRank() {
 		return s.Won + s.Withdrawn
@@ -120,13 +121,13 @@ func (s *PrizeStatus) Taken(p rules.Prize) uint32 {
 	return s.Issued - s.Released
 }
 
-// Ledger is the response of a prize's owner to a command or a query.
+// Ledger is the state of a prize's ledger, as the result of a command or a query.
 type Ledger struct {
 	PrizeStatus `cbor:"1,keyasint,omitempty"`
-	Version     uint64   `cbor:"2,keyasint,omitempty"` // of the rules in the owner's partition
-	Winners     []Winner `cbor:"3,keyasint,omitempty"` // those that the request concerns
-	Gone        bool     `cbor:"4,keyasint,omitempty"` // the other teams of a claim have missed the prize
-	Undelivered int      `cbor:"5,keyasint,omitempty"` // the number of such winners
+	Version     uint64   `cbor:"2,keyasint,omitempty"` // of the rules in the ledger's partition
+	Winners     []Winner `cbor:"3,keyasint,omitempty"` // only the winners that the request concerns
+	Gone        bool     `cbor:"4,keyasint,omitempty"` // the claimants that are not in Winners have missed it
+	Undelivered int      `cbor:"5,keyasint,omitempty"` // the number of undelivered entries in the ledger
 
 	// Held are the teams of a claim whose addresses have reached HeldAt, the prize's limit.
 	Held   []Claimant `cbor:"160,keyasint,omitempty"`
@@ -138,7 +139,7 @@ type GetLedger struct {
 	Prize       string `cbor:"1,keyasint,omitempty"`
 	After       uint32 `cbor:"2,keyasint,omitempty"`
 	Limit       int    `cbor:"3,keyasint,omitempty"`
-	Undelivered bool   `cbor:"4,keyasint,omitempty"` // selects only those
+	Undelivered bool   `cbor:"4,keyasint,omitempty"` // selects only the undelivered entries
 }
 
 func (GetLedger) Number() Number[*Ledger] { return 80 }
@@ -165,7 +166,8 @@ type ListPendingClaims struct {
 	Prize   string `cbor:"1,keyasint,omitempty"`
 	Version uint64 `cbor:"2,keyasint,omitempty"`
 
-	// Held selects the claims that wait for approval, which are otherwise left out. Address narrows them further.
+	// Held selects the claims that wait for approval, which are otherwise left out. Address then selects the claims
+	// from one address.
 	Held    bool    `cbor:"160,keyasint,omitempty"`
 	Address *uint64 `cbor:"161,keyasint,omitempty"`
 }
@@ -181,7 +183,7 @@ type ListRecordedWinners struct {
 
 func (ListRecordedWinners) Number() Number[[]Winner] { return 82 }
 
-// GetTeamNames returns the name of each team, or "" unless the partition has it.
+// GetTeamNames returns the name of each team, or "" for a team that is not in the partition.
 type GetTeamNames struct {
 	Teams []Claimant `cbor:"1,keyasint,omitempty"`
 }
@@ -189,7 +191,7 @@ type GetTeamNames struct {
 func (GetTeamNames) Number() Number[[]string] { return 83 }
 func (q GetTeamNames) InRange() bool          { return validLimit(len(q.Teams)) }
 
-// Entrant is what decides whether a team should get a prize.
+// Entrant is a team with the facts that decide whether staff should give it a prize.
 type Entrant struct {
 	PendingClaim `cbor:"1,keyasint,omitempty"` // with a SolvedAt only if Solved, and a Wait only if it is pending
 	Name         string                        `cbor:"2,keyasint,omitempty"`
@@ -200,7 +202,7 @@ type Entrant struct {
 	WonUnder     uint64                        `cbor:"7,keyasint,omitempty"` // the version of its recorded win, or 0
 }
 
-// GetEntrants returns those of the teams that the partition has.
+// GetEntrants returns the listed teams that are in the partition, and skips the rest.
 type GetEntrants struct {
 	Prize string       `cbor:"1,keyasint,omitempty"`
 	Teams []fsm.TeamID `cbor:"2,keyasint,omitempty"`

@@ -29,7 +29,7 @@ type ScanPurpose uint8
 const (
 	ScanAll   ScanPurpose = iota
 	ScanGains             // omits the guesses that were made after their clue was solved
-	ScanWrong             // only typed guesses that named a clue and were not accepted
+	ScanWrong             // only the typed guesses that named a clue and were not accepted
 )
 
 // WholeTeam as ScanGuesses.After starts with the team that follows ScanGuesses.Team.
@@ -48,8 +48,8 @@ type TeamGuesses struct {
 	Mark    Mark            `cbor:"3,keyasint,omitempty"`
 }
 
-// Mark identifies the last record of a journal that a scan has read. Its time tells it from the
-// record at the same position of a team that has been reset since.
+// Mark identifies the last record of a journal that a scan has read. A reset makes the journal start again, so the
+// position alone could name another record. The record's time rules that out.
 type Mark struct {
 	Seq uint32   `cbor:"1,keyasint,omitempty"` // from 1
 	At  fsm.Time `cbor:"2,keyasint,omitempty"`
@@ -61,10 +61,11 @@ type RecordedGuess struct {
 	Clue     fsm.ClueID `cbor:"2,keyasint,omitempty"` // empty for a code that was sent without a clue
 	Answer   string     `cbor:"3,keyasint,omitempty"`
 	Position Position   `cbor:"4,keyasint,omitempty"`
-	// AcceptedFor lists the clues that it solves, or is a part of. Removed clues are left out:
-	// their solves remain as they are.
+	// AcceptedFor lists the clues that the guess has solved, or has found a part of. It omits the clues that were
+	// removed from the hunt, because a rejudge leaves their solves as they are.
 	AcceptedFor []fsm.ClueID `cbor:"5,keyasint,omitempty"`
-	// Free marks an answer that missed its location, and so escaped the clue's limit or price of attempts.
+	// Free marks an answer that was sent from the wrong location. Such an answer used no attempt and cost nothing,
+	// although the clue limits attempts or charges for them.
 	Free bool `cbor:"6,keyasint,omitempty"`
 	// At is set only for ScanWrong.
 	At fsm.Time `cbor:"7,keyasint,omitempty"`
@@ -78,7 +79,7 @@ type ClueChange struct {
 	Clue    fsm.ClueID `cbor:"4,keyasint,omitempty"`
 	Before  Completion `cbor:"5,keyasint,omitempty"`
 	After   Completion `cbor:"6,keyasint,omitempty"`
-	// At is the time of the solve, or else of the latest part; zero if there is neither.
+	// At is the time of the solve, or else of the latest part; zero if the team has no solve and no part.
 	At     fsm.Time `cbor:"7,keyasint,omitempty"`
 	Answer string   `cbor:"8,keyasint,omitempty"` // of the guess at that time, abbreviated
 	// Points is the change of the score, without dynamic values, bonuses and the late penalty.
@@ -103,7 +104,8 @@ type Span struct {
 	Total int        `cbor:"2,keyasint,omitempty"` // all teams of the partition
 }
 
-// GetSpan finds where a scan that starts after a team has read a number of teams or records.
+// GetSpan finds the end of one step of a rejudge. It returns the team at which a scan that starts behind After has read
+// the given number of teams or of records, whichever comes first.
 type GetSpan struct {
 	After   fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	Teams   int        `cbor:"2,keyasint,omitempty"`

@@ -45,7 +45,7 @@ type Team struct {
 	Clock      *Clock        `cbor:"24,keyasint,omitempty"` // nil in lists
 
 	// Only GetTeam sets these, as of the partition's log time.
-	Clues []Clue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
+	Clues []UnlockedClue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
 	// Route lists the clues of its division's routes in the team's order, locked ones too.
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
 	// NextChange is when a clue is offered, unlocks or closes if there is no event until then; zero if none does.
@@ -136,8 +136,8 @@ func (s ClockState) String() string {
 // ClockStates is the number of clock states.
 const ClockStates = int(ClockOver) + 1
 
-// Clue is a team's state of an unlocked clue.
-type Clue struct {
+// UnlockedClue is a team's state of an unlocked clue.
+type UnlockedClue struct {
 	ID       fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Attempts uint32     `cbor:"2,keyasint,omitempty"` // incorrect answers
 	Limit    uint32     `cbor:"3,keyasint,omitempty"` // of Attempts; 0 means unlimited
@@ -167,14 +167,15 @@ type Clue struct {
 	// attempts again.
 	Spent bool `cbor:"190,keyasint,omitempty"`
 
-	GivesKeys uint32 `cbor:"95,keyasint,omitempty"` // for solving or skipping it
+	// GivesKeys is sent for the nodes of version 1.1.0. Later versions show it from the clue's settings.
+	GivesKeys uint32 `cbor:"95,keyasint,omitempty"`
 
 	// Away means that the team has yet to arrive. It must not see the task, nor anything about it.
 	Away bool `cbor:"20,keyasint,omitempty"`
 }
 
 // Done reports whether the team has solved or skipped the clue, or has used its attempts.
-func (c *Clue) Done() bool {
+func (c *UnlockedClue) Done() bool {
 	return c.SolvedAt != 0 || c.Skipped || c.Limit > 0 && c.Attempts >= c.Limit
 }
 

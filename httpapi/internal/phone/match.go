@@ -31,7 +31,7 @@ func (c *clue) code(key string) *payload.Code {
 // matcher knows the open answers. It also knows each open code at the clues that share it, even at those that
 // are not open, so that the rules choose the same clue for a scan as on the server.
 func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
-	clues := make([]*match.Clue, len(h.clues))
+	clues := make([]*match.Matchable, len(h.clues))
 	uses := map[string][]payload.Use{}
 	for i, c := range h.clues {
 		clues[i] = c.matchable()
@@ -62,8 +62,8 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 }
 
 // matchable puts the open codes back among the clue's answers. The result has a part for each answer.
-func (c *clue) matchable() *match.Clue {
-	m := new(match.Clue)
+func (c *clue) matchable() *match.Matchable {
+	m := new(match.Matchable)
 	if c.task != nil {
 		*m = c.task.Match.Clue
 	}
@@ -113,7 +113,7 @@ func (r *replay) canJudge(s *game.Submit) bool {
 // knowsAllCodes reports whether a code that matches nothing on the phone is of no unlocked clue. After an action
 // that waits, the server may have unlocked more.
 func (r *replay) knowsAllCodes() bool {
-	return !r.waiting && !slices.ContainsFunc(r.fork.Team().Clues, func(progress view.Clue) bool {
+	return !r.waiting && !slices.ContainsFunc(r.fork.Team().Clues, func(progress view.UnlockedClue) bool {
 		c := r.hunt.byID[progress.ID]
 		return c == nil || c.task == nil || !c.task.Match.AllCodes
 	})

@@ -117,7 +117,7 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 	fork.Advance(timeOf(in.Now))
 
 	team := fork.Team()
-	hunt := h.shown(team)
+	hunt := h.shown(fork, team)
 	shown := show.Show(hunt, team, show.Player, show.Full, fork.Now())
 
 	out.Team = shown.Team

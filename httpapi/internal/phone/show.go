@@ -30,7 +30,7 @@ func (h *hunt) names() []game.ClueNames {
 }
 
 // shown returns the hunt as far as the phone can read it. Hunts with offline play have no keys, and so no teasers.
-func (h *hunt) shown(t *view.Team) *show.Hunt {
+func (h *hunt) shown(fork *game.Fork, t *view.Team) *show.Hunt {
 	texts := &content.Hunt{Story: h.story, Solutions: h.public.Solutions, Timed: h.public.Timed}
 	rounds := map[int]content.Round{}
 	for _, c := range h.byID {
@@ -48,19 +48,19 @@ func (h *hunt) shown(t *view.Team) *show.Hunt {
 		Open:   true,
 		Closed: h.checkpoint.Closed,
 		Texts:  texts,
-		Clue:   h.content,
+		Clue:   func(progress *view.UnlockedClue) (content.Clue, bool) { return h.content(fork, progress) },
 	}
 }
 
 // content returns the texts of a clue, from its open sections and the checkpoint. It returns false if the phone
 // cannot read what the team may see of it.
-func (h *hunt) content(progress *view.Clue) (content.Clue, bool) {
+func (h *hunt) content(fork *game.Fork, progress *view.UnlockedClue) (content.Clue, bool) {
 	c := h.byID[progress.ID]
 	if c == nil || c.task == nil && !progress.Away {
 		return content.Clue{}, false
 	}
 
-	out := content.Clue{Heading: c.heading.Content}
+	out := content.Clue{Heading: c.heading.Content, Settings: fork.ClueSettings(progress.ID)}
 	out.Value = out.Points
 	shown, wasUnlocked := h.checkpoint.Clues[progress.ID]
 	if wasUnlocked {

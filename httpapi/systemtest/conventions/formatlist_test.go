@@ -71,16 +71,19 @@ type formatLister struct {
 	texts    map[string]string         // likewise
 	levels   map[string]int            // the results of FeatureLevel methods, by "TYPE" or "TYPE VALUE"
 
-	use    string
-	listed map[string]bool
-	items  []item
+	use      string
+	listed   map[string]bool
+	embedded map[string]bool // the structs whose fields were listed under another
+	items    []item
+
+	inDocument bool // the fields that are being listed belong to a hunt's document
 }
 
 func listFormats(t *testing.T) []item {
 	l := &formatLister{
 		t: t, files: token.NewFileSet(),
 		packages: map[string]*types.Package{}, texts: map[string]string{},
-		levels: map[string]int{}, listed: map[string]bool{},
+		levels: map[string]int{}, listed: map[string]bool{}, embedded: map[string]bool{},
 	}
 	if _, err := l.Import(module + "/httpapi/server"); err != nil {
 		t.Fatal(err)
@@ -98,7 +101,8 @@ func listFormats(t *testing.T) []item {
 	l.describe(l.lookup("cluster/internal/rpc", "ID").Type())
 	for _, pkg := range l.packages {
 		for _, name := range pkg.Scope().Names() {
-			if declared, ok := pkg.Scope().Lookup(name).(*types.TypeName); ok && hasTag(declared.Type(), "keyasint") {
+			declared, ok := pkg.Scope().Lookup(name).(*types.TypeName)
+			if ok && hasTag(declared.Type(), "keyasint") && !l.embedded[declared.Type().String()] {
 				l.describe(declared.Type())
 			}
 		}
@@ -233,8 +237,12 @@ func (l *formatLister) describe(t types.Type) string {
 		return "map[" + l.describe(t.Key()) + "]" + l.describe(t.Elem())
 	case *types.Named:
 		name := strings.ReplaceAll(t.String(), " ", "")
-		first := !l.listed[name]
-		l.listed[name] = true
+		listedAs := name
+		if l.inDocument && hasTag(t, `field:"`) && hasTag(t, `cbor:"`) {
+			listedAs += " in a document" // settings that the rules share are also listed by their keys
+		}
+		first := !l.listed[listedAs]
+		l.listed[listedAs] = true
 		if s, ok := t.Underlying().(*types.Struct); ok {
 			if first {
 				l.addFields(name, s)
@@ -263,11 +271,30 @@ func hasTag(t types.Type, text string) bool {
 
 // addFields lists fields by their CBOR key, their name in a document or, if they are compact, their Go name.
 func (l *formatLister) addFields(owner string, s *types.Struct) {
+	inDocument := l.inDocument
+	defer func() { l.inDocument = inDocument }()
+
+	l.inDocument = hasTag(s, `field:"`) && (inDocument || !hasTag(s, `cbor:"`))
+	if l.inDocument {
+		l.addFieldsBy("field", owner, s)
+	} else {
+		l.addFieldsBy("cbor", owner, s)
+	}
+}
+
+// addFieldsBy lists fields by one of their tags.
+func (l *formatLister) addFieldsBy(tagName, owner string, s *types.Struct) {
 	for i := range s.NumFields() {
 		f := s.Field(i)
 		tag := reflect.StructTag(s.Tag(i))
-		key, options, _ := strings.Cut(cmp.Or(tag.Get("cbor"), tag.Get("field")), ",")
-		if key == "-" || hasTag(s, `field:"`) && tag.Get("field") == "" {
+		if isSharedSettings(f, tag) {
+			l.embedded[f.Type().String()] = true
+			l.addFieldsBy(tagName, owner, f.Type().Underlying().(*types.Struct))
+			continue
+		}
+
+		key, options, _ := strings.Cut(tag.Get(tagName), ",")
+		if key == "-" || tagName == "field" && tag.Get("field") == "" {
 			continue
 		}
 		level, err := strconv.Atoi(cmp.Or(tag.Get("level"), "1"))
@@ -277,12 +304,21 @@ func (l *formatLister) addFields(owner string, s *types.Struct) {
 		if level > 1 && (tag.Get("default") != "" || options == "always" || options == "required") {
 			l.t.Errorf("%s.%s has a level, so it must be zero in a document that lacks it", owner, f.Name())
 		}
+
 		key = cmp.Or(key, f.Name())
 		l.add(owner, key, f.Name(), l.describe(f.Type()), level)
+		if tagName == "cbor" && tag.Get("field") != "" {
+			continue // only the document has the words
+		}
 		for word := range strings.FieldsSeq(tag.Get("enum")) {
 			l.add(owner, key+"="+word, "-", "value", max(level, l.levels[f.Type().String()+" "+word]))
 		}
 	}
+}
+
+// isSharedSettings reports whether a field embeds settings, which are encoded as fields of the embedding struct.
+func isSharedSettings(f *types.Var, tag reflect.StructTag) bool {
+	return f.Embedded() && tag == "" && hasTag(f.Type(), `field:"`)
 }
 
 // addValues lists the constants of an enumeration, except for one that marks its end, whose value changes. That is

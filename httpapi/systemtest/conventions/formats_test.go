@@ -24,6 +24,17 @@ var renamed = strings.NewReplacer(
 	"SkipClue 3 ClaimedAt", "SkipClue 3 VerifiedAt", "SkipClue 4 Contact", "SkipClue 4 VerifiedContact",
 	"TakeHint 4 ClaimedAt", "TakeHint 4 VerifiedAt", "TakeHint 5 Contact", "TakeHint 5 VerifiedContact",
 	"Purchase 2 Cost", "Purchase 2 KeyCost", "Purchase 3 Balance", "Purchase 3 Keys",
+	// The rules took the declarations of the settings that they share with the document. CBOR has one encoding for a
+	// number that is not negative, whatever its Go type.
+	"rules.Hunt 2 Starts", "rules.Hunt 2 StartsAt", "rules.Hunt 3 Ends", "rules.Hunt 3 EndsAt",
+	"rules.Hunt 4 Unranked", "rules.Hunt 4 UnrankedAfterEnd", "rules.Hunt 7 Finish", "rules.Hunt 7 FinishClue",
+	"rules.Hunt 18 Precision", "rules.Hunt 18 TimePrecision", "rules.Clue 9 Closes", "rules.Clue 9 ClosesAt",
+	"rules.Clue 95 KeyCost uint32", "rules.Clue 95 KeyCost int",
+	"rules.Clue 96 GivesKeys uint32", "rules.Clue 96 GivesKeys int",
+	"cluster/hunt/document.Skip", "fsm/game/rules.Skip", "view.Clue ", "view.UnlockedClue ",
+	"ClaimPrize 161 Ahead", "ClaimPrize 161 PendingBefore",
+	// An owner is an account.
+	"Blob 2 Owner", "Blob 2 Team", "GetBlob 1 Owner", "GetBlob 1 Team",
 )
 
 // item is a line of the list of formats: a field, a row of a registry or a value of an enumeration.

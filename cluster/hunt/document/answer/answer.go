@@ -49,11 +49,11 @@ type kind struct {
 	takes guessForm // the guesses that it examines
 	// check reports invalid fields. It must not depend on the Unicode tables, which may change
 	// after a document is stored.
-	check func(a *Answer, c *Clue, report Report)
+	check func(a *Answer, c *Guessable, report Report)
 	// warn reports likely mistakes in a valid answer. It may be nil.
-	warn func(a *Answer, c *Clue, report Report)
+	warn func(a *Answer, c *Guessable, report Report)
 	// matcher returns an empty matcher for a clue.
-	matcher func(c *Clue) matcher
+	matcher func(c *Guessable) matcher
 }
 
 // kinds is the registry. It is filled by init, because some rows refer to it.
@@ -151,8 +151,8 @@ func (a *Answer) Translated() (list []Answer) {
 	return list
 }
 
-// Clue is what checking and matching need to know about a clue.
-type Clue struct {
+// Guessable is the part of a clue that is needed to check its answers, and to compare a guess with them.
+type Guessable struct {
 	ID      string
 	Hunt    string // the id, which station links contain
 	Answers []Answer
@@ -168,9 +168,9 @@ type Clue struct {
 }
 
 // Has reports whether the clue has an accepted answer of the kind.
-func (c *Clue) Has(k Kind) bool { return c.count(k) > 0 }
+func (c *Guessable) Has(k Kind) bool { return c.count(k) > 0 }
 
-func (c *Clue) count(k Kind) (n int) {
+func (c *Guessable) count(k Kind) (n int) {
 	for i := range c.Answers {
 		if c.Answers[i].Kind == k {
 			n++
@@ -181,7 +181,7 @@ func (c *Clue) count(k Kind) (n int) {
 
 // Kinds returns the kinds of guess that teams may send. A pattern or an answer by team counts as text, so that
 // the result reveals nothing about the answers.
-func (c *Clue) Kinds() (list []Kind) {
+func (c *Guessable) Kinds() (list []Kind) {
 	for i := range c.Answers {
 		k := c.Answers[i].Kind
 		if k == Regex || k == PerTeam {
@@ -198,10 +198,10 @@ func (c *Clue) Kinds() (list []Kind) {
 type Report func(field, format string, args ...any)
 
 // Check reports the invalid fields of an answer or nudge of c.
-func (a *Answer) Check(c *Clue, report Report) { kinds[a.Kind].check(a, c, report) }
+func (a *Answer) Check(c *Guessable, report Report) { kinds[a.Kind].check(a, c, report) }
 
 // Warn reports likely mistakes in an accepted answer of the valid clue c.
-func (a *Answer) Warn(c *Clue, report Report) {
+func (a *Answer) Warn(c *Guessable, report Report) {
 	if warn := kinds[a.Kind].warn; warn != nil {
 		warn(a, c, report)
 	}

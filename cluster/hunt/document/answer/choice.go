@@ -9,7 +9,7 @@ import (
 )
 
 // Multiple reports whether teams may select several choices.
-func (c *Clue) Multiple() bool {
+func (c *Guessable) Multiple() bool {
 	return slices.ContainsFunc(c.Answers, func(a Answer) bool { return a.Multiple })
 }
 
@@ -23,7 +23,7 @@ func selection(list string) []string {
 	return slices.Compact(ids)
 }
 
-func checkChoice(a *Answer, c *Clue, report Report) {
+func checkChoice(a *Answer, c *Guessable, report Report) {
 	if a.Value == "" {
 		report("value", "is missing; mark the right choice")
 		return
@@ -40,7 +40,7 @@ func checkChoice(a *Answer, c *Clue, report Report) {
 	}
 }
 
-func warnChoice(_ *Answer, c *Clue, report Report) {
+func warnChoice(_ *Answer, c *Guessable, report Report) {
 	if !c.Limited {
 		report("", "a team can try every choice; allow one attempt, and let teams continue after a wrong answer")
 	}
@@ -53,7 +53,7 @@ type choiceMatcher struct {
 	multiple bool
 }
 
-func newChoiceMatcher(c *Clue) matcher {
+func newChoiceMatcher(c *Guessable) matcher {
 	return &choiceMatcher{choices: c.Choices, multiple: c.Multiple()}
 }
 

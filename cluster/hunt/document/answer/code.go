@@ -110,7 +110,7 @@ func IsLink(text string) bool {
 	return foreignCode.MatchString(text) || stationLink.MatchString(text)
 }
 
-func checkCode(a *Answer, _ *Clue, report Report) {
+func checkCode(a *Answer, _ *Guessable, report Report) {
 	if a.Station != "" && a.Value != "" {
 		report("value", "cannot be combined with a shared station; set the code of the station instead")
 	} else if IsLink(a.Value) {
@@ -121,7 +121,7 @@ func checkCode(a *Answer, _ *Clue, report Report) {
 // minCodeLength is the length below which a team can guess a code despite the cooldown.
 const minCodeLength = 4
 
-func warnCode(a *Answer, _ *Clue, report Report) {
+func warnCode(a *Answer, _ *Guessable, report Report) {
 	if a.Value != "" && len(CodeKey(a.Value)) < minCodeLength {
 		report("", "the code %s is easy to guess; leave it out to have one generated", quote(a.Value))
 	}
@@ -133,7 +133,9 @@ type codeMatcher struct {
 	hunt, series, clue string
 }
 
-func newCodeMatcher(c *Clue) matcher { return &codeMatcher{hunt: c.Hunt, series: c.Series, clue: c.ID} }
+func newCodeMatcher(c *Guessable) matcher {
+	return &codeMatcher{hunt: c.Hunt, series: c.Series, clue: c.ID}
+}
 
 func (m *codeMatcher) add(index int, a *Answer) {
 	if a.Value == "" {

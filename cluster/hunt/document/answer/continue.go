@@ -1,6 +1,6 @@
 package answer
 
-func checkContinue(_ *Answer, c *Clue, report Report) {
+func checkContinue(_ *Answer, c *Guessable, report Report) {
 	if len(c.Answers)+len(c.Nudges) > 1 {
 		report("", "a step with a button to continue can have no other answer and no near miss")
 	}
@@ -9,7 +9,7 @@ func checkContinue(_ *Answer, c *Clue, report Report) {
 // continueMatcher accepts any text for the clue's only answer. Clients send the word continue.
 type continueMatcher struct{}
 
-func newContinueMatcher(*Clue) matcher { return continueMatcher{} }
+func newContinueMatcher(*Guessable) matcher { return continueMatcher{} }
 
 func (continueMatcher) add(int, *Answer) {}
 

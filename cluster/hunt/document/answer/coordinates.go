@@ -8,7 +8,7 @@ import (
 // coordinatesMatcher matches a typed position. A short Plus Code is read near the first answer.
 type coordinatesMatcher struct{ places }
 
-func newCoordinatesMatcher(*Clue) matcher { return &coordinatesMatcher{} }
+func newCoordinatesMatcher(*Guessable) matcher { return &coordinatesMatcher{} }
 
 func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
 	p, err := geo.Parse(trim(g.Text), m.values[0].Center)

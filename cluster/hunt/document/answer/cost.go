@@ -12,7 +12,7 @@ type Cost struct {
 }
 
 // Cost returns the cost of c's answers and nudges. It compiles their regular expressions again.
-func (c *Clue) Cost() (cost Cost) {
+func (c *Guessable) Cost() (cost Cost) {
 	const perEntry, perPoint = 100 * time.Nanosecond, 200 * time.Nanosecond
 	const perInstruction, perNormalization = 30 * time.Nanosecond, 60 * time.Nanosecond
 	const perComparedByte, perRewriting = 20 * time.Nanosecond, time.Microsecond

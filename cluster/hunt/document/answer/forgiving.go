@@ -12,7 +12,7 @@ import (
 
 // forgives reports whether forgiving matching applies to an answer or a nudge. It does not if the normalization is one
 // for passwords and flags, where each character counts.
-func (c *Clue) forgives(a *Answer) bool {
+func (c *Guessable) forgives(a *Answer) bool {
 	return len(c.Forgiving) > 0 && a.Kind == Text && a.Normalize.strictness() <= Loose.strictness()
 }
 
@@ -28,7 +28,7 @@ type forgivingText struct {
 	numerals []string // the words that may be Roman numerals
 }
 
-func newForgivingMatcher(c *Clue) *forgivingMatcher {
+func newForgivingMatcher(c *Guessable) *forgivingMatcher {
 	if len(c.Forgiving) == 0 {
 		return nil
 	}

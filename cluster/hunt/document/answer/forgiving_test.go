@@ -46,7 +46,7 @@ func TestForgiving(t *testing.T) {
 		{"en", Answer{Value: "piano", Normalize: Case}, "PIANO", "a piano|pinao"},
 		{"en", Answer{Value: "eight legs", Normalize: Letters}, "the eight legs", "six legs"},
 	} {
-		m := NewMatcher(&Clue{Answers: []Answer{test.answer}, Forgiving: strings.Fields(test.languages)})
+		m := NewMatcher(&Guessable{Answers: []Answer{test.answer}, Forgiving: strings.Fields(test.languages)})
 		for want, guesses := range map[game.Match]string{game.Correct: test.right, game.Wrong: test.wrong} {
 			for guess := range strings.SplitSeq(guesses, "|") {
 				if got := m.Match(Guess{Text: guess}).Match; got != want {
@@ -58,7 +58,7 @@ func TestForgiving(t *testing.T) {
 }
 
 func TestForgivingPrefersWhatIsSpelled(t *testing.T) {
-	m := NewMatcher(&Clue{
+	m := NewMatcher(&Guessable{
 		Answers:   []Answer{{Value: "mouse"}, {Value: "moose"}},
 		Nudges:    []Answer{{Value: "house"}},
 		Forgiving: []string{"en"},

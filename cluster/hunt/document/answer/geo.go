@@ -33,7 +33,7 @@ func (a *Answer) Contains(p geo.Point) bool {
 }
 
 // WithinAccuracy reports whether the accuracy of a check-in reaches the place of one of the clue's answers.
-func (c *Clue) WithinAccuracy(g Guess) bool {
+func (c *Guessable) WithinAccuracy(g Guess) bool {
 	return slices.ContainsFunc(c.Answers, func(a Answer) bool {
 		switch {
 		case a.Kind != Geo:
@@ -53,7 +53,7 @@ func NearMissReply(accuracyM float64) message.Message {
 
 // MaxAccuracyM returns the accuracy that a check-in needs, or 0 if the clue takes none. It is the
 // strictest of the answers, because a limit that depended on the position would reveal them.
-func (c *Clue) MaxAccuracyM() (limit float64) {
+func (c *Guessable) MaxAccuracyM() (limit float64) {
 	for i := range c.Answers {
 		if a := &c.Answers[i]; a.Kind == Geo {
 			limit = min(cmp.Or(limit, math.Inf(1)), cmp.Or(a.MaxAccuracyM, DefaultMaxAccuracyM))
@@ -73,13 +73,13 @@ func CheckAccuracy(accuracyM, limit float64) error {
 		math.Ceil(accuracyM), limit, errPoorFix)
 }
 
-func checkCircle(a *Answer, _ *Clue, report Report) {
+func checkCircle(a *Answer, _ *Guessable, report Report) {
 	if a.Center == nil {
 		report("", "needs coordinates")
 	}
 }
 
-func checkGeo(a *Answer, _ *Clue, report Report) {
+func checkGeo(a *Answer, _ *Guessable, report Report) {
 	points := 0
 	for _, ring := range a.Polygon {
 		points += len(ring)
@@ -99,7 +99,7 @@ func checkGeo(a *Answer, _ *Clue, report Report) {
 	}
 }
 
-func warnGeo(a *Answer, _ *Clue, report Report) {
+func warnGeo(a *Answer, _ *Guessable, report Report) {
 	if a.Radius() < TypicalAccuracyM {
 		report("radius_m",
 			"is %g, but phones are often %d m off; a team at the right spot may be told that it is wrong",
@@ -128,7 +128,7 @@ type geoMatcher struct {
 	maxAccuracyM float64
 }
 
-func newGeoMatcher(c *Clue) matcher { return &geoMatcher{maxAccuracyM: c.MaxAccuracyM()} }
+func newGeoMatcher(c *Guessable) matcher { return &geoMatcher{maxAccuracyM: c.MaxAccuracyM()} }
 
 func (m *geoMatcher) match(g Guess) (int, uint64, error) {
 	if err := CheckAccuracy(g.AccuracyM, m.maxAccuracyM); err != nil {

@@ -25,7 +25,7 @@ var (
 
 func (a *Answer) isLenient() bool { return a.Typos > 0 || len(a.Ignore) > 0 }
 
-func checkLenient(a *Answer, c *Clue, report Report) {
+func checkLenient(a *Answer, c *Guessable, report Report) {
 	if !a.isLenient() {
 		return
 	}
@@ -63,7 +63,7 @@ type lenientText struct {
 // span is a range of bytes.
 type span struct{ start, end int }
 
-func lenientTexts(c *Clue) (list []lenientText) {
+func lenientTexts(c *Guessable) (list []lenientText) {
 	for index := range len(c.Answers) + len(c.Nudges) {
 		a := c.entry(index)
 		if !a.isLenient() || c.forgives(a) {

@@ -8,7 +8,7 @@ import (
 
 func TestLenientText(t *testing.T) {
 	articles := []string{"die", "eine", "l'"}
-	m := NewMatcher(&Clue{
+	m := NewMatcher(&Guessable{
 		Answers: []Answer{
 			{Value: "die Eiche", Typos: 1, Ignore: articles},
 			{Value: "red squirrel", Typos: 1},

@@ -87,12 +87,12 @@ type Result struct {
 	Reply  message.Message // of the entry that matched, or the reason why the guess was not judged
 	Index  int             // of the answer, if Match is Correct or Pending
 
-	Lenient bool // it matched only because of Answer.Typos, Answer.Ignore or Clue.Forgiving
+	Lenient bool // it matched only because of Answer.Typos, Answer.Ignore or Guessable.Forgiving
 }
 
 // Matcher matches guesses against one clue. It is immutable and safe for concurrent use.
 type Matcher struct {
-	clue  *Clue
+	clue  *Guessable
 	kinds []kindMatcher // in the order of bySyntax
 
 	lenient   []lenientText
@@ -111,7 +111,7 @@ type kindMatcher struct {
 var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, PerTeam, Code, Geo, Photo, Continue, Video, Open}
 
 // NewMatcher prepares a clue whose answers are valid. It retains c.
-func NewMatcher(c *Clue) *Matcher {
+func NewMatcher(c *Guessable) *Matcher {
 	var byKind [len(kinds)]matcher
 	for index := range len(c.Answers) + len(c.Nudges) {
 		a := c.entry(index)
@@ -137,7 +137,7 @@ func NewMatcher(c *Clue) *Matcher {
 }
 
 // entry returns the answer or nudge at an index. Answers come first.
-func (c *Clue) entry(index int) *Answer {
+func (c *Guessable) entry(index int) *Answer {
 	if index < len(c.Answers) {
 		return &c.Answers[index]
 	}

@@ -21,14 +21,14 @@ func fix(lat, lon, accuracy float64) Guess {
 
 // typedClues lists, for each clue, guesses by their outcome, separated by "|".
 var typedClues = map[string]struct {
-	clue    Clue
+	clue    Guessable
 	guesses map[game.Match]string
 }{
-	"regex": {Clue{Answers: []Answer{{Kind: Regex, Value: `ab|c\d+`}, {Kind: Regex, Value: "é+", IgnoreCase: true}}}, map[game.Match]string{
+	"regex": {Guessable{Answers: []Answer{{Kind: Regex, Value: `ab|c\d+`}, {Kind: Regex, Value: "é+", IgnoreCase: true}}}, map[game.Match]string{
 		game.Correct: "ab| c12\n|É|e\u0301é",
 		game.Wrong:   "AB|abc1|xc1|c1\nc1|e",
 	}},
-	"number": {Clue{
+	"number": {Guessable{
 		Answers: []Answer{
 			{Kind: Number, Value: "0.7", Tolerance: "0.1"},
 			{Kind: Number, Value: "-1234567"},
@@ -43,33 +43,35 @@ var typedClues = map[string]struct {
 		// 10² is neither 102 nor 100.
 		game.Malformed: "twelve|NaN|Inf|0x10|1/2|1e9999|0.7 m|1,2,3|12 50|10²|.|-",
 	}},
-	"single choice": {Clue{
+	"single choice": {Guessable{
 		Choices: []string{"a", "b"}, Answers: []Answer{{Kind: Choice, Value: "b"}},
 	}, map[game.Match]string{
 		game.Correct: "b| B", game.Wrong: "a", game.Malformed: "c|a,b|b,",
 	}},
-	"multiple choice": {Clue{
+	"multiple choice": {Guessable{
 		Choices: []string{"a", "b", "c"}, Answers: []Answer{{Kind: Choice, Value: "c,a", Multiple: true}},
 	}, map[game.Match]string{
 		game.Correct: "a,c|c, a|a,c,a", game.Wrong: "a|a,b,c", game.Malformed: "a,d",
 	}},
-	"coordinates": {Clue{Answers: []Answer{{Kind: Coordinates, Center: zug, RadiusM: 47}}}, map[game.Match]string{
+	"coordinates": {Guessable{Answers: []Answer{{Kind: Coordinates, Center: zug, RadiusM: 47}}}, map[game.Match]string{
 		game.Correct: "N 47° 12.345 E 008° 30.000|47.206, 8.5005|6G42+72", game.Wrong: "8.5, 47.20575|47.206, 8.50051",
 		game.Malformed: "Zug|47.2",
 	}},
-	"code": {Clue{Hunt: "h", Answers: []Answer{{Kind: Code, Value: "10AB-CDEF"}, {Kind: Code}}}, map[game.Match]string{
+	"code": {Guessable{
+		Hunt: "h", Answers: []Answer{{Kind: Code, Value: "10AB-CDEF"}, {Kind: Code}},
+	}, map[game.Match]string{
 		game.Correct: "10AB-CDEF|loab cdef|IOABCDEF|https://example.org/x/h/h/c#10AB-CDEF|" +
 			"http://10.0.0.1:8080/h/h/c#10AB%20CDEF",
 		game.Wrong: "10AB-CDEG|-|https://example.org/h/h/c#OTHER",
 		game.Malformed: "https://example.org/h/other/c#10AB-CDEF|https://example.org/h/h/join#10AB-CDEF|" +
 			"WIFI:S:cafe;;|www.example.org",
 	}},
-	"number or text": {Clue{
+	"number or text": {Guessable{
 		Answers: []Answer{{Value: "twelve", Normalize: Letters}, {Kind: Number, Value: "12"}},
 	}, map[game.Match]string{
 		game.Correct: "12.0|Twelve!", game.Wrong: "13|thirteen",
 	}},
-	"no typed kind": {Clue{
+	"no typed kind": {Guessable{
 		Answers: []Answer{{Kind: Geo, Center: zug}, {Kind: Photo}, {Kind: Staff}},
 	}, map[game.Match]string{
 		game.Malformed: "47.20575, 8.5",
@@ -120,7 +122,8 @@ func TestToleranceIsExact(t *testing.T) {
 		tolerance := rapid.Int64Range(0, 1e9).Draw(t, "tolerance")
 		exponent := rapid.IntRange(-30, 30).Draw(t, "exponent")
 		decimal := func(n int64) string { return fmt.Sprintf("%de%d", n, exponent) }
-		m := NewMatcher(&Clue{Answers: []Answer{{Kind: Number, Value: decimal(value), Tolerance: decimal(tolerance)}}})
+		number := Answer{Kind: Number, Value: decimal(value), Tolerance: decimal(tolerance)}
+		m := NewMatcher(&Guessable{Answers: []Answer{number}})
 		for offset, want := range map[int64]game.Match{tolerance: game.Correct, tolerance + 1: game.Wrong} {
 			for _, guess := range []string{decimal(value + offset), decimal(value - offset)} {
 				if got := m.Match(Guess{Text: guess}).Match; got != want {
@@ -132,7 +135,7 @@ func TestToleranceIsExact(t *testing.T) {
 }
 
 func TestCheckInsAndPhotos(t *testing.T) {
-	m := NewMatcher(&Clue{
+	m := NewMatcher(&Guessable{
 		Answers: []Answer{
 			{Kind: Geo, Center: &geo.Point{}, RadiusM: 100},
 			{Kind: Code, Value: "GATE"},
@@ -164,7 +167,7 @@ func TestCheckInsAndPhotos(t *testing.T) {
 			t.Errorf("%+v: got %+v, want match %d", tt.guess, got, tt.want)
 		}
 	}
-	text := NewMatcher(&Clue{Answers: []Answer{{Value: "x"}}})
+	text := NewMatcher(&Guessable{Answers: []Answer{{Value: "x"}}})
 	for _, g := range []Guess{fix(0, 0, 5), {Media: "id"}} {
 		if got := text.Match(g); got.Match != game.Malformed || got.Reply.Text != "this clue takes only an answer" {
 			t.Errorf("%+v for a text clue: got %+v", g, got)

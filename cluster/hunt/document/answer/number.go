@@ -21,7 +21,7 @@ func parseDecimal(s string) *big.Rat {
 	return r
 }
 
-func checkNumber(a *Answer, _ *Clue, report Report) {
+func checkNumber(a *Answer, _ *Guessable, report Report) {
 	if a.Value == "" {
 		report("value", "is missing")
 	} else if parseDecimal(a.Value) == nil {
@@ -32,7 +32,7 @@ func checkNumber(a *Answer, _ *Clue, report Report) {
 	}
 }
 
-func warnNumber(a *Answer, c *Clue, report Report) {
+func warnNumber(a *Answer, c *Guessable, report Report) {
 	// A forgiving hunt is played for fun, and a limit would leave a child stuck at the candles on the cake.
 	if !c.Limited && len(c.Forgiving) == 0 && shortNumber.MatchString(a.Value) {
 		report("", "a team can try every number until it reaches %s; limit the attempts", a.Value)
@@ -76,7 +76,9 @@ type numberMatcher struct {
 // interval includes its bounds.
 type interval struct{ low, high *big.Rat }
 
-func newNumberMatcher(c *Clue) matcher { return &numberMatcher{vocabulary: vocabularyOf(c.Forgiving)} }
+func newNumberMatcher(c *Guessable) matcher {
+	return &numberMatcher{vocabulary: vocabularyOf(c.Forgiving)}
+}
 
 func (m *numberMatcher) add(index int, a *Answer) {
 	value := parseDecimal(a.Value)

@@ -61,7 +61,7 @@ func (a *Answer) ReadTag(guess string) (tag Tag, ok bool) {
 	return tag, err == nil
 }
 
-func checkPerTeam(a *Answer, c *Clue, report Report) {
+func checkPerTeam(a *Answer, c *Guessable, report Report) {
 	switch {
 	case strings.Count(a.Template, tagVerb) != 1:
 		report("template", "must contain %s exactly once, where the answers of teams differ", tagVerb)
@@ -79,7 +79,7 @@ type perTeamMatcher struct {
 	answer *Answer
 }
 
-func newPerTeamMatcher(c *Clue) matcher { return &perTeamMatcher{secret: c.Secret} }
+func newPerTeamMatcher(c *Guessable) matcher { return &perTeamMatcher{secret: c.Secret} }
 
 func (m *perTeamMatcher) add(index int, a *Answer) {
 	m.index = index

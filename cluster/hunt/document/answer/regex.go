@@ -50,7 +50,7 @@ func (a *Answer) RegexClasses() int {
 	return classes + classesPerRange*len(unicodeRange.FindAllStringIndex(a.Value, -1))
 }
 
-func checkRegex(a *Answer, c *Clue, report Report) {
+func checkRegex(a *Answer, c *Guessable, report Report) {
 	checkText(a, c, report)
 	// "a)|(b" is valid only when wrapped, and `\Qa` only when not.
 	for _, pattern := range []string{a.Value, a.pattern()} {
@@ -65,7 +65,7 @@ func checkRegex(a *Answer, c *Clue, report Report) {
 // unrelatedGuesses have nothing in common, so a pattern that matches them all matches nearly anything.
 var unrelatedGuesses = []string{"q", "7301", "Lorem ipsum?"}
 
-func warnRegex(a *Answer, _ *Clue, report Report) {
+func warnRegex(a *Answer, _ *Guessable, report Report) {
 	re := regexp.MustCompile(a.pattern())
 	if !slices.ContainsFunc(unrelatedGuesses, func(s string) bool { return !re.MatchString(s) }) {
 		report("", "the pattern %s matches everything, so any guess is correct", quote(a.Value))
@@ -79,7 +79,7 @@ type regexMatcher struct {
 	digestBy Normalization
 }
 
-func newRegexMatcher(c *Clue) matcher {
+func newRegexMatcher(c *Guessable) matcher {
 	if slices.ContainsFunc(c.Answers, func(a Answer) bool { return a.IgnoreCase }) {
 		return &regexMatcher{digestBy: Case}
 	}

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-func checkText(a *Answer, c *Clue, report Report) {
+func checkText(a *Answer, c *Guessable, report Report) {
 	checkLenient(a, c, report)
 	if a.Value == "" {
 		report("value", "is empty")
@@ -21,7 +21,9 @@ type textMatcher struct {
 	indexes  [looseList + 1]map[string]int // nil where the clue does not use it
 }
 
-func newTextMatcher(c *Clue) matcher { return &textMatcher{digestBy: DigestNormalization(c.Answers)} }
+func newTextMatcher(c *Guessable) matcher {
+	return &textMatcher{digestBy: DigestNormalization(c.Answers)}
+}
 
 // DigestNormalization returns the normalization under which wrong guesses are duplicates: that of
 // the most forgiving answer, unless it drops digits or signs that another answer needs. Beside a
@@ -103,7 +105,7 @@ var (
 	umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
 )
 
-func warnText(a *Answer, c *Clue, report Report) {
+func warnText(a *Answer, c *Guessable, report Report) {
 	warnNumber(a, c, report)
 	if !c.forgives(a) { // forgiving matching compares the numerals
 		warnRomanTypo(a, report)

@@ -50,7 +50,7 @@ func TestDuplicates(t *testing.T) {
 			}) &&
 				!slices.ContainsFunc(answers, func(a Answer) bool { return loses(n, a) })
 		})]
-		m := NewMatcher(&Clue{Answers: answers, Nudges: rapid.SliceOfN(anyAnswer, 0, 2).Draw(t, "nudges")})
+		m := NewMatcher(&Guessable{Answers: answers, Nudges: rapid.SliceOfN(anyAnswer, 0, 2).Draw(t, "nudges")})
 		guesses := rapid.SliceOfN(shortText(1), 20, 20).Draw(t, "guesses")
 		for _, a := range guesses {
 			for _, b := range guesses {
@@ -82,7 +82,7 @@ func TestMatchAgainstModel(t *testing.T) {
 				want, wantReply = game.Correct, answers[i].Reply
 			}
 		}
-		r := NewMatcher(&Clue{Answers: answers, Nudges: nudges}).Match(Guess{Text: given})
+		r := NewMatcher(&Guessable{Answers: answers, Nudges: nudges}).Match(Guess{Text: given})
 		got, reply := r.Match, r.Reply
 		if got != want || reply.Text != wantReply {
 			t.Fatalf("%q: got %v %q, want %v %q", given, got, reply, want, wantReply)

@@ -53,6 +53,10 @@ type Clue struct {
 	After    string
 	Solution string
 	Prizes   []string // ids; packs do not have them
+
+	// Settings are all of the settings that the clue shares with its rules; package show selects from them. Packs do
+	// not have them, because a phone has the rules.
+	Settings rules.ClueSettings
 }
 
 // Heading is the part of a clue that its unlock reveals.

@@ -156,7 +156,7 @@ func (c *clue) addHint(key, text string, cost int64) bool {
 		c.hintIDs = ids{}
 	}
 	id := c.hintIDs.unique(document.ImportedHintID(cmp.Or(key, oneLine(text))), "")
-	c.Hints = append(c.Hints, document.Hint{ID: id, Text: text, Cost: cost})
+	c.Hints = append(c.Hints, document.Hint{Hint: rules.Hint{ID: id, Cost: cost}, Text: text})
 	return true
 }
 

@@ -96,7 +96,7 @@ func (a *attachments) resolve(file string) string {
 var unsafeInName = regexp.MustCompile(`^[.-]+|[^\pL\pN._+-]+|\.+$`)
 
 // attach takes a file from the source for the clue with the given id, and returns its Path.
-func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (string, error) {
+func (a *attachments) attach(clueID fsm.ClueID, file string, use document.Use) (string, error) {
 	name := a.resolve(file)
 	size, err := a.stat(name)
 	switch {
@@ -122,7 +122,7 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (s
 
 	base := unsafeInName.ReplaceAllString(truncate(path.Base(name), 60), "_")
 	ext := path.Ext(base)
-	to := a.paths.unique(path.Join("files", string(owner), strings.TrimSuffix(base, ext)), ext)
+	to := a.paths.unique(path.Join("files", string(clueID), strings.TrimSuffix(base, ext)), ext)
 	a.attached[name] = to
 	a.files = append(a.files, File{Path: to, Size: size, tree: a.source, name: name})
 	return to, nil
@@ -166,7 +166,7 @@ var remotePicture = regexp.MustCompile(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=
 
 // linkFiles attaches the files that a Markdown text refers to. A reference to an unusable file gets
 // a leading slash, which makes it plain text for players, and keeps the document valid.
-func (b *builder) linkFiles(item itemName, owner fsm.ClueID, markdown string) string {
+func (b *builder) linkFiles(item itemName, clueID fsm.ClueID, markdown string) string {
 	if remotePicture.MatchString(markdown) {
 		b.notes.add(item,
 			"pictures from other sites appear as links; download them and add them to the hunt to show them")
@@ -179,7 +179,7 @@ func (b *builder) linkFiles(item itemName, owner fsm.ClueID, markdown string) st
 		if strings.HasPrefix(file, "www.") {
 			return "https://" + unsafeInLink.Replace(file)
 		}
-		to, err := b.attachments.attach(owner, file, use)
+		to, err := b.attachments.attach(clueID, file, use)
 		if err != nil {
 			b.notes.add(fileOf(item, file), "the linked file %v", err)
 			return "/" + unsafeInLink.Replace(file)

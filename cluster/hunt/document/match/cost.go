@@ -22,7 +22,7 @@ func (m *Matcher) findHighestCost() (highest answer.Cost) {
 	// A code that is sent without a clue is matched against all clues that it identifies.
 	byCode := map[string]answer.Cost{}
 	for _, c := range m.clues {
-		cost := c.Clue.Cost()
+		cost := c.Matchable.Cost()
 		raise(cost)
 		for _, code := range c.Codes {
 			sum := byCode[code]

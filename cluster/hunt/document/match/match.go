@@ -22,9 +22,9 @@ type Hunt struct {
 	HasCodes bool
 }
 
-// Clue is what matching needs to know about a clue.
-type Clue struct {
-	answer.Clue
+// Matchable is the part of a clue that is needed to match a submission: its answers, parts, codes and place.
+type Matchable struct {
+	answer.Guessable
 	Parts   []uint32 // by answer; nil if any answer solves the clue
 	Open    bool     // it takes free text for a judge
 	Arrival Arrival
@@ -61,12 +61,12 @@ type Matcher struct {
 }
 
 type clueMatcher struct {
-	*Clue
+	*Matchable
 	answers *answer.Matcher
 }
 
 // New prepares valid clues, which are in the hunt's order, for lookup. It retains them.
-func New(hunt Hunt, clues []*Clue) *Matcher {
+func New(hunt Hunt, clues []*Matchable) *Matcher {
 	m := &Matcher{
 		hunt:  hunt,
 		clues: make(map[fsm.ClueID]*clueMatcher, len(clues)),
@@ -74,7 +74,7 @@ func New(hunt Hunt, clues []*Clue) *Matcher {
 	}
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
-		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Clue)}
+		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Guessable)}
 		for _, code := range c.Codes {
 			if !slices.Contains(m.codes[code], id) {
 				m.codes[code] = append(m.codes[code], id)

@@ -12,11 +12,11 @@ import (
 func TestScanIsNotAnOpenAnswer(t *testing.T) {
 	const station = "7KQ2M9XD40"
 	key := answer.CodeKey(station)
-	m := New(Hunt{ID: "h", HasCodes: true}, []*Clue{{
-		Clue:    answer.Clue{ID: "poem", Hunt: "h", Answers: []answer.Answer{{Kind: answer.Open}}},
-		Open:    true,
-		Arrival: Arrival{Code: key},
-		Codes:   []string{key},
+	m := New(Hunt{ID: "h", HasCodes: true}, []*Matchable{{
+		Guessable: answer.Guessable{ID: "poem", Hunt: "h", Answers: []answer.Answer{{Kind: answer.Open}}},
+		Open:      true,
+		Arrival:   Arrival{Code: key},
+		Codes:     []string{key},
 	}})
 
 	scan := &game.Submit{Answer: station}

@@ -104,7 +104,7 @@ func (g *Graph) worstRoute(status []Status) []fsm.ClueID {
 	var front, rest []fsm.ClueID
 	for _, id := range g.listedRoute() {
 		i := g.index[id]
-		if status[i] != (Status{}) && id != g.rules.Finish && g.route(g.rules.Clues[i].Round).Spread {
+		if status[i] != (Status{}) && id != g.rules.FinishClue && g.route(g.rules.Clues[i].Round).Spread {
 			front = append(front, id)
 		} else {
 			rest = append(rest, id)

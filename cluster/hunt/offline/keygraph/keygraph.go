@@ -136,7 +136,7 @@ func (g *Graph) stops(route []fsm.ClueID) map[int]stop {
 		// for later. The finish needs all of them.
 		round := g.rules.Clues[i].Round
 		s := stop{earlier: earlier[round], needed: len(earlier[round])}
-		if id != g.rules.Finish {
+		if id != g.rules.FinishClue {
 			s.needed -= open[round] - 1
 		}
 		stops[i] = s
@@ -159,7 +159,7 @@ func (g *Graph) listedRoute() []fsm.ClueID {
 	for i := range g.rules.Clues {
 		switch c := &g.rules.Clues[i]; {
 		case g.route(c.Round) == nil:
-		case c.ID == g.rules.Finish:
+		case c.ID == g.rules.FinishClue:
 			finish = append(finish, c.ID)
 		default:
 			route = append(route, c.ID)
@@ -202,14 +202,14 @@ func (g *Graph) build(included []bool, route []fsm.ClueID) *builder {
 		b.addUnlock(i, stops)
 
 		// Without a finish clue, the ending needs every clue to be done, or to have ended by time.
-		if g.rules.Finish == "" {
+		if g.rules.FinishClue == "" {
 			c := &g.rules.Clues[i]
-			mayEndUnsolved := c.Limit != 0 || c.Closes != 0
+			mayEndUnsolved := c.Limit != 0 || c.ClosesAt != 0
 			ending = b.and(ending, b.or(seal.Done(i), b.unprotectedIf(mayEndUnsolved, seal.Unlocked(i))))
 		}
 	}
 
-	if finish, ok := g.index[g.rules.Finish]; ok {
+	if finish, ok := g.index[g.rules.FinishClue]; ok {
 		ending = b.or(seal.Solved(finish), b.unprotectedIf(g.rules.Clues[finish].Continues, seal.Task(finish)))
 	}
 	b.connect(ending, seal.Ending)
@@ -251,7 +251,7 @@ func (b *builder) addUnlock(i int, stops map[int]stop) {
 
 		// A stop is passed once it is done, or has closed.
 		b.connect(seal.Done(i), seal.Passed(i))
-		b.connect(b.unprotectedIf(c.Closes != 0, seal.Start), seal.Passed(i))
+		b.connect(b.unprotectedIf(c.ClosesAt != 0, seal.Start), seal.Passed(i))
 	} else if b.route(c.Round) != nil {
 		n = never // the team's route is of another version
 	}

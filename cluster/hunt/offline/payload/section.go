@@ -57,7 +57,7 @@ type Task struct {
 // Match is what a phone may know of a clue's answers without their codes. Each answer that is withheld is a code
 // without a value. Parts are numbered as in a game.Fork.
 type Match struct {
-	Clue match.Clue
+	Clue match.Matchable
 	// Complete means that only sealed codes are missing, so the phone can also tell that a guess is wrong.
 	Complete bool
 	// AllCodes is Complete for guesses that name no clue.

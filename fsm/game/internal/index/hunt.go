@@ -87,7 +87,7 @@ func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
 // RescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
 func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
 	h.SetCourse(t)
-	h.Scoring.ScoreSolves(t)
+	h.ScoreSolves(t)
 	t.Totals = h.Total(t, fsm.Never)
 	h.count(t)
 	h.Move(was, h.Standing(t))
@@ -172,11 +172,11 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 		}
 	}
 
-	if previous != nil && h.Rules.Starts > now { // the hunt was postponed, so no past gate has opened
+	if previous != nil && h.Rules.StartsAt > now { // the hunt was postponed, so no past gate has opened
 		past = slices.Clone(past)
 		for i := range past {
-			past[i].Starts = h.Rules.Starts
-			past[i].Scoring.Starts = h.Rules.Starts
+			past[i].Starts = h.Rules.StartsAt
+			past[i].Scoring.Starts = h.Rules.StartsAt
 		}
 	}
 
@@ -249,13 +249,13 @@ func (h *Hunt) RescoreSolves(t *state.Team) {
 		return
 	}
 	if !t.Competes() {
-		h.Scoring.ScoreSolves(t)
+		h.ScoreSolves(t)
 		return
 	}
 	t.Unindexed = true // so that the search for the first solves skips it
 	h.CountTeam(t, -1)
 	t.Unindexed = false
-	h.Scoring.ScoreSolves(t)
+	h.ScoreSolves(t)
 	h.CountTeam(t, 1)
 }
 

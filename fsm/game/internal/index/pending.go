@@ -11,9 +11,9 @@ import (
 
 // pendingClaims holds the teams for which one prize is pending.
 type pendingClaims struct {
-	queue  ordered.Set[view.PendingClaim] // those that have a turn, including those that wait for a judge
-	held   ordered.Set[view.PendingClaim] // those that wait for approval
-	ready  int                            // the number of those that wait for nothing
+	queue  ordered.Set[view.PendingClaim] // the claims in the order of their turns, judged or not
+	held   ordered.Set[view.PendingClaim] // the claims that wait for approval, and have no turn
+	ready  int                            // the number of claims in queue that wait for no judge
 	byTeam map[fsm.TeamID]view.PendingClaim
 }
 
@@ -77,8 +77,8 @@ func (h *Hunt) rebuildPending() {
 	}
 }
 
-// ScanPending calls yield for a prize's claims in their order, until it returns false. It visits either those that
-// are held for approval, or all others.
+// ScanPending calls yield for a prize's claims in their order, until it returns false. With held it visits only the
+// claims that wait for approval, and otherwise only the claims that do not.
 func (h *Hunt) ScanPending(prize string, held bool, yield func(view.PendingClaim) bool) {
 	for i, pending := range h.pending {
 		if h.Rules.Prizes[i].ID == prize {
@@ -87,7 +87,7 @@ func (h *Hunt) ScanPending(prize string, held bool, yield func(view.PendingClaim
 	}
 }
 
-// CountPending returns how many claims to the ith prize of the rules wait for nothing, and how many for a judge.
+// CountPending returns how many claims to prize i of the rules are ready to be decided, and how many wait for a judge.
 func (h *Hunt) CountPending(i int) (ready, unjudged int) {
 	p := h.pending[i]
 	return p.ready, p.queue.Len() - p.ready

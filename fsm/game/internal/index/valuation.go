@@ -23,7 +23,7 @@ type Valuer struct {
 	h       *Hunt
 	cutoff  fsm.Time // or never
 	ended   bool     // play has ended, as far as the cutoff shows
-	values  []int64  // by clue number
+	changes []int64  // by clue number: the clue's value minus its base points
 	bonuses map[fsm.TeamID]map[uint32]int64
 	scratch state.Team
 }
@@ -43,7 +43,7 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 		h:       h,
 		cutoff:  cutoff,
 		ended:   h.EndedBy(min(now, cutoff)),
-		values:  slices.Clone(h.Scoring.Points),
+		changes: make([]int64, len(h.Scoring.Points)),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
 	}
 
@@ -52,7 +52,7 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 		if !known { // the valuation is of a later version
 			continue
 		}
-		v.values[n] = c.Value
+		v.changes[n] = c.Value - h.Scoring.Points[n]
 		for _, b := range c.Bonuses {
 			if v.bonuses[b.Team] == nil {
 				v.bonuses[b.Team] = map[uint32]int64{}
@@ -63,16 +63,25 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 	return v
 }
 
-// Award returns what a team's solve is worth.
+// Award returns the award of a team's solve, together with what the solves of other teams change of it.
 func (v *Valuer) Award(id fsm.TeamID, p *state.Progress) int64 {
 	if v == nil || !p.Ranked {
 		return p.Award
 	}
-	return v.values[p.Clue] + v.bonuses[id][p.Clue]
+	return p.Award + v.extra(p.Clue, v.bonuses[id])
+}
+
+// extra returns what the valuation adds to the award of a ranked solve, for a team with the given bonuses. For
+// example, it is -30 if a clue of 100 points has fallen to 60 and the team has a bonus of 10.
+func (v *Valuer) extra(clue uint32, bonuses map[uint32]int64) int64 {
+	if bonuses == nil { // most teams have none, and a leaderboard visits every solve
+		return v.changes[clue]
+	}
+	return v.changes[clue] + bonuses[clue]
 }
 
 // TeamBefore returns a copy of t that has only its solves and charges before a cutoff, at their
-// values. The next call overwrites it.
+// values. The next call overwrites it. t must not be a result of the Valuer, whose awards would be changed twice.
 func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	solves := v.scratch.Clues.Rows[:0]
 	bonuses := v.bonuses[t.ID]
@@ -81,10 +90,7 @@ func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 			continue
 		}
 		if row.Ranked {
-			row.Award = int32(v.values[row.Clue])
-			if bonuses != nil {
-				row.Award += int32(bonuses[uint32(row.Clue)])
-			}
+			row.Award += int32(v.extra(uint32(row.Clue), bonuses))
 		}
 		solves = append(solves, row)
 	}

@@ -165,7 +165,7 @@ func (h *Hunt) CountVisit(v *view.Visits, t *state.Team) {
 
 // completed reports whether t has solved the finish or, if there is none, has no clue left.
 func (h *Hunt) completed(t *state.Team) bool {
-	if n, ok := h.Number[h.Rules.Finish]; ok {
+	if n, ok := h.Number[h.Rules.FinishClue]; ok {
 		return t.Progress(n).Solved
 	}
 	return len(h.Numbers) > 0 && !slices.ContainsFunc(h.Numbers, func(n uint32) bool {

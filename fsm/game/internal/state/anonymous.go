@@ -90,7 +90,7 @@ func RenameHint(c *rules.Clue, j int, id string) {
 
 // RenameClues replaces each id of a clue.
 func (a *AnonymousRules) RenameClues(rename func(fsm.ClueID) fsm.ClueID) {
-	a.Rules.Finish = rename(a.Rules.Finish)
+	a.Rules.FinishClue = rename(a.Rules.FinishClue)
 	for i := range a.Rules.Clues {
 		a.Rules.Clues[i].ID = rename(a.Rules.Clues[i].ID)
 	}

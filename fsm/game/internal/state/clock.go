@@ -23,10 +23,10 @@ func (h *Ruleset) Estimate(t *Team, from fsm.Time, d time.Duration, now fsm.Time
 // Start returns when t's clock starts, which may be in the future, or never if the
 // team has yet to start it. The team sees no clue before that time.
 func (h *Ruleset) Start(t *Team) fsm.Time {
-	return h.startUnder(t, h.Rules.Starts, h.Rules.Clock.TeamStart)
+	return h.startUnder(t, h.Rules.StartsAt, h.Rules.Clock.TeamStart)
 }
 
-// startUnder is Start for the given Rules.Starts and Clock.TeamStart.
+// startUnder is Start for the given Rules.StartsAt and Clock.TeamStart.
 func (h *Ruleset) startUnder(t *Team, starts fsm.Time, teamStart bool) fsm.Time {
 	switch {
 	case t.StartsAt != 0:
@@ -61,7 +61,7 @@ func (h *Ruleset) notBefore(t *Team) fsm.Time {
 	if t.StartsAt != 0 || t.Kind == view.Test {
 		return t.StartsAt
 	}
-	return h.Rules.Starts
+	return h.Rules.StartsAt
 }
 
 // timeLimit returns the unpaused time that t may play, or 0 if it is unlimited. The
@@ -131,8 +131,8 @@ func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
 	r := h.Rules
 	k := &view.Clock{State: h.clockState(t, now), Finished: h.finish(t).Solved}
 	deadline := fsm.Never
-	if r.Ends != 0 && !(r.Unranked && r.Ended(now)) {
-		deadline = r.Ends
+	if r.EndsAt != 0 && !(r.UnrankedAfterEnd && r.Ended(now)) {
+		deadline = r.EndsAt
 	}
 	if start := h.Start(t); start != fsm.Never && (k.State != view.ClockWaiting || h.notBefore(t) != 0) {
 		k.Start = start

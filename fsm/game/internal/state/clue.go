@@ -45,7 +45,7 @@ func (h *Ruleset) SkipTerms(r *rules.Clue, p Progress) *rules.Skip {
 	switch {
 	case p.Spent != 0: // it has gone on already
 		return nil
-	case r.Continues && Exhausted(r, p) && r.ID != h.Rules.Finish:
+	case r.Continues && Exhausted(r, p) && r.ID != h.Rules.FinishClue:
 		// The team ran out of attempts before an edit made the clue continue. A free skip lets it go on too.
 		return new(rules.Skip)
 	}
@@ -144,10 +144,10 @@ func (h *Ruleset) HintTerms(
 	}
 
 	// After the end hints are free, so they are withheld while a queued answer can still count.
-	if !r.Unranked {
+	if !r.UnrankedAfterEnd {
 		terms.AvailableAt = min(unlockedAt, now)
 	}
-	if graceEnd := r.Pauses.End(now).Add(r.Ends, r.Clock.Grace); now < graceEnd {
+	if graceEnd := r.Pauses.End(now).Add(r.EndsAt, r.Clock.Grace); now < graceEnd {
 		terms.AvailableAt = max(terms.AvailableAt, graceEnd)
 	}
 	return terms

@@ -78,7 +78,8 @@ func (h *Ruleset) WithoutBackdating(t *Team, cutoff fsm.Time) *Team {
 		}
 	}
 
-	if h.RanksReleaseTime {
+	h.UpdateAwards(&frozen)
+	if h.ranksReleaseTime {
 		frozen.releaseTime = h.releaseTime(&frozen)
 	}
 	return &frozen

@@ -46,7 +46,7 @@ type gate struct {
 // next version changed.
 type revision struct {
 	Until     fsm.Time `cbor:"1,keyasint,omitempty"` // the log time at which it was replaced, or never
-	Starts    fsm.Time `cbor:"2,keyasint,omitempty"` // Rules.Starts
+	Starts    fsm.Time `cbor:"2,keyasint,omitempty"` // Rules.StartsAt
 	TeamStart bool     `cbor:"3,keyasint,omitempty"` // Clock.TeamStart
 	Gates     []gate   `cbor:"4,keyasint,omitempty"`
 	Routes    []route  `cbor:"5,keyasint,omitempty"`
@@ -97,7 +97,7 @@ func (h *Ruleset) CompileGates() *revision {
 	r := h.Rules
 	rev := &revision{
 		Until:     fsm.Never,
-		Starts:    r.Starts,
+		Starts:    r.StartsAt,
 		TeamStart: r.Clock.TeamStart,
 		Gates:     make([]gate, len(r.Clues)),
 		Scoring:   h.Scoring,
@@ -143,11 +143,11 @@ func (h *Ruleset) compileRoute(rule rules.Route) route {
 	for i := range h.Rules.Clues {
 		c := &h.Rules.Clues[i]
 		n := uint16(h.Numbers[i])
-		if c.Round == rule.Round && c.ID == h.Rules.Finish {
-			finish = []Stop{{n, c.Closes}}
+		if c.Round == rule.Round && c.ID == h.Rules.FinishClue {
+			finish = []Stop{{n, c.ClosesAt}}
 			r.Finish = true
 		} else if c.Round == rule.Round {
-			r.Stops = append(r.Stops, Stop{n, c.Closes})
+			r.Stops = append(r.Stops, Stop{n, c.ClosesAt})
 		}
 	}
 	r.Stops = append(r.Stops, finish...)

@@ -71,7 +71,7 @@ func (u *Unlocks) deadline(clue fsm.ClueID, now fsm.Time) fsm.Time {
 		deadline = min(deadline, h.finishTime(&t.Clues))
 	}
 	if i, ok := h.Index[clue]; ok && u.At(i) <= now {
-		deadline = min(deadline, cmp.Or(h.Rules.Clues[i].Closes, fsm.Never))
+		deadline = min(deadline, cmp.Or(h.Rules.Clues[i].ClosesAt, fsm.Never))
 	}
 	return deadline
 }
@@ -91,7 +91,7 @@ func (u *Unlocks) TookLateHint(clue fsm.ClueID, by fsm.Time) bool {
 // hunt that lets teams play on. It was then judged, but is unranked or has a late penalty.
 func (h *Ruleset) JudgedLate(t *Team, claimed, received fsm.Time) bool {
 	missed := func(deadline fsm.Time) bool { return claimed < deadline && h.Missed(deadline, claimed, received) }
-	return h.Rules.Unranked && missed(h.Rules.Ends) || h.Rules.Clock.LatePer != 0 && missed(h.limitAt(t))
+	return h.Rules.UnrankedAfterEnd && missed(h.Rules.EndsAt) || h.Rules.Clock.LatePer != 0 && missed(h.limitAt(t))
 }
 
 // ClosedBy reports whether the hunt is closed, and was so at a time.

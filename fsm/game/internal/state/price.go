@@ -93,7 +93,7 @@ func (h *Ruleset) pricesOf(c *rules.Clue) cluePrices {
 	if c.Skip != nil {
 		prices.Skip = new(PriceOf(c.Skip.Cost, c.Skip.Penalty))
 	}
-	if c.Closes != 0 {
+	if c.ClosesAt != 0 {
 		prices.FreeFrom = h.LastAnswer(c)
 	}
 	return prices

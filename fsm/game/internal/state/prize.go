@@ -9,30 +9,30 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Outcome is a team's copy of the decision of a prize's owner.
+// Outcome is a team's copy of a decision of a prize's ledger.
 type Outcome struct {
 	Prize       string
 	Number      uint32 // see view.Winner; 0 if the team has missed the prize
-	Version     uint64 // see view.TeamPrize; 0 for an imported win that the owner has yet to confirm
+	Version     uint64 // see view.TeamPrize; 0 for an imported win that the ledger has yet to confirm
 	At          fsm.Time
 	CollectedAt fsm.Time
 	Revoked     bool
 
-	Awarded     bool // see view.Winner, as for the next two
-	Rank, Undos uint32
-	// HeldAt is the limit per address at which the owner has held the win for approval, or 0. That is no decision, and
-	// applies only while the prize has this limit.
+	Awarded     bool   // see view.Winner
+	Rank, Undos uint32 // likewise
+	// HeldAt is not 0 if the ledger has held the claim for approval, and is then the prize's limit per address at that
+	// time. A hold is not final: if an organizer changes the limit, the team claims the prize again.
 	HeldAt uint32
 }
 
-// IsFinal reports whether o is an outcome that may be shown.
+// IsFinal reports whether o is a miss or a confirmed win. Only such an outcome may be shown.
 func (o *Outcome) IsFinal() bool {
 	return o.Prize != "" && o.HeldAt == 0 && (o.Number == 0 || o.Version != 0)
 }
 
 const outcomeMemory = 128
 
-// Outcome returns the team's outcome for a prize, which is zero if it has none.
+// Outcome returns the team's outcome for a prize, which is zero if the journal has no outcome.
 func (t *Team) Outcome(prize string) Outcome {
 	if t.rare == nil {
 		return Outcome{}
@@ -77,8 +77,9 @@ func (t *Team) SetAddress(hash uint64) {
 	}
 }
 
-// PendingClaim returns t's claim to a prize, if t competes and has no outcome, but has a ranked solve of the prize's
-// clue or a submission for it that awaits a judge. t may be nil.
+// PendingClaim returns t's claim to a prize, and whether the prize is pending for t. That needs a competing team
+// without a final outcome, which has a ranked solve of the prize's clue or a submission that awaits a judge. t may be
+// nil.
 func (h *Ruleset) PendingClaim(t *Team, p rules.Prize) (claim view.PendingClaim, pending bool) {
 	if t == nil || !t.Competes() || p.ByRank() {
 		return claim, false
@@ -104,8 +105,8 @@ func (h *Ruleset) PendingClaim(t *Team, p rules.Prize) (claim view.PendingClaim,
 	return claim, progress.Ranked || unjudged != nil && !progress.Solved
 }
 
-// turn returns the time by which a claim is ordered. A photo takes its turn when it is received, so a phone cannot
-// get ahead of those that wait for a judge by claiming an earlier time.
+// turn returns the time by which a claim is ordered, which is usually that of the solve. A photo takes its turn when
+// the server receives it. Otherwise a phone could claim an earlier time, and overtake the photos that wait for a judge.
 func (t *Team) turn(p Progress) fsm.Time {
 	at := p.SolvedAt
 	received := func(seq uint32) {
@@ -130,7 +131,7 @@ func (h *Ruleset) CanClaim(t *Team, p rules.Prize) bool {
 	return pending && claim.Wait != view.WaitForJudge
 }
 
-// ViewEntrant returns t with regard to a prize, which may be zero.
+// ViewEntrant returns what staff need to know of t to give it a prize. p is zero if the rules lack the prize.
 func (h *Ruleset) ViewEntrant(t *Team, p rules.Prize) view.Entrant {
 	e := view.Entrant{Name: t.Name, Status: t.Status, Competes: t.Competes(), WonUnder: t.Outcome(p.ID).Version}
 	e.Claimant = t.Claimant()
@@ -151,7 +152,7 @@ func (h *Ruleset) ViewEntrant(t *Team, p rules.Prize) view.Entrant {
 }
 
 // ViewPrizes returns the prizes that t has won or missed, or that are pending. Unless clue is empty, it returns
-// only those of that clue.
+// only the prizes of that clue.
 func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 	for _, p := range h.Rules.Prizes {
 		if clue != "" && p.Clue != clue {

@@ -40,7 +40,7 @@ func (h *Ruleset) Balance(t *Team) int64 {
 			continue
 		}
 		rule := &h.Rules.Clues[i]
-		keys -= int64(min(t.Purchases()[n].Paid, rule.KeyCost))
+		keys -= int64(min(t.Purchases()[n].Paid, uint32(rule.KeyCost)))
 		if rule.GivesKeys > 0 && t.doneAt(n) != fsm.Never {
 			keys += int64(rule.GivesKeys)
 		}
@@ -64,7 +64,7 @@ func (h *Ruleset) ViewKeys(t *Team) *view.Keys {
 // Offer returns the terms on which the team can buy clue i of the rules, unless that is unlocked or has closed.
 func (u *Unlocks) Offer(i int) view.Offer {
 	rule := &u.H.Rules.Clues[i]
-	offer := view.Offer{Clue: rule.ID, Cost: rule.KeyCost, From: fsm.Never}
+	offer := view.Offer{Clue: rule.ID, Cost: uint32(rule.KeyCost), From: fsm.Never}
 	if rule.KeyCost > 0 {
 		offer.From = max(u.firstOpen(uint16(u.H.Numbers[i]), true), u.H.firstPlay(u.T))
 	}

@@ -105,14 +105,14 @@ func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed
 	// A phone's actions keep their order.
 	at := h.firstPossible(t, clue, max(claimed, t.lastAction(phone)), fsm.Never, now)
 	var closes fsm.Time
-	if i, ok := h.Index[clue]; ok && h.Rules.Clues[i].Closes != 0 && h.UnlockedAt(t, i) <= now {
-		closes = h.Rules.Clues[i].Closes
+	if i, ok := h.Index[clue]; ok && h.Rules.Clues[i].ClosesAt != 0 && h.UnlockedAt(t, i) <= now {
+		closes = h.Rules.Clues[i].ClosesAt
 	}
 
 	// After these grace periods, hints are free and results may be public.
 	// A claim to precede one of these deadlines is therefore no longer believed.
 	expired := func(deadline fsm.Time) bool { return at < deadline && h.Missed(deadline, at, now) }
-	if at >= now || expired(h.Rules.Ends) || expired(closes) || h.Rules.State == rules.Closed {
+	if at >= now || expired(h.Rules.EndsAt) || expired(closes) || h.Rules.State == rules.Closed {
 		return Queued{Phone: phone, PlayedAt: now}
 	}
 
@@ -147,14 +147,14 @@ func (h *Ruleset) firstPossible(t *Team, clue fsm.ClueID, claimed, deadline, now
 // of another clue, which the action may unlock.
 func (h *Ruleset) inAnyGrace(t *Team, claimed, now fsm.Time) bool {
 	for i := range h.Rules.Clues {
-		if h.inGrace(h.Rules.Clues[i].Closes, claimed, now) {
+		if h.inGrace(h.Rules.Clues[i].ClosesAt, claimed, now) {
 			return true
 		}
 	}
 	if h.FinishedPlay(t) && h.inGrace(h.finishReceived(t), claimed, now) {
 		return true
 	}
-	return h.inGrace(h.limitAt(t), claimed, now) || h.inGrace(h.Rules.Ends, claimed, now)
+	return h.inGrace(h.limitAt(t), claimed, now) || h.inGrace(h.Rules.EndsAt, claimed, now)
 }
 
 // lastAction returns the time of play of a phone's latest queued action, or 0.

@@ -64,7 +64,7 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 	case by == rules.BySolves:
 		return -int64(t.Solves)
 	case by == rules.ByFinish && h.finish(t).Ranked:
-		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.Starts))
+		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.StartsAt))
 	case by == rules.ByElapsed && h.finish(t).Ranked:
 		return int64(h.elapsed(t))
 	case by == rules.ByLastSolve && t.lastTimed != 0:
@@ -85,7 +85,7 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 func (h *Ruleset) sinceStart(t *Team, at fsm.Time) fsm.Time {
 	start := h.timedStart(t)
 	if h.sharesStart(t) {
-		start = cmp.Or(h.Rules.Starts, h.Rules.Opened)
+		start = cmp.Or(h.Rules.StartsAt, h.Rules.Opened)
 	}
 	if at < start {
 		return h.truncate(at - start)
@@ -101,7 +101,7 @@ func (h *Ruleset) sharesStart(t *Team) bool {
 // the hunt's opening, which follows all play of an import, the negative time keeps the order of the teams.
 func (h *Ruleset) solveTime(t *Team, at fsm.Time) fsm.Time {
 	us := h.sinceStart(t, at)
-	if h.Rules.Starts == 0 && h.sharesStart(t) {
+	if h.Rules.StartsAt == 0 && h.sharesStart(t) {
 		return us
 	}
 	return max(us, 0)
@@ -109,7 +109,7 @@ func (h *Ruleset) solveTime(t *Team, at fsm.Time) fsm.Time {
 
 // truncate rounds microseconds down to the hunt's precision.
 func (h *Ruleset) truncate(us fsm.Time) fsm.Time {
-	unit := Micros(h.Rules.Precision)
+	unit := Micros(h.Rules.TimePrecision)
 	if unit == 0 {
 		return us
 	}

@@ -13,19 +13,11 @@ import "cairn/fsm"
 
 // releaseTime returns the microseconds that ByReleaseTime compares. It evaluates the gate of every solved clue.
 func (h *Ruleset) releaseTime(t *Team) (sum fsm.Time) {
-	unlocks := Unlocks{H: h, T: t}
+	scorer := h.Scorer(t)
 	for _, row := range t.Clues.Rows {
-		if !row.Ranked || !h.BreaksTies(uint32(row.Clue)) {
-			continue
+		if row.Ranked && h.BreaksTies(uint32(row.Clue)) {
+			sum += scorer.timeSinceUnlock(uint32(row.Clue), row.SolvedAt)
 		}
-
-		// A clue counts from the team's start at the earliest. So does one that was not unlocked by the time of its
-		// solve, as when staff granted it or revoked the solve that had unlocked it: a time of 0 would be unearned.
-		us := h.solveTime(t, row.SolvedAt)
-		if released := unlocks.releasedAt(row.Clue); released <= row.SolvedAt {
-			us = min(us, h.truncate(h.Rules.Pauses.Between(released, row.SolvedAt)))
-		}
-		sum += us
 	}
 	return sum
 }
@@ -61,7 +53,7 @@ func (u *Unlocks) ExportedRelease(clue uint32) fsm.Time {
 		return at
 	}
 	p := u.T.Progress(clue)
-	if !u.H.RanksReleaseTime || len(u.H.Durable.Revisions) == 0 || !p.Solved {
+	if !u.H.UsesUnlockTimes || len(u.H.Durable.Revisions) == 0 || !p.Solved {
 		return 0
 	}
 

@@ -36,13 +36,14 @@ func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) 
 // false for a test team, and in a hunt without a finish clue.
 func (u *Unlocks) NotBack(k *view.Clock) bool {
 	started := k.Playing() || k.State == view.ClockOver && u.H.Start(u.T) != fsm.Never
-	return started && !k.Finished && u.H.Rules.Finish != "" && u.T.Kind != view.Test
+	return started && !k.Finished && u.H.Rules.FinishClue != "" && u.T.Kind != view.Test
 }
 
 // Done reports whether the team's clock runs although it has nothing left to answer, as at the end of a quiz. It is
 // false in a hunt with a finish clue.
 func (u *Unlocks) Done(k *view.Clock) bool {
-	if u.H.Rules.Finish != "" || k.State != view.ClockRunning && k.State != view.ClockPaused || u.T.Clues.Len() == 0 {
+	playing := k.State == view.ClockRunning || k.State == view.ClockPaused
+	if u.H.Rules.FinishClue != "" || !playing || u.T.Clues.Len() == 0 {
 		return false
 	}
 	for i, n := range u.H.Numbers {
@@ -64,7 +65,7 @@ func (u *Unlocks) state(i int, p Progress, now fsm.Time) view.ClueState {
 		return view.CluePending
 	case p.Spent != 0 && Exhausted(&u.H.Rules.Clues[i], p):
 		return view.ClueSpent
-	case u.H.Missed(u.H.Rules.Clues[i].Closes, 0, now):
+	case u.H.Missed(u.H.Rules.Clues[i].ClosesAt, 0, now):
 		return view.ClueClosed
 	}
 	return view.ClueOpen

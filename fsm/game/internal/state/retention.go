@@ -33,10 +33,10 @@ func (r *retention) Use(at fsm.Time) {
 
 // end returns when the hunt has ended or will end, or 0 if that is not known.
 func (h *Ruleset) end() fsm.Time {
-	if closed := h.Durable.Closed; closed != 0 && (h.Rules.Ends == 0 || closed < h.Rules.Ends) {
+	if closed := h.Durable.Closed; closed != 0 && (h.Rules.EndsAt == 0 || closed < h.Rules.EndsAt) {
 		return closed
 	}
-	return h.Rules.Ends
+	return h.Rules.EndsAt
 }
 
 // ExpiresAt returns when t's personal data expires if nothing changes, or Never. restored is when

@@ -21,13 +21,14 @@ type Ruleset struct {
 	Scoring Scoring
 
 	RulesMemory    int64  // see EstimateRules
-	finishClue     uint32 // the number of Rules.Finish, or NoClue
+	finishClue     uint32 // the number of Rules.FinishClue, or NoClue
 	divisions      map[string]*rules.Division
 	courses        map[*rules.Division]*courseClues // nil is the key of undeclared divisions
 	ranksSolveTime bool
 	usesKeys       bool
 
-	RanksReleaseTime bool
+	ranksReleaseTime bool
+	UsesUnlockTimes  bool // see rules.Hunt.UsesUnlockTimes
 
 	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. It is nil between commands, because queries
 	// run concurrently. A query that needs the count sets it in a copy of the Ruleset.
@@ -60,12 +61,13 @@ func (h *Ruleset) IndexRules() {
 		h.Durable.Kept[h.Numbers[i]] = clues[i].Points - clues[i].MaxDecay
 	}
 	h.finishClue = NoClue
-	if i, exists := h.Index[h.Rules.Finish]; exists {
+	if i, exists := h.Index[h.Rules.FinishClue]; exists {
 		h.finishClue = h.Numbers[i]
 	}
 	h.Scoring = h.newScoring()
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
-	h.RanksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
+	h.ranksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
+	h.UsesUnlockTimes = h.Rules.UsesUnlockTimes()
 	h.Durable.NoTieBreak = h.cluesWithoutTieBreak()
 	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()

@@ -11,7 +11,7 @@ import (
 
 // ErrEnded returns the rejection of play after the hunt's end.
 func ErrEnded(r *rules.Hunt) *fsm.Error {
-	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
+	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.EndsAt)
 }
 
 // Ranked reports whether what t does at the given time counts for its score.
@@ -19,7 +19,7 @@ func (h *Ruleset) Ranked(t *Team, at fsm.Time) bool { return h.RankedByClaim(t, 
 
 // RankedByClaim is Ranked for an action that may meet the hunt's end by its claim. claimed is its Timing.GraceClaim.
 func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
-	return t.Kind != view.Test && !h.Missed(h.Rules.Ends, claimed, at)
+	return t.Kind != view.Test && !h.Missed(h.Rules.EndsAt, claimed, at)
 }
 
 // CheckPlay returns the reason why t may not play at the given time, which is now
@@ -75,7 +75,7 @@ func (h *Ruleset) checkOpen(t *Team, timing Timing, now fsm.Time) *fsm.Error {
 	case at < t.StartsAt:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team starts at %v", t.StartsAt)
 	case at < h.notBefore(t):
-		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.Starts)
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.StartsAt)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 	case at < h.notBefore(t):
 		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
 	case h.Rules.Ended(at):
-		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.Ends)
+		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.EndsAt)
 	case h.FinishedPlay(t) && at > h.finishTime(&t.Clues):
 		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finishTime(&t.Clues))
 	}
@@ -101,7 +101,7 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 // play after its end, without points, and one with LatePer allows it past the team's limit, for a penalty.
 func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 	switch r := h.Rules; {
-	case !r.Unranked && h.Missed(r.Ends, timing.GraceClaim, timing.Counted()):
+	case !r.UnrankedAfterEnd && h.Missed(r.EndsAt, timing.GraceClaim, timing.Counted()):
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
@@ -154,11 +154,12 @@ func (h *Ruleset) GraceClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time
 	if i, ok := h.Index[clue]; ok {
 		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
 			claimed = max(claimed, unlocked)
-			closes = h.Rules.Clues[i].Closes
+			closes = h.Rules.Clues[i].ClosesAt
 		}
 	}
 
-	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.Rules.Ends, claimed, at) || h.inGrace(closes, claimed, at) {
+	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.Rules.EndsAt, claimed, at) ||
+		h.inGrace(closes, claimed, at) {
 		return claimed
 	}
 	return 0
@@ -167,7 +168,7 @@ func (h *Ruleset) GraceClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time
 // CheckAnswerTime is CheckTiming for an answer. A team
 // that has finished may repeat the finish clue, as each teammate does on reaching it.
 func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, timing Timing, now fsm.Time) *fsm.Error {
-	if err := h.checkOpen(t, timing, now); err != nil || clue == h.Rules.Finish && h.FinishedPlay(t) {
+	if err := h.checkOpen(t, timing, now); err != nil || clue == h.Rules.FinishClue && h.FinishedPlay(t) {
 		return err
 	}
 	return h.checkClock(t, timing)
@@ -175,7 +176,7 @@ func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, timing Timing, now f
 
 // LastAnswer returns the end of the grace period that follows a clue's closing, or never.
 func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
-	return h.after(cmp.Or(r.Closes, fsm.Never), h.Rules.Clock.Grace)
+	return h.after(cmp.Or(r.ClosesAt, fsm.Never), h.Rules.Clock.Grace)
 }
 
 // CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed.
@@ -184,8 +185,8 @@ func (h *Ruleset) CheckClueOpen(r *rules.Clue, t *Team, p Progress, timing Timin
 	case p.Solved: // guesses are still recorded, as already solved
 	case h.AsPlayed(t, p, timing).Skipped:
 		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
-	case h.Missed(r.Closes, timing.GraceClaim, timing.Counted()):
-		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
+	case h.Missed(r.ClosesAt, timing.GraceClaim, timing.Counted()):
+		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.ClosesAt)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 // A score is derived. A team's journal records when it solved each clue, its charges (see
 // price.go) and its adjustments. The installed rules decide which of these count and
-// what they are worth, so an edit of the rules applies to the past.
+// what they are worth (see worth.go), so an edit of the rules applies to the past.
 //
 // The late penalty is derived, not recorded: it follows edits of the hunt's clock and
 // of a team's start and limit. Totals.Score excludes it, and everything that is shown
@@ -29,9 +29,9 @@ type Scoring struct {
 // newScoring returns the scoring of the installed rules.
 func (h *Ruleset) newScoring() Scoring {
 	r := h.Rules
-	s := Scoring{Starts: r.Starts, Ends: r.Ends, GraceEnds: r.Ends, Points: slices.Clone(h.Durable.Kept)}
-	if r.Ends != 0 && r.Clock.Grace != 0 {
-		s.GraceEnds = r.Pauses.Add(r.Ends, r.Clock.Grace)
+	s := Scoring{Starts: r.StartsAt, Ends: r.EndsAt, GraceEnds: r.EndsAt, Points: slices.Clone(h.Durable.Kept)}
+	if r.EndsAt != 0 && r.Clock.Grace != 0 {
+		s.GraceEnds = r.Pauses.Add(r.EndsAt, r.Clock.Grace)
 	}
 	s.Prices = slices.Repeat([]cluePrices{{}}, len(s.Points))
 	for _, id := range r.Revoked {
@@ -57,18 +57,16 @@ func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
 	return s.Ends == 0 || at < s.Ends || inGrace && at < s.GraceEnds
 }
 
-// ScoreSolve returns whether a solve is ranked, and its points.
-func (s *Scoring) ScoreSolve(t *Team, p *Progress) (ranked bool, award int64) {
+// isRanked reports whether p is a solve that counts for t.
+func (s *Scoring) isRanked(t *Team, p *Progress) bool {
 	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
 	outside := p.Grant == GrantPlay && !s.DuringHunt(t, inGrace, p.SolvedAt)
-	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || outside || !t.Counts(p.Clue) {
-		return false, 0
-	}
-	return true, s.points(p.Clue)
+	return p.Solved && !p.Practice && !outside && !s.prices(p.Clue).Revoked && t.Counts(p.Clue)
 }
 
-// points returns 0 for a revoked clue, and for one that a past scoring does not know.
-func (s *Scoring) points(clue uint32) int64 {
+// basePoints returns the points that the rules give a clue, from which the worth of a solve is derived. It returns 0
+// for a revoked clue, and for a clue that a past scoring does not know.
+func (s *Scoring) basePoints(clue uint32) int64 {
 	if int(clue) >= len(s.Points) || s.prices(clue).Revoked {
 		return 0
 	}
@@ -135,7 +133,7 @@ func (h *Ruleset) AddCharge(sum *Totals, t *Team, c Charge) {
 // Total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
 	sum := h.totalWithoutReleaseTime(t, cutoff)
-	if h.RanksReleaseTime {
+	if h.ranksReleaseTime {
 		sum.releaseTime = h.releaseTime(t)
 	}
 	return sum
@@ -144,7 +142,7 @@ func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
 // VisibleTotal is Total for visible, a copy of whole whose table has only the solves that a cutoff shows.
 func (h *Ruleset) VisibleTotal(visible, whole *Team, cutoff fsm.Time) Totals {
 	sum := h.totalWithoutReleaseTime(visible, cutoff)
-	if h.RanksReleaseTime {
+	if h.ranksReleaseTime {
 		sum.releaseTime = h.visibleReleaseTime(visible, whole)
 	}
 	return sum
@@ -167,18 +165,6 @@ func (h *Ruleset) totalWithoutReleaseTime(t *Team, cutoff fsm.Time) Totals {
 		}
 	}
 	return sum
-}
-
-// ScoreSolves sets whether each of t's solves is ranked, and its points.
-func (s *Scoring) ScoreSolves(t *Team) {
-	for i := range t.Clues.Rows {
-		if row := &t.Clues.Rows[i]; row.Solved {
-			p := t.Clues.expand(row)
-			ranked, award := s.ScoreSolve(t, &p)
-			row.Ranked = ranked
-			row.Award = int32(award)
-		}
-	}
 }
 
 // Score returns t's score after the late penalty.

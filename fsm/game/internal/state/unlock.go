@@ -234,15 +234,18 @@ func highScores(changes []ScoreAt) []ScoreAt {
 	return changes
 }
 
-// scoreChanges returns the changes of t's score that are in effect, in the order of time. Unlocks by score need
-// them, and count a solve at its clue's points even if it is not ranked.
+// scoreChanges returns the changes of t's score that are in effect, in the order of time, for unlocks by score.
+//
+// A solve counts at its clue's base points, even if it is not ranked, and not at its worth. The worth may depend on
+// other teams, which a partition does not know. It may also depend on when the clue was unlocked, which may in turn
+// depend on this list.
 func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
 	changes := []ScoreAt{}
 	solves := t.Clues.Clone()
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		row.Ranked = row.Solved
-		if points := s.points(uint32(row.Clue)); row.Solved && points > 0 && t.Counts(uint32(row.Clue)) {
+		if points := s.basePoints(uint32(row.Clue)); row.Solved && points > 0 && t.Counts(uint32(row.Clue)) {
 			changes = append(changes, ScoreAt{solves.playedAt(row), points})
 		}
 	}

@@ -133,13 +133,13 @@ func (r randomRules) ruleset() *Ruleset {
 
 func (r randomRules) version(ids []fsm.ClueID, pauses fsm.Pauses) *rules.Hunt {
 	version := &rules.Hunt{
-		Starts: r.time(3),
-		Pauses: pauses,
-		Routes: []rules.Route{{Round: "route", Open: 1, Spread: r.IntN(2) == 0}},
+		HuntSettings: rules.HuntSettings{StartsAt: r.time(3)},
+		Pauses:       pauses,
+		Routes:       []rules.Route{{Round: "route", Open: 1, Spread: r.IntN(2) == 0}},
 	}
 	round := r.cond(2)
 	for _, id := range ids {
-		clue := rules.Clue{ID: id, Points: r.Int64N(3), Unlock: r.cond(2)}
+		clue := rules.Clue{ID: id, ClueSettings: rules.ClueSettings{Points: r.Int64N(3)}, Unlock: r.cond(2)}
 		switch r.IntN(8) {
 		case 0:
 			clue.KeyCost = 1

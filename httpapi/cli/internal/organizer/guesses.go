@@ -192,7 +192,7 @@ Neither team is notified or penalized.`,
 		}
 		t := term.NewTable("AT", "=CLUE", "=SENT BY", "NAME", "=ANSWER OF", "NAME")
 		for _, s := range list.SharedAnswers {
-			t.Add(&s.At, s.Clue, s.Team, s.TeamName, s.Owner, s.OwnerName)
+			t.Add(&s.At, s.Clue, s.Team, s.TeamName, s.Source, s.SourceName)
 		}
 		p.Table(t)
 		if list.Total > len(list.SharedAnswers) {

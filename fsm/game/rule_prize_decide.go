@@ -12,41 +12,49 @@ import (
 	"cairn/fsm/partition"
 )
 
-// The commands of a prize's owner; see cluster/hunt/prizes/DESIGN.md. Their Team is a rules.PrizeOwner, and their
-// result is a view.Ledger, except for ForgetAddresses. Each is idempotent without a key.
+// This file has the commands that change a prize's ledger, and so decide which teams win. The protocol is in
+// cluster/hunt/prizes/DESIGN.md.
+//
+// The Team in their envelope is a rules.LedgerID. Their result is a view.Ledger, except for ForgetAddresses. Each
+// command is idempotent without an idempotency key.
 
 func init() {
+	// The catalog deducts the room for a prize's winners from the hunt's budget in advance. If the budget rejected
+	// these commands, solves would remain pending.
 	kind := func(number partition.Kind) commandKind {
-		return commandKind{number: number, optionalKey: true, optionalTeam: true, essential: true}
+		return commandKind{number: number, optionalKey: true, optionalTeam: true, essential: true, unbudgeted: true}
 	}
 	registerCommand[ClaimPrize](kind(81))
 	registerCommand[AckWinners](kind(82))
 	registerCommand[MarkWinner](kind(83))
-	registerCommand[FencePrize](kind(84))
 	registerCommand[ReconcilePrize](kind(85))
 	registerCommand[ResumePrize](kind(86))
 	registerCommand[AwardPrize](kind(160))
 	registerCommand[ForgetAddresses](kind(161))
+
+	// A fence is part of an organizer's edit, and no solve waits for it.
+	registerCommand[FencePrize](commandKind{number: 84, optionalKey: true, optionalTeam: true, essential: true})
 }
 
-// ownerCommand implements the methods that are the same in these commands.
-type ownerCommand struct{}
+// ledgerCommand implements the methods that are the same in these commands.
+type ledgerCommand struct{}
 
 // FeatureLevel implements feature.Leveled.
-func (ownerCommand) FeatureLevel() feature.Level { return 2 }
+func (ledgerCommand) FeatureLevel() feature.Level { return 2 }
 
-func (ownerCommand) validate() *fsm.Error { return nil }
+func (ledgerCommand) validate() *fsm.Error { return nil }
 
-func (ownerCommand) matches(*hunt, *record) bool { return true }
+func (ledgerCommand) matches(*hunt, *record) bool { return true }
 
-// ownedPrize returns an owner's prize and ledger, once at least the given version is installed.
-func (h *hunt) ownedPrize(owner fsm.TeamID, version uint64) (rules.Prize, *prizeLedger, *fsm.Error) {
+// prizeOfLedger returns a ledger and the prize that it belongs to. It returns Stale until the partition has installed
+// at least the given version of the hunt.
+func (h *hunt) prizeOfLedger(ledgerID fsm.TeamID, version uint64) (rules.Prize, *prizeLedger, *fsm.Error) {
 	if err := h.requireVersion(version); err != nil {
 		return rules.Prize{}, nil, err
 	}
 	for _, p := range h.Rules.Prizes {
-		if rules.PrizeOwner(p.ID) == owner {
-			return p, h.ledgerOf(owner), nil
+		if rules.LedgerID(p.ID) == ledgerID {
+			return p, h.ledgerOf(ledgerID), nil
 		}
 	}
 	return rules.Prize{}, nil, fsm.Errorf(fsm.NotFound, "the prize was removed, or has neither a count nor codes")
@@ -54,20 +62,25 @@ func (h *hunt) ownedPrize(owner fsm.TeamID, version uint64) (rules.Prize, *prize
 
 var errPrizeBatch = fsm.Errorf(fsm.Invalid, "the list of teams is too long or out of range")
 
-// ClaimPrize gives the next numbers to those of the teams that have none, in order, as long as some are left.
+// ClaimPrize asks for the prize on behalf of teams that have solved its clue. In the order of Teams, each team that has
+// not won yet gets the next number, until the prize runs out. A team that has won before keeps its number.
 type ClaimPrize struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
-	PendingUnder       uint64          `cbor:"2,keyasint,omitempty"` // the version of the teams' partitions
+	PendingUnder       uint64          `cbor:"2,keyasint,omitempty"` // the hunt's version in the teams' partitions
 
-	// These are empty, or parallel to Teams. Addresses is as in view.PendingClaim: a team whose address has reached the
-	// prize's limit is held. Ahead counts the earlier turns that are undecided, for each of which one is kept back.
+	// Addresses is empty, or parallel to Teams; see view.PendingClaim. If a team's address has reached the prize's
+	// limit of wins, the team gets no number, and is held for an organizer's approval.
 	Addresses []uint64 `cbor:"160,keyasint,omitempty" level:"3"`
-	Ahead     []uint32 `cbor:"161,keyasint,omitempty" level:"3"`
+
+	// PendingBefore is empty, or parallel to Teams. It counts the earlier submissions that still wait for a judge.
+	// A unit of the prize is reserved for each of them. For example, with two units left and PendingBefore = 2,
+	// the claim must wait.
+	PendingBefore []uint32 `cbor:"161,keyasint,omitempty" level:"3"`
 }
 
-// valueAt returns an element of a list that may have been left out because all are zero.
+// valueAt returns list[i], or zero if the list is too short. A sender omits a list whose elements are all zero.
 func valueAt[T any](list []T, i int) (v T) {
 	if i < len(list) {
 		v = list[i]
@@ -75,28 +88,33 @@ func valueAt[T any](list []T, i int) (v T) {
 	return v
 }
 
-// atLimit reports whether an address has used up its wins of a prize, given how many are about to be added.
+// atLimit reports whether a network address has used up its wins of a prize. added counts the wins that the current
+// command is about to give to that address.
 func (l *prizeLedger) atLimit(p rules.Prize, address uint64, added uint32) bool {
 	return p.PerAddress != 0 && address != 0 && l.byAddress[address]+added >= p.PerAddress
 }
 
 func (cmd *ClaimPrize) validate() *fsm.Error {
 	invalid := func(c view.Claimant) bool { return !fsm.ValidID(string(c.Team)) }
-	tooLong := len(cmd.Teams) > rules.MaxPrizeBatch || max(len(cmd.Addresses), len(cmd.Ahead)) > len(cmd.Teams)
+	tooLong := len(cmd.Teams) > rules.MaxPrizeBatch || max(len(cmd.Addresses), len(cmd.PendingBefore)) > len(cmd.Teams)
 	if tooLong || slices.ContainsFunc(cmd.Teams, invalid) {
 		return errPrizeBatch
 	}
 	return nil
 }
 
-// decidable reports whether new claims win or miss. A claim from an earlier version does neither, because its
-// team may have recorded a miss since.
+// decidable reports whether the ledger may decide these claims now. Otherwise they neither win nor miss, and their
+// teams stay pending.
 func (cmd *ClaimPrize) decidable(h *hunt, l *prizeLedger) bool {
-	return cmd.PendingUnder == h.Version && l.Fenced < h.Version && l.Resumed >= h.Rules.Recovered
+	// A team that was pending under an earlier version may have recorded a miss since, and must not also win.
+	current := cmd.PendingUnder == h.Version
+	fenced := l.Fenced >= h.Version
+	suspended := l.Resumed < h.Rules.Recovered
+	return current && !fenced && !suspended
 }
 
 func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	p, l, err := h.ownedPrize(cmd.Team, cmd.PendingUnder)
+	p, l, err := h.prizeOfLedger(cmd.Team, cmd.PendingUnder)
 	if err != nil || !cmd.decidable(h, l) {
 		return newRecord(now), err
 	}
@@ -111,9 +129,9 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 		_, won := l.find(c)
 		address := valueAt(cmd.Addresses, i)
-		ahead := valueAt(cmd.Ahead, i)
-		waits := ahead > 0 && int(l.Left(p))-len(e.winners) <= int(ahead)
-		if won || added[c] || waits || l.atLimit(p, address, addedFrom[address]) {
+		reserved := valueAt(cmd.PendingBefore, i)
+		mustWait := reserved > 0 && int(l.Left(p))-len(e.winners) <= int(reserved)
+		if won || added[c] || mustWait || l.atLimit(p, address, addedFrom[address]) {
 			continue
 		}
 
@@ -127,12 +145,13 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
 	out := h.viewLedger(cmd.Team, cmd.Teams...)
-	p, l, err := h.ownedPrize(cmd.Team, cmd.PendingUnder)
+	p, l, err := h.prizeOfLedger(cmd.Team, cmd.PendingUnder)
 	if err != nil || !cmd.decidable(h, l) || len(out.Winners) == len(cmd.Teams) {
 		return out
 	}
 
-	// While some are left, a team that has not won is held, or waits for an earlier turn.
+	// If the prize is gone, the teams without a number have missed it. Otherwise each of those teams either waits
+	// behind an unjudged submission, or is held because of its address.
 	if out.Gone = l.Left(p) == 0; out.Gone {
 		return out
 	}
@@ -145,33 +164,33 @@ func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
 	return out
 }
 
-// AwardPrize gives the next numbers to teams that staff have chosen, by their ranks or otherwise. It ignores a team
-// that has one. Unless enough is left for all others, it is a Conflict and has no effect.
+// AwardPrize gives the next numbers to teams that staff have chosen, by their ranks or by hand. It skips a team that
+// already has a number. If too little is left for all remaining teams, it is a Conflict and has no effect.
 type AwardPrize struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
 	Ranks              []uint32        `cbor:"2,keyasint,omitempty"` // empty, or parallel to Teams
-	ChosenUnder        uint64          `cbor:"3,keyasint,omitempty"` // Unavailable unless it is the owner's version
-	// Replaces is the number of a win that was taken back from one of the teams, which is to win again.
+	ChosenUnder        uint64          `cbor:"3,keyasint,omitempty"` // the hunt's version; Unavailable if it is outdated
+	// Replaces lets a team win again after the prize was taken back from it. It is the number of the revoked win.
 	Replaces uint32 `cbor:"4,keyasint,omitempty"`
 }
 
 // FeatureLevel implements feature.Leveled.
 func (*AwardPrize) FeatureLevel() feature.Level { return 3 }
 
-// The errors of a decision by staff that the owner cannot make now.
+// These errors reject a decision by staff while the ledger is suspended or fenced.
 var (
 	ErrPrizeSuspended = fsm.Errorf(fsm.Conflict, "the prize is suspended after a restore; resume it first")
 	ErrPrizeChanging  = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied, retry it")
 )
 
 func (cmd *AwardPrize) validate() *fsm.Error {
-	return (&ClaimPrize{Teams: cmd.Teams, Ahead: cmd.Ranks}).validate()
+	return (&ClaimPrize{Teams: cmd.Teams, PendingBefore: cmd.Ranks}).validate()
 }
 
 func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	p, l, err := h.ownedPrize(cmd.Team, cmd.ChosenUnder)
+	p, l, err := h.prizeOfLedger(cmd.Team, cmd.ChosenUnder)
 	if err != nil {
 		return record{}, err
 	}
@@ -179,8 +198,8 @@ func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	e := l.unchanged()
 	for i, c := range cmd.Teams {
 		earlier, won := l.find(c)
-		again := earlier.Released && earlier.Number == cmd.Replaces
-		if (!won || again) && !slices.Contains(cmd.Teams[:i], c) {
+		winsAgain := earlier.Released && earlier.Number == cmd.Replaces
+		if (!won || winsAgain) && !slices.Contains(cmd.Teams[:i], c) {
 			e.issued++
 			w := view.Winner{Claimant: c, Number: e.issued, At: now, Awarded: true, Rank: valueAt(cmd.Ranks, i)}
 			e.winners = append(e.winners, w)
@@ -188,7 +207,7 @@ func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	}
 
 	switch {
-	case len(e.winners) == 0: // a repetition
+	case len(e.winners) == 0: // a retry, which succeeds even if the hunt has changed since
 	case l.Resumed < h.Rules.Recovered:
 		return record{}, ErrPrizeSuspended
 	case cmd.ChosenUnder != h.Version || l.Fenced >= h.Version:
@@ -204,13 +223,13 @@ func (cmd *AwardPrize) result(h *hunt, _ *state.Team, _ *record) any {
 	return h.viewLedger(cmd.Team, cmd.Teams...)
 }
 
-// ForgetAddresses erases the addresses of some winners from the ledger's journal; its result is a Rewritten. They
-// then count toward no limit. The prize need not exist any more.
+// ForgetAddresses erases the hashed network addresses of some winners from the ledger's journal; its result is a
+// Rewritten. Those wins then count toward no limit per address. The prize need not exist any more.
 type ForgetAddresses struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
 	Teams              []fsm.TeamID `cbor:"1,keyasint,omitempty"` // the winners with these ids
-	Before             fsm.Time     `cbor:"2,keyasint,omitempty"` // and those that won up to this time
+	Before             fsm.Time     `cbor:"2,keyasint,omitempty"` // and the winners up to this time
 }
 
 // FeatureLevel implements feature.Leveled.
@@ -243,17 +262,18 @@ func (cmd *ForgetAddresses) decide(h *hunt, _ *state.Team, now fsm.Time) (record
 		return record{}, nil
 	}
 
-	// Earlier records have the addresses too, so the journal is compacted into one.
+	// Earlier records contain the addresses too, so the whole journal is replaced by a single record.
 	err := rewritten.journal.Append(kindOf(cmd).number, "", marshal(new(newRecord(now, all))))
 	return record{rewrite: rewritten}, err
 }
 
-// AckWinners marks entries as delivered, unless they have changed since they were read.
+// AckWinners marks entries of the ledger as delivered, which means that the teams' journals have them. It skips an
+// entry that has changed since the sender read it, because the team has only the older copy.
 type AckWinners struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Winners            []view.Winner `cbor:"1,keyasint,omitempty"`
-	ReadUnder          uint64        `cbor:"2,keyasint,omitempty"` // the owner's version
+	ReadUnder          uint64        `cbor:"2,keyasint,omitempty"` // the hunt's version when the entries were read
 }
 
 func (cmd *AckWinners) validate() *fsm.Error { return checkWinners(cmd.Winners) }
@@ -269,7 +289,7 @@ func checkWinners(list []view.Winner) *fsm.Error {
 }
 
 func (cmd *AckWinners) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	p, l, err := h.ownedPrize(cmd.Team, cmd.ReadUnder)
+	p, l, err := h.prizeOfLedger(cmd.Team, cmd.ReadUnder)
 	if err != nil {
 		return record{}, err
 	}
@@ -282,9 +302,14 @@ func (cmd *AckWinners) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		if current, _ := l.winners.Get(w.Number); current != w || w.Delivered {
 			continue
 		}
-		if w.Revoked && !w.Released && !p.Codes && l.Left(p) == 0 {
-			e.fenced = h.Version // partitions rely on a prize remaining gone throughout a version
+
+		// A delivered revocation frees its unit, unless that is a code, which is never issued twice. But partitions
+		// rely on a prize staying gone throughout a version, so no team may win the unit before the next version.
+		freesUnit := w.Revoked && !w.Released && !p.Codes
+		if freesUnit && l.Left(p) == 0 {
+			e.fenced = h.Version
 		}
+
 		w.Delivered = true
 		w.Released = w.Revoked
 		e.winners = append(e.winners, w)
@@ -294,15 +319,17 @@ func (cmd *AckWinners) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 func (cmd *AckWinners) result(h *hunt, _ *state.Team, _ *record) any { return h.viewLedger(cmd.Team) }
 
-// MarkWinner takes a prize back, undoes its collection, or else marks it as collected. The first collector is kept. It
-// is NotFound if the team has not won, and only Revoke is not a Conflict for a prize that was taken back.
+// MarkWinner changes one win. With Revoke it takes the prize back, with Undo it undoes the collection, and otherwise it
+// marks the prize as collected. If two desks collect the same prize, the ledger keeps the first as the Collector.
+//
+// It is NotFound if the team has not won. Once the prize was taken back, collecting and undoing are a Conflict.
 type MarkWinner struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Winner             fsm.TeamID `cbor:"1,keyasint,omitempty"`
-	Number             uint32     `cbor:"2,keyasint,omitempty"` // 0 for the highest of the teams with that id
+	Number             uint32     `cbor:"2,keyasint,omitempty"` // of the win; 0 for the latest win under that team id
 	Revoke             bool       `cbor:"3,keyasint,omitempty"`
-	Collector          uint64     `cbor:"4,keyasint,omitempty"` // identifies the request, also that of an Undo
+	Collector          uint64     `cbor:"4,keyasint,omitempty"` // identifies the request and its retries, also for Undo
 	Undo               bool       `cbor:"160,keyasint,omitempty" level:"3"`
 }
 
@@ -330,10 +357,11 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	case cmd.Revoke:
 		w.Revoked = true
 
-	// The repetition of an undo must not undo a later collection, nor that of a collection reverse its undo.
+	// Retries may arrive late. The retry of an undo must not undo a later collection, and the retry of a collection
+	// must not reverse its undo. The ledger therefore remembers the last request of each kind.
 	case cmd.Undo && w.Undoer == cmd.Collector:
 		return newRecord(now), nil
-	case cmd.Undo && w.CollectedAt == 0: // nothing to undo, but its repetition may find something
+	case cmd.Undo && w.CollectedAt == 0: // nothing to undo now, but a late retry could find a collection
 		w.Undoer = cmd.Collector
 	case cmd.Undo && w.Undos >= rules.MaxCollectionUndos:
 		return record{}, fsm.Errorf(fsm.TooLarge, "a collection can be undone %d times", rules.MaxCollectionUndos)
@@ -350,6 +378,7 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		w.Collector = cmd.Collector
 	}
 
+	// The team's copy of the win is now outdated.
 	w.Delivered = false
 	e := l.unchanged()
 	e.winners = []view.Winner{w}
@@ -365,16 +394,17 @@ func (cmd *MarkWinner) result(h *hunt, _ *state.Team, _ *record) any {
 var ErrUnreconciled = fsm.Errorf(fsm.Unavailable,
 	"the prize's winners are being reconciled after a recovery; the request was not applied, retry it")
 
-// FencePrize stops decisions until a version after Through is installed, so that an edit of that version can be
-// checked against a ledger that no longer grows.
+// FencePrize stops the ledger from deciding claims until a version after Through is installed. An edit of the prize can
+// then be checked against a list of winners that no longer grows. For example, lowering the count to 3 is safe only if
+// no fourth team can win before the edit is committed.
 type FencePrize struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Through            uint64 `cbor:"1,keyasint,omitempty"`
 }
 
 func (cmd *FencePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	_, l, err := h.ownedPrize(cmd.Team, cmd.Through)
+	_, l, err := h.prizeOfLedger(cmd.Team, cmd.Through)
 	if err != nil {
 		return record{}, err
 	}
@@ -385,12 +415,13 @@ func (cmd *FencePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 
 func (cmd *FencePrize) result(h *hunt, _ *state.Team, _ *record) any { return h.viewLedger(cmd.Team) }
 
-// ReconcilePrize adds what teams have recorded to the ledger, except for winners that contradict it. Done ends
-// the reconciliation, after which every entry is delivered again.
+// ReconcilePrize repairs the ledger after a recovery, which may have lost wins that teams still have in their journals.
+// It adds those wins, except for any that contradict the ledger. The last command sets Done, after which every entry is
+// delivered to its team again.
 type ReconcilePrize struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
-	Recovered          uint64        `cbor:"1,keyasint,omitempty"` // Conflict unless it is that of the rules
+	ledgerCommand      `cbor:"-"`
+	Recovered          uint64        `cbor:"1,keyasint,omitempty"` // Conflict unless it equals rules.Hunt.Recovered
 	Winners            []view.Winner `cbor:"2,keyasint,omitempty"`
 	Done               bool          `cbor:"3,keyasint,omitempty"`
 }
@@ -398,7 +429,7 @@ type ReconcilePrize struct {
 func (cmd *ReconcilePrize) validate() *fsm.Error { return checkWinners(cmd.Winners) }
 
 func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	_, l, err := h.ownedPrize(cmd.Team, cmd.Recovered)
+	_, l, err := h.prizeOfLedger(cmd.Team, cmd.Recovered)
 	switch {
 	case err != nil:
 		return record{}, err
@@ -415,6 +446,8 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 			continue
 		}
 
+		// If both sides have the win, either copy may be the newer. The copy with more undos decides whether the prize
+		// is collected, and a revocation on either side stands.
 		old, _ := l.winners.Get(w.Number)
 		merged := cmp.Or(old, view.Winner{
 			Claimant: w.Claimant,
@@ -424,12 +457,14 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 			Rank:     w.Rank,
 			Address:  w.Address,
 		})
-		if w.Undos > old.Undos || w.Undos == old.Undos && old.CollectedAt == 0 {
+		teamIsNewer := w.Undos > old.Undos || w.Undos == old.Undos && old.CollectedAt == 0
+		if teamIsNewer {
 			merged.Undos = w.Undos
 			merged.CollectedAt = w.CollectedAt
 		}
 		merged.Revoked = old.Revoked || w.Revoked
 		merged.Released = old.Released || w.Revoked
+
 		if merged != old {
 			merged.Delivered = false
 			e.issued = max(e.issued, w.Number)
@@ -447,16 +482,17 @@ func (cmd *ReconcilePrize) result(h *hunt, _ *state.Team, _ *record) any {
 	return h.viewLedger(cmd.Team)
 }
 
-// ResumePrize ends the suspension of a reconciled prize, and writes off up to Skip of what is left.
+// ResumePrize lets a reconciled ledger decide claims again. It first writes off the next Skip numbers, or as many as
+// are left, because their codes may have gone to winners that both the ledger and the teams have lost.
 type ResumePrize struct {
 	partition.Envelope `cbor:"-"`
-	ownerCommand       `cbor:"-"`
+	ledgerCommand      `cbor:"-"`
 	Recovered          uint64 `cbor:"1,keyasint,omitempty"` // as in ReconcilePrize
 	Skip               uint32 `cbor:"2,keyasint,omitempty"`
 }
 
 func (cmd *ResumePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
-	p, l, err := h.ownedPrize(cmd.Team, cmd.Recovered)
+	p, l, err := h.prizeOfLedger(cmd.Team, cmd.Recovered)
 	switch {
 	case err != nil:
 		return record{}, err

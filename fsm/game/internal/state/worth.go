@@ -1,0 +1,79 @@
+package state
+
+import "cairn/fsm"
+
+// What a solve is worth is decided in one place, Scorer.worth. Its result is kept in Progress.Award, from which
+// totals, leaderboards, timelines, responses, rejudges and offline phones all take it.
+//
+// Two things build on it, and need no change when the formula changes:
+//
+//   - What depends on other teams, such as a bonus for the first solve, is added to the award by index.Valuer when
+//     a query is evaluated.
+//   - An unlock by score counts each solve at its clue's base points; see Scoring.scoreChanges.
+
+// Scorer values the solves of one team under the installed rules. It memoizes the team's unlocks, so it must not be
+// used after the team has played again, or the rules have changed.
+type Scorer struct {
+	rules   *Ruleset
+	team    *Team
+	unlocks Unlocks
+}
+
+// Scorer returns a Scorer for t.
+func (h *Ruleset) Scorer(t *Team) Scorer {
+	return Scorer{rules: h, team: t, unlocks: Unlocks{H: h, T: t}}
+}
+
+// worth returns the points that the team earns by a ranked solve of a clue, from 0 to rules.MaxPoints. The second
+// argument is the time at which the solve counts.
+//
+// The result may depend on these arguments and on the rules. It may also depend on timeSinceUnlock, in a hunt for
+// which rules.Hunt.UsesUnlockTimes holds. The clue may have been removed, and is then not in Ruleset.Index.
+func (s *Scorer) worth(clue uint32, _ fsm.Time) int64 {
+	return s.rules.Scoring.basePoints(clue)
+}
+
+// Score sets Ranked and Award of a solve, which the team need not have yet.
+func (s *Scorer) Score(solve *Progress) {
+	solve.Ranked = s.rules.Scoring.isRanked(s.team, solve)
+	solve.Award = 0
+	if solve.Ranked {
+		solve.Award = s.worth(solve.Clue, solve.SolvedAt)
+	}
+}
+
+// timeSinceUnlock returns the unpaused microseconds from the team's unlock of a clue to a time, rounded down to the
+// hunt's precision; see release.go. The result is negative only for imported play that precedes the hunt's opening.
+func (s *Scorer) timeSinceUnlock(clue uint32, at fsm.Time) fsm.Time {
+	// A clue counts from the team's start at the earliest. So does a clue that was not unlocked by the time of its
+	// solve, as when staff granted it or revoked the solve that had unlocked it: a time of 0 would be unearned.
+	h := s.rules
+	us := h.solveTime(s.team, at)
+	if released := s.unlocks.releasedAt(uint16(clue)); released <= at {
+		us = min(us, h.truncate(h.Rules.Pauses.Between(released, at)))
+	}
+	return us
+}
+
+// ScoreSolves sets whether each of t's solves is ranked, and its award.
+func (h *Ruleset) ScoreSolves(t *Team) {
+	scorer := h.Scorer(t)
+	for i := range t.Clues.Rows {
+		if row := &t.Clues.Rows[i]; row.Solved {
+			solve := t.Clues.expand(row)
+			scorer.Score(&solve)
+			row.Ranked = solve.Ranked
+			row.Award = int32(solve.Award)
+		}
+	}
+}
+
+// UpdateAwards sets the awards of t's ranked solves again, after a change of the times that they may depend on.
+func (h *Ruleset) UpdateAwards(t *Team) {
+	scorer := h.Scorer(t)
+	for i := range t.Clues.Rows {
+		if row := &t.Clues.Rows[i]; row.Ranked {
+			row.Award = int32(scorer.worth(uint32(row.Clue), row.SolvedAt))
+		}
+	}
+}
