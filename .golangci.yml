@@ -61,7 +61,7 @@ linters:
             - {pkg: github.com/hashicorp/raft, desc: Raft stays inside cluster and store}
 
         planted:
-          files: [$all, "!$test"]
+          files: [$all, "!$test", "!${base-path}/cluster/clustertest/simulation/**"]
           deny:
             - {pkg: cairn/fsm/partition/planted, desc: the program must have no way to trigger a panic}
 

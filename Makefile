@@ -124,7 +124,7 @@ security: web vulncheck ## run govulncheck and the attacks of docs/operate/secur
 	@.ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time.
-PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest
+PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/jepsen/process
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list -tags full ./...)))
 
 race: ## run both tiers with the race detector
@@ -157,15 +157,15 @@ sim: build ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
-seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1 REPLICAS=5)
-	TIME=$(or $(TIME),10m) $(TEST) ./cluster/clustertest/simulation -count 1 -run TestFaultSeeds -v -timeout 0
+seeds: ## run the Jepsen-style tests in virtual time, on random schedules of faults (TIME=10m NEMESIS=power,clock QUIET=1 REPLICAS=5)
+	TIME=$(or $(TIME),10m) $(TEST) ./httpapi/systemtest/jepsen/simulated -count 1 -run TestFaultSeeds -v -timeout 0
 
-jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 REPLICAS=5 RACE=1 MUTANT=every)
+jepsen: ## run the Jepsen-style tests on real processes, with each fault in turn (TIME=5m NEMESIS=halves SEED=7 REPLICAS=5 RACE=1 MUTANT=every)
 	NEMESIS="$(or $(NEMESIS),every)" SEED="$(SEED)" TIME="$(or $(TIME),5m)" \
-	  $(TEST) -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/systemtest/faulttest
+	  $(TEST) -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/systemtest/jepsen/process
 
-jepsen-short: ## one short run with mixed faults, as in "make test-full"
-	NEMESIS= SEED="$(SEED)" TIME= $(TEST) -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/faulttest
+jepsen-short: ## one short run of them with mixed faults, as in "make test-full"
+	NEMESIS= SEED="$(SEED)" TIME= $(TEST) -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/jepsen/process
 
 fixtures: ## write this version's directory in testdata/compat, once for each release
 	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions

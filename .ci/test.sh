@@ -79,9 +79,9 @@ full() {
 	tagged_packages >"$results/tagged"
 	while read -r package; do
 		case $package in
-		*/e2e | */faulttest) processes+=("$package") ;;
+		*/e2e | */jepsen/process) processes+=("$package") ;;
 		cairn/fsm/* | cairn/store | cairn/cluster/*) background+=("$package") ;;
-		*/phone | */costs | */properties | */traffic) background+=("$package") ;;
+		*/jepsen/simulated | */phone | */costs | */properties | */traffic) background+=("$package") ;;
 		*) others+=("$package") ;;
 		esac
 	done <"$results/tagged"

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 )
 
-// BaselineCommit is the commit of the baseline: the release whose program the upgrade tests start from, and the
-// benchmarks compare with. It is the last release, version 1.1.0. The tests ask the program for its feature level, so
-// that they can also start from an earlier release.
+// BaselineCommit is the commit of the baseline, which is the last release, version 1.1.0. The upgrade tests start from
+// the baseline's program, and the benchmarks compare with it. The tests ask the program for its feature level, so they
+// can also start from an earlier release.
 const BaselineCommit = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
 
 // BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute. It

@@ -2,7 +2,7 @@ package clustertest
 
 import "slices"
 
-// Mutant is a build with one deliberate bug that the fault tests must detect.
+// Mutant is a build with one deliberate bug that a test must detect.
 //
 // All mutants are compiled into one binary through a build overlay, so product code does not
 // refer to them. MutantVariable selects the active one at run time.
@@ -42,7 +42,7 @@ func On(mutant string) bool { return mutant == name }
 )
 
 // Mutants lists all mutants.
-var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutants, raceMutants, prizeMutants, []Mutant{
+var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutants, teamMutants, prizeMutants, []Mutant{
 	{
 		"one-copy", "an upload is acknowledged when one replica has stored it",
 		[]Change{

@@ -46,6 +46,7 @@ func Overlay(root, to string, changes []Change) (string, error) {
 		}
 	}
 
+	// Write each changed file, and the list that maps the originals to them.
 	replace := map[string]string{}
 	for path, text := range texts {
 		if strings.Contains(text, "mutant.On") {

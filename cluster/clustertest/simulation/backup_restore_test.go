@@ -21,20 +21,9 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
-	"cairn/cluster/internal/replica"
-	"cairn/cluster/restore"
 	"cairn/fsm"
-	"cairn/fsm/game"
-	"cairn/store"
 	format "cairn/store/backup"
 )
-
-func restoreArchive(t *testing.T, archive []byte, path string) (*restore.Result, error) {
-	return restore.Restore(t.Context(), restore.Source{Archive: bytes.NewReader(archive), Game: game.NewHunt},
-		restore.Target{
-			Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf},
-		})
-}
 
 func (s *sim) takeArchive() []byte {
 	s.t.Helper()

@@ -41,7 +41,7 @@ func TestClockJumpEndsNoHunt(t *testing.T) {
 }
 
 // ending creates a hunt that ends 40 minutes from now, with teams.
-func (w *faultWorld) ending(teams int) HuntRef {
+func (w *scenario) ending(teams int) HuntRef {
 	w.t.Helper()
 	ends := time.Now().Add(40 * time.Minute).UTC().Format(time.RFC3339)
 	info, _, err := w.live(0).CreateHunt(w.t.Context(), []byte(strings.Replace(simHunt, `"title":"H",`, `"title":"H","ends_at":"`+ends+`",`, 1)))
@@ -61,8 +61,8 @@ func (w *faultWorld) ending(teams int) HuntRef {
 }
 
 func wrongClock(t *testing.T, of uint32, lasts time.Duration) {
-	w := newFaultWorld(t, 3, 1, 1, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-	defer w.close()
+	w := newScenario(t, 3, 1, 1)
+	defer w.Close()
 	time.Sleep(20 * time.Second)
 	begin := time.Now()
 	h := w.ending(1)
@@ -97,8 +97,8 @@ func TestClockJumpDelaysNoRevocation(t *testing.T) {
 }
 
 func revokeBehind(t *testing.T, leader, own time.Duration) {
-	w := newFaultWorld(t, 3, 1, 1, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-	defer w.close()
+	w := newScenario(t, 3, 1, 1)
+	defer w.Close()
 	time.Sleep(20 * time.Second)
 	w.nodes[w.sim.leads(rpc.ControllerGroup)].skew.Store(int64(leader))
 	time.Sleep(30 * time.Second)
@@ -110,11 +110,11 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	cut, other := (lead+1)%3, (lead+2)%3
 	w.nodes[cut].skew.Store(int64(own))
 	time.Sleep(30 * time.Second)
-	tok, text, err := w.nodeAt(other).Auth().CreateToken(t.Context(), noAct, "admin", "", 0, 0)
+	tok, text, err := w.NodeAt(other).Auth().CreateToken(t.Context(), noAct, "admin", "", 0, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.nodeAt(cut).Auth().Authenticate(t.Context(), text); err != nil {
+	if _, err := w.NodeAt(cut).Auth().Authenticate(t.Context(), text); err != nil {
 		t.Fatal(err)
 	}
 	for i := range w.nodes {
@@ -122,12 +122,12 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 			w.net.refuse(w.nodes[cut].name, w.nodes[i].name, true)
 		}
 	}
-	if err := w.nodeAt(other).Auth().RevokeToken(t.Context(), noAct, tok.ID); err != nil {
+	if err := w.NodeAt(other).Auth().RevokeToken(t.Context(), noAct, tok.ID); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	if p, err := w.nodeAt(cut).Auth().Authenticate(ctx, text); err == nil {
+	if p, err := w.NodeAt(cut).Auth().Authenticate(ctx, text); err == nil {
 		t.Errorf("the token still authenticates as %s", p.Role)
 	}
 	w.net.repair()
@@ -145,7 +145,7 @@ func TestWrongClockLeads(t *testing.T) {
 
 // hourAhead sets a node's clock an hour ahead and waits until that is detected. It returns the
 // controller's leader, that node, and a third one.
-func (w *faultWorld) hourAhead() (lead, wrong, dies int) {
+func (w *scenario) hourAhead() (lead, wrong, dies int) {
 	n := len(w.nodes)
 	lead = w.sim.leads(rpc.ControllerGroup)
 	wrong, dies = (lead+1)%n, (lead+2)%n
@@ -156,8 +156,8 @@ func (w *faultWorld) hourAhead() (lead, wrong, dies int) {
 
 func wrongClockLeads(t *testing.T, nodes int) {
 	const teams = 16
-	w := newFaultWorld(t, nodes, 8, teams, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-	defer w.close()
+	w := newScenario(t, nodes, 8, teams)
+	defer w.Close()
 	time.Sleep(20 * time.Second)
 	h := w.ending(teams)
 	lead, wrong, dies := w.hourAhead()
@@ -173,7 +173,7 @@ func wrongClockLeads(t *testing.T, nodes int) {
 	if led > 0 || !w.nodes[wrong].node.Heartbeats.LastResponse().ClockOff() {
 		t.Fatalf("its clock is an hour ahead, and it leads %d partitions", led)
 	}
-	w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
+	w.kill(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
 	for n := range 90 {
 		if n >= 45 && led == 0 { // others may have won every election
 			for _, r := range w.nodes[wrong].node.Replicas.All() {
@@ -212,22 +212,22 @@ func TestWrongClockAfterRestart(t *testing.T) {
 
 func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 	const teams = 16
-	w := newFaultWorld(t, 3, 8, teams, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-	defer w.close()
+	w := newScenario(t, 3, 8, teams)
+	defer w.Close()
 	time.Sleep(20 * time.Second)
 	h := w.ending(teams)
 	w.nodes[wrong].skew.Store(int64(off))
-	w.die(rand.New(rand.NewPCG(1, 1)), []int{0, 1, 2}, false)
+	w.kill(rand.New(rand.NewPCG(1, 1)), []int{0, 1, 2}, false)
 	var started sync.WaitGroup
 	for i := range w.nodes {
-		started.Go(func() { w.revive(i) })
+		started.Go(func() { w.Revive(i) })
 	}
 	started.Wait()
 	begin, first := time.Now(), time.Duration(0)
 	for n := range 300 {
 		for i := range teams {
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-			sub, err := w.nodeAt(n%3).Submit(ctx, Submission{
+			sub, err := w.NodeAt(n%3).Submit(ctx, Submission{
 				Hunt: h, Team: team(i), Clue: "a", Answer: "no", Key: fmt.Sprint("k", n),
 			})
 			cancel()
@@ -260,9 +260,9 @@ func TestLeaderClockJumpsDuringStart(t *testing.T) {
 		for round := range 20 { // each start shifts a node's heartbeats at random
 			jump, lead := time.Duration(round%5)*2*step, s.controllerLeader()
 			starting := (lead + 1 + round%2) % 3
-			s.die(s.rng, []int{starting}, false)
-			s.revive(starting)
-			c := s.nodeAt(starting).Clock
+			s.Kill([]int{starting}, false)
+			s.Revive(starting)
+			c := s.NodeAt(starting).Clock
 			for elapsed := time.Duration(0); elapsed < 4*time.Second; elapsed += step {
 				switch elapsed - jump {
 				case 0:
@@ -287,12 +287,12 @@ func TestLeaderClockJumpsDuringStart(t *testing.T) {
 func TestClockCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const teams = 16
-		w := newFaultWorld(t, 3, 8, teams, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-		defer w.close()
+		w := newScenario(t, 3, 8, teams)
+		defer w.Close()
 		time.Sleep(20 * time.Second)
 		h := w.ending(teams)
 		lead, wrong, dies := w.hourAhead()
-		w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
+		w.kill(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
 		time.Sleep(30 * time.Second)
 		w.nodes[wrong].skew.Store(0)
 		time.Sleep(time.Minute)

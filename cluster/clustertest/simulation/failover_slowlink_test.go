@@ -93,7 +93,7 @@ func TestEvenlySlowLinks(t *testing.T) {
 				for i, from := range s.nodes {
 					for j, to := range s.nodes {
 						if zones[i] != zones[j] {
-							s.net.lag[[2]string{from.name, to.name}] = 60 * time.Millisecond
+							s.net.linkDelay[[2]string{from.name, to.name}] = 60 * time.Millisecond
 						}
 					}
 				}

@@ -4,55 +4,13 @@ package simulation
 
 import (
 	"bytes"
-	"context"
-	"fmt"
-	"io"
-	"math/rand/v2"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"cairn/cluster/backup"
 	"cairn/cluster/clustertest"
 )
-
-// backUp takes a backup through a node, and records its content in the history.
-func (w *faultWorld) backUp(i int) error {
-	return clustertest.RecordBackup(w.log, i, func(archive io.Writer) error {
-		return w.ask(w.t.Context(), i, func(ctx context.Context, n *Node) error {
-			_, err := n.Backups().Create(ctx, backup.Request{}, archive)
-			return err
-		})
-	})
-}
-
-// backup takes a backup, and in half of the cases crashes nodes while it runs.
-func (w *faultWorld) backup(rng *rand.Rand) string {
-	through := w.some(rng)
-	if len(through) == 0 {
-		return ""
-	}
-	var err error
-	var running sync.WaitGroup
-	running.Go(func() { err = w.backUp(through[0]) })
-	crashed := ""
-	if rng.IntN(2) == 0 {
-		time.Sleep(span(rng, 0, 2*time.Second))
-		crashed = w.crash(rng, false)
-	}
-	running.Wait()
-	return fmt.Sprintf("through node %d, crashed %q: %v", through[0], crashed, err)
-}
-
-// auditBackup requires that the healed cluster can be backed up.
-func (w *faultWorld) auditBackup() {
-	if up := w.running(); len(up) > 0 {
-		if err := w.backUp(up[0]); err != nil {
-			w.t.Errorf("a backup after the last fault: %v", err)
-		}
-	}
-}
 
 // TestBackupThroughDeposedLeader takes a backup on a node whose replica has lost the leadership, and
 // lacks a write that its successor acknowledged.
@@ -63,6 +21,7 @@ func TestBackupThroughDeposedLeader(t *testing.T) {
 		s.move(old)
 		s.mustSubmit(old, "wrong one", "c0-1")
 		time.Sleep(time.Second) // the followers catch up
+
 		s.net.hold(s.nodes[next].name, s.nodes[old].name, true)
 		s.net.hold(s.nodes[voter].name, s.nodes[old].name, true)
 		if g := s.group(next); !g.Campaign(g.Term(), s.group(old).Replica()) {
@@ -78,9 +37,10 @@ func TestBackupThroughDeposedLeader(t *testing.T) {
 		s.net.hold(s.nodes[voter].name, s.nodes[old].name, false)
 		time.AfterFunc(time.Second, s.net.repair)
 		var out bytes.Buffer
-		if _, err := s.nodeAt(old).Backups().Create(t.Context(), backup.Request{}, &out); err != nil {
+		if _, err := s.NodeAt(old).Backups().Create(t.Context(), backup.Request{}, &out); err != nil {
 			t.Fatal(err)
 		}
+
 		archive, err := clustertest.ReadArchive(out.Bytes())
 		if err != nil {
 			t.Fatal(err)

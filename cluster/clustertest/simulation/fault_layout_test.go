@@ -4,17 +4,15 @@ package simulation
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster"
-	"cairn/cluster/clustertest"
-	"cairn/cluster/internal/raftgroup"
-	"cairn/cluster/internal/rpc"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -32,20 +30,19 @@ type layoutScenario struct {
 
 func runLayoutScenario(t *testing.T, partitions, teams int, script func(t *testing.T, s *layoutScenario)) {
 	synctest.Test(t, func(t *testing.T) {
-		size := faultSize{
-			nodes: 3, partitions: partitions, reassign: cluster.DefaultReassignAfter,
-			play: clustertest.Workload{Clients: teams, PerTeam: 1, Rounds: 1, Layout: clustertest.Small},
+		s := &layoutScenario{scenario: newScenarioOf(t, Config{Nodes: 3, Partitions: partitions}, teams)}
+		defer s.Close()
+		for i := range teams {
+			s.teams = append(s.teams, team(i))
 		}
-		w := newFaultWorldOf(t, size, rand.New(rand.NewPCG(1, 1)))
-		defer w.close()
 		time.Sleep(20 * time.Second) // let placement converge
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 		defer cancel()
-		s := &layoutScenario{scenario: &scenario{faultWorld: w}, ctx: ctx, teams: size.play.InitialTeams()}
+		s.ctx = ctx
 		s.control = s.controllerLeader()
 		s.lead = (s.control + 1) % 3
 		s.late = (s.control + 2) % 3
-		s.moveAll(s.lead)
+		s.MoveLeaders(s.lead)
 		if !s.isSmall(s.control) {
 			t.Fatal("precondition failed: the hunt has spread")
 		}
@@ -53,17 +50,8 @@ func runLayoutScenario(t *testing.T, partitions, teams int, script func(t *testi
 	})
 }
 
-// moveAll transfers the leadership of all partitions to a node.
-func (s *layoutScenario) moveAll(to int) {
-	for _, row := range s.table() {
-		s.group = s.replicasOf(row.ID)
-		s.move(to)
-	}
-}
-
-func (s *layoutScenario) replicasOf(p fsm.PartitionID) func(int) *raftgroup.Group {
-	return func(i int) *raftgroup.Group { return s.nodeAt(i).Replicas.Group(rpc.GroupOf(p)) }
-}
+// isSmall reports whether the hunt is small in the catalog of node i.
+func (s *layoutScenario) isSmall(i int) bool { return s.NodeAt(i).Meta.State().Layout(s.hunt).Small }
 
 // holdCatalog keeps the controller's entries from the late node for two seconds.
 func (s *layoutScenario) holdCatalog() {
@@ -71,49 +59,53 @@ func (s *layoutScenario) holdCatalog() {
 	time.AfterFunc(2*time.Second, s.net.repair)
 }
 
-func (s *layoutScenario) home() fsm.Slot { return s.nodeAt(s.control).Meta.State().Layout(s.hunt).Home }
+func (s *layoutScenario) home() fsm.Slot { return s.NodeAt(s.control).Meta.State().Layout(s.hunt).Home }
 
-// registerAway registers a team through node i, whose hash is not in the home partition.
+// registerAway registers a team through node i. The team's hash is outside of the hunt's home partition.
 func (s *layoutScenario) registerAway(i int) {
 	s.t.Helper()
-	st := s.nodeAt(s.control).Meta.State()
-	team := clustertest.TeamID(len(s.teams))
-	for st.PartitionOf(fsm.SlotOf(s.hunt.ID, team)) == st.PartitionOf(s.home()) {
-		team += "x"
+	st := s.NodeAt(s.control).Meta.State()
+	id := team(len(s.teams))
+	for st.PartitionOf(fsm.SlotOf(s.hunt.ID, id)) == st.PartitionOf(s.home()) {
+		id += "x"
 	}
-	s.mustRegister(i, team)
+	s.mustRegister(i, id)
 }
 
-func (s *layoutScenario) mustRegister(i int, team fsm.TeamID) {
+func (s *layoutScenario) mustRegister(i int, id fsm.TeamID) {
 	s.t.Helper()
-	if _, err := s.Register(s.ctx, i, team); err != nil {
-		s.t.Fatalf("register %s through node %d: %v", team, i, err)
+	create := &game.CreateTeam{
+		Envelope: partition.Envelope{Hunt: s.hunt.ID, Incarnation: s.hunt.Incarnation, Team: id, Key: "create"},
+		Name:     "T",
 	}
-	s.teams = append(s.teams, team)
+	if _, _, err := s.NodeAt(i).CreateTeam(s.ctx, create); err != nil {
+		s.t.Fatalf("register %s through node %d: %v", id, i, err)
+	}
+	s.teams = append(s.teams, id)
 }
 
 // spread registers the team that must spread the hunt.
 func (s *layoutScenario) spread() {
 	s.t.Helper()
-	s.mustRegister(s.lead, clustertest.TeamID(len(s.teams)))
+	s.mustRegister(s.lead, team(len(s.teams)))
 	s.until("the hunt has spread", func() bool { return !s.isSmall(s.control) && !s.isSmall(s.lead) })
 }
 
 // installedLayout returns the hunt's layout on the leader of the first partition.
 func (s *layoutScenario) installedLayout() (layout fsm.Layout) {
-	s.nodeAt(s.lead).Replicas.Get(0).View(func(m *partition.Machine) { layout, _ = m.Layout(s.hunt) })
+	s.NodeAt(s.lead).Replicas.Get(0).View(func(m *partition.Machine) { layout, _ = m.Layout(s.hunt) })
 	return layout
 }
 
 // requireTeams checks that node i lists each team once, and can read it.
 func (s *layoutScenario) requireTeams(i int) {
 	s.t.Helper()
-	list, _, err := s.nodeAt(i).Teams(s.ctx, s.hunt, "", maxPage, Default)
+	list, _, err := s.NodeAt(i).Teams(s.ctx, s.hunt, "", maxPage, Default)
 	if err != nil || len(list) != len(s.teams) {
 		s.t.Fatalf("node %d lists %d of %d teams: %v", i, len(list), len(s.teams), err)
 	}
 	for _, team := range s.teams {
-		if _, err := s.Team(s.ctx, i, team); err != nil {
+		if _, err := s.readTeam(s.ctx, i, team); err != nil {
 			s.t.Fatalf("read %s through node %d: %v", team, i, err)
 		}
 	}
@@ -122,14 +114,14 @@ func (s *layoutScenario) requireTeams(i int) {
 // splitOffHome moves the home slot to a new partition.
 func (s *layoutScenario) splitOffHome() {
 	s.t.Helper()
-	row := s.table()[0]
+	row := s.Table()[0]
 	s.until("the split is accepted", func() bool { // it is not until the heartbeats show the new leader
-		return s.requestSplit(s.lead, row, s.home()) == nil
+		return s.RequestSplit(s.lead, row, s.home()) == nil
 	})
 }
 
 // requireDelivered waits until a stream has the last submission of its team.
-func (s *layoutScenario) requireDelivered(r *recorder, last clustertest.Result) {
+func (s *layoutScenario) requireDelivered(r *recorder, last *view.Submission) {
 	s.t.Helper()
 	time.Sleep(5 * time.Second)
 	r.update(func() {
@@ -174,17 +166,17 @@ func TestCreateBehindTheSpread(t *testing.T) {
 func TestReadBehindTheCreation(t *testing.T) {
 	runLayoutScenario(t, 2, 1, func(t *testing.T, s *layoutScenario) {
 		s.holdCatalog()
-		info, _, err := s.nodeAt(s.control).CreateHunt(s.ctx, []byte(`{"id": "later", "clues": []}`))
+		info, _, err := s.NodeAt(s.control).CreateHunt(s.ctx, []byte(`{"id": "later", "clues": []}`))
 		if err != nil {
 			t.Fatal(err)
 		}
 		s.hunt = info.Ref()
 		s.teams = nil
 		s.registerAway(s.lead)
-		if !s.nodeAt(s.late).Meta.State().Predates(s.hunt.Incarnation) {
+		if !s.NodeAt(s.late).Meta.State().Predates(s.hunt.Incarnation) {
 			t.Fatal("precondition failed: the catalog is not behind")
 		}
-		if _, err := s.Team(s.ctx, s.late, s.teams[0]); err != nil {
+		if _, err := s.readTeam(s.ctx, s.late, s.teams[0]); err != nil {
 			t.Error(err)
 		}
 	})
@@ -227,19 +219,14 @@ func TestLayoutOutlivesRestarts(t *testing.T) {
 
 func (s *layoutScenario) restartFromSnapshots() {
 	time.Sleep(time.Second) // the followers catch up
-	for _, row := range s.table() {
+	for _, row := range s.Table() {
 		for i := range s.nodes {
-			g := s.replicasOf(row.ID)(i)
-			applied := g.Applied()
-			s.until("a snapshot is taken", func() bool {
-				_ = g.Snapshot() // fails if there is nothing new
-				return g.LastSnapshot() != nil && g.LastSnapshot().Index >= applied
-			})
+			s.Snapshot(i, row.ID)
 		}
 	}
-	s.die(s.rng, s.running(), false)
+	s.Kill(s.Running(), false)
 	for i := range s.nodes {
-		if !s.start(i) {
+		if !s.Start(i) {
 			s.t.Fatalf("node %d did not start from its snapshots", i)
 		}
 	}
@@ -252,14 +239,19 @@ func (s *layoutScenario) restartFromSnapshots() {
 func TestBoardAgeAcrossNodes(t *testing.T) {
 	runLayoutScenario(t, 1, 1, func(t *testing.T, s *layoutScenario) {
 		listed := func(i int) int {
-			rows, err := s.DefaultBoard(s.ctx, i)
+			public, err := s.NodeAt(i).authorize(s.ctx, access.Request{Level: permission.Read, Hunt: s.hunt.ID})
 			if err != nil {
 				t.Fatal(err)
 			}
-			return len(rows)
+			page, err := public.game.Standings.Leaderboard(s.ctx, public.Session, BoardQuery{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return len(page.Rows)
 		}
+
 		listed(s.control)
-		s.mustSubmit(s.lead, "the right one", "k")
+		s.mustSubmit(s.lead, "yes", "k")
 		time.Sleep(800 * time.Millisecond)
 		if listed(s.late) != 0 {
 			t.Fatal("precondition failed: the aggregator did not reuse its result")
@@ -274,10 +266,10 @@ func TestBoardAgeAcrossNodes(t *testing.T) {
 // TestStreamGapOnFailover writes while a stream's node has no session, because it cannot reach the new leader.
 func TestStreamGapOnFailover(t *testing.T) {
 	runLayoutScenario(t, 1, 1, func(t *testing.T, s *layoutScenario) {
-		r := record(s.ctx, t, s.nodeAt(s.late), s.hunt, s.teams[0])
+		r := record(s.ctx, t, s.NodeAt(s.late), s.hunt, s.teams[0])
 		time.Sleep(time.Second)
 		s.net.hold(s.nodes[s.late].name, s.nodes[s.control].name, true)
-		s.moveAll(s.control)
+		s.MoveLeaders(s.control)
 		missed := s.mustSubmit(s.control, "wrong one", "k")
 		s.net.repair()
 		s.requireDelivered(r, missed)
@@ -287,12 +279,12 @@ func TestStreamGapOnFailover(t *testing.T) {
 // TestStreamGapOnMove writes to the child of a split before a stream's node has the new table.
 func TestStreamGapOnMove(t *testing.T) {
 	runLayoutScenario(t, 1, 1, func(t *testing.T, s *layoutScenario) {
-		r := record(s.ctx, t, s.nodeAt(s.late), s.hunt, s.teams[0])
+		r := record(s.ctx, t, s.NodeAt(s.late), s.hunt, s.teams[0])
 		time.Sleep(time.Second)
 		s.holdCatalog()
 		s.splitOffHome()
 		missed := s.mustSubmit(s.lead, "wrong one", "k")
-		if len(s.nodeAt(s.late).Meta.State().Partitions()) != 1 {
+		if len(s.NodeAt(s.late).Meta.State().Partitions()) != 1 {
 			t.Fatal("precondition failed: the table is not behind")
 		}
 		s.requireDelivered(r, missed)

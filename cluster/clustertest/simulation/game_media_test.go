@@ -283,15 +283,15 @@ func TestDownloadsShareOneTransfer(t *testing.T) {
 func TestPhotoSurvivesPowerCutOfAll(t *testing.T) {
 	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		photo := clustertest.Photo(s.rng, 100)
-		if err := s.Upload(t.Context(), 0, clustertest.TeamID(0), photo); err != nil {
+		if err := s.NodeAt(0).uploadPhoto(t.Context(), s.hunt.ID, team(0), photo); err != nil {
 			t.Fatal(err)
 		}
-		s.die(rand.New(rand.NewPCG(2, 2)), s.running(), true)
+		s.kill(rand.New(rand.NewPCG(2, 2)), s.Running(), true)
 		for i := range s.nodes {
-			s.revive(i)
+			s.Revive(i)
 		}
 		s.until("the photo can be read", func() bool {
-			content, err := s.Download(t.Context(), 1, "", clustertest.MediaID(photo))
+			content, err := s.NodeAt(1).download(t.Context(), s.hunt.ID, clustertest.MediaID(photo))
 			return err == nil && bytes.Equal(content, photo)
 		})
 	})

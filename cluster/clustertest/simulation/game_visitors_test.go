@@ -4,36 +4,16 @@ package simulation
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/standings"
-	"cairn/cluster/hunt/teams"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
 )
-
-// visit registers a visitor, who solves clue a. Repeating it has no effect.
-func (n *Node) visit(ctx context.Context, h HuntRef, number int) error {
-	session, err := n.authorize(ctx, access.Request{Level: permission.Register, Hunt: h.ID})
-	if err != nil {
-		return err
-	}
-	v, err := session.game.Teams.Register(ctx, session.Session, teams.Registration{
-		Key: fmt.Sprintf("%032d", number), Charge: func() (func(), error) { return func() {}, nil },
-	})
-	if err != nil {
-		return err
-	}
-	guess := Submission{Hunt: h, Team: v.ID, Generation: v.Generation, Key: "k", Clue: "a", Answer: "yes"}
-	return onlyErr(n.Submit(ctx, guess))
-}
 
 // wantVisitors checks that each visitor is counted once, and that few are kept.
 func (s *sim) wantVisitors(h HuntRef, visitors, mostKept int) {

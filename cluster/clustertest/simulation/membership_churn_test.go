@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/internal/raftgroup"
 	"cairn/fsm"
 )
 
@@ -48,33 +47,23 @@ func TestChurn(t *testing.T) {
 	})
 }
 
+// churn is one run of TestChurn.
 type churn struct {
-	*sim
+	*monitor
 	size churnSize
 	rng  *rand.Rand
 	hunt HuntRef
-	look time.Duration // interval of observe
+	did  map[string]int // how often each fault was injected
 
-	mu      sync.Mutex // guards the nodes' fields, which players and the observer read
-	notes   sync.Mutex // guards did
+	// monitor.mu guards the outcomes of the submissions.
 	acked   map[fsm.TeamID][]string
 	unknown map[fsm.TeamID]map[string]bool
-	leaders map[string]fsm.NodeID // by "group/term"
-	epochs  map[*Node][]uint64
-	tables  map[*Node]uint64
-	confs   map[string]raftgroup.Configuration // newest observed, by group
-	seen    map[fsm.NodeID]time.Time           // when each node was last seen running
-	// for the first voters of partitions that splits created: whether each has been seen
-	started map[fsm.Replica]bool
-	did     map[string]int
 }
 
 func newChurn(s *sim, rng *rand.Rand) *churn {
 	return &churn{
-		sim: s, rng: rng, look: 200 * time.Millisecond, did: map[string]int{},
+		monitor: newMonitor(s), rng: rng, did: map[string]int{},
 		acked: map[fsm.TeamID][]string{}, unknown: map[fsm.TeamID]map[string]bool{},
-		leaders: map[string]fsm.NodeID{}, epochs: map[*Node][]uint64{}, tables: map[*Node]uint64{},
-		confs: map[string]raftgroup.Configuration{}, seen: map[fsm.NodeID]time.Time{}, started: map[fsm.Replica]bool{},
 	}
 }
 
@@ -91,7 +80,7 @@ func (c *churn) run() {
 		seed := c.rng.Uint64()
 		all.Go(func() { c.player(ctx, team(i), seed) })
 	}
-	all.Go(func() { c.observe(ctx) })
+	all.Go(func() { c.CheckInvariants(ctx, 200*time.Millisecond) })
 	for end := time.Now().Add(c.size.span); time.Now().Before(end) && !c.t.Failed(); {
 		c.injectFault()
 		time.Sleep(time.Duration(1+c.rng.IntN(20)) * time.Second)
@@ -104,33 +93,15 @@ func (c *churn) run() {
 		total += len(keys)
 	}
 	c.t.Logf("%v of virtual time, %v, %d submissions acknowledged, %d nodes at the end",
-		c.size.span, c.did, total, len(c.running()))
+		c.size.span, c.did, total, len(c.Running()))
 	if total < int(c.size.span/time.Second) {
 		c.t.Errorf("only %d submissions were acknowledged, too few for a meaningful run", total)
 	}
 }
 
-// running returns the indexes of the running nodes.
-func (c *churn) running() (up []int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for i, sn := range c.nodes {
-		if sn.node != nil {
-			up = append(up, i)
-		}
-	}
-	return up
-}
-
-func (c *churn) nodeAt(i int) *Node {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.nodes[i].node
-}
-
 // injectFault applies one random fault or operation to one node.
 func (c *churn) injectFault() {
-	up := c.running()
+	up := c.Running()
 	down := []int{}
 	for i, sn := range c.nodes {
 		if sn.node == nil && !sn.left.Load() {
@@ -173,7 +144,7 @@ func (c *churn) injectFault() {
 		c.depart(up)
 	case kind == 9:
 		c.note("drain")
-		n := c.nodeAt(up[c.rng.IntN(len(up))])
+		n := c.NodeAt(up[c.rng.IntN(len(up))])
 		ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 		_ = n.Admin().Drain(ctx, noAct, n.ID(), true) // the controller may have no leader
 		time.Sleep(time.Duration(c.rng.IntN(20)) * time.Second)
@@ -183,25 +154,21 @@ func (c *churn) injectFault() {
 	c.stopLeftNodes()
 }
 
-func (c *churn) note(what string) {
-	c.notes.Lock()
-	defer c.notes.Unlock()
-	c.did[what]++
-}
+func (c *churn) note(what string) { c.did[what]++ }
 
 // depart decommissions a node other than the first, through which new nodes join.
 func (c *churn) depart(up []int) {
 	i := up[1+c.rng.IntN(len(up)-1)]
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 	defer cancel()
-	if n := c.nodeAt(i); n.Admin().Leave(ctx, noAct, n.ID()) == nil {
+	if n := c.NodeAt(i); n.Admin().Leave(ctx, noAct, n.ID()) == nil {
 		c.note("leave")
 	}
 }
 
 // stopLeftNodes stops the processes of nodes that have left.
 func (c *churn) stopLeftNodes() {
-	for _, i := range c.running() {
+	for _, i := range c.Running() {
 		if c.nodes[i].left.Load() {
 			c.note("left")
 			c.end(i, true)
@@ -242,12 +209,12 @@ func (c *churn) player(ctx context.Context, team fsm.TeamID, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for n := 0; ctx.Err() == nil; n++ {
 		key := fmt.Sprintf("k%d", n)
-		up := c.running()
+		up := c.Running()
 		if len(up) == 0 {
 			time.Sleep(time.Second)
 			continue
 		}
-		node := c.nodeAt(up[rng.IntN(len(up))])
+		node := c.NodeAt(up[rng.IntN(len(up))])
 		if node == nil {
 			continue
 		}
@@ -266,5 +233,58 @@ func (c *churn) player(ctx context.Context, team fsm.TeamID, seed uint64) {
 		}
 		c.mu.Unlock()
 		time.Sleep(time.Duration(500+rng.IntN(3000)) * time.Millisecond)
+	}
+}
+
+// heal ends all faults and waits until the cluster is healthy.
+func (c *churn) heal() {
+	for i, sn := range c.nodes {
+		c.net.isolate(sn.name, false)
+		if sn.node == nil && !sn.left.Load() {
+			c.until(sn.name+" comes back", func() bool { c.begin(i); return c.NodeAt(i) != nil })
+		}
+	}
+	defer func() {
+		if v := c.view(); v != nil && c.t.Failed() {
+			c.t.Logf("at the end: %+v", *v)
+		}
+	}()
+	c.until("the cluster is healthy", func() bool {
+		c.stopLeftNodes()
+		return c.IsHealthy()
+	})
+}
+
+// audit checks that each team's history has every acknowledged key exactly once, and otherwise
+// only keys with an unknown outcome.
+func (c *churn) audit() {
+	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Minute)
+	defer cancel()
+	for i := range c.size.teams {
+		count := map[string]int{}
+		for below := uint32(0); ; {
+			page, _, err := c.live(i).Submissions(ctx, c.hunt, team(i), below, 1000, Default)
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			for _, s := range page {
+				count[s.Key]++
+				below = s.Number
+			}
+			if below <= 1 {
+				break
+			}
+		}
+		for _, key := range c.acked[team(i)] {
+			if count[key] != 1 {
+				c.t.Errorf("%s: %s was acknowledged and is recorded %d times", team(i), key, count[key])
+			}
+			delete(count, key)
+		}
+		for key, n := range count {
+			if n != 1 || !c.unknown[team(i)][key] {
+				c.t.Errorf("%s: %s is recorded %d times but was not acknowledged", team(i), key, n)
+			}
+		}
 	}
 }

@@ -30,10 +30,7 @@ import (
 	"cairn/store/storetest/crashfs"
 )
 
-const (
-	simSecret     = "0123456789abcdef0123456789abcdef"
-	simAdminToken = "cairn_a_fedcba9876543210fedcba9876543210"
-)
+const simAdminToken = "cairn_a_fedcba9876543210fedcba9876543210"
 
 // fleet is a sim whose nodes have the same configuration and start in the background.
 type fleet struct {
@@ -207,7 +204,7 @@ func (f *fleet) converge(which ...int) {
 		})
 	})
 	f.until("the cluster is healthy", func() bool {
-		return newChurn(f.sim, nil).isHealthy() && hasThreeVoters(f.live(0))
+		return newChurn(f.sim, nil).IsHealthy() && hasThreeVoters(f.live(0))
 	})
 }
 
@@ -299,18 +296,18 @@ func runBootstrapSchedule(t *testing.T, rng *rand.Rand) {
 		return slices.DeleteFunc(slices.Clone(all), func(string) bool { return rand.N(2) == 0 })
 	}
 	calm := time.Now().Add(15 * time.Second)
-	f.net.rough(rng, span(rng, time.Millisecond, 100*time.Millisecond), calm)
+	f.net.addJitter(rng, Span(rng, time.Millisecond, 100*time.Millisecond), calm)
 	order := rng.Perm(len(f.nodes))
 	for _, i := range order {
-		f.nodes[i].disk.Lag(span(rng, time.Millisecond, 100*time.Millisecond), calm)
+		f.nodes[i].disk.Lag(Span(rng, time.Millisecond, 100*time.Millisecond), calm)
 		f.launch(i)
-		time.Sleep(span(rng, 0, time.Second))
+		time.Sleep(Span(rng, 0, time.Second))
 	}
 	for time.Now().Before(calm) {
-		time.Sleep(span(rng, 0, 3*time.Second))
+		time.Sleep(Span(rng, 0, 3*time.Second))
 		i := rng.IntN(len(f.nodes))
 		f.kill(rng, i)
-		time.Sleep(span(rng, 0, time.Second))
+		time.Sleep(Span(rng, 0, time.Second))
 		f.launch(i)
 	}
 	f.converge(order...)

@@ -153,7 +153,7 @@ func TestReplaceWithJoinToken(t *testing.T) {
 		s.crash(2)
 		s.nodes[2].name, s.nodes[2].called, s.nodes[2].data = "moved", "n2", filepath.Join(scratch(t), "data")
 		s.start(2)
-		s.until("the cluster is healthy", newChurn(s, nil).isHealthy)
+		s.until("the cluster is healthy", newMonitor(s).IsHealthy)
 		if m, _ := s.live(0).Meta.State().Member(former); m.State != controller.Left {
 			t.Errorf("the former member: %+v", m)
 		}
@@ -187,7 +187,7 @@ func TestOriginalStartsAfterItsCopy(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		wantCopyError(t, s.tryStart(2), "elsewhere")
 		time.Sleep(5 * time.Second) // the copy would fail the test if it stopped too
-		s.until("the cluster is healthy", newChurn(s, nil).isHealthy)
+		s.until("the cluster is healthy", newMonitor(s).IsHealthy)
 	})
 }
 
@@ -212,7 +212,7 @@ func TestCopiesMeetLater(t *testing.T) {
 				wantCopyError(t, <-fatal, first.name)
 				s.crash(order[1])
 				time.Sleep(10 * time.Second)
-				s.until("the cluster is healthy", newChurn(s, nil).isHealthy)
+				s.until("the cluster is healthy", newMonitor(s).IsHealthy)
 				if m, _ := s.live(0).Meta.State().Member(first.id); m.Address != first.name {
 					t.Errorf("the member's address is %q, want %q", m.Address, first.name)
 				}
@@ -228,7 +228,7 @@ func TestLateAnnouncementOfCopy(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSimOf(t, 3, 1)
 				defer s.close()
-				s.until("the cluster is healthy", newChurn(s, nil).isHealthy)
+				s.until("the cluster is healthy", newMonitor(s).IsHealthy)
 				sn := s.nodes[(s.controllerLeader()+offset)%3]
 				late := &controller.AddMember{Now: sn.node.Clock.Time(), Member: sn.node.Membership.Self()}
 				late.Member.Address = "elsewhere"

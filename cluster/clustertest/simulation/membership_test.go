@@ -19,17 +19,6 @@ import (
 	"cairn/fsm/controller"
 )
 
-// view returns a live node's view of the cluster, or nil if none is available.
-func (s *sim) view() *admin.View {
-	ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Second)
-	defer cancel()
-	v, err := s.live(0).Admin().View(ctx)
-	if err != nil {
-		return nil
-	}
-	return v
-}
-
 // member returns the view of node i.
 func (s *sim) member(i int) admin.NodeView {
 	if v := s.view(); v != nil {

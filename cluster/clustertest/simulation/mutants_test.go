@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,107 +18,116 @@ import (
 	"cairn/cluster/clustertest"
 )
 
-// trial is a test that should kill a mutant.
-type trial struct {
-	where string // a package in cluster/internal, or "" for this one
-	run   string // pattern for -test.run
-	kinds string // NEMESIS for TestFaultSeeds
+// mutantPackages are the packages whose tests kill mutants, relative to the root of the module.
+var mutantPackages = []string{
+	"cluster/clustertest/simulation",
+	"cluster/internal/raftgroup",
+	"cluster/internal/placement",
+	"httpapi/systemtest/jepsen/simulated",
 }
 
-// directed maps each mutant to the test that kills it. seeded maps some to the kinds of fault
-// under which random seeds can kill them.
+// trial is a run of a test that should kill a mutant.
+type trial struct {
+	test  string
+	kinds string        // NEMESIS, for TestFaultSeeds
+	limit time.Duration // TIME, for TestFaultSeeds
+}
+
 var (
-	directed = map[string]trial{
-		"no-fsync":          {"", "TestPowerCutOfAll", ""},
-		"fast-heartbeats":   {"raftgroup", "TestHeartbeatsDoNotLoseEntries", ""},
-		"disk-later":        {"raftgroup", "TestReplicatesDuringLocalWrite", ""},
-		"rash-removal":      {"raftgroup", "TestConfigurationCommitted", ""},
-		"one-copy":          {"", "TestUploadNeedsAMajority", ""},
-		"no-file-catch-up":  {"", "TestPhotosOutliveTheirReplicas", ""},
-		"unsynced-file":     {"", "TestPhotoSurvivesPowerCutOfAll", ""},
-		"dedup-off":         {"", "TestKeyOutlives", ""},
-		"stale-as-strong":   {"", "TestReadBehindEntryUnderWay", ""},
-		"no-catch-up":       {"", "TestNewcomerCatchesUpFirst", ""},
-		"early-ack":         {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
-		"answers-deposed":   {"", "TestIsolatedLeaderDoesNotAcknowledge", ""},
-		"apply-order":       {"", "TestPowerCutOfAll", ""},
-		"snapshot-forgets":  {"", "TestKeyOutlives", ""},
-		"verify-leader":     {"", "TestReadBehindEntryUnderWay", ""},
-		"read-under-way":    {"", "TestReadBehindEntryUnderWay", ""},
-		"name-again":        {"", "TestWipedReplica", ""},
-		"nominate-anyone":   {"raftgroup", "TestNonVoterDoesNotCampaign", ""},
-		"time-back":         {"", "TestSkewedLeaders", ""},
-		"first-offset":      {"", "TestLeaderClockJumpsDuringStart", ""},
-		"any-version":       {"", "TestLaggingCatalog", ""},
-		"new-key":           {"", "TestLostResponse", ""},
-		"hasty-change":      {"", "TestPausedEverywhere", ""},
-		"hasty-revocation":  {"", "TestRevokedEverywhere", ""},
-		"reset-forgets":     {"", "TestRepairsUnderFaults", ""},
-		"keeps-erased":      {"", "TestRepairsUnderFaults", ""},
-		"backup-no-barrier": {"", "TestBackupThroughDeposedLeader", ""},
-		"backup-no-files":   {"", "TestBackupThroughEveryNode", ""},
-		"restore-no-skip":   {"", "TestRestoreReusesNoNumber", ""},
-		"no-key-exchange":   {"", "TestMemberMissesRotations", ""},
-		"no-replacement":    {"", "TestReplaceEveryDisk", ""},
+	// directed maps each mutant to the test that kills it.
+	directed = map[string]string{
+		"no-fsync":          "TestPowerCutOfAll",
+		"fast-heartbeats":   "TestHeartbeatsDoNotLoseEntries",
+		"disk-later":        "TestReplicatesDuringLocalWrite",
+		"rash-removal":      "TestConfigurationCommitted",
+		"one-copy":          "TestUploadNeedsAMajority",
+		"no-file-catch-up":  "TestPhotosOutliveTheirReplicas",
+		"unsynced-file":     "TestPhotoSurvivesPowerCutOfAll",
+		"dedup-off":         "TestKeyOutlives",
+		"stale-as-strong":   "TestReadBehindEntryUnderWay",
+		"no-catch-up":       "TestNewcomerCatchesUpFirst",
+		"early-ack":         "TestIsolatedLeaderDoesNotAcknowledge",
+		"answers-deposed":   "TestIsolatedLeaderDoesNotAcknowledge",
+		"apply-order":       "TestPowerCutOfAll",
+		"snapshot-forgets":  "TestKeyOutlives",
+		"verify-leader":     "TestReadBehindEntryUnderWay",
+		"read-under-way":    "TestReadBehindEntryUnderWay",
+		"name-again":        "TestWipedReplica",
+		"nominate-anyone":   "TestNonVoterDoesNotCampaign",
+		"time-back":         "TestSkewedLeaders",
+		"first-offset":      "TestLeaderClockJumpsDuringStart",
+		"any-version":       "TestLaggingCatalog",
+		"new-key":           "TestLostResponse",
+		"hasty-change":      "TestPausedEverywhere",
+		"hasty-revocation":  "TestRevokedEverywhere",
+		"reset-forgets":     "TestRepairsUnderFaults",
+		"keeps-erased":      "TestRepairsUnderFaults",
+		"backup-no-barrier": "TestBackupThroughDeposedLeader",
+		"backup-no-files":   "TestBackupThroughEveryNode",
+		"restore-no-skip":   "TestRestoreReusesNoNumber",
+		"no-key-exchange":   "TestMemberMissesRotations",
+		"no-replacement":    "TestReplaceEveryDisk",
 
-		"split-keeps-slots":  {"", "TestRequestsBeforePublication", ""},
-		"split-forgets-keys": {"", "TestRequestsBeforePublication", ""},
-		"split-any-range":    {"", "TestRequestsBeforePublication", ""},
-		"split-broadcast":    {"", "TestRequestsBeforePublication", ""},
-		"split-discards":     {"", "TestSplitAwaitsAMajority", ""},
-		"split-unsaved":      {"", "TestSplitAwaitsAMajority", ""},
-		"split-starts-empty": {"", "TestSeedingAwaitsTheParent", ""},
-		"split-no-inherit":   {"", "TestRecoverFromReplicaThatMissedSplit", ""},
-		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
-		"split-moves-early":  {"", "TestLateVoterKeepsItsName", ""},
-		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
+		"split-keeps-slots":  "TestRequestsBeforePublication",
+		"split-forgets-keys": "TestRequestsBeforePublication",
+		"split-any-range":    "TestRequestsBeforePublication",
+		"split-broadcast":    "TestRequestsBeforePublication",
+		"split-discards":     "TestSplitAwaitsAMajority",
+		"split-unsaved":      "TestSplitAwaitsAMajority",
+		"split-starts-empty": "TestSeedingAwaitsTheParent",
+		"split-no-inherit":   "TestRecoverFromReplicaThatMissedSplit",
+		"split-moves-voters": "TestVotersStayDuringSplit",
+		"split-moves-early":  "TestLateVoterKeepsItsName",
+		"split-name-first":   "TestLateVoterKeepsItsName",
 
-		"load-ignores-room": {"placement", "TestSplitsByLoadOnlyIfTheyHelp", ""},
-		"load-parts-stay":   {"", "TestHotHuntsAreSeparated", ""},
+		"load-ignores-room": "TestSplitsByLoadOnlyIfTheyHelp",
+		"load-parts-stay":   "TestHotHuntsAreSeparated",
 
-		"spread-home-read":   {"", "TestListBehindTheSpread", ""},
-		"spread-home-write":  {"", "TestCreateBehindTheSpread", ""},
-		"split-by-hash":      {"", "TestSplitKeepsPinnedTeams", ""},
-		"split-leaves-small": {"", "TestSplitKeepsPinnedTeams", ""},
-		"snapshot-no-layout": {"", "TestLayoutOutlivesRestarts", ""},
-		"snapshot-no-pins":   {"", "TestLayoutOutlivesRestarts", ""},
-		"age-of-one-hop":     {"", "TestBoardAgeAcrossNodes", ""},
-		"no-gap-on-failover": {"", "TestStreamGapOnFailover", ""},
-		"no-gap-on-move":     {"", "TestStreamGapOnMove", ""},
+		"spread-home-read":   "TestListBehindTheSpread",
+		"spread-home-write":  "TestCreateBehindTheSpread",
+		"split-by-hash":      "TestSplitKeepsPinnedTeams",
+		"split-leaves-small": "TestSplitKeepsPinnedTeams",
+		"snapshot-no-layout": "TestLayoutOutlivesRestarts",
+		"snapshot-no-pins":   "TestLayoutOutlivesRestarts",
+		"age-of-one-hop":     "TestBoardAgeAcrossNodes",
+		"no-gap-on-failover": "TestStreamGapOnFailover",
+		"no-gap-on-move":     "TestStreamGapOnMove",
 
-		"unload-any-state":    {"", "TestGuessOvertakesUnloading", ""},
-		"unload-one-copy":     {"", "TestUnloadingNeedsEveryVoter", ""},
-		"unload-unreferenced": {"", "TestNewVoterNeedsStateFile", ""},
-		"unload-stays-pinned": {"", "TestDeletionOfUnloadedHunt", ""},
-		"unload-split-drops":  {"", "TestSplitMovesUnloadedHunt", ""},
-		"unload-never-due":    {"", "TestRetentionOfUnloadedHunt", ""},
-		"unload-backup-lacks": {"", "TestBackupOutlastedByCollection", ""},
+		"unload-any-state":    "TestGuessOvertakesUnloading",
+		"unload-one-copy":     "TestUnloadingNeedsEveryVoter",
+		"unload-unreferenced": "TestNewVoterNeedsStateFile",
+		"unload-stays-pinned": "TestDeletionOfUnloadedHunt",
+		"unload-split-drops":  "TestSplitMovesUnloadedHunt",
+		"unload-never-due":    "TestRetentionOfUnloadedHunt",
+		"unload-backup-lacks": "TestBackupOutlastedByCollection",
 
-		"shift-new-key": {"", "TestInterruptedShift", ""},
-		"shift-partial": {"", "TestInterruptedShift", ""},
+		"shift-new-key": "TestInterruptedShift",
+		"shift-partial": "TestInterruptedShift",
 
-		"prize-overrun":        {"", "TestPrizesRunOut", ""},
-		"prize-early-win":      {"", "TestPrizesRunOut", ""},
-		"prize-reset-forgets":  {"", "TestPrizesRunOut", ""},
-		"prize-stays-gone":     {"", "TestPrizesRunOut", ""},
-		"prize-no-fence":       {"", "TestPrizesRunOut", ""},
-		"prize-unjudged":       {"", "TestGalaWithoutFaults", ""},
-		"prize-no-turns":       {"", "TestGalaWithoutFaults", ""},
-		"prize-gift-overrun":   {"", "TestGalaWithoutFaults", ""},
-		"prize-ranks-move":     {"", "TestGalaWithoutFaults", ""},
-		"prize-ranks-early":    {"", "TestGalaWithoutFaults", ""},
-		"prize-no-sweep":       {"", "TestPrizeOwnerWithoutQuorum", ""},
-		"prize-timeout-misses": {"", "TestPrizeOwnerWithoutQuorum", ""},
-		"prize-not-suspended":  {"", "TestPrizesRestoredMidRace", ""},
-		"prize-no-reconcile":   {"", "TestPrizesRestoredMidRace", ""},
+		"prize-overrun":        "TestPrizesRunOut",
+		"prize-early-win":      "TestPrizesRunOut",
+		"prize-reset-forgets":  "TestPrizesRunOut",
+		"prize-stays-gone":     "TestPrizesRunOut",
+		"prize-no-fence":       "TestPrizesRunOut",
+		"prize-unjudged":       "TestStaffPrizesWithoutFaults",
+		"prize-no-turns":       "TestStaffPrizesWithoutFaults",
+		"prize-gift-overrun":   "TestStaffPrizesWithoutFaults",
+		"prize-ranks-move":     "TestStaffPrizesWithoutFaults",
+		"prize-ranks-early":    "TestStaffPrizesWithoutFaults",
+		"prize-no-sweep":       "TestPrizeLedgerWithoutQuorum",
+		"prize-timeout-misses": "TestPrizeLedgerWithoutQuorum",
+		"prize-not-suspended":  "TestPrizesRestoredMidRace",
+		"prize-no-reconcile":   "TestPrizesRestoredMidRace",
 
-		"state-stale-read":  {"", "TestPhoneReconnectsToLaggingNode", ""},
-		"state-old-catalog": {"", "TestPhoneReconnectsToLaggingNode", ""},
-		"state-no-timer":    {"", "TestPhonesFollowEachStep", ""},
-		"state-old-values":  {"", "TestPhoneRereadsOutdatedValues", ""},
-		"state-keeps-clues": {"", "TestPhonesFollowEachStep", ""},
-		"state-live-values": {"", "TestPhonesFollowEachStep", ""},
+		"state-stale-read":  "TestPhoneReconnectsToLaggingNode",
+		"state-old-catalog": "TestPhoneReconnectsToLaggingNode",
+		"state-no-timer":    "TestPhonesFollowEachStep",
+		"state-old-values":  "TestPhoneRereadsOutdatedValues",
+		"state-keeps-clues": "TestPhonesFollowEachStep",
+		"state-live-values": "TestPhonesFollowEachStep",
 	}
+
+	// seeded maps some mutants to the kinds of fault under which random seeds can kill them.
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition",
 		"early-ack":       "partition,crash",
@@ -136,7 +146,7 @@ var (
 )
 
 // TestMutants requires that every mutant is killed by its directed test. That needs a second build of the whole
-// module, so it runs only with MUTANT=every, as in "make test-release", or with the name of one mutant.
+// module, so it runs only with MUTANT=every, as in "make test-release", or with a list of names.
 //
 // With CAIRN_LONG=1 or TIME (per mutant), it also runs random seeds against the mutants in seeded. The seeds must kill
 // more than half of those mutants, which shows that the history checkers are effective.
@@ -149,50 +159,64 @@ func TestMutants(t *testing.T) {
 			t.Fatalf("the mutant %s has no directed test", m.Name)
 		}
 	}
-	chosen := os.Getenv("MUTANT")
-	if chosen == "" {
-		t.Skip("MUTANT=every (make test-release) runs this test")
+	chosen := chosenMutants(t)
+	b := buildMutants(t)
+
+	// A failure proves nothing unless the test passes without the mutant.
+	tests := map[string]bool{}
+	for _, m := range chosen {
+		tests[directed[m.Name]] = true
 	}
-	if _, known := directed[chosen]; !known && chosen != "every" {
-		t.Fatalf("MUTANT: there is no mutant %q", chosen)
+	for test := range tests {
+		if by, out := b.try(t, "", trial{test: test}); by != "" {
+			t.Fatalf("%s fails without a mutant: %s\n%s", test, by, out)
+		}
 	}
 
-	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives" +
-		"|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv" +
-		"|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
-		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
-		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
-		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
-		"|TestPhone|TestInterruptedShift|TestPrizesRunOut|TestPrizeOwner|TestPrizesRestored|TestGalaWithout" +
-		"|TestGuessOvertakes|TestUnloadingNeeds|TestNewVoterNeeds|TestRetentionOfUnloaded|TestBackupOutlasted" +
-		"|TestDeletionOfUnloaded|TestSplitMovesUnloaded"
-	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
-		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
-	}
 	var seedTime time.Duration
 	if os.Getenv("CAIRN_LONG") == "1" {
 		seedTime = 2 * time.Minute
 	}
 	if s := os.Getenv("TIME"); s != "" {
-		seedTime = duration(t, s)
+		var err error
+		if seedTime, err = time.ParseDuration(s); err != nil {
+			t.Fatalf("TIME: %v", err)
+		}
 	}
+
 	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
 	found := 0
-	for _, m := range clustertest.Mutants {
-		if chosen != "every" && chosen != m.Name {
-			continue
-		}
-		b.kill(t, m, directed[m.Name], 0)
+	for _, m := range chosen {
+		b.kill(t, m, trial{test: directed[m.Name]})
 		if kinds := seeded[m.Name]; kinds != "" && seedTime > 0 {
-			if b.kill(t, m, trial{run: "TestFaultSeeds", kinds: kinds}, seedTime) {
+			if b.kill(t, m, trial{test: "TestFaultSeeds", kinds: kinds, limit: seedTime}) {
 				found++
 			}
 		}
 	}
-	if chosen == "every" && seedTime > 0 && found <= len(seeded)/2 {
+	if len(chosen) == len(clustertest.Mutants) && seedTime > 0 && found <= len(seeded)/2 {
 		t.Errorf("random seeds found only %d of %d mutants", found, len(seeded))
 	}
+}
+
+// chosenMutants returns the mutants that MUTANT names, and skips the test if it names none.
+func chosenMutants(t *testing.T) (chosen []clustertest.Mutant) {
+	names := os.Getenv("MUTANT")
+	switch names {
+	case "":
+		t.Skip("MUTANT=every (make test-release) runs this test")
+	case "every":
+		return clustertest.Mutants
+	}
+
+	for name := range strings.SplitSeq(names, ",") {
+		i := slices.IndexFunc(clustertest.Mutants, func(m clustertest.Mutant) bool { return m.Name == name })
+		if i < 0 {
+			t.Fatalf("MUTANT: there is no mutant %q", name)
+		}
+		chosen = append(chosen, clustertest.Mutants[i])
+	}
+	return chosen
 }
 
 // maxTries is how often a directed test is run against a mutant. Scheduling and Raft's random
@@ -200,15 +224,16 @@ func TestMutants(t *testing.T) {
 const maxTries = 6
 
 // kill runs a trial against a mutant and prints a row of the table.
-func (b builtMutants) kill(t *testing.T, m clustertest.Mutant, tr trial, limit time.Duration) (caught bool) {
+func (b builtMutants) kill(t *testing.T, m clustertest.Mutant, tr trial) (caught bool) {
 	t.Helper()
 	begin := time.Now()
 	by, out, tries := "", "", 0
-	for by == "" && tries < maxTries && (tries == 0 || limit == 0) {
-		by, out = b.try(t, m.Name, tr, limit)
+	for by == "" && tries < maxTries && (tries == 0 || tr.limit == 0) {
+		by, out = b.try(t, m.Name, tr)
 		tries++
 	}
-	name := tr.run
+
+	name := tr.test
 	if tries > 1 {
 		name += fmt.Sprintf(", %d tries", tries)
 	}
@@ -217,75 +242,89 @@ func (b builtMutants) kill(t *testing.T, m clustertest.Mutant, tr trial, limit t
 	}
 	if caught = by != ""; !caught {
 		by = "SURVIVED"
-		if limit == 0 {
-			t.Errorf("%s (%s) survived %s in %d tries:\n%s", m.Name, m.Description, tr.run, tries, out)
+		if tr.limit == 0 {
+			t.Errorf("%s (%s) survived %s in %d tries:\n%s", m.Name, m.Description, tr.test, tries, out)
 		}
 	}
 	fmt.Printf("%-18s %-8s %-50s %.200s\n", m.Name, time.Since(begin).Round(100*time.Millisecond), name, by)
 	return caught
 }
 
-// builtMutants holds the test binaries that contain all mutants.
-type builtMutants struct{ dir string }
+// builtMutants holds the test binaries of the mutantPackages. Each binary contains all mutants, and an environment
+// variable selects the active mutant.
+type builtMutants struct {
+	root, dir string
+	packageOf map[string]string // by the name of a test
+}
 
 func buildMutants(t *testing.T) builtMutants {
 	t.Helper()
-	b := builtMutants{t.TempDir()}
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
+	b := builtMutants{root: root, dir: t.TempDir(), packageOf: map[string]string{}}
 	overlay, err := clustertest.Overlay(root, b.dir, clustertest.MutantChanges())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pkg := range []string{"", "raftgroup", "placement"} {
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=full", "-vet=off", "-ldflags=-w",
+
+	for _, pkg := range mutantPackages {
+		build := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags=full", "-vet=off", "-ldflags=-w",
 			"-overlay", overlay, "-o", b.program(pkg), ".")
-		cmd.Dir = directory(pkg)
-		if out, err := cmd.CombinedOutput(); err != nil {
+		build.Dir = filepath.Join(root, pkg)
+		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("build the mutants: %v\n%s", err, out)
+		}
+
+		tests, err := exec.CommandContext(t.Context(), b.program(pkg), "-test.list", "^Test").Output()
+		if err != nil {
+			t.Fatalf("list the tests of %s: %v", pkg, err)
+		}
+		for test := range strings.FieldsSeq(string(tests)) {
+			b.packageOf[test] = pkg
 		}
 	}
 	return b
 }
 
-// directory returns the directory of a trial's package.
-func directory(pkg string) string {
-	if pkg == "" {
-		return "."
-	}
-	return filepath.Join("../../internal", pkg)
+func (b builtMutants) program(pkg string) string {
+	return filepath.Join(b.dir, filepath.Base(pkg)+".test")
 }
-
-func (b builtMutants) program(pkg string) string { return filepath.Join(b.dir, "test-"+pkg) }
 
 // findingLine matches a test failure, and seedLine the seed printed before it.
 var (
-	findingLine = regexp.MustCompile(`^\s*(\w+_test\.go:\d+: .*|panic: .*)`)
+	findingLine = regexp.MustCompile(`^\s*(\w+\.go:\d+: .*|panic: .*)`)
 	seedLine    = regexp.MustCompile(`^CAIRN_SEED=\d+`)
 )
 
 // try runs a trial once and returns its first failure, or "" if it passed.
-func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Duration) (by, out string) {
+func (b builtMutants) try(t *testing.T, mutant string, tr trial) (by, out string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit+10*time.Minute) // allows for a loaded machine
+	pkg := b.packageOf[tr.test]
+	if pkg == "" {
+		t.Fatalf("no package has the test %s", tr.test)
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), tr.limit+10*time.Minute) // allows for a loaded machine
 	defer cancel()
-	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
-	cmd.Dir = directory(tr.where)
+	cmd := exec.CommandContext(ctx, b.program(pkg), "-test.run", "^"+tr.test+"$", "-test.failfast")
+	cmd.Dir = filepath.Join(b.root, pkg)
 	cmd.Env = append(os.Environ(), clustertest.MutantVariable+"="+mutant,
 		"CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "LAYOUT=",
-		"TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
+		"TMPDIR="+b.dir, "TIME="+tr.limit.String(), "NEMESIS="+tr.kinds)
 	raw, err := cmd.CombinedOutput()
 	if err == nil {
 		return "", string(raw)
 	}
+
 	seed := ""
 	for _, line := range strings.Split(string(bytes.ToValidUTF8(raw, nil)), "\n") {
 		if s := seedLine.FindString(line); s != "" {
 			seed = s + " "
 		}
-		// the scenario was not reached, which does not kill the mutant
+
+		// The test has not reached its scenario, so its failure does not kill the mutant.
 		if strings.Contains(line, "precondition failed") {
 			return "", string(raw)
 		}

@@ -28,8 +28,8 @@ func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
 			t.Fatal("vacuous test: the successor does not campaign")
 		}
 		time.Sleep(50 * time.Millisecond)
-		name := fsm.Replica{Node: s.nodeAt(free).ID(), Incarnation: 1000}
-		if _, err := s.nodeAt(free).Replicas.Create(0, name); err != nil {
+		name := fsm.Replica{Node: s.NodeAt(free).ID(), Incarnation: 1000}
+		if _, err := s.NodeAt(free).Replicas.Create(0, name); err != nil {
 			t.Fatal(err)
 		}
 		for _, change := range []func(fsm.Replica, uint64) error{next.AddNonvoter, next.AddVoter} {
@@ -42,7 +42,7 @@ func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
 			}
 		}
 		s.net.hold(s.nodes[others[0]].name, s.nodes[free].name, true) // so that it asks the old leader
-		body, err := s.nodeAt(free).Link.Call(t.Context(), s.nodeAt(lead).ID(), uint8(rpc.IDConfig),
+		body, err := s.NodeAt(free).Link.Call(t.Context(), s.NodeAt(lead).ID(), uint8(rpc.IDConfig),
 			rpc.GroupOf(0), nil)
 		if err == nil {
 			t.Errorf("%s is a voter, and the deposed leader returned %s", name, body)

@@ -16,19 +16,6 @@ import (
 	"cairn/fsm/controller"
 )
 
-func (s *sim) awaitReplicas(n int) {
-	s.t.Helper()
-	s.until(fmt.Sprint("the number of replicas is ", n), func() bool { return s.live(0).Meta.State().Replicas() == n })
-}
-
-func (s *sim) awaitTolerance(failures int) {
-	s.t.Helper()
-	s.until(fmt.Sprint("the failure tolerance is ", failures), func() bool {
-		v := s.view()
-		return v != nil && v.FailureTolerance() == failures
-	})
-}
-
 func (s *sim) awaitReplicasWarning(want bool) {
 	s.t.Helper()
 	s.until(fmt.Sprint("the warning about replicas is ", want), func() bool {

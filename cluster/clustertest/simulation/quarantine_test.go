@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"cairn/cluster"
-	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/live"
@@ -28,50 +27,6 @@ import (
 	"cairn/fsm/partition"
 	"cairn/fsm/partition/planted"
 )
-
-// plantedHooks runs the game with a bug.
-type plantedHooks struct {
-	engine.Hooks
-	bug *planted.Bug
-}
-
-func (h plantedHooks) NewHunt(state []byte) (partition.Hunt, error) {
-	return h.bug.In(h.Hooks.NewHunt)(state)
-}
-
-func plant(c *cluster.Config, bug *planted.Bug) {
-	attach := c.Attach
-	c.Attach = func(e engine.Engine) engine.Hooks {
-		attached := attach(e).(gameHooks)
-		attached.Hooks = plantedHooks{attached.Hooks, bug}
-		return attached
-	}
-}
-
-func (n *Node) hasQuarantine() bool { return len(n.Replicas.QuarantinedHunts()) > 0 }
-
-// plantPanics makes the rules of all hunts panic on some nodes. A node that has found no healthy replica to be rebuilt
-// from is then restarted, as with a corrected program.
-func (w *faultWorld) plantPanics(rng *rand.Rand) string {
-	victims := w.some(rng)
-	site := planted.CommandSites[rng.IntN(len(planted.CommandSites))]
-	for _, i := range victims {
-		w.nodes[i].bug.Set(site)
-	}
-	w.linger(rng, 500*time.Millisecond, 5*time.Second)
-	for _, i := range victims {
-		w.nodes[i].bug.Set(planted.Nowhere)
-	}
-
-	for _, i := range victims {
-		w.linger(rng, 0, 5*time.Second)
-		if l := w.alive(i); l != nil && l.node.hasQuarantine() {
-			w.die(rng, []int{i}, false)
-			w.revive(i)
-		}
-	}
-	return fmt.Sprintf("%s on nodes %v", site, victims)
-}
 
 const victimTeams = 6
 
@@ -233,7 +188,7 @@ func TestPanicOnSomeReplicas(t *testing.T) {
 				faulty := [][]int{{(leader + 1) % 3}, {leader}, {(leader + 1) % 3, (leader + 2) % 3}}[i]
 
 				// With this latency, entries are applied during each rebuild.
-				s.net.rough(rand.New(rand.NewPCG(1, 1)), 20*time.Millisecond, time.Now().Add(time.Hour))
+				s.net.addJitter(rand.New(rand.NewPCG(1, 1)), 20*time.Millisecond, time.Now().Add(time.Hour))
 				stop := make(chan struct{})
 				var playing sync.WaitGroup
 				defer playing.Wait()

@@ -41,7 +41,7 @@ func (s *sim) inherit(i int) (c admin.ControllerCopy, err error) {
 // again restarts the nodes that requested it.
 func (s *sim) again() {
 	for i, sn := range s.nodes {
-		if sn.node != nil && sn.anew.Swap(false) {
+		if sn.node != nil && sn.restartAsked.Swap(false) {
 			s.crash(i)
 			s.start(i)
 		}

@@ -89,7 +89,7 @@ func (s *sim) recoverFrom(survivor int) {
 	}
 	s.until("the survivor has contacted all nodes", func() bool {
 		for i := range s.nodes {
-			if i != survivor && !s.nodes[i].anew.Load() {
+			if i != survivor && !s.nodes[i].restartAsked.Load() {
 				return false
 			}
 		}
@@ -103,7 +103,7 @@ func (s *sim) discardAndCrash(survivor int) (highest uint64) {
 	s.t.Helper()
 	highest = s.nodes[survivor].node.Identity.Incarnation
 	for i := range survivor {
-		s.nodes[i].anew.Store(false)
+		s.nodes[i].restartAsked.Store(false)
 		s.crash(i)
 		s.start(i)
 		highest = max(highest, s.nodes[i].node.Identity.Incarnation)

@@ -13,9 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster"
 	"cairn/cluster/auth"
-	"cairn/cluster/clustertest"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -122,18 +120,18 @@ func TestLargePages(t *testing.T) {
 func TestStaleAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const teams, answers = 16, 20
-		w := newFaultWorld(t, 3, 8, teams, cluster.DefaultReassignAfter, rand.New(rand.NewPCG(1, 1)))
-		defer w.close()
+		w := newScenario(t, 3, 8, teams)
+		defer w.Close()
 		for i := range answers {
 			for n := 0; i == 5 && n < 3; n++ { // the restarted nodes begin from this snapshot
-				for _, r := range w.nodeAt(n).Replicas.All() {
+				for _, r := range w.NodeAt(n).Replicas.All() {
 					if err := r.Raft().Snapshot(); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
 			for n := range teams {
-				_, err := w.Submit(t.Context(), i%3, clustertest.TeamID(n), "free", "wrong", fmt.Sprint("k", i))
+				_, err := w.submit(i, w.hunt, team(n), "free", "wrong", fmt.Sprint("k", i))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -143,7 +141,7 @@ func TestStaleAfterRestart(t *testing.T) {
 		for try := range 6 {
 			time.Sleep(time.Minute)
 			last := time.Now()
-			w.die(rand.New(rand.NewPCG(1, 1)), []int{0, 1, 2}, false)
+			w.kill(rand.New(rand.NewPCG(1, 1)), []int{0, 1, 2}, false)
 			late := try % 3
 			for i := range w.nodes {
 				w.net.delay(w.nodes[i].name, w.nodes[late].name, 300*time.Millisecond)
@@ -151,7 +149,7 @@ func TestStaleAfterRestart(t *testing.T) {
 			}
 			var started sync.WaitGroup
 			for i := range w.nodes {
-				started.Go(func() { w.revive(i) })
+				started.Go(func() { w.Revive(i) })
 			}
 			started.Wait()
 			var reads sync.WaitGroup
@@ -161,7 +159,7 @@ func TestStaleAfterRestart(t *testing.T) {
 					reads.Go(func() {
 						ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 						defer cancel()
-						team, age, err := w.nodeAt(late).Team(ctx, w.hunt, clustertest.TeamID(n), Stale)
+						team, age, err := w.NodeAt(late).Team(ctx, w.hunt, team(n), Stale)
 						if err != nil {
 							return
 						}

@@ -25,9 +25,6 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// noAct is for changes whose audit records a test does not need.
-var noAct audit.Act
-
 // asAdmin opens an admin's session on this node.
 func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*gameSession, error) {
 	return n.authorize(ctx, access.Request{

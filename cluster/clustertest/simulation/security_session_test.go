@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/clustertest"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -19,11 +18,8 @@ import (
 // signIn returns the id of a new token, and a session of it.
 func (s *scenario) signIn(ctx context.Context, t *testing.T) (id, secret string) {
 	t.Helper()
-	id, _, err := s.CreateToken(ctx, 0, clustertest.HuntID)
-	if err != nil {
-		t.Fatal(err)
-	}
-	secret, err = s.nodes[0].node.Auth().CreateSession(ctx, id, [32]byte{})
+	id, _ = s.createToken(ctx)
+	secret, err := s.nodes[0].node.Auth().CreateSession(ctx, id, [32]byte{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +76,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		inviter := s.nodes[0].node.Auth()
-		_, secret, err := inviter.Invite(ctx, audit.Act{}, auth.RoleJudge, clustertest.HuntID, "Ada", time.Hour)
+		_, secret, err := inviter.Invite(ctx, audit.Act{}, auth.RoleJudge, s.hunt.ID, "Ada", time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

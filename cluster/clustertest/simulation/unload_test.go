@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,7 +19,6 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/admission"
 	"cairn/cluster/backup"
-	"cairn/cluster/clustertest"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -628,59 +626,4 @@ func TestUnloadedHuntMissesEdit(t *testing.T) {
 			return stub != nil && stub.Version > before.Version
 		})
 	})
-}
-
-// unloadNow unloads a hunt if this node leads its partition, even if it is in use. It calls meanwhile once the file
-// is stored.
-func (n *Node) unloadNow(ctx context.Context, h HuntRef, meanwhile func()) error {
-	for _, r := range n.Replicas.All() {
-		var (
-			due     fsm.Time
-			file    partition.Blob
-			content []byte
-		)
-		r.View(func(m *partition.Machine) {
-			if file, content = m.StateFile(h); content != nil {
-				due = n.Hooks.NextWork(m, h)
-			}
-		})
-		if content != nil && r.Leads() && due > n.Clock.Time() {
-			return n.Replicas.Files.StoreState(ctx, r, h, file, content, func() error {
-				meanwhile()
-				return onlyErr(r.Propose(ctx, partition.Unload(h, file, due)))
-			})
-		}
-	}
-	return nil
-}
-
-// unloadConstantly unloads all small hunts in the middle of their use, until ctx ends.
-func (w *faultWorld) unloadConstantly(ctx context.Context, rng *rand.Rand) {
-	for w.unloadAfter > 0 {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(span(rng, 50*time.Millisecond, time.Second)):
-		}
-		for i := range w.Nodes() {
-			short, cancel := context.WithTimeout(ctx, time.Second)
-			_ = w.ask(short, i, func(ctx context.Context, n *Node) error {
-				for _, entry := range n.Meta.State().Hunts() {
-					delay := func() { time.Sleep(span(rng, time.Microsecond, 20*time.Millisecond)) }
-					_ = n.unloadNow(ctx, HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}, delay)
-				}
-				return nil
-			})
-			cancel()
-		}
-	}
-}
-
-// TestUnloadingUnderFaults is TestRepairsUnderFaults with small hunts that are constantly unloaded.
-func TestUnloadingUnderFaults(t *testing.T) {
-	accepted := new(commandSet)
-	runRepairs(t, repairSeed(), clustertest.Small, accepted)
-	if _, loaded := accepted.names.Load("partition.Load"); !loaded && !t.Failed() {
-		t.Error("precondition failed: no hunt was loaded")
-	}
 }

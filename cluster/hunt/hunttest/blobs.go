@@ -55,12 +55,12 @@ func (s blobs) Open(ctx context.Context, _ fsm.HuntRef, b partition.Blob) (io.Re
 
 func (blobs) Scratch() (*os.File, error) { return os.CreateTemp("", "cairn-scratch-") }
 
-// Purge keeps the content, which other references may share.
+// Purge deletes no content, because another hunt may have a file with the same hash.
 func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) error {
 	return s.e.Begin(ctx, "PurgeBlobs")
 }
 
-// HuntBackup returns a hunt as a backup would have it. The result is valid until the next command.
+// HuntBackup returns a hunt as a backup would contain it. The result is valid until the next command.
 func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	b := &engine.HuntBackup{Controller: e.Metadata().State(), Cipher: e.Keyring().Cipher()}
 	b.Entry, _ = b.Controller.Hunt(id)

@@ -1,7 +1,14 @@
-// Package hunttest provides an in-memory engine for tests of the game service and
-// of its adapters. It runs the real controller and partition state machines, with
-// one partition, and applies commands synchronously. There are no logs, peers,
-// elections or timeouts; tests inject those effects through Engine's fields.
+// Package hunttest provides an in-memory engine for tests of the game service and of the REST API. The engine runs the
+// real state machines of the controller and of one partition, and applies each command at once. It has no logs, peers,
+// elections or timeouts. A test injects their effects through the fields of Engine. For example, this makes every
+// guess time out:
+//
+//	e.Fault = func(op string) error {
+//		if op == "Submit" {
+//			return fsm.Errorf(fsm.OutcomeUnknown, "timed out")
+//		}
+//		return nil
+//	}
 package hunttest
 
 import (
@@ -27,7 +34,7 @@ import (
 // Start is the time at which the default clock starts.
 var Start = fsm.TimeOf(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
 
-// staleness is what every stale read reports.
+// staleness is the age that every stale read reports, although its result is current.
 const staleness = engine.Staleness(120 * time.Millisecond)
 
 // Engine implements engine.Engine. Its exported fields may be set while no
@@ -45,13 +52,13 @@ type Engine struct {
 	Before func(ctx context.Context, cmd *game.Submit) error
 	// OnProposeAll observes each call of ProposeAll, and may block.
 	OnProposeAll func(cmds []*partition.Command)
-	// Intercept may return the result of a Propose, which then is not applied.
+	// Intercept sees each command of Propose first. If it returns a result, the command is not applied.
 	Intercept func(cmd *partition.Command) *partition.Result
 	// OnRead observes each successful Read and may replace its response.
 	OnRead func(c engine.Consistency, resp []byte) []byte
 	// Secret is the key of the keyring.
 	Secret string
-	// Level is the feature level for Metadata.CheckLevel, and for proposals. The default is the latest.
+	// Level is the feature level that Metadata.CheckLevel and proposals allow. The default is the latest level.
 	Level feature.Level
 
 	hooks      engine.Hooks
@@ -89,8 +96,8 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	return e
 }
 
-// NewBareEngine returns an engine for tests of one service. Its hooks prepare no command and
-// evaluate no query.
+// NewBareEngine returns an engine without a game service, for tests of a single service. It applies commands as they
+// are, so a test must install a hunt's rules and match guesses itself. It cannot evaluate queries.
 func NewBareEngine() *Engine {
 	return NewEngine(func(engine.Engine) engine.Hooks { return bareHooks{} })
 }
@@ -108,7 +115,7 @@ func (bareHooks) Prepare(
 // Go implements engine.Engine. This engine never stops.
 func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx) }
 
-// Finalize raises the level of the controller's state, which starts at 1, to the latest. It does not change Level.
+// Finalize raises the feature level of the controller's state from 1 to the latest level. It does not change Level.
 func (e *Engine) Finalize() {
 	member := controller.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest}
 	for _, cmd := range []controller.Command{
@@ -135,7 +142,7 @@ func (e *Engine) Calls(op string) int {
 	return e.calls[op]
 }
 
-// Begin counts an operation and applies Fault to it.
+// Begin counts an operation for Calls, and returns the error of Fault or of ctx.
 func (e *Engine) Begin(ctx context.Context, op string) error {
 	e.mu.Lock()
 	e.calls[op]++
@@ -148,7 +155,8 @@ func (e *Engine) Begin(ctx context.Context, op string) error {
 	return ctx.Err()
 }
 
-// Tick sets Now to Clock without a command, so the partition's log time falls behind.
+// Tick sets Now to Clock without a command. The time of the partition's last log entry then lies behind Now, as in a
+// hunt in which no team has played for a while.
 func (e *Engine) Tick() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -169,12 +177,13 @@ func (e *Engine) Now() fsm.Time {
 	return e.now
 }
 
-// Lag makes Metadata.State return an earlier state until the next ReadIndex or controller command.
+// Lag makes Metadata.State return an earlier state, as on a node whose catalog is behind. The engine catches up at the
+// next ReadIndex or controller command.
 func (e *Engine) Lag(st *controller.State) {
 	e.update(func() { e.lagging = st })
 }
 
-// state requires e.mu.
+// state returns the controller's state as this node sees it; see Lag. The caller holds e.mu.
 func (e *Engine) state() *controller.State { return cmp.Or(e.lagging, e.controller.State()) }
 
 func typeName(cmd any) string { return reflect.TypeOf(cmd).Elem().Name() }
@@ -186,7 +195,8 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 			return *res, errorOf(res)
 		}
 	}
-	// These are not commands of the game, so they cannot be decoded as such.
+
+	// These two commands belong to the partition, and game.Decode does not know them.
 	if cmd.Kind == partition.KindRemoveBlob || cmd.Kind == partition.KindExpireBlobs {
 		return e.lead(ctx, cmd)
 	}
@@ -230,7 +240,8 @@ func (e *Engine) Broadcast(ctx context.Context, cmd *partition.Command) error {
 	return err
 }
 
-// lead does what a partition's leader does with a command.
+// lead does what a partition's leader does with a command: it prepares the command, applies it, and repeats both if
+// the preparation was outdated.
 func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	moved := false
 	for {
@@ -284,7 +295,7 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 		s.add(e.partition.Changes())
 	}
 
-	// In a cluster, a small hunt that outgrows its partition is spread in the background. Here it happens at once.
+	// In a cluster, a small hunt that outgrows its home slot is spread in the background. Here it is spread at once.
 	for ref, layout := range e.partition.Layouts() {
 		if layout = layout.Final(); !layout.Small && e.controller.State().Layout(ref).Small {
 			_, _ = e.controller.Apply(controller.Encode(&controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
@@ -320,8 +331,9 @@ func (e *Engine) Read(
 	return resp, age, err
 }
 
-// Scatter implements engine.Engine. It always behaves as if the partition split before the first
-// query of each, and again before the second, so that every test detects a partial result.
+// Scatter implements engine.Engine. In a cluster, a split makes Scatter call each again for the new ranges, and each
+// must then discard what it has collected so far. This engine always behaves as if the partition had split twice, so
+// that every test detects a result that is partial or counted twice.
 func (e *Engine) Scatter(
 	ctx context.Context, _ fsm.HuntRef, c engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
 ) error {
@@ -329,7 +341,7 @@ func (e *Engine) Scatter(
 		return err
 	}
 
-	// The first attempt fails at its first query, the second at its second, and the third does not fail.
+	// The first call of each fails at its first query, the second call at its second query, and the third succeeds.
 	for splitAt := 0; ; splitAt++ {
 		queries := 0
 		err := each(fsm.Range{Last: fsm.Slots - 1}, func(query []byte) ([]byte, engine.Staleness, error) {

@@ -8,20 +8,20 @@ import (
 	"cairn/fsm/partition"
 )
 
-// subscriber implements engine.Subscription. Engine.mu guards it. It has a goroutine only while it has
-// something to report.
+// subscriber implements engine.Subscription. Engine.mu guards its fields. It runs a goroutine only while it has
+// something to report, so a test leaks no goroutine.
 type subscriber struct {
 	e      *Engine
 	only   partition.Tags
 	handle func(context.Context, engine.Changes) error
 
-	topics    map[engine.Topic]bool // true while a gap is due
+	topics    map[engine.Topic]bool // the value is true while a gap in the topic has yet to be reported
 	pending   []partition.Change
 	err       error
 	reporting bool
 }
 
-// Subscribe implements engine.Engine. Calls and Fault know its reads as "Feed".
+// Subscribe implements engine.Engine. Calls and Fault name the reads of a subscriber "Feed".
 func (e *Engine) Subscribe(
 	only partition.Tags, handle func(context.Context, engine.Changes) error,
 ) engine.Subscription {
@@ -45,6 +45,7 @@ func (s *subscriber) Await(ctx context.Context, _ engine.Topic) {
 	s.e.await(ctx, func() bool { return !s.reporting })
 }
 
+// add queues the changes that match the subscriber's topics and tags.
 func (s *subscriber) add(changes []partition.Change) {
 	for _, c := range changes {
 		_, hunt := s.topics[engine.Topic{Hunt: c.Hunt}]
@@ -66,7 +67,7 @@ func (s *subscriber) interrupt(err error) {
 	s.start()
 }
 
-// start runs the goroutine that reports, unless it is running.
+// start starts the goroutine that calls handle, unless that goroutine is running.
 func (s *subscriber) start() {
 	if s.reporting {
 		return
@@ -81,7 +82,8 @@ func (s *subscriber) start() {
 	}()
 }
 
-// next returns the next report, with gaps before changes. If there is none, the goroutine must end.
+// next returns the next report, with gaps before changes. If it returns false, nothing is left to report, and the
+// calling goroutine must end.
 func (s *subscriber) next() (c engine.Changes, ok bool) {
 	s.e.update(func() {
 		for t, gap := range s.topics {
@@ -111,8 +113,8 @@ func (s *subscriber) next() (c engine.Changes, ok bool) {
 	return c, ok
 }
 
-// Interrupt discards the changes that subscribers have not received, as a leader change does.
-// A non-nil err is reported to them first.
+// Interrupt discards the changes that subscribers have not received yet, and reports a gap instead, as a change of
+// leader does. If err is not nil, subscribers receive it first, and then a second gap.
 func (e *Engine) Interrupt(err error) {
 	e.update(func() {
 		for _, s := range e.subscribers {
@@ -133,7 +135,7 @@ func (e *Engine) update(f func()) {
 	e.notify()
 }
 
-// notify wakes the callers of await. It requires e.mu.
+// notify wakes the callers of await. The caller holds e.mu.
 func (e *Engine) notify() {
 	if e.changed != nil {
 		close(e.changed)
@@ -155,6 +157,7 @@ func (e *Engine) await(ctx context.Context, done func() bool) bool {
 		}
 		changed := e.changed
 		e.mu.Unlock()
+
 		select {
 		case <-changed:
 		case <-ctx.Done():

@@ -12,21 +12,21 @@ import (
 	standard "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// WebhookReceiver verifies each request with the reference library of Standard Webhooks, and keeps the
-// events that it confirms.
+// WebhookReceiver is an HTTP server that receives webhooks. It verifies each request with the reference library of
+// Standard Webhooks, and keeps each event that it has acknowledged.
 type WebhookReceiver struct {
 	URL string
 
 	mu       sync.Mutex
 	verifier *standard.Webhook
 	status   int
-	bodies   map[string]string // by id
-	order    []string          // the bodies, as first confirmed
+	bodies   map[string]string // by the event's id
+	order    []string          // the bodies, in the order of their first delivery
 	repeats  int
 }
 
-// StartWebhookReceiver returns a receiver on loopback, which stops with the test. It responds with 503 until it
-// has a secret.
+// StartWebhookReceiver returns a receiver on loopback, which stops with the test. It responds with 503 until
+// Accept is called.
 func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 	r := &WebhookReceiver{status: http.StatusServiceUnavailable, bodies: map[string]string{}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -45,6 +45,7 @@ func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 			t.Errorf("%v: %s", err, body)
 		}
 
+		// An event may be delivered more than once, but always with the same body.
 		id := req.Header.Get("Webhook-Id")
 		first, repeated := r.bodies[id]
 		if !repeated {
@@ -63,7 +64,7 @@ func StartWebhookReceiver(t *testing.T) *WebhookReceiver {
 	return r
 }
 
-// Accept makes the receiver confirm requests, which must be signed with the secret.
+// Accept makes the receiver acknowledge requests. A request that is not signed with the secret fails the test.
 func (r *WebhookReceiver) Accept(t *testing.T, secret string) {
 	verifier, err := standard.NewWebhook(secret)
 	if err != nil {
@@ -75,8 +76,8 @@ func (r *WebhookReceiver) Accept(t *testing.T, secret string) {
 	r.status = http.StatusOK
 }
 
-// Await returns the bodies of all distinct events once there are at least n, and the number of
-// requests that repeated one.
+// Await waits for at least n distinct events. It returns their bodies, and the number of requests that have repeated an
+// earlier event.
 func (r *WebhookReceiver) Await(t *testing.T, n int) (bodies []string, repeats int) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {

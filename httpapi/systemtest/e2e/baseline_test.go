@@ -30,7 +30,7 @@ type baselineRun struct {
 }
 
 // TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program.
-// The fault suite takes the same steps with NEMESIS=upgrade.
+// The Jepsen-style tests take the same steps with NEMESIS=upgrade.
 func TestBaseline(t *testing.T) {
 	if !longForm {
 		t.Skip("builds the baseline; runs in make test-upgrade")

@@ -18,7 +18,7 @@ type Guess struct {
 }
 
 // Guesses returns what a team may send to make progress at a clue: its arrival, and a guess for each answer. A code is
-// listed with the clue, and as a scan without one. d must be the stored document, which has the generated values.
+// listed twice: with the clue's id, and as a scan without it. d must be the stored document, with its generated values.
 func Guesses(d *document.Document, c *document.Clue, team fsm.TeamID) (list []Guess) {
 	at := func(lat float64) *input.Position { return &input.Position{Lat: lat, Lon: longitude, AccuracyM: 5} }
 	add := func(text, upload string, lat float64) {

@@ -1,9 +1,9 @@
 // Package randomhunt generates valid hunt documents that mix features, and the guesses that fit them.
 //
 // It reads the document's schema, so a new field appears in generated hunts without a change here. The schema does
-// not say which fields depend on or exclude each other. A hunt therefore grows from a minimal one, a field at a time,
-// and keeps each field that document.Parse accepts. Where the schema is not enough to find a useful value, the tables
-// in samples.go help. TestEveryFieldAppears names a field that needs an entry there.
+// not say which fields depend on or exclude each other. The generator therefore starts with a minimal hunt, adds one
+// field at a time, and keeps each field that document.Parse accepts. Where the schema is not enough to find a useful
+// value, the tables in samples.go help. TestEveryFieldAppears names any field that needs an entry there.
 package randomhunt
 
 import (
@@ -22,7 +22,7 @@ import (
 // Object is a JSON object, such as a hunt's document.
 type Object = map[string]any
 
-// Generator makes hunts. They depend only on its fields, and on the schema.
+// Generator makes hunts. A hunt depends only on the generator's fields and on the schema, so a seed repeats it.
 type Generator struct {
 	Rand *rand.Rand
 	// Start is when play begins. The times in a hunt lie in the 45 minutes that follow.
@@ -35,7 +35,7 @@ type Generator struct {
 	ids  int
 }
 
-// attempts is how many values a field gets before it is left out.
+// attempts is how many values are tried for a field before the field is left out.
 const attempts = 6
 
 // slot is a field of one object of the hunt. It may be absent.
@@ -52,7 +52,7 @@ func (g *Generator) Hunt(base Object) Object {
 	g.hunt = Object{"id": "walk", "languages": []any{"en", "de"}, "clues": []any{}}
 	maps.Copy(g.hunt, clone(base))
 
-	// What other fields refer to comes first.
+	// Other fields refer to stations and rounds, so those lists are filled first.
 	for _, name := range []string{"stations", "rounds"} {
 		for g.hunt[name] == nil {
 			g.hunt[name] = g.draw(huntSchema().field(name))
@@ -64,19 +64,19 @@ func (g *Generator) Hunt(base Object) Object {
 		}
 	}
 
-	// A field may be valid only beside another one that comes later, so each gets a second turn.
+	// A field may be valid only together with a field that is set later, so each failed field gets a second turn.
 	g.fill(g.fill(g.wanted(huntSchema(), g.hunt)))
 	return g.hunt
 }
 
 // Edit returns a valid variant of a hunt of this generator, in which a clue or one of the selected fields is added,
-// removed or replaced. It is the same hunt if no such edit was found.
+// removed or replaced. If no such edit was found, it returns the hunt unchanged.
 func (g *Generator) Edit(hunt Object, selected func(name string) bool) Object {
 	for range 100 {
 		g.hunt = clone(hunt)
 		clues := g.hunt["clues"].([]any)
 
-		// Most fields are absent, and the few that are present matter more.
+		// Most fields of the schema are absent from a hunt, so two of three edits choose among the present fields.
 		present := g.Rand.IntN(3) > 0
 		slots := slices.DeleteFunc(slotsOf(huntSchema(), g.hunt), func(s slot) bool {
 			isIdentity := s.key == "id" || s.name == "Hunt.clues"
@@ -127,10 +127,10 @@ func (g *Generator) addClue() {
 	}
 }
 
-// wanted returns the absent fields in a value that are to be set.
+// wanted returns the absent fields in a value that the generator will try to set.
 //
-// If every hunt had each field with the same small chance, most would have one of many features, and few would have
-// enough of two features for them to meet. So each hunt first selects its fields, and then uses those often.
+// If each field had the same small chance everywhere, most hunts would use many features once each. Two features would
+// then rarely meet on one clue. So each hunt first selects some fields, and then uses those fields often.
 func (g *Generator) wanted(f field, value any) []slot {
 	return slices.DeleteFunc(slotsOf(f, value), func(s slot) bool {
 		if _, decided := g.used[s.name]; !decided {
@@ -152,7 +152,7 @@ func (g *Generator) chance(name string) float64 {
 	return defaultChance
 }
 
-// fill sets fields in random order, and then those of their values. It returns the ones that it could not set.
+// fill sets fields in random order, and then the fields within their values. It returns the fields that failed.
 func (g *Generator) fill(slots []slot) (failed []slot) {
 	for len(slots) > 0 {
 		i := g.Rand.IntN(len(slots))
@@ -168,7 +168,7 @@ func (g *Generator) fill(slots []slot) (failed []slot) {
 	return failed
 }
 
-// set gives a field a value with which the hunt is valid, and reports whether it has found one.
+// set gives a field a value with which the hunt is valid, and reports whether it has found such a value.
 func (g *Generator) set(s slot) bool {
 	old, wasPresent := s.object[s.key]
 	tried := map[string]bool{}

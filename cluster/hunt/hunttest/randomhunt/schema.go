@@ -43,9 +43,9 @@ var definitions = sync.OnceValue(func() map[string]*schema {
 type field struct {
 	*schema
 	key string // in JSON, such as "cost"
-	// name is that of the enclosing object and the key, such as "Hint.cost". The tables are indexed by it.
+	// name joins the enclosing object's definition and the key, such as "Hint.cost". It indexes the tables of samples.
 	name string
-	// definition is the name of the schema, such as "Hint" or "Duration". One without a name has that of the field.
+	// definition is the name of the schema, such as "Hint" or "Duration". An unnamed schema has the field's name.
 	definition string
 }
 
@@ -179,8 +179,8 @@ func (g *Generator) drawList(f field) (list []any) {
 	return list
 }
 
-// drawReference returns an id of the hunt. A field such as "round" or "rounds" gets one of a round. Any other gets one
-// of a clue, or sometimes of anything.
+// drawReference returns an id that the hunt has. A field such as "round" or "rounds" gets the id of a round. Any other
+// field gets the id of a clue, or sometimes the id of any object.
 func (g *Generator) drawReference(key string) any {
 	byKind := map[string][]any{}
 	huntSchema().walk(g.hunt, func(f field, value any) {

@@ -1,0 +1,103 @@
+//go:build full
+
+package simulation
+
+import (
+	"bytes"
+	"context"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// manageOwner takes an owner from its first token to its deletion.
+func manageOwner(c *serialClient) {
+	o := newStaff(c, "accounts")
+	o.loseListing()
+
+	var token controller.Token
+	var secret string
+	o.must("generate a token", o.as, func(_ context.Context, s *gameSession) (err error) {
+		token, secret, err = s.node.Auth().Generate(auth.RoleCreator, "", 0, 0)
+		return err
+	})
+	token.Name = "Ada"
+	token.Owner = token.ID
+	o.propose(&controller.CreateToken{Now: token.Created, Token: token, NewOwner: true})
+	o.propose(&controller.SetDefaultQuota{Quota: controller.Quota{StateBytes: 8 << 20}})
+
+	// However often its creation is retried, the owner has one hunt.
+	who := &access.Principal{Role: access.RoleCreator, Owner: token.Owner, Token: token.ID}
+	var hunt fsm.HuntID
+	creates := access.Request{Who: who, Level: permission.Create}
+	o.must("create a hunt", creates, func(ctx context.Context, s *gameSession) error {
+		v, _, err := s.game.Hunts.Create(ctx, s.Session, []byte(`{"id":"owned","clues":[{"id":"a","answers":["a"]}]}`))
+		if err == nil {
+			hunt = v.ID
+		}
+		return err
+	})
+	file := bytes.Repeat([]byte("a file. "), 1<<20/8)
+	o.upload(access.Request{Who: who, Level: permission.Organize, Hunt: hunt}, file)
+	o.expectOwner(token.Owner, hunt, ownerModel{hunts: 1, fileMiB: 1, budgetMiB: 2})
+
+	o.propose(&controller.UpdateOwner{
+		Now: token.Created, ID: token.Owner, Suspended: controller.On, Quota: controller.Quota{StateBytes: 16 << 20},
+	})
+	o.must("await the suspension", o.as, func(ctx context.Context, s *gameSession) error {
+		return s.node.Auth().AwaitRevocation(ctx)
+	})
+	o.expectRole(secret, "")
+	o.expectOwner(token.Owner, hunt, ownerModel{hunts: 1, fileMiB: 1, budgetMiB: 4})
+
+	o.awaitAbandoned()
+	o.must("transfer", asAdmin(hunt), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Hunts.Transfer(ctx, s.Session, ""))
+	})
+	o.propose(&controller.DeleteOwner{ID: token.Owner})
+	o.expectOwner(token.Owner, hunt, ownerModel{deleted: true, budgetMiB: 4})
+}
+
+// ownerModel describes an owner, and the budget of its hunt.
+type ownerModel struct {
+	deleted            bool
+	hunts              int
+	fileMiB, budgetMiB int64
+}
+
+// expectOwner waits until the partitions' leaders have recorded the storage.
+func (o *staff) expectOwner(owner string, hunt fsm.HuntID, want ownerModel) {
+	o.expect("the owner", asAdmin(hunt), want, func(ctx context.Context, s *gameSession) (any, error) {
+		budget, err := s.game.Hunts.Budget(ctx, s.Session, Default) // this loads the hunt
+		if err != nil {
+			return nil, err
+		}
+
+		st := s.node.Meta.State()
+		_, exists := st.Owner(owner)
+		use := st.OwnerUse(owner)
+		got := ownerModel{!exists, use.Hunts, use.FileBytes >> 20, budget.Bytes >> 20}
+		if got.fileMiB < want.fileMiB || got.budgetMiB < want.budgetMiB {
+			return nil, errNotYet
+		}
+		return got, nil
+	})
+}
+
+// loseListing stores the hunt's document again without a listing, as an older release would. It must get one back.
+func (o *staff) loseListing() {
+	o.must("store the document", o.as, func(ctx context.Context, s *gameSession) error {
+		cmd := &controller.PutHunt{Now: s.Hunt().Created, Hunt: o.as.Hunt, IfVersion: 1, Hash: s.Hunt().Hash}
+		return onlyErr(s.node.Meta.Propose(ctx, cmd))
+	})
+	o.expect("the version with a listing", o.as, 2, func(_ context.Context, s *gameSession) (any, error) {
+		h, _ := s.node.Meta.State().Hunt(o.as.Hunt)
+		if !h.Listing.Known() {
+			return nil, errNotYet
+		}
+		return h.Version, nil
+	})
+}
