@@ -156,7 +156,7 @@ func decodeFields(data []byte, v any) error {
 	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
 	d.dec.UseNumber()
 	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
-		return &problem.InvalidError{Fields: d.fieldErrs}
+		return problem.InvalidFields(d.fieldErrs...)
 	} else if err != nil {
 		return problem.Invalid("", "%s", syntaxDetail(err, d.dec.InputOffset()))
 	}
@@ -165,7 +165,7 @@ func decodeFields(data []byte, v any) error {
 		return problem.Invalid("", "there is something after the JSON object")
 	}
 	if len(d.fieldErrs) > 0 {
-		return &problem.InvalidError{Fields: d.fieldErrs}
+		return problem.InvalidFields(d.fieldErrs...)
 	}
 	return nil
 }

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -75,7 +77,7 @@ func TestAllFieldErrorsAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []rest.FieldError{
-		{Path: "id", Detail: "must be a string, not number"},
+		show.NewFieldError("id", message.New("must be %s, not %s", "a string", "number")),
 		{Path: "colour", Detail: "is not a field of this request"},
 		{Path: "name", Detail: "is missing"},
 	}

@@ -15,21 +15,28 @@ import (
 )
 
 // InvalidError lists the invalid fields of a request.
-type InvalidError struct{ Fields []rest.FieldError }
-
-func (e *InvalidError) Error() string { return e.Message().Text }
-
-// Message implements message.Carrier.
-func (e *InvalidError) Message() message.Message {
-	return message.Join("%s; %s", show.List(e.Fields, (*rest.FieldError).Message))
+type InvalidError struct {
+	Fields []rest.FieldError
+	// Summary has the kind Invalid, and joins the messages of all fields. It is built once, because every errors.As
+	// unwraps the error again.
+	Summary *fsm.Error
 }
 
-// Unwrap makes the error's kind Invalid.
-func (e *InvalidError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
+func (e *InvalidError) Error() string { return e.Summary.Msg }
+func (e *InvalidError) Unwrap() error { return e.Summary }
+
+// Message implements message.Carrier.
+func (e *InvalidError) Message() message.Message { return e.Summary.Message() }
+
+// InvalidFields returns the *InvalidError for a list of fields.
+func InvalidFields(fields ...rest.FieldError) error {
+	joined := message.Join("%s; %s", show.List(fields, (*rest.FieldError).Message))
+	return &InvalidError{Fields: fields, Summary: fsm.Errorf(fsm.Invalid, "%v", joined)}
+}
 
 // Invalid returns the error for one invalid field, whose detail is that of message.New.
 func Invalid(path, format string, args ...any) error {
-	return &InvalidError{[]rest.FieldError{show.NewFieldError(path, message.New(format, args...))}}
+	return InvalidFields(show.NewFieldError(path, message.New(format, args...)))
 }
 
 // Of is show.ProblemOf, with the invalid fields of an InvalidError or a document.
