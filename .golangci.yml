@@ -91,6 +91,14 @@ linters:
             - {pkg: cairn/, desc: the game imports the engine only through its interface}
             - {pkg: golang.org/x/sync/errgroup, desc: "a panic in its goroutines stops the node: use engine.Group"}
 
+        # The controller's table describes the cluster, and would be the same for another game. See also forbidigo.
+        table:
+          list-mode: lax
+          files: ["${base-path}/fsm/controller/table/**"]
+          allow: [cairn/fsm$, cairn/fsm/feature, cairn/fsm/controller/internal]
+          deny:
+            - {pkg: cairn/, desc: the table knows no word of the game}
+
         # Every replica must compute the same state from the same log, also with another release of Go.
         pure:
           list-mode: lax
@@ -114,6 +122,11 @@ linters:
       forbid:
         - pattern: ^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTicker|NewTimer)$
           msg: a state machine has no clock; pass the time as a field of the command
+        - pattern: (?i)hunt|team|clue|prize|guess|player|organizer|judge|owner|token|session|notice
+          pkg: ^cairn/fsm/controller/table$
+          msg: the table knows no word of the game, so it cannot declare this name
+        - pattern: ^fsm\.(Hunt|Team|Incarnation|Layout|Pause|Rewind|Move$)
+          msg: the table knows no word of the game, so it cannot use this name
 
     godox:
       keywords: [TODO, FIXME, XXX] # do it, or say in README.md what is not done
@@ -136,7 +149,8 @@ linters:
   exclusions:
     rules:
       # Only the state machines are forbidden to read the clock.
-      - {linters: [forbidigo], path-except: ^fsm/}
+      - {linters: [forbidigo], text: has no clock, path-except: ^fsm/}
+      - {linters: [forbidigo], text: knows no word of the game, path-except: ^fsm/controller/table/}
       - {linters: [forbidigo], path: _test\.go$}
       # Splitting a message or a URL would hide it from a search, and a raw string or a struct tag cannot be split.
       - {linters: [lll], source: '^\s*((\w+:\s+)?"([^"\\]|\\.)*"[,)}+ ]*|//\s*\S+)$'}

@@ -47,7 +47,7 @@ func (n Node) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 		Phase:       st.Keys.Phase.String(),
 		Created:     latest.Created,
 		Fingerprint: st.Fingerprint,
-		TeamTokens:  latest.TeamTokens,
+		TeamTokens:  latest.NewSigningKey,
 		Exposed:     []rest.ExposedNode{},
 	}
 

@@ -55,7 +55,7 @@ func TestSalvage(t *testing.T) {
 				d = open(t, path, o)
 				l, err = d.Logs()
 				must(t, err)
-				if test.snapshot { // the log's owner detects this, not the log
+				if test.snapshot { // the log's user detects this, not the log
 					must(t, l.Quarantine(1))
 				}
 				if _, err := l.Open(1, "node.1"); !errors.Is(err, ErrCorrupt) {

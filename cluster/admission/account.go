@@ -61,7 +61,7 @@ func (c *Context) Value(key any) any {
 }
 
 // WithoutAccount returns the context for work that many callers share, and that has a limit of its own. The
-// caller that happens to start it does not pay for the others.
+// caller that happens to start it does not pay for the other callers.
 func WithoutAccount(ctx context.Context) context.Context {
 	if a := accountOf(ctx); a != nil {
 		ctx = context.WithValue(ctx, starterKey{}, a)
@@ -95,7 +95,7 @@ func SpendEvenIfShared(ctx context.Context, work Work) {
 }
 
 // Pay is Spend for a large amount of work that is known in advance. A caller's concurrent requests may have used
-// up its credit since this one was admitted. Pay then returns RateLimited, and the work must not be done.
+// up its credit since this request was admitted. Pay then returns RateLimited, and the work must not be done.
 func Pay(ctx context.Context, work Work) error {
 	if work > RequestWork {
 		if debt := Debt(ctx); debt > 0 {
@@ -164,7 +164,7 @@ func Hold(ctx context.Context, bytes int) error {
 }
 
 // Reserve must be called before something large is built for the caller. The reservation replaces the
-// previous one, and lasts until the response is written. The error is Overloaded.
+// previous reservation, and lasts until the response is written. The error is Overloaded.
 func Reserve(ctx context.Context, bytes int) error {
 	if a := accountOf(ctx); a != nil {
 		return a.Reserve(bytes)
@@ -287,8 +287,8 @@ func (r *Reservation) Bind(pool *Pool, holder Holder, displace func()) {
 	r.claim.Displace = displace
 }
 
-// Set replaces the lease with one of that many units, or with none. The error is Overloaded, and nothing is
-// then held.
+// Set replaces the lease with a lease of that many units, or releases it if units is 0. The error is Overloaded, and
+// nothing is then held.
 func (r *Reservation) Set(units int) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -308,7 +308,7 @@ func (r *Reservation) Set(units int) (err error) {
 	return err
 }
 
-// Close releases the lease for good, so that work which outlasts its request cannot leave one behind.
+// Close releases the lease for good, so that work which outlasts its request cannot leave a lease behind.
 func (r *Reservation) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -17,7 +17,7 @@ const minTurns = 8
 // debt. This is the virtual scheduling form of the generic cell rate algorithm (ITU-T I.371).
 type Quota struct {
 	limiter *RateLimiter
-	// group is the quota that the principal shares with others, or nil; see NewGroupLimiter.
+	// group is the quota that the principal shares with other principals, or nil; see NewGroupLimiter.
 	group *Quota
 
 	mu     sync.Mutex
@@ -71,7 +71,8 @@ func (q *Quota) AwaitTurn(ctx context.Context) bool {
 	turns := q.turns
 	q.mu.Unlock()
 
-	// A request whose body has used up its time must fail as too slow, and not at random as one of too many.
+	// A slow body may already have used up the request's time. If a turn is free, that request must fail as too slow.
+	// A select with both cases would choose at random, and sometimes report too many requests.
 	select {
 	case turns <- struct{}{}:
 		return true

@@ -115,7 +115,7 @@ func (s *Service) acceptAsAccount(ctx context.Context, in SignIn) (fsm.HuntID, e
 		Account:    in.Account,
 		Name:       in.Name,
 	}
-	t, rejection := cmd.Find(state)
+	t, rejection := cmd.Find(state.Catalog)
 	if rejection != nil {
 		return "", rejection
 	}

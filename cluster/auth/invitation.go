@@ -70,7 +70,7 @@ func (s *Service) AcceptInvitation(
 	}
 
 	// Anyone can call this, so the invitation is checked locally first. An invalid one must not cost a log entry.
-	t, rejection := cmd.Find(state)
+	t, rejection := cmd.Find(state.Catalog)
 	switch {
 	case rejection != nil:
 		return t, "", rejection

@@ -41,7 +41,7 @@ func (d Directory) Check(context.Context) error {
 // URL implements Destination.
 func (d Directory) URL() string { return string(d) }
 
-// Upload implements Destination. Only its owner can read the file.
+// Upload implements Destination. Other users of the machine cannot read the file.
 func (d Directory) Upload(_ context.Context, name string, content io.Reader) error {
 	d.removePartials()
 	f, err := os.CreateTemp(string(d), partialPrefix)

@@ -334,8 +334,8 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 	{
 		"restore-no-skip", "a restored cluster reuses the numbers that the old one issued after the backup",
 		[]Change{{
-			"fsm/controller/origin.go", "	if res := t.apply(&Audited{c.Act, &Resume{",
-			"	if mutant.On(\"restore-no-skip\") {\n		c.Skip = 1\n	}\n	if res := t.apply(&Audited{c.Act, &Resume{",
+			"fsm/controller/backup.go", "	resume := &table.Resume{",
+			"	if mutant.On(\"restore-no-skip\") {\n		c.Skip = 1\n	}\n	resume := &table.Resume{",
 		}},
 	},
 	{

@@ -3,7 +3,6 @@ package controller
 import (
 	"bytes"
 	"crypto/sha256"
-	"fmt"
 	"testing"
 
 	"cairn/fsm"
@@ -34,7 +33,7 @@ func TestSignIn(t *testing.T) {
 	} {
 		res := apply(t, m, signInAs("ada", step.role, step.session))
 		k, _ := m.State().Token(id)
-		sessions := len(m.State().otherSessions(id, [32]byte{}))
+		sessions := len(sessionsOf(m.State())[id])
 		if res.Err != nil || res.Changed != step.changed || k.Role != step.role || sessions != step.sessions {
 			t.Errorf("%v: %s, role %s, %d sessions", step, describe(res), k.Role, sessions)
 		}
@@ -49,16 +48,4 @@ func TestSignIn(t *testing.T) {
 		}
 	}
 	wantKind(t, apply(t, m, &RevokeToken{ID: "last"}), fsm.Conflict)
-}
-
-func TestAccountsAreBounded(t *testing.T) {
-	var full tx
-	for i := range MaxAccounts {
-		account := fmt.Sprint(i)
-		full.putToken(&Token{ID: AccountToken(account), Account: account})
-	}
-	wantKind(t, signInAs("new", "organizer", "a").apply(&full), fsm.TooLarge)
-	if res := signInAs("0", "organizer", "b").apply(&full); res.Err != nil {
-		t.Errorf("an existing account: %v", res.Err)
-	}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"cairn/fsm/audit"
-	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/internal/command"
 )
 
 // Audited applies a command, and records Act in the audit log if the command changed the state.
@@ -15,6 +15,9 @@ type Audited struct {
 	Act     audit.Act
 	Command Command // may be nil; not another Audited
 }
+
+// Kind describes an Audited without a command. A retry is safe, because an act is recorded once.
+func (*Audited) Kind() command.Kind { return command.Kind{RetrySafe: true} }
 
 // Unwrap returns the command inside c if c is an Audited that has one, and otherwise c.
 func Unwrap(c Command) Command {
@@ -27,24 +30,9 @@ func Unwrap(c Command) Command {
 // Audit returns a page of the audit log of s.
 func Audit(s *State, q *audit.Query) audit.Page { return s.audit.List(q) }
 
-// AuditOwner returns the Owner of an act: that of the actor's token, or else that of the hunt. An admin's act has no
-// owner, so that an owner cannot displace its record.
-func (s *State) AuditOwner(act *audit.Act) string {
-	if s.meta.Level < AccountLevel || act.Actor.Role == "admin" {
-		return ""
-	}
-	if k := sorted.Get(s.tokens, act.Actor.Token); k != nil {
-		return k.Owner
-	}
-	if h := sorted.Get(s.hunts, act.Hunt.ID); h != nil {
-		return h.Owner
-	}
-	return ""
-}
-
 func (a *Audited) apply(t *tx) (res Result) {
 	// The command may delete the act's token or hunt, or create it.
-	ownerBefore := t.AuditOwner(&a.Act)
+	ownerBefore := t.catalog.AuditOwner(&a.Act)
 	if a.Command != nil {
 		res = t.apply(a.Command)
 		if res.Err != nil || !res.Changed {
@@ -57,15 +45,15 @@ func (a *Audited) apply(t *tx) (res Result) {
 		return res
 	}
 
-	if h := sorted.Get(t.hunts, act.Hunt.ID); h != nil && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
+	if h, exists := t.catalog.Hunt(act.Hunt.ID); exists && (res.Hunt != nil || act.Hunt.Incarnation == 0) {
 		act.Hunt.Incarnation = h.Incarnation
 	}
 
-	act.Owner = cmp.Or(act.Owner, ownerBefore, t.AuditOwner(&act))
+	act.Owner = cmp.Or(act.Owner, ownerBefore, t.catalog.AuditOwner(&act))
 
 	// Add writes in place, and the published State shares the log.
 	t.audit = t.audit.Clone()
-	t.audit.Add(act, 1, act.At, t.meta.Level)
+	t.audit.Add(act, 1, act.At, t.table.Level())
 	res.Changed = true
 	return res
 }

@@ -54,9 +54,9 @@ func TestBackupCatalog(t *testing.T) {
 
 func TestForBackup(t *testing.T) {
 	s := goldenState(t)
-	sealed, snapshot := s.meta.Keys.Latest.Secrets, snapshotOf(t, ForBackup(s))
+	sealed, snapshot := s.Keys().Latest.Secrets, snapshotOf(t, ForBackup(s))
 	_, err := Restore(bytes.NewReader(snapshot))
-	if err != nil || bytes.Contains(snapshot, sealed) || len(s.meta.Keys.Latest.Secrets) == 0 {
+	if err != nil || bytes.Contains(snapshot, sealed) || len(s.Keys().Latest.Secrets) == 0 {
 		t.Errorf("the snapshot has the sealed secrets, the state has lost them, or: %v", err)
 	}
 }

@@ -1,118 +1,65 @@
 package controller
 
 import (
-	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 
+	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/record"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
-// Limits. A command that exceeds one is rejected with the same result on every replica. A limit
-// never makes an entry undecodable, because an undecodable entry stops the whole cluster.
-const (
-	MaxEntry      = 256 << 10 // bytes per log entry
-	MaxMembers    = 1024      // including members that left; the earliest to leave is evicted first
-	MaxPartitions = 4096
-	MaxReplicas   = 64        // per partition target
-	MaxHunts      = 1_000_000 // in the catalog, excluding deleted hunts; see huntLimit
-	MaxDeleted    = 10_000    // deleted hunts not yet confirmed by every partition
-	MaxDocument   = 16 << 20  // bytes per hunt document, deflated
-	MaxDocuments  = 1 << 30   // total bytes of referenced documents
-	MaxChunk      = 200 << 10 // bytes per document chunk
-	MaxUploads    = 16        // unreferenced documents, complete or partial; see evictUpload
-	MaxTokens     = 10_000
-	MaxAddress    = 255     // bytes in an address or in a node's name, zone or version
-	MaxName       = 64      // bytes in a node, token or cluster ID
-	MaxReason     = 1_000   // bytes in the reason for a state change
-	MaxSecret     = 4 << 10 // bytes in the CA certificate, and in the sealed secrets
-)
+// MaxEntry is the size limit of a log entry in bytes. Like every limit of the controller, it is checked by Apply and
+// gives a rejection, because an entry that cannot be decoded stops the whole cluster.
+const MaxEntry = 256 << 10
 
-// Command is a change of the state. Each log entry holds one.
-type Command interface {
+// Command is a change of the state: a [table.Command], a [catalog.Command], or a command of this package, which
+// changes both parts. Each log entry holds one.
+type Command = command.Command
+
+// spanningCommand is a command that changes both the table and the catalog.
+type spanningCommand interface {
+	Command
 	apply(*tx) Result
 }
 
-// commandKind describes a type of Command.
-type commandKind struct {
-	command Command // a nil pointer of the type
+// commands has a value of each type of Command but Audited, which has no number of its own.
+var commands = slices.Concat(table.Commands, catalog.Commands, []Command{&Bootstrap{}, &AddMember{}, &AdmitMember{}})
 
-	// retrySafe declares that applying the command a second time cannot undo a change that was made in between.
-	// For example, TrashHunt names the hunt's version, but SetBudget would bring back a budget that an admin has
-	// since replaced. TestRetryUndoesNothing checks each declaration.
-	retrySafe bool
-}
+// commandTypes has the pointer type of each command under its number.
+var commandTypes = func() (types [256]reflect.Type) {
+	for _, c := range commands {
+		number := c.Kind().Number
+		if number == 0 || types[number] != nil {
+			panic(fmt.Sprintf("controller: %T needs an unused number, not %d", c, number))
+		}
+		types[number] = reflect.TypeOf(c)
+	}
+	return types
+}()
 
 // RetrySafe reports whether a node may propose c again after an attempt whose outcome is unknown.
-func RetrySafe(c Command) bool {
-	if a, ok := c.(*Audited); ok && a.Command == nil {
-		return true // an act is recorded once
-	}
-	return commands[numberOf(Unwrap(c))].retrySafe
+func RetrySafe(c Command) bool { return Unwrap(c).Kind().RetrySafe }
+
+// Result is the outcome of a command: either Err or the fields that apply to the command. Err and
+// Changed are both set only where a command documents it.
+type Result struct {
+	Err         *fsm.Error `cbor:"1,keyasint,omitempty"`
+	Incarnation uint64     `cbor:"2,keyasint,omitempty"` // AddMember, RenewMember, Resume
+	// Hunt is set by commands on a hunt. After DeleteHunt, it is nil once it is forgotten.
+	Hunt    *catalog.Hunt `cbor:"3,keyasint,omitempty"`
+	Created bool          `cbor:"4,keyasint,omitempty"` // CreateHunt, AddNotice, AddWebhook
+	Changed bool          `cbor:"5,keyasint,omitempty"` // whether the state changed
 }
 
-// commands gives each command its number in the log. A number is never changed or reused.
-var commands = [...]commandKind{
-	1:  {command: (*Bootstrap)(nil)},
-	2:  {command: (*AddMember)(nil)},
-	3:  {command: (*RemoveMember)(nil), retrySafe: true},
-	4:  {command: (*RenewMember)(nil)},
-	5:  {command: (*NodeDown)(nil)},
-	6:  {command: (*SetTargets)(nil), retrySafe: true},
-	7:  {command: (*MarkBootstrapped)(nil), retrySafe: true},
-	8:  {command: (*PutChunk)(nil), retrySafe: true},
-	9:  {command: (*CreateHunt)(nil)},
-	10: {command: (*PutHunt)(nil), retrySafe: true},
-	11: {command: (*SetHuntState)(nil)},
-	12: {command: (*DeleteHunt)(nil), retrySafe: true},
-	13: {command: (*ForgetDeleted)(nil), retrySafe: true},
-	14: {command: (*CreateToken)(nil)},
-	15: {command: (*RevokeToken)(nil)},
-	16: {command: (*RegisterSnapshots)(nil)},
-	17: {command: (*SetFeatureLevel)(nil), retrySafe: true},
-	18: {command: (*NodeUp)(nil)},
-	19: {command: (*SetAdminState)(nil)},
-	20: {command: (*Recover)(nil), retrySafe: true},
-	21: {command: (*Resume)(nil)},
-	22: {command: (*Recreate)(nil), retrySafe: true},
-	23: {command: (*MarkRecreated)(nil), retrySafe: true},
-	24: {command: (*ReuseReplicas)(nil), retrySafe: true},
-	25: {command: (*AddNotice)(nil), retrySafe: true},
-	26: {command: (*AddWebhook)(nil)},
-	27: {command: (*RemoveWebhook)(nil)},
-	28: {command: (*SetWebhookProgress)(nil)},
-	29: {command: (*SetFreeze)(nil), retrySafe: true},
-	30: {command: (*RecordBackup)(nil), retrySafe: true},
-	31: {command: (*RecordBackupFailure)(nil)},
-	32: {command: (*BeginRotation)(nil), retrySafe: true},
-	33: {command: (*SetKeys)(nil), retrySafe: true},
-	34: {command: (*AdmitMember)(nil)},
-	35: {command: (*PublishSplit)(nil), retrySafe: true},
-	36: {command: (*FinishSplit)(nil), retrySafe: true},
-	37: {command: (*RestorePartition)(nil), retrySafe: true},
-	38: {command: (*RewindHunt)(nil), retrySafe: true},
-	39: {command: (*SetBudget)(nil)},
-	40: {command: (*CreateSession)(nil)},
-	41: {command: (*RenewSession)(nil)},
-	42: {command: (*RevokeSession)(nil), retrySafe: true},
-	43: {command: (*RecordUpgradeWait)(nil)},
-	44: {command: (*SpreadHunt)(nil), retrySafe: true},
-	45: {command: (*EditPauses)(nil)},
-	46: {command: (*AcceptInvitation)(nil), retrySafe: true},
-	47: {command: (*SignIn)(nil)},
-	80: {command: (*AdvanceHunt)(nil)},
-	81: {command: (*RestoreHunt)(nil)},
-
-	110: {command: (*SetReplicas)(nil)},
-	150: {command: (*UpdateOwner)(nil)},
-	151: {command: (*DeleteOwner)(nil)},
-	152: {command: (*TransferHunt)(nil)},
-	153: {command: (*SetDefaultQuota)(nil)},
-	154: {command: (*RecordStorage)(nil)},
-	165: {command: (*TrashHunt)(nil), retrySafe: true},
-	185: {command: (*SetListings)(nil)},
-	205: {command: (*SetSite)(nil)},
+// reject returns the result of a command that violates a rule.
+func reject(k fsm.Kind, format string, args ...any) Result {
+	return Result{Err: fsm.Errorf(k, format, args...)}
 }
 
 // logEntry is the stored form of a command.
@@ -138,12 +85,11 @@ func Encode(c Command) []byte {
 }
 
 func numberOf(c Command) uint8 {
-	for number, known := range commands {
-		if reflect.TypeOf(known.command) == reflect.TypeOf(c) {
-			return uint8(number)
-		}
+	number := c.Kind().Number
+	if commandTypes[number] != reflect.TypeOf(c) {
+		panic(fmt.Sprintf("controller: %T is missing from the list of its package's commands", c))
 	}
-	panic(fmt.Sprintf("controller: %T has no number", c))
+	return number
 }
 
 // Decode is the inverse of Encode and accepts only its encoding. The command does not alias entry.
@@ -155,7 +101,7 @@ func Decode(entry []byte) (Command, error) {
 	}
 
 	var e logEntry
-	if err := unmarshalCanonical(entry, &e); err != nil {
+	if err := record.Unmarshal(entry, &e); err != nil {
 		return nil, fmt.Errorf("decode controller entry: %w", err)
 	}
 
@@ -164,12 +110,12 @@ func Decode(entry []byte) (Command, error) {
 		return &Audited{Act: *e.Act}, nil
 	}
 
-	if int(e.Command) >= len(commands) || commands[e.Command].command == nil {
+	if commandTypes[e.Command] == nil {
 		return nil, fmt.Errorf("%w: controller command %d is unknown to this build: upgrade this node",
 			wire.ErrMalformed, e.Command)
 	}
-	c := reflect.New(reflect.TypeOf(commands[e.Command].command).Elem()).Interface().(Command)
-	if err := unmarshalCanonical(e.Fields, c); err != nil {
+	c := reflect.New(commandTypes[e.Command].Elem()).Interface().(Command)
+	if err := record.Unmarshal(e.Fields, c); err != nil {
 		return nil, fmt.Errorf("decode controller command: %w", err)
 	}
 
@@ -177,15 +123,4 @@ func Decode(entry []byte) (Command, error) {
 		return &Audited{Act: *e.Act, Command: c}, nil
 	}
 	return c, nil
-}
-
-// unmarshalCanonical accepts only the bytes that wire.Marshal writes for the decoded value.
-func unmarshalCanonical(data []byte, v any) error {
-	if err := wire.UnmarshalStrict(data, v); err != nil {
-		return err
-	}
-	if !bytes.Equal(wire.Marshal(v), data) {
-		return fmt.Errorf("%w: %T is not in its canonical encoding", wire.ErrMalformed, v)
-	}
-	return nil
 }

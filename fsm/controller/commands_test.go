@@ -34,6 +34,15 @@ const randomPartitions = 4
 // randomDocument returns one of slightly more than MaxUploads documents.
 func randomDocument(i int) []byte { return fmt.Appendf(nil, "document %02d", i) }
 
+// randomDocuments has each of them under its hash.
+var randomDocuments = func() map[[32]byte]string {
+	all := map[[32]byte]string{}
+	for i := range MaxUploads + 6 {
+		all[sha256.Sum256(randomDocument(i))] = string(randomDocument(i))
+	}
+	return all
+}()
+
 func (r *random) document() []byte { return randomDocument(r.n(MaxUploads + 6)) }
 
 func (r *random) hash() [32]byte { return sha256.Sum256(r.document()) }

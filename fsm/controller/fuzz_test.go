@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"cairn/fsm/controller/internal/record"
 	"cairn/fsm/wire"
 )
 
@@ -63,7 +64,7 @@ func FuzzResult(f *testing.F) {
 		if wire.Unmarshal(b, &r) != nil {
 			return
 		}
-		if err := unmarshalCanonical(wire.Marshal(r), new(Result)); err != nil {
+		if err := record.Unmarshal(wire.Marshal(r), new(Result)); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -161,11 +161,11 @@ func TestCommandsGolden(t *testing.T) {
 			t.Errorf("%T comes back as %v: %v", c, back, err)
 		}
 		seen[reflect.TypeOf(c)] = true
-		lines = append(lines, fmt.Sprintf("%s %x", strings.TrimPrefix(fmt.Sprintf("%T", c), "*controller."), entry))
+		lines = append(lines, fmt.Sprintf("%s %x", reflect.TypeOf(c).Elem().Name(), entry))
 	}
-	for k, kind := range commands {
-		if c := kind.command; c != nil && (!seen[reflect.TypeOf(c)] || int(numberOf(c)) != k) {
-			t.Errorf("kind %d is not among the golden commands, or is another's", k)
+	for _, c := range commands {
+		if !seen[reflect.TypeOf(c)] {
+			t.Errorf("%T is not among the golden commands", c)
 		}
 	}
 	for _, l := range golden(t, "commands", lines) {

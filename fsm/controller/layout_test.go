@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"cairn/fsm"
 )
@@ -98,18 +99,19 @@ func TestOrganizerCannotPileUp(t *testing.T) {
 }
 
 func TestUpcoming(t *testing.T) {
-	const now = 10 * upcomingSpan
+	const day = fsm.Time(24 * time.Hour / time.Microsecond)
+	const now = 10 * day
 	h := newHomes(t, 4)
-	h.place("", now-upcomingSpan-1, 0) // still open, but old
+	h.place("", now-day-1, 0) // still open, but old
 	closed, _ := h.place("", now, 1)
 	h.must(&SetHuntState{Now: now, Hunt: closed.ID, State: "closed"})
 	for range 3 {
 		h.place("token/a", now, 2)
-		h.place("", now-upcomingSpan, 3)
+		h.place("", now-day, 3)
 	}
 
 	// Of these, which were all created long ago, only the second starts soon.
-	for _, starts := range []fsm.Time{now - 2*upcomingSpan, now + upcomingSpan, now + upcomingSpan + 1} {
+	for _, starts := range []fsm.Time{now - 2*day, now + day, now + day + 1} {
 		listing := Listing{Title: []byte("t"), Starts: starts}
 		h.createWith(CreateHunt{Now: 1, Homes: []fsm.PartitionID{1}, Listing: listing})
 	}

@@ -8,9 +8,14 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
+
+// createHunt names the hunt's partition, because choosing a partition without Homes visits every hunt.
+func createHunt(t *testing.T, m *Machine, id string, hash [32]byte) Result {
+	homes := []fsm.PartitionID{0}
+	return apply(t, m, &CreateHunt{Now: 2, Hunt: fsm.HuntID(id), Hash: hash, State: "open", Homes: homes})
+}
 
 // TestTablesAreBounded fills the catalog, the deleted hunts and the tokens.
 func TestTablesAreBounded(t *testing.T) {
@@ -19,7 +24,7 @@ func TestTablesAreBounded(t *testing.T) {
 	hash := sha256.Sum256(data)
 	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
 	create := func(i int) Result {
-		return apply(t, m, &CreateHunt{Now: 2, Hunt: fsm.HuntID(fmt.Sprintf("h%05d", i)), Hash: hash, State: "open"})
+		return createHunt(t, m, fmt.Sprintf("h%05d", i), hash)
 	}
 	token := func(i int) Result {
 		k := Token{ID: fmt.Sprintf("k%05d", i), Role: "organizer"}
@@ -61,9 +66,8 @@ func TestLevel3RaisesTheLimitOfHunts(t *testing.T) {
 	hash := sha256.Sum256(data)
 	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
 
-	for i := range m.State().capacity(MaxHuntsAtLevel2, true) + 1 {
-		res := apply(t, m, &CreateHunt{Now: 2, Hunt: fsm.HuntID(fmt.Sprint("h", i)), Hash: hash, State: "open"})
-		if res.Err != nil {
+	for i := range MaxHuntsAtLevel2 + MaxHuntsAtLevel2*ReservePercent/100 + 1 {
+		if res := createHunt(t, m, fmt.Sprint("h", i), hash); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 	}
@@ -82,11 +86,11 @@ func TestAdminsHaveAReserve(t *testing.T) {
 	apply(t, m, &PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
 
 	create := func(role string, hunt fsm.HuntID) Result {
-		k := Token{ID: fmt.Sprint("k", sorted.Len(m.State().tokens)), Role: role, Hunt: hunt}
+		k := Token{ID: fmt.Sprint("k", m.State().Version()), Role: role, Hunt: hunt}
 		k.Hash = sha256.Sum256([]byte(k.ID))
 		return apply(t, m, &CreateToken{Now: 2, Token: k})
 	}
-	for i := 0; sorted.Len(m.State().tokens) < MaxTokens; i++ {
+	for i := range MaxTokens - len(bootstrap.Tokens) {
 		hunt := fsm.HuntID(fmt.Sprint("h", i/100))
 		if i%100 == 0 {
 			apply(t, m, &CreateHunt{Now: 2, Hunt: hunt, Hash: sha256.Sum256(data), State: "open"})

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"strings"
 	"testing"
@@ -170,18 +169,6 @@ func TestMemberEviction(t *testing.T) {
 	if err := m.State().check(); err != nil {
 		t.Error(err)
 	}
-}
-
-// TestDocumentsAreBounded starts just below the limit on total document size.
-func TestDocumentsAreBounded(t *testing.T) {
-	m := bootstrapped(t)
-	data := []byte("ten bytes.")
-	hash := sha256.Sum256(data)
-	apply(t, m, &PutChunk{Hash: hash, Total: len(data), Data: data})
-	almost := *m.State()
-	almost.documentBytes = MaxDocuments - len(data) + 1
-	m.state.Store(&almost)
-	wantKind(t, apply(t, m, &CreateHunt{Now: 2, Hunt: "h", Hash: hash, State: "open"}), fsm.TooLarge)
 }
 
 // TestNewerLevelStops checks that a build below the cluster's feature level stops, both when

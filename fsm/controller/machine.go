@@ -5,22 +5,28 @@ import (
 	"sync/atomic"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // Machine applies the controller's log. One goroutine calls Apply; any number may read the
 // published States.
 type Machine struct {
 	state atomic.Pointer[State]
-	keep  Keeper
+	keep  catalog.Keeper
 }
 
 // New returns a machine with an empty state.
-func New() *Machine { return NewWith(InMemory) }
+func New() *Machine { return NewWith(catalog.InMemory) }
 
 // NewWith is New for a machine whose documents have a Keeper.
-func NewWith(keep Keeper) *Machine { return newMachine(&State{meta: initialMetadata}, keep) }
+func NewWith(keep catalog.Keeper) *Machine {
+	empty := table.New()
+	return newMachine(&State{Table: empty, Catalog: catalog.New(empty)}, keep)
+}
 
-func newMachine(s *State, keep Keeper) *Machine {
+func newMachine(s *State, keep catalog.Keeper) *Machine {
 	m := &Machine{keep: keep}
 	m.state.Store(s)
 	return m
@@ -34,7 +40,7 @@ func (m *Machine) State() *State { return m.state.Load() }
 //     Result.Changed is set.
 //   - The command is a no-op: it succeeds and the State is unchanged.
 //   - The command violates a rule or limit: Result.Err is set and the State is
-//     unchanged (see PutChunk for the one exception).
+//     unchanged (see catalog.PutChunk for the one exception).
 //   - The entry cannot be decoded, or raises the feature level above
 //     feature.Latest: Apply returns an error, and the replica must stop to avoid
 //     diverging.
@@ -49,52 +55,67 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 		return Result{}, err
 	}
 
-	// The version is incremented first, so that the command can record it in the tables that it changes. If the
-	// command changes nothing, the copy is discarded with its version.
-	t := &tx{State: *m.state.Load(), keep: m.keep}
-	t.meta.Version++
+	before := m.State()
+	t := begin(table.Begin(before.Table), before, m.keep)
 	res := t.apply(c)
 	if !res.Changed {
-		return res, nil
+		return res, nil // the tx is discarded, which makes a rejected command atomic across both parts
 	}
 
-	t.restartUpgradeWait(m.State())
+	next := t.commit()
 	if invariants {
-		if err := t.check(); err != nil {
+		if err := next.check(); err != nil {
 			panic(fmt.Sprintf("controller: after %T: %v", c, err))
 		}
 	}
 
-	m.state.Store(&t.State)
-	return res, t.meta.Level.CheckSupported()
+	m.state.Store(next)
+	return res, next.Level().CheckSupported()
 }
 
-// tx is the State under construction in one Apply: a private shallow copy of the published State.
-// Because the two share their contents, methods of tx must replace what they change and never
-// write through a slice or pointer. A rejected tx is discarded, which makes every command atomic.
+// tx is the State under construction for one log entry.
 type tx struct {
-	State
-	keep Keeper
+	table   *table.Tx
+	catalog *catalog.Tx
+	audit   audit.Log
 }
 
+// begin returns a tx that continues the catalog and the audit log of before with the next table.
+func begin(next *table.Tx, before *State, keep catalog.Keeper) *tx {
+	return &tx{table: next, catalog: catalog.Begin(before.Catalog, next, keep), audit: before.audit}
+}
+
+func (t *tx) commit() *State {
+	return &State{Table: t.table.Commit(), Catalog: t.catalog.Commit(), audit: t.audit}
+}
+
+// apply passes a command to the part that it belongs to.
 func (t *tx) apply(c Command) Result {
-	if _, isBootstrap := Unwrap(c).(*Bootstrap); !isBootstrap && !t.Bootstrapped() {
+	if _, isBootstrap := Unwrap(c).(*Bootstrap); !isBootstrap && !t.table.Bootstrapped() {
 		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
-	return c.apply(t)
+
+	switch c := c.(type) {
+	case table.Command:
+		return t.afterTable(t.table.Apply(c))
+	case catalog.Command:
+		res := t.catalog.Apply(c)
+		return Result{Err: res.Err, Hunt: res.Hunt, Created: res.Created, Changed: res.Changed}
+	default:
+		return c.(spanningCommand).apply(t)
+	}
 }
 
-// reject returns the result of a command that violates a rule.
-func reject(k fsm.Kind, format string, args ...any) Result {
-	return Result{Err: fsm.Errorf(k, format, args...)}
-}
-
-// rejected returns a result with err, which must not be nil.
-func rejected(err *fsm.Error) Result { return Result{Err: err} }
-
-// allocateIncarnation allocates the next replica incarnation.
-func (t *tx) allocateIncarnation() uint64 {
-	n := t.meta.NextReplica
-	t.meta.NextReplica++
-	return n
+// afterTable applies the consequences of a change of the table to the catalog, which the table does not know.
+func (t *tx) afterTable(res table.Result) Result {
+	if res.Skipped > 0 {
+		t.catalog.SkipAhead(res.Skipped)
+	}
+	if res.LostWrites {
+		t.catalog.SuspendPrizes()
+	}
+	if res.NewCA {
+		t.catalog.RevokeJoinTokens()
+	}
+	return Result{Err: res.Err, Incarnation: res.Incarnation, Changed: res.Changed}
 }

@@ -9,7 +9,7 @@ import "testing"
 func TestMachineMatchesModelLong(t *testing.T) {
 	p, r := newPair(t), &random{now: 1}
 	r.src.Seed(1, 1)
-	for range 20_000 {
+	for range modelSteps {
 		p.step(t, r.command(p.m.State()))
 	}
 }

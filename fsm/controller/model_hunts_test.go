@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/sorted"
 )
 
 func (w *model) doHunt(c Command) fsm.Kind {
@@ -207,6 +206,7 @@ func (w *model) home(creator string) fsm.Slot {
 			least = load
 		}
 	}
+	const goldenRatio = 0x9e3779b9
 	return best.First + fsm.Slot(uint64(w.Life)*goldenRatio%(1<<32)*uint64(best.Width())/(1<<32))
 }
 
@@ -319,14 +319,6 @@ func (w *model) addNotice(c *AddNotice) fsm.Kind {
 	}
 	w.Notices[h.Incarnation], w.Created = slices.Concat(w.Notices[h.Incarnation], []Notice{n}), true
 	return fine
-}
-
-func noticesOf(s *State) map[fsm.Incarnation][]Notice {
-	all := map[fsm.Incarnation][]Notice{}
-	for hunt := range sorted.All(s.notices) {
-		all[hunt] = s.Notices(hunt)
-	}
-	return all
 }
 
 func (w *model) addWebhook(hook Webhook) fsm.Kind {

@@ -2,7 +2,6 @@ package controller
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"maps"
 	"reflect"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/feature"
 )
 
@@ -37,7 +35,7 @@ type model struct {
 	Created    bool
 }
 
-func newTwin(c *Bootstrap) *model {
+func newModel(c *Bootstrap) *model {
 	m := c.Member
 	m.Level, m.Since, m.Joined, m.Incarnation = 1, c.Now, c.Now, 1
 	w := &model{
@@ -374,7 +372,7 @@ type pair struct {
 
 func newPair(t rapid.TB) *pair {
 	found := randomBootstrap(1)
-	p := &pair{New(), newTwin(found)}
+	p := &pair{New(), newModel(found)}
 	if res, err := p.m.Apply(Encode(found)); err != nil || !res.Changed {
 		t.Fatal(res, err)
 	}
@@ -388,7 +386,7 @@ func (p *pair) step(t rapid.TB, c Command) {
 		t.Fatalf("%T %+v: %v", c, c, err)
 	}
 	w, kind := p.w.apply(c)
-	sameAnswer(t, c, res, w, kind, !reflect.DeepEqual(p.w.withoutAnswer(), w.withoutAnswer()))
+	sameResult(t, c, res, w, kind, !reflect.DeepEqual(p.w.withoutResult(), w.withoutResult()))
 	sameState(t, c, p.m.State(), w)
 	if !res.Changed && p.m.State() != before {
 		t.Fatalf("%T %+v: a new State and nothing changed", c, c)
@@ -410,13 +408,13 @@ func TestMachineMatchesModel(t *testing.T) {
 	})
 }
 
-func (w *model) withoutAnswer() model {
+func (w *model) withoutResult() model {
 	c := *w
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return c
 }
 
-func sameAnswer(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, changed bool) {
+func sameResult(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, changed bool) {
 	got := fine
 	if res.Err != nil {
 		got = res.Err.Kind
@@ -432,12 +430,10 @@ func sameAnswer(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, chan
 
 func sameState(t rapid.TB, c Command, s *State, w *model) {
 	documents := map[string]int{}
-	for i := range MaxUploads + 6 {
-		hash := sha256.Sum256(randomDocument(i))
-		if d := sorted.Get(s.documents, string(hash[:])); d != nil && d.uploaded() > 0 {
-			documents[string(randomDocument(i))] = d.uploaded()
-		}
+	for _, d := range documentsOf(s) {
+		documents[randomDocuments[d.Hash]] = len(d.Data)
 	}
+
 	for _, v := range []struct {
 		what      string
 		got, want any

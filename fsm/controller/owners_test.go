@@ -53,14 +53,14 @@ func judgeOf(hunt fsm.HuntID, id, creator string) *CreateToken {
 
 func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 	o := newOwnersTest(t)
-	before := o.m.State().sharedUse()
+	before := o.m.State().Uses()
 	o.must(&SetDefaultQuota{Quota: Quota{Hunts: 1, Tokens: 2}})
 
 	h := o.must(o.create("ada", "a")).Hunt
 	o.must(judgeOf(h.ID, "j1", "ada"))
 	o.rejects(fsm.BudgetExceeded, o.create("ada", "b"))
 	o.rejects(fsm.TooLarge, judgeOf(h.ID, "j2", "ada"))
-	if after := o.m.State().sharedUse(); after != before {
+	if after := o.m.State().Uses(); !slices.Equal(after, before) {
 		t.Errorf("the shared use went from %+v to %+v", before, after)
 	}
 	o.must(o.create("bo", "b"))
@@ -173,9 +173,9 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 	}
 
 	member := o.m.State().Members()[0]
-	member.Level = eraseDocumentsLevel
+	member.Level = 3
 	o.must(&AddMember{Now: 1, Member: member})
-	o.must(&SetFeatureLevel{Level: eraseDocumentsLevel})
+	o.must(&SetFeatureLevel{Level: 3})
 	create = o.create("ada", "a")
 	create.Hash = upload("ada", "first version")
 	h := o.must(create).Hunt

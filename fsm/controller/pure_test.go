@@ -16,12 +16,17 @@ func TestPure(t *testing.T) {
 	allowed := []string{
 		"bufio", "bytes", "cmp", "crypto/sha256", "encoding/binary", "errors", "fmt", "io", "iter", "math", "slices",
 		"reflect", "sync/atomic", "time", "unicode/utf8", "cairn/fsm", "cairn/fsm/audit", "cairn/fsm/wire",
-		"cairn/fsm/feature", "cairn/fsm/controller/internal/sorted",
+		"cairn/fsm/feature",
 	}
-	paths, err := filepath.Glob("*.go")
-	if err != nil || len(paths) == 0 {
-		t.Fatal("no files", err)
+	var paths []string
+	for _, pattern := range []string{"*.go", "table/*.go", "catalog/*.go"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil || len(found) == 0 {
+			t.Fatal("no files", err)
+		}
+		paths = append(paths, found...)
 	}
+
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
@@ -32,7 +37,8 @@ func TestPure(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, imp := range f.Imports {
-			if p, _ := strconv.Unquote(imp.Path.Value); !slices.Contains(allowed, p) {
+			p, _ := strconv.Unquote(imp.Path.Value)
+			if !slices.Contains(allowed, p) && !strings.HasPrefix(p, "cairn/fsm/controller/") {
 				t.Errorf("%s: the machine must not import %s", fset.Position(imp.Pos()), p)
 			}
 		}

@@ -22,6 +22,7 @@ func TestNothingPrintsSecrets(t *testing.T) {
 		"Token": token, "*Token": &token, "[]Token": m.State().Tokens(),
 		"*CreateToken": &CreateToken{1, token, false}, "CreateToken": CreateToken{1, token, false},
 		"*State": m.State(), "State": *m.State(), "*Machine": m,
+		"*Table": m.State().Table, "*Catalog": m.State().Catalog,
 		"*PutChunk": &PutChunk{Data: []byte(secret)}, "PutChunk": PutChunk{Data: []byte(secret)},
 	} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {

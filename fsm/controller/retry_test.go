@@ -12,8 +12,8 @@ import (
 func TestRetryUndoesNothing(t *testing.T) {
 	const window = 40 // the number of later changes after each of which a command is repeated
 
-	var applied, changed [len(commands)]int
-	for seed := range uint64(streamLength / 20_000) {
+	var applied, changed [len(commandTypes)]int
+	for seed := range randomHistories {
 		r := &random{now: 1}
 		r.src.Seed(seed, 0)
 		m := New()
@@ -39,9 +39,9 @@ func TestRetryUndoesNothing(t *testing.T) {
 		}
 	}
 
-	for number, kind := range commands {
-		if kind.retrySafe && applied[number] == 0 {
-			t.Errorf("no %T had an effect", kind.command)
+	for _, c := range commands {
+		if RetrySafe(c) && applied[numberOf(c)] == 0 {
+			t.Errorf("no %T had an effect", c)
 		}
 	}
 	for _, unsafe := range []Command{&EditPauses{}, &SetBudget{}, &CreateToken{}} {

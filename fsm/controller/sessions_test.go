@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/sorted"
 )
 
 func createToken(t *testing.T, m *Machine, k Token) Result {
@@ -42,7 +41,7 @@ func TestSessionsAreBoundedByToken(t *testing.T) {
 	apply(t, m, &RevokeToken{11, "busy"})
 	apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{0}}})
 	want("busy", 0, false)
-	if sorted.Len(ForBackup(m.State()).sessions) != 0 {
+	if len(sessionsOf(ForBackup(m.State()))) != 0 {
 		t.Error("a backup has sessions")
 	}
 	m, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"cairn/fsm/controller/internal/sorted"
 )
 
 // show prints a part of a State for a script.
@@ -43,10 +41,14 @@ func show(s *State, what string) string {
 			hash := sha256.Sum256(scriptDocument(string(c)))
 			names[string(hash[:])] = string(c)
 		}
+		refs := map[[32]byte]int{}
+		for _, h := range s.Hunts() {
+			refs[h.Hash]++
+		}
 		var lines []string
-		for hash, d := range sorted.All(s.documents) {
+		for _, d := range documentsOf(s) {
 			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n",
-				names[hash], d.uploaded(), d.Total, d.refs, d.Idle))
+				names[string(d.Hash[:])], len(d.Data), d.Total, refs[d.Hash], d.Idle))
 		}
 		slices.Sort(lines)
 		b.WriteString(strings.Join(lines, ""))

@@ -2,16 +2,16 @@ package controller
 
 import (
 	"bufio"
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 
-	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/internal/record"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -22,8 +22,8 @@ import (
 // checksum.
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
-	recordHeader   = 5                                        // bytes of tag and length
-	maxRecord      = max(MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document, or the audit log
+	recordHeader   = 5                                                // bytes of tag and length
+	maxRecord      = max(catalog.MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document, or the audit log
 	snapshotBuffer = 64 << 10
 )
 
@@ -46,141 +46,66 @@ const (
 	tagEnd       uint8 = 255
 )
 
-// section is the part of a State that is stored in the records of one tag.
-type section struct {
-	write func(emit func(body []byte))
-	read  func(body []byte) error
+// metadata is the record of tagCluster, which has the fields of both headers.
+type metadata struct {
+	table.ClusterHeader
+	catalog.Header
+}
+
+// metadataSection stores both headers in one record.
+func metadataSection(cluster *table.ClusterHeader, header *catalog.Header) record.Section {
+	both := metadata{*cluster, *header}
+	section := record.Single(&both, func() bool { return both.NextReplica == 0 })
+	return record.Section{
+		Write: section.Write,
+		Read: func(body []byte) error {
+			err := section.Read(body)
+			*cluster, *header = both.ClusterHeader, both.Header
+			return err
+		},
+	}
 }
 
 // sections returns the stored parts of s, indexed by tag. keep is needed only to read them.
-func (s *State) sections(keep Keeper) []section {
-	return []section{
-		tagCluster:   single(&s.meta, func() bool { return s.meta.NextReplica == 0 }),
-		tagMember:    table(&s.members, func(m *Member) fsm.NodeID { return m.ID }),
-		tagPartition: list(&s.partitions),
-		tagHunt:      table(&s.hunts, func(h *Hunt) fsm.HuntID { return h.ID }),
-		tagDeleted:   table(&s.deleted, func(h *Hunt) fsm.Incarnation { return h.Incarnation }),
-		tagDocument:  documentSection(&s.documents, keep),
-		tagToken:     table(&s.tokens, func(k *Token) string { return k.ID }),
-		tagSnapshot:  table(&s.snapshots, func(e *Snapshot) fsm.PartitionID { return e.Partition }),
-		tagNotices:   table(&s.notices, func(l *noticeList) fsm.Incarnation { return l.Hunt }),
-		tagWebhook:   table(&s.webhooks, func(w *Webhook) string { return w.ID }),
-		tagBackups:   single(&s.backups, func() bool { return s.backups.empty() }),
+func (s *State) sections(keep catalog.Keeper) []record.Section {
+	t := table.StoredParts(s.Table)
+	c := catalog.StoredParts(s.Catalog, keep)
+	return []record.Section{
+		tagCluster:   metadataSection(t.Header, c.Header),
+		tagMember:    t.Members,
+		tagPartition: t.Partitions,
+		tagHunt:      c.Hunts,
+		tagDeleted:   c.Deleted,
+		tagDocument:  c.Documents,
+		tagToken:     c.Tokens,
+		tagSnapshot:  t.Snapshots,
+		tagNotices:   c.Notices,
+		tagWebhook:   c.Webhooks,
+		tagBackups:   t.Backups,
 		tagAudit:     auditSection(&s.audit),
-		tagSessions:  table(&s.sessions, func(l *sessionList) string { return l.Token }),
-		tagOwner:     table(&s.owners, func(o *Owner) string { return o.ID }),
+		tagSessions:  c.Sessions,
+		tagOwner:     c.Owners,
 	}
-}
-
-var errEmptyOrRepeated = fmt.Errorf("%w: the record is empty or repeated", wire.ErrMalformed)
-
-// single stores a value in one record, unless it is empty.
-func single[V any](v *V, empty func() bool) section {
-	return section{
-		write: func(emit func([]byte)) {
-			if !empty() {
-				emit(wire.Marshal(v))
-			}
-		},
-		read: func(body []byte) error {
-			if !empty() {
-				return errEmptyOrRepeated
-			}
-			err := unmarshalCanonical(body, v)
-			if err == nil && empty() {
-				return errEmptyOrRepeated
-			}
-			return err
-		},
-	}
-}
-
-// list stores each element in a record.
-func list[V any](elements *[]V) section {
-	return section{
-		write: func(emit func([]byte)) {
-			for _, v := range *elements {
-				emit(wire.Marshal(&v))
-			}
-		},
-		read: func(body []byte) error {
-			var v V
-			err := unmarshalCanonical(body, &v)
-			*elements = append(*elements, v)
-			return err
-		},
-	}
-}
-
-// table stores each row in a record.
-func table[K cmp.Ordered, V any](rows *sorted.Map[K, V], key func(*V) K) section {
-	return section{
-		write: func(emit func([]byte)) {
-			for _, v := range sorted.All(*rows) {
-				emit(wire.Marshal(v))
-			}
-		},
-		read: func(body []byte) error {
-			v := new(V)
-			if err := unmarshalCanonical(body, v); err != nil {
-				return err
-			}
-			return push(rows, key(v), v)
-		},
-	}
-}
-
-// documentSection is table for documents, whose records include their content.
-func documentSection(rows *sorted.Map[string, document], keep Keeper) section {
-	return section{
-		write: func(emit func([]byte)) {
-			for _, row := range sorted.All(*rows) {
-				d := *row
-				if d.complete() {
-					d.Data = d.content.Bytes()
-				}
-				emit(wire.Marshal(&d))
-			}
-		},
-		read: func(body []byte) error {
-			d := new(document)
-			if err := unmarshalCanonical(body, d); err != nil {
-				return err
-			}
-			if !d.finish(keep) {
-				return fmt.Errorf("%w: document %x does not match its hash", wire.ErrMalformed, d.Hash)
-			}
-			return push(rows, string(d.Hash[:]), d)
-		},
-	}
-}
-
-// push appends a row that has been read.
-func push[K cmp.Ordered, V any](rows *sorted.Map[K, V], key K, row *V) error {
-	if !sorted.Push(rows, key, row) {
-		return fmt.Errorf("%w: key out of order", wire.ErrMalformed)
-	}
-	return nil
 }
 
 // auditSection stores the audit log in its own encoding, unless it is empty.
-func auditSection(log *audit.Log) section {
-	return section{
-		write: func(emit func([]byte)) {
+func auditSection(log *audit.Log) record.Section {
+	return record.Section{
+		Write: func(emit func([]byte)) {
 			if log.Len() > 0 {
 				var w wire.Writer
 				log.Append(&w)
 				emit(w.B)
 			}
 		},
-		read: func(body []byte) error {
+		Read: func(body []byte) error {
 			if log.Len() > 0 {
-				return errEmptyOrRepeated
+				return record.ErrEmptyOrRepeated
 			}
 			r := wire.NewReader(body)
 			*log = audit.ReadLog(r)
 			if r.Err() == nil && log.Len() == 0 {
-				return errEmptyOrRepeated
+				return record.ErrEmptyOrRepeated
 			}
 			return r.Done()
 		},
@@ -193,7 +118,7 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	buf := bufio.NewWriterSize(w, snapshotBuffer) // errors are sticky, so Flush reports them
 	n, _ := buf.WriteString(snapshotHeader)
 	size := int64(n)
-	record := func(tag uint8, body []byte) {
+	writeRecord := func(tag uint8, body []byte) {
 		header := binary.LittleEndian.AppendUint32([]byte{tag}, uint32(len(body)))
 		headerBytes, _ := buf.Write(header)
 		bodyBytes, _ := buf.Write(body)
@@ -201,11 +126,11 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 
 	for tag, part := range s.sections(nil) {
-		if part.write != nil {
-			part.write(func(body []byte) { record(uint8(tag), body) })
+		if part.Write != nil {
+			part.Write(func(body []byte) { writeRecord(uint8(tag), body) })
 		}
 	}
-	record(tagEnd, nil)
+	writeRecord(tagEnd, nil)
 
 	if err := buf.Flush(); err != nil {
 		return size - int64(buf.Buffered()), fmt.Errorf("write controller snapshot: %w", err)
@@ -225,10 +150,10 @@ func (s *State) Hash() [32]byte {
 
 // Restore reads a whole snapshot and returns a machine with its state. It rejects a non-canonical
 // encoding, a state that violates an invariant, and a feature level above feature.Latest.
-func Restore(r io.Reader) (*Machine, error) { return RestoreWith(r, InMemory) }
+func Restore(r io.Reader) (*Machine, error) { return RestoreWith(r, catalog.InMemory) }
 
 // RestoreWith is Restore for a machine whose documents have a Keeper.
-func RestoreWith(r io.Reader, keep Keeper) (*Machine, error) {
+func RestoreWith(r io.Reader, keep catalog.Keeper) (*Machine, error) {
 	s, err := readState(bufio.NewReaderSize(r, snapshotBuffer), keep)
 	if err != nil {
 		return nil, fmt.Errorf("restore controller snapshot: %w", err)
@@ -236,7 +161,7 @@ func RestoreWith(r io.Reader, keep Keeper) (*Machine, error) {
 	return newMachine(s, keep), nil
 }
 
-func readState(r *bufio.Reader, keep Keeper) (*State, error) {
+func readState(r *bufio.Reader, keep catalog.Keeper) (*State, error) {
 	header := make([]byte, len(snapshotHeader))
 	if _, err := io.ReadFull(r, header); err != nil {
 		return nil, err
@@ -245,7 +170,7 @@ func readState(r *bufio.Reader, keep Keeper) (*State, error) {
 		return nil, errors.New("not a controller snapshot, or an unsupported version")
 	}
 
-	s := &State{}
+	s := &State{Table: new(table.Table), Catalog: new(catalog.Catalog)}
 	sections := s.sections(keep)
 	var last uint8 // the previous record's tag; 0 before the first
 	for {
@@ -262,13 +187,13 @@ func readState(r *bufio.Reader, keep Keeper) (*State, error) {
 		if tag < last || int(tag) >= len(sections) || clusterMisplaced {
 			return nil, fmt.Errorf("%w: record of tag %d after one of tag %d", wire.ErrMalformed, tag, last)
 		}
-		if err := sections[tag].read(body); err != nil {
+		if err := sections[tag].Read(body); err != nil {
 			return nil, fmt.Errorf("record of tag %d: %w", tag, err)
 		}
 
 		// A snapshot of a newer release may have records that this build cannot decode. The feature level is in
 		// the first record, so checking it here reports the real cause instead of a malformed record.
-		if err := s.meta.Level.CheckSupported(); err != nil {
+		if err := s.Level().CheckSupported(); err != nil {
 			return nil, err
 		}
 		last = tag
@@ -277,7 +202,8 @@ func readState(r *bufio.Reader, keep Keeper) (*State, error) {
 		return nil, errors.Join(err, fmt.Errorf("%w: bytes after the last record", wire.ErrMalformed))
 	}
 
-	s.derive()
+	table.Derive(s.Table)
+	catalog.Derive(s.Catalog, s.Table)
 	return s, s.check()
 }
 

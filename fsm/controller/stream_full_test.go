@@ -8,8 +8,19 @@ import (
 	"testing"
 )
 
-// streamLength is a million with CAIRN_LONG=1.
-var streamLength = map[bool]int{true: 1_000_000, false: 200_000}[os.Getenv("CAIRN_LONG") == "1"]
+// The sizes of the random tests, which are larger with CAIRN_LONG=1.
+var (
+	streamLength    = shortOrLong(50_000, 1_000_000)
+	modelSteps      = shortOrLong(5_000, 20_000)
+	randomHistories = uint64(shortOrLong(10, 50))
+)
+
+func shortOrLong(short, long int) int {
+	if os.Getenv("CAIRN_LONG") == "1" {
+		return long
+	}
+	return short
+}
 
 // TestStreamAcrossSnapshot applies one log to two machines, restoring one from a snapshot halfway
 // and again near the end.

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/sorted"
 )
 
 var week = fsm.Time(TrashPeriod.Microseconds())
@@ -26,7 +25,7 @@ func withHunts(t *testing.T) *Machine {
 }
 
 func trashCommand(m *Machine, id fsm.HuntID, now fsm.Time, undo bool) *TrashHunt {
-	h := sorted.Get(m.State().hunts, id)
+	h, _ := m.State().Hunt(id)
 	return &TrashHunt{now, fsm.HuntRef{ID: id, Incarnation: h.Incarnation}, h.Version, undo}
 }
 
@@ -67,7 +66,7 @@ func TestTrashExpires(t *testing.T) {
 	m := withHunts(t)
 	apply(t, m, trashCommand(m, "open", 20, false))
 	apply(t, m, trashCommand(m, "closed", 300, false))
-	s := *reopen(t, m).State()
+	s := reopen(t, m).State()
 	expect := func(now fsm.Time, limit int, want ...fsm.HuntID) {
 		t.Helper()
 		var got []fsm.HuntID
@@ -83,7 +82,13 @@ func TestTrashExpires(t *testing.T) {
 	expect(week+300, 9, "open", "closed")
 	expect(week+300, 1, "open")
 
-	s.backups.Origin.Restored = 1000
+	// The period starts again when the cluster is restored.
+	s, err := FromBackup(s, NewCluster{
+		Cluster: "restored", Member: s.Members()[0], Ranges: fsm.SplitSlots(1), Origin: Origin{Restored: 1000}, Skip: 1,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	expect(week+999, 9)
 	expect(week+1000, 9, "open", "closed")
 }

@@ -16,8 +16,8 @@ import (
 // TestEveryCommand applies random histories in which each command of the registry must change the state. A
 // replica that is often restored from its snapshot must agree, and a retry must have no effect.
 func TestEveryCommand(t *testing.T) {
-	var effective [len(commands)]int
-	for seed := range uint64(streamLength / 20_000) {
+	var effective [len(commandTypes)]int
+	for seed := range randomHistories {
 		r := &random{now: 1}
 		r.src.Seed(seed, 0)
 		m := New()
@@ -45,8 +45,8 @@ func TestEveryCommand(t *testing.T) {
 			}
 		}
 	}
-	for number, kind := range commands {
-		if c := kind.command; c != nil && effective[number] == 0 {
+	for _, c := range commands {
+		if effective[numberOf(c)] == 0 {
 			t.Errorf("no %T had an effect; add it to anyCommand", c)
 		}
 	}
@@ -117,13 +117,13 @@ func inEffect(s *State, c Command) bool {
 	case *SpreadHunt:
 		return !s.Layout(fsm.HuntRef{Incarnation: c.Hunt}).Small
 	case *PublishSplit:
-		return s.partitions[s.PartitionOf(c.At)].Seed == c.Seed && s.PartitionOf(c.At-1) == c.Seed.Parent
+		return s.Partitions()[s.PartitionOf(c.At)].Seed == c.Seed && s.PartitionOf(c.At-1) == c.Seed.Parent
 	case *FinishSplit:
-		return !s.partitions[c.Partition].Splitting()
+		return !s.Partitions()[c.Partition].Splitting()
 	case *RestorePartition:
 		return s.PartitionOf(c.First) == c.Partition
 	case *BeginRotation:
-		return s.meta.Keys.Rotating() &&
+		return s.Keys().Rotating() &&
 			!slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
 	case *SetReplicas:
 		return s.Replicas() == c.Replicas
@@ -145,16 +145,16 @@ func inEffect(s *State, c Command) bool {
 	case *SetSite:
 		return s.Site() == c.To
 	case *SetKeys:
-		return s.meta.Keys.Compare(c.Keys) == 0
+		return s.Keys().Compare(c.Keys) == 0
 	case *AdmitMember:
 		m, _ := s.Member(c.Member.ID)
 		return m.Level == c.Member.Level && m.Zone == c.Member.Zone
 	case *RecordUpgradeWait:
 		return s.Upgrade().Waited == c.To
 	case *RecordBackup:
-		return s.backups.Entries[len(s.backups.Entries)-1].ID == c.Backup.ID
+		return s.Backups().Entries[len(s.Backups().Entries)-1].ID == c.Backup.ID
 	case *RecordBackupFailure:
-		return s.backups.LastFailure == c.Failure
+		return s.Backups().LastFailure == c.Failure
 	}
 	return true
 }
@@ -267,7 +267,7 @@ func (r *random) clusterCommand(s *State) Command {
 		return &FinishSplit{Partition: s.PartitionOf(slot)}
 	case 2:
 		voter := fsm.Replica{Node: node, Incarnation: uint64(r.n(40))}
-		return &RestorePartition{fsm.PartitionID(len(s.partitions) - r.n(2)), slot, []fsm.Replica{voter}, node}
+		return &RestorePartition{fsm.PartitionID(s.PartitionCount() - r.n(2)), slot, []fsm.Replica{voter}, node}
 	case 3:
 		return r.rotation(s)
 	case 4:
@@ -288,7 +288,7 @@ func (r *random) clusterCommand(s *State) Command {
 }
 
 func (r *random) rotation(s *State) Command {
-	keys := s.meta.Keys
+	keys := s.Keys()
 	if keys.Rotating() && r.often(4) {
 		return &SetKeys{keys.Advance()}
 	}

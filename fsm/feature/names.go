@@ -31,7 +31,7 @@ var gated = map[string][]string{
 		"controller.Owner", "controller.UpdateOwner", "controller.DeleteOwner", "controller.TransferHunt",
 		"controller.CreateToken.NewOwner", "controller.SignIn.NewOwner", "controller.Token.Owner",
 		"controller.CreateHunt.Owner", "controller.CreateHunt.RequestedID", "controller.Hunt.Owner",
-		"controller.Hunt.RequestedID", "controller.PutChunk.Owner", "controller.document.Owner",
+		"controller.Hunt.RequestedID", "controller.PutChunk.Owner", "catalog.document.Owner",
 	},
 	"a quota": {
 		"controller.SetDefaultQuota", "controller.metadata.Quota", "controller.RecordStorage",
@@ -91,7 +91,7 @@ var gated = map[string][]string{
 	// Level 4.
 	"a quota of requests": {"controller.Quota.Rate"},
 	"a quota for the size of a hunt file": {
-		"controller.Quota.DocumentBytes", "controller.PutChunk.Inflated", "controller.document.Inflated",
+		"controller.Quota.DocumentBytes", "controller.PutChunk.Inflated", "catalog.document.Inflated",
 	},
 	"an owner's share of the audit log": {"audit.Act.Owner"},
 	"a snapshot of a quarantined hunt": {

@@ -8,15 +8,15 @@ import (
 	"cairn/fsm/partition"
 )
 
-// partitionsBudget returns what the notices, and the bytes reserved for the document and winners, leave of a
-// hunt's budget.
+// partitionsBudget returns the part of a hunt's budget that its partitions may fill with teams. The rest is for the
+// notices, and for the reserved bytes of the document and the winners.
 func partitionsBudget(entry *controller.Hunt, reserved int) int64 {
 	return max(entry.Budget-entry.NoticeBudget()-int64(reserved), 1)
 }
 
-// checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with each
-// partition's copy of its rules once the hunt has spread. The partitions cannot do that, because all must
-// install each version.
+// checkDocumentBudget rejects an organizer's document if the document and its rules take more than half of the hunt's
+// budget. The rules count once for each partition, because a spread hunt has a copy in each. A partition cannot make
+// this check itself, because every partition must install every version.
 func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int, rules int64) error {
 	st := c.meta.State()
 	entry, exists := st.Hunt(id)
@@ -39,8 +39,8 @@ func checkDocumentSize(st *controller.State, owner string, size, previous int) e
 		return nil
 	}
 
-	// A hunt may be older than its limit, and must still take a correction during play. Its document may therefore
-	// grow to the next whole MiB.
+	// A hunt may have been larger before the limit was set, and an organizer must still be able to correct a clue
+	// during play. A document of 2.3 MiB may therefore grow to 3 MiB, the next whole MiB.
 	const mib = 1 << 20
 	limit := st.Quota(owner).DocumentBytes
 	if int64(size) <= limit || size <= (previous+mib-1)/mib*mib {

@@ -20,8 +20,8 @@ import (
 // unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
 const unusedAfter = 10 * time.Minute
 
-// Each tenant has a quota for work that no caller pays for: an eighth of a core. That is mostly the compiling of a hunt
-// that was evicted. One organizer's large hunts can evict each other, so that every guess would cause it.
+// Each tenant has a quota for work that no caller pays for: an eighth of a core. Most such work is compiling a hunt
+// again after its eviction. One organizer's large hunts can evict each other, so that every guess would compile a hunt.
 const (
 	tenantWindow = 30 * time.Second
 	tenantQuota  = int(tenantWindow / 8 / admission.RequestWork)

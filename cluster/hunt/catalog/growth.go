@@ -13,10 +13,10 @@ import (
 	"cairn/fsm/partition"
 )
 
-// The budgets of an owner's hunts add up to more than its quota, and shrink only when their storage is recorded. For
-// example, 99 empty hunts have 16 MiB each, and imports could fill them all between two calls of Maintain. A node
-// therefore counts the commands that it proposes for each owner. After a small part of the quota, the next command
-// waits until the owner's hunts have been measured, and is applied under the budget that is then due.
+// The budgets of an owner's hunts add up to more than the owner's quota, and shrink only when the hunts' storage is
+// recorded. For example, 99 empty hunts have 16 MiB each, and imports could fill all 99 between two calls of Maintain.
+// A node therefore counts the bytes of the commands that it proposes for each owner. Once the count reaches a 64th of
+// the quota, the next command waits until the owner's hunts have been measured, and is applied under the new budget.
 
 const (
 	// unrecordedDivisor gives the part of an owner's quota that a node proposes between two measurements.
@@ -24,7 +24,8 @@ const (
 	// commandMemory is what a command counts besides its body, in bytes. A new team takes about that much.
 	commandMemory = 2 << 10
 
-	// A measurement that commands wait for takes at most growthTimeout, and adds up maxGrowthReads spread hunts.
+	// Commands wait for a measurement, so it takes at most growthTimeout. Measuring a spread hunt reads all
+	// partitions, so it measures at most maxGrowthReads spread hunts.
 	growthTimeout  = time.Second
 	maxGrowthReads = 64
 )
@@ -48,7 +49,8 @@ type ownerGrowth struct {
 	hunts map[fsm.Incarnation]bool
 }
 
-// add counts a command, unless the earlier commands have reached the limit.
+// add counts a command and returns true, unless the earlier commands have reached the limit. In either case it notes
+// that the command's hunt is growing.
 func (g *ownerGrowth) add(cmd *partition.Command, limit int64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -60,7 +62,7 @@ func (g *ownerGrowth) add(cmd *partition.Command, limit int64) bool {
 	return true
 }
 
-// has reports whether a hunt has had a command.
+// has reports whether add was called for a hunt since the last measurement.
 func (g *ownerGrowth) has(hunt fsm.Incarnation) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -84,7 +86,8 @@ func (c *Catalog) growthOf(owner string) *ownerGrowth {
 }
 
 // AdmitGrowth must be called by a partition's leader before it proposes a command for h. It returns the version of the
-// hunt that must be installed first. The error is BudgetExceeded, Unavailable, or that of LoadForCommand.
+// hunt to install first, which is newer than h if a measurement has changed the hunt's budget. The error is
+// BudgetExceeded, Unavailable, or an error of LoadForCommand.
 func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Command) (*Hunt, error) {
 	if h.Owner == "" || h.BudgetSet || h.Restoring || !game.AddsData(cmd.Kind) {
 		return h, nil
@@ -99,14 +102,14 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 			quota>>20)
 	}
 
-	// Teams must be able to play while the controller has no leader. Only the hunts' budgets limit them then.
+	// Teams must be able to play while the controller has no leader. Then only each hunt's last budget limits play.
 	byPlayer := cmd.Act == nil
 	growth := c.growthOf(h.Owner)
 	limit := max(quota/unrecordedDivisor, controller.MinBudget/4)
 	if growth.add(cmd, limit) || byPlayer && c.recordFailed.Load() {
 		return h, nil
 	}
-	if ctx.Err() != nil { // the engine's first pass, which must not wait
+	if ctx.Err() != nil { // the engine first tries each command with an ended context, so that it cannot wait
 		return nil, errUnrecorded
 	}
 
@@ -116,8 +119,9 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 	return c.LoadForCommand(ctx, h.Ref())
 }
 
-// awaitMeasurement records the storage of an owner's hunts until admit returns true, and reports whether it has. Of
-// concurrent callers, one measures while the others wait.
+// awaitMeasurement records the storage of an owner's hunts until admit returns true. It returns false if a measurement
+// fails or times out. If several commands wait, the first command measures, and the later commands are usually admitted
+// without another measurement.
 func (c *Catalog) awaitMeasurement(ctx context.Context, owner string, growth *ownerGrowth, admit func() bool) bool {
 	ctx, cancel := context.WithTimeout(admission.WithoutAccount(ctx), growthTimeout)
 	defer cancel()
@@ -137,8 +141,8 @@ func (c *Catalog) awaitMeasurement(ctx context.Context, owner string, growth *ow
 	return true
 }
 
-// recordOwner is recordStorage for one owner. It also lowers the budgets of the hunts that are about to grow, even if
-// they are still empty or unloaded.
+// recordOwner is recordStorage for the hunts of one owner. It also lowers the budgets of the hunts that are about to
+// grow, even if those hunts are still empty or unloaded.
 func (c *Catalog) recordOwner(ctx context.Context, owner string, growth *ownerGrowth) error {
 	st := c.meta.State()
 	round := c.newStorageRound(st, maxGrowthReads)

@@ -34,8 +34,8 @@ func (c *Catalog) ownerOf(actor audit.Actor) (string, error) {
 }
 
 // All hunts share one space of ids, which are printed in links. If owners chose their ids, a conflict would reveal
-// another's hunt, and an owner could take the id of a deleted one, and with it the scans of its sheets. The id of an
-// owner's hunt therefore ends in a hyphen and a random suffix of almost 40 bits.
+// another owner's hunt. An owner could also take the id of a deleted hunt, and receive the scans of that hunt's sheets.
+// The id of an owner's hunt therefore ends in a hyphen and a random suffix of almost 40 bits, as in city-7k2m9x4q.
 const (
 	suffixLength = 8
 	// suffixAlphabet is Crockford's base 32 in lower case, which omits the letters that are mistaken for digits.
@@ -49,7 +49,7 @@ func (c *Catalog) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.
 		return declared, ""
 	}
 
-	// A retry must name the hunt of the first attempt. That of a run finds it by its key instead.
+	// A retry must name the hunt of the first attempt. The retry of a run finds the hunt by its key instead.
 	if from.runOf == 0 {
 		requested = declared
 		if h, exists := c.meta.State().RequestedHunt(from.owner, requested); exists {
@@ -100,7 +100,7 @@ func isSuffixed(id, requested fsm.HuntID) bool {
 }
 
 // ownedRunID returns the id of the next run of an owner's series before its suffix, such as city-2. Unlike nextRunID,
-// it does not depend on the ids of others' hunts.
+// it does not depend on the ids of other owners' hunts.
 func ownedRunID(st *controller.State, series fsm.HuntID) fsm.HuntID {
 	number := 2
 	if runs := st.Runs(series); len(runs) > 0 {

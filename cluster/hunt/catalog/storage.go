@@ -15,7 +15,8 @@ import (
 
 // This file reports to the controller what the hunts of owners store; see controller.RecordStorage.
 
-// One call of recordStorage reports at most maxRecordedHunts, and reads all partitions for at most maxSpreadReads.
+// One call of recordStorage reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
+// partitions, so the call measures at most maxSpreadReads spread hunts.
 const (
 	maxRecordedHunts = 1000
 	maxSpreadReads   = 16
@@ -27,15 +28,18 @@ type storageKey struct {
 	hunt      fsm.Incarnation
 }
 
-// storageSample is what a leader saw when it last added up a spread hunt. It does so again when that changes.
+// storageSample is what a partition's leader saw when it last measured a spread hunt. The leader measures the hunt
+// again only when the sample changes.
 type storageSample struct {
 	local controller.Storage
-	// recorded is set only in the home partition. The reports of two leaders can overtake each other, so one of them
-	// verifies whatever the controller has last recorded.
+	// recorded is the controller's value, and is set only in the hunt's home partition. An older report of one leader
+	// can arrive after a newer report of another leader. So whenever the controller's value changes, the home
+	// partition's leader measures the hunt again.
 	recorded controller.Storage
 }
 
-// localStorage returns what one partition holds of a hunt, times a factor, unless it has not loaded the hunt.
+// localStorage returns what one partition holds of a hunt, multiplied by factor. It returns false if the partition has
+// not loaded the hunt.
 func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ controller.Storage, loaded bool) {
 	if m.Hunt(ref.ID, ref.Incarnation) == nil {
 		return controller.Storage{}, false
@@ -53,9 +57,11 @@ func StorageUnrecorded(m *partition.Machine, entry *controller.Hunt) bool {
 	return loaded && local != entry.Storage
 }
 
-// recordStorage reports the owners' hunts in the partitions that this node leads, if their storage has changed or they
-// are due a larger budget. A budget is lowered only along with a change of that hunt's storage. An owner could
-// otherwise cause new versions of all of its hunts by growing and shrinking one.
+// recordStorage reports the storage of owners' hunts in the partitions that this node leads. It reports a hunt if the
+// hunt's storage has changed, or if the hunt should get a larger budget.
+//
+// A hunt's budget is lowered only when that hunt's own storage changes. Each change of a budget is a new version, so an
+// owner could otherwise cause new versions of a hundred hunts by growing and shrinking one hunt.
 func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
@@ -87,8 +93,8 @@ type storageRound struct {
 	cmd       controller.RecordStorage
 	samples   map[storageKey]storageSample
 	readsLeft int
-	// precision multiplies a partition's part of a spread hunt before it is rounded. A hunt could otherwise keep just
-	// less than one step of rounding in each of hundreds of partitions, and never be added up.
+	// precision multiplies a partition's part of a spread hunt before it is rounded. Otherwise a hunt could keep
+	// 127 KiB, which rounds to 0, in each of hundreds of partitions, and no leader would ever see its sample change.
 	precision int64
 }
 
@@ -138,7 +144,8 @@ func (s *storageRound) commit(ctx context.Context) (err error) {
 	return nil
 }
 
-// measure returns what all partitions hold of a hunt, or else the recorded value.
+// measure returns what all partitions hold of a hunt. It returns the recorded value if this partition has no reason to
+// measure the hunt, or if the measurement fails.
 func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *controller.Hunt) controller.Storage {
 	factor := s.precision
 	if entry.Layout.Small {

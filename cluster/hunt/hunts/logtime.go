@@ -140,7 +140,7 @@ func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]
 
 	var all view.TimeSurvey
 	all.AddScheduled(h.FreezeInterval().From, horizon)
-	for _, at := range controller.Timestamps(r.service.meta.State(), h.Hunt) {
+	for _, at := range r.service.meta.State().Timestamps(h.Hunt) {
 		all.AddRecorded(at, horizon)
 	}
 	for _, part := range parts {

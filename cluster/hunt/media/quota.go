@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// byteLimits returns how many bytes a hunt may have in its organizers' files, and in those of its teams.
+// byteLimits returns how many bytes a hunt may have in its organizers' files, and in its teams' photos.
 func (s *Service) byteLimits(hunt fsm.HuntRef) (files, photos int64) {
 	st := s.meta.State()
 	if h, _ := st.HuntByIncarnation(hunt.Incarnation); h.Owner != "" {
@@ -16,8 +16,8 @@ func (s *Service) byteLimits(hunt fsm.HuntRef) (files, photos int64) {
 	return fileQuota.Bytes, s.photoQuota
 }
 
-// NewHuntFileLimit returns the most bytes of files that a hunt of an owner could have, and the error for more. The
-// admin's id is empty.
+// NewHuntFileLimit returns the most bytes of files that a new hunt of an owner could have, and the error for a hunt
+// that has more. An empty owner stands for the admin.
 func (s *Service) NewHuntFileLimit(owner string) (bytes int64, tooLarge error) {
 	if owner == "" {
 		bytes = fileQuota.Bytes
@@ -27,9 +27,9 @@ func (s *Service) NewHuntFileLimit(owner string) (bytes int64, tooLarge error) {
 	return bytes, engine.ErrFileQuota(bytes)
 }
 
-// ownerBody is the body of an upload to an owner's hunt. A file counts toward the quota only once it is stored, so
-// simultaneous uploads to many hunts could each use all of it. What a node is receiving for one owner is therefore
-// limited to the quota too.
+// ownerBody is the body of an upload to an owner's hunt. A file counts toward the owner's quota only once it is stored,
+// so ten simultaneous uploads could each be as large as the whole quota. The bytes that a node is still receiving for
+// one owner are therefore limited to the quota too.
 type ownerBody struct {
 	io.Reader
 	service *Service
@@ -54,7 +54,8 @@ func (b *ownerBody) Read(p []byte) (int, error) {
 // release must be called once, when the upload has ended.
 func (b *ownerBody) release() { b.service.addReceiving(b.owner, -b.read) }
 
-// addReceiving adds to the bytes of an owner's uploads in progress, and returns their sum.
+// addReceiving adds bytes, which may be negative, to the size of an owner's uploads in progress, and returns the new
+// size.
 func (s *Service) addReceiving(owner string, bytes int64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

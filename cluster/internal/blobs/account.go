@@ -10,12 +10,12 @@ import (
 	"cairn/store/blob"
 )
 
-// The quota of a hunt's owner counts references, but content stays on disk for minutes after its reference is gone. An
-// owner that uploads and deletes in a loop could thus fill the disks. So each node also counts the files that it has
-// recently stored for an owner, whether or not they still have a reference, and limits them to the same quota.
+// An owner's quota counts the files that hunts refer to, but a file's content stays on disk for minutes after its last
+// reference is gone. An owner that uploads and deletes in a loop could thus fill the disks. So each node also counts
+// the files that it has recently stored for an owner, with or without a reference, and limits their sum to the quota.
 
 const (
-	// chargePeriod is how long an upload counts. If it was deleted at once, it has been collected by then.
+	// chargePeriod is how long an upload counts. A file that was deleted at once has been collected by then.
 	chargePeriod = gracePeriod + 2*collectInterval
 	// minCharge is the least number of bytes that a file counts, which bounds the number of files.
 	minCharge = 16 << 10

@@ -86,7 +86,7 @@ func (k *Keys) Accepted() []*Generation {
 // Next creates the generation that follows k's latest, with an envelope for each of the members
 // that has not left. They must be sorted by id.
 func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) (controller.Generation, error) {
-	public := controller.Generation{Number: k.Public.Latest.Number + 1, Created: now, TeamTokens: teamTokens}
+	public := controller.Generation{Number: k.Public.Latest.Number + 1, Created: now, NewSigningKey: teamTokens}
 	cluster := k.Latest.Authority.Cluster()
 
 	// The secrets carry over. Their proofs of ancestry let a member that missed this rotation recognize

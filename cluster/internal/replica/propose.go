@@ -184,7 +184,7 @@ func timeOut(ps []*proposal) {
 // reroute continues route after the group from has rejected some of the proposals as Moved. Those go to the
 // partitions that now own their teams, and the others are retried where they were.
 func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, moves int) {
-	// A partition rejects its lost slots before this node's table shows their new owner. The first moved
+	// A partition rejects its lost slots before this node's table shows their new partition. The first moved
 	// proposal waits for the table, and the others use it as it is then.
 	groups := map[uint32][]*proposal{}
 	waited := false

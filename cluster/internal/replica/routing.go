@@ -128,7 +128,7 @@ func (c *Client) cover(
 // Broadcast commits an InstallHunt or a DeleteHunt for every slot of its hunt.
 //
 // These commands name no team, so a partition that has just split accepts them instead of returning Moved. Its
-// result says which slots it had, and if some are missing, the command is repeated for their new owner. A
+// result says which slots it had, and if some are missing, the command is repeated for their new partition. A
 // partition that splits after it has applied the command passes the effect on to its child.
 //
 // A small hunt needs only its home partition. If the catalog records later that the hunt has spread, the other

@@ -59,7 +59,7 @@ import (
 //
 // Why it is safe, short of such a recovery:
 //
-//   - A slot never has two owners. The child's state exists only once the parent has given up its slots.
+//   - A slot never belongs to two partitions. The child's state exists only once the parent has given up its slots.
 //   - The state is always on a majority of one group. Until step 5 it is part of the parent, including the
 //     parent's snapshots, and step 5 waits for step 4.
 //   - A command is applied at most once. Idempotency keys move with the teams' journals, so a command whose
@@ -121,8 +121,8 @@ func (s *Set) serveSplit(ctx context.Context, _ fsm.NodeID, group uint32, req sp
 	}
 
 	st := r.meta.State()
-	owner, _ := st.Partition(st.PartitionOf(req.At))
-	published := owner.Range.First == req.At && req.At > req.Slots.First
+	holder, _ := st.Partition(st.PartitionOf(req.At))
+	published := holder.Range.First == req.At && req.At > req.Slots.First
 	if published {
 		return none, nil
 	}

@@ -118,8 +118,8 @@ type Ownership func(*ecdsa.PublicKey, fsm.NodeID) bool
 
 func ownsAny(*ecdsa.PublicKey, fsm.NodeID) bool { return true }
 
-// owner returns the node that a certificate names, if that id belongs to the certificate's key.
-func owner(leaf *x509.Certificate, cluster string, owns Ownership) (fsm.NodeID, error) {
+// certifiedNode returns the node that a certificate names, if that id belongs to the certificate's key.
+func certifiedNode(leaf *x509.Certificate, cluster string, owns Ownership) (fsm.NodeID, error) {
 	node, err := nodeOf(leaf, cluster)
 	if err != nil {
 		return "", err
@@ -140,7 +140,7 @@ func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.
 
 	// An exchange of keys repairs an expired certificate or an unknown CA, so it cannot check either.
 	leaf := cs.PeerCertificates[0]
-	node, err := owner(leaf, id.cluster, id.owns)
+	node, err := certifiedNode(leaf, id.cluster, id.owns)
 	if err != nil || proto == protoKeys {
 		return node, err
 	}

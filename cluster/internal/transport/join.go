@@ -165,7 +165,7 @@ func Identify(ctx context.Context, dial Dialer, addr, cluster string, owns Owner
 		return "", err
 	}
 	defer tc.Close() // a clean close, so that the server sees no truncation
-	return owner(tc.ConnectionState().PeerCertificates[0], cluster, owns)
+	return certifiedNode(tc.ConnectionState().PeerCertificates[0], cluster, owns)
 }
 
 // dialTLS dials addr and completes the TLS handshake.

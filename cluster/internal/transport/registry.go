@@ -120,7 +120,7 @@ func (r *registry) remove(t *tracked) {
 	}
 }
 
-// closeNode closes every connection to or from a node. Their owners then remove them.
+// closeNode closes every connection to or from a node. Their goroutines then remove them.
 func (r *registry) closeNode(node fsm.NodeID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

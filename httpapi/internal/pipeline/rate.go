@@ -24,7 +24,7 @@ import (
 type Limits struct {
 	// Team is the requests per second for each team, averaged over RateWindow.
 	Team int
-	// Staff is the same for each organizer or admin token. The tokens of an owner also share the rate of its quota,
+	// Staff is the same for each organizer or admin token. An owner's tokens also share the owner's Quota.Rate,
 	// unless Staff is zero; see ofStaff.
 	Staff int
 	// Address is the same for each IPv4 address or IPv6 /64. It applies to requests without
@@ -56,7 +56,7 @@ const (
 	pageRateFactor = 10
 
 	// Work is charged after it is done, so a principal can exceed its limit and be in debt. A credit is the debt up
-	// to which its requests are still admitted. There has to be some, because people cause work in bursts, as when
+	// to which its requests are still admitted. A credit is needed because people cause work in bursts, as when
 	// all phones of a team load a large hunt. The credits differ so that the least important requests stop first: an
 	// editor's checks cannot keep its organizer from saving, and a team's reads cannot keep it from guessing.
 	draftCredit = 20 * time.Second
@@ -153,7 +153,7 @@ func (c *Call) Charge(authErr error) error {
 	return c.takeWork(c.limits.ofToken(c.Principal))
 }
 
-// creditOf returns the credit of a principal, which may be nil, for a kind of request that usually has this one.
+// creditOf returns the credit of a principal, which may be nil, for a kind of request with the usual credit.
 func creditOf(p *access.Principal, usual time.Duration) time.Duration {
 	if p != nil && p.Role == access.RoleAdmin {
 		return admission.UnlimitedCredit
@@ -177,7 +177,8 @@ func (l *rateLimits) ofToken(p *access.Principal) (*ratePolicy, string) {
 	return l.team, string(append(key, p.Team...))
 }
 
-// staffGroup is one half of the staff of the owners that have a rate.
+// staffGroup selects the policy for a token of an owner. Owners with the same rate share a policy, in which each owner
+// has its own quota.
 type staffGroup struct {
 	ownerRate  int
 	organizers bool // or else judges and displays
@@ -185,7 +186,7 @@ type staffGroup struct {
 
 // ofStaff is ofToken for a token of the staff. A token's sessions share its quota.
 //
-// An owner can create tokens, so all of its tokens share one rate. Its organizers get one half, and its judges and
+// An owner can create tokens, so all of its tokens share one rate. Organizers get half of that rate, and judges and
 // displays get the other half: a large export during an event must not stop the judging or the big screen.
 func (l *rateLimits) ofStaff(p *access.Principal) (*ratePolicy, string) {
 	if l.staff == nil || l.ownerRate == nil {

@@ -22,12 +22,12 @@ import (
 // storedTypes are stored, and so are all commands and events and whatever these contain. Any other
 // struct with keys is sent.
 var storedTypes = map[string][]string{
-	"cluster/hunt/document": {"Document"},
-	"cluster/hunt/notices":  {"Notice"},
-	"cluster/hunt/webhook":  {"storedConfig", "Progress"},
-	"fsm/controller": {
-		"logEntry", "metadata", "Partition", "Hunt", "document", "noticeList", "sessionList", "Backups",
-	},
+	"cluster/hunt/document":   {"Document"},
+	"cluster/hunt/notices":    {"Notice"},
+	"cluster/hunt/webhook":    {"storedConfig", "Progress"},
+	"fsm/controller":          {"logEntry", "metadata"},
+	"fsm/controller/catalog":  {"Hunt", "document", "noticeList", "sessionList"},
+	"fsm/controller/table":    {"Partition", "Backups"},
 	"fsm/game":                {"storedState", "phoneReport"},
 	"fsm/game/internal/state": {"History"},
 	"fsm/game/rules":          {"Hunt"},
@@ -38,20 +38,27 @@ var storedTypes = map[string][]string{
 	"fsm/audit": {"Record"},
 }
 
-// registries match the declarations that give a type its number.
+// registries match the declarations that give a type its number. Those of one registry may be in several directories.
 var registries = []struct {
 	use, dir, name string
 	row            *regexp.Regexp
 }{
-	{"stored", "fsm/controller", "commands", regexp.MustCompile(`(?<number>\d+): +\{command: \(\*(?<type>\w+)\)`)},
+	{"stored", "fsm/controller", "fsm/controller.commands", controllerRow},
+	{"stored", "fsm/controller/table", "fsm/controller.commands", controllerRow},
+	{"stored", "fsm/controller/catalog", "fsm/controller.commands", controllerRow},
 	{
-		"stored", "fsm/game", "commands",
+		"stored", "fsm/game", "fsm/game.commands",
 		regexp.MustCompile(`registerCommand\[(?<type>\w+)]\((?:kind\(|[^}]*number: +)(?<number>\w+)`),
 	},
-	{"stored", "fsm/game", "events", regexp.MustCompile(`registerEvent\[(?<type>\w+)][^}]*number: +(?<number>\w+)`)},
-	{"sent", "fsm/game/view", "queries", queryRow},
-	{"sent", "fsm/game", "queries", queryRow},
+	{
+		"stored", "fsm/game", "fsm/game.events",
+		regexp.MustCompile(`registerEvent\[(?<type>\w+)][^}]*number: +(?<number>\w+)`),
+	},
+	{"sent", "fsm/game/view", "fsm/game/view.queries", queryRow},
+	{"sent", "fsm/game", "fsm/game.queries", queryRow},
 }
+
+var controllerRow = regexp.MustCompile(`(?<type>\w+)\) Kind\(\) [^}]*Number: (?<number>\d+)`)
 
 var queryRow = regexp.MustCompile(`(?<type>\w+)\) Number\(\) .*\{\s+return (?<number>\w+)`)
 
@@ -108,7 +115,7 @@ func listFormats(t *testing.T) []item {
 		}
 	}
 	slices.SortFunc(l.items, func(a, b item) int {
-		return cmp.Compare(fmt.Sprintf("%s %3s", a.owner, a.key), fmt.Sprintf("%s %3s", b.owner, b.key))
+		return cmp.Compare(fmt.Sprintf("%s %3s", a.parent, a.key), fmt.Sprintf("%s %3s", b.parent, b.key))
 	})
 	return l.items
 }
@@ -178,11 +185,11 @@ func (l *formatLister) indexLevels(name string, body []ast.Stmt) {
 	}
 }
 
-func (l *formatLister) add(owner, key, name, typ string, level int) {
+func (l *formatLister) add(parent, key, name, typ string, level int) {
 	if strings.Contains(typ, "invalidtype") {
-		l.t.Errorf("the type of %s.%s needs a stub", owner, name)
+		l.t.Errorf("the type of %s.%s needs a stub", parent, name)
 	}
-	l.items = append(l.items, item{l.use, owner, key, name, typ, cmp.Or(level, 1)})
+	l.items = append(l.items, item{l.use, parent, key, name, typ, cmp.Or(level, 1)})
 }
 
 func (l *formatLister) lookup(dir, name string) types.Object {
@@ -217,7 +224,7 @@ func (l *formatLister) addRegistry(dir, name string, row *regexp.Regexp) {
 		if promoted, path, _ := types.LookupFieldOrMethod(declared, true, nil, "FeatureLevel"); len(path) > 1 {
 			level = l.levels[promoted.(*types.Func).Signature().Recv().Type().String()]
 		}
-		l.add(dir+"."+name, number.Value.String(), "-", typ, level)
+		l.add(name, number.Value.String(), "-", typ, level)
 	}
 }
 
@@ -270,26 +277,26 @@ func hasTag(t types.Type, text string) bool {
 }
 
 // addFields lists fields by their CBOR key, their name in a document or, if they are compact, their Go name.
-func (l *formatLister) addFields(owner string, s *types.Struct) {
+func (l *formatLister) addFields(parent string, s *types.Struct) {
 	inDocument := l.inDocument
 	defer func() { l.inDocument = inDocument }()
 
 	l.inDocument = hasTag(s, `field:"`) && (inDocument || !hasTag(s, `cbor:"`))
 	if l.inDocument {
-		l.addFieldsBy("field", owner, s)
+		l.addFieldsBy("field", parent, s)
 	} else {
-		l.addFieldsBy("cbor", owner, s)
+		l.addFieldsBy("cbor", parent, s)
 	}
 }
 
 // addFieldsBy lists fields by one of their tags.
-func (l *formatLister) addFieldsBy(tagName, owner string, s *types.Struct) {
+func (l *formatLister) addFieldsBy(tagName, parent string, s *types.Struct) {
 	for i := range s.NumFields() {
 		f := s.Field(i)
 		tag := reflect.StructTag(s.Tag(i))
-		if isSharedSettings(f, tag) {
+		if isEncodedInPlace(f, tag) {
 			l.embedded[f.Type().String()] = true
-			l.addFieldsBy(tagName, owner, f.Type().Underlying().(*types.Struct))
+			l.addFieldsBy(tagName, parent, f.Type().Underlying().(*types.Struct))
 			continue
 		}
 
@@ -299,37 +306,37 @@ func (l *formatLister) addFieldsBy(tagName, owner string, s *types.Struct) {
 		}
 		level, err := strconv.Atoi(cmp.Or(tag.Get("level"), "1"))
 		if err != nil {
-			l.t.Errorf("the level of %s.%s: %v", owner, f.Name(), err)
+			l.t.Errorf("the level of %s.%s: %v", parent, f.Name(), err)
 		}
 		if level > 1 && (tag.Get("default") != "" || options == "always" || options == "required") {
-			l.t.Errorf("%s.%s has a level, so it must be zero in a document that lacks it", owner, f.Name())
+			l.t.Errorf("%s.%s has a level, so it must be zero in a document that lacks it", parent, f.Name())
 		}
 
 		key = cmp.Or(key, f.Name())
-		l.add(owner, key, f.Name(), l.describe(f.Type()), level)
+		l.add(parent, key, f.Name(), l.describe(f.Type()), level)
 		if tagName == "cbor" && tag.Get("field") != "" {
 			continue // only the document has the words
 		}
 		for word := range strings.FieldsSeq(tag.Get("enum")) {
-			l.add(owner, key+"="+word, "-", "value", max(level, l.levels[f.Type().String()+" "+word]))
+			l.add(parent, key+"="+word, "-", "value", max(level, l.levels[f.Type().String()+" "+word]))
 		}
 	}
 }
 
-// isSharedSettings reports whether a field embeds settings, which are encoded as fields of the embedding struct.
-func isSharedSettings(f *types.Var, tag reflect.StructTag) bool {
-	return f.Embedded() && tag == "" && hasTag(f.Type(), `field:"`)
+// isEncodedInPlace reports whether a field embeds a struct whose fields are encoded as those of the embedding struct.
+func isEncodedInPlace(f *types.Var, tag reflect.StructTag) bool {
+	return f.Embedded() && tag == "" && (hasTag(f.Type(), `field:"`) || hasTag(f.Type(), "keyasint"))
 }
 
 // addValues lists the constants of an enumeration, except for one that marks its end, whose value changes. That is
 // named like verdictEnd, or is the plural of the type.
-func (l *formatLister) addValues(owner string, t *types.Named) {
+func (l *formatLister) addValues(parent string, t *types.Named) {
 	scope := t.Obj().Pkg().Scope()
 	for _, name := range scope.Names() {
 		c, ok := scope.Lookup(name).(*types.Const)
 		end := !token.IsExported(name) && strings.HasSuffix(name, "End") || name == t.Obj().Name()+"s"
 		if ok && c.Type() == t && !end {
-			l.add(owner, c.Val().String(), name, "value", l.levels[owner+" "+name])
+			l.add(parent, c.Val().String(), name, "value", l.levels[parent+" "+name])
 		}
 	}
 }

@@ -35,18 +35,21 @@ var renamed = strings.NewReplacer(
 	"ClaimPrize 161 Ahead", "ClaimPrize 161 PendingBefore",
 	// An owner is an account.
 	"Blob 2 Owner", "Blob 2 Team", "GetBlob 1 Owner", "GetBlob 1 Team",
+	// The table knows no word of the game, and the catalog is a part of the controller.
+	"Generation 5 TeamTokens", "Generation 5 NewSigningKey",
+	"cluster/hunt/catalog.", "cluster/hunt/compiled.",
 )
 
 // item is a line of the list of formats: a field, a row of a registry or a value of an enumeration.
 type item struct {
-	use        string // "stored" or "sent"
-	owner, key string
-	name, typ  string
-	level      int
+	use         string // "stored" or "sent"
+	parent, key string
+	name, typ   string
+	level       int
 }
 
 func (i item) String() string {
-	return strings.Join([]string{i.use, i.owner, i.key, i.name, i.typ, strconv.Itoa(i.level)}, " ")
+	return strings.Join([]string{i.use, i.parent, i.key, i.name, i.typ, strconv.Itoa(i.level)}, " ")
 }
 
 // formats is what a version stores and sends.
@@ -63,6 +66,9 @@ func (f formats) String() string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// withoutParts names the types of the controller's parts as version 1.1.0 did, which had them in one package.
+var withoutParts = strings.NewReplacer("controller/table.", "controller.", "controller/catalog.", "controller.")
+
 func parseFormats(t *testing.T, text string) (f formats) {
 	header, body, _ := strings.Cut(text, "\n")
 	if _, err := fmt.Sscanf(header, "level %d", &f.level); err != nil {
@@ -70,7 +76,7 @@ func parseFormats(t *testing.T, text string) (f formats) {
 	}
 	for line := range strings.Lines(body) {
 		var i item
-		if _, err := fmt.Sscan(line, &i.use, &i.owner, &i.key, &i.name, &i.typ, &i.level); err != nil {
+		if _, err := fmt.Sscan(line, &i.use, &i.parent, &i.key, &i.name, &i.typ, &i.level); err != nil {
 			t.Fatalf("%q: %v", line, err)
 		}
 		f.items = append(f.items, i)
@@ -81,14 +87,16 @@ func parseFormats(t *testing.T, text string) (f formats) {
 // breaks returns the changes in f that a released version cannot coexist with.
 func (f formats) breaks(released formats) (problems []string) {
 	find := func(in formats, i item) int {
-		return slices.IndexFunc(in.items, func(other item) bool { return other.owner == i.owner && other.key == i.key })
+		return slices.IndexFunc(in.items, func(other item) bool {
+			return other.parent == i.parent && other.key == i.key
+		})
 	}
 	stored := map[string]bool{}
 	for _, old := range released.items {
-		stored[old.owner] = old.use == "stored"
+		stored[old.parent] = old.use == "stored"
 		at := find(f, old)
 		if at < 0 {
-			if stored[old.owner] {
+			if stored[old.parent] {
 				problems = append(problems, fmt.Sprintf("%q was removed", old))
 			}
 			continue
@@ -99,7 +107,7 @@ func (f formats) breaks(released formats) (problems []string) {
 	}
 	// A new type needs no level, because only a new field or row can lead to it.
 	for _, i := range f.items {
-		if stored[i.owner] && find(released, i) < 0 && i.level <= released.level {
+		if stored[i.parent] && find(released, i) < 0 && i.level <= released.level {
 			problems = append(problems, fmt.Sprintf("%q is new, and needs a level above %d", i, released.level))
 		}
 	}
@@ -115,13 +123,15 @@ func TestFormats(t *testing.T) {
 			t.Errorf("%q has a level that package feature does not list", i)
 		}
 	}
+	current := parseFormats(t, withoutParts.Replace(now.String()))
 	lists, _ := filepath.Glob(filepath.Join(repository, "testdata/compat/*/formats.txt"))
 	for _, path := range lists {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, problem := range now.breaks(parseFormats(t, renamed.Replace(string(text)))) {
+		released := parseFormats(t, withoutParts.Replace(renamed.Replace(string(text))))
+		for _, problem := range current.breaks(released) {
 			t.Errorf("%s: %s; see docs/internals/compatibility.md", path, problem)
 		}
 	}

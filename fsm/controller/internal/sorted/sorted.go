@@ -1,4 +1,4 @@
-// Package sorted holds the immutable maps that are the tables of the controller's state.
+// Package sorted holds the immutable maps that hold the rows of the controller's state.
 //
 // Like package slices it has functions and no methods. The compiler instantiates every method of a generic type
 // again in each package that can reach a field of that type, and most packages can reach the controller's state.
@@ -68,6 +68,14 @@ func Get[K cmp.Ordered, V any](m Map[K, V], key K) *V {
 		return n.values[i]
 	}
 	return nil
+}
+
+// Lookup returns a copy of the value of key, and whether there is one.
+func Lookup[K cmp.Ordered, V any](m Map[K, V], key K) (value V, ok bool) {
+	if v := Get(m, key); v != nil {
+		return *v, true
+	}
+	return value, false
 }
 
 // With returns a copy of m in which key has the value, which must not be nil.

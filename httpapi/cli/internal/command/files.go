@@ -58,7 +58,7 @@ func (a *App) ReadFile(path string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// ReplaceFile writes a file that only its owner can read. A failure leaves an existing one as it was.
+// ReplaceFile writes a file that other users cannot read. A failure leaves an existing file as it was.
 func ReplaceFile(path string, write func(io.Writer) error) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return Usagef("%s is not a regular file; for standard output, use -f -", path)

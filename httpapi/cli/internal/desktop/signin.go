@@ -18,7 +18,7 @@ import (
 // signInPage is a file that redirects a browser to the console, with a secret that signs it in as an admin.
 //
 // The browser is started with the file's path and not with the link, because other users can read the arguments of
-// a process. Only the file's owner can read the secret. A connection from loopback would prove nothing, because
+// a process. Other users cannot read the secret's file. A connection from loopback would prove nothing, because
 // tunnels arrive there too.
 //
 // A secret works once, since it remains in the browser's history. Its use writes the next one to the file, so a
@@ -85,7 +85,7 @@ func (p *signInPage) close() {
 	}
 }
 
-// writePrivate atomically replaces a file with one that only its owner can read. Writing to the existing file would
+// writePrivate atomically replaces a file with one that other users cannot read. Writing to the existing file would
 // keep its permissions, or follow a link.
 func writePrivate(path string, content []byte) error {
 	temporary := path + ".tmp"

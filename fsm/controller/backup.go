@@ -1,0 +1,60 @@
+package controller
+
+import (
+	"fmt"
+
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
+)
+
+// ForBackup returns s without the cluster's keys and without the sessions, which a backup must not hold.
+func ForBackup(s *State) *State {
+	return &State{Table: table.ForBackup(s.Table), Catalog: catalog.ForBackup(s.Catalog), audit: s.audit}
+}
+
+// NewCluster describes the cluster that a backup is restored into.
+type NewCluster struct {
+	Cluster string
+	Keys    table.Keys
+	Member  table.Member // the only one
+	// Ranges are those of the backup's snapshots, and become the partitions in this order. The old
+	// table has more rows if a partition split after its snapshot.
+	Ranges []fsm.Range
+	Origin table.Origin
+	Act    audit.Act // continues the old cluster's audit log
+	// Skip is as in table.Resume: the old cluster may have continued after the backup, and clients may
+	// hold the incarnations and versions that it assigned.
+	Skip         uint64
+	KeepWebhooks bool
+}
+
+// FromBackup returns the first state of a new cluster that continues from a backup's state. All
+// partitions are bootstrapped, with one replica on c.Member.
+//
+// What belongs to the old cluster is dropped: members, keys, join tokens, the snapshot registry and
+// the backup history. So are the remains of deleted hunts, which the caller must also remove from
+// the partitions. Everything else is kept.
+func FromBackup(old *State, c NewCluster) (*State, error) {
+	now := c.Origin.Restored
+	cluster := table.NewCluster{ID: c.Cluster, Now: now, Member: c.Member, Keys: c.Keys}
+	next, err := table.FromBackup(old.Table, cluster, c.Ranges, c.Origin)
+	if err != nil {
+		return nil, err
+	}
+	t := begin(next, old, nil)
+	t.catalog.LeaveOldCluster(c.KeepWebhooks)
+
+	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.
+	resume := &table.Resume{Now: now, Node: c.Member.ID, Skip: c.Skip}
+	if res := t.apply(&Audited{Act: c.Act, Command: resume}); res.Err != nil {
+		return nil, res.Err
+	}
+
+	restored := t.commit()
+	if err := restored.check(); err != nil {
+		return nil, fmt.Errorf("the restored state is invalid: %w", err)
+	}
+	return restored, nil
+}

@@ -1,0 +1,69 @@
+package catalog
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+)
+
+// Limits of a hunt's storage budget, in bytes.
+const (
+	DefaultBudget = 64 << 20
+	MinBudget     = 1 << 20
+	MaxBudget     = 1 << 40
+)
+
+// MaxCreatedHunts limits the hunts that one organizer token creates, because each hunt brings a DefaultBudget. A hunt
+// whose budget an admin has set does not count.
+const MaxCreatedHunts = 16
+
+// NoticeBudget returns the part of the hunt's budget that is reserved for its notices.
+func (h *Hunt) NoticeBudget() int64 { return min(h.Budget/32, MaxNotices*MaxNotice) }
+
+// SetBudget sets a hunt's Budget and BudgetSet, and increments its version unless that changes
+// nothing. The budget may be less than the hunt uses.
+type SetBudget struct {
+	Hunt    fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Bytes   int64       `cbor:"2,keyasint,omitempty"`
+	AtLeast bool        `cbor:"3,keyasint,omitempty"` // keep a larger budget
+}
+
+// Kind implements Command.
+func (*SetBudget) Kind() command.Kind { return command.Kind{Number: 39} }
+
+func (s *SetBudget) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, s.Hunt.ID)
+	switch {
+	case s.Bytes < MinBudget || s.Bytes > MaxBudget:
+		return reject(fsm.Invalid, "the budget must be from %d MiB to %d GiB", MinBudget>>20, MaxBudget>>30)
+	case old == nil || old.Incarnation != s.Hunt.Incarnation:
+		return rejected(errNoHunt(s.Hunt.ID))
+	case old.Budget == s.Bytes && old.BudgetSet, old.Budget > s.Bytes && s.AtLeast:
+		return huntResult(old, false)
+	}
+
+	h := *old
+	h.Budget = s.Bytes
+	h.BudgetSet = true
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
+// checkCreator returns BudgetExceeded if an organizer token has reached MaxCreatedHunts.
+func checkCreator(cat *Catalog, creator string) *fsm.Error {
+	if creator == "" {
+		return nil
+	}
+	created := 0
+	for h := range sorted.Group(cat.huntIndexes[huntsByCreator], creator, "") {
+		if !h.BudgetSet {
+			created++
+		}
+	}
+	if created < MaxCreatedHunts {
+		return nil
+	}
+	return fsm.Errorf(fsm.BudgetExceeded, "an organizer can create %d hunts; delete one, or ask an admin to set "+
+		"the storage budget of one, after which it no longer counts", MaxCreatedHunts)
+}

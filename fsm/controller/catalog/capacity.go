@@ -1,0 +1,59 @@
+package catalog
+
+import (
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
+
+// Organizers without an owner's quota share the cluster's limits with the admins. If organizers could reach
+// MaxTokens, for example, an admin could no longer create the token that a new node or an emergency needs. Admins
+// therefore have a reserve beyond each shared limit.
+const (
+	// ReservePercent is the size of the reserve, relative to its limit.
+	ReservePercent = 10
+	// reserveLevel introduced the reserve. An older node would reject the commands that use the reserve.
+	reserveLevel feature.Level = 3
+)
+
+// capacity returns how much of a cluster-wide limit an admin, or anyone else, may use.
+func (cat *Catalog) capacity(limit int, admin bool) int {
+	if admin && cat.table.Level() >= reserveLevel {
+		return limit + limit/100*ReservePercent
+	}
+	return limit
+}
+
+// createdByAdmin reports whether only an admin can have created the token. Organizers can create dependent tokens,
+// and an organizer's sign-in creates an account's token.
+func (k *Token) createdByAdmin() bool { return k.Role == "admin" || !k.Dependent() && k.Account == "" }
+
+// isAdmin reports whether the Creator of a webhook is an admin. A token from the cluster's key has no id.
+func (cat *Catalog) isAdmin(token string) bool {
+	k := sorted.Get(cat.tokens, token)
+	return token == "" || k != nil && k.Role == "admin"
+}
+
+// Use is how much of a cluster-wide limit is used.
+type Use struct {
+	What        string // a plural, such as "hunts"
+	Used, Limit int    // Used exceeds Limit while admins use their reserve
+	Remedy      string // a sentence that says how to make room
+}
+
+// Uses returns the use of each cluster-wide limit that grows with what people create.
+func (cat *Catalog) Uses() []Use {
+	const deleteHunts = "Export and then delete old hunts."
+	shared := cat.sharedUse()
+	_, ownedWebhooks := cat.countWebhooks("")
+	return []Use{
+		{"hunts", shared.Hunts, cat.huntLimit(), deleteHunts},
+		{"MiB of hunt files", shared.DocumentBytes >> 20, MaxDocuments >> 20, deleteHunts},
+		{"MiB of notices", shared.NoticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
+		{"tokens", shared.Tokens, MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
+		{"accounts", countAccounts(cat), MaxAccounts, "Revoke the tokens of people who have left."},
+		{"owners", sorted.Len(cat.owners), MaxOwners, `Find unused ones with "cairn owner list", and delete them.`},
+		{"webhooks", sorted.Len(cat.webhooks) - ownedWebhooks, MaxWebhooks, "Delete those of finished hunts."},
+		{"webhooks of owners", ownedWebhooks, MaxOwnedWebhooks, "Delete those of finished hunts."},
+		{"unfinished deletions", shared.Deleting, MaxDeleted, "They finish once all partitions are available."},
+	}
+}

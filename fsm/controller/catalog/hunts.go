@@ -1,0 +1,501 @@
+package catalog
+
+import (
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/internal/valid"
+)
+
+// CreateHunt adds an uploaded document to the catalog as version 1 of a new incarnation. If the ID
+// exists with the same hash, it returns the existing hunt with Created false; with another hash it
+// returns Conflict. If the document is incomplete or was evicted, it returns Unavailable, and the
+// caller must upload it again.
+type CreateHunt struct {
+	Now   fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt  fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	Hash  [32]byte   `cbor:"3,keyasint,omitzero"`
+	Salt  [32]byte   `cbor:"4,keyasint,omitzero"`  // see Hunt.Salt; ignored by a repeated command
+	State string     `cbor:"5,keyasint,omitempty"` // initial state: draft, open, paused or closed
+
+	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
+	Spread  bool   `cbor:"7,keyasint,omitempty"` // the hunt is never small; see fsm.Layout
+
+	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+
+	// RunOf, unless it is 0, makes the hunt the next run of that hunt's series. If a run of the series was
+	// created with RunKey, the command returns that one.
+	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty" level:"2"`
+	RunKey string          `cbor:"51,keyasint,omitempty" level:"2"`
+
+	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+
+	Owner       string     `cbor:"150,keyasint,omitempty" level:"3"` // of a run, it must be that of its series
+	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty" level:"3"` // see Hunt.RequestedID
+
+	// Homes lists the partitions that the proposer has chosen by their load, the best first. HomesAt is the
+	// Catalog.NextHunt of the state from which it chose. See homePartition.
+	Homes   []fsm.PartitionID `cbor:"230,keyasint,omitempty" level:"3"`
+	HomesAt fsm.Incarnation   `cbor:"231,keyasint,omitempty" level:"3"`
+}
+
+// Kind implements Command.
+func (*CreateHunt) Kind() command.Kind { return command.Kind{Number: 9} }
+
+func (c *CreateHunt) apply(t *Tx) Result {
+	switch {
+	case c.Now <= 0:
+		return rejected(valid.ErrNoTime)
+	case !fsm.ValidID(string(c.Hunt)) || len(c.RequestedID) > fsm.MaxID:
+		return reject(fsm.Invalid,
+			"hunt id %.80q must be 1 to %d of a-z, 0-9, '.', '_', '-' and begin with a letter or digit",
+			c.Hunt, fsm.MaxID)
+	case !validHuntState(c.State):
+		return rejected(errHuntState(c.State))
+	case !c.Listing.valid():
+		return rejected(errListing)
+	}
+
+	// The command may be a retry of one whose response was lost. It then returns the hunt that exists.
+	run, earlier, err := c.nextRun(&t.Catalog)
+	if err != nil {
+		return rejected(err)
+	}
+	if earlier != nil {
+		return huntResult(earlier, false)
+	}
+	if old := sorted.Get(t.hunts, c.Hunt); old != nil {
+		if old.InTrash() {
+			return rejected(errInTrash(old.ID))
+		}
+		sameSeries := c.RunOf == 0 || old.Run.Series == run.Series
+		if old.Hash == c.Hash && sameSeries && (c.Owner == "" || c.Owner == old.Owner) {
+			return huntResult(old, false)
+		}
+		return rejected(ErrHuntExists(c.Hunt))
+	}
+
+	// The printed sheets of every run link to the ID of the first. If that run was deleted, a new hunt with
+	// its ID would receive the players of the later runs.
+	if len(t.Runs(c.Hunt)) > 0 {
+		return reject(fsm.Conflict,
+			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
+	}
+
+	byAdmin := c.Creator == ""
+	if err := c.checkNewHunt(&t.Catalog); err != nil {
+		return rejected(err)
+	}
+	if c.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), byAdmin) {
+		return rejected(t.errTooManyHunts())
+	}
+	if err := checkCreator(&t.Catalog, c.Creator); err != nil {
+		return rejected(err)
+	}
+	if err := t.retainDocument(c.Hash, c.Owner, byAdmin); err != nil {
+		return rejected(err)
+	}
+
+	h := &Hunt{
+		ID:           c.Hunt,
+		Incarnation:  t.meta.NextHunt,
+		Version:      1,
+		Document:     1,
+		Creator:      c.Creator,
+		State:        c.State,
+		Hash:         c.Hash,
+		Listing:      c.Listing.clone(),
+		Salt:         c.Salt,
+		Created:      c.Now,
+		Transitioned: c.Now,
+		Opened:       c.Now,
+		Budget:       DefaultBudget,
+		Run:          run,
+		HasPrizes:    c.HasPrizes,
+		Owner:        c.Owner,
+		RequestedID:  c.RequestedID,
+	}
+	h.Budget = t.BudgetFor(h)
+	h.Layout = fsm.Layout{Home: t.chooseHome(h, c), Small: !c.Spread}
+	t.transition(h, c.State, c.Now)
+	t.meta.NextHunt++
+	t.storeHunt(h)
+	if err := t.checkDocumentQuota(h.Owner, 0); err != nil {
+		return rejected(err)
+	}
+
+	res := huntResult(h, true)
+	res.Created = true
+	return res
+}
+
+// PutHunt replaces a hunt's document, which must be completely uploaded as for CreateHunt.
+// IfVersion must equal the hunt's version (PreconditionFailed). The hunt's state is unchanged.
+type PutHunt struct {
+	Now       fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt      fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	IfVersion uint64     `cbor:"3,keyasint,omitempty"`
+	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
+
+	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+
+	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+
+	// IfOtherRuns, unless it is zero, must equal the digest of Catalog.OtherRunsWithPrizes (Unavailable). The proposer
+	// has compared the voucher codes with those of these runs. Apply cannot, because documents are encrypted.
+	IfOtherRuns [32]byte `cbor:"130,keyasint,omitzero" level:"3"`
+}
+
+// Kind allows a retry, because IfVersion rejects a late retry.
+func (*PutHunt) Kind() command.Kind { return command.Kind{Number: 10, RetrySafe: true} }
+
+func (c *PutHunt) apply(t *Tx) Result {
+	if c.Now <= 0 {
+		return rejected(valid.ErrNoTime)
+	}
+	if !c.Listing.valid() {
+		return rejected(errListing)
+	}
+	old := sorted.Get(t.hunts, c.Hunt)
+	if old == nil {
+		return rejected(errNoHunt(c.Hunt))
+	}
+
+	// If the first attempt succeeded, it has incremented the version, and a retry would fail the precondition.
+	// The hunt records which version introduced its document, so a retry is recognized and succeeds.
+	retried := c.IfVersion > 0 && c.IfVersion+1 == old.Document && c.Hash == old.Hash
+	if retried {
+		return huntResult(old, false)
+	}
+	if old.Version != c.IfVersion {
+		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d: read it again and repeat your change",
+			c.Hunt, old.Version, c.IfVersion)
+	}
+	if c.IfOtherRuns != [32]byte{} {
+		if _, digest := t.OtherRunsWithPrizes(c.Hunt); digest != c.IfOtherRuns {
+			return rejected(&fsm.Error{
+				Kind:  fsm.Unavailable,
+				After: time.Second,
+				Msg:   "another run of this hunt was edited at the same time; the request was not applied, retry it",
+			})
+		}
+	}
+
+	// Releasing a document can evict an unreferenced one, so the new document is retained first.
+	if err := t.retainDocument(c.Hash, old.Owner, old.Creator == ""); err != nil {
+		return rejected(err)
+	}
+	t.releaseDocument(old.Hash, old.Owner)
+
+	h := *old
+	h.Hash = c.Hash
+	h.Listing = c.Listing.clone()
+	h.HasPrizes = c.HasPrizes
+	h.Version++
+	h.Document = h.Version
+
+	before := t.OwnerUse(h.Owner).textBytes()
+	t.storeHunt(&h)
+	if err := t.checkDocumentQuota(h.Owner, before); err != nil {
+		return rejected(err)
+	}
+	return huntResult(&h, true)
+}
+
+// SetHuntState sets a hunt's state and increments its version. It is a no-op if the state is the
+// same, and Reason, Pauses and Opened are each empty or the same.
+type SetHuntState struct {
+	Now    fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt   fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	State  string     `cbor:"3,keyasint,omitempty"`
+	Reason string     `cbor:"4,keyasint,omitempty"`
+	Pauses fsm.Pauses `cbor:"5,keyasint,omitempty"` // of an imported hunt; unless empty, they replace the recorded ones
+	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // likewise; ranked times are measured from it
+}
+
+// Kind implements Command.
+func (*SetHuntState) Kind() command.Kind { return command.Kind{Number: 11} }
+
+func (c *SetHuntState) apply(t *Tx) Result {
+	switch {
+	case c.Now <= 0:
+		return rejected(valid.ErrNoTime)
+	case !validHuntState(c.State):
+		return rejected(errHuntState(c.State))
+	case !valid.Text(c.Reason, MaxReason):
+		return reject(fsm.Invalid, "the reason must be text of at most %d bytes without control characters", MaxReason)
+	case !c.Pauses.Valid():
+		return reject(fsm.Invalid, "the pauses must be in order, and at most %d", fsm.MaxPauses)
+	}
+	old := sorted.Get(t.hunts, c.Hunt)
+	if old == nil {
+		return rejected(errNoHunt(c.Hunt))
+	}
+	if old.InTrash() {
+		return rejected(errInTrash(old.ID))
+	}
+
+	h := *old
+	if len(c.Pauses) > 0 {
+		h.Pauses = slices.Clone(c.Pauses)
+	}
+	t.transition(&h, c.State, c.Now)
+	if c.Opened > 0 {
+		h.Opened = min(c.Opened, c.Now)
+	}
+	if !h.Pauses.Valid() {
+		return rejected(errTooManyPauses)
+	}
+
+	sameReason := c.Reason == "" || c.Reason == old.Reason
+	sameTimes := slices.Equal(h.Pauses, old.Pauses) && h.Opened == old.Opened
+	if old.State == c.State && sameReason && sameTimes {
+		return huntResult(old, false)
+	}
+
+	h.Reason = c.Reason
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
+// EditPauses adds a past interval to a hunt's pauses, or removes it from them. It increments the version unless
+// that changes nothing.
+type EditPauses struct {
+	Now    fsm.Time    `cbor:"1,keyasint,omitempty"`
+	Hunt   fsm.HuntRef `cbor:"2,keyasint,omitempty"`
+	Pause  fsm.Pause   `cbor:"3,keyasint,omitempty"`
+	Remove bool        `cbor:"4,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*EditPauses) Kind() command.Kind { return command.Kind{Number: 45} }
+
+func (c *EditPauses) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, c.Hunt.ID)
+	switch {
+	case c.Pause.From <= 0 || c.Pause.Until <= c.Pause.From:
+		return reject(fsm.Invalid, "until: must be later than from, which must be after 1970")
+	case c.Pause.Until > c.Now:
+		return reject(fsm.Invalid,
+			"until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	}
+
+	h := *old
+	h.Pauses = old.Pauses.With(c.Pause)
+	if c.Remove {
+		h.Pauses = old.Pauses.Without(c.Pause)
+	}
+	if !h.Pauses.Valid() {
+		return reject(fsm.Conflict, "a hunt can have at most %d pauses", fsm.MaxPauses)
+	}
+	if slices.Equal(h.Pauses, old.Pauses) {
+		return huntResult(old, false)
+	}
+
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
+// transition sets a hunt's state, which may equal its current one.
+func (t *Tx) transition(h *Hunt, state string, now fsm.Time) {
+	const open = "open"
+	if (h.State == open) != (state == open) {
+		h.Transitioned = now
+	}
+	if h.State == "draft" && state != "draft" {
+		h.Opened = now
+	}
+
+	h.State = state
+	switch state {
+	case "paused":
+		h.Pauses = h.Pauses.Begin(now)
+	case open:
+		h.Pauses = h.Pauses.End(now)
+	}
+}
+
+// DeleteHunt removes a hunt from the catalog and revokes its organizer tokens. The incarnation
+// stays in the deleted list until every partition has confirmed the deletion. If Incarnation is
+// set and is already deleted, the command is a no-op, so a retry cannot delete a later hunt with
+// the same ID.
+type DeleteHunt struct {
+	Now         fsm.Time        `cbor:"1,keyasint,omitempty"`
+	Hunt        fsm.HuntID      `cbor:"2,keyasint,omitempty"`
+	Incarnation fsm.Incarnation `cbor:"3,keyasint,omitempty"` // 0 means the current one
+
+	// IfTrashed, unless it is 0, must equal Hunt.Trashed (PreconditionFailed). It protects a hunt that an organizer
+	// restores just as its time in the trash ends.
+	IfTrashed fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
+}
+
+// Kind allows a retry, because nodes name the incarnation.
+func (*DeleteHunt) Kind() command.Kind { return command.Kind{Number: 12, RetrySafe: true} }
+
+func (c *DeleteHunt) apply(t *Tx) Result {
+	if c.Now <= 0 {
+		return rejected(valid.ErrNoTime)
+	}
+
+	// An incarnation that was allocated and is no longer in the catalog has been deleted. The command is then a
+	// retry, and must leave a later hunt with the same ID alone.
+	old := sorted.Get(t.hunts, c.Hunt)
+	allocated := c.Incarnation != 0 && c.Incarnation < t.meta.NextHunt
+	if allocated && (old == nil || c.Incarnation != old.Incarnation) {
+		return Result{Hunt: copyOf(sorted.Get(t.deleted, c.Incarnation))}
+	}
+
+	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
+		return rejected(errNoHunt(c.Hunt))
+	}
+	if c.IfTrashed != 0 && c.IfTrashed != old.Trashed {
+		return reject(fsm.PreconditionFailed, "hunt %s has been taken out of the trash", old.ID)
+	}
+	if old.Owner == "" && t.sharedUse().Deleting >= MaxDeleted {
+		return rejected(&fsm.Error{
+			Kind:  fsm.Overloaded,
+			After: time.Minute,
+			Msg:   "too many hunt deletions are unconfirmed: check that all partitions are available, then retry",
+		})
+	}
+
+	t.setHunt(old.ID, nil) // first, because it needs the document's size to lower the owner's use
+	t.releaseDocument(old.Hash, old.Owner)
+	t.eraseDocuments(old.Owner)
+	t.dropNotices(old.Incarnation)
+	for id, w := range sorted.All(t.webhooks) {
+		if w.Hunt == old.Incarnation {
+			t.webhooks = sorted.Without(t.webhooks, id)
+		}
+	}
+
+	// The partitions still hold the hunt's teams. The entry stays in the deleted list until they have removed them.
+	deleted := *old
+	deleted.Transitioned = c.Now
+	t.deleted = sorted.With(t.deleted, deleted.Incarnation, &deleted)
+	t.addUse(deleted.Owner, 1, OwnerUse{Deleting: 1})
+
+	t.dropHuntTokens(old.ID) // they must not grant access to a later hunt with this ID
+	return huntResult(old, true)
+}
+
+// ForgetDeleted drops a deleted incarnation that every partition has confirmed. It is idempotent.
+type ForgetDeleted struct {
+	Incarnation fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind allows a retry, because an incarnation is never reused.
+func (*ForgetDeleted) Kind() command.Kind { return command.Kind{Number: 13, RetrySafe: true} }
+
+func (c *ForgetDeleted) apply(t *Tx) Result {
+	h := sorted.Get(t.deleted, c.Incarnation)
+	if h == nil {
+		return Result{}
+	}
+	t.addUse(h.Owner, -1, OwnerUse{Deleting: 1})
+	t.deleted = sorted.Without(t.deleted, c.Incarnation)
+	t.meta.CatalogVersion = t.table.Version()
+	return Result{Changed: true}
+}
+
+// storeHunt adds or replaces the entry of a hunt.
+func (t *Tx) storeHunt(h *Hunt) { t.setHunt(h.ID, h) }
+
+// huntResult returns a result with a copy of h that the caller owns.
+func huntResult(h *Hunt, changed bool) Result {
+	return Result{Hunt: copyOf(h), Changed: changed}
+}
+
+func copyOf(h *Hunt) *Hunt {
+	if h == nil {
+		return nil
+	}
+	out := *h
+	out.Listing = h.Listing.clone()
+	out.Pauses = slices.Clone(h.Pauses)
+	out.Rewind.Moves = slices.Clone(h.Rewind.Moves)
+	out.Layout.Pinned = slices.Clone(h.Layout.Pinned)
+	return &out
+}
+
+// MaxHuntsAtLevel2 is the limit that applies in place of MaxHunts while older nodes may be members.
+const MaxHuntsAtLevel2 = 10_000
+
+// huntLimit returns the most hunts that the catalog may hold, without the reserve.
+func (cat *Catalog) huntLimit() int {
+	if cat.table.Level() < ListingLevel {
+		return MaxHuntsAtLevel2
+	}
+	return MaxHunts
+}
+
+func (cat *Catalog) errTooManyHunts() *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", cat.huntLimit())
+}
+
+func errNoHunt(id fsm.HuntID) *fsm.Error {
+	return fsm.Errorf(fsm.NotFound, "there is no hunt %.80q", id)
+}
+
+var errTooManyPauses = fsm.Errorf(fsm.Conflict,
+	"a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
+
+func errInTrash(id fsm.HuntID) *fsm.Error {
+	return fsm.Errorf(fsm.Conflict, "hunt %s is in the trash: restore it, or delete it from there", id)
+}
+
+// ErrHuntExists rejects the creation of a hunt whose id belongs to one with another document.
+func ErrHuntExists(id fsm.HuntID) *fsm.Error {
+	return fsm.Errorf(fsm.Conflict,
+		"hunt %s already exists with a different document: update it or choose another id", id)
+}
+
+func errHuntState(state string) *fsm.Error {
+	return fsm.Errorf(fsm.Invalid, "the hunt state must be draft, open, paused or closed, not %.80q", state)
+}
+
+// Freeze overrides the time at which a hunt's document freezes its leaderboard. The zero
+// value overrides nothing.
+type Freeze struct {
+	Set       bool     `cbor:"1,keyasint,omitempty"`
+	At        fsm.Time `cbor:"2,keyasint,omitempty"` // 0 for no freeze
+	Replaces  fsm.Time `cbor:"3,keyasint,omitempty"` // the document's time when this was set; 0 if it had none
+	Immediate bool     `cbor:"4,keyasint,omitempty"` // At was read from a clock, not chosen by an organizer
+}
+
+// SetFreeze sets a hunt's Freeze and increments its version. It is PreconditionFailed
+// unless the hunt has version IfVersion, so a retry cannot undo a later change. It is a no-op
+// if the hunt already has that Freeze.
+type SetFreeze struct {
+	Hunt      fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	IfVersion uint64      `cbor:"2,keyasint,omitempty"`
+	Freeze    Freeze      `cbor:"3,keyasint,omitempty"`
+}
+
+// Kind allows a retry, because IfVersion rejects a late retry.
+func (*SetFreeze) Kind() command.Kind { return command.Kind{Number: 29, RetrySafe: true} }
+
+func (c *SetFreeze) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, c.Hunt.ID)
+	switch {
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	case old.Version != c.IfVersion:
+		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d", c.Hunt.ID, old.Version, c.IfVersion)
+	case old.Freeze == c.Freeze:
+		return huntResult(old, false)
+	}
+
+	h := *old
+	h.Freeze = c.Freeze
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}

@@ -1,0 +1,178 @@
+package catalog
+
+import (
+	"encoding/binary"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+)
+
+// A cluster keeps its hunts and tokens for years, so neither a command nor a request may visit them all. They find
+// their rows through the indexes below. An index is derived: it is not part of a snapshot.
+
+// huntIndex identifies an element of Catalog.huntIndexes.
+type huntIndex int
+
+const (
+	huntsByCreator huntIndex = iota
+	huntsByExpectedPlay
+	huntsByTenant
+	huntsWithoutListing
+	possiblyPublicHunts // the admin's
+	possiblyPublicByOwner
+	recentHunts
+	laterRunsBySeries
+	trashByID
+	trashByTime
+	huntsByOwner
+	huntsByRequestedID
+	huntIndexCount
+)
+
+// huntKeys gives the key of a hunt in each index, or "" if the index omits it.
+var huntKeys = [huntIndexCount]func(*Hunt) string{
+	huntsByExpectedPlay: expectedPlayKey,
+	huntsByTenant:       tenantKey,
+	huntsWithoutListing: func(h *Hunt) string { return keyIf(!h.Listing.Known(), string(h.ID)) },
+	possiblyPublicHunts: func(h *Hunt) string {
+		return keyIf(h.Listing.possiblyPublic() && h.Owner == "", string(h.ID))
+	},
+	possiblyPublicByOwner: func(h *Hunt) string {
+		return keyIf(h.Listing.possiblyPublic(), sorted.GroupKey(h.Owner, h.ID))
+	},
+	recentHunts: recentKey,
+
+	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
+	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
+	trashByID:         trashIDKey,
+	trashByTime:       trashTimeKey,
+	huntsByOwner:      func(h *Hunt) string { return sorted.GroupKey(h.Owner, h.ID) },
+	huntsByRequestedID: func(h *Hunt) string {
+		if h.RequestedID == "" {
+			return ""
+		}
+		return sorted.GroupKey(h.Owner, h.RequestedID)
+	},
+}
+
+// tokenIndex identifies an element of Catalog.tokenIndexes.
+type tokenIndex int
+
+const (
+	tokensByHash tokenIndex = iota
+	tokensByHunt
+	tokensByCreator
+	tokensByOwner
+	invitationsByAccount
+	accountTokens
+	permanentAdmins
+	tokenIndexCount
+)
+
+// tokenKeys gives the key of a token in each index, or "" if the index omits it.
+var tokenKeys = [tokenIndexCount]func(*Token) string{
+	tokensByHash:    func(k *Token) string { return string(k.Hash[:]) },
+	tokensByHunt:    func(k *Token) string { return sorted.GroupKey(k.Hunt, k.ID) },
+	tokensByCreator: func(k *Token) string { return sorted.GroupKey(k.Creator, k.ID) },
+	tokensByOwner:   func(k *Token) string { return sorted.GroupKey(k.Owner, k.ID) },
+
+	invitationsByAccount: func(k *Token) string { return keyIf(k.Invited(), sorted.GroupKey(k.Account, k.ID)) },
+	accountTokens:        func(k *Token) string { return keyIf(k.countsAsAccount(), k.ID) },
+	permanentAdmins:      func(k *Token) string { return keyIf(k.PermanentAdmin(), k.ID) },
+}
+
+// keyIf returns the key of a row in an index that has only some rows.
+func keyIf(indexed bool, key string) string {
+	if !indexed {
+		return ""
+	}
+	return key
+}
+
+// idleKey orders the unreferenced documents by when they became so, and omits the others.
+func idleKey(d *document) string {
+	if d.Idle == 0 {
+		return ""
+	}
+	return string(binary.BigEndian.AppendUint64(nil, d.Idle)) + string(d.Hash[:])
+}
+
+func incarnationOf(h *Hunt) fsm.Incarnation { return h.Incarnation }
+
+// buildIndexes computes all indexes from their rows.
+func (cat *Catalog) buildIndexes() {
+	cat.byIncarnation = sorted.By(cat.hunts, incarnationOf)
+	for i, key := range huntKeys {
+		cat.huntIndexes[i] = sorted.By(cat.hunts, key)
+	}
+	for i, key := range tokenKeys {
+		cat.tokenIndexes[i] = sorted.By(cat.tokens, key)
+	}
+	cat.idleDocuments = sorted.By(cat.documents, idleKey)
+	cat.ownersByAccount = sorted.By(cat.owners, accountOf)
+	cat.listedOwners = sorted.By(cat.owners, listedKey)
+}
+
+// setHunt replaces the catalog's entry for an id, or removes it if h is nil. Nothing else changes the catalog.
+func (t *Tx) setHunt(id fsm.HuntID, h *Hunt) {
+	old := sorted.Get(t.hunts, id)
+	t.countHunt(old, -1)
+	t.countHunt(h, 1)
+	t.notePublic(old, h)
+	t.hunts = sorted.Reindex(t.hunts, func(h *Hunt) fsm.HuntID { return h.ID }, old, h)
+	t.byIncarnation = sorted.Reindex(t.byIncarnation, incarnationOf, old, h)
+	for i, key := range huntKeys {
+		t.huntIndexes[i] = sorted.Reindex(t.huntIndexes[i], key, old, h)
+	}
+	t.meta.CatalogVersion = t.table.Version()
+}
+
+// setToken replaces the token with an id, or removes it if k is nil. Nothing else changes the tokens.
+func (t *Tx) setToken(id string, k *Token) {
+	old := sorted.Get(t.tokens, id)
+	t.countToken(old, -1)
+	t.countToken(k, 1)
+	t.tokens = sorted.Reindex(t.tokens, func(k *Token) string { return k.ID }, old, k)
+	for i, key := range tokenKeys {
+		t.tokenIndexes[i] = sorted.Reindex(t.tokenIndexes[i], key, old, k)
+	}
+}
+
+// setDocument replaces the document with a hash, or removes it if d is nil. Nothing else changes the documents.
+func (t *Tx) setDocument(hash [32]byte, d *document) {
+	old := sorted.Get(t.documents, string(hash[:]))
+	t.documents = sorted.Reindex(t.documents, func(d *document) string { return string(d.Hash[:]) }, old, d)
+	t.idleDocuments = sorted.Reindex(t.idleDocuments, idleKey, old, d)
+}
+
+// checkIndexes verifies invariant 11.
+func (cat *Catalog) checkIndexes() error {
+	if !isIndex(cat.idleDocuments, cat.documents, idleKey) {
+		return violation(11, "the index of idle documents differs from the documents")
+	}
+	for i, key := range huntKeys {
+		if !isIndex(cat.huntIndexes[i], cat.hunts, key) {
+			return violation(11, "index %d differs from the catalog", i)
+		}
+	}
+	for i, key := range tokenKeys {
+		if !isIndex(cat.tokenIndexes[i], cat.tokens, key) {
+			return violation(11, "index %d differs from the tokens", i)
+		}
+	}
+	return nil
+}
+
+// isIndex reports whether index has exactly the rows that have a key, each under that key.
+func isIndex[K ~string, V any](index sorted.Map[string, V], rows sorted.Map[K, V], key func(*V) string) bool {
+	indexed := 0
+	for _, v := range sorted.All(rows) {
+		if k := key(v); k != "" {
+			if sorted.Get(index, k) != v {
+				return false
+			}
+			indexed++
+		}
+	}
+	return indexed == sorted.Len(index)
+}

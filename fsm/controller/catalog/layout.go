@@ -1,0 +1,193 @@
+package catalog
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/table"
+)
+
+// SpreadHunt records the layout of a hunt whose home slot is full; see fsm.Layout. It is a no-op unless the
+// hunt exists and is small. The hunt keeps its version, because no edit can conflict with this.
+type SpreadHunt struct {
+	Hunt   fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+	Layout fsm.Layout      `cbor:"2,keyasint,omitempty"`
+}
+
+// Kind allows a retry, because a hunt never becomes small again.
+func (*SpreadHunt) Kind() command.Kind { return command.Kind{Number: 44, RetrySafe: true} }
+
+func (c *SpreadHunt) apply(t *Tx) Result {
+	old := sorted.Get(t.byIncarnation, c.Hunt)
+	if old == nil || !old.Layout.Small {
+		return Result{}
+	}
+	if !c.Layout.Valid() || c.Layout.Small || c.Layout.Home != old.Layout.Home {
+		return reject(fsm.Invalid, "the layout is not one to which hunt %s can have spread", old.ID)
+	}
+	h := *old
+	h.Layout = c.Layout
+	t.storeHunt(&h)
+	return Result{Changed: true}
+}
+
+// Layout returns the layout of a hunt in the catalog, or of a deleted one that is not forgotten. For any
+// other it is zero.
+func (cat *Catalog) Layout(ref fsm.HuntRef) fsm.Layout {
+	if h := cmp.Or(sorted.Get(cat.byIncarnation, ref.Incarnation), sorted.Get(cat.deleted, ref.Incarnation)); h != nil {
+		return h.Layout
+	}
+	return fsm.Layout{}
+}
+
+// Predates reports whether a hunt was created after this state, if at all.
+func (cat *Catalog) Predates(hunt fsm.Incarnation) bool { return hunt >= cat.meta.NextHunt }
+
+// SlotOf returns the slot of a team. If the hunt has just spread, it may still be the home slot, whose
+// partition then rejects the request as Moved.
+func (cat *Catalog) SlotOf(ref fsm.HuntRef, team fsm.TeamID) fsm.Slot {
+	return cat.Layout(ref).Slot(fsm.SlotOf(ref.ID, team))
+}
+
+// goldenRatio is 2^32 divided by the golden ratio. Its multiples divide a range evenly however many
+// there are (Knuth, TAOCP volume 3, section 6.4), so later splits divide the hunts evenly too.
+const goldenRatio = 0x9e3779b9
+
+const (
+	// MaxHomes is the number of elements of CreateHunt.Homes that are considered.
+	MaxHomes = 32
+	// maxHomeVisits bounds the hunts that one query of an index visits to place a new hunt.
+	maxHomeVisits = 1024
+	// upcomingSpan is how long a hunt counts as upcoming.
+	upcomingSpan = fsm.Time(24 * time.Hour / time.Microsecond)
+)
+
+// NextHunt returns the incarnation of the next hunt.
+func (cat *Catalog) NextHunt() fsm.Incarnation { return cat.meta.NextHunt }
+
+// Upcoming returns, by partition, the number of tenants with a hunt there that is likely to be played around a
+// time. Such a hunt is not closed, and its expectedPlay is within a day of that. Many hunts are never closed, so the
+// state alone would say little. It counts tenants so that one organizer cannot make a partition look busy, and
+// considers only the latest maxHomeVisits hunts.
+func (cat *Catalog) Upcoming(at fsm.Time) []int {
+	type presence struct {
+		tenant    string
+		partition fsm.PartitionID
+	}
+	counted := map[presence]bool{}
+	counts := make([]int, cat.table.PartitionCount())
+
+	visits := 0
+	for _, h := range sorted.From(cat.huntIndexes[huntsByExpectedPlay], latestFirst(at+upcomingSpan)) {
+		if visits++; visits > maxHomeVisits || h.expectedPlay() < at-upcomingSpan {
+			break
+		}
+		if p := (presence{h.Tenant(), cat.table.PartitionOf(h.Layout.Home)}); !counted[p] {
+			counted[p] = true
+			counts[p.partition]++
+		}
+	}
+	return counts
+}
+
+// expectedPlay returns the time around which a hunt that is not closed is most likely to be played: its scheduled
+// start, or when it was last created, opened or paused if that is later.
+func (h *Hunt) expectedPlay() fsm.Time { return max(h.Transitioned, h.Listing.Starts) }
+
+// expectedPlayKey returns the key of a hunt in huntsByExpectedPlay.
+func expectedPlayKey(h *Hunt) string {
+	if h.State == "closed" {
+		return ""
+	}
+	return latestFirst(h.expectedPlay()) + string(h.ID)
+}
+
+// latestFirst encodes a time so that later ones sort first.
+func latestFirst(t fsm.Time) string {
+	return string(binary.BigEndian.AppendUint64(nil, ^uint64(max(t, 0))))
+}
+
+// chooseHome returns the home slot of the new hunt h.
+func (cat *Catalog) chooseHome(h *Hunt, c *CreateHunt) fsm.Slot {
+	id, ok := cat.homePartition(h, c)
+	if !ok {
+		id = cat.partitionWithFewestHunts(h)
+	}
+	row, _ := cat.table.Partition(id)
+	slots := row.Range
+
+	// The product wraps to a 32-bit fraction of 1, which is then scaled to the range.
+	fraction := uint64(uint32(h.Incarnation) * goldenRatio)
+	return slots.First + fsm.Slot(fraction*uint64(slots.Width())>>32)
+}
+
+// homePartition picks one of the command's Homes, and returns false if it has none that exists. Only the proposer
+// knows the load, but only Apply knows the hunts that were created at the same time.
+func (cat *Catalog) homePartition(h *Hunt, c *CreateHunt) (_ fsm.PartitionID, ok bool) {
+	// An unsafe recovery of the controller can have lost a partition that the proposer knew.
+	unknown := func(id fsm.PartitionID) bool { return int(id) >= cat.table.PartitionCount() }
+	homes := slices.DeleteFunc(slices.Clone(c.Homes[:min(len(c.Homes), MaxHomes)]), unknown)
+	if len(homes) == 0 {
+		return 0, false
+	}
+
+	// Concurrent proposers all make the same choice. Each hunt that was created since therefore moves this one
+	// to the next partition of the list.
+	turn := uint64(h.Incarnation-c.HomesAt) % uint64(len(homes))
+	homes = slices.Concat(homes[turn:], homes[:turn])
+
+	// An organizer must keep a hunt in each of these partitions to get a second one into any, whichever hunts it
+	// deletes. Closed hunts count, because they can be opened again.
+	own := cat.tenantHunts(h)
+	return slices.MinFunc(homes, func(a, b fsm.PartitionID) int { return cmp.Compare(own[a], own[b]) }), true
+}
+
+// tenantHunts counts, by partition, the hunts of the organizer of h. It is empty for an admin, and for an organizer
+// that has more than maxHomeVisits hunts, which only an admin can allow.
+func (cat *Catalog) tenantHunts(h *Hunt) map[fsm.PartitionID]int {
+	own := map[fsm.PartitionID]int{}
+	visits := 0
+	for other := range sorted.Group(cat.huntIndexes[huntsByTenant], h.Tenant(), "") {
+		if visits++; visits > maxHomeVisits {
+			return nil
+		}
+		own[cat.table.PartitionOf(other.Layout.Home)]++
+	}
+	return own
+}
+
+// tenantKey returns the key of a hunt in huntsByTenant, which omits a hunt that is a tenant by itself.
+func tenantKey(h *Hunt) string {
+	if h.Tenant() == string(h.ID) {
+		return ""
+	}
+	return sorted.GroupKey(h.Tenant(), h.ID)
+}
+
+// partitionWithFewestHunts returns the partition that has the fewest hunts of the creator of h, and then the fewest
+// of all. This is the rule for commands without Homes, which were written below feature level 3. It visits every
+// hunt, and must not change.
+func (cat *Catalog) partitionWithFewestHunts(h *Hunt) fsm.PartitionID {
+	if cat.table.PartitionCount() == 1 {
+		return 0
+	}
+
+	own := make([]int, cat.table.PartitionCount())
+	all := make([]int, cat.table.PartitionCount())
+	for _, other := range sorted.All(cat.hunts) {
+		p := cat.table.PartitionOf(other.Layout.Home)
+		all[p]++
+		if h.Creator != "" && other.Creator == h.Creator {
+			own[p]++
+		}
+	}
+
+	return slices.MinFunc(cat.table.Partitions(), func(a, b table.Partition) int {
+		return cmp.Or(cmp.Compare(own[a.ID], own[b.ID]), cmp.Compare(all[a.ID], all[b.ID]))
+	}).ID
+}

@@ -1,0 +1,160 @@
+package catalog
+
+import (
+	"encoding/binary"
+	"iter"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
+
+const (
+	// ListingLevel introduced Listing.
+	ListingLevel feature.Level = 3
+	// maxListingTitle limits Listing.Title, in bytes.
+	maxListingTitle = 512
+)
+
+// Listing is what decides whether a list has a hunt. It is copied from the document, so that a list need not read the
+// documents of the hunts that it omits. A hunt that was stored before ListingLevel, or restored, has the zero value
+// until SetListings fills it in.
+type Listing struct {
+	Public bool   `cbor:"1,keyasint,omitempty"` // the document's setting
+	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document, and so never empty
+	// Starts is the scheduled start, or 0. It decides no list, but where new hunts go; see Catalog.Upcoming.
+	Starts fsm.Time `cbor:"230,keyasint,omitempty"`
+}
+
+// Known reports whether l has been filled in.
+func (l Listing) Known() bool { return len(l.Title) > 0 }
+
+func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle && (l.Known() || !l.Public) }
+
+func (l Listing) possiblyPublic() bool { return l.Public || !l.Known() }
+
+func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title), l.Starts} }
+
+var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
+
+// SetListings fills in the listings of hunts. It skips a hunt that has one, has another document or is deleted, so it
+// is idempotent. The hunts keep their versions, because their documents are unchanged.
+type SetListings struct {
+	Hunts []HuntListing `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*SetListings) Kind() command.Kind { return command.Kind{Number: 185} }
+
+// HuntListing is the listing of a hunt's document.
+type HuntListing struct {
+	Hunt    fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+	Hash    [32]byte        `cbor:"2,keyasint,omitzero"`
+	Listing Listing         `cbor:"3,keyasint,omitempty"`
+}
+
+// FeatureLevel implements feature.Leveled.
+func (*SetListings) FeatureLevel() feature.Level { return 3 }
+
+func (c *SetListings) apply(t *Tx) (res Result) {
+	for _, l := range c.Hunts {
+		if !l.Listing.valid() || !l.Listing.Known() {
+			return rejected(errListing)
+		}
+		old := sorted.Get(t.byIncarnation, l.Hunt)
+		if old == nil || old.Hash != l.Hash || old.Listing.Known() {
+			continue
+		}
+
+		h := *old
+		h.Listing = l.Listing.clone()
+		t.storeHunt(&h)
+		res.Changed = true
+	}
+	return res
+}
+
+// HuntsWithoutListing yields the hunts whose Listing is not known, in order of id.
+func (cat *Catalog) HuntsWithoutListing() iter.Seq[Hunt] {
+	return copies(sorted.All(cat.huntIndexes[huntsWithoutListing]))
+}
+
+// PossiblyPublicHunts yields the hunts whose Listing is public or not known. Unless all owners' hunts are listed by
+// default, it visits only those of the admin, and of the owners for which an admin has allowed that.
+func (cat *Catalog) PossiblyPublicHunts() iter.Seq[Hunt] {
+	byOwner := cat.huntIndexes[possiblyPublicByOwner]
+	lists := []iter.Seq[Hunt]{copies(sorted.All(cat.huntIndexes[possiblyPublicHunts]))}
+	if cat.DefaultQuota().Listed == On {
+		lists = append(lists, copies(sorted.All(byOwner)))
+	} else {
+		for id := range sorted.All(cat.listedOwners) {
+			lists = append(lists, groupCopies(sorted.Group(byOwner, id, "")))
+		}
+	}
+
+	return func(yield func(Hunt) bool) {
+		for _, list := range lists {
+			for h := range list {
+				if !yield(h) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// PublicVersion returns a number that changes whenever the hunts on the home page may have changed. Most changes of the
+// catalog leave it as it is. It can differ between replicas.
+func (cat *Catalog) PublicVersion() uint64 { return cat.publicVersion }
+
+// notePublic advances PublicVersion if the change of a hunt from old to h matters to it. Either may be nil.
+func (t *Tx) notePublic(old, h *Hunt) {
+	mayBeListed := func(h *Hunt) bool {
+		return h != nil && h.Listing.possiblyPublic() && t.MayList(h.Owner) &&
+			h.State != "draft" && !h.Restoring && !h.InTrash()
+	}
+
+	was, is := mayBeListed(old), mayBeListed(h)
+	// Without a listing, it is the document that says whether the hunt is public.
+	undecided := was && is && !(old.Listing.Known() && h.Listing.Known())
+	if was != is || undecided {
+		t.publicVersion = t.table.Version()
+	}
+}
+
+// HuntsBefore yields the hunts whose incarnation is less than before, newest first. If before is 0, it yields all.
+func (cat *Catalog) HuntsBefore(before fsm.Incarnation) iter.Seq[Hunt] {
+	if before == 0 {
+		before = cat.meta.NextHunt
+	}
+	return copies(sorted.Below(cat.byIncarnation, before))
+}
+
+// RecentHunts yields the hunts that are neither closed nor in the trash, first the one that was last created, opened or
+// paused.
+func (cat *Catalog) RecentHunts() iter.Seq[Hunt] {
+	return copies(sorted.All(cat.huntIndexes[recentHunts]))
+}
+
+// recentKey gives the order of RecentHunts. Inverting the bits of a number reverses its order.
+func recentKey(h *Hunt) string {
+	if h.State == "closed" || h.InTrash() {
+		return ""
+	}
+	var key [16]byte
+	binary.BigEndian.PutUint64(key[:], ^uint64(h.Transitioned))
+	binary.BigEndian.PutUint64(key[8:], ^uint64(h.Incarnation))
+	return string(key[:])
+}
+
+func copies[K any](rows iter.Seq2[K, *Hunt]) iter.Seq[Hunt] {
+	return func(yield func(Hunt) bool) {
+		for _, h := range rows {
+			if !yield(*h) {
+				return
+			}
+		}
+	}
+}

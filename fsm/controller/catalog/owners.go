@@ -1,0 +1,362 @@
+package catalog
+
+import (
+	"iter"
+
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/internal/valid"
+	"cairn/fsm/feature"
+)
+
+// RoleCreator is the role of the tokens with which an owner signs in.
+const RoleCreator = "creator"
+
+// MaxOwners limits the owners that sign-ins through an identity provider create. Admins have a reserve.
+const MaxOwners = 100_000
+
+// Owner is a person or group that has hunts of its own, and a quota for them. It outlives its tokens. Hunts and
+// tokens without an owner belong to the admin.
+type Owner struct {
+	ID   string `cbor:"1,keyasint,omitempty"`
+	Name string `cbor:"2,keyasint,omitempty"`
+	// Account is the person at an identity provider who signs in as this owner, if any. See Token.Account.
+	Account   string   `cbor:"3,keyasint,omitempty"`
+	Created   fsm.Time `cbor:"4,keyasint,omitempty"`
+	Suspended fsm.Time `cbor:"5,keyasint,omitempty"` // since when; zero if it is not
+	Quota     Quota    `cbor:"6,keyasint,omitempty"` // overrides the defaults; see Catalog.Quota
+}
+
+// FeatureLevel returns the level that introduced owners.
+func (*Owner) FeatureLevel() feature.Level { return 3 }
+
+func (o *Owner) valid() bool {
+	validAccount := o.Account == "" || valid.Name(o.Account)
+	return valid.Name(o.ID) && o.Name != "" && valid.Text(o.Name, MaxTokenName) && validAccount && o.Quota.check() == nil
+}
+
+// OwnerTenant returns the Hunt.Tenant of an owner's hunts. No hunt's id contains a slash.
+func OwnerTenant(owner string) string { return "owner/" + owner }
+
+func errNoOwner(id string) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no owner %.80q", id) }
+
+var (
+	errSuspended = fsm.Errorf(fsm.Forbidden, "an admin has suspended this owner")
+	errOwnerName = fsm.Errorf(fsm.Invalid, "an owner needs a name of one line, with at most %d bytes", MaxTokenName)
+)
+
+// Owner returns an owner by ID.
+func (cat *Catalog) Owner(id string) (Owner, bool) { return sorted.Lookup(cat.owners, id) }
+
+// OwnerByAccount returns the owner as which a person at an identity provider signs in.
+func (cat *Catalog) OwnerByAccount(account string) (Owner, bool) {
+	return sorted.Lookup(cat.ownersByAccount, account)
+}
+
+// OwnersAfter yields the owners with ids greater than after, in order.
+func (cat *Catalog) OwnersAfter(after string) iter.Seq[Owner] {
+	return func(yield func(Owner) bool) {
+		for id, o := range sorted.From(cat.owners, after) {
+			if id != after && !yield(*o) {
+				return
+			}
+		}
+	}
+}
+
+// Suspended reports whether an owner is suspended. The admin, whose id is empty, never is.
+func (cat *Catalog) Suspended(owner string) bool {
+	if owner == "" {
+		return false
+	}
+	o := sorted.Get(cat.owners, owner)
+	return o != nil && o.Suspended != 0
+}
+
+// HuntSuspended reports whether a hunt exists and has a suspended owner. Every guess on a socket calls it, so it does
+// not copy the hunt's entry.
+func (cat *Catalog) HuntSuspended(id fsm.HuntID) bool {
+	h := sorted.Get(cat.hunts, id)
+	return h != nil && cat.Suspended(h.Owner)
+}
+
+// AuditOwner returns the Owner of an act: that of the actor's token, or else that of the hunt. An admin's act has no
+// owner, so that an owner cannot displace its record.
+func (cat *Catalog) AuditOwner(act *audit.Act) string {
+	if cat.table.Level() < AccountLevel || act.Actor.Role == "admin" {
+		return ""
+	}
+	if k := sorted.Get(cat.tokens, act.Actor.Token); k != nil {
+		return k.Owner
+	}
+	if h := sorted.Get(cat.hunts, act.Hunt.ID); h != nil {
+		return h.Owner
+	}
+	return ""
+}
+
+// HuntsOwnedBy yields the hunts of an owner with ids greater than after, in order.
+func (cat *Catalog) HuntsOwnedBy(owner string, after fsm.HuntID) iter.Seq[Hunt] {
+	return groupCopies(sorted.Group(cat.huntIndexes[huntsByOwner], owner, after))
+}
+
+// TokensOwnedBy yields the tokens of an owner and of its hunts, in order of ID.
+func (cat *Catalog) TokensOwnedBy(owner string) iter.Seq[Token] {
+	return groupCopies(sorted.Group(cat.tokenIndexes[tokensByOwner], owner, ""))
+}
+
+// HuntTokens yields the tokens whose scope is one hunt, in order of ID.
+func (cat *Catalog) HuntTokens(hunt fsm.HuntID) iter.Seq[Token] {
+	return groupCopies(cat.tokensOf(hunt))
+}
+
+func groupCopies[V any](rows iter.Seq[*V]) iter.Seq[V] {
+	return func(yield func(V) bool) {
+		for v := range rows {
+			if !yield(*v) {
+				return
+			}
+		}
+	}
+}
+
+// RequestedHunt returns the hunt of an owner that has an id, or was requested under it. See Hunt.RequestedID.
+func (cat *Catalog) RequestedHunt(owner string, id fsm.HuntID) (Hunt, bool) {
+	if h := sorted.Get(cat.hunts, id); h != nil && h.Owner == owner {
+		return *h, true
+	}
+	return sorted.Lookup(cat.huntIndexes[huntsByRequestedID], sorted.GroupKey(owner, id))
+}
+
+func accountOf(o *Owner) string { return o.Account }
+
+func listedKey(o *Owner) string { return keyIf(o.Quota.Listed == On, o.ID) }
+
+// setOwner replaces the owner with an id, or removes it if o is nil. Nothing else changes the owners.
+func (t *Tx) setOwner(id string, o *Owner) {
+	old := sorted.Get(t.owners, id)
+	t.owners = sorted.Reindex(t.owners, func(o *Owner) string { return o.ID }, old, o)
+	t.ownersByAccount = sorted.Reindex(t.ownersByAccount, accountOf, old, o)
+	t.listedOwners = sorted.Reindex(t.listedOwners, listedKey, old, o)
+}
+
+// addOwner stores a new owner.
+func (t *Tx) addOwner(o *Owner) *fsm.Error {
+	switch {
+	case !o.valid():
+		return errOwnerName
+	case sorted.Get(t.owners, o.ID) != nil:
+		return fsm.Errorf(fsm.Conflict, "the owner id %s is in use", o.ID)
+	case sorted.Len(t.owners) >= t.capacity(MaxOwners, o.Account == ""):
+		return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d owners: an admin must delete one",
+			MaxOwners)
+	}
+	t.setOwner(o.ID, o)
+	return nil
+}
+
+// bindAccount makes the person who accepts an owner's invitation the one who signs in as that owner.
+func (t *Tx) bindAccount(id, account string) *fsm.Error {
+	if other, ok := t.OwnerByAccount(account); ok && other.ID != id {
+		return fsm.Errorf(fsm.Conflict, "you already have hunts of your own here; ask an admin to transfer the others")
+	}
+
+	// An admin invites a successor in this way, so the predecessor's sign-in ends.
+	for k := range t.TokensOwnedBy(id) {
+		if k.Role == RoleCreator && k.Account != "" && k.Account != account {
+			t.dropToken(&k)
+		}
+	}
+
+	o, _ := t.Owner(id)
+	o.Account = account
+	t.setOwner(id, &o)
+	return nil
+}
+
+// UpdateOwner changes an owner. A field that is zero changes nothing.
+type UpdateOwner struct {
+	Now        fsm.Time `cbor:"1,keyasint,omitempty"`
+	ID         string   `cbor:"2,keyasint,omitempty"`
+	Name       string   `cbor:"3,keyasint,omitempty"`
+	Suspended  Switch   `cbor:"4,keyasint,omitempty"`
+	Quota      Quota    `cbor:"5,keyasint,omitempty"`
+	ResetQuota bool     `cbor:"6,keyasint,omitempty"` // drop the earlier overrides first
+}
+
+// Kind implements Command.
+func (*UpdateOwner) Kind() command.Kind { return command.Kind{Number: 150} }
+
+// FeatureLevel returns the level that introduced the command.
+func (*UpdateOwner) FeatureLevel() feature.Level { return 3 }
+
+func (c *UpdateOwner) apply(t *Tx) Result {
+	old, exists := t.Owner(c.ID)
+	switch {
+	case c.Now <= 0:
+		return rejected(valid.ErrNoTime)
+	case !exists:
+		return rejected(errNoOwner(c.ID))
+	case c.Quota.check() != nil:
+		return rejected(c.Quota.check())
+	}
+
+	o := old
+	if c.Name != "" {
+		o.Name = c.Name
+	}
+	if c.Suspended == Off {
+		o.Suspended = 0
+	} else if c.Suspended == On && o.Suspended == 0 {
+		o.Suspended = c.Now
+	}
+	if c.ResetQuota {
+		o.Quota = Quota{}
+	}
+	o.Quota = c.Quota.or(o.Quota)
+
+	if !o.valid() {
+		return rejected(errOwnerName)
+	}
+	if o == old {
+		return Result{}
+	}
+	t.setOwner(o.ID, &o)
+	t.publicVersion = t.table.Version() // it may have changed which hunts are listed
+	return Result{Changed: true}
+}
+
+// DeleteOwner removes an owner with its tokens and the invitations that it has accepted. It is Conflict while the
+// owner has hunts, and a no-op if there is no such owner.
+type DeleteOwner struct {
+	ID string `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*DeleteOwner) Kind() command.Kind { return command.Kind{Number: 151} }
+
+// FeatureLevel returns the level that introduced the command.
+func (*DeleteOwner) FeatureLevel() feature.Level { return 3 }
+
+func (c *DeleteOwner) apply(t *Tx) Result {
+	if sorted.Get(t.owners, c.ID) == nil {
+		return Result{}
+	}
+	if t.OwnerUse(c.ID).Hunts > 0 {
+		return reject(fsm.Conflict, "the owner still has hunts: delete or transfer them first")
+	}
+
+	for k := range t.TokensOwnedBy(c.ID) {
+		t.dropToken(&k)
+	}
+	for _, k := range t.Invitations(c.ID) {
+		t.dropToken(&k)
+	}
+	t.setOwner(c.ID, nil)
+	return Result{Changed: true}
+}
+
+// TransferHunt gives a hunt to an owner, or to the admin if Owner is empty. All runs of its series move with it,
+// because they share their printed links. Their tokens and webhooks are removed, because the previous owner may know
+// the secrets. The hunts' versions are incremented. It is a no-op if the hunt has that owner.
+type TransferHunt struct {
+	Hunt  fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Owner string      `cbor:"2,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*TransferHunt) Kind() command.Kind { return command.Kind{Number: 152} }
+
+// FeatureLevel returns the level that introduced the command.
+func (*TransferHunt) FeatureLevel() feature.Level { return 3 }
+
+func (c *TransferHunt) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, c.Hunt.ID)
+	switch {
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	case c.Owner != "" && sorted.Get(t.owners, c.Owner) == nil:
+		return rejected(errNoOwner(c.Owner))
+	case old.Owner == c.Owner:
+		return huntResult(old, false)
+	}
+
+	for _, h := range t.Runs(old.ID) {
+		t.dropHuntTokens(h.ID)
+		for id, w := range sorted.All(t.webhooks) {
+			if w.Hunt == h.Incarnation {
+				t.webhooks = sorted.Without(t.webhooks, id)
+			}
+		}
+
+		// A hunt of the admin may be larger than a quota allows, so it keeps its budget.
+		h.BudgetSet = h.BudgetSet || h.Owner == ""
+		if c.Owner == "" {
+			h.Storage = Storage{}
+		}
+		h.Owner = c.Owner
+		h.Creator = ""
+		h.RequestedID = ""
+		h.Version++
+		t.storeHunt(&h)
+	}
+
+	switch {
+	case c.Owner != "" && t.OwnerUse(c.Owner).Hunts > t.Quota(c.Owner).Hunts:
+		return reject(fsm.BudgetExceeded, "the new owner's quota allows %d hunts: raise it first",
+			t.Quota(c.Owner).Hunts)
+	case !t.withinSharedLimits():
+		return reject(fsm.TooLarge, "the admin's hunts would exceed a limit of the cluster: delete one first")
+	}
+	return huntResult(sorted.Get(t.hunts, old.ID), true)
+}
+
+// restoredOwner returns the owner of a hunt from a backup. Since then, its series may have been transferred, or its
+// owner deleted.
+func (cat *Catalog) restoredOwner(h *Hunt) string {
+	if runs := cat.Runs(h.Series()); len(runs) > 0 {
+		return runs[0].Owner
+	}
+	o, _ := cat.Owner(h.Owner)
+	return o.ID
+}
+
+// checkOwners verifies invariant 12.
+func (cat *Catalog) checkOwners() error {
+	for id, o := range sorted.All(cat.owners) {
+		if !o.valid() {
+			return violation(12, "owner %.64q is not valid", id)
+		}
+	}
+	indexed := isIndex(cat.ownersByAccount, cat.owners, accountOf) && isIndex(cat.listedOwners, cat.owners, listedKey)
+	if cat.meta.Quota.check() != nil || !indexed {
+		return violation(12, "the default quota is not valid, or an index differs from the owners")
+	}
+
+	exists := func(owner string) bool { return owner == "" || sorted.Get(cat.owners, owner) != nil }
+	for id, h := range sorted.All(cat.hunts) {
+		if !exists(h.Owner) {
+			return violation(12, "hunt %s has the owner %.64q", id, h.Owner)
+		}
+	}
+	for id, k := range sorted.All(cat.tokens) {
+		h := sorted.Get(cat.hunts, k.Hunt)
+		if !exists(k.Owner) || h != nil && h.Owner != k.Owner {
+			return violation(12, "token %s has the owner %.64q", id, k.Owner)
+		}
+	}
+
+	counted := *cat
+	counted.countUses()
+	if counted.owned != cat.owned || sorted.Len(counted.uses) != sorted.Len(cat.uses) {
+		return violation(12, "the owners use %+v, but %+v is counted", counted.owned, cat.owned)
+	}
+	for id, use := range sorted.All(counted.uses) {
+		if *use != cat.OwnerUse(id) {
+			return violation(12, "owner %.64q uses %+v, but %+v is counted", id, *use, cat.OwnerUse(id))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,413 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
+
+// A cluster has limits that all of the admin's hunts and tokens share, such as MaxTokens. If owners shared those limits
+// too, one owner could use up what another owner or an admin needs. So what an owner creates counts only toward that
+// owner's quota. This file has the quota, and counts what the controller stores for each owner. storage.go adds what
+// the partitions store.
+
+// AccountLevel introduced Quota.Rate, Quota.DocumentBytes, PutChunk.Inflated and audit.Act.Owner. Below this level the
+// rate and the size of a document are not limited, because an admin could not yet store a higher limit.
+const AccountLevel feature.Level = 4
+
+// Switch is a yes-or-no setting that can also be unset, so that a default or the previous value applies. Values are
+// persisted: append only.
+type Switch uint8
+
+const (
+	Unset Switch = iota
+	Off
+	On
+)
+
+// Quota limits what one owner can create and do. A field that is zero takes its value from the cluster's default
+// quota, and then from DefaultQuota. Lowering a quota deletes nothing: an owner with 20 hunts and a quota of 10 keeps
+// all 20, but cannot create another hunt.
+type Quota struct {
+	Hunts  int `cbor:"1,keyasint,omitempty"`
+	Tokens int `cbor:"2,keyasint,omitempty"` // including the tokens of the owner's hunts
+	// StateBytes limits the memory of all the owner's hunts in the partitions; see Catalog.BudgetFor and huntBytes.
+	StateBytes int64 `cbor:"3,keyasint,omitempty"`
+	// FileBytes limits the files and photos of all the owner's hunts; see Catalog.FileLimits.
+	FileBytes int64 `cbor:"4,keyasint,omitempty"`
+
+	Listed      Switch `cbor:"5,keyasint,omitempty"` // the owner's public hunts are on the home page
+	Interactive Switch `cbor:"6,keyasint,omitempty"` // the owner's clues may have pages, which run scripts
+	Webhooks    Switch `cbor:"7,keyasint,omitempty"`
+
+	// Rate limits the requests per second of all the owner's tokens together, on each node.
+	Rate int `cbor:"8,keyasint,omitempty" level:"4"`
+	// DocumentBytes limits the document of one hunt, before it is deflated.
+	DocumentBytes int64 `cbor:"9,keyasint,omitempty" level:"4"`
+}
+
+// DefaultQuota suits a teacher with several classes: a hunt a week for some years, and a few hunts with about
+// 250 teams. Apply depends on these values, so a change needs a feature level.
+var DefaultQuota = Quota{
+	Hunts:       100,
+	Tokens:      200,
+	StateBytes:  64 << 20,
+	FileBytes:   1 << 30,
+	Listed:      Off,
+	Interactive: Off,
+	Webhooks:    Off,
+
+	Rate:          1000, // printing the cards of 250 teams counts as about 7,000 requests
+	DocumentBytes: 1 << 20,
+}
+
+const (
+	// MaxQuota is the largest quota of hunts or tokens. It bounds what a request of one owner visits.
+	MaxQuota = 10_000
+	// MaxRate is the largest Quota.Rate.
+	MaxRate = 1_000_000
+	// MaxOwnerWebhooks limits the webhooks of all hunts of one owner.
+	MaxOwnerWebhooks = 10
+	// MaxOwnedWebhooks limits the webhooks of all owners together, because one node delivers all webhooks.
+	MaxOwnedWebhooks = 200
+	// reservedOwnerTokens lets an owner get a new sign-in even if the owner already has MaxQuota tokens.
+	reservedOwnerTokens = 20
+)
+
+// or fills the fields of q that are zero from defaults.
+func (q Quota) or(defaults Quota) Quota {
+	return Quota{
+		Hunts:       cmp.Or(q.Hunts, defaults.Hunts),
+		Tokens:      cmp.Or(q.Tokens, defaults.Tokens),
+		StateBytes:  cmp.Or(q.StateBytes, defaults.StateBytes),
+		FileBytes:   cmp.Or(q.FileBytes, defaults.FileBytes),
+		Listed:      cmp.Or(q.Listed, defaults.Listed),
+		Interactive: cmp.Or(q.Interactive, defaults.Interactive),
+		Webhooks:    cmp.Or(q.Webhooks, defaults.Webhooks),
+
+		Rate:          cmp.Or(q.Rate, defaults.Rate),
+		DocumentBytes: cmp.Or(q.DocumentBytes, defaults.DocumentBytes),
+	}
+}
+
+// huntBytes returns a quarter of StateBytes, and at least MinBudget. It is the largest Budget of one hunt, so that
+// strangers who fill one hunt with teams leave room for the owner's other hunts. The same number limits the sum of the
+// owner's documents and notices, which every node holds.
+func (q Quota) huntBytes() int64 { return max(q.StateBytes/4, MinBudget) }
+
+func (q Quota) check() *fsm.Error {
+	q = q.or(DefaultQuota)
+	validCounts := min(q.Hunts, q.Tokens) > 0 && max(q.Hunts, q.Tokens) <= MaxQuota
+	validSizes := min(q.StateBytes, q.FileBytes, q.DocumentBytes) >= MinBudget &&
+		max(q.StateBytes, q.FileBytes, q.DocumentBytes) <= MaxBudget
+	validRate := q.Rate > 0 && q.Rate <= MaxRate
+	if !validCounts || !validSizes || !validRate || max(q.Listed, q.Interactive, q.Webhooks) > On {
+		return ErrQuota
+	}
+	return nil
+}
+
+// ErrQuota rejects a quota with a value that is out of range.
+var ErrQuota = fsm.Errorf(fsm.Invalid,
+	"a quota allows 1 to %d hunts or tokens, 1 to %d requests per second, and sizes from %d MiB to %d GiB",
+	MaxQuota, MaxRate, MinBudget>>20, MaxBudget>>30)
+
+// DefaultQuota returns the quota of an owner without overrides. No field is zero.
+func (cat *Catalog) DefaultQuota() Quota { return cat.meta.Quota.or(DefaultQuota) }
+
+// Quota returns the quota that applies to an owner. No field is zero.
+func (cat *Catalog) Quota(owner string) Quota {
+	o, _ := cat.Owner(owner)
+	return o.Quota.or(cat.DefaultQuota())
+}
+
+// OwnerRate returns the owner that pays for the requests of a token, and that owner's Quota.Rate. The owner is empty
+// if no such limit applies, as for an admin's token.
+func (cat *Catalog) OwnerRate(token string) (owner string, rate int) {
+	k := sorted.Get(cat.tokens, token)
+	if k == nil || k.Owner == "" || cat.table.Level() < AccountLevel {
+		return "", 0
+	}
+	return k.Owner, cat.Quota(k.Owner).Rate
+}
+
+// MayList reports whether an owner's public hunts are on the home page. An empty owner stands for the admin, whose
+// public hunts always are.
+func (cat *Catalog) MayList(owner string) bool {
+	return owner == "" || cat.Quota(owner).Listed == On && !cat.Suspended(owner)
+}
+
+// MayRunPages reports whether the interactive pages of an owner's hunts are served.
+func (cat *Catalog) MayRunPages(owner string) bool {
+	return owner == "" || cat.Quota(owner).Interactive == On && !cat.Suspended(owner)
+}
+
+// MaySendWebhooks reports whether the webhooks of an owner's hunts are delivered.
+func (cat *Catalog) MaySendWebhooks(owner string) bool {
+	return owner == "" || cat.Quota(owner).Webhooks == On && !cat.Suspended(owner)
+}
+
+// SetDefaultQuota changes the fields of Catalog.DefaultQuota that are not zero in Quota.
+type SetDefaultQuota struct {
+	Quota Quota `cbor:"1,keyasint,omitempty"`
+	Reset bool  `cbor:"2,keyasint,omitempty"` // return to DefaultQuota first
+}
+
+// Kind implements Command.
+func (*SetDefaultQuota) Kind() command.Kind { return command.Kind{Number: 153} }
+
+// FeatureLevel returns the level that introduced the command.
+func (*SetDefaultQuota) FeatureLevel() feature.Level { return 3 }
+
+func (c *SetDefaultQuota) apply(t *Tx) Result {
+	if err := c.Quota.check(); err != nil {
+		return rejected(err)
+	}
+	q := c.Quota
+	if !c.Reset {
+		q = q.or(t.meta.Quota)
+	}
+	if q == t.meta.Quota {
+		return Result{}
+	}
+
+	t.meta.Quota = q
+	t.publicVersion = t.table.Version() // it may have changed which hunts are listed
+	return Result{Changed: true}
+}
+
+// OwnerUse is how much of each limited resource an owner has. It is derived from the hunts and tokens.
+type OwnerUse struct {
+	Hunts, Tokens int
+	DocumentBytes int // of the owner's documents, deflated
+	InflatedBytes int // of the same documents before deflating; see Catalog.inflatedSize
+	NoticeBytes   int
+	Deleting      int // deleted hunts that not every partition has confirmed
+
+	StateBytes, FileBytes int64 // as recorded in Hunt.Storage
+}
+
+// textBytes returns the size of the documents and notices.
+func (u OwnerUse) textBytes() int { return u.InflatedBytes + u.NoticeBytes }
+
+// plus returns u with n times v added.
+func (u OwnerUse) plus(n int, v OwnerUse) OwnerUse {
+	return OwnerUse{
+		Hunts:         u.Hunts + n*v.Hunts,
+		Tokens:        u.Tokens + n*v.Tokens,
+		DocumentBytes: u.DocumentBytes + n*v.DocumentBytes,
+		InflatedBytes: u.InflatedBytes + n*v.InflatedBytes,
+		NoticeBytes:   u.NoticeBytes + n*v.NoticeBytes,
+		Deleting:      u.Deleting + n*v.Deleting,
+		StateBytes:    u.StateBytes + int64(n)*v.StateBytes,
+		FileBytes:     u.FileBytes + int64(n)*v.FileBytes,
+	}
+}
+
+// OwnerUse returns the use of an owner's quota.
+func (cat *Catalog) OwnerUse(owner string) OwnerUse {
+	use, _ := sorted.Lookup(cat.uses, owner)
+	return use
+}
+
+// addUse adds change to the use of an owner if n is 1, and subtracts it if n is -1. The admin's use is not stored; see
+// sharedUse.
+func (cat *Catalog) addUse(owner string, n int, change OwnerUse) {
+	if owner == "" {
+		return
+	}
+	cat.owned = cat.owned.plus(n, change)
+	if use := cat.OwnerUse(owner).plus(n, change); use != (OwnerUse{}) {
+		cat.uses = sorted.With(cat.uses, owner, &use)
+	} else {
+		cat.uses = sorted.Without(cat.uses, owner)
+	}
+}
+
+// countHunt is addUse for all that a hunt counts toward its owner's quota. h may be nil.
+//
+// The hunt's notices and its document must still be stored, because their sizes are looked up. PutHunt releases the
+// old document before this call. That document is then the newest unreferenced document, which is never evicted.
+func (cat *Catalog) countHunt(h *Hunt, n int) {
+	if h != nil && h.Owner != "" {
+		notices, _ := sorted.Lookup(cat.notices, h.Incarnation)
+		cat.addUse(h.Owner, n, OwnerUse{
+			Hunts:         1,
+			DocumentBytes: cat.DocumentSize(h.Hash),
+			InflatedBytes: cat.inflatedSize(h.Hash),
+			NoticeBytes:   notices.size,
+			StateBytes:    h.stateBytes(),
+			FileBytes:     h.fileBytes(),
+		})
+	}
+}
+
+// countToken is addUse for one token, which may be nil.
+func (cat *Catalog) countToken(k *Token, n int) {
+	if k != nil {
+		cat.addUse(k.Owner, n, OwnerUse{Tokens: 1})
+	}
+}
+
+// countUses computes the use of every owner from the hunts and tokens.
+func (cat *Catalog) countUses() {
+	cat.uses = sorted.Map[string, OwnerUse]{}
+	cat.owned = OwnerUse{}
+	for _, h := range sorted.All(cat.hunts) {
+		cat.countHunt(h, 1)
+	}
+	for _, h := range sorted.All(cat.deleted) {
+		cat.addUse(h.Owner, 1, OwnerUse{Deleting: 1})
+	}
+	for _, k := range sorted.All(cat.tokens) {
+		cat.countToken(k, 1)
+	}
+}
+
+// sharedUse returns what counts toward the limits of the cluster, which is everything that has no owner.
+func (cat *Catalog) sharedUse() OwnerUse {
+	all := OwnerUse{
+		Hunts:         sorted.Len(cat.hunts),
+		Tokens:        sorted.Len(cat.tokens),
+		DocumentBytes: cat.documentBytes,
+		InflatedBytes: cat.owned.InflatedBytes, // no shared limit counts them
+		NoticeBytes:   cat.noticeBytes,
+		Deleting:      sorted.Len(cat.deleted),
+	}
+	return all.plus(-1, cat.owned)
+}
+
+// withinSharedLimits reports whether the admin's hunts fit the limits of the cluster and their reserve.
+func (cat *Catalog) withinSharedLimits() bool {
+	use := cat.sharedUse()
+	return use.Hunts <= cat.capacity(cat.huntLimit(), true) && use.DocumentBytes <= cat.capacity(MaxDocuments, true)
+}
+
+// checkNewHunt returns why the command's owner cannot have the new hunt, or nil.
+func (c *CreateHunt) checkNewHunt(cat *Catalog) *fsm.Error {
+	if source := sorted.Get(cat.byIncarnation, c.RunOf); source != nil && source.Owner != c.Owner {
+		return fsm.Errorf(fsm.Conflict, "the hunt has just been transferred to another owner")
+	}
+	if c.Owner == "" {
+		return nil
+	}
+
+	use := cat.OwnerUse(c.Owner)
+	quota := cat.Quota(c.Owner)
+	taken := sorted.Get(cat.huntIndexes[huntsByRequestedID], sorted.GroupKey(c.Owner, c.RequestedID))
+	switch {
+	case sorted.Get(cat.owners, c.Owner) == nil:
+		return errNoOwner(c.Owner)
+	case cat.Suspended(c.Owner):
+		return errSuspended
+	case taken != nil:
+		// Two attempts of one request draw different suffixes for the id, and the other attempt was applied first.
+		return ErrHuntExists(taken.ID)
+	case use.Hunts >= quota.Hunts:
+		return fsm.Errorf(fsm.BudgetExceeded, "your quota allows %d hunts; delete one, or ask an admin to raise it",
+			quota.Hunts)
+	case use.Deleting >= quota.Hunts:
+		// Creating and deleting hunts in a loop would otherwise grow the list of deleted hunts without limit.
+		return &fsm.Error{
+			Kind:  fsm.Overloaded,
+			After: time.Minute,
+			Msg:   "too many of your deleted hunts are still being removed; try again later",
+		}
+	}
+	return nil
+}
+
+// checkDocumentQuota returns BudgetExceeded if a command has grown an owner's documents and notices beyond the quota.
+// before is their size in bytes before the command. An edit that does not grow them is always allowed, so an owner
+// whose quota was lowered can still correct or shorten a hunt.
+func (cat *Catalog) checkDocumentQuota(owner string, before int) *fsm.Error {
+	used := cat.OwnerUse(owner).textBytes()
+	if limit := cat.Quota(owner).huntBytes(); used > before && int64(used) > limit {
+		return fsm.Errorf(fsm.BudgetExceeded,
+			"your quota allows %d MiB for the texts of all your hunts; delete one, or ask an admin to raise it",
+			limit>>20)
+	}
+	return nil
+}
+
+// evictUpload evicts one unreferenced document if there are more than MaxUploads.
+//
+// An upload is unreferenced until its CreateHunt or PutHunt arrives, so an owner who edits quickly could evict other
+// owners' uploads before then. If an owner has more than a quarter of the places, that owner's oldest document is
+// therefore evicted. Otherwise the oldest document of all is.
+func (t *Tx) evictUpload() {
+	const ownerShare = MaxUploads / 4
+	if sorted.Len(t.idleDocuments) <= MaxUploads {
+		return
+	}
+
+	idle := sorted.Values(t.idleDocuments)
+	held := map[string]int{}
+	for _, d := range idle {
+		held[d.Owner]++
+	}
+	excess := slices.IndexFunc(idle, func(d document) bool { return d.Owner != "" && held[d.Owner] > ownerShare })
+	t.setDocument(idle[max(excess, 0)].Hash, nil)
+}
+
+// checkTokenLimit returns why there is no room for a new token, or nil.
+func (cat *Catalog) checkTokenLimit(k *Token) *fsm.Error {
+	if k.Owner == "" {
+		if cat.sharedUse().Tokens >= cat.capacity(MaxTokens, k.createdByAdmin()) {
+			return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first",
+				MaxTokens)
+		}
+		return nil
+	}
+
+	// An owner who has filled the quota with judges must still be able to sign in and revoke some judges.
+	limit := cat.Quota(k.Owner).Tokens
+	if !k.Dependent() {
+		limit = MaxQuota + reservedOwnerTokens
+	}
+	if cat.OwnerUse(k.Owner).Tokens >= limit {
+		return fsm.Errorf(fsm.TooLarge, "the quota allows %d sign-ins, colleagues and screens in all hunts; "+
+			"revoke one, or ask an admin to raise it", limit)
+	}
+	return nil
+}
+
+// countWebhooks returns the number of webhooks of one owner, and the number of webhooks of all owners together.
+func (cat *Catalog) countWebhooks(owner string) (own, owned int) {
+	for _, w := range sorted.All(cat.webhooks) {
+		if h := sorted.Get(cat.byIncarnation, w.Hunt); h != nil && h.Owner != "" {
+			owned++
+			if h.Owner == owner {
+				own++
+			}
+		}
+	}
+	return own, owned
+}
+
+// checkWebhookLimit returns why a hunt of an owner, or of the admin, cannot have another webhook, or nil.
+func (cat *Catalog) checkWebhookLimit(owner string, byAdmin bool) *fsm.Error {
+	errLimit := func(limit int) *fsm.Error {
+		return fsm.Errorf(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", limit)
+	}
+
+	own, owned := cat.countWebhooks(owner)
+	switch {
+	case owner == "" && sorted.Len(cat.webhooks)-owned >= cat.capacity(MaxWebhooks, byAdmin):
+		return errLimit(MaxWebhooks)
+	case owner == "":
+		return nil
+	case !cat.MaySendWebhooks(owner):
+		return fsm.Errorf(fsm.Forbidden, "webhooks are turned off for your hunts; an admin can allow them")
+	case own >= MaxOwnerWebhooks:
+		return errLimit(MaxOwnerWebhooks)
+	case owned >= MaxOwnedWebhooks:
+		return errLimit(MaxOwnedWebhooks)
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package catalog
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
+)
+
+// This file has what the catalog does when acknowledged writes may have been lost: after an unsafe recovery of a
+// partition or of the controller, and after a restore from a backup.
+
+// SuspendPrizes stops all hunts from awarding prizes, until their organizers have checked the winners. A lost write
+// may have awarded a prize, which would otherwise be awarded a second time.
+func (t *Tx) SuspendPrizes() {
+	for _, h := range sorted.All(t.hunts) {
+		if h.HasPrizes {
+			suspend := AdvanceHunt{Hunt: fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Suspend: true}
+			suspend.apply(t)
+		}
+	}
+}
+
+// SkipAhead advances the next incarnation and the version of every hunt by skip. Lost entries of the controller's log
+// may have allocated those numbers, and partitions and clients may still hold them, so they must not be reused.
+func (t *Tx) SkipAhead(skip uint64) {
+	t.meta.NextHunt += fsm.Incarnation(skip)
+	for _, old := range sorted.All(t.hunts) {
+		h := *old
+		h.Version += skip
+		t.storeHunt(&h)
+	}
+}
+
+// AdvanceHunt gives a hunt a new version with the same document. It is a no-op if the hunt's version is above
+// Past, unless Suspend is set.
+type AdvanceHunt struct {
+	Hunt     fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Past     uint64      `cbor:"2,keyasint,omitempty"`
+	Suspend  bool        `cbor:"3,keyasint,omitempty"` // sets Hunt.Recovered
+	Restored bool        `cbor:"4,keyasint,omitempty"` // clears Hunt.Restoring
+}
+
+// Kind implements Command.
+func (*AdvanceHunt) Kind() command.Kind { return command.Kind{Number: 80} }
+
+// FeatureLevel implements feature.Leveled.
+func (*AdvanceHunt) FeatureLevel() feature.Level { return 2 }
+
+func (c *AdvanceHunt) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, c.Hunt.ID)
+	switch {
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	case old.Version > c.Past && !c.Suspend:
+		return huntResult(old, false)
+	}
+	h := *old
+	h.Version++
+	h.Restoring = h.Restoring && !c.Restored
+	if c.Suspend {
+		h.Recovered = h.Version
+	}
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
+// RestoredAt returns when a hunt was last restored from a backup, alone or with the whole cluster, or 0. Writes that
+// were acknowledged before that time may be lost.
+func (cat *Catalog) RestoredAt(h *Hunt) fsm.Time {
+	if cluster := cat.table.Backups().Origin.Restored; h.Created < cluster {
+		return max(h.Restored, cluster)
+	}
+	return h.Restored
+}
+
+// ForBackup returns the catalog without its sessions, because a restore must not undo a sign-out.
+func ForBackup(cat *Catalog) *Catalog {
+	stripped := *cat
+	stripped.sessions = sorted.Map[string, sessionList]{}
+	return &stripped
+}
+
+// LeaveOldCluster removes from a backup's catalog what must not reach the cluster that is restored from it. That
+// includes the deleted hunts, which the caller must also remove from the partitions.
+func (t *Tx) LeaveOldCluster(keepWebhooks bool) {
+	t.RevokeJoinTokens()
+	for _, k := range sorted.All(t.tokens) {
+		if k.Pending() { // the invitation may have been accepted since the backup
+			t.dropToken(k)
+		}
+	}
+
+	t.deleted = sorted.Map[fsm.Incarnation, Hunt]{}
+	t.countUses()
+	for _, d := range sorted.All(t.documents) {
+		if d.refs == 0 {
+			t.setDocument(d.Hash, nil)
+		}
+	}
+
+	if !keepWebhooks {
+		t.webhooks = sorted.Map[string, Webhook]{}
+	}
+}

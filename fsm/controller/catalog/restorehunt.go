@@ -1,0 +1,67 @@
+package catalog
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/internal/valid"
+	"cairn/fsm/feature"
+)
+
+// RestoreHunt adds an entry of a backup's catalog as a new incarnation, which is Restoring until an AdvanceHunt
+// ends that. Its document must be uploaded as for CreateHunt. If the ID exists, the command returns that hunt if it
+// has the same Backup, and otherwise Conflict.
+type RestoreHunt struct {
+	Hunt Hunt `cbor:"1,keyasint,omitzero"`
+}
+
+// Kind implements Command.
+func (*RestoreHunt) Kind() command.Kind { return command.Kind{Number: 81} }
+
+// FeatureLevel implements feature.Leveled.
+func (*RestoreHunt) FeatureLevel() feature.Level { return 2 }
+
+func (c *RestoreHunt) apply(t *Tx) Result {
+	h := copyOf(&c.Hunt)
+	h.Incarnation = t.meta.NextHunt
+	h.Version++ // the versions continue, because journals and the ledgers of prizes refer to them
+	h.Restoring = true
+	if h.HasPrizes {
+		h.Recovered = h.Version
+	}
+	if h.InTrash() { // its period starts again, or an old backup's hunt would be deleted at once
+		h.Trashed = max(h.Trashed, h.Restored)
+	}
+
+	// An admin restores the hunt, so the owner's quota does not stop it.
+	h.Owner = t.restoredOwner(h)
+	if _, taken := t.RequestedHunt(h.Owner, h.RequestedID); taken || h.Owner != c.Hunt.Owner {
+		h.RequestedID = ""
+	}
+
+	old := sorted.Get(t.hunts, h.ID)
+	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))
+	unrelated := slices.IndexFunc(linked, func(run Hunt) bool { return run.seriesSalt() != h.seriesSalt() })
+	switch {
+	case !h.valid() || !valid.Name(h.Backup):
+		return reject(fsm.Invalid, "the backup's entry for hunt %.80q is not valid", h.ID)
+	case old != nil && old.Backup == h.Backup:
+		return huntResult(old, false) // a retry
+	case old != nil:
+		return reject(fsm.Conflict, "hunt %s exists, and a restore never replaces a hunt: delete it first", h.ID)
+	case unrelated >= 0:
+		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
+			"delete that first", h.ID, linked[unrelated].ID)
+	case h.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), true): // only admins restore
+		return rejected(t.errTooManyHunts())
+	}
+
+	if err := t.retainDocument(h.Hash, h.Owner, true); err != nil {
+		return rejected(err)
+	}
+	t.meta.NextHunt++
+	t.storeHunt(h)
+	return huntResult(h, true)
+}

@@ -1,0 +1,82 @@
+package catalog
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/sorted"
+)
+
+// RewindHunt moves back the times that a wrong clock has left in a hunt's entry and notices. It
+// stores the moves as the Rewind of a new version, with which they reach the partitions. It is
+// PreconditionFailed unless the hunt has version IfVersion, so a retry moves nothing twice.
+type RewindHunt struct {
+	Hunt      fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	IfVersion uint64      `cbor:"2,keyasint,omitempty"`
+	Moves     []fsm.Move  `cbor:"3,keyasint,omitempty"`
+}
+
+// Kind allows a retry, because IfVersion rejects a late retry.
+func (*RewindHunt) Kind() command.Kind { return command.Kind{Number: 38, RetrySafe: true} }
+
+func (r *RewindHunt) apply(t *Tx) Result {
+	old := sorted.Get(t.hunts, r.Hunt.ID)
+	if old == nil || old.Incarnation != r.Hunt.Incarnation {
+		return rejected(errNoHunt(r.Hunt.ID))
+	}
+	if old.Version != r.IfVersion {
+		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d", old.ID, old.Version, r.IfVersion)
+	}
+	rewind := fsm.Rewind{Number: old.Rewind.Number + 1, Moves: r.Moves}
+	if !rewind.Valid() {
+		return reject(fsm.Invalid, "a rewind must have 1 to %d moves, in order and backward", fsm.MaxMoves)
+	}
+
+	// The times are changed in place, so the hunt must not share its pauses with the published State.
+	h := copyOf(old)
+	for _, at := range h.timestamps() {
+		*at = rewind.Apply(*at)
+	}
+	h.Rewind = rewind
+	h.Version++
+	t.storeHunt(h)
+
+	if sent := sorted.Get(t.notices, h.Incarnation); sent != nil {
+		moved := *sent
+		moved.Notices = slices.Clone(sent.Notices)
+		for i := range moved.Notices {
+			moved.Notices[i].At = rewind.Apply(moved.Notices[i].At)
+		}
+		t.notices = sorted.With(t.notices, h.Incarnation, &moved)
+	}
+	return huntResult(h, true)
+}
+
+// timestamps returns the fields of h that were read from a node's clock.
+func (h *Hunt) timestamps() []*fsm.Time {
+	all := []*fsm.Time{&h.Created, &h.Transitioned, &h.Opened}
+	for i := range h.Pauses {
+		all = append(all, &h.Pauses[i].From, &h.Pauses[i].Until)
+	}
+	if h.Freeze.Immediate {
+		all = append(all, &h.Freeze.At)
+	}
+	if h.InTrash() {
+		all = append(all, &h.Trashed)
+	}
+	return all
+}
+
+// Timestamps returns the times to which RewindHunt applies its moves. They may include fsm.Never.
+func (cat *Catalog) Timestamps(h Hunt) (all []fsm.Time) {
+	for _, at := range h.timestamps() {
+		all = append(all, *at)
+	}
+	if sent := sorted.Get(cat.notices, h.Incarnation); sent != nil {
+		for _, n := range sent.Notices {
+			all = append(all, n.At)
+		}
+	}
+	return all
+}

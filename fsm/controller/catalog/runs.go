@@ -1,0 +1,88 @@
+package catalog
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/controller/internal/valid"
+)
+
+// Run places a hunt in a series, whose runs share their printed sheets. It is set only when the hunt is
+// created, and is no part of the document, so no edit or import can add a hunt to a series.
+type Run struct {
+	// Series is the id of the first run, to which all sheets link. While the series has a run, no new hunt
+	// can take that id.
+	Series fsm.HuntID `cbor:"1,keyasint,omitempty"`
+	Number int        `cbor:"2,keyasint,omitempty"` // from 2
+	Key    string     `cbor:"3,keyasint,omitempty"` // of the request that created it
+	// SeriesSalt is the Salt of the first run. It distinguishes series that have had the same id.
+	SeriesSalt [32]byte `cbor:"4,keyasint,omitzero"`
+}
+
+// Series returns the id of the hunt's first run, which may be its own.
+func (h *Hunt) Series() fsm.HuntID { return cmp.Or(h.Run.Series, h.ID) }
+
+func (h *Hunt) seriesSalt() [32]byte { return cmp.Or(h.Run.SeriesSalt, h.Salt) }
+
+// RunNumber returns the hunt's position in its series, from 1.
+func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
+
+// Runs returns the runs of the series that has or had a run with this id, newest first. Of deleted runs
+// it knows only the first.
+func (cat *Catalog) Runs(id fsm.HuntID) (runs []Hunt) {
+	if h := sorted.Get(cat.hunts, id); h != nil {
+		id = h.Series()
+	}
+	if first := sorted.Get(cat.hunts, id); first != nil && first.Run.Series == "" {
+		runs = append(runs, *first)
+	}
+	for h := range sorted.Group(cat.huntIndexes[laterRunsBySeries], id, "") {
+		runs = append(runs, *h)
+	}
+	slices.SortFunc(runs, func(a, b Hunt) int { // a restored run has a new incarnation
+		return cmp.Or(cmp.Compare(b.RunNumber(), a.RunNumber()), cmp.Compare(b.Created, a.Created))
+	})
+	return runs
+}
+
+// OtherRunsWithPrizes returns the other runs of a hunt's series that have prizes, and a digest of their documents,
+// which is never zero.
+func (cat *Catalog) OtherRunsWithPrizes(id fsm.HuntID) (runs []Hunt, digest [32]byte) {
+	runs = slices.DeleteFunc(cat.Runs(id), func(h Hunt) bool { return h.ID == id || !h.HasPrizes })
+
+	var hashes []byte
+	for i := range runs {
+		hashes = append(hashes, runs[i].Hash[:]...)
+	}
+	return runs, sha256.Sum256(hashes)
+}
+
+// nextRun returns the Run of the new hunt, or the hunt that an earlier attempt has created.
+func (c *CreateHunt) nextRun(cat *Catalog) (next Run, earlier *Hunt, _ *fsm.Error) {
+	if c.RunOf == 0 {
+		return Run{}, nil, nil
+	}
+	source := sorted.Get(cat.byIncarnation, c.RunOf)
+	if source == nil {
+		return Run{}, nil, fsm.Errorf(fsm.NotFound, "the hunt to run again has been deleted")
+	}
+	if !valid.Name(c.RunKey) {
+		return Run{}, nil, fsm.Errorf(fsm.Invalid, "the run has no valid key")
+	}
+
+	runs := cat.Runs(source.ID)
+	if i := slices.IndexFunc(runs, func(h Hunt) bool { return h.Run.Key == c.RunKey }); i >= 0 {
+		return Run{}, &runs[i], nil
+	}
+
+	next = Run{
+		Series:     source.Series(),
+		Number:     runs[0].RunNumber() + 1,
+		Key:        c.RunKey,
+		SeriesSalt: source.seriesSalt(),
+	}
+	return next, nil, nil
+}

@@ -1,0 +1,150 @@
+package table
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/valid"
+)
+
+// Limits of the backup history.
+const (
+	MaxBackups    = 100     // entries; see RecordBackup for the eviction
+	MaxBackupText = 1 << 10 // bytes in a destination or in the cause of a failure
+)
+
+// Backup describes an archive that was written completely.
+type Backup struct {
+	ID string `cbor:"1,keyasint,omitempty"`
+	// Started is the time before which all acknowledged writes are in the archive.
+	Started  fsm.Time   `cbor:"2,keyasint,omitempty"`
+	Finished fsm.Time   `cbor:"3,keyasint,omitempty"`
+	Node     fsm.NodeID `cbor:"4,keyasint,omitempty"` // the controller's leader that wrote it
+	// Destination is the directory or bucket of a scheduled backup. It is empty for one that was
+	// sent to a client.
+	Destination string            `cbor:"5,keyasint,omitempty"`
+	Size        int64             `cbor:"6,keyasint,omitempty"` // of the archive, in bytes
+	Hash        [32]byte          `cbor:"7,keyasint,omitzero"`  // SHA-256 of the archive, after encryption
+	Encrypted   bool              `cbor:"8,keyasint,omitempty"`
+	Files       int               `cbor:"9,keyasint,omitempty"`  // uploaded files in the archive
+	Lost        int               `cbor:"10,keyasint,omitempty"` // referenced files of which there was no copy
+	Partitions  []BackupPartition `cbor:"11,keyasint,omitempty"`
+}
+
+// BackupPartition is the position in a partition's log up to which a backup has all entries.
+type BackupPartition struct {
+	ID    fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Index uint64          `cbor:"2,keyasint,omitempty"`
+	Term  uint64          `cbor:"3,keyasint,omitempty"`
+}
+
+// BackupFailure describes a backup that failed.
+type BackupFailure struct {
+	ID    string     `cbor:"1,keyasint,omitempty"`
+	At    fsm.Time   `cbor:"2,keyasint,omitempty"`
+	Node  fsm.NodeID `cbor:"3,keyasint,omitempty"`
+	Cause string     `cbor:"4,keyasint,omitempty"`
+}
+
+// Backups is the backup history. It is shared and must not be modified.
+type Backups struct {
+	Entries     []Backup      `cbor:"1,keyasint,omitempty"` // in the order in which they were recorded
+	Failures    uint64        `cbor:"2,keyasint,omitempty"`
+	LastFailure BackupFailure `cbor:"3,keyasint,omitempty"`
+	Origin      Origin        `cbor:"4,keyasint,omitempty"`
+}
+
+// Origin says from which backup a cluster was restored. It is zero if the cluster was bootstrapped.
+type Origin struct {
+	Cluster  string   `cbor:"1,keyasint,omitempty"` // that took the backup
+	Backup   string   `cbor:"2,keyasint,omitempty"` // its id
+	Started  fsm.Time `cbor:"3,keyasint,omitempty"` // see Backup.Started
+	Restored fsm.Time `cbor:"4,keyasint,omitempty"`
+}
+
+// Backups returns the backup history.
+func (t *Table) Backups() Backups { return t.backups }
+
+// Last returns the most recently recorded backup that matches.
+func (b Backups) Last(match func(*Backup) bool) (Backup, bool) {
+	for i := range slices.Backward(b.Entries) {
+		if match(&b.Entries[i]) {
+			return b.Entries[i], true
+		}
+	}
+	return Backup{}, false
+}
+
+// RecordBackup adds a backup to the history. If its ID exists, the command is a no-op. Beyond
+// MaxBackups the oldest entry is evicted, but never the last scheduled one without lost files,
+// because retention must continue to recognize that archive.
+type RecordBackup struct {
+	Backup Backup `cbor:"1,keyasint,omitzero"`
+}
+
+// Kind allows a retry, because the ID identifies the backup.
+func (*RecordBackup) Kind() command.Kind { return command.Kind{Number: 30, RetrySafe: true} }
+
+func (r *RecordBackup) apply(t *Tx) Result { return t.backups.record(r.Backup) }
+
+// RecordBackupFailure counts a failed backup. Repeating the last one is a no-op.
+type RecordBackupFailure struct {
+	Failure BackupFailure `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*RecordBackupFailure) Kind() command.Kind { return command.Kind{Number: 31} }
+
+func (r *RecordBackupFailure) apply(t *Tx) Result { return t.backups.recordFailure(r.Failure) }
+
+func (b *Backups) record(e Backup) Result {
+	if !e.valid() {
+		return reject(fsm.Invalid, "the backup has an invalid id, node, time, size or destination")
+	}
+	if _, ok := b.Last(func(old *Backup) bool { return old.ID == e.ID }); ok {
+		return Result{}
+	}
+
+	b.Entries = append(slices.Clone(b.Entries), e)
+	if len(b.Entries) > MaxBackups {
+		evicted := 0
+		kept, _ := b.Last(func(e *Backup) bool { return e.Destination != "" && e.Lost == 0 })
+		if kept.ID == b.Entries[0].ID {
+			evicted = 1
+		}
+		b.Entries = slices.Delete(b.Entries, evicted, evicted+1)
+	}
+	return Result{Changed: true}
+}
+
+func (b *Backups) recordFailure(f BackupFailure) Result {
+	switch {
+	case !valid.Name(f.ID) || f.At <= 0 || !valid.Name(string(f.Node)) || !ValidBackupText(f.Cause):
+		return reject(fsm.Invalid, "the failure has an invalid id, time, node or cause")
+	case f == b.LastFailure:
+		return Result{}
+	}
+	b.Failures++
+	b.LastFailure = f
+	return Result{Changed: true}
+}
+
+// ValidBackupText reports whether s can be a destination or the cause of a failure.
+func ValidBackupText(s string) bool { return valid.Text(s, MaxBackupText) }
+
+func (e *Backup) valid() bool {
+	return valid.Name(e.ID) && valid.Name(string(e.Node)) && e.Started > 0 && e.Size > 0 && e.Files >= 0 && e.Lost >= 0 &&
+		ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions
+}
+
+func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} }
+
+func (b Backups) check() error {
+	for i := range b.Entries {
+		if e := &b.Entries[i]; !e.valid() || i >= MaxBackups {
+			return violation(11, "backup %.64q, one of %d", e.ID, len(b.Entries))
+		}
+	}
+	return nil
+}

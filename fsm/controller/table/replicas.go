@@ -1,0 +1,42 @@
+package table
+
+import (
+	"cmp"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/feature"
+)
+
+// DefaultReplicas is the number of replicas per partition until SetReplicas changes it.
+const DefaultReplicas = 3
+
+// ValidReplicas reports whether n may be the number of replicas per partition. More than five would
+// tolerate more failures than the controller does.
+func ValidReplicas(n int) bool { return n == 3 || n == 5 }
+
+// Replicas returns the number of replicas that each partition should have, given enough nodes.
+func (t *Table) Replicas() int { return cmp.Or(t.meta.Replicas, DefaultReplicas) }
+
+// SetReplicas changes Table.Replicas, and leaves the table to later commands. It returns Invalid
+// unless the number is 3 or 5.
+type SetReplicas struct {
+	Replicas int `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*SetReplicas) Kind() command.Kind { return command.Kind{Number: 110} }
+
+// FeatureLevel returns the level that introduced the command.
+func (*SetReplicas) FeatureLevel() feature.Level { return 2 }
+
+func (c *SetReplicas) apply(t *Tx) Result {
+	if !ValidReplicas(c.Replicas) {
+		return reject(fsm.Invalid, "the number of replicas must be 3 or 5, got %d", c.Replicas)
+	}
+	if c.Replicas == t.Replicas() {
+		return Result{}
+	}
+	t.meta.Replicas = c.Replicas
+	return Result{Changed: true}
+}

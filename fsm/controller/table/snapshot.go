@@ -1,0 +1,31 @@
+package table
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/record"
+)
+
+// Stored is the parts of a Table that a snapshot of the controller holds. They refer to the table, so reading a
+// snapshot into them fills it.
+type Stored struct {
+	Header                                  *ClusterHeader
+	Members, Partitions, Snapshots, Backups record.Section
+}
+
+// StoredParts returns the stored parts of t.
+func StoredParts(t *Table) Stored {
+	return Stored{
+		Header:     &t.meta,
+		Members:    record.Rows(&t.members, func(m *Member) fsm.NodeID { return m.ID }),
+		Partitions: record.List(&t.partitions),
+		Snapshots:  record.Rows(&t.snapshots, func(e *Snapshot) fsm.PartitionID { return e.Partition }),
+		Backups:    record.Single(&t.backups, func() bool { return t.backups.empty() }),
+	}
+}
+
+// Derive computes what a snapshot omits, after the stored parts have been read into t.
+func Derive(t *Table) {
+	if len(t.partitions) > 0 {
+		t.slots = slotTable(t.partitions)
+	}
+}
