@@ -66,20 +66,20 @@ func TestChooseSurvivor(t *testing.T) {
 		"only damaged":        {nil, replicas{damaged(0, 60, 100, 1), damaged(20, 99, 100, 1)}, "d1"},
 		"first entry missing": {nil, replicas{damaged(0, 60, 100, 1)}, "d0"},
 	} {
-		table := heartbeat.Table{}
+		heartbeats := heartbeat.Table{}
 		for i, r := range tt.intact {
-			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("i", i)), Incarnation: uint64(len(table) + 1)}
-			table[r.Replica.Node] = heartbeat.Received{
+			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("i", i)), Incarnation: uint64(len(heartbeats) + 1)}
+			heartbeats[r.Replica.Node] = heartbeat.Received{
 				Message: heartbeat.Message{Node: r.Replica.Node, Replicas: replicas{r}},
 			}
 		}
 		for i, r := range tt.damaged {
-			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("d", i)), Incarnation: uint64(len(table) + 1)}
-			table[r.Replica.Node] = heartbeat.Received{
+			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("d", i)), Incarnation: uint64(len(heartbeats) + 1)}
+			heartbeats[r.Replica.Node] = heartbeat.Received{
 				Message: heartbeat.Message{Node: r.Replica.Node, Salvageable: replicas{r}},
 			}
 		}
-		got, found := chooseSurvivor(controller.Partition{}, table)
+		got, found := chooseSurvivor(controller.Partition{}, heartbeats)
 		if !found || got.Survivor.Node != tt.want || got.Damaged != (tt.want[0] == 'd') {
 			t.Errorf("%s: got %+v, %v; want %s", name, got, found, tt.want)
 		}
@@ -91,18 +91,18 @@ func TestCheckAllReported(t *testing.T) {
 	members := []controller.Member{
 		{ID: "a", State: controller.Alive}, {ID: "b", State: controller.Alive}, {ID: "c", State: controller.Alive},
 	}
-	table, row := heartbeat.Table{}, controller.Partition{}
+	heartbeats, row := heartbeat.Table{}, controller.Partition{}
 	for i, m := range members {
-		if err := checkAllReported(row, members, table); fsm.KindOf(err) != fsm.Conflict {
+		if err := checkAllReported(row, members, heartbeats); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("with %d heartbeats: got %v, want Conflict", i, err)
 		}
-		table[m.ID] = heartbeat.Received{Message: heartbeat.Message{Node: m.ID}}
+		heartbeats[m.ID] = heartbeat.Received{Message: heartbeat.Message{Node: m.ID}}
 	}
-	if err := checkAllReported(row, members, table); err != nil {
+	if err := checkAllReported(row, members, heartbeats); err != nil {
 		t.Error(err)
 	}
-	table["a"] = heartbeat.Received{Message: heartbeat.Message{Node: "a"}, Age: time.Minute}
-	if err := checkAllReported(row, members, table); err == nil {
+	heartbeats["a"] = heartbeat.Received{Message: heartbeat.Message{Node: "a"}, Age: time.Minute}
+	if err := checkAllReported(row, members, heartbeats); err == nil {
 		t.Error("a minute-old heartbeat was accepted")
 	}
 }

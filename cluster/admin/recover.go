@@ -38,7 +38,7 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	table, err := s.Heartbeats(ctx)
+	heartbeats, err := s.Heartbeats(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -53,14 +53,14 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 	var plan []Recovery
 	var skipped error
 	for _, row := range rows {
-		if reason := whyNotLost(row, table, up); reason != "" {
+		if reason := whyNotLost(row, heartbeats, up); reason != "" {
 			if explicit {
 				return nil, fsm.Errorf(fsm.Conflict, "partition %d %s; it needs no recovery", row.ID, reason)
 			}
 			continue
 		}
 
-		switch r, err := planPartition(row, st.Members(), table); {
+		switch r, err := planPartition(row, st.Members(), heartbeats); {
 		case err == nil:
 			plan = append(plan, r)
 		case explicit:
@@ -77,20 +77,20 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 }
 
 // whyNotLost returns why a partition may continue without a recovery, or "" if it cannot.
-func whyNotLost(row controller.Partition, table heartbeat.Table, up map[fsm.NodeID]bool) string {
-	if leader, ok := table.Leaders()[row.ID]; ok && !row.Fenced(leader.Replica) {
+func whyNotLost(row controller.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) string {
+	if leader, ok := heartbeats.Leaders()[row.ID]; ok && !row.Fenced(leader.Replica) {
 		return "has a leader"
 	}
-	if adopting(row, table[row.Adopt.Node]) && up[row.Adopt.Node] {
+	if adopting(row, heartbeats[row.Adopt.Node]) && up[row.Adopt.Node] {
 		return "is being recovered"
 	}
 	if !row.Bootstrapped && up[cmp.Or(row.Bootstrapper().Node, row.Preferred)] {
 		return "is being bootstrapped"
 	}
-	if table.AwaitsSeeding(row, up) {
+	if heartbeats.AwaitsSeeding(row, up) {
 		return "is being created by a split"
 	}
-	if table.HasQuorum(table.Voters(row), up) {
+	if heartbeats.HasQuorum(heartbeats.Voters(row), up) {
 		return "has a quorum of its voters, or is waiting for nodes that are not marked down yet"
 	}
 	return ""
@@ -109,24 +109,26 @@ func adopting(row controller.Partition, h heartbeat.Received) bool {
 
 // planPartition prefers an intact survivor. It settles for a damaged one, or for none, only
 // when every live member has reported its replicas.
-func planPartition(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
-	r, found := chooseSurvivor(row, table)
+func planPartition(
+	row controller.Partition, members []controller.Member, heartbeats heartbeat.Table,
+) (Recovery, error) {
+	r, found := chooseSurvivor(row, heartbeats)
 	if !found || r.Damaged {
-		if err := checkAllReported(row, members, table); err != nil {
+		if err := checkAllReported(row, members, heartbeats); err != nil {
 			return Recovery{}, err
 		}
 	}
 	if !found {
-		return planRecreation(row, members, table)
+		return planRecreation(row, members, heartbeats)
 	}
 	return r, nil
 }
 
 // chooseSurvivor picks the replica that an election would prefer (Raft, section 5.4.1), unless a
 // damaged replica has all of its entries and more.
-func chooseSurvivor(row controller.Partition, table heartbeat.Table) (_ Recovery, found bool) {
-	best := bestIntact(row, table)
-	salvage := bestDamaged(row, table, best)
+func chooseSurvivor(row controller.Partition, heartbeats heartbeat.Table) (_ Recovery, found bool) {
+	best := bestIntact(row, heartbeats)
+	salvage := bestDamaged(row, heartbeats, best)
 	damaged := !salvage.Replica.IsZero()
 	if damaged {
 		best = salvage
@@ -135,7 +137,7 @@ func chooseSurvivor(row controller.Partition, table heartbeat.Table) (_ Recovery
 		return Recovery{}, false
 	}
 	out := Recovery{Partition: row.ID, Survivor: best.Replica, Last: best.Last, Damaged: damaged, Epoch: row.Epoch}
-	for _, v := range table.Voters(row) {
+	for _, v := range heartbeats.Voters(row) {
 		if v.Node != best.Replica.Node { // the target may list a damaged survivor under its next incarnation
 			out.Fenced = append(out.Fenced, v)
 		}
@@ -144,8 +146,8 @@ func chooseSurvivor(row controller.Partition, table heartbeat.Table) (_ Recovery
 }
 
 // bestIntact returns the running replica with the most up-to-date log, or zero if all are empty.
-func bestIntact(row controller.Partition, table heartbeat.Table) (best heartbeat.Replica) {
-	for _, h := range table {
+func bestIntact(row controller.Partition, heartbeats heartbeat.Table) (best heartbeat.Replica) {
+	for _, h := range heartbeats {
 		for _, r := range h.Message.Replicas {
 			if r.Partition != row.ID || !h.Fresh() || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
@@ -165,8 +167,10 @@ func bestIntact(row controller.Partition, table heartbeat.Table) (best heartbeat
 
 // bestDamaged returns the damaged replica with the most readable entries, among those whose
 // gapless prefix extends beyond intact's log. It returns zero if there is none.
-func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbeat.Replica) (best heartbeat.Replica) {
-	for _, h := range table {
+func bestDamaged(
+	row controller.Partition, heartbeats heartbeat.Table, intact heartbeat.Replica,
+) (best heartbeat.Replica) {
+	for _, h := range heartbeats {
 		for _, r := range h.Message.Salvageable {
 			if r.Partition != row.ID || !h.Fresh() || row.Fenced(r.Replica) {
 				continue
@@ -189,9 +193,9 @@ func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbe
 }
 
 // checkAllReported returns Conflict if a live member has no fresh heartbeat.
-func checkAllReported(row controller.Partition, members []controller.Member, table heartbeat.Table) error {
+func checkAllReported(row controller.Partition, members []controller.Member, heartbeats heartbeat.Table) error {
 	for _, m := range members {
-		if m.State == controller.Alive && !table[m.ID].Fresh() {
+		if m.State == controller.Alive && !heartbeats[m.ID].Fresh() {
 			return fsm.Errorf(fsm.Conflict,
 				"node %s sends no heartbeats and is not marked down yet: it may have a replica of partition %d",
 				m.Name, row.ID)
@@ -203,7 +207,9 @@ func checkAllReported(row controller.Partition, members []controller.Member, tab
 // planRecreation chooses the node on which a partition without any data is recreated: the
 // serving node with the fewest replicas. An existing empty replica, which replaced a damaged one
 // and can never be filled, takes precedence, because its node may be the only one.
-func planRecreation(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
+func planRecreation(
+	row controller.Partition, members []controller.Member, heartbeats heartbeat.Table,
+) (Recovery, error) {
 	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
 	fewest := 0
 	lacking := "" // a live node that should have a replica and has none
@@ -211,7 +217,7 @@ func planRecreation(row controller.Partition, members []controller.Member, table
 		if m.State != controller.Alive {
 			continue
 		}
-		replicas := table[m.ID].Message.Replicas
+		replicas := heartbeats[m.ID].Message.Replicas
 		i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool {
 			return r.Partition == row.ID && !row.Fenced(r.Replica)
 		})

@@ -97,7 +97,7 @@ func (s *Service) View(ctx context.Context) (*View, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	table, err := s.Heartbeats(ctx)
+	heartbeats, err := s.Heartbeats(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -110,17 +110,17 @@ func (s *Service) View(ctx context.Context) (*View, error) {
 	if s.meta.Raft().Leads() {
 		v.Leader = s.router.Self()
 	}
-	v.fill(conf, table, heartbeat.Up(v.State))
-	s.diagnose(v, table)
+	v.fill(conf, heartbeats, heartbeat.Up(v.State))
+	s.diagnose(v, heartbeats)
 	return v, nil
 }
 
 // fill adds the nodes and partitions, given the controller's configuration, the nodes'
 // heartbeats, and which nodes count as up.
-func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[fsm.NodeID]bool) {
+func (v *View) fill(conf raftgroup.Configuration, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) {
 	running := map[fsm.NodeID]bool{}
 	for _, m := range v.State.Members() {
-		node := viewNode(m, table[m.ID])
+		node := viewNode(m, heartbeats[m.ID])
 		if v.Local != nil && m.State != controller.Left {
 			node.Status = localStatus(m, up[m.ID])
 		}
@@ -139,11 +139,11 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 	}
 
 	rows := v.State.Partitions()
-	leaders := table.Leaders()
+	leaders := heartbeats.Leaders()
 	v.Busiest = BusiestOf(slices.Collect(maps.Values(leaders)))
 	splitting := heartbeat.Splitting(rows, leaders)
 	for _, row := range rows {
-		p := viewPartition(row, table, up)
+		p := viewPartition(row, heartbeats, up)
 
 		// Nothing is being repaired while the table still assigns a replica to a node that is down.
 		notRunning := func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }
@@ -161,10 +161,10 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 	if v.Local != nil {
 		return // nothing is split without the controller's leader
 	}
-	v.unconfirmed = table.Confirm(rows)
+	v.unconfirmed = heartbeats.Confirm(rows)
 
 	// A script that waits for all partitions to be ok also waits for the splits that are due.
-	for _, due := range placement.Splits(table.SplitView(v.State)) {
+	for _, due := range placement.Splits(heartbeats.SplitView(v.State)) {
 		v.Partitions[due.Partition].State = PartitionSplitting
 	}
 }
@@ -246,13 +246,13 @@ func status(m controller.Member, h heartbeat.Received) string {
 }
 
 // viewPartition describes a partition from the heartbeats of its replicas.
-func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
+func viewPartition(row controller.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
 	v := PartitionView{Partition: row, State: PartitionRepairing}
 
 	// A deposed leader may not know it yet, so the highest term decides.
 	var leader heartbeat.Replica
 	applied := map[fsm.Replica]uint64{}
-	for id, h := range table {
+	for id, h := range heartbeats {
 		for _, r := range h.Message.Replicas {
 			if r.Partition != row.ID || row.Fenced(r.Replica) {
 				continue
@@ -275,11 +275,11 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 	}
 
 	if v.Leader == "" {
-		voters := table.Voters(row)
+		voters := heartbeats.Voters(row)
 		for _, r := range voters {
 			v.Members = append(v.Members, MemberView{Node: r.Node, Voter: true, Applied: applied[r]})
 		}
-		if !table.HasQuorum(voters, up) && !table.AwaitsSeeding(row, up) {
+		if !heartbeats.HasQuorum(voters, up) && !heartbeats.AwaitsSeeding(row, up) {
 			v.State = PartitionQuorumLost
 		}
 	} else if caughtUp && leader.Converged(row.Target) {

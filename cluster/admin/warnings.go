@@ -19,15 +19,15 @@ type StoreView struct {
 
 // diagnose adds the times, the stores and the warnings to a filled view. Missing nodes and replicas
 // cause no warning, because their states show them.
-func (s *Service) diagnose(v *View, table heartbeat.Table) {
+func (s *Service) diagnose(v *View, heartbeats heartbeat.Table) {
 	v.Now = s.clock.Time()
-	for _, leader := range table.Leaders() {
+	for _, leader := range heartbeats.Leaders() {
 		v.LogTime = max(v.LogTime, leader.LogTime)
 	}
-	v.checkDisks(table)
-	v.checkNodes(table)
-	v.checkReplicas(table)
-	v.checkStores(table)
+	v.checkDisks(heartbeats)
+	v.checkNodes(heartbeats)
+	v.checkReplicas(heartbeats)
+	v.checkStores(heartbeats)
 	v.checkUpgrade()
 	v.checkLimits()
 }
@@ -37,8 +37,8 @@ func (v *View) warn(code, format string, args ...any) {
 	v.Warnings = append(v.Warnings, heartbeat.Warning{Code: code, Message: fmt.Sprintf(format, args...)})
 }
 
-func (v *View) checkDisks(table heartbeat.Table) {
-	full := table.FullNodes()
+func (v *View) checkDisks(heartbeats heartbeat.Table) {
+	full := heartbeats.FullNodes()
 	readOnly := 0
 	for _, p := range v.Partitions {
 		if heartbeat.OutOfSpace(v.State, heartbeat.TargetVoters(p.Partition), full) {
@@ -52,7 +52,7 @@ func (v *View) checkDisks(table heartbeat.Table) {
 
 	names := map[store.Space][]string{}
 	for _, n := range v.Nodes {
-		if table[n.ID].Fresh() {
+		if heartbeats[n.ID].Fresh() {
 			names[n.Space] = append(names[n.Space], n.Name)
 		}
 	}
@@ -66,12 +66,12 @@ func (v *View) checkDisks(table heartbeat.Table) {
 }
 
 // checkNodes adds corrupt replicas and the nodes' own warnings, of which equal ones are merged.
-func (v *View) checkNodes(table heartbeat.Table) {
+func (v *View) checkNodes(heartbeats heartbeat.Table) {
 	var corrupt []string
 	var distinct []heartbeat.Warning
 	names := map[heartbeat.Warning][]string{}
 	for _, n := range v.Nodes {
-		h := table[n.ID]
+		h := heartbeats[n.ID]
 		if !h.Fresh() {
 			continue
 		}
@@ -97,7 +97,7 @@ func (v *View) checkNodes(table heartbeat.Table) {
 }
 
 // checkReplicas warns if the partitions do not get the number of replicas that an operator asked for.
-func (v *View) checkReplicas(table heartbeat.Table) {
+func (v *View) checkReplicas(heartbeats heartbeat.Table) {
 	replicas := v.State.Replicas()
 	members := 0
 	var differing []string
@@ -106,7 +106,7 @@ func (v *View) checkReplicas(table heartbeat.Table) {
 			continue
 		}
 		members++
-		if want := table[n.ID].Message.WantReplicas; want != 0 && want != replicas {
+		if want := heartbeats[n.ID].Message.WantReplicas; want != 0 && want != replicas {
 			differing = append(differing, n.Name)
 		}
 	}
@@ -121,9 +121,9 @@ func (v *View) checkReplicas(table heartbeat.Table) {
 	}
 }
 
-func (v *View) checkStores(table heartbeat.Table) {
+func (v *View) checkStores(heartbeats heartbeat.Table) {
 	for _, n := range v.Nodes {
-		if h := table[n.ID]; h.Fresh() {
+		if h := heartbeats[n.ID]; h.Fresh() {
 			for _, s := range h.Message.Stores {
 				v.addStore(n.Name, s)
 			}

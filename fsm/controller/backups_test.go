@@ -42,12 +42,12 @@ func TestBackupCatalog(t *testing.T) {
 	for _, at := range []fsm.Time{1, 2, 2} {
 		apply(t, m, &RecordBackupFailure{BackupFailure{"b2", at, "n0", "disk full"}})
 	}
-	catalog := m.State().Backups()
-	if catalog.Failures != 2 || catalog.LastFailure.At != 2 {
-		t.Errorf("%d failures, the last is %+v", catalog.Failures, catalog.LastFailure)
+	history := m.State().Backups()
+	if history.Failures != 2 || history.LastFailure.At != 2 {
+		t.Errorf("%d failures, the last is %+v", history.Failures, history.LastFailure)
 	}
 	restored, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
-	if err != nil || !reflect.DeepEqual(restored.State().Backups(), catalog) {
+	if err != nil || !reflect.DeepEqual(restored.State().Backups(), history) {
 		t.Errorf("the restored catalog differs: %v", err)
 	}
 }

@@ -25,13 +25,13 @@ func TestReplicaIsReused(t *testing.T) {
 		for _, sn := range s.nodes {
 			sn.id = sn.node.ID()
 		}
-		table := func() []controller.Partition { return s.nodes[lead].node.Meta.State().Partitions() }
+		rows := func() []controller.Partition { return s.nodes[lead].node.Meta.State().Partitions() }
 		to := (lead + 1) % len(s.nodes)
-		at := slices.IndexFunc(table(), func(row controller.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
+		at := slices.IndexFunc(rows(), func(row controller.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
 		if at < 0 {
 			t.Fatal("every partition is on every node")
 		}
-		row := table()[at]
+		row := rows()[at]
 		i := slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool {
 			return r.Replica.Node != row.Preferred && r.Replica.Node != s.nodes[lead].id
 		})
@@ -53,8 +53,8 @@ func TestReplicaIsReused(t *testing.T) {
 		fewest, gone := 3, false
 		s.until("the first node is a target again", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))
-			gone = gone || !table()[at].HasTarget(old.Node)
-			return table()[at].HasTarget(old.Node) && !table()[at].HasTarget(s.nodes[to].id)
+			gone = gone || !rows()[at].HasTarget(old.Node)
+			return rows()[at].HasTarget(old.Node) && !rows()[at].HasTarget(s.nodes[to].id)
 		})
 		s.until("the group matches its target", func() bool {
 			fewest = min(fewest, s.votersOf(row.ID))
@@ -64,9 +64,9 @@ func TestReplicaIsReused(t *testing.T) {
 		if !gone {
 			t.Error("vacuous test: the target never changed")
 		}
-		if !isTarget(table()[at], old) || fewest < 3 {
+		if !isTarget(rows()[at], old) || fewest < 3 {
 			t.Errorf("%s had %s, and its new target is %+v; the minimum number of voters was %d",
-				s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
+				s.nodes[s.number(old.Node)].name, old, rows()[at].Target, fewest)
 		}
 		s.remembered(h, 8)
 	})

@@ -32,19 +32,19 @@ import (
 // and the partitions that lost their quorum.
 func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
-	table := s.live(0).Meta.State().Partitions()
+	rows := s.live(0).Meta.State().Partitions()
 	holds := func(row controller.Partition, i int) bool {
 		id := s.nodes[i].node.ID()
 		return slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica.Node == id })
 	}
 	for i := 1; i < len(s.nodes) && gone == nil; i++ {
 		for j := i + 1; j < len(s.nodes) && gone == nil; j++ {
-			if holds(table[0], i) && holds(table[0], j) {
+			if holds(rows[0], i) && holds(rows[0], j) {
 				gone = []int{i, j}
 			}
 		}
 	}
-	for _, row := range table {
+	for _, row := range rows {
 		if holds(row, gone[0]) && holds(row, gone[1]) {
 			lost = append(lost, row.ID)
 		}

@@ -81,9 +81,9 @@ func (s *sim) bystander(gone controller.Partition) int {
 }
 
 // emptied returns the partitions whose target lies entirely on the nodes of gone.
-func emptied(table []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
+func emptied(rows []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
-	for _, row := range table {
+	for _, row := range rows {
 		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
 			return !gone.HasTarget(t.Replica.Node)
 		})

@@ -25,13 +25,13 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 
 	// Heartbeats carry each node's --replicas. After a change st is out of date, so planning waits for the next
 	// round. The command is rejected until an upgrade is finalized, which the cluster's status explains.
-	table := c.Heartbeats()
-	if n := table.WantReplicas(st); n != st.Replicas() && c.commit(&controller.SetReplicas{Replicas: n}) == nil {
+	heartbeats := c.Heartbeats()
+	if n := heartbeats.WantReplicas(st); n != st.Replicas() && c.commit(&controller.SetReplicas{Replicas: n}) == nil {
 		c.conf.Log.Info("changed the number of replicas per partition", "from", st.Replicas(), "to", n)
 		return
 	}
 
-	v := c.PlacementView(st, table, now)
+	v := c.PlacementView(st, heartbeats, now)
 	c.publish(v)
 
 	// A suspect node may return or turn out to be down. A plan that assumes either could cost a quorum.
@@ -40,19 +40,19 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 	}
 
 	// Repairs of damaged replicas come first. Splits and moves wait for a round without any.
-	changes := renewals(rows, table)
+	changes := renewals(rows, heartbeats)
 	if len(changes) == 0 {
 		// Any node's heartbeat may carry a limit on the number of partitions, so all must have arrived.
 		var splitting []fsm.PartitionID
 		if c.monitor.warmedUp(st, now) {
-			splitting, v.Hold = c.splits.advance(ctx, rows, table.SplitView(st), now)
+			splitting, v.Hold = c.splits.advance(ctx, rows, heartbeats.SplitView(st), now)
 		}
 		for _, p := range splitting {
 			v.Moving[p] = true
 		}
 		changes = placement.Plan(v)
 	}
-	c.commitTargets(st, table, changes)
+	c.commitTargets(st, heartbeats, changes)
 }
 
 // publish sets what heartbeat responses say about the partitions: their rates, and which have no quorum.
@@ -74,12 +74,12 @@ func (c *Coordinator) publish(v placement.View) {
 }
 
 // PlacementView returns the planner's input for a state and a set of heartbeats.
-func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table, now time.Time) placement.View {
+func (c *Coordinator) PlacementView(st *controller.State, heartbeats heartbeat.Table, now time.Time) placement.View {
 	rows := st.Partitions()
 	n := len(rows)
 	v := placement.View{
 		Table:        rows,
-		Nodes:        c.placementNodes(st, table, now),
+		Nodes:        c.placementNodes(st, heartbeats, now),
 		Replicas:     st.Replicas(),
 		Lost:         make([]bool, n),
 		Moving:       make([]bool, n),
@@ -88,8 +88,8 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 		LongTermRate: make([]float64, n),
 	}
 
-	leaders := table.Leaders()
-	rates := partitionRates(table)
+	leaders := heartbeats.Leaders()
+	rates := partitionRates(heartbeats)
 	up := heartbeat.Up(st)
 	splitting := heartbeat.Splitting(rows, leaders)
 	for i, row := range rows {
@@ -102,14 +102,14 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 			v.Lost[i] = true
 			v.Moving[i] = true
 		case !ok: // only a leader can confirm that no change is in progress
-			v.Lost[i] = !table.HasQuorum(table.Voters(row), up)
+			v.Lost[i] = !heartbeats.HasQuorum(heartbeats.Voters(row), up)
 			v.Moving[i] = true
 		default:
 			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
 			for _, t := range row.Target {
 				// A split creates voters that have yet to start. If one were moved out of the target now, it
 				// would never start, although the quorum may need it until it is removed.
-				h := table[t.Replica.Node]
+				h := heartbeats[t.Replica.Node]
 				pending := h.Fresh() && !h.Runs(t.Replica) && h.Message.Damaged[row.ID].IsZero()
 				v.Moving[i] = v.Moving[i] || pending
 
@@ -127,7 +127,7 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 
 // placementNodes describes the current members for the planner.
 func (c *Coordinator) placementNodes(
-	st *controller.State, table heartbeat.Table, now time.Time,
+	st *controller.State, heartbeats heartbeat.Table, now time.Time,
 ) (nodes []placement.Node) {
 	slow, busy := c.monitor.classes()
 	reassignAfter := time.Duration(st.Settings().ReassignAfter) * time.Microsecond
@@ -148,9 +148,9 @@ func (c *Coordinator) placementNodes(
 			// A node that has returned but is not marked up yet keeps its replicas.
 			Dead:   down && (leaving || !hasTarget(st, m.ID) || c.monitor.dead(m.ID, downFor, now, reassignAfter)),
 			Barred: down || m.AdminState == controller.Draining || slow[m.ID],
-			CPU:    table[m.ID].Message.Load,
+			CPU:    heartbeats[m.ID].Message.Load,
 			Busy:   busy[m.ID],
-			Full:   table[m.ID].Message.Full(),
+			Full:   heartbeats[m.ID].Message.Full(),
 		})
 	}
 	return nodes
@@ -164,9 +164,9 @@ func hasTarget(st *controller.State, id fsm.NodeID) bool {
 // partitionRates returns each partition's load. Every replica applies all commands, so the
 // highest rate is that of a replica that ran throughout. Reads load only the leader, and are
 // left out of the steady rate, which decides where replicas go.
-func partitionRates(table heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
+func partitionRates(heartbeats heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 	rates := map[fsm.PartitionID]heartbeat.Rate{}
-	for _, h := range table {
+	for _, h := range heartbeats {
 		if !h.Fresh() {
 			continue
 		}
@@ -181,9 +181,9 @@ func partitionRates(table heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 }
 
 // renewals assigns a new incarnation to each target replica that is reported as damaged.
-func renewals(rows []controller.Partition, table heartbeat.Table) (changes []placement.Change) {
+func renewals(rows []controller.Partition, heartbeats heartbeat.Table) (changes []placement.Change) {
 	damaged := map[fsm.Replica]bool{}
-	for _, h := range table {
+	for _, h := range heartbeats {
 		if h.Fresh() {
 			for _, r := range h.Message.Damaged {
 				damaged[r] = true
@@ -211,9 +211,9 @@ func renewals(rows []controller.Partition, table heartbeat.Table) (changes []pla
 }
 
 // runningMembers returns the members of a leader's configuration that their nodes report as running.
-func runningMembers(leader heartbeat.Replica, table heartbeat.Table) (members []placement.Member) {
+func runningMembers(leader heartbeat.Replica, heartbeats heartbeat.Table) (members []placement.Member) {
 	for _, m := range leader.Members {
-		if h := table[m.Replica.Node]; h.Fresh() && h.Runs(m.Replica) {
+		if h := heartbeats[m.Replica.Node]; h.Fresh() && h.Runs(m.Replica) {
 			members = append(members, placement.Member{
 				Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp,
 			})
@@ -224,8 +224,8 @@ func runningMembers(leader heartbeat.Replica, table heartbeat.Table) (members []
 
 // commitTargets commits a plan in batches. A node that is assigned a partition of which it
 // still runs a replica reuses that replica.
-func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table, changes []placement.Change) {
-	leaders := table.Leaders()
+func (c *Coordinator) commitTargets(st *controller.State, heartbeats heartbeat.Table, changes []placement.Change) {
+	leaders := heartbeats.Leaders()
 	for batch := range slices.Chunk(changes, partitionsPerEntry) {
 		reuse := &controller.ReuseReplicas{}
 		reasons := map[string]int{}
@@ -234,7 +234,7 @@ func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table,
 			reasons[change.Reason]++
 			row, _ := st.Partition(change.Partition)
 			for _, r := range placement.ReusableReplicas(row, change.TargetChange,
-				runningMembers(leaders[change.Partition], table)) {
+				runningMembers(leaders[change.Partition], heartbeats)) {
 				reuse.Keep = append(reuse.Keep, controller.ReusedReplica{Partition: change.Partition, Replica: r})
 			}
 		}

@@ -164,9 +164,9 @@ func TestSystemLeavesEvenLoadAlone(t *testing.T) {
 }
 
 func TestHomes(t *testing.T) {
-	var table []controller.Partition
+	var rows []controller.Partition
 	for i, leader := range []fsm.NodeID{"a", "b", "c", "a", "b", "c"} {
-		table = append(table, controller.Partition{ID: fsm.PartitionID(i), Preferred: leader})
+		rows = append(rows, controller.Partition{ID: fsm.PartitionID(i), Preferred: leader})
 	}
 
 	for name, tt := range map[string]struct {
@@ -179,12 +179,12 @@ func TestHomes(t *testing.T) {
 		"upcoming hunts":              {nil, []int{2, 1}, []fsm.PartitionID{2, 5, 4, 1}},
 		"both":                        {[]float64{0, 0, 500}, []int{3}, []fsm.PartitionID{1, 4, 3, 0}},
 	} {
-		if got := Homes(table, tt.rate, tt.upcoming, 0); !slices.Equal(got, tt.want) {
+		if got := Homes(rows, tt.rate, tt.upcoming, 0); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
 		}
 	}
 
-	if got := Homes(table, nil, nil, 10); !slices.Equal(got, []fsm.PartitionID{4, 5, 0, 1}) {
+	if got := Homes(rows, nil, nil, 10); !slices.Equal(got, []fsm.PartitionID{4, 5, 0, 1}) {
 		t.Errorf("the eleventh hunt of an idle cluster: got %v", got)
 	}
 }
