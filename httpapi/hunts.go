@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
@@ -144,7 +144,7 @@ func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
 		l.route += "?owner=" + p.Owner
 	}
 	if p.Order == "newest" {
-		sel.Order = catalog.NewestFirst
+		sel.Order = compiled.NewestFirst
 		l.route += "?order=newest"
 	}
 
@@ -153,7 +153,7 @@ func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sel.Order == catalog.ByID {
+	if sel.Order == compiled.ByID {
 		sel.After.ID = fsm.HuntID(from)
 	} else if from != "" {
 		incarnation, err := strconv.ParseUint(from, 10, 64)
@@ -171,7 +171,7 @@ func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
 	out := rest.Hunts{Hunts: show.List(views, c.api.restHunt)}
 	switch {
 	case next.ID == "":
-	case sel.Order == catalog.ByID:
+	case sel.Order == compiled.ByID:
 		out.NextPageToken = l.idToken(string(next.ID))
 	default:
 		out.NextPageToken = l.idToken(strconv.FormatUint(uint64(next.Incarnation), 10))

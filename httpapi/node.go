@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -151,7 +151,7 @@ func nameOwner(st *controller.State, e *rest.BusyEntry) {
 		owner, _ := st.Owner(id)
 		e.ID = id
 		e.Name = owner.Name
-	} else if id, ok := strings.CutPrefix(e.ID, catalog.OrganizerTenant("")); ok {
+	} else if id, ok := strings.CutPrefix(e.ID, compiled.OrganizerTenant("")); ok {
 		token, _ := st.Token(id)
 		e.Name = token.Name
 	}

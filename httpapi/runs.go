@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
@@ -20,7 +20,7 @@ var runRoutes = []route{
 }
 
 func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
-	run := catalog.NewRun{ID: in.ID, Key: c.key}
+	run := compiled.NewRun{ID: in.ID, Key: c.key}
 	if in.StartsAt != nil {
 		run.StartsAt = *in.StartsAt
 		if run.StartsAt <= 0 {
@@ -34,7 +34,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 
 func createCopy(c *call, _ rest.HuntPath, in rest.NewCopy) (*rest.Hunt, error) {
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
-		return c.game.Archives.CreateCopy(ctx, c.session, catalog.NewCopy{ID: in.ID, Title: in.Title, Key: c.key})
+		return c.game.Archives.CreateCopy(ctx, c.session, compiled.NewCopy{ID: in.ID, Title: in.Title, Key: c.key})
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
@@ -65,7 +65,7 @@ func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
 	}
 	// Tokens name only the id of their hunt, which a later hunt may have taken since the request was authorized.
 	if !c.game.Catalog.Exists(c.session.Ref().Incarnation) {
-		return nil, catalog.Deleted(c.session.Ref().ID)
+		return nil, compiled.Deleted(c.session.Ref().ID)
 	}
 
 	tokens := slices.DeleteFunc(all, func(t controller.Token) bool {

@@ -286,7 +286,7 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 	{
 		"hasty-change", "a change of a hunt returns before the partitions have installed it",
 		[]Change{{
-			"cluster/hunt/catalog/change.go", "	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
+			"cluster/hunt/compiled/change.go", "	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
 			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
 		}},
 	},

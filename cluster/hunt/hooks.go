@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -18,7 +18,7 @@ import (
 // hooks implements engine.Hooks: the part of the game that runs next to a replica.
 type hooks struct {
 	meta        engine.Metadata
-	catalog     *catalog.Catalog
+	catalog     *compiled.Catalog
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
 	maintenance []func(context.Context)
@@ -87,7 +87,7 @@ func (k *hooks) prepare(
 		return k.catalog.PrepareInstall(p.Lookup, ref, cmd.Version)
 	}
 	if sheds(k.catalog.Pressure(), cmd.Kind) {
-		return nil, catalog.ErrMemory
+		return nil, compiled.ErrMemory
 	}
 	if !cmd.NeedsHunt() {
 		return cmd, nil
@@ -136,7 +136,7 @@ func (k *hooks) prepare(
 
 // prepareSubmit matches a submission against h, which is installed, and encodes it again.
 func (k *hooks) prepareSubmit(
-	r engine.Replica, h *catalog.Hunt, s *game.Submit, p engine.Preparation,
+	r engine.Replica, h *compiled.Hunt, s *game.Submit, p engine.Preparation,
 ) (*partition.Command, error) {
 	err := k.catalog.MatchOnLeader(h, s)
 	if err != nil {
@@ -151,12 +151,12 @@ func (k *hooks) prepareSubmit(
 
 // isPrepared reports whether a submission can be proposed without decoding it, as most can: the node
 // that received it has matched it against h, h is installed, and rejectRepeat would pass it.
-func isPrepared(r engine.Replica, h *catalog.Hunt, cmd *partition.Command) (ok bool) {
+func isPrepared(r engine.Replica, h *compiled.Hunt, cmd *partition.Command) (ok bool) {
 	if cmd.Version != h.Version {
 		return false
 	}
 	r.View(func(m *partition.Machine) {
-		ok = catalog.VersionIn(m, &h.Hunt) == h.Version && !game.NewReader(m, h.Ref()).NearQuota(&cmd.Envelope)
+		ok = compiled.VersionIn(m, &h.Hunt) == h.Version && !game.NewReader(m, h.Ref()).NearQuota(&cmd.Envelope)
 	})
 	return ok
 }
@@ -206,13 +206,13 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 
 	// A deletion, a restore or an edit is under way.
 	entry, ok := st.Hunt(ref.ID)
-	if !ok || entry.Restoring || catalog.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
+	if !ok || entry.Restoring || compiled.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
 		return now
 	}
 
 	next := now // after a panic, the hunt stays loaded
 	engine.Completes(k.log, ref.ID, func() {
-		if !catalog.StorageUnrecorded(m, &entry) {
+		if !compiled.StorageUnrecorded(m, &entry) {
 			next = game.NewReader(m, ref).NextWork(now, st.Backups().Origin.Restored)
 		}
 	})

@@ -3,7 +3,7 @@ package hunt
 import (
 	"time"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -13,13 +13,13 @@ const overflowWarning = 5 * time.Minute
 
 // LacksMemory implements engine.Hooks.
 func (k *hooks) LacksMemory() bool {
-	return k.catalog.Pressure() >= catalog.MemoryLow || time.Since(k.catalog.LastOverflow()) < overflowWarning
+	return k.catalog.Pressure() >= compiled.MemoryLow || time.Since(k.catalog.LastOverflow()) < overflowWarning
 }
 
 var kindCreateTeam = game.Encode(&game.CreateTeam{}).Kind
 
 // sheds reports whether a leader under some pressure rejects a command. It never rejects one that frees memory.
-func sheds(pressure catalog.Pressure, kind partition.Kind) bool {
-	return pressure >= catalog.MemoryTight && kind == kindCreateTeam ||
-		pressure >= catalog.MemoryFull && game.AddsData(kind)
+func sheds(pressure compiled.Pressure, kind partition.Kind) bool {
+	return pressure >= compiled.MemoryTight && kind == kindCreateTeam ||
+		pressure >= compiled.MemoryFull && game.AddsData(kind)
 }

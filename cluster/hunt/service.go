@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/live"
@@ -46,7 +46,7 @@ type Config struct {
 // Service holds the game's services on one node. Each depends only on those above it. It is safe for concurrent use.
 type Service struct {
 	Workers    *worker.Pool
-	Catalog    *catalog.Catalog // authorizes nothing, so adapters use Hunts
+	Catalog    *compiled.Catalog // authorizes nothing, so adapters use Hunts
 	Access     *access.Authorizer
 	Standings  *standings.Service
 	Hunts      *hunts.Service
@@ -88,7 +88,7 @@ func New(e engine.Engine, conf Config) *Service {
 		Logger:    conf.Logger,
 		Rejected:  conf.Rejected,
 	})
-	s.Catalog = catalog.New(e, s.Workers, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
+	s.Catalog = compiled.New(e, s.Workers, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
 
 	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)

@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
@@ -201,7 +201,7 @@ func TestNodeWithoutMemoryShedsNewData(t *testing.T) {
 		t.Errorf("deleting a hunt: %v", err)
 	}
 
-	if sheds(catalog.MemoryTight, kindSubmit) || !sheds(catalog.MemoryFull, kindSubmit) {
+	if sheds(compiled.MemoryTight, kindSubmit) || !sheds(compiled.MemoryFull, kindSubmit) {
 		t.Error("guesses must stop only when the memory is full")
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
@@ -39,7 +39,7 @@ type (
 	Consistency   = engine.Consistency
 	Staleness     = engine.Staleness
 	HuntRef       = fsm.HuntRef
-	HuntInfo      = catalog.Hunt
+	HuntInfo      = compiled.Hunt
 	TeamPrincipal = access.Principal
 	BoardQuery    = standings.BoardQuery
 	BoardPage     = standings.BoardPage

@@ -4,7 +4,7 @@ import (
 	"context"
 	"iter"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -92,7 +92,7 @@ func (s *Session) WhoIn(hunt fsm.HuntID) *Principal {
 }
 
 // CreatorHunts yields the hunts that the caller, a creator, owns or was invited to, and that follow after in an order.
-func (s *Session) CreatorHunts(st *controller.State, order catalog.Order, after fsm.HuntRef) iter.Seq[controller.Hunt] {
+func (s *Session) CreatorHunts(st *controller.State, order compiled.Order, after fsm.HuntRef) iter.Seq[controller.Hunt] {
 	owner := s.req.Who.Owner
 	hunts := func(yield func(controller.Hunt) bool) {
 		visit := func(h controller.Hunt) bool { return st.Suspended(h.Owner) || yield(h) }
@@ -107,7 +107,7 @@ func (s *Session) CreatorHunts(st *controller.State, order catalog.Order, after 
 			}
 		}
 	}
-	return catalog.InOrder(st, hunts, order, after)
+	return compiled.InOrder(st, hunts, order, after)
 }
 
 // errTeamSuspended has the kind of errTeamInTrash, for the same reason.

@@ -10,7 +10,7 @@ package access
 
 import (
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -18,7 +18,7 @@ import (
 // Roles of a Principal.
 const (
 	RoleAdmin     = "admin"
-	RoleOrganizer = catalog.RoleOrganizer
+	RoleOrganizer = compiled.RoleOrganizer
 	RoleCreator   = controller.RoleCreator
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"

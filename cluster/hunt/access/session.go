@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -50,12 +50,12 @@ type Authorizer struct {
 	engine  engine.Engine
 	meta    engine.Metadata
 	keys    engine.Keyring
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	bulk    bulkActs
 }
 
 // New returns the authorizer of a node.
-func New(e engine.Engine, catalog *catalog.Catalog) *Authorizer {
+func New(e engine.Engine, catalog *compiled.Catalog) *Authorizer {
 	return &Authorizer{engine: e, meta: e.Metadata(), keys: e.Keyring(), catalog: catalog}
 }
 
@@ -65,7 +65,7 @@ type Session struct {
 	authorizer *Authorizer
 	req        Request
 	ref        fsm.HuntRef
-	hunt       *catalog.Hunt    // nil until it is needed: a team's submission does not load it
+	hunt       *compiled.Hunt   // nil until it is needed: a team's submission does not load it
 	age        engine.Staleness // of the oldest read so far
 	public     bool             // see ViewAsPublic
 }
@@ -249,7 +249,7 @@ func (s *Session) Unload() { s.hunt = nil }
 func (s *Session) Refresh(ctx context.Context) error { return s.bind(ctx, s.authorizer.catalog.Fresh) }
 
 // bind looks the hunt up and makes it the session's. Only its organizers learn why that fails.
-func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.HuntID) (*catalog.Hunt, error)) error {
+func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.HuntID) (*compiled.Hunt, error)) error {
 	if !fsm.ValidID(string(s.ref.ID)) {
 		return HiddenHunt(s.ref.ID)
 	}
@@ -292,7 +292,7 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 }
 
 // SetHunt binds the session to a version of the hunt that the operation has stored or read.
-func (s *Session) SetHunt(h *catalog.Hunt) {
+func (s *Session) SetHunt(h *compiled.Hunt) {
 	s.hunt = h.In(s.req.Language)
 	s.ref = h.Ref()
 }
@@ -334,7 +334,7 @@ func (s *Session) Consistency() engine.Consistency { return s.req.Consistency }
 
 // Hunt returns the loaded version of the hunt. Authorize loads it for staff, and for the levels Read
 // and Preview. Otherwise it is nil until Load or Refresh.
-func (s *Session) Hunt() *catalog.Hunt { return s.hunt }
+func (s *Session) Hunt() *compiled.Hunt { return s.hunt }
 
 // Scope returns the scope of a query that depends neither on scores nor on the time.
 func (s *Session) Scope() view.Scope { return view.Scope{Hunt: s.ref} }
@@ -424,9 +424,9 @@ func (s *Session) SeesRanks() bool { return !s.hunt.Document.NoLeaderboard || s.
 func (s *Session) Frozen() bool { return s.hunt.FreezeInterval().At(s.authorizer.meta.Now()).Frozen }
 
 // Visibility returns the part of the loaded hunt's play that the caller may see.
-func (s *Session) Visibility() catalog.Visibility {
+func (s *Session) Visibility() compiled.Visibility {
 	if s.SeesLive() {
-		return catalog.Visibility{}
+		return compiled.Visibility{}
 	}
 	return s.hunt.FreezeInterval().At(s.authorizer.meta.Now())
 }
@@ -461,5 +461,5 @@ func (s *Session) Holder() admission.Holder {
 	case who.IsCreator():
 		return admission.Holder{Tenant: controller.OwnerTenant(who.Owner), Owner: who.Token}
 	}
-	return admission.Holder{Tenant: catalog.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}
+	return admission.Holder{Tenant: compiled.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}
 }

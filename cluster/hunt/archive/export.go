@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/worker"
 	"cairn/fsm"
@@ -123,7 +123,7 @@ func (s *Service) auditExport(ctx context.Context, session *access.Session, deta
 // huntFiles returns the files that the document refers to, without those that have not been uploaded.
 func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files []partition.Blob, _ error) {
 	for _, id := range slices.Sorted(maps.Keys(session.Hunt().Media())) {
-		hash, _ := catalog.ParseMediaID(id)
+		hash, _ := compiled.ParseMediaID(id)
 		if err := retry(ctx, func(ctx context.Context) error {
 			found, err := call.ReadBlob(ctx, s.engine, session.Ref(), "", hash)
 			files = append(files, found...)

@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
@@ -130,7 +130,7 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		Opened: want.Opened,
 	}
 	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
-		_, err = s.hunts.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
+		_, err = s.hunts.SetFreeze(ctx, session, func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
 	}
 	return err
 }
@@ -232,7 +232,7 @@ func forEach[T any](ctx context.Context, limit int, items []T, do func(context.C
 
 // upload stores one file of an archive, unless the hunt has it already.
 func (s *Service) upload(ctx context.Context, session *access.Session, a *Archive, f File) error {
-	hash, _ := catalog.ParseMediaID(f.ID)
+	hash, _ := compiled.ParseMediaID(f.ID)
 	if found, err := call.ReadBlob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/organize"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -98,7 +98,7 @@ func (s *Service) openItem(
 		return io.NopCloser(strings.NewReader(item.Text + "\n")), ".txt", nil
 	}
 
-	hash, ok := catalog.ParseMediaID(item.Media)
+	hash, ok := compiled.ParseMediaID(item.Media)
 	if !ok {
 		return nil, "", nil
 	}

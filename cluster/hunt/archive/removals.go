@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -57,7 +57,7 @@ func backedUpRemovals(b *engine.HuntBackup) []audit.Record {
 
 // laterRemovals returns the removals that x lacks, oldest first, and whether those are certainly all. h is the hunt
 // that x is restored as.
-func (s *Service) laterRemovals(ctx context.Context, h *catalog.Hunt, x *extract) ([]audit.Record, bool, error) {
+func (s *Service) laterRemovals(ctx context.Context, h *compiled.Hunt, x *extract) ([]audit.Record, bool, error) {
 	// Incarnations mean nothing in another cluster, and a hunt with this id may be an unrelated one.
 	if x.Cluster != s.meta.State().Cluster() {
 		return nil, false, nil
@@ -123,7 +123,7 @@ func (s *Service) readAudit(ctx context.Context, q audit.Query) (all []audit.Rec
 
 // repeatRemovals changes x as the hunt was changed after the backup. The result is the same for each attempt to
 // restore it as h.
-func (s *Service) repeatRemovals(ctx context.Context, h *catalog.Hunt, x *extract) (Removals, error) {
+func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extract) (Removals, error) {
 	records, complete, err := s.laterRemovals(ctx, h, x)
 	if err != nil {
 		return Removals{}, err
@@ -135,7 +135,7 @@ func (s *Service) repeatRemovals(ctx context.Context, h *catalog.Hunt, x *extrac
 		id, isFile := strings.CutPrefix(r.Target, "media/")
 		if !isFile {
 			list = append(list, s.repetitionOf(h, &r))
-		} else if hash, ok := catalog.ParseMediaID(id); ok && h.Media()[id].Audience == catalog.AudienceNone {
+		} else if hash, ok := compiled.ParseMediaID(id); ok && h.Media()[id].Audience == compiled.AudienceNone {
 			deletedFiles[hash] = true // unless the backup's document needs it
 		}
 	}
@@ -183,7 +183,7 @@ func (s *Service) repeatRemovals(ctx context.Context, h *catalog.Hunt, x *extrac
 type teamSet map[fsm.TeamID]bool
 
 // repetitionOf returns the command of a removal that concerns teams.
-func (s *Service) repetitionOf(h *catalog.Hunt, r *audit.Record) game.Repetition {
+func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetition {
 	// The time is that of the original, so that phones discard what came before it, and send the rest again.
 	rep := game.Repetition{Team: fsm.TeamID(strings.TrimPrefix(r.Target, "team/")), At: min(r.Last, s.meta.Now())}
 	typed := h.Document.CluesWithPositions()

@@ -15,7 +15,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
@@ -59,7 +59,7 @@ const (
 func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 	// The receiving cluster may have other encryption keys, so the document and the join codes are decrypted here.
 	stored, _ := b.Controller.Document(b.Entry.Hash)
-	doc, err := catalog.OpenDocument(b.Cipher, stored)
+	doc, err := compiled.OpenDocument(b.Cipher, stored)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		}
 	}
 
-	var h *catalog.Hunt
+	var h *compiled.Hunt
 	if err := retry(ctx, func(ctx context.Context) (err error) {
 		h, err = s.catalog.BeginRestore(ctx, session.Act(), x.Entry, x.Document)
 		return err
@@ -278,7 +278,7 @@ func (s *Service) completeRestore(ctx context.Context, session *access.Session, 
 	})
 }
 
-func (s *Service) restoreJournal(ctx context.Context, h *catalog.Hunt, j game.BackupJournal, history []byte) error {
+func (s *Service) restoreJournal(ctx context.Context, h *compiled.Hunt, j game.BackupJournal, history []byte) error {
 	envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: j.Team}
 	for _, part := range j.Parts {
 		cmd := &game.RestoreTeam{Envelope: envelope, Part: part, IfVersion: h.Version}

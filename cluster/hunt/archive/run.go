@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -19,7 +19,7 @@ import (
 //
 // It needs permission.Organize for all hunts, or as the owner. An organizer of only this one could not open the run,
 // and must not be able to redirect the sheets of the other runs.
-func (s *Service) CreateRun(ctx context.Context, session *access.Session, run catalog.NewRun) (created bool, _ error) {
+func (s *Service) CreateRun(ctx context.Context, session *access.Session, run compiled.NewRun) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
@@ -28,13 +28,13 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run ca
 			"a run is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}
 
-	return s.createFrom(ctx, session, func(ctx context.Context, source *catalog.Hunt) (*catalog.Hunt, bool, error) {
+	return s.createFrom(ctx, session, func(ctx context.Context, source *compiled.Hunt) (*compiled.Hunt, bool, error) {
 		return s.catalog.CreateRun(ctx, session.Act(), source, run)
 	})
 }
 
 // CreateCopy is CreateRun for an independent copy with new codes.
-func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in catalog.NewCopy) (created bool, _ error) {
+func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in compiled.NewCopy) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
@@ -43,7 +43,7 @@ func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in ca
 			"a copy is a new hunt, and your access is for this one only; ask an organizer of all hunts")
 	}
 
-	return s.createFrom(ctx, session, func(ctx context.Context, source *catalog.Hunt) (*catalog.Hunt, bool, error) {
+	return s.createFrom(ctx, session, func(ctx context.Context, source *compiled.Hunt) (*compiled.Hunt, bool, error) {
 		return s.catalog.CreateCopy(ctx, session.Act(), source, in)
 	})
 }
@@ -52,7 +52,7 @@ func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in ca
 // and copies the files that this lacks.
 func (s *Service) createFrom(
 	ctx context.Context, session *access.Session,
-	create func(ctx context.Context, source *catalog.Hunt) (h *catalog.Hunt, created bool, _ error),
+	create func(ctx context.Context, source *compiled.Hunt) (h *compiled.Hunt, created bool, _ error),
 ) (created bool, _ error) {
 	// The files are listed first, while the session is still bound to the source.
 	source := session.Hunt()

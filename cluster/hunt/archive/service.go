@@ -2,7 +2,7 @@ package archive
 
 import (
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/worker"
@@ -14,14 +14,14 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	hunts   *hunts.Service
 	media   *media.Service
 	workers *worker.Pool
 }
 
 // New returns the service of a node.
-func New(e engine.Engine, catalog *catalog.Catalog, hunts *hunts.Service, media *media.Service) *Service {
+func New(e engine.Engine, catalog *compiled.Catalog, hunts *hunts.Service, media *media.Service) *Service {
 	return &Service{
 		engine:  e,
 		meta:    e.Metadata(),

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/controller"
@@ -91,7 +91,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 }
 
 // warnBudget returns a warning if more teams can register than the budget is likely to hold.
-func warnBudget(h *catalog.Hunt) document.Problems {
+func warnBudget(h *compiled.Hunt) document.Problems {
 	teams := h.Budget / budgetPerTeam
 	if h.Document.Registration != document.RegistrationOpen || int64(h.Document.TeamLimit()) <= teams {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
@@ -32,7 +32,7 @@ func (s *Service) Create(
 	if err != nil {
 		return nil, false, err
 	}
-	var h *catalog.Hunt
+	var h *compiled.Hunt
 	switch who := session.Who(); {
 	case who.CreatesHunts():
 		h, created, err = s.catalog.Create(ctx, session.Act(), source)
@@ -163,7 +163,7 @@ const warningTimeout = time.Second
 // warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
 // already. An organizer who is still preparing the hunt would expect them to be locked again.
 func (s *Service) warnKeptUnlocks(
-	ctx context.Context, session *access.Session, before, after *catalog.Hunt,
+	ctx context.Context, session *access.Session, before, after *compiled.Hunt,
 ) document.Problems {
 	if after.State == "draft" || max(before.Document.StartsAt, after.Document.StartsAt) > s.meta.Now() {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -22,7 +22,7 @@ func (s *Service) Freeze(ctx context.Context, session *access.Session, at *fsm.T
 	if at != nil && *at <= 0 {
 		return nil, input.Invalid("at", "must be after 1970-01-01T00:00:00Z")
 	}
-	return s.SetFreeze(ctx, session, func(current catalog.Freeze) (fsm.Time, bool) {
+	return s.SetFreeze(ctx, session, func(current compiled.Freeze) (fsm.Time, bool) {
 		switch now := s.meta.Now(); {
 		case at != nil:
 			return *at, false
@@ -36,7 +36,7 @@ func (s *Service) Freeze(ctx context.Context, session *access.Session, at *fsm.T
 
 // Reveal ends the freeze, or cancels one that has not begun. It needs permission.Organize.
 func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, error) {
-	return s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return 0, false })
+	return s.SetFreeze(ctx, session, func(compiled.Freeze) (fsm.Time, bool) { return 0, false })
 }
 
 // RestoreFreeze undoes Freeze and Reveal, so that the document's freeze_at applies again. It needs permission.Organize.
@@ -44,7 +44,7 @@ func (s *Service) RestoreFreeze(ctx context.Context, session *access.Session) er
 	if !session.Hunt().Freeze.Set {
 		return session.Require(permission.Organize)
 	}
-	_, err := s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) {
+	_, err := s.SetFreeze(ctx, session, func(compiled.Freeze) (fsm.Time, bool) {
 		return session.Hunt().Document.FreezeAt, false
 	})
 	return err
@@ -53,7 +53,7 @@ func (s *Service) RestoreFreeze(ctx context.Context, session *access.Session) er
 // SetFreeze changes the hunt's freeze. choose is given the current one, and returns the At and Immediate of the new
 // controller.Freeze. It may be called several times. It needs permission.Organize.
 func (s *Service) SetFreeze(
-	ctx context.Context, session *access.Session, choose func(current catalog.Freeze) (fsm.Time, bool),
+	ctx context.Context, session *access.Session, choose func(current compiled.Freeze) (fsm.Time, bool),
 ) (*View, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err

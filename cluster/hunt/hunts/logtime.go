@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -118,7 +118,7 @@ func (r timeRepair) run(ctx context.Context) (Time, error) {
 }
 
 // publish returns the hunt's current version once all partitions have installed it.
-func (r timeRepair) publish(ctx context.Context) (*catalog.Hunt, error) {
+func (r timeRepair) publish(ctx context.Context) (*compiled.Hunt, error) {
 	if err := r.service.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (r timeRepair) publish(ctx context.Context) (*catalog.Hunt, error) {
 }
 
 // plan returns the moves for the times in the catalog and in all partitions, or none.
-func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]fsm.Move, error) {
+func (r timeRepair) plan(ctx context.Context, h *compiled.Hunt, now fsm.Time) ([]fsm.Move, error) {
 	horizon := now + surveyMargin
 	parts, _, err := call.ReadAll(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default,
 		view.SurveyTimes{Horizon: horizon})
@@ -168,7 +168,7 @@ func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]
 // future time: then only a read or a rejected request has advanced their time. Events are moved only by RepairTime,
 // because it may be the present clock that is wrong.
 func (s *Service) Maintain(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
 	surveyed := map[fsm.HuntRef]bool{}

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -53,7 +53,7 @@ func (s *Service) startsForWarning(ctx context.Context, session *access.Session)
 
 // warnMovedStart returns a warning if an edit moves the hunt's start, but not those of its teams.
 func (s *Service) warnMovedStart(
-	ctx context.Context, session *access.Session, before, after *catalog.Hunt,
+	ctx context.Context, session *access.Session, before, after *compiled.Hunt,
 ) document.Problems {
 	from := before.Document.StartsAt
 	to := after.Document.StartsAt
@@ -75,7 +75,7 @@ func (s *Service) warnMovedStart(
 const lateOpening = fsm.Time(time.Minute / time.Microsecond)
 
 // warnPastStarts returns a warning if teams' clocks were running while the hunt was a draft.
-func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h *catalog.Hunt) document.Problems {
+func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h *compiled.Hunt) document.Problems {
 	starts := s.startsForWarning(ctx, session)
 	if starts.Teams == 0 || h.Opened-starts.First < lateOpening {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 )
 
@@ -14,7 +14,7 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	log     *slog.Logger
 
 	// surveyed is true for the hunts that are ahead and await RepairTime. Only Maintain uses it.
@@ -22,6 +22,6 @@ type Service struct {
 }
 
 // New returns the service of a node.
-func New(e engine.Engine, catalog *catalog.Catalog, log *slog.Logger) *Service {
+func New(e engine.Engine, catalog *compiled.Catalog, log *slog.Logger) *Service {
 	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, log: log}
 }

@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -91,7 +91,7 @@ func trashOf(session *access.Session, st *controller.State, after fsm.HuntID) it
 	who := session.Who()
 	if who.IsCreator() {
 		return func(yield func(controller.Hunt) bool) {
-			for h := range session.CreatorHunts(st, catalog.ByID, fsm.HuntRef{ID: after}) {
+			for h := range session.CreatorHunts(st, compiled.ByID, fsm.HuntRef{ID: after}) {
 				if h.InTrash() && session.WhoIn(h.ID).Can(permission.Organize, h.ID, "") && !yield(h) {
 					return
 				}

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
@@ -24,7 +24,7 @@ type View struct {
 	show.Overview
 
 	Incarnation fsm.Incarnation
-	BrandKeys   catalog.Brand // from which the API builds Brand
+	BrandKeys   compiled.Brand // from which the API builds Brand
 	// Stable is false if the view can change without a new version, which happens when the hunt starts. Apart from
 	// that, Frozen can change without one if FreezeAt is set.
 	Stable bool
@@ -34,7 +34,7 @@ type View struct {
 }
 
 // advise adds the warnings about a posted document.
-func (v *View) advise(a *catalog.Advice) {
+func (v *View) advise(a *compiled.Advice) {
 	v.withoutHTTPS = a.WithoutHTTPS
 	v.files = a.Files
 	v.warn(a.Warnings)
@@ -79,8 +79,8 @@ func (s *Service) Get(session *access.Session) *View {
 }
 
 // newView adds the hunt's identity, state and brand to the settings that a caller may see.
-func newView(entry *controller.Hunt, sum *catalog.Summary, settings show.Overview) View {
-	v := View{Overview: settings, Incarnation: entry.Incarnation, BrandKeys: catalog.BrandOf(entry, sum)}
+func newView(entry *controller.Hunt, sum *compiled.Summary, settings show.Overview) View {
+	v := View{Overview: settings, Incarnation: entry.Incarnation, BrandKeys: compiled.BrandOf(entry, sum)}
 	v.ID = entry.ID
 	v.Version = entry.Version
 	v.State = entry.State
@@ -102,7 +102,7 @@ func (s *Service) Tiles(session *access.Session) string {
 type Selection struct {
 	Search string // only hunts whose id or title contains this, ignoring case; at most MaxSearch bytes
 	Owner  string // only the hunts of this owner; needs permission.Admin
-	Order  catalog.Order
+	Order  compiled.Order
 	After  fsm.HuntRef // the position after the previous page; zero for the first
 	Limit  int
 }
@@ -152,12 +152,12 @@ func (s *Service) List(
 			return page, next, nil
 		}
 		visited++
-		next = catalog.RefOf(&entry)
+		next = compiled.RefOf(&entry)
 		if entry.InTrash() { // see ListTrash
 			continue
 		}
 
-		var sum *catalog.Summary
+		var sum *compiled.Summary
 		matches, err := s.catalog.Matches(ctx, st, entry, search)
 		if matches {
 			sum, err = s.catalog.Summary(ctx, st, entry)
@@ -172,7 +172,7 @@ func (s *Service) List(
 			continue
 		}
 
-		if catalog.IsPublic(&entry, sum) || session.WhoIn(entry.ID).Can(permission.Read, entry.ID, "") {
+		if compiled.IsPublic(&entry, sum) || session.WhoIn(entry.ID).Can(permission.Read, entry.ID, "") {
 			sum = sum.In(session.Language())
 			v := s.view(session, &entry, sum)
 			if owner, visible := st.Owner(v.Owner); visible {
@@ -194,7 +194,7 @@ func (s *Service) candidates(
 	order, after := sel.Order, sel.After
 	switch who := session.Who(); {
 	case sel.Owner != "":
-		return catalog.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after), nil
+		return compiled.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after), nil
 	case who.IsCreator():
 		return session.CreatorHunts(st, order, after), nil
 	case who == nil:
@@ -204,7 +204,7 @@ func (s *Service) candidates(
 	}
 
 	// An admin, or an organizer of all hunts.
-	if order == catalog.NewestFirst {
+	if order == compiled.NewestFirst {
 		return st.HuntsBefore(after.Incarnation), nil
 	}
 	return st.HuntsAfter(after.ID), nil
@@ -212,13 +212,13 @@ func (s *Service) candidates(
 
 // view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the
 // rounds that are locked at the start.
-func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *catalog.Summary) View {
+func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *compiled.Summary) View {
 	v := newView(entry, sum, sum.Overview)
 	v.Stable = true
-	v.Public = catalog.IsPublic(entry, sum) // the summary has the document's setting, which a draft does not apply
+	v.Public = compiled.IsPublic(entry, sum) // the summary has the document's setting, which a draft does not apply
 	v.RestoredAt = s.meta.State().RestoredAt(entry)
 
-	freeze := catalog.FreezeOf(entry, sum)
+	freeze := compiled.FreezeOf(entry, sum)
 	v.FreezeAt = freeze.From
 	v.Frozen = freeze.At(s.meta.Now()).Frozen
 
@@ -231,7 +231,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 		if entry.State == "closed" {
 			v.StoppedAt = max(entry.Transitioned, entry.Opened) // a draft that was closed has never been open
 		}
-	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
+	case compiled.Started(entry, sum.StartsAt, s.meta.Now(), false):
 		v.Rounds = sum.InitialRounds
 	default: // the rounds appear when the hunt starts
 		v.Rounds = []show.Round{}
@@ -241,7 +241,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 }
 
 // fullView is view plus the map, for teams and organizers, and the document, for organizers.
-func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
+func (s *Service) fullView(session *access.Session, h *compiled.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
 	if session.WhoIn(h.ID).Can(permission.Member, h.ID, "") {
 		v.Map = showMap(h.Document.Map)

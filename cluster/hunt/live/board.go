@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/delay"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -70,7 +70,7 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 
 // boards are the leaderboards of one version of a hunt.
 type boards struct {
-	hunt         *catalog.Hunt
+	hunt         *compiled.Hunt
 	public, live standings.Head // live is zero during a freeze that no organizer watches
 	next         fsm.Time       // when the freeze next begins or ends, or ranks become final
 }
@@ -130,7 +130,7 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 	if r.public.Visibility.Cutoff == 0 {
 		r.live = r.public
 	} else if organizers {
-		r.live, err = h.standings.Head(ctx, r.hunt, catalog.Visibility{})
+		r.live, err = h.standings.Head(ctx, r.hunt, compiled.Visibility{})
 	}
 	return r, err
 }

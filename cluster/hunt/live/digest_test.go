@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
 )
@@ -42,7 +42,7 @@ func eachChange(v reflect.Value, path string, changed func(path string)) {
 func TestEveryShownFieldIsDigested(t *testing.T) {
 	var shown show.State
 	digest := func() digests {
-		s := &state{hunt: new(catalog.Hunt), clues: make([]shownClue, len(shown.Clues)), dynamic: true}
+		s := &state{hunt: new(compiled.Hunt), clues: make([]shownClue, len(shown.Clues)), dynamic: true}
 		for i := range shown.Clues {
 			s.setClue(i, nil, &shown.Clues[i], new(hasher))
 		}

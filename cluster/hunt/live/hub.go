@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/standings"
@@ -28,7 +28,7 @@ const maxTeamReads = 64
 type Hub struct {
 	engine    engine.Engine
 	meta      engine.Metadata
-	catalog   *catalog.Catalog
+	catalog   *compiled.Catalog
 	access    *access.Authorizer
 	values    *standings.ValueCache
 	standings *standings.Service
@@ -46,7 +46,7 @@ type Hub struct {
 
 // NewHub returns a hub without streams.
 func NewHub(
-	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, values *standings.ValueCache,
+	e engine.Engine, catalog *compiled.Catalog, access *access.Authorizer, values *standings.ValueCache,
 	standings *standings.Service, teams *teams.Service, views *hunts.Service, log *slog.Logger,
 ) *Hub {
 	h := &Hub{
@@ -89,7 +89,7 @@ func (s *subscriber) followHunt(ctx context.Context) error {
 	entry, ok := s.hub.meta.State().HuntByIncarnation(s.session.Ref().Incarnation)
 	switch {
 	case !ok:
-		return catalog.Deleted(s.session.Ref().ID)
+		return compiled.Deleted(s.session.Ref().ID)
 	case entry.InTrash():
 		return s.session.InTrash()
 	case entry.Version == s.session.Version():

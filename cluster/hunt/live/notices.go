@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm"
@@ -42,7 +42,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 	c := &s.notices
 	stored := s.hub.meta.State().Notices(s.session.Ref().Incarnation)
 	if len(stored) < c.examined { // notices are only appended while their hunt exists
-		return catalog.Deleted(s.session.Ref().ID)
+		return compiled.Deleted(s.session.Ref().ID)
 	}
 	deliver := func(n *notices.Notice) {
 		c.sent.SetBit(&c.sent, n.ID-1, 1)

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -19,7 +19,7 @@ var errNotInstalled = fsm.Errorf(fsm.Unavailable, "the team's partition does not
 
 // teamRead is a team with a range of its timeline. It is immutable.
 type teamRead struct {
-	hunt   *catalog.Hunt
+	hunt   *compiled.Hunt
 	values *standings.Values
 	tail   *view.Tail // with the team, from teams.Service
 	at     fsm.Time   // it includes the changes by time up to this

@@ -3,7 +3,7 @@ package live
 import (
 	"iter"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/notices"
@@ -48,7 +48,7 @@ func newChanges(timeline []view.Entry) *Changes {
 // small.
 type state struct {
 	// With the progress of a clue, these are the input of show.Show, from which that clue can be shown again.
-	hunt   *catalog.Hunt
+	hunt   *compiled.Hunt
 	team   view.Team // without clues and offers
 	values *standings.Values
 
@@ -73,7 +73,7 @@ type shownClue struct {
 }
 
 // newState returns the state of r, which the team sees as shown with the texts of hunt. It has no notices yet.
-func newState(r *teamRead, hunt *catalog.Hunt, overview *hunts.View, shown *show.State, h *hasher) *state {
+func newState(r *teamRead, hunt *compiled.Hunt, overview *hunts.View, shown *show.State, h *hasher) *state {
 	s := &state{hunt: hunt, team: *r.tail.Team, values: r.values, dynamic: overview.Dynamic, seed: h.seed, at: r.at}
 	s.team.Clues = nil
 	s.team.Route = nil

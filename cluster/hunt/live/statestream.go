@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/standings"
@@ -512,7 +512,7 @@ func (s *StateStream) diffNotices(ctx context.Context, c *Changes, known []int, 
 	}
 	stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation)
 	if len(stored) < s.examined { // notices are only appended while their hunt exists
-		return catalog.Deleted(s.hunt.ref.ID)
+		return compiled.Deleted(s.hunt.ref.ID)
 	}
 
 	c.NoticeIDs = append([]int{}, ids...) // never nil, which would mean no change

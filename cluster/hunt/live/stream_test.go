@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm/controller"
 )
@@ -17,7 +17,7 @@ func FuzzPosition(f *testing.F) {
 	hub := &Hub{access: access.New(hunttest.NewBareEngine(), nil)}
 	f.Fuzz(func(t *testing.T, position string) {
 		session := new(access.Session)
-		session.SetHunt(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Incarnation: 7}})
+		session.SetHunt(&compiled.Hunt{Hunt: controller.Hunt{ID: "h", Incarnation: 7}})
 		newStream := func() *Stream {
 			return &Stream{subscriber: subscriber{hub: hub, session: session}, length: 10}
 		}

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 )
 
@@ -25,7 +25,7 @@ type versionKey struct {
 	version uint64
 }
 
-func keyOf(h *catalog.Hunt) versionKey { return versionKey{h.Incarnation, h.Version} }
+func keyOf(h *compiled.Hunt) versionKey { return versionKey{h.Incarnation, h.Version} }
 
 type heldVersion struct {
 	key       versionKey
@@ -48,7 +48,7 @@ func newVersions(maxBytes int) *versions {
 }
 
 // acquire begins a use of h, and calls end if that is displaced. The error is Overloaded.
-func (v *versions) acquire(h *catalog.Hunt, end func()) (versionUse, error) {
+func (v *versions) acquire(h *compiled.Hunt, end func()) (versionUse, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
@@ -88,9 +88,9 @@ func (v *versions) release(use versionUse) {
 
 // reserveHunts reserves the memory of all hunts that the stream refers to, and releases that of any other. It must be
 // called before the stream can block while it refers to a new one. The error is Overloaded.
-func (s *subscriber) reserveHunts(hunts ...*catalog.Hunt) error {
+func (s *subscriber) reserveHunts(hunts ...*compiled.Hunt) error {
 	s.uses = slices.DeleteFunc(s.uses, func(use versionUse) bool {
-		isKept := slices.ContainsFunc(hunts, func(h *catalog.Hunt) bool { return keyOf(h) == use.key })
+		isKept := slices.ContainsFunc(hunts, func(h *compiled.Hunt) bool { return keyOf(h) == use.key })
 		if !isKept {
 			s.hub.versions.release(use)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm/controller"
 )
 
@@ -20,7 +20,7 @@ func TestOldVersionsAreDisplaced(t *testing.T) {
 			s := &subscriber{hub: hub}
 			done := make(chan struct{})
 			s.end = func() { close(done) }
-			if err := s.reserveHunts(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
+			if err := s.reserveHunts(&compiled.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() {

@@ -6,12 +6,12 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/media/picture"
 )
 
-// FindBrand returns the hunt's logo or cover by the secret key in its URL; see catalog.Brand. It needs no token. A
+// FindBrand returns the hunt's logo or cover by the secret key in its URL; see compiled.Brand. It needs no token. A
 // wrong key has the error and the latency of a missing hunt.
 func (s *Service) FindBrand(ctx context.Context, session *access.Session, key string) (*File, error) {
 	// The key may belong to a version of the hunt that this node lacks, so a miss is tried again after a refresh.
@@ -20,7 +20,7 @@ func (s *Service) FindBrand(ctx context.Context, session *access.Session, key st
 			return nil, err
 		}
 		h := session.Hunt()
-		if hash, ok := catalog.ParseMediaID(catalog.BrandOf(&h.Hunt, h.Summary).Picture(key)); ok {
+		if hash, ok := compiled.ParseMediaID(compiled.BrandOf(&h.Hunt, h.Summary).Picture(key)); ok {
 			found, err := s.HuntFile(ctx, session.Ref(), hash)
 			if err != nil {
 				return nil, err
@@ -37,7 +37,7 @@ func (s *Service) FindBrand(ctx context.Context, session *access.Session, key st
 const maxIcons = 1024
 
 type iconKey struct {
-	hash catalog.MediaHash
+	hash compiled.MediaHash
 	size int
 }
 

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -22,7 +22,7 @@ import (
 // huntFile is the cache key of a file that a hunt's document refers to.
 type huntFile struct {
 	incarnation fsm.Incarnation
-	hash        catalog.MediaHash
+	hash        compiled.MediaHash
 }
 
 // File is an upload that the caller may download.
@@ -43,7 +43,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
-	hash, ok := catalog.ParseMediaID(id)
+	hash, ok := compiled.ParseMediaID(id)
 	if !ok {
 		return nil, ErrNoFile
 	}
@@ -94,7 +94,7 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 
 // noticeFile returns a file of the hunt if a notice that the caller can see refers to it.
 func (s *Service) noticeFile(
-	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
+	ctx context.Context, session *access.Session, id string, hash compiled.MediaHash,
 ) (*File, error) {
 	// Most ids are in no notice. A search of the stored bytes shows that without decoding them or reading the team.
 	link := []byte("media:" + id)
@@ -122,7 +122,7 @@ func (s *Service) noticeFile(
 // newlyReferenced looks for a file in the latest version of the hunt, if this node lacked that. The team may have
 // read that version through another node.
 func (s *Service) newlyReferenced(
-	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
+	ctx context.Context, session *access.Session, id string, hash compiled.MediaHash,
 ) ([]partition.Blob, error) {
 	version := session.Hunt().Version
 	if err := session.Refresh(ctx); err != nil || session.Hunt().Version == version {
@@ -138,11 +138,11 @@ func (s *Service) newlyReferenced(
 func (s *Service) referenced(ctx context.Context, session *access.Session, id string) (bool, error) {
 	who := session.Who()
 	switch audience := session.Hunt().Media()[id].Audience; {
-	case audience == catalog.AudienceReaders:
+	case audience == compiled.AudienceReaders:
 		return true, nil
-	case audience == catalog.AudienceNone || !who.IsTeam() || !who.Can(permission.Read, session.Ref().ID, ""):
+	case audience == compiled.AudienceNone || !who.IsTeam() || !who.Can(permission.Read, session.Ref().ID, ""):
 		return false, nil
-	case audience == catalog.AudienceTeams:
+	case audience == compiled.AudienceTeams:
 		return true, session.CheckToken(ctx, engine.Default)
 	}
 
@@ -163,7 +163,7 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 
 // HuntFile returns the hunt's own reference to a file that its document names. All such references
 // are in one partition, so each node reads one at most once in cache.MaxAge. It authorizes nothing.
-func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
+func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash compiled.MediaHash) ([]partition.Blob, error) {
 	key := huntFile{ref.Incarnation, hash}
 	holder := s.catalog.Holder(ref.ID)
 	f, _, err := s.files.Get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
@@ -190,11 +190,11 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
-	hash, ok := catalog.ParseMediaID(id)
+	hash, ok := compiled.ParseMediaID(id)
 	if !ok {
 		return ErrNoFile
 	}
-	if session.Hunt().Media()[id].Audience != catalog.AudienceNone {
+	if session.Hunt().Media()[id].Audience != compiled.AudienceNone {
 		return fsm.Errorf(fsm.Conflict, "the hunt refers to this file; remove it from the hunt first")
 	}
 
@@ -226,7 +226,7 @@ func (s *Service) Delete(ctx context.Context, session *access.Session, id string
 const maxReferences = 100
 
 // findBlobs returns references to a file from all partitions.
-func findBlobs(ctx context.Context, e engine.Engine, h fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
+func findBlobs(ctx context.Context, e engine.Engine, h fsm.HuntRef, hash compiled.MediaHash) ([]partition.Blob, error) {
 	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, engine.Default,
 		view.FindBlobs{Hash: hash, Limit: maxReferences})
 	return slices.Concat(parts...), err

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/teams"
@@ -160,7 +160,7 @@ func (s *Highlights) File(ctx context.Context, session *access.Session, id strin
 		return nil, err
 	}
 
-	hash, _ := catalog.ParseMediaID(id)
+	hash, _ := compiled.ParseMediaID(id)
 	var visible []view.Highlight
 	if seesSlideshow(session) {
 		visible, err = s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return p.File.Hash == hash })
@@ -204,7 +204,7 @@ func (s *Highlights) selectPhotos(
 }
 
 // readPhotos merges the newest accepted photos of each clue. It runs on the aggregator.
-func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
+func (s *Highlights) readPhotos(ctx context.Context, h *compiled.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
 	q := view.ListAcceptedPhotos{Cutoff: cutoff}
 	for i := range h.Document.Clues {
 		if clue := &h.Document.Clues[i]; clue.TakesUpload() {
@@ -227,7 +227,7 @@ func (s *Highlights) readPhotos(ctx context.Context, h *catalog.Hunt, cutoff fsm
 }
 
 // readSolves merges the latest solves of all partitions. It runs on the aggregator.
-func (s *Highlights) readSolves(ctx context.Context, h *catalog.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
+func (s *Highlights) readSolves(ctx context.Context, h *compiled.Hunt, cutoff fsm.Time) (*view.LatestSolves, error) {
 	scope := view.Scope{Hunt: h.Ref(), Now: s.engine.Metadata().Now()}
 	q := view.ListLatestSolves{Cutoff: cutoff, Limit: maxSolves}
 	parts, _, err := call.ReadAll(ctx, s.engine, scope, engine.Default, q)

@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -41,7 +41,7 @@ func (s *Pages) mac(payload []byte) []byte {
 
 // sign returns a link to the bundle with the given media id.
 func (s *Pages) sign(session *access.Session, id string) *PageLink {
-	hash, _ := catalog.ParseMediaID(id) // the callers have found the file
+	hash, _ := compiled.ParseMediaID(id) // the callers have found the file
 	expires := s.meta.Now().Std().Truncate(linkPeriod).Add(2 * linkPeriod)
 
 	var w wire.Writer
@@ -77,7 +77,7 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 	r := wire.NewReader(signed[macSize:])
 	incarnation := fsm.Incarnation(r.Uvarint())
 	remaining := time.Unix(int64(r.Uvarint()), 0).Sub(s.meta.Now().Std())
-	var hash catalog.MediaHash
+	var hash compiled.MediaHash
 	copy(hash[:], r.Bytes(len(hash)))
 	team := r.String(fsm.MaxID)
 	if r.Done() != nil || remaining <= 0 {

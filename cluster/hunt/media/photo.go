@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -225,7 +225,7 @@ const usageWait = time.Second
 
 // readPhotoUsage reads any replica, so that a partition without a leader does not block the uploads of
 // the others.
-func (s *Service) readPhotoUsage(ctx context.Context, h *catalog.Hunt, _ struct{}) (*photoUsage, error) {
+func (s *Service) readPhotoUsage(ctx context.Context, h *compiled.Hunt, _ struct{}) (*photoUsage, error) {
 	parts, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetPhotoUsage{})
 	total := new(photoUsage)
 	for _, p := range parts {
@@ -293,11 +293,11 @@ func (s *Service) Maintain(ctx context.Context) {
 // expireUploads removes the uploads of a partition that no guess has named in time. Their content is
 // collected like any other without a reference.
 func (s *Service) expireUploads(ctx context.Context, r engine.Replica) {
-	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
 	now := s.meta.Now()
-	for ref, h := range catalog.LoadedHunts(r, s.meta.State()) {
+	for ref, h := range compiled.LoadedHunts(r, s.meta.State()) {
 		var cmd *partition.Command
 		r.View(func(m *partition.Machine) { cmd = m.ExpireBlobs(ref, now) })
 		if cmd == nil {

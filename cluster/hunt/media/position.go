@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/media/picture"
@@ -62,7 +62,7 @@ func (s *Service) WarnOfPositions(
 
 	searched := 0
 	for _, ref := range refs {
-		hash, _ := catalog.ParseMediaID(ref.ID)
+		hash, _ := compiled.ParseMediaID(ref.ID)
 		key := huntFile{h.Incarnation, hash}
 		found, known := s.positions.Get(key)
 		if !known && searched < maxSearchedFiles && ctx.Err() == nil {
@@ -80,7 +80,7 @@ func (s *Service) WarnOfPositions(
 }
 
 // hasPosition searches a file of a hunt.
-func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash catalog.MediaHash) (bool, error) {
+func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compiled.MediaHash) (bool, error) {
 	admission.Spend(ctx, admission.RequestWork) // HuntFile charges nobody, and does not remember a missing file
 	found, err := s.HuntFile(ctx, hunt, hash)
 	if err != nil {

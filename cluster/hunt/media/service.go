@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
@@ -23,7 +23,7 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	play    *play.Service
 	notices *notices.Service
 	log     *slog.Logger
@@ -43,7 +43,7 @@ type Service struct {
 // New returns the service of a node. A photoQuota of zero means DefaultPhotoQuota. For rejected, see
 // admission.PoolConfig.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, play *play.Service, notices *notices.Service,
+	e engine.Engine, catalog *compiled.Catalog, play *play.Service, notices *notices.Service,
 	aggregates *aggregate.Server, log *slog.Logger, photoQuota int64, rejected func(reason string),
 ) *Service {
 	s := &Service{

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/media/picture"
 )
@@ -26,7 +26,7 @@ const (
 )
 
 type thumbnailKey struct {
-	hash   catalog.MediaHash
+	hash   compiled.MediaHash
 	period int64
 }
 

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
@@ -140,7 +140,7 @@ func (s *Service) Send(
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
 	i := slices.IndexFunc(stored, hasKey)
 	if i < 0 {
-		return nil, false, catalog.Deleted(session.Ref().ID)
+		return nil, false, compiled.Deleted(session.Ref().ID)
 	}
 	sent, err = Decode(ctx, stored, i)
 	return sent, res.Created, err

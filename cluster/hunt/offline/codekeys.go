@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/offline/seal"
 	"cairn/fsm"
 )
@@ -33,7 +33,7 @@ func (k codeKeys) Size() int {
 }
 
 // advance moves k to the document of h, and keeps the keys of the codes that remain.
-func (k *codeKeys) advance(h *catalog.Hunt) error {
+func (k *codeKeys) advance(h *compiled.Hunt) error {
 	switch {
 	case k.Version == documentVersion(h):
 		return nil
@@ -60,7 +60,7 @@ func (k *codeKeys) advance(h *catalog.Hunt) error {
 
 // loadKeys returns the keys of all codes of h. Only the hunt's aggregator derives them, so their cost does not grow
 // with the cluster. Every node keeps its copy in the cache that it would use as the next aggregator.
-func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]seal.Key, error) {
+func (s *Service) loadKeys(ctx context.Context, h *compiled.Hunt) (map[string]seal.Key, error) {
 	known, err := s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error { return k.advance(h) })
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (s *Service) loadKeys(ctx context.Context, h *catalog.Hunt) (map[string]sea
 
 // deriveKeys runs on the aggregator. It takes one turn of the throttle for each code, so that a large hunt does not
 // hold up the others. After deriveTimeout it returns Overloaded, and the next request continues where it stopped.
-func (s *Service) deriveKeys(ctx context.Context, h *catalog.Hunt, _ struct{}) (codeKeys, error) {
+func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) (codeKeys, error) {
 	secret := s.secret(h)
 	salt := seal.Salt(secret)
 	ctx, cancel := context.WithTimeout(ctx, deriveTimeout)

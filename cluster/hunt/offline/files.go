@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/offline/seal"
 	"cairn/fsm"
@@ -53,7 +53,7 @@ func (x fileIndex) Size() int {
 
 // loadIndex returns the files of h. A hunt is stored before its files are uploaded, so missing ones are looked up
 // again, at most once in cache.MaxAge.
-func (s *Service) loadIndex(ctx context.Context, h *catalog.Hunt) (fileIndex, error) {
+func (s *Service) loadIndex(ctx context.Context, h *compiled.Hunt) (fileIndex, error) {
 	if len(h.Media()) > maxFiles {
 		return fileIndex{}, fsm.Errorf(fsm.TooLarge, "offline play supports at most %d files", maxFiles)
 	}
@@ -73,11 +73,11 @@ func (s *Service) loadIndex(ctx context.Context, h *catalog.Hunt) (fileIndex, er
 }
 
 // addMissing adds the files of h that have been uploaded since x was last read.
-func (s *Service) addMissing(ctx context.Context, h *catalog.Hunt, x *fileIndex) error {
+func (s *Service) addMissing(ctx context.Context, h *compiled.Hunt, x *fileIndex) error {
 	secret := s.secret(h)
-	var missing []catalog.MediaHash
+	var missing []compiled.MediaHash
 	for id := range h.Media() {
-		if hash, ok := catalog.ParseMediaID(id); ok && x.byID[id] == nil {
+		if hash, ok := compiled.ParseMediaID(id); ok && x.byID[id] == nil {
 			missing = append(missing, hash)
 		}
 	}
@@ -149,7 +149,7 @@ func (s *Service) ThrottleMedia(
 	ctx context.Context, session *access.Session, id string, file io.ReadSeekCloser,
 ) io.ReadSeekCloser {
 	h := session.Hunt()
-	if h.Document.Offline == "" || h.Media()[id].Audience < catalog.AudienceTeams {
+	if h.Document.Offline == "" || h.Media()[id].Audience < compiled.AudienceTeams {
 		return file
 	}
 	return &throttledFile{ReadSeeker: file, Closer: file, ctx: ctx, throttle: s.sending, holder: session.Holder()}

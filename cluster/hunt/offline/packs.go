@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -154,7 +154,7 @@ func (c contents) id(t *view.Team) string {
 }
 
 // loadContents returns the contents of h in its language. It prepares them again after an edit or an upload.
-func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, error) {
+func (s *Service) loadContents(ctx context.Context, h *compiled.Hunt) (contents, error) {
 	index, err := s.loadIndex(ctx, h)
 	if err != nil {
 		return contents{}, err
@@ -179,7 +179,7 @@ func (s *Service) loadContents(ctx context.Context, h *catalog.Hunt) (contents, 
 	})
 }
 
-func (s *Service) prepare(ctx context.Context, h *catalog.Hunt, index fileIndex) (*preparedPack, error) {
+func (s *Service) prepare(ctx context.Context, h *compiled.Hunt, index fileIndex) (*preparedPack, error) {
 	secret := s.secret(h)
 	keys, err := s.loadKeys(ctx, h)
 	if err != nil {

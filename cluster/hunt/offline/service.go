@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/offline/seal"
@@ -26,7 +26,7 @@ import (
 // draft. After Overloaded or Unavailable, a retry continues the work.
 type Service struct {
 	engine  engine.Engine
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	values  *standings.ValueCache
 	teams   *teams.Service
 
@@ -42,7 +42,7 @@ type Service struct {
 
 // New returns the service of a node. For rejected, see admission.PoolConfig.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, values *standings.ValueCache, teams *teams.Service,
+	e engine.Engine, catalog *compiled.Catalog, values *standings.ValueCache, teams *teams.Service,
 	aggregates *aggregate.Server, rejected func(reason string),
 ) *Service {
 	cpus := runtime.GOMAXPROCS(0)
@@ -97,22 +97,22 @@ func authorize(ctx context.Context, session *access.Session) error {
 	return checkHunt(session.Hunt())
 }
 
-func checkHunt(h *catalog.Hunt) error {
+func checkHunt(h *compiled.Hunt) error {
 	switch {
 	case h.Document.Offline == "":
 		return fsm.Errorf(fsm.NotFound, "the hunt has no offline play")
-	case catalog.IsDraft(&h.Hunt):
+	case compiled.IsDraft(&h.Hunt):
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is a draft; its packs are available once it is opened")
 	}
 	return nil
 }
 
 // documentVersion changes with each edit of a hunt, but not with its state.
-func documentVersion(h *catalog.Hunt) uint64 { return h.Hunt.Document }
+func documentVersion(h *compiled.Hunt) uint64 { return h.Hunt.Document }
 
 // secret returns the root of a hunt's keys. The salt is random, so a run, a copy or an imported hunt shares no key
 // with its source. Edits, key rotations and restores keep both inputs, and therefore the packs on the phones.
-func (s *Service) secret(h *catalog.Hunt) seal.Key {
+func (s *Service) secret(h *compiled.Hunt) seal.Key {
 	var secret []byte
 	for _, label := range []string{"\x00pack secret 1\x00", "\x00pack secret 2\x00"} {
 		half := s.engine.Keyring().KeyedHash(append([]byte(label), h.Salt[:]...))

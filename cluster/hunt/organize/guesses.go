@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/input"
@@ -28,7 +28,7 @@ import (
 // partition table.
 type Guesses struct {
 	engine    engine.Engine
-	catalog   *catalog.Catalog
+	catalog   *compiled.Catalog
 	standings *standings.Service
 
 	wrongAnswers  *countCache[WrongAnswers]
@@ -37,7 +37,7 @@ type Guesses struct {
 
 // NewGuesses returns the service of a node. For rejected, see admission.PoolConfig.
 func NewGuesses(
-	e engine.Engine, catalog *catalog.Catalog, standings *standings.Service, rejected func(reason string),
+	e engine.Engine, catalog *compiled.Catalog, standings *standings.Service, rejected func(reason string),
 ) *Guesses {
 	running := admission.NewPool(admission.PoolConfig{
 		Name: "counts of wrong answers", Size: maxRunningCounts, Rejected: rejected,
@@ -194,7 +194,7 @@ func (s *Guesses) WrongAnswers(
 }
 
 // checkClue returns NotFound unless the clue is empty or the hunt has it.
-func checkClue(h *catalog.Hunt, clue fsm.ClueID) error {
+func checkClue(h *compiled.Hunt, clue fsm.ClueID) error {
 	if clue != "" && h.Document.Clue(clue) == nil {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", clue)
 	}

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
@@ -208,7 +208,7 @@ func (s *Inbox) File(ctx context.Context, session *access.Session, id, mediaID s
 	}
 	linksToFile := func(text string) bool { return strings.Contains(text, "media:"+mediaID) }
 
-	hash, ok := catalog.ParseMediaID(mediaID)
+	hash, ok := compiled.ParseMediaID(mediaID)
 	var uploader fsm.TeamID // empty for a file of the hunt
 	switch {
 	case ok && mediaID == item.Media:

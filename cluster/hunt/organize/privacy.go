@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/teams"
 )
 
@@ -15,7 +15,7 @@ import (
 type Privacy struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	access  *access.Authorizer
 	teams   *teams.Service
 	log     *slog.Logger
@@ -27,7 +27,7 @@ type Privacy struct {
 
 // NewPrivacy returns the service of a node.
 func NewPrivacy(
-	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, teams *teams.Service, log *slog.Logger,
+	e engine.Engine, catalog *compiled.Catalog, access *access.Authorizer, teams *teams.Service, log *slog.Logger,
 ) *Privacy {
 	return &Privacy{engine: e, meta: e.Metadata(), catalog: catalog, access: access, teams: teams, log: log}
 }

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -56,7 +56,7 @@ type expiryScope struct {
 func (s *Privacy) Maintain(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
 	// An erasure cannot be undone, so it must not follow from a clock that is briefly ahead; see confirmedClock.
@@ -67,7 +67,7 @@ func (s *Privacy) Maintain(ctx context.Context) {
 		if !r.Leads() {
 			continue
 		}
-		for ref := range catalog.LoadedHunts(r, s.meta.State()) {
+		for ref := range compiled.LoadedHunts(r, s.meta.State()) {
 			scope := expiryScope{r.ID(), ref}
 			var period time.Duration
 			r.View(func(m *partition.Machine) { period = min(game.NewReader(m, scope.hunt).Retain(), maxConfirmation) })

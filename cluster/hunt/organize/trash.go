@@ -5,7 +5,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 )
@@ -26,7 +26,7 @@ func (s *Privacy) EmptyTrash(ctx context.Context) {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 	for _, entry := range s.meta.State().ExpiredTrash(now, trashStep) {
 		act := audit.Act{

@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
@@ -52,7 +52,7 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 }
 
 // chargeSearch charges for searching the texts of a hunt, in all of its languages.
-func chargeSearch(ctx context.Context, h *catalog.Hunt) {
+func chargeSearch(ctx context.Context, h *compiled.Hunt) {
 	const bytesPerNanosecond = 2
 	admission.Spend(ctx, admission.Work(len(h.JSON)/bytesPerNanosecond))
 }

@@ -17,7 +17,7 @@ package play
 
 import (
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
@@ -27,7 +27,7 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	values  *standings.ValueCache
 	teams   *teams.Service
 	prizes  *prizes.Service
@@ -35,7 +35,7 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, values *standings.ValueCache, teams *teams.Service,
+	e engine.Engine, catalog *compiled.Catalog, values *standings.ValueCache, teams *teams.Service,
 	prizes *prizes.Service,
 ) *Service {
 	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, values: values, teams: teams, prizes: prizes}

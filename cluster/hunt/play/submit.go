@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
@@ -76,7 +76,7 @@ func (s *Service) translateReply(ctx context.Context, session *access.Session, r
 // A guess that missed its location without being wrong is recorded too, so that it can be rejudged, but its result
 // comes with the error PoorFix or NotThere.
 func Propose(
-	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, class admission.Class, cmd *game.Submit,
+	ctx context.Context, e engine.Engine, hunts *compiled.Catalog, class admission.Class, cmd *game.Submit,
 ) (*view.Submission, error) {
 	if cmd.Media != "" {
 		if err := checkPicture(ctx, e, cmd); err != nil {
@@ -130,7 +130,7 @@ func FormOf(upload partition.Blob) view.Form {
 // durable. It sets cmd.Form.
 func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
-	if hash, ok := catalog.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
+	if hash, ok := compiled.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
 		found, err := call.ReadBlob(ctx, e, ref, cmd.Team, hash)
 		if err != nil {
 			return err

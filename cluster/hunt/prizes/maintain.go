@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -49,7 +49,7 @@ func (s *Service) Maintain(ctx context.Context) {
 			continue
 		}
 
-		for ref, entry := range catalog.LoadedHunts(r, s.engine.Metadata().State()) {
+		for ref, entry := range compiled.LoadedHunts(r, s.engine.Metadata().State()) {
 			var list []game.PrizeWork
 			if entry.HasPrizes {
 				engine.Completes(s.log, ref.ID, func() {
@@ -129,7 +129,7 @@ func (s *Service) setStall(key stallKey, value stall) {
 func (s *Service) finish(
 	ctx context.Context, r engine.Replica, ref fsm.HuntRef, work game.PrizeWork,
 ) (mayWait bool, _ error) {
-	var h *catalog.Hunt
+	var h *compiled.Hunt
 	err := withTimeout(ctx, stepTimeout, func(ctx context.Context) (err error) {
 		h, err = s.catalog.LoadVersion(ctx, ref, work.Version)
 		return err
@@ -147,7 +147,9 @@ func (s *Service) finish(
 
 	// The remaining steps are independent, so each is tried even if another fails.
 	var errs []error
-	step := func(f func(context.Context) error) { errs = append(errs, withTimeout(ctx, catalog.MaintainTimeout, f)) }
+	step := func(f func(context.Context) error) {
+		errs = append(errs, withTimeout(ctx, compiled.MaintainTimeout, f))
+	}
 
 	// A fence should be followed by a new version of the hunt. If the node that set the fence has crashed, or its edit
 	// was rejected, no version follows, and the ledger would never decide a claim again.
@@ -169,7 +171,7 @@ func (s *Service) finish(
 
 	keepsTurns := s.keepsTurns(h, work.Prize)
 	if work.Ready > 0 {
-		err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
+		err := withTimeout(ctx, compiled.MaintainTimeout, func(ctx context.Context) error {
 			_, err := s.callSweep(ctx, h, work.Prize)
 			return err
 		})
@@ -210,7 +212,7 @@ func (s *Service) liftFence(ctx context.Context, ref fsm.HuntRef, fenced uint64)
 
 // serveSweep settles the pending claims of all partitions in the order of their solves. It runs on the hunt's
 // aggregator, so that the partitions' leaders share one sweep.
-func (s *Service) serveSweep(ctx context.Context, h *catalog.Hunt, prize string) (struct{}, error) {
+func (s *Service) serveSweep(ctx context.Context, h *compiled.Hunt, prize string) (struct{}, error) {
 	listAll := func(q view.ListPendingClaims) ([]view.PendingClaim, error) {
 		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
@@ -263,7 +265,7 @@ func listTurns(
 }
 
 // sweepReplica settles the pending claims of one local replica.
-func (ledger ledgerClient) sweepReplica(ctx context.Context, h *catalog.Hunt, r engine.Replica) error {
+func (ledger ledgerClient) sweepReplica(ctx context.Context, h *compiled.Hunt, r engine.Replica) error {
 	return ledger.sweep(ctx, h, func(q view.ListPendingClaims) (list []view.PendingClaim, err error) {
 		r.View(func(m *partition.Machine) { list, err = game.NewReader(m, ledger.hunt).ListPendingClaims(q) })
 		return list, err
@@ -272,7 +274,7 @@ func (ledger ledgerClient) sweepReplica(ctx context.Context, h *catalog.Hunt, r 
 
 // sweep settles the claims that list returns, for at most about stepTimeout.
 func (ledger ledgerClient) sweep(
-	ctx context.Context, h *catalog.Hunt, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
+	ctx context.Context, h *compiled.Hunt, list func(view.ListPendingClaims) ([]view.PendingClaim, error),
 ) error {
 	status, err := ledger.read(ctx, view.GetLedger{})
 	if err != nil {
@@ -366,11 +368,11 @@ func (s *Service) deliver(ctx context.Context, ledger ledgerClient, l *view.Ledg
 }
 
 // reconcile adds the wins in the teams' journals to the ledger.
-func (s *Service) reconcile(ctx context.Context, h *catalog.Hunt, ledger ledgerClient) error {
+func (s *Service) reconcile(ctx context.Context, h *compiled.Hunt, ledger ledgerClient) error {
 	// A decision from before the recovery may still be on its way to a team. A partition rejects such a decision once
 	// it has the new version. The version is therefore installed everywhere first, so that no old win can be recorded
 	// after the scan below.
-	err := withTimeout(ctx, catalog.MaintainTimeout, func(ctx context.Context) error {
+	err := withTimeout(ctx, compiled.MaintainTimeout, func(ctx context.Context) error {
 		_, err := s.catalog.Publish(ctx, h)
 		return err
 	})

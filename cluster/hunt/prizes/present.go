@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
 // Present returns a copy of a team's prizes with their titles, codes and tickets.
-func Present(e engine.Engine, h *catalog.Hunt, team fsm.TeamID, prizes []view.TeamPrize) []view.TeamPrize {
+func Present(e engine.Engine, h *compiled.Hunt, team fsm.TeamID, prizes []view.TeamPrize) []view.TeamPrize {
 	prizes = slices.Clone(prizes)
 	for i := range prizes {
 		p := &prizes[i]

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
@@ -94,7 +94,7 @@ func (s *Service) findObstacle(ctx context.Context, session *access.Session, wai
 }
 
 // isOver reports whether no further guess can count.
-func isOver(h *catalog.Hunt, now fsm.Time) bool {
+func isOver(h *compiled.Hunt, now fsm.Time) bool {
 	state, _ := document.ParseState(h.State)
 	d := h.Document
 	if state == rules.Closed || state == rules.Draft || d.EndsAt == 0 {
@@ -509,7 +509,7 @@ func (s *Service) Announced(ctx context.Context, session *access.Session) (list 
 }
 
 // readAnnounced runs on the aggregator. It leaves out a team that has been hidden, disqualified or deleted since.
-func (s *Service) readAnnounced(ctx context.Context, h *catalog.Hunt, _ struct{}) (*[]announcedWin, error) {
+func (s *Service) readAnnounced(ctx context.Context, h *compiled.Hunt, _ struct{}) (*[]announcedWin, error) {
 	var wins []announcedWin
 	for _, p := range h.Document.Prizes {
 		if !p.ByRank() {

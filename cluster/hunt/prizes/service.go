@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -25,7 +25,7 @@ import (
 // Service holds the operations on prizes. It is safe for concurrent use.
 type Service struct {
 	engine    engine.Engine
-	catalog   *catalog.Catalog
+	catalog   *compiled.Catalog
 	standings *standings.Service
 	log       *slog.Logger
 
@@ -41,13 +41,13 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, hunts *catalog.Catalog, ranks *standings.Service, aggregates *aggregate.Server, log *slog.Logger,
+	e engine.Engine, hunts *compiled.Catalog, ranks *standings.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
 	s := &Service{engine: e, catalog: hunts, standings: ranks, log: log, batches: map[batchKey]*batch{}}
 	s.announced = aggregate.NewShared(aggregates, aggregate.IDAnnouncedAwards, s.readAnnounced)
 	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
 	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
-		func(ctx context.Context, h *catalog.Hunt, prize string) (*view.Ledger, error) {
+		func(ctx context.Context, h *compiled.Hunt, prize string) (*view.Ledger, error) {
 			return s.ledgerOf(h.Ref(), prize).read(ctx, view.GetLedger{})
 		})
 	return s

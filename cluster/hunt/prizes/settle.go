@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -53,7 +53,7 @@ func isReady(p view.TeamPrize) bool { return p.State == view.PrizePending && p.W
 
 // SettleClue is called after a judge's decision about a clue. It settles the claims to the clue's prizes that have
 // waited for that decision. If it fails, Maintain settles them later. It authorizes nothing.
-func (s *Service) SettleClue(ctx context.Context, h *catalog.Hunt, clue fsm.ClueID) {
+func (s *Service) SettleClue(ctx context.Context, h *compiled.Hunt, clue fsm.ClueID) {
 	ctx, cancel := withinResponse(ctx)
 	defer cancel()
 	for i := range h.Document.Prizes {
@@ -65,7 +65,7 @@ func (s *Service) SettleClue(ctx context.Context, h *catalog.Hunt, clue fsm.Clue
 
 // keepsTurns reports whether a claim to a prize may have to wait behind an earlier submission that awaits a judge. That
 // submission may be in any partition, so only a sweep of all partitions can decide the claim.
-func (s *Service) keepsTurns(h *catalog.Hunt, prize string) bool {
+func (s *Service) keepsTurns(h *compiled.Hunt, prize string) bool {
 	p := h.Document.Prize(prize)
 	return p != nil && h.Document.NeedsJudge(p) && s.engine.Metadata().State().Level() >= 3
 }

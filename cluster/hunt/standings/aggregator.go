@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -41,7 +41,7 @@ type merged struct {
 // serve responds to a standingsRequest from the last round, or from a new one if that is too old. It runs on the
 // aggregator. For a stale read, it also runs on a node that cannot reach the aggregator.
 func (s *Snapshots) serve(
-	ctx context.Context, h *catalog.Hunt, req standingsRequest, c engine.Consistency,
+	ctx context.Context, h *compiled.Hunt, req standingsRequest, c engine.Consistency,
 ) (standingsResponse, error) {
 	key := stateKey{h.Incarnation, req.Cutoff, c == engine.Stale}
 	round := func(ctx context.Context) (m merged, _ error) {
@@ -75,7 +75,7 @@ type aggregation struct {
 // update reads all partitions, and replaces the log with their rows. Rank keys of two versions of the hunt are not
 // comparable, so it retries while an edit is being installed. A stale read does not wait for that.
 func (a *aggregation) update(
-	ctx context.Context, e engine.Engine, h *catalog.Hunt, cutoff fsm.Time, c engine.Consistency,
+	ctx context.Context, e engine.Engine, h *compiled.Hunt, cutoff fsm.Time, c engine.Consistency,
 ) (engine.Staleness, error) {
 	scope := func() view.Scope { return newValues(h, cutoff, a.solves).Scope(h.Ref()) }
 	for attempt := 0; ; attempt++ {

@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -39,7 +39,7 @@ func (s *Service) SharedDeadline(ctx context.Context, session *access.Session) (
 	return deadlines.First, nil
 }
 
-func (s *Service) readDeadlines(ctx context.Context, h *catalog.Hunt, _ struct{}) (*view.Deadlines, error) {
+func (s *Service) readDeadlines(ctx context.Context, h *compiled.Hunt, _ struct{}) (*view.Deadlines, error) {
 	scope := view.Scope{Hunt: h.Ref(), Now: s.meta.Now()}
 	parts, _, err := call.ReadAll(ctx, s.engine, scope, engine.Default, view.GetDeadlines{})
 	all := new(view.Deadlines)

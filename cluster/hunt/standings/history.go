@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -60,7 +60,7 @@ func (s *Service) History(ctx context.Context, session *access.Session, of Selec
 
 // readHistory computes a history on the aggregator. It keeps the result with the leaderboard, so it reads the
 // teams' scores again only after that has changed.
-func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args historyArgs) (*History, error) {
+func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args historyArgs) (*History, error) {
 	current, _, err := s.snapshots.get(ctx, h, args.Cutoff, engine.Default)
 	if err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -37,7 +37,7 @@ type Leaderboard struct {
 	Frozen     bool
 	Divisions  []string
 	Version    uint64 // see BoardPage
-	Visibility catalog.Visibility
+	Visibility compiled.Visibility
 
 	hasValuation bool                      // its scores depend on a view.Valuation
 	index        func() map[fsm.TeamID]int // of each team in Rows; built on first use
@@ -129,7 +129,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 		return nil, err
 	}
 	if !session.SeesRanks() {
-		empty := newLeaderboard(summary{Version: session.Version()}, catalog.Visibility{}, nil)
+		empty := newLeaderboard(summary{Version: session.Version()}, compiled.Visibility{}, nil)
 		return empty.page(q), nil
 	}
 
@@ -184,7 +184,7 @@ func (s *Service) uncachedPage(ctx context.Context, session *access.Session, q B
 // boardFor returns the key of the leaderboard from which a caller's page is cut.
 func boardFor(session *access.Session, q BoardQuery) boardKey {
 	// Anyone may be able to register a team, which must not be enough to read the list of a draft's teams.
-	if session.Who().IsTeam() && catalog.IsDraft(&session.Hunt().Hunt) {
+	if session.Who().IsTeam() && compiled.IsDraft(&session.Hunt().Hunt) {
 		q.Unlisted = false
 	}
 
@@ -254,7 +254,7 @@ func (f *fetched) board(key boardKey, cutoff fsm.Time) *Leaderboard {
 
 	// The map holds functions, so that concurrent requests wait for one build instead of each making its own.
 	build, _ := f.boards.LoadOrStore(key, sync.OnceValue(func() *Leaderboard {
-		b := newLeaderboard(f.summary, catalog.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
+		b := newLeaderboard(f.summary, compiled.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
 		f.rows.Scan(func(row *view.Row) bool {
 			if row.Unlisted && !key.unlisted {
 				return true
@@ -275,7 +275,7 @@ func (s *Service) BoardComputations() uint64 { return s.snapshots.computations.L
 
 // readBoard reads a page from the partitions, under values that it reads first. It sets q.Version.
 func (s *Service) readBoard(
-	ctx context.Context, h *catalog.Hunt, visible catalog.Visibility, q BoardQuery,
+	ctx context.Context, h *compiled.Hunt, visible compiled.Visibility, q BoardQuery,
 ) (*Leaderboard, error) {
 	valuation, err := s.values.valuation(ctx, h, visible.Cutoff, q.Consistency)
 	if err != nil {
@@ -297,7 +297,7 @@ func (s *Service) readBoard(
 }
 
 // newLeaderboard returns a leaderboard without rows.
-func newLeaderboard(s summary, visible catalog.Visibility, valuation *view.Valuation) *Leaderboard {
+func newLeaderboard(s summary, visible compiled.Visibility, valuation *view.Valuation) *Leaderboard {
 	b := &Leaderboard{
 		AsOf:         s.AsOf,
 		Frozen:       visible.Frozen,
@@ -445,7 +445,7 @@ func (h *Head) Ranks(team fsm.TeamID) (ranks Ranks) {
 
 // Head returns the first rows of a leaderboard. Its Leaderboard is the same for as long as no row changes.
 // It authorizes nothing.
-func (s *Service) Head(ctx context.Context, h *catalog.Hunt, visible catalog.Visibility) (Head, error) {
+func (s *Service) Head(ctx context.Context, h *compiled.Hunt, visible compiled.Visibility) (Head, error) {
 	f, _, err := s.snapshots.get(ctx, h, visible.Cutoff, engine.Default)
 	if err != nil {
 		return Head{}, err
@@ -456,6 +456,6 @@ func (s *Service) Head(ctx context.Context, h *catalog.Hunt, visible catalog.Vis
 
 // AwaitChange blocks until play may have changed a row since head was read, or ctx ends. It does not notice
 // edits of the hunt, and may return early.
-func (s *Service) AwaitChange(ctx context.Context, h *catalog.Hunt, head Head) {
+func (s *Service) AwaitChange(ctx context.Context, h *compiled.Hunt, head Head) {
 	s.snapshots.awaitChange(ctx, h, head.source.mark)
 }

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -50,7 +50,7 @@ func (s *Service) Preview(ctx context.Context, session *access.Session, teams []
 
 	h := session.Hunt()
 	everyTeam := BoardQuery{Unlisted: true, Version: h.Version, Consistency: engine.Strong}
-	before, err := s.readBoard(ctx, h, catalog.Visibility{}, everyTeam)
+	before, err := s.readBoard(ctx, h, compiled.Visibility{}, everyTeam)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ const (
 // rankRows returns the leaderboard of rows that are in any order.
 func rankRows(rows []view.Row) *Leaderboard {
 	slices.SortFunc(rows, func(a, b view.Row) int { return a.Compare(b.Place) })
-	b := newLeaderboard(summary{}, catalog.Visibility{}, nil)
+	b := newLeaderboard(summary{}, compiled.Visibility{}, nil)
 	for i := range rows {
 		b.add(&rows[i], nextRank(b.Rows(), &rows[i]))
 	}

@@ -5,7 +5,7 @@ package standings
 
 import (
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/fsm/game/view"
 )
@@ -14,7 +14,7 @@ import (
 type Service struct {
 	engine    engine.Engine
 	meta      engine.Metadata
-	catalog   *catalog.Catalog
+	catalog   *compiled.Catalog
 	snapshots *Snapshots
 	values    *ValueCache
 
@@ -25,7 +25,7 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, aggregates *aggregate.Server, snapshots *Snapshots, values *ValueCache,
+	e engine.Engine, catalog *compiled.Catalog, aggregates *aggregate.Server, snapshots *Snapshots, values *ValueCache,
 ) *Service {
 	s := &Service{engine: e, meta: e.Metadata(), catalog: catalog, snapshots: snapshots, values: values}
 	s.histories = aggregate.NewShared(aggregates, aggregate.IDHistory, s.readHistory)

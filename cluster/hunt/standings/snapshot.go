@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -29,7 +29,7 @@ const (
 // It is safe for concurrent use.
 type Snapshots struct {
 	engine  engine.Engine
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 
 	// As a partition's replica.
 	logs cache.States[fsm.Slot, rowLog] // by the first slot of the partition
@@ -63,7 +63,7 @@ type fetchKey struct {
 
 // NewSnapshots returns the snapshots of a node. For rejected, see admission.PoolConfig.
 func NewSnapshots(
-	e engine.Engine, hunts *catalog.Catalog, server *aggregate.Server, rejected func(reason string),
+	e engine.Engine, hunts *compiled.Catalog, server *aggregate.Server, rejected func(reason string),
 ) *Snapshots {
 	s := &Snapshots{
 		engine:       e,
@@ -82,7 +82,7 @@ func NewSnapshots(
 }
 
 func (s *Snapshots) server(c engine.Consistency) aggregate.Method[standingsRequest, standingsResponse] {
-	return func(ctx context.Context, h *catalog.Hunt, req standingsRequest) (standingsResponse, error) {
+	return func(ctx context.Context, h *compiled.Hunt, req standingsRequest) (standingsResponse, error) {
 		return s.serve(ctx, h, req, c)
 	}
 }
@@ -120,7 +120,7 @@ type localCopy struct {
 // get returns standings whose read began at most cache.MaxAge before the call, or for a strong read after it.
 // It also reports whether another request had begun the fetch.
 func (s *Snapshots) get(
-	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, c engine.Consistency,
+	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, c engine.Consistency,
 ) (_ *cache.Fetched[*fetched], hit bool, _ error) {
 	key := fetchKey{stateKey{h.Incarnation, cutoff, c == engine.Stale}, h.Version}
 	get := s.fetches.GetAged
@@ -150,7 +150,7 @@ func (s *Snapshots) get(
 
 // fetch brings the node's copy up to date. The age is that of the result when fetch was called.
 func (s *Snapshots) fetch(
-	ctx context.Context, h *catalog.Hunt, key stateKey, call aggregate.Method[standingsRequest, standingsResponse],
+	ctx context.Context, h *compiled.Hunt, key stateKey, call aggregate.Method[standingsRequest, standingsResponse],
 ) (f *fetched, age time.Duration, err error) {
 	var resp standingsResponse
 	err = s.copies.Update(ctx, key.incarnation, key.cutoff, key.stale, func(c *localCopy) (int, error) {
@@ -178,7 +178,7 @@ func (s *Snapshots) fetch(
 }
 
 // awaitChange blocks until a hunt's standings may have changed since a mark, or that cannot be known.
-func (s *Snapshots) awaitChange(ctx context.Context, h *catalog.Hunt, since changeMark) {
+func (s *Snapshots) awaitChange(ctx context.Context, h *compiled.Hunt, since changeMark) {
 	select {
 	case s.waits <- struct{}{}:
 		defer func() { <-s.waits }()

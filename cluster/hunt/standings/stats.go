@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -54,7 +54,7 @@ func (s *Service) readStats(ctx context.Context, session *access.Session, c engi
 	return stats, err
 }
 
-func (s *Service) readSharedStats(ctx context.Context, h *catalog.Hunt, _ struct{}) (*view.Stats, error) {
+func (s *Service) readSharedStats(ctx context.Context, h *compiled.Hunt, _ struct{}) (*view.Stats, error) {
 	stats, _, err := ReadStats(ctx, s.engine, s.catalog, h.Ref(), engine.Default)
 	return stats, err
 }
@@ -62,7 +62,7 @@ func (s *Service) readSharedStats(ctx context.Context, h *catalog.Hunt, _ struct
 // ReadStats sums a hunt's counters over all partitions. Clues are in document order,
 // followed by removed clues in order of id.
 func ReadStats(
-	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, ref fsm.HuntRef, c engine.Consistency,
+	ctx context.Context, e engine.Engine, hunts *compiled.Catalog, ref fsm.HuntRef, c engine.Consistency,
 ) (*view.Stats, engine.Staleness, error) {
 	parts, age, err := call.ReadAll(ctx, e, view.Scope{Hunt: ref}, c, view.GetStats{})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -37,7 +37,7 @@ type Values struct {
 }
 
 // newValues applies a version of the hunt to the solves before a cutoff.
-func newValues(h *catalog.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Values {
+func newValues(h *compiled.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Values {
 	v := &Values{solves: solves, version: h.Version}
 	if h.Summary.Dynamic || cutoff != 0 {
 		v.Valuation = v.computeValuation(h.Document, cutoff)
@@ -130,7 +130,7 @@ func (c *ValueCache) remember(key stateKey, v knownValues) {
 
 // read merges the solves of all partitions. It bypasses the cache, and updates it.
 func (c *ValueCache) read(
-	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*Values, error) {
 	began := time.Now()
 	parts, _, err := call.ReadAll(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons, view.ListSolves{Cutoff: cutoff})
@@ -144,7 +144,7 @@ func (c *ValueCache) read(
 
 // valuation returns a valuation from new counts, which it reads only if scores depend on them.
 func (c *ValueCache) valuation(
-	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*view.Valuation, error) {
 	if !h.Summary.Dynamic {
 		return newValues(h, cutoff, nil).Valuation, nil
@@ -160,7 +160,7 @@ func (c *ValueCache) valuation(
 // after it. Only a strong read fails: any other falls back to the last known values, or else to
 // those of a hunt without solves.
 func (c *ValueCache) Shared(
-	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*Values, error) {
 	key := stateKey{h.Incarnation, cutoff, cons == engine.Stale}
 	fetch := func(ctx context.Context) (*Values, error) {
@@ -211,7 +211,7 @@ func (c *ValueCache) Shared(
 }
 
 // forVersion returns the values of the same solves under another version of the hunt.
-func (v *Values) forVersion(h *catalog.Hunt, cutoff fsm.Time) *Values {
+func (v *Values) forVersion(h *compiled.Hunt, cutoff fsm.Time) *Values {
 	if v.version == h.Version {
 		return v
 	}

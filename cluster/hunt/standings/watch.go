@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/game"
 )
@@ -83,7 +83,7 @@ func (ws *watches) handle(_ context.Context, c engine.Changes) error {
 }
 
 // await reports whether a hunt's teams may have made progress since a mark. It waits up to changeWait for that.
-func (ws *watches) await(ctx context.Context, h *catalog.Hunt, since changeMark) (changeResponse, error) {
+func (ws *watches) await(ctx context.Context, h *compiled.Hunt, since changeMark) (changeResponse, error) {
 	ws.mu.Lock()
 	w := ws.hunts[h.Ref()]
 	if w == nil {

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/joincode"
@@ -55,7 +55,7 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 
 	// A code is unique only within its hunt.
 	found := slices.Concat(lists...)
-	slices.SortFunc(found, catalog.NewestFirst.Compare)
+	slices.SortFunc(found, compiled.NewestFirst.Compare)
 	for _, ref := range found {
 		entry, exists := st.HuntByIncarnation(ref.Incarnation)
 		if exists && !isClosed(entry) && !st.Suspended(entry.Owner) {
@@ -98,7 +98,7 @@ func recentHunts(st *controller.State) (refs []fsm.HuntRef) {
 	visited := 0
 	for entry := range st.RecentHunts() {
 		if !st.Suspended(entry.Owner) {
-			refs = append(refs, catalog.RefOf(&entry))
+			refs = append(refs, compiled.RefOf(&entry))
 		}
 		if visited++; visited == MaxSearchedHunts {
 			break

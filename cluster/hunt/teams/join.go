@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -134,7 +134,7 @@ func ByJoinCode(ctx context.Context, e engine.Engine, h fsm.HuntRef, code joinco
 
 // codesLapsed reports whether a hunt without a retention period has been over for so long that its
 // join codes are rejected. Otherwise a discarded team card would open the team's photos forever.
-func codesLapsed(h *catalog.Hunt, now fsm.Time) bool {
+func codesLapsed(h *compiled.Hunt, now fsm.Time) bool {
 	doc := h.Document
 	if doc.Privacy.Retain.Period != 0 {
 		return false

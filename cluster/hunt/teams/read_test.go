@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -34,7 +34,7 @@ func TestBegun(t *testing.T) {
 		{"test teams play before", "paused", start, start - 5, view.Test, true},
 		{"postponed, although it was played", "paused", start, start - 5, view.Normal, true},
 	} {
-		h := &catalog.Hunt{
+		h := &compiled.Hunt{
 			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
 			Document: &document.Document{HuntSettings: rules.HuntSettings{StartsAt: c.starts}},
 		}
@@ -69,7 +69,7 @@ func TestBegunAtOwnStart(t *testing.T) {
 			HuntSettings: rules.HuntSettings{StartsAt: c.hunt},
 			Clock:        document.Clock{Enabled: true, TeamStart: true},
 		}
-		h := &catalog.Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
+		h := &compiled.Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
 		if got := begun(h, &view.Team{StartsAt: c.own, Clock: &view.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
@@ -401,7 +401,7 @@ type teamCount struct {
 
 func (c *teamCount) add(n int64) int64 { return atomic.AddInt64(&c.Teams, n) }
 
-func (s *Service) countTeams(ctx context.Context, h *catalog.Hunt, _ struct{}) (*teamCount, error) {
+func (s *Service) countTeams(ctx context.Context, h *compiled.Hunt, _ struct{}) (*teamCount, error) {
 	short, cancel := context.WithTimeout(ctx, teamCountTimeout)
 	defer cancel()
 	stats, _, err := standings.ReadStats(short, s.engine, s.catalog, h.Ref(), engine.Default)

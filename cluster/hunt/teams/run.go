@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -59,7 +59,7 @@ func (s *Service) newestOpen(
 	now := s.meta.Now()
 	nextStart := fsm.Never
 	for i, run := range runs {
-		if catalog.IsDraft(&run) || isClosed(run) || run.Restoring {
+		if compiled.IsDraft(&run) || isClosed(run) || run.Restoring {
 			continue
 		}
 

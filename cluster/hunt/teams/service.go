@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/standings"
@@ -21,7 +21,7 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *catalog.Catalog
+	catalog *compiled.Catalog
 	access  *access.Authorizer
 	values  *standings.ValueCache
 	hunts   *hunts.Service
@@ -33,7 +33,7 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, values *standings.ValueCache,
+	e engine.Engine, catalog *compiled.Catalog, access *access.Authorizer, values *standings.ValueCache,
 	hunts *hunts.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
 	s := &Service{

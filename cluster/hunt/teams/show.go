@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/content"
 	"cairn/cluster/hunt/show"
@@ -48,7 +48,7 @@ func (s *Service) GetShown(ctx context.Context, session *access.Session) (*show.
 // ShowClues returns a result of Get with the texts of h, which is the session's hunt in some language. It charges
 // the caller for that and reserves the state's memory, or returns Overloaded.
 func (s *Service) ShowClues(
-	ctx context.Context, session *access.Session, h *catalog.Hunt, t *view.Team, values *standings.Values,
+	ctx context.Context, session *access.Session, h *compiled.Hunt, t *view.Team, values *standings.Values,
 ) (*show.State, error) {
 	now := s.meta.Now()
 	hunt := shownHunt(h, t, now)
@@ -93,7 +93,7 @@ func viewer(session *access.Session) show.Viewer {
 	return show.Player
 }
 
-func shownHunt(h *catalog.Hunt, t *view.Team, now fsm.Time) *show.Hunt {
+func shownHunt(h *compiled.Hunt, t *view.Team, now fsm.Time) *show.Hunt {
 	state, _ := document.ParseState(h.State)
 	return &show.Hunt{Begun: begun(h, t, now), Open: state == rules.Open}
 }
@@ -105,7 +105,7 @@ func Barred(session *access.Session, t *view.Team) bool { return show.Barred(t, 
 const listByteWork admission.Work = 4 * time.Nanosecond
 
 // ShownSize estimates the bytes of a result of ShowClues. Most texts are shared with the hunt, and do not count.
-func ShownSize(h *catalog.Hunt, t *view.Team) (bytes int) {
+func ShownSize(h *compiled.Hunt, t *view.Team) (bytes int) {
 	const perClue, perHint, perRound = 768, 160, 96
 	for i := range t.Clues {
 		if c := h.Document.Clue(t.Clues[i].ID); c != nil {
@@ -117,13 +117,13 @@ func ShownSize(h *catalog.Hunt, t *view.Team) (bytes int) {
 
 // Closed reports whether a hunt is closed for a team. Its partition must have applied the closing too, or an answer
 // could still count.
-func Closed(h *catalog.Hunt, t *view.Team) bool {
+func Closed(h *compiled.Hunt, t *view.Team) bool {
 	state, _ := document.ParseState(h.State)
 	return state == rules.Closed && t.Version >= h.Version
 }
 
 // begun reports whether clues may be shown to a team.
-func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
+func begun(h *compiled.Hunt, t *view.Team, now fsm.Time) bool {
 	switch {
 	case t.StartsAt == 0 && h.Document.Clock.TeamStart: // the team must start its own clock first
 		return false
@@ -133,10 +133,10 @@ func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
 
 	// Test teams play before the hunt's start. In a draft, only the partition knows whether this one may.
 	if t.Kind == view.Test {
-		return !catalog.IsDraft(&h.Hunt) || t.Clock != nil && t.Clock.State != view.ClockWaiting
+		return !compiled.IsDraft(&h.Hunt) || t.Clock != nil && t.Clock.State != view.ClockWaiting
 	}
 	played := slices.ContainsFunc(t.Clues, func(c view.UnlockedClue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
-	return catalog.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
+	return compiled.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
 }
 
 // RequireBegun returns HuntNotOpen if the hunt's clues are still hidden from the
@@ -146,7 +146,7 @@ func (s *Service) RequireBegun(ctx context.Context, session *access.Session) err
 	if err := session.Load(ctx); err != nil {
 		return err
 	}
-	if catalog.Started(&session.Hunt().Hunt, session.Hunt().Document.StartsAt, s.meta.Now(), false) {
+	if compiled.Started(&session.Hunt().Hunt, session.Hunt().Document.StartsAt, s.meta.Now(), false) {
 		return nil
 	}
 

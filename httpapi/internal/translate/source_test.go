@@ -24,7 +24,7 @@ var sourceFiles = []string{
 	"cluster/hunt/rehearsal/*.go",
 	"cluster/hunt/access/*.go",
 	"cluster/hunt/archive/*.go",
-	"cluster/hunt/catalog/*.go",
+	"cluster/hunt/compiled/*.go",
 	"cluster/hunt/hunts/*.go",
 	"cluster/hunt/input/*.go",
 	"cluster/hunt/media/*.go",

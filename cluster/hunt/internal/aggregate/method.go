@@ -8,7 +8,7 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -38,16 +38,16 @@ const (
 // Server holds the methods of a node. They must be declared before its first request.
 type Server struct {
 	engine   engine.Engine
-	catalog  *catalog.Catalog
+	catalog  *compiled.Catalog
 	rejected func(reason string)
-	handlers map[ID]func(context.Context, *catalog.Hunt, []byte) ([]byte, error)
+	handlers map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error)
 }
 
 // NewServer returns a server without methods. For rejected, see admission.PoolConfig.
-func NewServer(e engine.Engine, hunts *catalog.Catalog, rejected func(reason string)) *Server {
+func NewServer(e engine.Engine, hunts *compiled.Catalog, rejected func(reason string)) *Server {
 	return &Server{
 		engine: e, catalog: hunts, rejected: rejected,
-		handlers: map[ID]func(context.Context, *catalog.Hunt, []byte) ([]byte, error){},
+		handlers: map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error){},
 	}
 }
 
@@ -77,11 +77,11 @@ func (s *Server) Serve(ctx context.Context, encoded []byte) ([]byte, error) {
 
 // Method calls a hunt's aggregator, whose handler gets the caller's version of the hunt or a later one.
 // Req and Resp are in the tagged encoding.
-type Method[Req, Resp any] func(context.Context, *catalog.Hunt, Req) (Resp, error)
+type Method[Req, Resp any] func(context.Context, *compiled.Hunt, Req) (Resp, error)
 
 // NewMethod declares a method with its handler, which must be idempotent.
 func NewMethod[Req, Resp any](s *Server, id ID, handle Method[Req, Resp]) Method[Req, Resp] {
-	s.handlers[id] = func(ctx context.Context, h *catalog.Hunt, body []byte) ([]byte, error) {
+	s.handlers[id] = func(ctx context.Context, h *compiled.Hunt, body []byte) ([]byte, error) {
 		var req Req
 		if err := decode(body, &req); err != nil {
 			return nil, err
@@ -93,7 +93,7 @@ func NewMethod[Req, Resp any](s *Server, id ID, handle Method[Req, Resp]) Method
 		return wire.Marshal(&resp), nil
 	}
 
-	return func(ctx context.Context, h *catalog.Hunt, req Req) (resp Resp, _ error) {
+	return func(ctx context.Context, h *compiled.Hunt, req Req) (resp Resp, _ error) {
 		encoded := wire.Marshal(request{Method: id, Hunt: h.Ref(), Version: h.Version, Body: wire.Marshal(&req)})
 		body, err := s.engine.Aggregate(ctx, h.Ref(), encoded)
 		if err != nil {

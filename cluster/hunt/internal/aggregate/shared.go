@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/wire"
@@ -27,8 +27,8 @@ type sharedRead struct {
 	server   *Server
 	fallback time.Duration // see Shared.SetFallback
 
-	run      func(ctx context.Context, h *catalog.Hunt, args any) (any, error) // returns a *V
-	call     func(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error)
+	run      func(ctx context.Context, h *compiled.Hunt, args any) (any, error) // returns a *V
+	call     func(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error)
 	newValue func() any // returns a *V
 
 	computed cache.Recent[sharedKey, encoded] // as the aggregator
@@ -59,17 +59,17 @@ type sharedResponse struct {
 
 // NewShared declares a read.
 func NewShared[A comparable, V any](
-	s *Server, id ID, read func(context.Context, *catalog.Hunt, A) (*V, error),
+	s *Server, id ID, read func(context.Context, *compiled.Hunt, A) (*V, error),
 ) *Shared[A, V] {
 	r := newSharedRead(s)
 	r.newValue = func() any { return new(V) }
-	r.run = func(ctx context.Context, h *catalog.Hunt, args any) (any, error) { return read(ctx, h, args.(A)) }
+	r.run = func(ctx context.Context, h *compiled.Hunt, args any) (any, error) { return read(ctx, h, args.(A)) }
 
-	serve := func(ctx context.Context, h *catalog.Hunt, req sharedRequest[A]) (sharedResponse, error) {
+	serve := func(ctx context.Context, h *compiled.Hunt, req sharedRequest[A]) (sharedResponse, error) {
 		return r.serve(ctx, h, req.Args, req.Have)
 	}
 	method := NewMethod(s, id, serve)
-	r.call = func(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error) {
+	r.call = func(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error) {
 		return method(ctx, h, sharedRequest[A]{Args: args.(A), Have: have})
 	}
 	return &Shared[A, V]{r}
@@ -94,14 +94,14 @@ func (s *Shared[A, V]) SetFallback(wait time.Duration) { s.read.fallback = wait 
 
 // Get returns the result of a read that began at most cache.MaxAge before the call. The callers on one node
 // share the value, and no other node does.
-func (s *Shared[A, V]) Get(ctx context.Context, h *catalog.Hunt, args A) (*V, error) {
+func (s *Shared[A, V]) Get(ctx context.Context, h *compiled.Hunt, args A) (*V, error) {
 	value, err := s.read.get(ctx, h, args, s.read.fetched.GetAged)
 	v, _ := value.(*V) // nil after an error
 	return v, err
 }
 
 // Next is like Get, but waits for a read that begins after the call.
-func (s *Shared[A, V]) Next(ctx context.Context, h *catalog.Hunt, args A) (*V, error) {
+func (s *Shared[A, V]) Next(ctx context.Context, h *compiled.Hunt, args A) (*V, error) {
 	value, err := s.read.get(ctx, h, args, s.read.fetched.Next)
 	v, _ := value.(*V) // nil after an error
 	return v, err
@@ -110,7 +110,7 @@ func (s *Shared[A, V]) Next(ctx context.Context, h *catalog.Hunt, args A) (*V, e
 // lookup is a method of sharedRead.fetched.
 type lookup func(context.Context, admission.Holder, sharedKey, cache.AgedFetch[any]) (*cache.Fetched[any], bool, error)
 
-func (s *sharedRead) get(ctx context.Context, h *catalog.Hunt, args any, lookup lookup) (any, error) {
+func (s *sharedRead) get(ctx context.Context, h *compiled.Hunt, args any, lookup lookup) (any, error) {
 	key := sharedKey{h.Incarnation, h.Version, args}
 	f, _, err := lookup(ctx, s.server.catalog.Holder(h.ID), key, s.fetcher(h, key))
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *sharedRead) get(ctx context.Context, h *catalog.Hunt, args any, lookup 
 	return f.Value, nil
 }
 
-func (s *sharedRead) fetcher(h *catalog.Hunt, key sharedKey) cache.AgedFetch[any] {
+func (s *sharedRead) fetcher(h *compiled.Hunt, key sharedKey) cache.AgedFetch[any] {
 	return func(ctx context.Context) (any, time.Duration, error) {
 		if s.fallback == 0 {
 			return s.fetch(ctx, h, key)
@@ -135,7 +135,7 @@ func (s *sharedRead) fetcher(h *catalog.Hunt, key sharedKey) cache.AgedFetch[any
 	}
 }
 
-func (s *sharedRead) fetch(ctx context.Context, h *catalog.Hunt, key sharedKey) (any, time.Duration, error) {
+func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey) (any, time.Duration, error) {
 	last, _ := s.kept.Get(key)
 	resp, err := s.call(ctx, h, key.args, last.hash)
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *sharedRead) fetch(ctx context.Context, h *catalog.Hunt, key sharedKey) 
 	return value, resp.Age, decode(last.body, value)
 }
 
-func (s *sharedRead) serve(ctx context.Context, h *catalog.Hunt, args any, have uint64) (sharedResponse, error) {
+func (s *sharedRead) serve(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error) {
 	key := sharedKey{h.Incarnation, h.Version, args}
 	compute := func(ctx context.Context) (encoded, error) {
 		value, err := s.run(ctx, h, args)

@@ -1,0 +1,266 @@
+package compiled
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"runtime"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
+const unusedAfter = 10 * time.Minute
+
+// Each tenant has a quota for work that no caller pays for: an eighth of a core. Most such work is compiling a hunt
+// again after its eviction. One organizer's large hunts can evict each other, so that every guess would compile a hunt.
+const (
+	tenantWindow = 30 * time.Second
+	tenantQuota  = int(tenantWindow / 8 / admission.RequestWork)
+)
+
+// All tenants together may spend half of the node's cores on compiling evicted hunts. When more hunts are in play than
+// fit into the cache, the node thus rejects requests for some of them, and goes on serving the others.
+const quotasPerCore = 4
+
+// huntCache holds the newest compiled version of recently used hunts. Every
+// submission needs one, and compiling takes milliseconds.
+type huntCache struct {
+	cipher *atrest.Cipher
+	lru    cache.LRU[fsm.Incarnation, *Hunt]
+	leases *leases
+
+	// Listing the catalog needs only summaries. They are cached separately, so that
+	// a list does not evict the hunts that are being played.
+	summaries  cache.LRU[[32]byte, *Summary]             // by document hash
+	visibility cache.LRU[[32]byte, *document.Visibility] // by document hash; see Catalog.Hides
+	public     *publicIndex
+
+	compiled sync.Map               // of compilation, by fsm.Incarnation; it outlasts an eviction
+	tenants  *admission.RateLimiter // see tenantQuota
+	node     *admission.RateLimiter // see quotasPerCore; its only principal is ""
+}
+
+// compilation is the last time that a hunt was compiled.
+type compilation struct {
+	version uint64
+	at      time.Time
+}
+
+func newHuntCache(cipher *atrest.Cipher, memory admission.Memory) *huntCache {
+	// Every value has a size, so the caches need no limit on their number.
+	const unlimited = math.MaxInt
+	hunts := cache.NewLRU[fsm.Incarnation](unlimited, memory.Scale(admission.CompiledHuntBytes), (*Hunt).Memory)
+	visibilitySize := func(*document.Visibility) int { return visibilityOverhead }
+	summarySize := func(s *Summary) int { return summaryOverhead + s.memory }
+
+	return &huntCache{
+		cipher:     cipher,
+		lru:        hunts.SharedBy((*Hunt).Tenant),
+		leases:     newLeases(memory),
+		summaries:  cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.SummaryBytes), summarySize),
+		visibility: cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.VisibilityBytes), visibilitySize),
+		public:     newPublicIndex(),
+
+		tenants: admission.NewRateLimiter(tenantQuota, tenantWindow),
+		node:    admission.NewRateLimiter(tenantQuota*quotasPerCore*runtime.GOMAXPROCS(0), tenantWindow),
+	}
+}
+
+// The bytes of an entry of a cache, beyond its texts.
+const (
+	summaryOverhead    = 1 << 10
+	visibilityOverhead = 256
+)
+
+// Memory returns the node's memory, by which the game's services size their caches.
+func (c *Catalog) Memory() admission.Memory { return c.memory }
+
+// LastOverflow returns when the node last lacked the memory for the compiled hunts in play. It is zero if it never did.
+func (c *Catalog) LastOverflow() time.Time { return c.cache.lru.LastOverflow() }
+
+// Compile returns the compiled hunt for an entry of st. If that is not cached, it waits for a lease, and returns
+// Unavailable if ctx ends first.
+func (c *Catalog) Compile(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	return c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compileStored(st, entry) })
+}
+
+// compileCommitted is Compile for the result of a change that has been committed, and its document.
+func (c *Catalog) compileCommitted(ctx context.Context, entry controller.Hunt, raw []byte) (*Hunt, error) {
+	h, err := c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compile(entry, raw) })
+	return h, afterCommit(err)
+}
+
+// afterCommit replaces errNoLease, which says that the request was not applied.
+func afterCommit(err error) error {
+	if errors.Is(err, errNoLease) {
+		return errUnconfirmed
+	}
+	return err
+}
+
+// replaced returns the version of a hunt that an edit replaces. It is empty if this node cannot read the document,
+// which must not prevent its replacement.
+func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	h, err := c.Compile(ctx, st, entry)
+	if err != nil && !errors.Is(err, errNoLease) {
+		return new(Hunt), nil
+	}
+	return h, err
+}
+
+// load returns the cached hunt for an entry, or else calls compile with a lease.
+func (c *huntCache) load(ctx context.Context, entry controller.Hunt, compile func() (*Hunt, error)) (*Hunt, error) {
+	return load(ctx, c.leases, entry.Tenant(), func() *Hunt { return c.cached(entry) }, compile)
+}
+
+// compileStored is compile for a document in the catalog.
+func (c *huntCache) compileStored(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	raw, err := c.document(st, entry)
+	if err != nil {
+		return nil, errUnreadable(entry, err)
+	}
+	return c.compile(entry, raw)
+}
+
+// compile compiles a hunt and caches it. It requires a lease.
+func (c *huntCache) compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+	h, err := compile(entry, raw)
+	if err != nil {
+		return nil, errUnreadable(entry, err)
+	}
+	c.put(h)
+
+	// The first compilation of a version is paid for by the request that has made the version. A later one follows
+	// an eviction, and is charged to the tenant.
+	if c.wasCompiled(entry) {
+		c.tenants.Quota(entry.Tenant()).Spend(h.work)
+		c.node.Quota("").Spend(h.work)
+	}
+	c.compiled.Store(entry.Incarnation, compilation{entry.Version, time.Now()})
+	return h, nil
+}
+
+// errUnreadable does not wrap err: a stored document that fails to parse is this node's fault, not the client's.
+func errUnreadable(entry controller.Hunt, err error) error {
+	return fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
+}
+
+// wasCompiled reports whether this node has recently compiled the entry's version.
+func (c *huntCache) wasCompiled(entry controller.Hunt) bool {
+	last, ok := c.compiled.Load(entry.Incarnation)
+	return ok && last.(compilation).version == entry.Version
+}
+
+// inUse reports whether any version of a hunt is cached, or has recently been compiled.
+func (c *huntCache) inUse(hunt fsm.Incarnation) bool {
+	if _, cached := c.lru.Get(hunt); cached {
+		return true
+	}
+	_, compiled := c.compiled.Load(hunt)
+	return compiled
+}
+
+// admit returns Overloaded if a hunt would have to be compiled again, and its tenant or the node has used up its quota
+// for that. An admin is always admitted, and can thus delete such a hunt.
+func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
+	if !c.wasCompiled(entry) || admission.IsOperator(ctx) {
+		return nil
+	}
+	if debt := c.tenants.Quota(entry.Tenant()).Debt(); debt > 0 {
+		return &fsm.Error{
+			Kind: fsm.Overloaded, After: debt,
+			Msg: "this organizer's hunts are too large for the node to keep all of them ready; retry later",
+		}
+	}
+	if debt := c.node.Quota("").Debt(); debt > 0 {
+		rejection := *ErrMemory
+		rejection.After = debt
+		return &rejection
+	}
+	return nil
+}
+
+// cached returns the compiled form of exactly this entry, or nil.
+func (c *huntCache) cached(entry controller.Hunt) *Hunt {
+	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version && !spreadSince(h, entry) {
+		return h
+	}
+	return nil
+}
+
+// spreadSince reports whether entry has a later layout than h. A hunt keeps its version when it spreads.
+func spreadSince(h *Hunt, entry controller.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
+
+// put caches h, unless the cache has a later form of its hunt.
+func (c *huntCache) put(h *Hunt) {
+	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
+}
+
+// expire evicts the hunts that are unused, or that st does not have.
+func (c *huntCache) expire(st *controller.State) {
+	c.lru.RemoveUnused(unusedAfter)
+	c.lru.RemoveFunc(func(inc fsm.Incarnation) bool {
+		_, exists := st.HuntByIncarnation(inc)
+		return !exists
+	})
+
+	for inc, last := range c.compiled.Range {
+		if time.Since(last.(compilation).at) >= unusedAfter {
+			c.compiled.Delete(inc)
+		}
+	}
+}
+
+// Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
+func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
+	cached := func() *Summary {
+		if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+			return s
+		}
+		if h := c.cache.cached(entry); h != nil {
+			return h.Summary
+		}
+		return nil
+	}
+	read := func() (*Summary, error) { return c.readSummary(ctx, st, entry) }
+	return load(ctx, c.cache.leases, entry.Tenant(), cached, read)
+}
+
+// readSummary parses a hunt's summary and caches it. It requires a lease.
+func (c *Catalog) readSummary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
+	raw, err := c.cache.document(st, entry)
+	if err != nil {
+		return nil, err
+	}
+	admission.Spend(ctx, document.ReadWork(raw))
+	doc, err := document.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	admission.Spend(ctx, document.RegexWork(doc.RegexSize()))
+
+	s := summarizeAll(doc)
+	c.cache.summaries.Put(entry.Hash, s, func(*Summary) bool { return true })
+	return s, nil
+}
+
+// document returns a hunt's JSON without compiling it.
+func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byte, error) {
+	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Hash == entry.Hash {
+		return h.JSON, nil
+	}
+	stored, ok := st.Document(entry.Hash)
+	if !ok {
+		return nil, errors.New("the document is not in the catalog")
+	}
+	return OpenDocument(c.cipher, stored)
+}

@@ -1,0 +1,484 @@
+package compiled
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Create adds a hunt to the catalog. Each partition installs it on first
+// use. Repeating the call with the same document returns created false.
+func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *Hunt, created bool, err error) {
+	// A lagging catalog could supply the codes of a deleted hunt with this id.
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+
+	owner, err := c.ownerOf(act.Actor)
+	if err != nil {
+		return nil, false, err
+	}
+
+	return c.createFor(ctx, act, source, owner)
+}
+
+// Existing is Create for a caller who may only repeat it. It returns the hunt if that has the document, and otherwise
+// Conflict or NotFound.
+func (c *Catalog) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, source []byte) (*Hunt, error) {
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	h, err := c.Load(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+
+	p, err := c.prepare(ctx, act, h.ID, source, h.Owner)
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.Equal(p.Stored, h.JSON) {
+		return nil, controller.ErrHuntExists(h.ID)
+	}
+	return p.advise(h), nil
+}
+
+// createFor is Create for the hunt of an owner, or of the admin if that is empty. This node's catalog must be current.
+func (c *Catalog) createFor(
+	ctx context.Context, act audit.Act, source []byte, owner string,
+) (h *Hunt, created bool, err error) {
+	h, created, err = c.create(ctx, act, source, origin{owner: owner})
+	if fsm.KindOf(err) == fsm.Conflict {
+		// A concurrent attempt may have stored the same document with another salt or suffix.
+		return c.create(ctx, act, source, origin{owner: owner})
+	}
+	return h, created, err
+}
+
+// create makes one attempt to add a hunt, or a run of one.
+func (c *Catalog) create(
+	ctx context.Context, act audit.Act, source []byte, from origin,
+) (h *Hunt, created bool, err error) {
+	if c.Pressure() >= MemoryTight {
+		return nil, false, ErrMemory
+	}
+	id, err := c.IDOf(ctx, source)
+	if err != nil {
+		return nil, false, err
+	}
+	id, requested := c.chooseID(id, from)
+	p, err := c.prepare(ctx, act, id, source, from.owner)
+	if err != nil {
+		return nil, false, err
+	}
+
+	doc := p.doc
+	res, err := c.store(ctx, act, doc.ID, from.owner, p.Stored, func(hash [32]byte) controller.Command {
+		cmd := &controller.CreateHunt{
+			Now:       c.meta.Now(),
+			Hunt:      doc.ID,
+			Hash:      hash,
+			Salt:      p.salt,
+			State:     doc.State,
+			Creator:   creator(act),
+			Spread:    c.spread,
+			RunOf:     from.runOf,
+			RunKey:    from.runKey,
+			HasPrizes: len(doc.Prizes) > 0,
+			Listing:   c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
+		}
+		if from.owner != "" {
+			cmd.Creator = ""
+			cmd.Owner = from.owner
+			cmd.RequestedID = requested
+		}
+		return cmd
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	if from.runOf != 0 && !res.Created { // an earlier attempt may have stored another document
+		h, err = c.Load(ctx, fsm.HuntRef{ID: res.Hunt.ID, Incarnation: res.Hunt.Incarnation})
+		return h, false, err
+	}
+	h, err = c.compileCommitted(ctx, *res.Hunt, p.Stored)
+	if err != nil {
+		return nil, res.Created, err
+	}
+	return p.advise(h), res.Created, nil
+}
+
+// Put replaces a hunt's document if the hunt has version ifVersion. The caller must have read
+// that version through this node.
+func (c *Catalog) Put(
+	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte,
+) (*Hunt, error) {
+	declared, err := c.IDOf(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if declared != id {
+		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
+	}
+	entry, _ := c.meta.State().Hunt(id)
+	p, err := c.prepare(ctx, act, id, source, entry.Owner)
+	if err != nil {
+		return nil, err
+	}
+
+	doc := p.doc
+	if err := c.checkSchedule(ctx, act, id, "", doc); err != nil {
+		return nil, err
+	}
+	otherRuns, err := c.checkSeriesCodes(ctx, ifVersion, doc)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.fencePrizes(ctx, ifVersion, doc); err != nil {
+		return nil, err
+	}
+
+	res, err := c.store(ctx, act, id, entry.Owner, p.Stored, func(hash [32]byte) controller.Command {
+		return &controller.PutHunt{
+			Now:         c.meta.Now(),
+			Hunt:        id,
+			IfVersion:   ifVersion,
+			Hash:        hash,
+			HasPrizes:   len(doc.Prizes) > 0,
+			Listing:     c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
+			IfOtherRuns: otherRuns,
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	h, err := c.compileCommitted(ctx, *res.Hunt, p.Stored)
+	if err != nil {
+		return nil, err
+	}
+	return c.Publish(ctx, p.advise(h))
+}
+
+// prepare completes a posted document with generated values such as codes, and checks that the cluster can run it.
+func (c *Catalog) prepare(
+	ctx context.Context, act audit.Act, id fsm.HuntID, source []byte, owner string,
+) (*prepared, error) {
+	p, err := c.complete(ctx, id, source)
+	if err != nil {
+		return nil, err
+	}
+	doc, stored, compiled := p.doc, p.Stored, p.rules
+
+	st := c.meta.State()
+	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
+	if !st.MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
+		return nil, ErrNoPages
+	}
+
+	// Older nodes parse and compile the stored document themselves.
+	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
+		return nil, err
+	}
+	previous := p.previous.Document
+	if previous != nil && game.RaisesRankingCost(compiled, previous.Compile(rules.Open)) {
+		if err := c.checkRankingCost(ctx, doc.ID, *compiled, len(stored)); err != nil {
+			return nil, err
+		}
+	}
+	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
+	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
+		err = cmp.Or(
+			checkDocumentSize(st, owner, len(stored), len(p.previous.JSON)),
+			c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory),
+		)
+	}
+	return p, err
+}
+
+// checkRankingCost applies game.CheckRankingCost to each partition of a hunt. size is that of the new document.
+func (c *Catalog) checkRankingCost(ctx context.Context, id fsm.HuntID, next rules.Hunt, size int) error {
+	entry, _ := c.meta.State().Hunt(id)
+	scope := view.Scope{Hunt: fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}}
+	partitions, _, err := call.ReadAll(ctx, c.engine, scope, engine.Stale, view.GetStats{})
+	if err != nil {
+		return err
+	}
+
+	next.Budget = partitionsBudget(&entry, size+winnersMemory(&next))
+	teams := 0
+	for _, stats := range partitions {
+		teams = max(teams, stats.Registered)
+	}
+	if err := game.CheckRankingCost(&next, teams); err != nil {
+		return err
+	}
+	return nil
+}
+
+// historyTimeout bounds the wait of ruleHistory.
+const historyTimeout = time.Second
+
+// ruleHistory returns the input of game.CheckRules, which rejects a document that the partitions could not
+// install. That would block all submissions until it was replaced. The home partition has seen the most
+// versions. If none of its replicas responds, the edit is not checked, so that it can still be committed.
+func (c *Catalog) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
+	entry, exists := c.meta.State().Hunt(id)
+	if !exists {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	ref := fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}
+	home := call.PartitionOf(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
+	history, _, _ := call.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
+	return history
+}
+
+// SetState sets a hunt's state to draft, open, paused or closed.
+func (c *Catalog) SetState(ctx context.Context, act audit.Act, id fsm.HuntID, state, reason string) (*Hunt, error) {
+	if _, ok := document.ParseState(state); !ok {
+		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
+	}
+	return c.Change(ctx, act, id, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+}
+
+// SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.
+func (c *Catalog) SetFreeze(ctx context.Context, act audit.Act, h *Hunt, f controller.Freeze) (*Hunt, error) {
+	res, err := c.commit(ctx, act, h.ID, &controller.SetFreeze{Hunt: h.Ref(), IfVersion: h.Version, Freeze: f})
+	if err != nil {
+		return nil, err
+	}
+	changed, err := c.compileCommitted(ctx, *res.Hunt, h.JSON)
+	if err != nil {
+		return nil, err
+	}
+	// A node whose catalog lags learns of the freeze from the version in the partitions' responses.
+	return c.Publish(ctx, changed)
+}
+
+// Change commits and publishes a command that keeps the hunt's document.
+func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd controller.Command) (*Hunt, error) {
+	if _, err := c.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
+		return nil, err
+	}
+	if set, ok := cmd.(*controller.SetHuntState); ok {
+		if err := c.checkSchedule(ctx, act, id, set.State, nil); err != nil {
+			return nil, err
+		}
+	}
+
+	res, err := c.commit(ctx, act, id, cmd)
+	if err != nil {
+		return nil, err
+	}
+	h, err := c.Compile(ctx, c.meta.State(), *res.Hunt)
+	if err != nil { // the document has been replaced in the meantime
+		if h, err = c.Load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation}); err != nil {
+			return nil, afterCommit(err)
+		}
+	}
+	return c.Publish(ctx, h)
+}
+
+var errUnconfirmed = fsm.Errorf(fsm.OutcomeUnknown,
+	"the change is committed, but not every partition confirmed it in time; "+
+		"it completes in the background, and repeating the request waits for it")
+
+// Publish waits until the hunt's partitions have installed at least h's version; each
+// leader supplies the rules, in PrepareInstall. It returns h even if a later
+// version exists, so that the caller cannot overwrite a version it has not read.
+func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
+	c.chargeVersion(ctx, h)
+	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
+	if call.Unconfirmed(err) {
+		err = errUnconfirmed
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// chargeVersion charges the caller for a new version of a hunt, which the nodes compile, and under which the
+// partitions score every team again.
+func (c *Catalog) chargeVersion(ctx context.Context, h *Hunt) {
+	admission.Spend(ctx, h.work)
+
+	// An installation is a broadcast, whose results do not come back. Its work follows from the teams' storage.
+	const storedByteWork admission.Work = 2 * time.Nanosecond
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	usages, _, _ := call.ReadAll(ctx, c.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetUsage{})
+	for _, usage := range usages { // there are none if a partition does not respond, and nothing is charged then
+		admission.Spend(ctx, storedByteWork*admission.Work(usage.Used))
+	}
+}
+
+// Delete deletes a hunt and all of its teams.
+func (c *Catalog) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) error {
+	h, err := c.Load(ctx, fsm.HuntRef{ID: id})
+	if err != nil {
+		return err
+	}
+	// The incarnation keeps a retry from deleting a newer hunt with the same id.
+	res, err := c.commit(ctx, act, id, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
+		return err
+	}
+	err = c.engine.Broadcast(ctx, deleteCommand(*res.Hunt))
+	if call.Unconfirmed(err) {
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
+				"it completes in the background")
+	}
+	return err
+}
+
+// maxUploadAttempts is how often store uploads a document that the controller drops before it is referenced.
+const maxUploadAttempts = 4
+
+// store uploads a document and proposes the command that refers to it by hash.
+//
+// The hash depends on the deflated bytes, which differ between Go releases. A retry through another node may thus
+// have another hash for the same document, and be rejected. To keep it idempotent, the command is then proposed again
+// with the hunt's current hash.
+func (c *Catalog) store(
+	ctx context.Context, act audit.Act, id fsm.HuntID, owner string, doc []byte,
+	command func(hash [32]byte) controller.Command,
+) (controller.Result, error) {
+	var (
+		hash      [32]byte
+		res       controller.Result
+		rejection error
+	)
+	for range maxUploadAttempts {
+		var err error
+		if hash, err = c.upload(ctx, owner, doc); err != nil {
+			return controller.Result{}, err
+		}
+		res, rejection = c.commit(ctx, act, id, command(hash))
+
+		// Until the command refers to it, the document can be evicted by others, or erased with another hunt.
+		lost := fsm.KindOf(rejection) == fsm.Unavailable && c.meta.ReadIndex(ctx) == nil &&
+			c.meta.State().DocumentSize(hash) == 0
+		if !lost {
+			break
+		}
+	}
+
+	kind := fsm.KindOf(rejection)
+	mayBeRetry := rejection != nil && (kind == fsm.Conflict || kind == fsm.PreconditionFailed)
+	if !mayBeRetry || c.meta.ReadIndex(ctx) != nil {
+		return res, rejection
+	}
+
+	st := c.meta.State()
+	entry, _ := st.Hunt(id)
+	current, err := c.cache.document(st, entry)
+	onlyHashDiffers := err == nil && entry.Hash != hash && bytes.Equal(current, doc)
+	if !onlyHashDiffers {
+		return res, rejection
+	}
+	return c.commit(ctx, act, id, command(entry.Hash))
+}
+
+// upload stores a document in the catalog, in idempotent chunks, and returns its hash.
+func (c *Catalog) upload(ctx context.Context, owner string, raw []byte) ([32]byte, error) {
+	stored, err := sealDocument(c.cipher, raw)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	hash := sha256.Sum256(stored)
+	if c.meta.State().DocumentSize(hash) > 0 {
+		return hash, nil
+	}
+
+	for off := 0; off < len(stored); off += controller.MaxChunk {
+		data := stored[off:min(off+controller.MaxChunk, len(stored))]
+		chunk := &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data, Owner: owner}
+		if c.meta.State().Level() >= controller.AccountLevel {
+			chunk.Inflated = uint32(len(raw))
+		}
+		if _, err := c.meta.Propose(ctx, chunk); err != nil {
+			return hash, err
+		}
+	}
+	return hash, nil
+}
+
+// commit proposes a change of a hunt, and records it as act unless that is zero.
+func (c *Catalog) commit(
+	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
+) (controller.Result, error) {
+	act.Hunt.ID = hunt
+	switch cmd := cmd.(type) {
+	case *controller.CreateHunt:
+		act.Action = "hunt.create"
+		act.Detail = cmd.State
+		if cmd.RunOf != 0 {
+			act.Detail = "next run"
+		}
+	case *controller.PutHunt:
+		act.Action = "hunt.update"
+		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)
+	case *controller.SetHuntState:
+		act.Action = "hunt.set_state"
+		act.Detail = cmd.State
+	case *controller.EditPauses:
+		act.Action = "hunt.add_pause"
+		if cmd.Remove {
+			act.Action = "hunt.remove_pause"
+		}
+		act.Detail = fmt.Sprintf("%v to %v", cmd.Pause.From, cmd.Pause.Until)
+	case *controller.TrashHunt:
+		act.Action = "hunt.trash"
+		if cmd.Undo {
+			act.Action = "hunt.untrash"
+		}
+	case *controller.SetBudget:
+		act.Action = "hunt.set_budget"
+		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
+	case *controller.AdvanceHunt:
+		act.Action = "prize.suspend"
+		if cmd.Restored {
+			act.Action = "hunt.finish_restore"
+		}
+	case *controller.RestoreHunt:
+		act.Action = "hunt.restore"
+		act.Detail = "from backup " + cmd.Hunt.Backup
+	case *controller.TransferHunt:
+		act.Action = "hunt.transfer"
+		act.Detail = cmp.Or(cmd.Owner, "admin")
+	case *controller.DeleteHunt:
+		act.Action = "hunt.delete"
+	}
+
+	return c.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+}
+
+// creator returns the controller.Hunt.Creator of the hunt that act creates.
+func creator(act audit.Act) string {
+	if act.Actor.Role != RoleOrganizer {
+		return ""
+	}
+	return OrganizerTenant(act.Actor.Token)
+}

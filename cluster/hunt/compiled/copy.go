@@ -1,0 +1,58 @@
+package compiled
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+)
+
+// NewCopy describes an independent copy of a hunt.
+type NewCopy struct {
+	ID    fsm.HuntID // by default the id of the source, with a suffix that follows from Key
+	Title string     // by default that of the source
+	Key   string     // idempotency key
+}
+
+// CreateCopy adds a draft with the document of source and new codes. Unlike a run, it begins a series of its own.
+// Repeating the call with the same key returns created false. It copies no files. The copy has the same owner.
+func (c *Catalog) CreateCopy(
+	ctx context.Context, act audit.Act, source *Hunt, in NewCopy,
+) (h *Hunt, created bool, _ error) {
+	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = cmp.Or(in.ID, copyID(source, in.Key))
+		doc.Title = cmp.Or(in.Title, doc.Title)
+		doc.State = "draft"
+		doc.RemoveCodes()
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+
+	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
+	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
+	h, created, err = c.createFor(ctx, act, draft, source.Owner)
+	if err == nil && h.Series() == source.Series() {
+		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s already exists: choose another id for the copy", h.ID)
+	}
+	return h, created, err
+}
+
+// copyID returns an id such as city-3fa91c, which is the same for every attempt with one key.
+func copyID(source *Hunt, key string) fsm.HuntID {
+	if source.Owner != "" {
+		return withSuffix(source.ID, key) // chooseID replaces this suffix by a random one
+	}
+
+	sum := sha256.Sum256([]byte(key))
+	suffix := fsm.HuntID("-" + hex.EncodeToString(sum[:3]))
+	return source.ID[:min(len(source.ID), fsm.MaxID-len(suffix))] + suffix
+}

@@ -1,0 +1,208 @@
+package compiled
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/worker"
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/rules"
+)
+
+// This file has the work on a posted document, which runs in a worker unless the document is small. The node itself
+// parses only the stored form that a worker has produced.
+
+// Workers returns the node's workers.
+func (c *Catalog) Workers() *worker.Pool { return c.workers }
+
+type canonicalInput struct {
+	Source []byte
+	IsYAML bool
+}
+
+var canonicalTask = worker.Define("parse-hunt", canonical)
+
+func canonical(ctx context.Context, in *canonicalInput, _ worker.Streams) (*[]byte, error) {
+	parse := document.ParseContext
+	if in.IsYAML {
+		parse = document.ParseYAMLContext
+	}
+	doc, err := parse(ctx, in.Source)
+	if err != nil {
+		return nil, err
+	}
+	return new(doc.JSON()), nil
+}
+
+// Canonical returns a posted document as canonical JSON. The errors are those of document.Parse and worker.Task.Run.
+func (c *Catalog) Canonical(ctx context.Context, source []byte, isYAML bool) ([]byte, error) {
+	out, err := canonicalTask.Run(ctx, c.workers, &canonicalInput{source, isYAML}, document.DraftOptions(source))
+	if err != nil {
+		return nil, err
+	}
+	return *out, nil
+}
+
+// IDOf returns the id in a posted document of JSON, which it only scans. If there is no valid id, the error lists all
+// of the document's problems.
+func (c *Catalog) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
+	var head struct {
+		ID fsm.HuntID `json:"id"`
+	}
+	if json.Unmarshal(source, &head) == nil && fsm.ValidID(string(head.ID)) {
+		return head.ID, nil
+	}
+
+	source, err := c.Canonical(ctx, source, false)
+	if err == nil {
+		err = json.Unmarshal(source, &head)
+	}
+	return head.ID, err
+}
+
+// Advice is what the author of a posted document should know about it.
+type Advice struct {
+	Warnings     document.Problems
+	WithoutHTTPS document.Problems   // further warnings, if players reach the server over plain HTTP
+	Files        []document.MediaRef // which may deserve warnings of their own
+}
+
+// completeInput holds a posted document, and the arguments of document.Document.Generate.
+type completeInput struct {
+	Source   []byte
+	ID       fsm.HuntID // replaces the id in Source
+	Previous []byte     // the stored document that is replaced, or nil
+	Secret   []byte     // of this hunt only
+	Level    feature.Level
+}
+
+// completed is a posted document with its generated values, such as codes.
+type completed struct {
+	Stored []byte
+	Advice Advice
+}
+
+var completeTask = worker.Define("store-hunt", complete)
+
+func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*completed, error) {
+	doc, err := document.ParseContext(ctx, in.Source)
+	if err != nil {
+		return nil, err
+	}
+	var previous *document.Document
+	if in.Previous != nil {
+		if previous, err = document.ParseStored(in.Previous); err != nil {
+			return nil, err
+		}
+	}
+
+	doc.ID = in.ID
+	if err := doc.Generate(ctx, previous, in.Secret, in.Level); err != nil {
+		return nil, err
+	}
+	outdated := doc.Outdated
+	stored, err := doc.Stored(ctx, previous)
+	if err != nil {
+		return nil, err
+	}
+
+	// The advice is about what the author has written, and not about the generated values.
+	posted, err := document.ParseContext(ctx, in.Source)
+	if err != nil {
+		return nil, err
+	}
+	posted.Outdated = outdated
+	return &completed{Stored: stored, Advice: Advice{
+		Warnings:     posted.WarningsContext(ctx),
+		WithoutHTTPS: posted.WarningsWithoutHTTPS(),
+		Files:        slices.Collect(posted.Media()),
+	}}, nil
+}
+
+// prepared is a document that is about to be stored.
+type prepared struct {
+	*completed
+	doc      *document.Document // of Stored
+	rules    *rules.Hunt
+	salt     [32]byte
+	previous *Hunt // empty for a new hunt; see Catalog.replaced
+}
+
+// smallPrevious is the most work of a replaced document that the node parses itself for an edit.
+const smallPrevious = 20 * time.Millisecond
+
+// complete converts a posted document for the hunt with that id, which need not exist.
+func (c *Catalog) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
+	st := c.meta.State()
+	in := &completeInput{Source: source, ID: id, Level: st.Level()}
+	options := document.DraftOptions(source)
+
+	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
+	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
+	p := prepared{previous: new(Hunt)}
+	if entry, exists := st.Hunt(id); exists {
+		p.salt = entry.Salt
+		if p.previous, err = c.replaced(ctx, st, entry); err != nil {
+			return nil, err
+		}
+		in.Previous = p.previous.JSON
+		options.Small = options.Small && p.previous.work <= smallPrevious
+	} else {
+		rand.Read(p.salt[:])
+	}
+	in.Secret = c.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
+
+	if p.completed, err = completeTask.Run(ctx, c.workers, in, options); err != nil {
+		return nil, err
+	}
+	return &p, c.parseStored(ctx, p.Stored, func(doc *document.Document) (err error) {
+		p.doc = doc
+		if p.rules, err = doc.Rules(rules.Open); err != nil {
+			return err
+		}
+		return admission.Hold(ctx, heapSize(doc, p.rules))
+	})
+}
+
+// advise returns h with the advice about the document. It makes a copy, because h is shared.
+func (p *prepared) advise(h *Hunt) *Hunt {
+	advised := *h
+	advised.Advice = &p.Advice
+	return &advised
+}
+
+// WithLease calls parse with a lease for compiling. It is for work on a private copy of a stored document.
+func (c *Catalog) WithLease(ctx context.Context, parse func() error) error {
+	uncached := func() *Hunt { return nil }
+	read := func() (*Hunt, error) { return nil, parse() }
+	_, err := load(ctx, c.cache.leases, admission.HolderOf(ctx).Tenant, uncached, read)
+	return err
+}
+
+// parseStored calls use with a lease and a document that it may modify. The caller pays for parsing that.
+func (c *Catalog) parseStored(ctx context.Context, stored []byte, use func(*document.Document) error) error {
+	return c.WithLease(ctx, func() error {
+		doc, err := document.ParseStored(stored)
+		if err != nil {
+			return err
+		}
+		admission.Spend(ctx, document.ReadWork(stored)+document.RegexWork(doc.RegexSize()))
+		return use(doc)
+	})
+}
+
+// rewrite returns the document of h as JSON, after edit has changed it.
+func (c *Catalog) rewrite(ctx context.Context, h *Hunt, edit func(*document.Document)) (source []byte, _ error) {
+	err := c.parseStored(ctx, h.JSON, func(doc *document.Document) error {
+		edit(doc)
+		source = doc.JSON()
+		return admission.Hold(ctx, cap(source))
+	})
+	return source, err
+}

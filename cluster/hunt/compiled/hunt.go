@@ -1,0 +1,184 @@
+package compiled
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/match"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/message"
+	"cairn/fsm/partition"
+)
+
+// Hunt is one version of a hunt: its catalog entry and its compiled document.
+// It is shared between requests and must not be modified.
+type Hunt struct {
+	controller.Hunt
+	JSON     []byte // the stored document, including its answers
+	Document *document.Document
+	Advice   *Advice // only in the results of Catalog.Create, Existing and Put
+
+	Summary *Summary
+	Media   func() map[string]MediaUse // by id; computed on first use
+	Matcher *match.Matcher
+	Rules   []byte         // encoded rules.Rules
+	memory  int            // see compiledMemory
+	work    admission.Work // of compiling it
+
+	variants *variants[*Hunt]          // shared by all of them; nil unless the hunt has several languages
+	replies  map[document.Reply]string // nil in the default language
+}
+
+// Ref identifies the hunt's incarnation.
+func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
+
+// Memory returns the size of h in bytes.
+func (h *Hunt) Memory() int { return h.memory }
+
+// Work estimates the work of parsing and compiling h again.
+func (h *Hunt) Work() admission.Work { return h.work }
+
+// RanksFinalAt returns when teams without a finish lose their ranks by the passage of time, or fsm.Never.
+func (h *Hunt) RanksFinalAt() fsm.Time {
+	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {
+		return h.Pauses.Add(d.EndsAt, d.Grace())
+	}
+	return fsm.Never
+}
+
+// Match compares a submission with this version's answers, and writes the outcome into it. It also sets its Version,
+// which tells the partition's leader that the answer need not be matched again. It returns s.Reply as a message.
+func (h *Hunt) Match(s *game.Submit) message.Message {
+	reply := h.Matcher.Match(s)
+	h.dropUnusedAddress(s)
+
+	// A position that the clue does not use must stay out of the log. But the leader's version of the hunt may use it,
+	// so this node cannot drop it. Without a Version, the submission goes through MatchOnLeader.
+	if !h.Matcher.IgnoresPosition(s) {
+		s.Version = h.Version
+	}
+	return reply
+}
+
+// MatchOnLeader is Match on the partition's leader. It always sets the Version, and drops a position that the clue does
+// not use. The error is Overloaded.
+func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
+	// The sender's account may be on another node, so the hunt's tenant pays for an expensive guess.
+	if cost := h.Matcher.Cost(s.Answer); cost > admission.RequestWork {
+		quota := c.cache.tenants.Quota(h.Tenant())
+		if debt := quota.Debt(); debt > 0 {
+			const msg = "this organizer's answers take too long to check; retry later"
+			return &fsm.Error{Kind: fsm.Overloaded, Msg: msg, After: debt}
+		}
+		quota.Spend(cost)
+	}
+
+	h.Matcher.Match(s)
+	s.Version = h.Version
+	if h.Matcher.IgnoresPosition(s) {
+		s.Position = view.Position{}
+	}
+	h.dropUnusedAddress(s)
+	return nil
+}
+
+// dropUnusedAddress keeps the hash of the sender's address out of the log, unless a prize limits addresses.
+func (h *Hunt) dropUnusedAddress(s *game.Submit) {
+	if s.Address != 0 && !h.Document.LimitsAddresses() {
+		s.Address = 0
+	}
+}
+
+func (h *Hunt) installCommand() *partition.Command {
+	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Layout, h.Rules)
+}
+
+// Public is IsPublic for a compiled hunt.
+func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
+
+// IsPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
+// enters the teams before checking the settings.
+func IsPublic(entry *controller.Hunt, sum *Summary) bool { return sum.Public && mayBePublic(entry) }
+
+func mayBePublic(entry *controller.Hunt) bool {
+	return !IsDraft(entry) && !entry.Restoring && !entry.InTrash()
+}
+
+// IsDraft reports whether a hunt is a draft.
+func IsDraft(entry *controller.Hunt) bool {
+	state, _ := document.ParseState(entry.State)
+	return state == rules.Draft
+}
+
+// Started reports whether play has begun. A hunt that was paused or closed before
+// its start time begins when it is opened, unless the team in question has played.
+func Started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
+	state, _ := document.ParseState(h.State)
+	return state != rules.Draft && startsAt <= now &&
+		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
+}
+
+// compile parses a stored document, and derives what requests and partitions need of it.
+func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+	doc, err := document.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	doc.Series = entry.Run.Series
+
+	// The rules come from the document, and from what the controller has recorded about the hunt since.
+	state, ok := document.ParseState(entry.State)
+	if !ok {
+		return nil, fmt.Errorf("unknown state %q", entry.State)
+	}
+	rules, err := doc.Rules(state)
+	if err != nil {
+		// Not wrapped: TooLarge would blame the request for a document that was accepted earlier.
+		return nil, errors.New("compile the stored hunt: " + err.Error())
+	}
+	rules.Pauses = entry.Pauses
+	rules.Opened = entry.Opened
+	rules.Rewind = entry.Rewind
+	rules.Recovered = entry.Recovered
+	rules.Budget = partitionsBudget(&entry, len(raw)+winnersMemory(rules))
+	if entry.Restoring { // all data must fit, and background work must not write to the journals
+		rules.Budget = 0
+		rules.Retain = 0
+		rules.Prizes = nil
+	}
+
+	h := &Hunt{
+		Hunt:     entry,
+		JSON:     raw,
+		Document: doc,
+		Summary:  summarizeAll(doc),
+		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
+		Matcher:  document.NewMatcher(doc),
+		Rules:    rules.Encode(),
+		work:     document.ReadWork(raw) + doc.MatcherWork(),
+	}
+	h.memory = compiledMemory(h)
+	h.variants = newVariants(doc.Languages, h, h.translate)
+	return h, nil
+}
+
+// compiledMemory returns the bytes that h holds, and an allowance for the indexes and translations that it derives on
+// first use. h must not be shared yet.
+func compiledMemory(h *Hunt) int {
+	const perHunt, perIndexEntry = 2048, 256
+	doc := h.Document
+	entries := len(doc.Clues) + len(doc.Stations)
+	for i := range doc.Clues {
+		entries += len(doc.Clues[i].Files)
+	}
+
+	derived := perIndexEntry*entries + variantsMemory(doc)
+	return perHunt + heapSize(h.JSON, doc, h.Matcher, h.Rules) + h.Summary.memory + derived
+}

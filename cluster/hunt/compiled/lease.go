@@ -1,0 +1,72 @@
+package compiled
+
+import (
+	"context"
+	"math"
+	"runtime"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/fsm"
+)
+
+const (
+	// leaseBytes is the memory for compiling a document that is at the limits of its size, values and regular
+	// expressions. Every lease stands for that much, so that the bound depends on no estimate of a particular hunt.
+	leaseBytes = 128 << 20
+	// minLeases leaves a lease for other tenants while one tenant compiles.
+	minLeases = 2
+)
+
+// errNoLease is Unavailable, so that the node which has forwarded a command sends it again.
+var errNoLease = &fsm.Error{
+	Kind:  fsm.Unavailable,
+	After: time.Second,
+	Msg:   "the hunt is being loaded; the request was not applied",
+}
+
+// leases bounds the stored documents that a node inflates, parses and compiles at once. A few kilobytes in the catalog
+// can take a hundred megabytes meanwhile.
+//
+// A tenant holds or awaits one lease at a time, and its other callers queue behind that. However many hunts one tenant
+// needs, another tenant thus finds a free lease. With more tenants than leases, they take turns.
+type leases struct {
+	pool    *admission.Pool
+	tenants *admission.TenantLimit
+}
+
+func newLeases(memory admission.Memory) *leases {
+	const unlimited = math.MaxInt64 // only the caller's context ends a wait
+	size := min(memory.Scale(admission.CompilingBytes)/leaseBytes, runtime.GOMAXPROCS(0))
+	return &leases{
+		pool:    admission.NewPool(admission.PoolConfig{Size: max(size, minLeases), Wait: unlimited}),
+		tenants: admission.NewTenantLimit(admission.PoolConfig{Size: 1, Wait: unlimited}),
+	}
+}
+
+// load returns the result of cached if that is not nil, and otherwise calls read with a lease. read must fill the
+// cache, so that the callers who have queued for the same value need no lease. If ctx ends before read is called, the
+// error is errNoLease, and the caller has caused no work.
+func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T, read func() (*T, error)) (*T, error) {
+	if v := cached(); v != nil {
+		return v, nil
+	}
+
+	endTurn, err := l.tenants.Acquire(ctx, tenant)
+	if err != nil {
+		return nil, errNoLease
+	}
+	defer endTurn()
+	if v := cached(); v != nil {
+		return v, nil
+	}
+
+	// A free lease is granted even to a context that has ended. A leader passes such a context to prepare only those
+	// commands of a batch that cause no delay.
+	lease, err := l.pool.Acquire(ctx, admission.Claim{Holder: admission.Holder{Tenant: tenant}})
+	defer lease.Release()
+	if err != nil || ctx.Err() != nil {
+		return nil, errNoLease
+	}
+	return read()
+}

@@ -1,0 +1,46 @@
+package compiled
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// BeginRestore stores a backup's entry with its document, as controller.RestoreHunt describes.
+func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry controller.Hunt, doc []byte) (*Hunt, error) {
+	uncached := func() *Hunt { return nil }
+	_, err := load(ctx, c.cache.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, doc) })
+	if errors.Is(err, errNoLease) {
+		return nil, err
+	} else if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
+	}
+
+	// The backup's listing may be encrypted with another cluster's key. Maintain stores a new one.
+	entry.Listing = controller.Listing{}
+
+	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
+	// hunt's first incarnation. Until an upgrade is finalized, the hunt is restored without either.
+	marked := entry
+	marked.Restored = c.meta.Now()
+	marked.FirstIncarnation = cmp.Or(entry.FirstIncarnation, entry.Incarnation)
+	if err := c.meta.CheckLevel(ctx, &marked); err == nil {
+		entry = marked
+	} else if fsm.KindOf(err) != fsm.Conflict {
+		return nil, err
+	}
+
+	res, err := c.store(ctx, act, entry.ID, "", doc, func(hash [32]byte) controller.Command {
+		entry.Hash = hash
+		return &controller.RestoreHunt{Hunt: entry}
+	})
+	if err != nil {
+		return nil, err
+	}
+	h, err := c.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
+	return h, afterCommit(err)
+}

@@ -1,0 +1,146 @@
+package compiled
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"strconv"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// NewRun describes the next run of a hunt.
+type NewRun struct {
+	ID       fsm.HuntID // by default the id of the series, with the run's number
+	StartsAt fsm.Time   // by default now, unless the hunt's own start is still to come
+	Key      string     // idempotency key
+}
+
+// CreateRun adds a draft with the document of source to its series. Repeating the call with the same key
+// returns created false. It copies no files.
+func (c *Catalog) CreateRun(
+	ctx context.Context, act audit.Act, source *Hunt, run NewRun,
+) (h *Hunt, created bool, _ error) {
+	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
+		if source.Owner != "" && run.ID == "" {
+			doc.ID = ownedRunID(c.meta.State(), source.Series())
+		}
+		doc.State = "draft"
+		doc.RemovePrizeCodes()
+
+		// All times of the document move by as much as the start does on the clocks of the hunt's time zone.
+		const minute = fsm.Time(time.Minute / time.Microsecond)
+		oldStart := cmp.Or(doc.StartsAt, source.Opened/minute*minute)
+		newStart := cmp.Or(run.StartsAt, max(oldStart, c.meta.Now()/minute*minute))
+		doc.Shift(oldStart, newStart)
+		doc.StartsAt = cmp.Or(run.StartsAt, doc.StartsAt)
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	key := sha256.Sum256([]byte(run.Key))
+	from := origin{owner: source.Owner, runOf: source.Incarnation, runKey: hex.EncodeToString(key[:16])}
+	h, created, err = c.create(ctx, act, draft, from)
+	if err == nil && run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID) {
+		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key has created %s; choose a new one", h.ID)
+	}
+	return h, created, err
+}
+
+// nextRunID returns an unused id, such as city-2.
+func nextRunID(st *controller.State, series fsm.HuntID) fsm.HuntID {
+	last := 1
+	if runs := st.Runs(series); len(runs) > 0 {
+		last = runs[0].RunNumber()
+	}
+	for n := last + 1; ; n++ {
+		suffix := fsm.HuntID("-" + strconv.Itoa(n))
+		id := series[:min(len(series), fsm.MaxID-len(suffix))] + suffix
+		if len(st.Runs(id)) == 0 {
+			return id
+		}
+	}
+}
+
+// period is a time in which a run would receive the scans of its series' sheets.
+type period struct{ from, until fsm.Time }
+
+// periodOf returns what remains of a schedule.
+func periodOf(startsAt, endsAt, now fsm.Time) period {
+	return period{max(startsAt, now), cmp.Or(endsAt, fsm.Never)}
+}
+
+func (p period) contains(q period) bool { return p.from <= q.from && q.until <= p.until }
+func (p period) overlaps(q period) bool { return max(p.from, q.from) < min(p.until, q.until) }
+
+// receivesScans reports whether a run in some state does so during its period.
+func receivesScans(state string) bool { return state != "draft" && state != "closed" }
+
+// organizesOneHunt reports whether an actor's token is for a single hunt.
+func organizesOneHunt(st *controller.State, actor audit.Actor) bool {
+	if token, stored := st.Token(actor.Token); stored {
+		return token.Hunt != ""
+	}
+	return actor.Role == RoleOrganizer && actor.Name != "" // a colleague can revoke its own token during a request
+}
+
+// checkSchedule keeps the organizer of only one run from taking the scans of another. All runs have the same sheets,
+// which lead to the newest one that is under way. Such an organizer may therefore not open its run, or extend its
+// schedule, into the time of another. An empty state, or a nil document, keeps the hunt's.
+func (c *Catalog) checkSchedule(
+	ctx context.Context, act audit.Act, id fsm.HuntID, state string, doc *document.Document,
+) error {
+	st := c.meta.State()
+	entry, exists := st.Hunt(id)
+	if !exists || !organizesOneHunt(st, act.Actor) {
+		return nil
+	}
+	sum, err := c.Summary(ctx, st, entry)
+	if err != nil {
+		return err
+	}
+
+	now := c.meta.Now()
+	wanted := periodOf(sum.StartsAt, sum.EndsAt, now)
+	wasOpen := receivesScans(entry.State) && !entry.InTrash()
+	gainsTime := !wasOpen && receivesScans(cmp.Or(state, entry.State))
+	if doc != nil {
+		// The schedule of a draft is checked too, because a concurrent request may be opening it.
+		edited := periodOf(doc.StartsAt, doc.EndsAt, now)
+		gainsTime = !wanted.contains(edited)
+		wanted = edited
+	}
+	if !gainsTime {
+		return nil
+	}
+
+	for _, run := range st.Runs(id) {
+		older := run.RunNumber() < entry.RunNumber()
+		if run.ID == id || run.InTrash() || run.State == "closed" || IsDraft(&run) && !older {
+			continue
+		}
+		sum, err := c.Summary(ctx, st, run)
+		if err != nil {
+			return err
+		}
+
+		// An older run loses to this one whenever both are under way. It therefore has all the time until its end, even
+		// as a draft: its organizer may open it only on the day, and its players scan the sheets before the start.
+		taken := periodOf(sum.StartsAt, sum.EndsAt, now)
+		if older {
+			taken.from = now
+		}
+		if wanted.overlaps(taken) {
+			return fsm.Errorf(fsm.Conflict, "another run uses the same printed sheets at that time; "+
+				"ask the person who invited you to close it, or to make this change")
+		}
+	}
+	return nil
+}

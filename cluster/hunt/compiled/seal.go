@@ -1,0 +1,46 @@
+package compiled
+
+import (
+	"bytes"
+	"compress/flate"
+	"fmt"
+	"io"
+
+	"cairn/cluster/internal/atrest"
+)
+
+// documentPurpose separates the encryption of documents from that of other values.
+const documentPurpose = "hunt document"
+
+// maxInflated is the size limit, in bytes, of a document that is read from the catalog.
+const maxInflated = 20 << 20
+
+// sealDocument returns the form in which the catalog stores a document: deflated, then encrypted.
+// The catalog's hash covers the ciphertext, so it cannot confirm a guessed answer.
+func sealDocument(c *atrest.Cipher, raw []byte) ([]byte, error) {
+	var out bytes.Buffer
+	w, err := flate.NewWriter(&out, flate.BestSpeed)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := w.Write(raw); err != nil {
+		return nil, err
+	}
+	if err := w.Close(); err != nil {
+		return nil, err
+	}
+	return c.Seal(documentPurpose, out.Bytes()), nil
+}
+
+// OpenDocument returns the JSON of a document in the controller's catalog.
+func OpenDocument(c *atrest.Cipher, stored []byte) ([]byte, error) {
+	deflated, err := c.Open(documentPurpose, stored)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := io.ReadAll(io.LimitReader(flate.NewReader(bytes.NewReader(deflated)), maxInflated+1))
+	if err == nil && len(raw) > maxInflated {
+		err = fmt.Errorf("the document exceeds %d bytes", maxInflated)
+	}
+	return raw, err
+}

@@ -1,0 +1,192 @@
+package compiled
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// This file reports to the controller what the hunts of owners store; see controller.RecordStorage.
+
+// One call of recordStorage reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
+// partitions, so the call measures at most maxSpreadReads spread hunts.
+const (
+	maxRecordedHunts = 1000
+	maxSpreadReads   = 16
+)
+
+// storageKey identifies one partition's part of a spread hunt.
+type storageKey struct {
+	partition fsm.PartitionID
+	hunt      fsm.Incarnation
+}
+
+// storageSample is what a partition's leader saw when it last measured a spread hunt. The leader measures the hunt
+// again only when the sample changes.
+type storageSample struct {
+	local controller.Storage
+	// recorded is the controller's value, and is set only in the hunt's home partition. An older report of one leader
+	// can arrive after a newer report of another leader. So whenever the controller's value changes, the home
+	// partition's leader measures the hunt again.
+	recorded controller.Storage
+}
+
+// localStorage returns what one partition holds of a hunt, multiplied by factor. It returns false if the partition has
+// not loaded the hunt.
+func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ controller.Storage, loaded bool) {
+	if m.Hunt(ref.ID, ref.Incarnation) == nil {
+		return controller.Storage{}, false
+	}
+	s, _ := game.NewReader(m, ref).GetStorage(view.GetStorage{}) // it cannot fail
+	return controller.NewStorage(factor*s.State, factor*s.Files, factor*s.Photos), true
+}
+
+// StorageUnrecorded reports whether Maintain has yet to record what a small hunt stores in m.
+func StorageUnrecorded(m *partition.Machine, entry *controller.Hunt) bool {
+	if entry.Owner == "" {
+		return false
+	}
+	local, loaded := localStorage(m, RefOf(entry), 1)
+	return loaded && local != entry.Storage
+}
+
+// recordStorage reports the storage of owners' hunts in the partitions that this node leads. It reports a hunt if the
+// hunt's storage has changed, or if the hunt should get a larger budget.
+//
+// A hunt's budget is lowered only when that hunt's own storage changes. Each change of a budget is a new version, so an
+// owner could otherwise cause new versions of a hundred hunts by growing and shrinking one hunt.
+func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
+	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
+	defer cancel()
+
+	c.growth.Clear()
+	round := c.newStorageRound(st, maxSpreadReads)
+	for _, r := range c.engine.Replicas() {
+		if r.Leads() {
+			for _, entry := range LoadedHunts(r, st) {
+				engine.Completes(c.log, entry.ID, func() { round.visit(ctx, r, &entry) })
+			}
+		}
+	}
+	if round.commit(ctx) != nil {
+		return // with the old samples, the next call measures again
+	}
+
+	for key := range c.storageSamples.Range {
+		if _, visited := round.samples[key.(storageKey)]; !visited {
+			c.storageSamples.Delete(key)
+		}
+	}
+}
+
+// storageRound collects the measurements for one RecordStorage.
+type storageRound struct {
+	catalog   *Catalog
+	state     *controller.State
+	cmd       controller.RecordStorage
+	samples   map[storageKey]storageSample
+	readsLeft int
+	// precision multiplies a partition's part of a spread hunt before it is rounded. Otherwise a hunt could keep
+	// 127 KiB, which rounds to 0, in each of hundreds of partitions, and no leader would ever see its sample change.
+	precision int64
+}
+
+func (c *Catalog) newStorageRound(st *controller.State, reads int) *storageRound {
+	return &storageRound{
+		catalog:   c,
+		state:     st,
+		samples:   map[storageKey]storageSample{},
+		readsLeft: reads,
+		precision: int64(max(len(st.Partitions())/8, 1)),
+	}
+}
+
+// visit adds a hunt to the command if its storage has changed, or it is due a larger budget.
+func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *controller.Hunt) {
+	if entry.Owner == "" || entry.Restoring || len(s.cmd.Hunts) >= maxRecordedHunts {
+		return
+	}
+	if total := s.measure(ctx, r, entry); total != entry.Storage || s.state.BudgetFor(entry) > entry.Budget {
+		s.add(entry, total)
+	}
+}
+
+// add puts a hunt into the command. Several partitions may add the same hunt, and a measured change takes precedence.
+func (s *storageRound) add(entry *controller.Hunt, total controller.Storage) {
+	i := slices.IndexFunc(s.cmd.Hunts, func(h controller.HuntStorage) bool { return h.Hunt == entry.Incarnation })
+	if i < 0 {
+		s.cmd.Hunts = append(s.cmd.Hunts, controller.HuntStorage{Hunt: entry.Incarnation, Storage: total})
+	} else if total != entry.Storage {
+		s.cmd.Hunts[i].Storage = total
+	}
+}
+
+// commit proposes the command unless it is empty, and then keeps the samples.
+func (s *storageRound) commit(ctx context.Context) (err error) {
+	if len(s.cmd.Hunts) > 0 {
+		_, err = s.catalog.meta.Propose(ctx, &s.cmd)
+	}
+	s.catalog.recordFailed.Store(err != nil || ctx.Err() != nil)
+	if err != nil {
+		return err
+	}
+
+	for key, sample := range s.samples {
+		s.catalog.storageSamples.Store(key, sample)
+	}
+	return nil
+}
+
+// measure returns what all partitions hold of a hunt. It returns the recorded value if this partition has no reason to
+// measure the hunt, or if the measurement fails.
+func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *controller.Hunt) controller.Storage {
+	factor := s.precision
+	if entry.Layout.Small {
+		factor = 1
+	}
+
+	var sample storageSample
+	var loaded, home bool
+	r.View(func(m *partition.Machine) {
+		sample.local, loaded = localStorage(m, RefOf(entry), factor)
+		home = m.Info().Range.Contains(entry.Layout.Home)
+	})
+	switch {
+	case !loaded || entry.Layout.Small && !home:
+		return entry.Storage
+	case entry.Layout.Small:
+		return sample.local
+	case home:
+		sample.recorded = entry.Storage
+	}
+
+	key := storageKey{r.ID(), entry.Incarnation}
+	last, _ := s.catalog.storageSamples.Load(key)
+	s.samples[key], _ = last.(storageSample)
+	if sample == s.samples[key] || s.readsLeft == 0 {
+		return entry.Storage
+	}
+
+	s.readsLeft--
+	scope := view.Scope{Hunt: RefOf(entry)}
+	parts, _, err := call.ReadAll(ctx, s.catalog.engine, scope, engine.Default, view.GetStorage{})
+	if err != nil {
+		return entry.Storage
+	}
+	s.samples[key] = sample
+
+	var sum view.Storage
+	for _, part := range parts {
+		sum.State += part.State
+		sum.Files += part.Files
+		sum.Photos += part.Photos
+	}
+	return controller.NewStorage(sum.State, sum.Files, sum.Photos)
+}

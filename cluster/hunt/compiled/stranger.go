@@ -1,0 +1,99 @@
+package compiled
+
+import (
+	"context"
+	"errors"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// A stranger is a caller who has no token of the hunt that it asks for.
+
+// ChargeStranger must be called before a hunt is loaded for a stranger. If the hunt is not in use on this node, it
+// compiles it at the caller's expense. A walk through the ids of old hunts would otherwise be free. The hunt's own
+// teams and staff do not pay, because a large hunt would use up their rate limit.
+func (c *Catalog) ChargeStranger(ctx context.Context, id fsm.HuntID) {
+	st := c.meta.State()
+	entry, exists := st.Hunt(id)
+	if !exists || c.cache.inUse(entry.Incarnation) {
+		return
+	}
+
+	// Of concurrent callers, only the first compiles and pays. The load that follows reports any error.
+	_, _ = c.cache.load(ctx, entry, func() (*Hunt, error) {
+		if c.cache.inUse(entry.Incarnation) {
+			return nil, nil
+		}
+		h, err := c.cache.compileStored(st, entry)
+		if err == nil {
+			admission.Spend(ctx, h.work)
+		}
+		return h, err
+	})
+}
+
+// Hides reports whether a hunt can be seen to be hidden from strangers without compiling it. With preview, a hunt
+// whose registration is open is not hidden. False grants nothing: the caller must then load the hunt, and check that.
+func (c *Catalog) Hides(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
+	if hidden, err := c.hidesLocally(ctx, id, preview); !hidden {
+		return false, err
+	}
+
+	// The hunt may just have been published. This also gives a hidden hunt the error of a missing hunt if the
+	// controller has no quorum.
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return false, err
+	}
+	return c.hidesLocally(ctx, id, preview)
+}
+
+// hidesLocally is Hides for this node's copy of the catalog.
+func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
+	st := c.meta.State()
+	entry, exists := st.Hunt(id)
+	switch {
+	case !exists:
+		return false, nil
+	case entry.Restoring || entry.InTrash() || st.Suspended(entry.Owner):
+		return true, nil
+	case entry.Listing.Public && mayBePublic(&entry), c.cache.cached(entry) != nil:
+		return false, nil
+	case entry.Listing.Known() && !preview:
+		return true, nil
+	}
+
+	v, err := c.visibility(ctx, st, entry)
+	if errors.Is(err, errNoLease) {
+		return false, err
+	} else if err != nil {
+		return false, errUnreadable(entry, err)
+	}
+	visible := v.Public && mayBePublic(&entry) || preview && v.Registration.IsOpen()
+	return !visible, nil
+}
+
+// visibility returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for
+// searching the document.
+func (c *Catalog) visibility(
+	ctx context.Context, st *controller.State, entry controller.Hunt,
+) (*document.Visibility, error) {
+	cached := func() *document.Visibility {
+		v, _ := c.cache.visibility.Get(entry.Hash)
+		return v
+	}
+
+	return load(ctx, c.cache.leases, entry.Tenant(), cached, func() (*document.Visibility, error) {
+		raw, err := c.cache.document(st, entry)
+		if err != nil {
+			return nil, err
+		}
+		admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
+
+		v := new(document.StoredVisibility(raw))
+		c.cache.visibility.Put(entry.Hash, v, func(*document.Visibility) bool { return true })
+		return v, nil
+	})
+}

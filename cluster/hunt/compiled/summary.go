@@ -1,0 +1,151 @@
+package compiled
+
+import (
+	"net/url"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Summary is what a list of hunts needs of a document.
+type Summary struct {
+	// Overview has the settings that every reader of the hunt may see, except that it has all rounds.
+	show.Overview
+
+	// These decide what a particular caller sees.
+	InitialRounds []show.Round // those that are unlocked at the start
+	Finish        fsm.ClueID   // the clue whose solve is the finish, which only organizers see
+	freezeAt      fsm.Time
+	revealAtEnd   bool
+	grace         time.Duration // after the end, which delays the reveal
+	brand         document.Brand
+
+	variants *variants[*Summary] // see Hunt
+	memory   int                 // the Size of all variants
+}
+
+func summarize(d *document.Document) *Summary {
+	return &Summary{
+		Overview:      overviewOf(d),
+		InitialRounds: roundsOf(d.InitialRounds()),
+		Finish:        d.FinishClue,
+		freezeAt:      d.FreezeAt,
+		revealAtEnd:   d.RevealAtEnd,
+		grace:         d.Grace(),
+		brand:         d.Brand,
+	}
+}
+
+// overviewOf returns the public settings of a document. A setting stays hidden from readers unless it is named here.
+func overviewOf(d *document.Document) show.Overview {
+	o := show.Overview{
+		Title:         d.DisplayTitle(),
+		Description:   d.Description,
+		Public:        d.Public,
+		StartsAt:      d.StartsAt,
+		EndsAt:        d.EndsAt,
+		Ranking:       d.Ranking,
+		Rounds:        roundsOf(d.Rounds),
+		Registration:  registrationOf(d),
+		Privacy:       privacyOf(d),
+		Clock:         clockOf(d.ClockRule()),
+		Offline:       d.Offline,
+		TimeZone:      d.TimeZone,
+		TimePrecision: show.Duration(d.TimePrecision),
+		Languages:     d.Languages,
+		Language:      d.Language(),
+		EndsWithClues: d.EndsWithClues(),
+		OrderedClues:  d.OrderedClues(),
+		HasPrizes:     len(d.Prizes) > 0,
+	}
+
+	if d.NoLeaderboard {
+		o.Leaderboard = "none"
+	}
+	if d.FinishRequired() {
+		o.PlaceRequires = "finish"
+	}
+	for _, division := range d.Divisions {
+		o.Divisions = append(o.Divisions, show.Division{
+			ID:    division.ID,
+			Title: division.DisplayTitle(),
+			Limit: show.Duration(division.Limit),
+		})
+	}
+	for _, category := range d.Categories {
+		o.Categories = append(o.Categories, show.Category{ID: category.ID, Title: category.DisplayTitle()})
+	}
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		o.Dynamic = o.Dynamic || c.Dynamic()
+		o.UsesLocation = o.UsesLocation || c.UsesLocation()
+		o.UsesCamera = o.UsesCamera || c.UsesCamera()
+	}
+	return o
+}
+
+// clockOf returns nil for a hunt without a clock.
+func clockOf(r rules.Clock) *show.Clock {
+	if !r.Enabled {
+		return nil
+	}
+
+	out := &show.Clock{Start: "hunt", Limit: show.Duration(r.Limit), Grace: show.Duration(r.Grace)}
+	if r.TeamStart {
+		out.Start = "team"
+	}
+	if r.LatePer != 0 {
+		out.LatePenalty = &show.LatePenalty{
+			Points: r.LatePoints,
+			Per:    r.LatePer.String(),
+			Max:    show.Duration(r.LateMax),
+		}
+	}
+	return out
+}
+
+func registrationOf(d *document.Document) string {
+	if d.OpenRegistration() && d.RegistrationCode != "" {
+		return "code"
+	}
+	return string(d.Registration)
+}
+
+func roundsOf(rounds []document.Round) []show.Round {
+	out := make([]show.Round, len(rounds))
+	for i := range rounds {
+		out[i] = show.Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
+	}
+	return out
+}
+
+// Size estimates the bytes that a summary takes, in memory and in a response.
+func (s *Summary) Size() int {
+	n := 256 + len(s.Title) + len(s.Description) + len(s.Privacy.Notice)
+	for _, r := range s.Rounds {
+		n += 64 + len(r.ID) + len(r.Title)
+	}
+	for _, d := range s.Divisions {
+		n += 64 + len(d.ID) + len(d.Title)
+	}
+	for _, c := range s.Categories {
+		n += 64 + len(c.ID) + len(c.Title)
+	}
+	return n
+}
+
+func privacyOf(d *document.Document) show.Privacy {
+	p := show.Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
+	p.Slideshow = d.Photos.Slideshow
+	p.Feed = d.Photos.Feed
+	p.Address = d.LimitsAddresses()
+	if d.Map != nil {
+		if tiles, err := url.Parse(d.Map.Tiles); err == nil {
+			p.TileHost = tiles.Hostname()
+		}
+	}
+	return p
+}

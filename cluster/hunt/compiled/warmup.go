@@ -1,0 +1,116 @@
+package compiled
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// A command that waits for its hunt to be compiled holds a permit of the scheduler, on the node that has received it.
+// Other tenants wait for those permits for only admission.MaxWait. So once a tenant's warmup has lasted for
+// maxWarmupAge and has been awaited more than maxWarmupWaits times, its commands are rejected until their hunts
+// are ready.
+const (
+	maxWarmupAge   = admission.MaxWait / 2
+	maxWarmupWaits = 32
+)
+
+// warmups holds the compilations that commands are waiting for.
+type warmups struct {
+	mu      sync.Mutex
+	tenants map[string]*warmup // none is empty
+}
+
+// warmup is the pending compilations of one tenant. warmups.mu guards waits and pending.
+type warmup struct {
+	began   time.Time
+	waits   int
+	pending map[huntVersion]*pendingHunt
+}
+
+type huntVersion struct {
+	hunt    fsm.Incarnation
+	version uint64
+}
+
+type pendingHunt struct {
+	done chan struct{} // closed once hunt or err is set
+	hunt *Hunt
+	err  error
+}
+
+// LoadForCommand is Load on a partition's leader. A leader prepares the commands of many tenants one after another, so
+// the hunt is compiled in the background, also if ctx has ended. The error is Overloaded if too many commands have
+// waited for too long.
+func (c *Catalog) LoadForCommand(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
+	return c.loadWith(ctx, ref, c.awaitWarmup)
+}
+
+func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	w, p := c.joinWarmup(ctx, st, entry)
+	isExcessive := func() bool {
+		c.warmups.mu.Lock()
+		defer c.warmups.mu.Unlock()
+		return w.waits > maxWarmupWaits && time.Since(w.began) >= maxWarmupAge
+	}
+
+	aged := time.After(maxWarmupAge - time.Since(w.began))
+	for !isExcessive() {
+		select {
+		case <-p.done:
+			return p.hunt, p.err
+		case <-ctx.Done():
+			return nil, errNoLease
+		case <-aged:
+		}
+	}
+	return nil, admission.Reject(errNoLease.Msg)
+}
+
+// joinWarmup counts a wait for a hunt, and starts to compile the hunt unless that is pending.
+func (c *Catalog) joinWarmup(
+	ctx context.Context, st *controller.State, entry controller.Hunt,
+) (*warmup, *pendingHunt) {
+	all := &c.warmups
+	all.mu.Lock()
+	defer all.mu.Unlock()
+
+	w := all.tenants[entry.Tenant()]
+	if w == nil {
+		w = &warmup{began: time.Now(), pending: map[huntVersion]*pendingHunt{}}
+		all.tenants[entry.Tenant()] = w
+	}
+	w.waits++
+
+	key := huntVersion{entry.Incarnation, entry.Version}
+	if p := w.pending[key]; p != nil {
+		return w, p
+	}
+	p := &pendingHunt{done: make(chan struct{})}
+	w.pending[key] = p
+
+	c.engine.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
+		p.err = engine.Contain(c.log, entry.ID, func() (err error) {
+			p.hunt, err = c.compileCurrent(ctx, st, entry)
+			return err
+		})
+		all.remove(entry.Tenant(), key)
+		close(p.done)
+	})
+	return w, p
+}
+
+func (all *warmups) remove(tenant string, key huntVersion) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	pending := all.tenants[tenant].pending
+	delete(pending, key)
+	if len(pending) == 0 {
+		delete(all.tenants, tenant)
+	}
+}
