@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/backup"
 	"cairn/cluster/internal/blobs"
 	"cairn/cluster/internal/health"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // NodeStates lists the label values of Gauges.Nodes.
@@ -99,9 +99,9 @@ func (n *Node) Gauges() Gauges {
 	for _, m := range st.Members() {
 		// Only the controller's leader runs the failure detector, so no other node counts suspects.
 		switch detected, known := n.coordinator.NodeState(m.ID); {
-		case known && m.State == controller.Alive && detected != health.Alive:
+		case known && m.State == table.Alive && detected != health.Alive:
 			g.Nodes[admin.StatusSuspect]++
-		case m.State == controller.Alive && m.AdminState != controller.Serving:
+		case m.State == table.Alive && m.AdminState != table.Serving:
 			g.Nodes[admin.StatusDraining]++
 		default:
 			g.Nodes[m.State.String()]++

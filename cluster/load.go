@@ -7,16 +7,16 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/placement"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/feature"
 )
 
-// homesLevel is the feature level of controller.CreateHunt.Homes.
+// homesLevel is the feature level of catalog.CreateHunt.Homes.
 const homesLevel feature.Level = 3
 
 // chooseHomes fills in the partitions that should take a new hunt. Rates are not replicated state, so they enter
 // the controller's log only as this choice.
-func (m *metadata) chooseHomes(cmd *controller.CreateHunt) {
+func (m *metadata) chooseHomes(cmd *catalog.CreateHunt) {
 	st := m.State()
 	if st.Level() < homesLevel {
 		return

@@ -29,7 +29,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/cluster/upgrade"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Node is a running member of a cluster. It creates the components (see wiring.go), starts and stops them,
@@ -248,7 +248,7 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error)
 	expected := placement.SplitView{Nodes: n.conf.BootstrapExpect, Min: n.conf.Partitions, Max: n.conf.MaxPartitions}
 	return n.membership.Bootstrap(ctx, membership.Bootstrap{
 		Partitions: expected.Want(),
-		Settings: controller.Settings{
+		Settings: table.Settings{
 			NodeTimeout:   cmp.Or(n.conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
 			ReassignAfter: cmp.Or(n.conf.ReassignAfter, DefaultReassignAfter).Microseconds(),
 		},

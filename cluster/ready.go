@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -92,7 +92,7 @@ func (n *Node) servingChecks() servingChecks {
 		controller: check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
 		calls: check("calls", canCall,
 			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
-		adminState: check("admin_state", self.AdminState == controller.Serving,
+		adminState: check("admin_state", self.AdminState == table.Serving,
 			"the node is "+self.AdminState.String()),
 		stopping:       check("stopping", !n.leadership.Draining(), "the node is stopping"),
 		controllerDown: controllerDown,

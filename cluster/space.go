@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -41,13 +42,13 @@ func (e *nodeEngine) checkSpace(p fsm.PartitionID, cmd *partition.Command) *fsm.
 // CreateHunt; see chooseHomes.
 func (m *metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
 	switch controller.Unwrap(cmd).(type) {
-	case *controller.PutChunk, *controller.CreateHunt, *controller.PutHunt, *controller.AddNotice:
+	case *catalog.PutChunk, *catalog.CreateHunt, *catalog.PutHunt, *catalog.AddNotice:
 		if m.outOfSpace() {
 			return controller.Result{}, errOutOfSpace
 		}
 	}
 
-	if create, ok := controller.Unwrap(cmd).(*controller.CreateHunt); ok {
+	if create, ok := controller.Unwrap(cmd).(*catalog.CreateHunt); ok {
 		m.chooseHomes(create)
 	}
 	return m.Group.Propose(ctx, cmd)

@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -90,7 +91,7 @@ func (n *Node) syncWithController(ctx context.Context) bool {
 func hasOneMember(st *controller.State) bool {
 	members := 0
 	for _, m := range st.Members() {
-		if m.State != controller.Left {
+		if m.State != table.Left {
 			members++
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -508,7 +508,7 @@ func TestDeskIsWarned(t *testing.T) {
 	}
 
 	h.advance(time.Minute)
-	suspend := &controller.AdvanceHunt{Hunt: h.ref(), Suspend: true} // as a restore does
+	suspend := &catalog.AdvanceHunt{Hunt: h.ref(), Suspend: true} // as a restore does
 	if _, err := h.cluster.Metadata().Propose(t.Context(), suspend); err != nil {
 		t.Fatal(err)
 	}

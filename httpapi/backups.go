@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/backup"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi/rest"
 )
 
@@ -74,7 +75,7 @@ func lastBackup(st *controller.State) *rest.Backup {
 }
 
 // restBackup omits the partitions.
-func restBackup(cluster string, b controller.Backup) *rest.Backup {
+func restBackup(cluster string, b table.Backup) *rest.Backup {
 	out := &rest.Backup{
 		ID:        b.ID,
 		Started:   b.Started,

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -47,7 +47,7 @@ func TestDefaultBudgetStopsAnArchive(t *testing.T) {
 	b := s.budget(t)
 	t.Logf("an archive of %d KiB took %d MiB of heap, and %d MiB of the budget",
 		len(archive)>>10, grown>>20, b.UsedBytes>>20)
-	if grown > controller.DefaultBudget || !b.Low {
+	if grown > catalog.DefaultBudget || !b.Low {
 		t.Errorf("the budget is %+v", b)
 	}
 }
@@ -73,7 +73,7 @@ func TestImportsIntoManyHuntsShareTheQuota(t *testing.T) {
 	}
 
 	t.Logf("%d hunts store %d bytes", len(hunts), stored)
-	if quota := controller.DefaultQuota.StateBytes; stored < quota*9/10 || stored > quota*5/4 {
+	if quota := catalog.DefaultQuota.StateBytes; stored < quota*9/10 || stored > quota*5/4 {
 		t.Errorf("the hunts store %d MiB under a quota of %d", stored>>20, quota>>20)
 	}
 	last.exceeds(t, "64 MiB for the teams")

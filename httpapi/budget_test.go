@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -41,7 +41,7 @@ func untilBudgetExceeded(t *testing.T, send func(i int) response) int {
 func TestBudgetWarnsAndIsRaised(t *testing.T) {
 	s := newServer(t)
 	red, blue := s.withMaze(t)
-	s.setBudget(t, controller.MinBudget)
+	s.setBudget(t, catalog.MinBudget)
 	guess := func(team, token string) response {
 		body := `{"clue":"gate","answer":"` + strings.Repeat("語", 1_000) + `"}`
 		return s.do(t, "POST", teamsPath+"/"+team+"/submissions", token, body)
@@ -56,14 +56,14 @@ func TestBudgetWarnsAndIsRaised(t *testing.T) {
 	if a := guess("blue", blue); a.status >= 300 || warned < accepted/4 || warned > accepted/2 {
 		t.Errorf("%d of %d guesses followed the warning, and another team got %s", warned, accepted, a.body)
 	}
-	s.setBudget(t, 2*controller.MinBudget)
+	s.setBudget(t, 2*catalog.MinBudget)
 	if a := guess("red", red); a.status >= 300 || s.budget(t).Low {
 		t.Errorf("after raising the budget: %s", a.body)
 	}
 	untilBudgetExceeded(t, func(int) response {
 		return s.do(t, "PATCH", teamsPath+"/red", apitest.Organizer, `{"meta":{"a":"`+strings.Repeat("x", 4_000)+`"}}`)
 	})
-	s.setBudget(t, controller.MinBudget)
+	s.setBudget(t, catalog.MinBudget)
 	s.must(t, nil, "POST", "/v1/hunts/maze/erase", apitest.Organizer, `{"photos":true,"positions":true}`)
 	s.must(t, nil, "POST", teamsPath+"/blue/reset", apitest.Organizer, "")
 	s.must(t, nil, "DELETE", teamsPath+"/red", apitest.Organizer, "")
@@ -78,10 +78,10 @@ func TestBudgetCoversTheCatalog(t *testing.T) {
 	create := func(i int) response {
 		return s.do(t, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(secret, "secret", fmt.Sprint("h", i), 1))
 	}
-	if n := untilBudgetExceeded(t, create); n != controller.MaxCreatedHunts-1 {
+	if n := untilBudgetExceeded(t, create); n != catalog.MaxCreatedHunts-1 {
 		t.Errorf("an organizer created %d more hunts", n)
 	}
-	s.setBudget(t, controller.MinBudget)
+	s.setBudget(t, catalog.MinBudget)
 	if a := create(99); a.status != 201 {
 		t.Errorf("a hunt whose budget an admin has set still counts: %s", a.body)
 	}

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/rest"
 )
 
@@ -48,30 +48,30 @@ type Tokens interface {
 	AuthenticateStale(ctx context.Context, token string) (*access.Principal, error)
 	CreateToken(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-	) (controller.Token, string, error)
+	) (catalog.Token, string, error)
 	CreateDelegated(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-	) (controller.Token, string, error)
+	) (catalog.Token, string, error)
 	// Invite returns the secret of an invitation, which AcceptInvitation exchanges for that of a token.
 	Invite(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-	) (controller.Token, string, error)
-	AcceptInvitation(ctx context.Context, secret, nonce string, dryRun bool) (controller.Token, string, error)
+	) (catalog.Token, string, error)
+	AcceptInvitation(ctx context.Context, secret, nonce string, dryRun bool) (catalog.Token, string, error)
 	RevokeToken(ctx context.Context, act audit.Act, id string) error
 	// CreateCreator returns the secret of a creator's token or invitation.
-	CreateCreator(ctx context.Context, act audit.Act, in auth.NewCreator) (controller.Token, string, error)
+	CreateCreator(ctx context.Context, act audit.Act, in auth.NewCreator) (catalog.Token, string, error)
 	// AttachInvitation accepts the invitation to a hunt for an owner.
-	AttachInvitation(ctx context.Context, owner, secret string) (controller.Token, error)
+	AttachInvitation(ctx context.Context, owner, secret string) (catalog.Token, error)
 	// AwaitRevocation returns once no node authenticates by a state that is older than this node's.
 	AwaitRevocation(ctx context.Context) error
 	// HuntTokens returns the tokens whose scope is one hunt.
-	HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error)
+	HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.Token, error)
 	// ListTokens returns up to limit tokens with ids greater than after, in order.
-	ListTokens(ctx context.Context, after string, limit int) ([]controller.Token, error)
+	ListTokens(ctx context.Context, after string, limit int) ([]catalog.Token, error)
 	// TokensCreatedBy yields the tokens that end with one of the given ones.
-	TokensCreatedBy(ids []string) iter.Seq[controller.Token]
+	TokensCreatedBy(ids []string) iter.Seq[catalog.Token]
 	// PermanentAdmins returns the admin tokens that never expire.
-	PermanentAdmins(ctx context.Context) ([]controller.Token, error)
+	PermanentAdmins(ctx context.Context) ([]catalog.Token, error)
 	// CreateSession returns the secret of a new session of the token with the given id.
 	CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error)
 	// SignIn returns the secret of a new session of an account, and the hunts that it was invited to.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi/rest"
 )
 
@@ -56,7 +56,7 @@ func (n Node) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 		row := rest.NodeKeys{
 			ID:      m.ID,
 			Name:    m.Name,
-			Down:    m.State == controller.Down,
+			Down:    m.State == table.Down,
 			Joined:  m.Joined,
 			Current: node.Current,
 		}

@@ -19,6 +19,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi/rest"
 )
 
@@ -145,9 +147,9 @@ func (n Node) restBusiest(list []clusteradmin.Usage) (out []rest.BusyEntry) {
 	return out
 }
 
-// nameOwner completes an entry whose ID is a controller.Hunt.Tenant. An owner gets the id that its endpoints take.
+// nameOwner completes an entry whose ID is a catalog.Hunt.Tenant. An owner gets the id that its endpoints take.
 func nameOwner(st *controller.State, e *rest.BusyEntry) {
-	if id, ok := strings.CutPrefix(e.ID, controller.OwnerTenant("")); ok {
+	if id, ok := strings.CutPrefix(e.ID, catalog.OwnerTenant("")); ok {
 		owner, _ := st.Owner(id)
 		e.ID = id
 		e.Name = owner.Name
@@ -179,7 +181,7 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 		Controller: m.Controller,
 		Version:    m.Version,
 	}
-	if m.AdminState != controller.Serving {
+	if m.AdminState != table.Serving {
 		out.AdminState = m.AdminState.String()
 	}
 
@@ -446,7 +448,7 @@ func (n Node) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	return &rest.Snapshots{Snapshots: show.List(list, restSnapshot)}, nil
 }
 
-func restSnapshot(s *controller.Snapshot) rest.Snapshot {
+func restSnapshot(s *table.Snapshot) rest.Snapshot {
 	return rest.Snapshot{
 		Partition: s.Partition, Node: s.Replica.Node, Index: s.Index, Term: s.Term, Size: s.Size, Taken: s.Taken,
 	}

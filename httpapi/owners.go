@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -37,7 +38,7 @@ func (c *call) currentState() (*controller.State, error) {
 }
 
 // findOwner returns an owner and the current state that has it, or NotFound.
-func (c *call) findOwner(id string) (*controller.State, *controller.Owner, error) {
+func (c *call) findOwner(id string) (*controller.State, *catalog.Owner, error) {
 	st, err := c.currentState()
 	if err != nil {
 		return nil, nil, err
@@ -108,7 +109,7 @@ func getOwner(c *call, p rest.OwnerPath, _ rest.None) (*rest.OwnerDetails, error
 }
 
 func updateOwner(c *call, p rest.OwnerPath, in rest.OwnerPatch) (_ *rest.Owner, err error) {
-	cmd := &controller.UpdateOwner{ID: p.Owner, Suspended: switchOf(in.Suspended), ResetQuota: in.Quota.Reset}
+	cmd := &catalog.UpdateOwner{ID: p.Owner, Suspended: switchOf(in.Suspended), ResetQuota: in.Quota.Reset}
 	if cmd.Quota, err = storedQuota(in.Quota); err != nil {
 		return nil, err
 	}
@@ -129,19 +130,19 @@ func updateOwner(c *call, p rest.OwnerPath, in rest.OwnerPatch) (_ *rest.Owner, 
 }
 
 // changeOwner commits a change of an owner. A suspension, or its end, holds on every node when it returns.
-func (c *call) changeOwner(ctx context.Context, cmd *controller.UpdateOwner) error {
+func (c *call) changeOwner(ctx context.Context, cmd *catalog.UpdateOwner) error {
 	cmd.Now = c.game.Metadata().Now()
 	action := "owner.update"
 	switch cmd.Suspended {
-	case controller.On:
+	case catalog.On:
 		action = "owner.suspend"
-	case controller.Off:
+	case catalog.Off:
 		action = "owner.resume"
-	case controller.Unset:
+	case catalog.Unset:
 	}
 
 	_, err := c.session.Commit(ctx, action, "owner/"+cmd.ID, describeQuota(cmd.Quota, cmd.ResetQuota), cmd)
-	if err != nil || cmd.Suspended == controller.Unset {
+	if err != nil || cmd.Suspended == catalog.Unset {
 		return err
 	}
 	return c.cluster.AwaitRevocation(ctx)
@@ -164,7 +165,7 @@ func deleteOwner(c *call, p rest.OwnerPath, _ rest.None) (*rest.None, error) {
 	}
 
 	// The owner is suspended first, so that it creates no hunt while the others are deleted.
-	suspend := &controller.UpdateOwner{ID: p.Owner, Suspended: controller.On}
+	suspend := &catalog.UpdateOwner{ID: p.Owner, Suspended: catalog.On}
 	if err := step(func(ctx context.Context) error { return c.changeOwner(ctx, suspend) }); err != nil {
 		return nil, err
 	}
@@ -176,13 +177,13 @@ func deleteOwner(c *call, p rest.OwnerPath, _ rest.None) (*rest.None, error) {
 	}
 
 	return nil, step(func(ctx context.Context) error {
-		_, err := c.session.Commit(ctx, "owner.delete", "owner/"+p.Owner, "", &controller.DeleteOwner{ID: p.Owner})
+		_, err := c.session.Commit(ctx, "owner.delete", "owner/"+p.Owner, "", &catalog.DeleteOwner{ID: p.Owner})
 		return err
 	})
 }
 
 // createCreator validates the name, and stores a creator's token or invitation.
-func (c *call) createCreator(in auth.NewCreator) (t controller.Token, secret string, err error) {
+func (c *call) createCreator(in auth.NewCreator) (t catalog.Token, secret string, err error) {
 	if in.Name == "" && in.Owner == "" {
 		return t, "", problem.Invalid("name", "is required for a new owner; for an existing one, pass its id as owner")
 	}
@@ -247,14 +248,14 @@ func updateDefaultQuota(c *call, _ rest.None, in rest.QuotaPatch) (*rest.Quota, 
 	if err != nil {
 		return nil, err
 	}
-	cmd := &controller.SetDefaultQuota{Quota: q, Reset: in.Reset}
+	cmd := &catalog.SetDefaultQuota{Quota: q, Reset: in.Reset}
 	if _, err := c.session.Commit(c.Ctx, "quota.update", "", describeQuota(q, in.Reset), cmd); err != nil {
 		return nil, err
 	}
 	return new(restQuota(c.game.Metadata().State().DefaultQuota())), nil
 }
 
-func restOwner(st *controller.State, o *controller.Owner) rest.Owner {
+func restOwner(st *controller.State, o *catalog.Owner) rest.Owner {
 	return rest.Owner{
 		ID:          o.ID,
 		Name:        o.Name,
@@ -278,7 +279,7 @@ func restOwner(st *controller.State, o *controller.Owner) rest.Owner {
 	}
 }
 
-func restUse(u controller.OwnerUse) rest.OwnerUse {
+func restUse(u catalog.OwnerUse) rest.OwnerUse {
 	return rest.OwnerUse{
 		Hunts:         u.Hunts,
 		Tokens:        u.Tokens,
@@ -288,15 +289,15 @@ func restUse(u controller.OwnerUse) rest.OwnerUse {
 	}
 }
 
-func restQuota(q controller.Quota) rest.Quota {
+func restQuota(q catalog.Quota) rest.Quota {
 	return rest.Quota{
 		Hunts:       q.Hunts,
 		Tokens:      q.Tokens,
 		StateBytes:  q.StateBytes,
 		FileBytes:   q.FileBytes,
-		Listed:      q.Listed == controller.On,
-		Interactive: q.Interactive == controller.On,
-		Webhooks:    q.Webhooks == controller.On,
+		Listed:      q.Listed == catalog.On,
+		Interactive: q.Interactive == catalog.On,
+		Webhooks:    q.Webhooks == catalog.On,
 
 		Rate:          q.Rate,
 		DocumentBytes: q.DocumentBytes,
@@ -304,7 +305,7 @@ func restQuota(q controller.Quota) rest.Quota {
 }
 
 // storedQuota converts a patch. The controller checks the ranges, but would take a limit of 0 for an absent one.
-func storedQuota(in rest.QuotaPatch) (q controller.Quota, _ error) {
+func storedQuota(in rest.QuotaPatch) (q catalog.Quota, _ error) {
 	q.Listed = switchOf(in.Listed)
 	q.Interactive = switchOf(in.Interactive)
 	q.Webhooks = switchOf(in.Webhooks)
@@ -313,7 +314,7 @@ func storedQuota(in rest.QuotaPatch) (q controller.Quota, _ error) {
 		setLimit(&q.StateBytes, in.StateBytes) && setLimit(&q.FileBytes, in.FileBytes) &&
 		setLimit(&q.Rate, in.Rate) && setLimit(&q.DocumentBytes, in.DocumentBytes)
 	if !valid {
-		return q, controller.ErrQuota
+		return q, catalog.ErrQuota
 	}
 	return q, nil
 }
@@ -333,25 +334,25 @@ func nonZero[N int | int64](n N) *N {
 	return &n
 }
 
-func switchOf(on *bool) controller.Switch {
+func switchOf(on *bool) catalog.Switch {
 	switch {
 	case on == nil:
-		return controller.Unset
+		return catalog.Unset
 	case *on:
-		return controller.On
+		return catalog.On
 	}
-	return controller.Off
+	return catalog.Off
 }
 
-func restSwitch(s controller.Switch) *bool {
-	if s == controller.Unset {
+func restSwitch(s catalog.Switch) *bool {
+	if s == catalog.Unset {
 		return nil
 	}
-	return new(s == controller.On)
+	return new(s == catalog.On)
 }
 
 // describeQuota returns the detail of an audit record: the fields of a quota that a change sets.
-func describeQuota(q controller.Quota, reset bool) string {
+func describeQuota(q catalog.Quota, reset bool) string {
 	var parts []string
 	add := func(present bool, name string, value any) {
 		if present {
@@ -365,8 +366,8 @@ func describeQuota(q controller.Quota, reset bool) string {
 	add(q.FileBytes != 0, "file_bytes", q.FileBytes)
 	add(q.DocumentBytes != 0, "document_bytes", q.DocumentBytes)
 	add(q.Rate != 0, "rate", q.Rate)
-	add(q.Listed != controller.Unset, "listed", q.Listed == controller.On)
-	add(q.Interactive != controller.Unset, "interactive", q.Interactive == controller.On)
-	add(q.Webhooks != controller.Unset, "webhooks", q.Webhooks == controller.On)
+	add(q.Listed != catalog.Unset, "listed", q.Listed == catalog.On)
+	add(q.Interactive != catalog.Unset, "interactive", q.Interactive == catalog.On)
+	add(q.Webhooks != catalog.Unset, "webhooks", q.Webhooks == catalog.On)
 	return strings.Join(parts, ", ")
 }

@@ -15,7 +15,7 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/sso"
@@ -290,7 +290,7 @@ func (c *racingCluster) Authenticate(ctx context.Context, token string) (*access
 	return c.anyCluster.Authenticate(ctx, token)
 }
 
-func (c *racingCluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error) {
+func (c *racingCluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.Token, error) {
 	c.race("HuntTokens")
 	return c.anyCluster.HuntTokens(ctx, hunt)
 }

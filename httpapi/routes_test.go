@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
@@ -86,9 +86,9 @@ func TestDocumentedLimits(t *testing.T) {
 		format string
 		limit  any
 	}{
-		{rest.CreateJudge.Operation, "have %d judges", controller.MaxDelegated},
-		{rest.InviteColleague.Operation, "have %d invited", controller.MaxInvitedOrganizers},
-		{rest.CreateDisplay.Operation, "have %d,", controller.MaxDelegated},
+		{rest.CreateJudge.Operation, "have %d judges", catalog.MaxDelegated},
+		{rest.InviteColleague.Operation, "have %d invited", catalog.MaxInvitedOrganizers},
+		{rest.CreateDisplay.Operation, "have %d,", catalog.MaxDelegated},
 		{rest.AskQuestion.Operation, "have %d unanswered", game.MaxOpenQuestions},
 		{rest.AskQuestion.Operation, "and %d in all", game.MaxQuestions},
 		{rest.ClaimInboxItem.Operation, "For %v minutes", game.ClaimTTL.Minutes()},

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/hunt/teams"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -131,7 +131,7 @@ func TestSeriesCannotBeCaptured(t *testing.T) {
 	if copied.Series != "" {
 		t.Error("a copy of the document has joined the series")
 	}
-	for range controller.MaxCreatedHunts - 3 {
+	for range catalog.MaxCreatedHunts - 3 {
 		s.runAgain(t, "secret", "")
 	}
 	if a := s.do(t, "POST", "/v1/hunts/secret/runs", apitest.Organizer, ""); a.code(t) != "budget_exceeded" {

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -132,7 +132,7 @@ func (a *api) signingIn(c *call, secret string) (*access.Principal, error) {
 	if len(tokens) == 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "the cluster has no admin token that does not expire")
 	}
-	oldest := slices.MinFunc(tokens, func(x, y controller.Token) int { return cmp.Compare(x.Created, y.Created) })
+	oldest := slices.MinFunc(tokens, func(x, y catalog.Token) int { return cmp.Compare(x.Created, y.Created) })
 	return &access.Principal{Role: access.RoleAdmin, Token: oldest.ID}, nil
 }
 

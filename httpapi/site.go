@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/reach"
 	"cairn/httpapi/internal/site"
@@ -18,7 +19,7 @@ var siteRoutes = []route{
 }
 
 // siteSettings returns this node's copy of the settings that an admin changes.
-func (a *api) siteSettings() controller.Site { return a.game.Metadata().State().Site() }
+func (a *api) siteSettings() catalog.Site { return a.game.Metadata().State().Site() }
 
 // noticeTunnel remembers the address of a request for a page, if it has come through a tunnel.
 func (c *call) noticeTunnel() {
@@ -67,7 +68,7 @@ func updateSite(c *call, _ rest.None, in rest.SitePatch) (*rest.Site, error) {
 		detail := fmt.Sprintf("public URL %q, address search %t", to.PublicURL, to.AddressSearch)
 		_, err := meta.Propose(c.Ctx, &controller.Audited{
 			Act:     c.session.Act().Describe("site.update", "", detail),
-			Command: &controller.SetSite{From: from, To: to},
+			Command: &catalog.SetSite{From: from, To: to},
 		})
 		if err != nil {
 			return nil, err
@@ -77,7 +78,7 @@ func updateSite(c *call, _ rest.None, in rest.SitePatch) (*rest.Site, error) {
 }
 
 // patchSite returns the settings after a patch. It rejects a change that a flag of this node would override.
-func (a *api) patchSite(s controller.Site, in rest.SitePatch) (_ controller.Site, err error) {
+func (a *api) patchSite(s catalog.Site, in rest.SitePatch) (_ catalog.Site, err error) {
 	switch {
 	case in.PublicURL == nil:
 	case *in.PublicURL == "":

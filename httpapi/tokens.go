@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -34,8 +34,8 @@ func cleanTokenName(typed string) (string, error) {
 	if err != nil {
 		return "", problem.Invalid("name", "%v", err)
 	}
-	if len(name) > controller.MaxTokenName {
-		return "", problem.Invalid("name", "has more than %d bytes", controller.MaxTokenName)
+	if len(name) > catalog.MaxTokenName {
+		return "", problem.Invalid("name", "has more than %d bytes", catalog.MaxTokenName)
 	}
 	return name, nil
 }
@@ -58,7 +58,7 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 }
 
 // delegatedTokens returns the hunt's dependent tokens of the roles by id, which is the order of their creation.
-func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
+func delegatedTokens(c *call, roles ...string) ([]catalog.Token, error) {
 	all, err := c.cluster.HuntTokens(c.Ctx, c.session.Ref().ID)
 	if err != nil {
 		return nil, err
@@ -68,10 +68,10 @@ func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
 		return nil, compiled.Deleted(c.session.Ref().ID)
 	}
 
-	tokens := slices.DeleteFunc(all, func(t controller.Token) bool {
+	tokens := slices.DeleteFunc(all, func(t catalog.Token) bool {
 		return !t.Dependent() || !slices.Contains(roles, t.Role)
 	})
-	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
+	slices.SortFunc(tokens, func(x, y catalog.Token) int { return strings.Compare(x.ID, y.ID) })
 	return tokens, nil
 }
 
@@ -96,7 +96,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(tokens, func(t controller.Token) bool { return t.ID == id })
+	i := slices.IndexFunc(tokens, func(t catalog.Token) bool { return t.ID == id })
 	if i < 0 {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", strings.Join(roles, " or "), id)
 	}
@@ -139,7 +139,7 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 		return nil, err
 	}
 
-	var t controller.Token
+	var t catalog.Token
 	var secret string
 	if in.Role == access.RoleCreator {
 		t, secret, err = c.createCreator(auth.NewCreator{Owner: in.Owner, Name: in.Name, TTL: ttl})
@@ -153,7 +153,7 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 }
 
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
-	delegated := controller.Delegated(in.Role)
+	delegated := catalog.Delegated(in.Role)
 	switch {
 	case !delegated && !slices.Contains(undelegatedRoles, in.Role):
 		return 0, problem.Invalid("role", "must be admin, organizer, creator, judge, display or join")
@@ -185,7 +185,7 @@ func parseTTL(text string, limit time.Duration) (time.Duration, error) {
 	return ttl, nil
 }
 
-func restToken(t *controller.Token) rest.Token {
+func restToken(t *catalog.Token) rest.Token {
 	out := rest.Token{
 		ID:         t.ID,
 		Role:       t.Role,
@@ -232,14 +232,14 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 }
 
 // countDependents returns the dependents of each of the tokens that has any, by its id. It charges for both.
-func (c *call) countDependents(tokens []controller.Token) map[string]*rest.Dependents {
+func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependents {
 	counts := map[string]*rest.Dependents{}
 	for creator, n := range c.game.Webhooks.CountByCreator() {
 		counts[creator] = &rest.Dependents{Webhooks: n}
 	}
 
 	visited := len(tokens)
-	ids := show.List(tokens, func(t *controller.Token) string { return t.ID })
+	ids := show.List(tokens, func(t *catalog.Token) string { return t.ID })
 	for t := range c.cluster.TokensCreatedBy(ids) {
 		visited++
 		if counts[t.Creator] == nil {

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -129,8 +129,8 @@ func TestTrashIsEmptiedByAConfirmedClock(t *testing.T) {
 			}
 		}
 		expectAfter(2*time.Hour, 0, 1)
-		expectAfter(50*time.Minute, 2*controller.TrashPeriod, 1)
-		expectAfter(controller.TrashPeriod-3*time.Hour, 0, 1)
+		expectAfter(50*time.Minute, 2*catalog.TrashPeriod, 1)
+		expectAfter(catalog.TrashPeriod-3*time.Hour, 0, 1)
 		expectAfter(20*time.Minute, 0, 0)
 
 		if last := s.audit(t, apitest.Admin, "action=hunt.delete").Records; len(last) != 1 {

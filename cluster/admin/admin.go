@@ -23,6 +23,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Config holds the dependencies of a Service.
@@ -38,7 +39,7 @@ type Config struct {
 	Diverged func()
 	// Split splits a partition, see replica.Client.Split. DidSplit is called with the reason for
 	// each one that succeeds.
-	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	Split    func(ctx context.Context, parent table.Partition, at fsm.Slot) error
 	DidSplit func(reason string)
 	Log      *slog.Logger
 }
@@ -52,7 +53,7 @@ type Service struct {
 	history  *history.Recorder
 	replicas *replica.Set
 	diverged func()
-	splitter func(context.Context, controller.Partition, fsm.Slot) error
+	splitter func(context.Context, table.Partition, fsm.Slot) error
 	didSplit func(reason string)
 	log      *slog.Logger
 }
@@ -78,19 +79,19 @@ func New(c Config) *Service {
 
 // Find resolves a member's name, id or unique id prefix, or "self" for this node. It returns
 // NotFound if nothing matches, and Invalid for an ambiguous prefix.
-func (s *Service) Find(ctx context.Context, ref string) (controller.Member, error) {
+func (s *Service) Find(ctx context.Context, ref string) (table.Member, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
-		return controller.Member{}, err
+		return table.Member{}, err
 	}
 	if ref == "self" {
 		ref = string(s.router.Self())
 	}
 
 	// An exact match wins over any prefix. The name of a member that has left may be in use again.
-	var matches []controller.Member
+	var matches []table.Member
 	for _, m := range s.meta.State().Members() {
 		switch {
-		case string(m.ID) == ref, m.Name == ref && m.State != controller.Left:
+		case string(m.ID) == ref, m.Name == ref && m.State != table.Left:
 			return m, nil
 		case ref != "" && strings.HasPrefix(string(m.ID), strings.ToUpper(ref)):
 			matches = append(matches, m)
@@ -99,17 +100,17 @@ func (s *Service) Find(ctx context.Context, ref string) (controller.Member, erro
 
 	switch len(matches) {
 	case 0:
-		return controller.Member{}, fsm.Errorf(fsm.NotFound, "there is no node %.80q", ref)
+		return table.Member{}, fsm.Errorf(fsm.NotFound, "there is no node %.80q", ref)
 	case 1:
 		return matches[0], nil
 	}
-	return controller.Member{}, fsm.Errorf(fsm.Invalid, "%d node ids begin with %q: use a longer prefix",
+	return table.Member{}, fsm.Errorf(fsm.Invalid, "%d node ids begin with %q: use a longer prefix",
 		len(matches), ref)
 }
 
 // Route is a row of the partition table with the HTTP address of its presumed leader.
 type Route struct {
-	controller.Partition
+	table.Partition
 	HTTP string
 }
 
@@ -128,7 +129,7 @@ func (s *Service) Routes() (version uint64, routes []Route) {
 }
 
 // Snapshots returns the newest registered snapshot of each partition. The read is linearizable.
-func (s *Service) Snapshots(ctx context.Context) ([]controller.Snapshot, error) {
+func (s *Service) Snapshots(ctx context.Context) ([]table.Snapshot, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -142,7 +143,7 @@ func (s *Service) Heartbeats(ctx context.Context) (heartbeat.Table, error) {
 }
 
 // selectPartitions returns the rows of ids, or all rows if ids is empty.
-func selectPartitions(st *controller.State, ids []fsm.PartitionID) (rows []controller.Partition, _ error) {
+func selectPartitions(st *controller.State, ids []fsm.PartitionID) (rows []table.Partition, _ error) {
 	if len(ids) == 0 {
 		return st.Partitions(), nil
 	}

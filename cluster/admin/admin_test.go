@@ -10,6 +10,8 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // TestSilentNodeLeadsNothing checks that an old heartbeat adds no leaderships to a view.
@@ -17,7 +19,7 @@ func TestSilentNodeLeadsNothing(t *testing.T) {
 	h := heartbeat.Received{Message: heartbeat.Message{Node: "a", Replicas: []heartbeat.Replica{{Leads: true}, {}}}}
 	for age, want := range map[time.Duration]int{heartbeat.DefaultInterval: 1, 2 * heartbeat.MaxAge: 0} {
 		h.Age = age
-		if v := viewNode(controller.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
+		if v := viewNode(table.Member{ID: "a"}, h); v.Leading != want || v.Replicas != 2 {
 			t.Errorf("age %v: leads %d of %d replicas, want %d of 2", age, v.Leading, v.Replicas, want)
 		}
 	}
@@ -79,7 +81,7 @@ func TestChooseSurvivor(t *testing.T) {
 				Message: heartbeat.Message{Node: r.Replica.Node, Salvageable: replicas{r}},
 			}
 		}
-		got, found := chooseSurvivor(controller.Partition{}, heartbeats)
+		got, found := chooseSurvivor(table.Partition{}, heartbeats)
 		if !found || got.Survivor.Node != tt.want || got.Damaged != (tt.want[0] == 'd') {
 			t.Errorf("%s: got %+v, %v; want %s", name, got, found, tt.want)
 		}
@@ -88,10 +90,10 @@ func TestChooseSurvivor(t *testing.T) {
 
 // TestCheckAllReported checks that a recovery waits for every node that may have an intact replica.
 func TestCheckAllReported(t *testing.T) {
-	members := []controller.Member{
-		{ID: "a", State: controller.Alive}, {ID: "b", State: controller.Alive}, {ID: "c", State: controller.Alive},
+	members := []table.Member{
+		{ID: "a", State: table.Alive}, {ID: "b", State: table.Alive}, {ID: "c", State: table.Alive},
 	}
-	heartbeats, row := heartbeat.Table{}, controller.Partition{}
+	heartbeats, row := heartbeat.Table{}, table.Partition{}
 	for i, m := range members {
 		if err := checkAllReported(row, members, heartbeats); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("with %d heartbeats: got %v, want Conflict", i, err)
@@ -116,14 +118,14 @@ func TestWarnsNearALimit(t *testing.T) {
 		}
 	}
 	apply(&controller.Bootstrap{
-		Cluster: "c", Now: 1, Partitions: 1, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-		CA: []byte("ca"), Secrets: []byte("sealed"), Member: controller.Member{ID: "n", Name: "n", Address: "a:1"},
+		Cluster: "c", Now: 1, Partitions: 1, Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		CA: []byte("ca"), Secrets: []byte("sealed"), Member: table.Member{ID: "n", Name: "n", Address: "a:1"},
 	})
 	warningsAfter := func(from, to int) string {
 		for i := from; i < to; i++ {
 			id := fmt.Sprintf("k%05d", i)
-			token := controller.Token{ID: id, Role: "organizer", Hash: sha256.Sum256([]byte(id))}
-			apply(&controller.CreateToken{Now: 2, Token: token})
+			token := catalog.Token{ID: id, Role: "organizer", Hash: sha256.Sum256([]byte(id))}
+			apply(&catalog.CreateToken{Now: 2, Token: token})
 		}
 		v := View{State: m.State()}
 		v.checkLimits()

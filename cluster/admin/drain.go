@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // quorumGrace is how long a decommission is retried before it is rejected for endangering a
@@ -23,13 +24,13 @@ const quorumGrace = 2 * time.Second
 // to service, which also cancels a decommission. It returns Conflict if no other node can lead.
 func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bool) error {
 	if !on {
-		return s.setAdminState(ctx, act, "node.undrain", id, controller.Serving)
+		return s.setAdminState(ctx, act, "node.undrain", id, table.Serving)
 	}
 
 	switch m, _ := s.meta.State().Member(id); m.AdminState {
-	case controller.Leaving:
+	case table.Leaving:
 		return fsm.Errorf(fsm.Conflict, "node %s is leaving; undrain it to cancel that", m.Name)
-	case controller.Draining:
+	case table.Draining:
 		return nil
 	}
 
@@ -40,7 +41,7 @@ func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bo
 	if err := v.checkDrain(id); err != nil {
 		return err
 	}
-	return s.setAdminState(ctx, act, "node.drain", id, controller.Draining)
+	return s.setAdminState(ctx, act, "node.drain", id, table.Draining)
 }
 
 // setAdminState commits a member's admin state.
@@ -49,20 +50,20 @@ func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bo
 // serving. The last one in the log does see the others. So the check is repeated after the commit, and the state
 // is reverted with Conflict unless another live member is in a less restricted one.
 func (s *Service) setAdminState(
-	ctx context.Context, act audit.Act, action string, id fsm.NodeID, state controller.AdminState,
+	ctx context.Context, act audit.Act, action string, id fsm.NodeID, state table.AdminState,
 ) error {
 	before, _ := s.meta.State().Member(id)
 	act = act.Describe(action, "node/"+string(id), before.Name)
 	_, err := s.meta.Propose(ctx, &controller.Audited{
 		Act:     act,
-		Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state},
+		Command: &table.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state},
 	})
-	if err != nil || state == controller.Serving {
+	if err != nil || state == table.Serving {
 		return err
 	}
 
-	lessRestricted := func(m controller.Member) bool {
-		return m.ID != id && m.State == controller.Alive && m.AdminState < state
+	lessRestricted := func(m table.Member) bool {
+		return m.ID != id && m.State == table.Alive && m.AdminState < state
 	}
 	if slices.ContainsFunc(s.meta.State().Members(), lessRestricted) {
 		return nil
@@ -73,7 +74,7 @@ func (s *Service) setAdminState(
 	defer cancel()
 	revert := &controller.Audited{
 		Act:     act.FollowUp("node.revert"),
-		Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState},
+		Command: &table.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState},
 	}
 	if _, err := s.meta.Propose(ctx, revert); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (s *Service) setAdminState(
 // checkDrain returns Conflict if no other node can take over a node's leaderships.
 func (v *View) checkDrain(id fsm.NodeID) error {
 	otherServing := func(m NodeView) bool {
-		return m.ID != id && m.State == controller.Alive && m.AdminState == controller.Serving
+		return m.ID != id && m.State == table.Alive && m.AdminState == table.Serving
 	}
 	if !slices.ContainsFunc(v.Nodes, otherServing) {
 		return fsm.Errorf(fsm.Conflict, "no other node is serving: all nodes would fail their readiness checks")
@@ -163,7 +164,7 @@ func (s *Service) decommission(
 		if i < 0 {
 			return fsm.Errorf(fsm.NotFound, "there is no node %s", id)
 		}
-		if v.Nodes[i].State == controller.Left {
+		if v.Nodes[i].State == table.Left {
 			return nil
 		}
 		if err := check(v, v.Nodes[i]); err != nil {
@@ -172,7 +173,7 @@ func (s *Service) decommission(
 
 		// Only this check is retried; see quorumGrace.
 		if err = v.CheckQuorumsWithout(id); err == nil {
-			return s.setAdminState(ctx, act, action, id, controller.Leaving)
+			return s.setAdminState(ctx, act, action, id, table.Leaving)
 		}
 		if time.Now().After(deadline) || !delay.Backoff(ctx, 10) {
 			return err
@@ -187,8 +188,8 @@ func (v *View) checkCapacityWithout(id fsm.NodeID) error {
 	var down []string
 	for _, m := range v.Nodes {
 		switch {
-		case m.ID == id || m.State == controller.Left || m.AdminState == controller.Leaving:
-		case m.State == controller.Down:
+		case m.ID == id || m.State == table.Left || m.AdminState == table.Leaving:
+		case m.State == table.Down:
 			down = append(down, m.Name)
 		default:
 			live++
@@ -196,7 +197,7 @@ func (v *View) checkCapacityWithout(id fsm.NodeID) error {
 	}
 
 	size := placement.RowSize(v.State.Replicas(), live+len(down))
-	if live >= size || size < controller.DefaultReplicas {
+	if live >= size || size < table.DefaultReplicas {
 		return nil
 	}
 	return fsm.Errorf(fsm.Conflict,
@@ -211,7 +212,7 @@ func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
 	others := false
 	for _, m := range v.Nodes {
 		status[m.ID] = m.Status
-		others = others || m.ID != id && m.running() && m.AdminState != controller.Leaving
+		others = others || m.ID != id && m.running() && m.AdminState != table.Leaving
 	}
 	if !others {
 		return fsm.Errorf(fsm.Conflict, "no other node is alive: the cluster would cease to exist")

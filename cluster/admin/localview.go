@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // LocalView describes a View that a node built from its own copy of the controller's state and
@@ -99,11 +99,11 @@ func (s *Service) localView(ctx context.Context) (*View, error) {
 }
 
 // localStatus is a member's status in a local view, where only the poll is current.
-func localStatus(m controller.Member, responded bool) string {
+func localStatus(m table.Member, responded bool) string {
 	switch {
 	case !responded:
 		return StatusUnreachable
-	case m.AdminState != controller.Serving:
+	case m.AdminState != table.Serving:
 		return StatusDraining
 	}
 	return StatusAlive

@@ -11,6 +11,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // This file plans and commits the unsafe recovery of partitions. The chosen nodes carry it out; see recover.go in
@@ -77,7 +78,7 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 }
 
 // whyNotLost returns why a partition may continue without a recovery, or "" if it cannot.
-func whyNotLost(row controller.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) string {
+func whyNotLost(row table.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) string {
 	if leader, ok := heartbeats.Leaders()[row.ID]; ok && !row.Fenced(leader.Replica) {
 		return "has a leader"
 	}
@@ -99,9 +100,9 @@ func whyNotLost(row controller.Partition, heartbeats heartbeat.Table, up map[fsm
 // adopting reports whether a survivor's node has yet to start the partition's new history. Until
 // then it reports no replica, or only the damaged survivor. That can take seconds for a large
 // replica, and lasts as long as the disk is full.
-func adopting(row controller.Partition, h heartbeat.Received) bool {
+func adopting(row table.Partition, h heartbeat.Received) bool {
 	damaged := h.Message.Damaged[row.ID]
-	inTarget := slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+	inTarget := slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool {
 		return t.Replica == row.Adopter()
 	})
 	return row.Base > 0 && inTarget && !h.Runs(row.Adopter()) && (damaged.IsZero() || damaged == row.Adopt)
@@ -110,7 +111,7 @@ func adopting(row controller.Partition, h heartbeat.Received) bool {
 // planPartition prefers an intact survivor. It settles for a damaged one, or for none, only
 // when every live member has reported its replicas.
 func planPartition(
-	row controller.Partition, members []controller.Member, heartbeats heartbeat.Table,
+	row table.Partition, members []table.Member, heartbeats heartbeat.Table,
 ) (Recovery, error) {
 	r, found := chooseSurvivor(row, heartbeats)
 	if !found || r.Damaged {
@@ -126,7 +127,7 @@ func planPartition(
 
 // chooseSurvivor picks the replica that an election would prefer (Raft, section 5.4.1), unless a
 // damaged replica has all of its entries and more.
-func chooseSurvivor(row controller.Partition, heartbeats heartbeat.Table) (_ Recovery, found bool) {
+func chooseSurvivor(row table.Partition, heartbeats heartbeat.Table) (_ Recovery, found bool) {
 	best := bestIntact(row, heartbeats)
 	salvage := bestDamaged(row, heartbeats, best)
 	damaged := !salvage.Replica.IsZero()
@@ -146,7 +147,7 @@ func chooseSurvivor(row controller.Partition, heartbeats heartbeat.Table) (_ Rec
 }
 
 // bestIntact returns the running replica with the most up-to-date log, or zero if all are empty.
-func bestIntact(row controller.Partition, heartbeats heartbeat.Table) (best heartbeat.Replica) {
+func bestIntact(row table.Partition, heartbeats heartbeat.Table) (best heartbeat.Replica) {
 	for _, h := range heartbeats {
 		for _, r := range h.Message.Replicas {
 			if r.Partition != row.ID || !h.Fresh() || r.Last == 0 || row.Fenced(r.Replica) {
@@ -168,7 +169,7 @@ func bestIntact(row controller.Partition, heartbeats heartbeat.Table) (best hear
 // bestDamaged returns the damaged replica with the most readable entries, among those whose
 // gapless prefix extends beyond intact's log. It returns zero if there is none.
 func bestDamaged(
-	row controller.Partition, heartbeats heartbeat.Table, intact heartbeat.Replica,
+	row table.Partition, heartbeats heartbeat.Table, intact heartbeat.Replica,
 ) (best heartbeat.Replica) {
 	for _, h := range heartbeats {
 		for _, r := range h.Message.Salvageable {
@@ -193,9 +194,9 @@ func bestDamaged(
 }
 
 // checkAllReported returns Conflict if a live member has no fresh heartbeat.
-func checkAllReported(row controller.Partition, members []controller.Member, heartbeats heartbeat.Table) error {
+func checkAllReported(row table.Partition, members []table.Member, heartbeats heartbeat.Table) error {
 	for _, m := range members {
-		if m.State == controller.Alive && !heartbeats[m.ID].Fresh() {
+		if m.State == table.Alive && !heartbeats[m.ID].Fresh() {
 			return fsm.Errorf(fsm.Conflict,
 				"node %s sends no heartbeats and is not marked down yet: it may have a replica of partition %d",
 				m.Name, row.ID)
@@ -208,13 +209,13 @@ func checkAllReported(row controller.Partition, members []controller.Member, hea
 // serving node with the fewest replicas. An existing empty replica, which replaced a damaged one
 // and can never be filled, takes precedence, because its node may be the only one.
 func planRecreation(
-	row controller.Partition, members []controller.Member, heartbeats heartbeat.Table,
+	row table.Partition, members []table.Member, heartbeats heartbeat.Table,
 ) (Recovery, error) {
 	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
 	fewest := 0
 	lacking := "" // a live node that should have a replica and has none
 	for _, m := range members {
-		if m.State != controller.Alive {
+		if m.State != table.Alive {
 			continue
 		}
 		replicas := heartbeats[m.ID].Message.Replicas
@@ -226,7 +227,7 @@ func planRecreation(
 			out.Empty = cmp.Or(out.Empty, replicas[i].Replica)
 		case row.HasTarget(m.ID):
 			lacking = m.Name
-		case m.AdminState == controller.Serving && (out.RecreateOn == "" || len(replicas) < fewest):
+		case m.AdminState == table.Serving && (out.RecreateOn == "" || len(replicas) < fewest):
 			out.RecreateOn = m.ID
 			fewest = len(replicas)
 		}
@@ -258,8 +259,8 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 	}
 
 	// A partition continues from a replica if it has one, even an empty one. Otherwise it is created again.
-	adopt := &controller.Recover{}
-	recreate := &controller.Recreate{}
+	adopt := &table.Recover{}
+	recreate := &table.Recreate{}
 	var adopted, recreated []string
 	for _, r := range plan {
 		if r.RecreateOn != "" {
@@ -271,12 +272,12 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 		}
 
 		if from := cmp.Or(r.Empty, r.Survivor); !from.IsZero() {
-			adopt.Partitions = append(adopt.Partitions, controller.Recovery{
+			adopt.Partitions = append(adopt.Partitions, table.Recovery{
 				Partition: r.Partition, Epoch: r.Epoch, Survivor: from,
 			})
 			adopted = append(adopted, fmt.Sprint(r.Partition))
 		} else {
-			recreate.Partitions = append(recreate.Partitions, controller.Recreation{
+			recreate.Partitions = append(recreate.Partitions, table.Recreation{
 				Partition: r.Partition, Epoch: r.Epoch, Node: r.RecreateOn,
 			})
 			recreated = append(recreated, fmt.Sprint(r.Partition))

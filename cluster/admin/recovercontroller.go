@@ -18,6 +18,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -225,7 +226,7 @@ func (o *Offline) describe(ctx context.Context, dial transport.Dialer) Controlle
 		Saved:      o.saved,
 	}
 	for _, m := range st.Members() {
-		if m.State != controller.Left {
+		if m.State != table.Left {
 			c.Members++
 		}
 	}
@@ -315,7 +316,7 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 	act := auth.NewAct(fsm.TimeOf(now), audit.Actor{Role: audit.RoleOffline, Node: o.id.Node}).Describe(
 		"cluster.recover_controller", "", "",
 	)
-	resume := &controller.Resume{Now: fsm.TimeOf(now), Node: o.id.Node, Skip: o.skip(now)}
+	resume := &table.Resume{Now: fsm.TimeOf(now), Node: o.id.Node, Skip: o.skip(now)}
 	out, err := o.machine.Apply(0, controller.Encode(&controller.Audited{Act: act, Command: resume}))
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -95,7 +96,7 @@ func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
 
 // split records a split in the audit log and executes it. The record comes first, because a split
 // that has begun completes without this node.
-func (s *Service) split(ctx context.Context, act audit.Act, row controller.Partition, at fsm.Slot) error {
+func (s *Service) split(ctx context.Context, act audit.Act, row table.Partition, at fsm.Slot) error {
 	act = act.Describe("partition.split", fmt.Sprint("partition/", row.ID), fmt.Sprint("at slot ", at))
 	if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act}); err != nil {
 		return err

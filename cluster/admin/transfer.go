@@ -10,6 +10,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Transfer makes a voter the preferred leader of a partition and waits until it leads. Later
@@ -68,12 +69,12 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 		}
 
 		// The compensation gives the previous leader another partition, so it must be able to lead.
-		changes := []controller.TargetChange{change}
+		changes := []table.TargetChange{change}
 		if s.CheckCanLead(ctx, row.Preferred) == nil {
 			changes = append(changes, compensatingTransfers(s.meta.State().Partitions(), row, to)...)
 		}
 
-		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
+		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &table.SetTargets{Changes: changes}})
 		// Conflict means that one of the rows has changed since it was read.
 		if err == nil || fsm.KindOf(err) != fsm.Conflict || !delay.Backoff(ctx, attempt) {
 			return err
@@ -82,10 +83,10 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 }
 
 // withPreferred returns the change of a row's preferred leader, and whether that node is a voter.
-func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.TargetChange, voter bool) {
-	change = controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: to}
+func withPreferred(row table.Partition, to fsm.NodeID) (change table.TargetChange, voter bool) {
+	change = table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: to}
 	for _, t := range row.Target {
-		change.Target = append(change.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
+		change.Target = append(change.Target, table.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 		voter = voter || t.Replica.Node == to && t.Voter
 	}
 	return change, voter
@@ -99,10 +100,10 @@ func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.T
 // its share, or if there is no chain. It prefers low epochs, which spares the partitions that the operator has
 // just transferred.
 func compensatingTransfers(
-	rows []controller.Partition, moved controller.Partition, to fsm.NodeID,
-) []controller.TargetChange {
-	byEpoch := func(a, b controller.Partition) int { return cmp.Compare(a.Epoch, b.Epoch) }
-	led := map[fsm.NodeID][]controller.Partition{}
+	rows []table.Partition, moved table.Partition, to fsm.NodeID,
+) []table.TargetChange {
+	byEpoch := func(a, b table.Partition) int { return cmp.Compare(a.Epoch, b.Epoch) }
+	led := map[fsm.NodeID][]table.Partition{}
 	for _, row := range slices.SortedStableFunc(slices.Values(rows), byEpoch) {
 		led[row.Preferred] = append(led[row.Preferred], row)
 	}
@@ -111,7 +112,7 @@ func compensatingTransfers(
 	}
 
 	// A breadth-first search, in which a node is linked to the voters of the partitions that it leads.
-	chains := map[fsm.NodeID][]controller.TargetChange{to: nil}
+	chains := map[fsm.NodeID][]table.TargetChange{to: nil}
 	for queue := []fsm.NodeID{to}; len(queue) > 0; queue = queue[1:] {
 		from := queue[0]
 		for _, row := range led[from] {

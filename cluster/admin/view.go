@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -54,7 +55,7 @@ type View struct {
 
 // NodeView is a member with the figures of its latest heartbeat.
 type NodeView struct {
-	controller.Member
+	table.Member
 	Status       string
 	Slow         bool   // barred from leading because of its disk, CPU, link or clock
 	Controller   string // its role in the controller group: leader, voter or non_voter
@@ -72,7 +73,7 @@ type NodeView struct {
 
 // PartitionView is a row of the partition table with the state that its leader reports.
 type PartitionView struct {
-	controller.Partition
+	table.Partition
 	Leader  fsm.NodeID
 	State   string
 	Members []MemberView // sorted by node; the known voters if there is no leader
@@ -121,7 +122,7 @@ func (v *View) fill(conf raftgroup.Configuration, heartbeats heartbeat.Table, up
 	running := map[fsm.NodeID]bool{}
 	for _, m := range v.State.Members() {
 		node := viewNode(m, heartbeats[m.ID])
-		if v.Local != nil && m.State != controller.Left {
+		if v.Local != nil && m.State != table.Left {
 			node.Status = localStatus(m, up[m.ID])
 		}
 		running[m.ID] = node.running()
@@ -146,7 +147,7 @@ func (v *View) fill(conf raftgroup.Configuration, heartbeats heartbeat.Table, up
 		p := viewPartition(row, heartbeats, up)
 
 		// Nothing is being repaired while the table still assigns a replica to a node that is down.
-		notRunning := func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }
+		notRunning := func(t table.TargetReplica) bool { return !running[t.Replica.Node] }
 		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, notRunning) {
 			p.State = PartitionDegraded
 		}
@@ -209,7 +210,7 @@ func (v *View) FailureTolerance() int {
 	return max(tolerance, 0)
 }
 
-func viewNode(m controller.Member, h heartbeat.Received) NodeView {
+func viewNode(m table.Member, h heartbeat.Received) NodeView {
 	v := NodeView{
 		Member:       m,
 		Status:       status(m, h),
@@ -233,20 +234,20 @@ func viewNode(m controller.Member, h heartbeat.Received) NodeView {
 }
 
 // status refines the committed state of a live member with the failure detector's.
-func status(m controller.Member, h heartbeat.Received) string {
+func status(m table.Member, h heartbeat.Received) string {
 	switch {
-	case m.State != controller.Alive:
+	case m.State != table.Alive:
 		return m.State.String()
 	case h.Message.Node == "" || h.State != health.Alive:
 		return max(h.State, health.Suspect).String()
-	case m.AdminState != controller.Serving:
+	case m.AdminState != table.Serving:
 		return StatusDraining
 	}
 	return StatusAlive
 }
 
 // viewPartition describes a partition from the heartbeats of its replicas.
-func viewPartition(row controller.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
+func viewPartition(row table.Partition, heartbeats heartbeat.Table, up map[fsm.NodeID]bool) PartitionView {
 	v := PartitionView{Partition: row, State: PartitionRepairing}
 
 	// A deposed leader may not know it yet, so the highest term decides.

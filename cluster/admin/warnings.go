@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cairn/cluster/internal/heartbeat"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -102,7 +102,7 @@ func (v *View) checkReplicas(heartbeats heartbeat.Table) {
 	members := 0
 	var differing []string
 	for _, n := range v.Nodes {
-		if n.State == controller.Left || n.AdminState == controller.Leaving {
+		if n.State == table.Left || n.AdminState == table.Leaving {
 			continue
 		}
 		members++
@@ -115,7 +115,7 @@ func (v *View) checkReplicas(heartbeats heartbeat.Table) {
 	case len(differing) > 0:
 		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value applies, "+
 			"once an upgrade is finalized. Lowering it needs all nodes running.", joinWords(differing), replicas)
-	case replicas > max(members, controller.DefaultReplicas):
+	case replicas > max(members, table.DefaultReplicas):
 		v.warn("replicas_unmet", "%d replicas need as many nodes, and the cluster has %d, so it does not tolerate "+
 			"two failures. Add nodes, or restart all with --replicas 3.", replicas, members)
 	}
@@ -152,7 +152,7 @@ func (v *View) addStore(node string, reported heartbeat.Store) {
 
 func (v *View) checkUpgrade() {
 	u := v.State.Upgrade()
-	left := controller.FinalizeAfter - u.Waited
+	left := table.FinalizeAfter - u.Waited
 	switch {
 	case u.Level == 0:
 	case !u.Ready():

@@ -12,7 +12,7 @@ import (
 // hierarchy, widest first, so more hunts do not enlarge a tenant's share, and more teams do not
 // enlarge that of an address. An empty field is a value like any other.
 type Holder struct {
-	Tenant  string // see controller.Hunt.Tenant
+	Tenant  string // see catalog.Hunt.Tenant
 	Hunt    fsm.HuntID
 	Address string // of the client
 	Owner   string // a team or a token

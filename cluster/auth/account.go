@@ -10,6 +10,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // AccountSessionLifetime is how long the session of an account lasts, however much it is used. It bounds
@@ -18,13 +19,13 @@ const AccountSessionLifetime = 12 * time.Hour
 
 // SignIn is the request of a person whom an identity provider has authenticated.
 type SignIn struct {
-	Account    string     // see controller.Token.Account
+	Account    string     // see catalog.Token.Account
 	Name       string     // for other staff and the audit log
 	Role       string     // from the provider's claims; may be empty
 	Incomplete bool       // some claims could not be read, so Role may be too low
 	Invitation string     // the secret of an invitation to accept; may be empty
 	Hunt       fsm.HuntID // preferred among the account's invitations; may be empty
-	KeyHash    [32]byte   // see controller.Session
+	KeyHash    [32]byte   // see catalog.Session
 }
 
 // SignIn returns the secret of a new session.
@@ -39,7 +40,7 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 
 	// A change of the role ends the account's sessions, and a change to creator also revokes its colleagues, screen
 	// links and webhooks. A passing fault of the provider must not cause that.
-	previous, _ := s.meta.State().Token(controller.AccountToken(in.Account))
+	previous, _ := s.meta.State().Token(catalog.AccountToken(in.Account))
 	if in.Incomplete && lowers(previous.Role, in.Role) {
 		return "", nil, fsm.Errorf(fsm.Forbidden, "the identity provider did not confirm that %s is still an %s; "+
 			"try again later, or ask an admin to revoke the entry %s", in.Name, previous.Role, previous.ID)
@@ -52,14 +53,14 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	}
 
 	// A session belongs to a token: the account's own if it has a role, and otherwise that of an invitation.
-	t := controller.Token{ID: controller.AccountToken(in.Account), Role: in.Role}
+	t := catalog.Token{ID: catalog.AccountToken(in.Account), Role: in.Role}
 	if in.Role == "" {
 		// The suspension of one hunt's owner must not keep a colleague out of the other hunts.
 		st := s.meta.State()
-		invitations := slices.DeleteFunc(st.Invitations(in.Account), func(t controller.Token) bool {
+		invitations := slices.DeleteFunc(st.Invitations(in.Account), func(t catalog.Token) bool {
 			return t.Role != RoleCreator && st.Suspended(t.Owner)
 		})
-		if i := slices.IndexFunc(invitations, func(t controller.Token) bool { return t.Role == RoleCreator }); i >= 0 {
+		if i := slices.IndexFunc(invitations, func(t catalog.Token) bool { return t.Role == RoleCreator }); i >= 0 {
 			t = invitations[i] // its session also reaches the hunts of the other invitations
 		} else if t, hunts = chooseInvitation(invitations, in, s.clock.Time()); len(hunts) == 0 {
 			return "", nil, fsm.Errorf(fsm.Forbidden, "%s has no role here; ask for an invitation", in.Name)
@@ -74,10 +75,10 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	secret, session := s.newSession(t.ID, in.KeyHash)
 	session.Expires = fsm.TimeOf(session.Renewed.Std().Add(AccountSessionLifetime))
 
-	// The account's own token may not exist yet, so controller.SignIn stores it along with the session.
-	var cmd controller.Command = &controller.CreateSession{Token: t.ID, Session: session}
+	// The account's own token may not exist yet, so catalog.SignIn stores it along with the session.
+	var cmd controller.Command = &catalog.CreateSession{Token: t.ID, Session: session}
 	if in.Role != "" {
-		signIn := &controller.SignIn{
+		signIn := &catalog.SignIn{
 			Account: in.Account,
 			Name:    in.Name,
 			Role:    in.Role,
@@ -108,7 +109,7 @@ func (s *Service) acceptAsAccount(ctx context.Context, in SignIn) (fsm.HuntID, e
 		return t.Hunt, nil
 	}
 
-	cmd := &controller.AcceptInvitation{
+	cmd := &catalog.AcceptInvitation{
 		Now:        s.clock.Time(),
 		Invitation: transport.HashToken(in.Invitation),
 		Hash:       randomHash(),
@@ -125,8 +126,8 @@ func (s *Service) acceptAsAccount(ctx context.Context, in SignIn) (fsm.HuntID, e
 
 // chooseInvitation returns the hunts of the account's invitations, newest first, and its token with the
 // higher role in the preferred hunt, or else in the first. The tokens must be in order of ID.
-func chooseInvitation(tokens []controller.Token, in SignIn, now fsm.Time) (_ controller.Token, hunts []fsm.HuntID) {
-	best := map[fsm.HuntID]controller.Token{}
+func chooseInvitation(tokens []catalog.Token, in SignIn, now fsm.Time) (_ catalog.Token, hunts []fsm.HuntID) {
+	best := map[fsm.HuntID]catalog.Token{}
 	for _, t := range slices.Backward(tokens) {
 		if t.Account != in.Account || !t.Invited() || t.Expired(now) {
 			continue
@@ -147,7 +148,7 @@ func chooseInvitation(tokens []controller.Token, in SignIn, now fsm.Time) (_ con
 }
 
 // proposeAs proposes a command that concerns a token, as an act of its holder.
-func (s *Service) proposeAs(ctx context.Context, t controller.Token, action string, cmd controller.Command) error {
+func (s *Service) proposeAs(ctx context.Context, t catalog.Token, action string, cmd controller.Command) error {
 	act := NewAct(s.clock.Time(), audit.Actor{Role: t.Role, Token: t.ID, Name: t.Name})
 	_, err := s.meta.Propose(ctx, &controller.Audited{Act: tokenAct(act, action, t), Command: cmd})
 	return err

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 func TestChooseInvitation(t *testing.T) {
-	tokens := []controller.Token{
+	tokens := []catalog.Token{
 		{ID: "1", Account: "ada", AcceptBy: 1, Hunt: "old", Role: RoleOrganizer},
 		{ID: "2", Account: "ada", AcceptBy: 1, Hunt: "old", Role: RoleJudge},
 		{ID: "3", Account: "ada", AcceptBy: 1, Hunt: "new", Role: RoleJudge},

@@ -7,7 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // NewAct starts the audit record of an act that no API request has caused, such as a join.
@@ -16,7 +16,7 @@ func NewAct(now fsm.Time, by audit.Actor) audit.Act {
 }
 
 // tokenAct describes an act on a token. It belongs to the token's hunt, whose organizers see it.
-func tokenAct(act audit.Act, action string, t controller.Token) audit.Act {
+func tokenAct(act audit.Act, action string, t catalog.Token) audit.Act {
 	detail := t.Role
 	if t.Name != "" {
 		detail += " " + t.Name

@@ -26,14 +26,14 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/meta"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Roles of principals and tokens.
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
-	RoleCreator   = controller.RoleCreator
+	RoleCreator   = catalog.RoleCreator
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleJoin      = "join"
@@ -57,7 +57,7 @@ type Principal struct {
 	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never
-	KeyHash [32]byte    // of a session; see controller.Session
+	KeyHash [32]byte    // of a session; see catalog.Session
 }
 
 // Service is one node's token service. It is safe for concurrent use.
@@ -155,7 +155,7 @@ func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Princip
 }
 
 // Lookup returns the stored record of a token. It does not check the role or the expiry.
-func (s *Service) Lookup(ctx context.Context, token string) (controller.Token, error) {
+func (s *Service) Lookup(ctx context.Context, token string) (catalog.Token, error) {
 	c, err := s.lookup(ctx, token)
 	return c.token, err
 }

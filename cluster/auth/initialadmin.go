@@ -5,7 +5,7 @@ import (
 
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // suppliedAdminToken is the form of an admin token that an operator has generated. Tokens are stored
@@ -21,7 +21,7 @@ func CheckAdminToken(text string) error {
 }
 
 // InitialAdmin is Generate for the first admin token of a cluster. Its text is supplied, unless that is empty.
-func (s *Service) InitialAdmin(supplied string) (t controller.Token, text string, err error) {
+func (s *Service) InitialAdmin(supplied string) (t catalog.Token, text string, err error) {
 	if t, text, err = s.Generate(RoleAdmin, "", 0, 0); err != nil || supplied == "" {
 		return t, text, err
 	}

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // The secret of an invitation is invitationPrefix, the id of its token, a period and 128 random bits.
@@ -28,7 +28,7 @@ func invitedToken(secret string) string {
 // accepted once within ttl. The resulting token ends with that of the actor.
 func (s *Service) Invite(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	t, _, err := s.Generate(role, hunt, 0, 0)
 	if err != nil {
 		return t, "", err
@@ -39,8 +39,8 @@ func (s *Service) Invite(
 
 // storeInvitation stores a generated token as an invitation, and returns the secret that replaces the token's.
 func (s *Service) storeInvitation(
-	ctx context.Context, act audit.Act, t controller.Token, ttl time.Duration,
-) (controller.Token, string, error) {
+	ctx context.Context, act audit.Act, t catalog.Token, ttl time.Duration,
+) (catalog.Token, string, error) {
 	secret := invitationPrefix + t.ID + "." + rand.Text()
 	t.Hash = transport.HashToken(secret)
 	t.AcceptBy = fsm.TimeOf(s.clock.Now().Add(ttl))
@@ -49,10 +49,10 @@ func (s *Service) storeInvitation(
 
 // AcceptInvitation exchanges the secret of an invitation for a token. The token is derived from the secret
 // and the caller's random nonce, so a retry returns it again on any node, although only its hash is stored.
-// A dry run returns no text and changes nothing. The errors are those of controller.AcceptInvitation.
+// A dry run returns no text and changes nothing. The errors are those of catalog.AcceptInvitation.
 func (s *Service) AcceptInvitation(
 	ctx context.Context, secret, nonce string, dryRun bool,
-) (t controller.Token, text string, err error) {
+) (t catalog.Token, text string, err error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return t, "", err
 	}
@@ -63,7 +63,7 @@ func (s *Service) AcceptInvitation(
 	mac.Write([]byte(nonce))
 	text = rolePrefix[named.Role] + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 
-	cmd := &controller.AcceptInvitation{
+	cmd := &catalog.AcceptInvitation{
 		Now:        s.clock.Time(),
 		Invitation: transport.HashToken(secret),
 		Hash:       transport.HashToken(text),

@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 var errSuspended = fsm.Errorf(fsm.Unauthenticated, "an admin has suspended this owner")
@@ -24,9 +24,9 @@ type NewCreator struct {
 
 // CreateCreator stores a creator's token or invitation, and returns its secret. Neither ends with the token of the
 // admin who creates it. The error is NotFound if there is no such owner.
-func (s *Service) CreateCreator(ctx context.Context, act audit.Act, in NewCreator) (controller.Token, string, error) {
+func (s *Service) CreateCreator(ctx context.Context, act audit.Act, in NewCreator) (catalog.Token, string, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
-		return controller.Token{}, "", err
+		return catalog.Token{}, "", err
 	}
 	t, text, err := s.Generate(RoleCreator, "", in.TTL, 0)
 	if err != nil {
@@ -49,22 +49,22 @@ func (s *Service) CreateCreator(ctx context.Context, act audit.Act, in NewCreato
 }
 
 // AttachInvitation accepts the invitation to a hunt for an owner, whose sign-ins then reach that hunt. Repeating it has
-// no effect. The errors are those of controller.AcceptInvitation.
-func (s *Service) AttachInvitation(ctx context.Context, owner, secret string) (controller.Token, error) {
+// no effect. The errors are those of catalog.AcceptInvitation.
+func (s *Service) AttachInvitation(ctx context.Context, owner, secret string) (catalog.Token, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
-		return controller.Token{}, err
+		return catalog.Token{}, err
 	}
 	state := s.meta.State()
 	if t, ok := state.TokenByHash(transport.HashToken(secret)); ok && t.Role == RoleCreator {
-		return controller.Token{}, fsm.Errorf(fsm.Invalid, "this invitation is not to a hunt; sign out to accept it")
+		return catalog.Token{}, fsm.Errorf(fsm.Invalid, "this invitation is not to a hunt; sign out to accept it")
 	}
 
 	o, ok := state.Owner(owner)
 	if !ok {
-		return controller.Token{}, fsm.Errorf(fsm.Unauthenticated, "the owner has been deleted")
+		return catalog.Token{}, fsm.Errorf(fsm.Unauthenticated, "the owner has been deleted")
 	}
 	if _, err := s.acceptAsAccount(ctx, SignIn{Account: o.ID, Name: o.Name, Invitation: secret}); err != nil {
-		return controller.Token{}, err
+		return catalog.Token{}, err
 	}
 	t, _ := s.meta.State().Token(invitedToken(secret))
 	return t, nil

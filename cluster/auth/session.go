@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // The secret of a session is sessionPrefix, the id of its token, a period and 128 random bits.
@@ -28,8 +28,8 @@ func IsSession(secret string) bool { return strings.HasPrefix(secret, sessionPre
 
 // credential is a stored token, and the session through which it was presented, if any.
 type credential struct {
-	token   controller.Token
-	session *controller.Session
+	token   catalog.Token
+	session *catalog.Session
 }
 
 // find looks up the secret of a token or session in this node's copy of the controller's state.
@@ -57,7 +57,7 @@ func (c credential) checkExpiry(now time.Time) error {
 	return nil
 }
 
-func sessionEnd(s *controller.Session) time.Time {
+func sessionEnd(s *catalog.Session) time.Time {
 	if s.Expires != 0 {
 		return s.Expires.Std()
 	}
@@ -83,15 +83,15 @@ func (c credential) principal() *Principal {
 // reports keyHash with each use. The error is Unauthenticated if the token has been revoked.
 func (s *Service) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
 	secret, session := s.newSession(token, keyHash)
-	if _, err := s.meta.Propose(ctx, &controller.CreateSession{Token: token, Session: session}); err != nil {
+	if _, err := s.meta.Propose(ctx, &catalog.CreateSession{Token: token, Session: session}); err != nil {
 		return "", err
 	}
 	return secret, nil
 }
 
-func (s *Service) newSession(token string, keyHash [32]byte) (string, controller.Session) {
+func (s *Service) newSession(token string, keyHash [32]byte) (string, catalog.Session) {
 	secret := sessionPrefix + token + "." + rand.Text()
-	return secret, controller.Session{Hash: transport.HashToken(secret), KeyHash: keyHash, Renewed: s.clock.Time()}
+	return secret, catalog.Session{Hash: transport.HashToken(secret), KeyHash: keyHash, Renewed: s.clock.Time()}
 }
 
 // renew extends a session that is due. If that fails, the next use tries again.
@@ -109,7 +109,7 @@ func (s *Service) renew(ctx context.Context, c credential) {
 
 	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
-	cmd := &controller.RenewSession{Now: s.clock.Time(), Token: c.token.ID, Hash: c.session.Hash}
+	cmd := &catalog.RenewSession{Now: s.clock.Time(), Token: c.token.ID, Hash: c.session.Hash}
 	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		s.log.Debug("failed to renew a session", "err", err)
 	}
@@ -133,7 +133,7 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 		return s.AwaitRevocation(ctx)
 	}
 
-	if _, err := s.meta.Propose(ctx, &controller.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
+	if _, err := s.meta.Propose(ctx, &catalog.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
 		return err
 	}
 	return s.AwaitRevocation(ctx)

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/cluster/internal/identity"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 	"cairn/store"
 )
@@ -157,7 +157,7 @@ func (s *Service) authenticateKey(token string) (*Principal, error) {
 
 	r := wire.NewReader(payload)
 	expires := fsm.Time(r.Varint())
-	node := fsm.NodeID(r.String(controller.MaxName))
+	node := fsm.NodeID(r.String(table.MaxName))
 	if r.Done() != nil {
 		return nil, errKeyToken
 	}

@@ -19,6 +19,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -52,12 +54,12 @@ func newID() string { return strings.ToLower(ulid.Make().String()) }
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
 func (s *Service) Generate(
 	role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (t controller.Token, text string, err error) {
+) (t catalog.Token, text string, err error) {
 	id := newID()
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
 		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, creator, judge, display, join", role)
-	case hunt != "" && role != RoleOrganizer && !controller.Delegated(role):
+	case hunt != "" && role != RoleOrganizer && !catalog.Delegated(role):
 		err = fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be restricted to a hunt")
 	case role == RoleJoin:
 		ttl = cmp.Or(ttl, defaultJoinTTL)
@@ -74,7 +76,7 @@ func (s *Service) Generate(
 	}
 
 	now := s.clock.Now()
-	t = controller.Token{
+	t = catalog.Token{
 		ID:      id,
 		Role:    role,
 		Hunt:    hunt,
@@ -98,7 +100,7 @@ func (s *Service) joinTokenText(id string) (string, error) {
 // NotFound if the hunt does not exist.
 func (s *Service) CreateToken(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	t, text, err := s.Generate(role, hunt, ttl, uses)
 	if err != nil {
 		return t, "", err
@@ -109,7 +111,7 @@ func (s *Service) CreateToken(
 // CreateDelegated is CreateToken for a judge or display, whose token has a name.
 func (s *Service) CreateDelegated(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	t, text, err := s.Generate(role, hunt, ttl, 0)
 	if err != nil {
 		return t, "", err
@@ -121,8 +123,8 @@ func (s *Service) CreateDelegated(
 // store commits a generated token, as an act of act.Actor, and passes text through. A token whose Owner is its own
 // id creates that owner.
 func (s *Service) store(
-	ctx context.Context, act audit.Act, t controller.Token, text string,
-) (controller.Token, string, error) {
+	ctx context.Context, act audit.Act, t catalog.Token, text string,
+) (catalog.Token, string, error) {
 	if t.Hunt != "" {
 		if _, err := s.findHunt(ctx, t.Hunt); err != nil {
 			return t, "", err
@@ -140,7 +142,7 @@ func (s *Service) store(
 	}
 	cmd := &controller.Audited{
 		Act:     tokenAct(act, action, t),
-		Command: &controller.CreateToken{Now: s.clock.Time(), Token: t, NewOwner: t.Owner == t.ID},
+		Command: &catalog.CreateToken{Now: s.clock.Time(), Token: t, NewOwner: t.Owner == t.ID},
 	}
 	_, err := s.meta.Propose(ctx, cmd)
 
@@ -165,7 +167,7 @@ func (s *Service) fromKey(by audit.Actor) bool {
 }
 
 // ListTokens returns up to limit stored tokens with ids greater than after, in order. The read is linearizable.
-func (s *Service) ListTokens(ctx context.Context, after string, limit int) (tokens []controller.Token, _ error) {
+func (s *Service) ListTokens(ctx context.Context, after string, limit int) (tokens []catalog.Token, _ error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -179,9 +181,9 @@ func (s *Service) ListTokens(ctx context.Context, after string, limit int) (toke
 }
 
 // TokensCreatedBy yields the tokens that end with one of the given ones, from this node's state.
-func (s *Service) TokensCreatedBy(ids []string) iter.Seq[controller.Token] {
+func (s *Service) TokensCreatedBy(ids []string) iter.Seq[catalog.Token] {
 	st := s.meta.State()
-	return func(yield func(controller.Token) bool) {
+	return func(yield func(catalog.Token) bool) {
 		for _, id := range ids {
 			for t := range st.TokensCreatedBy(id) {
 				if !yield(t) {
@@ -193,7 +195,7 @@ func (s *Service) TokensCreatedBy(ids []string) iter.Seq[controller.Token] {
 }
 
 // PermanentAdmins returns the admin tokens that never expire. The read is linearizable.
-func (s *Service) PermanentAdmins(ctx context.Context) ([]controller.Token, error) {
+func (s *Service) PermanentAdmins(ctx context.Context) ([]catalog.Token, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -201,7 +203,7 @@ func (s *Service) PermanentAdmins(ctx context.Context) ([]controller.Token, erro
 }
 
 // HuntTokens returns the tokens whose scope is one hunt, in order of id. The read is linearizable.
-func (s *Service) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error) {
+func (s *Service) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.Token, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -221,7 +223,7 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	t.ID = id
 	cmd := &controller.Audited{
 		Act:     tokenAct(act, "token.revoke", t),
-		Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id},
+		Command: &catalog.RevokeToken{Now: s.clock.Time(), ID: id},
 	}
 	_, err := s.meta.Propose(ctx, cmd)
 
@@ -259,7 +261,7 @@ func (s *Service) AwaitRevocation(ctx context.Context) error {
 func (s *Service) awaitMembers(ctx context.Context, at meta.Position) {
 	var wg sync.WaitGroup
 	for _, m := range s.meta.State().Members() {
-		if m.State == controller.Left || m.ID == s.id.Node {
+		if m.State == table.Left || m.ID == s.id.Node {
 			continue
 		}
 		wg.Go(func() {

@@ -46,6 +46,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 	format "cairn/store/backup"
 )
@@ -115,9 +116,9 @@ type Request struct {
 //   - Overloaded: another backup was in progress for queueTimeout.
 //   - Unavailable: a partition, a file or the controller was unavailable for retryTimeout, the
 //     leader failed, or w was slower than steadyPace.
-func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (controller.Backup, error) {
+func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (table.Backup, error) {
 	if _, err := format.ParseRecipients(req.Recipients); err != nil {
-		return controller.Backup{}, fsm.Errorf(fsm.Invalid, "%v", err)
+		return table.Backup{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
 	id := s.newID()
@@ -146,7 +147,7 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 		return err
 	})
 	if err == nil {
-		return entry, s.propose(ctx, &controller.RecordBackup{Backup: entry})
+		return entry, s.propose(ctx, &table.RecordBackup{Backup: entry})
 	}
 
 	// The leader cannot send the cause to a receiver that is too slow, and only closes the stream.
@@ -163,7 +164,7 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 }
 
 // Catalog returns the catalog, with every backup that was completed before the call.
-func (s *Service) Catalog(ctx context.Context) (controller.Backups, error) {
+func (s *Service) Catalog(ctx context.Context) (table.Backups, error) {
 	err := s.conf.Meta.ReadIndex(ctx)
 	return s.conf.Meta.State().Backups(), err
 }
@@ -179,7 +180,7 @@ func (s *Service) newID() string {
 // it to its end. The reader returns io.EOF only for a complete archive.
 func (s *Service) receive(
 	ctx context.Context, req streamRequest, store func(io.Reader) error,
-) (entry controller.Backup, err error) {
+) (entry table.Backup, err error) {
 	in, err := s.openStream(ctx, rpc.IDBackup, rpc.ControllerGroup, req, &struct{}{})
 	if err != nil {
 		return entry, err
@@ -203,17 +204,17 @@ func (s *Service) propose(ctx context.Context, cmd controller.Command) error {
 
 func (s *Service) recordFailure(ctx context.Context, id string, cause error) {
 	text := strings.Join(strings.FieldsFunc(cause.Error(), unicode.IsControl), " ")
-	text = strings.ToValidUTF8(text[:min(len(text), controller.MaxBackupText)], "")
+	text = strings.ToValidUTF8(text[:min(len(text), table.MaxBackupText)], "")
 	ctx, cancel := context.WithTimeout(ctx, failureTimeout)
 	defer cancel()
-	failure := controller.BackupFailure{ID: id, At: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Cause: text}
-	if err := s.propose(ctx, &controller.RecordBackupFailure{Failure: failure}); err != nil {
+	failure := table.BackupFailure{ID: id, At: s.conf.Clock.Time(), Node: s.conf.Router.Self(), Cause: text}
+	if err := s.propose(ctx, &table.RecordBackupFailure{Failure: failure}); err != nil {
 		s.conf.Log.Warn("cannot record the failure of a backup", "err", err)
 	}
 }
 
 // archiveRequest starts a stream to the controller's leader. The response has three parts: an empty
-// struct once the backup begins, the archive, and its controller.Backup.
+// struct once the backup begins, the archive, and its table.Backup.
 type archiveRequest struct {
 	ID         string   `cbor:"1,keyasint,omitempty"`
 	Recipients []string `cbor:"2,keyasint,omitempty"`
@@ -244,7 +245,7 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 		states:  fileSet{},
 		added:   map[[sha256.Size]byte]bool{},
 		mu:      newMutex(),
-		entry: controller.Backup{
+		entry: table.Backup{
 			ID:        req.ID,
 			Started:   s.conf.Clock.Time(),
 			Node:      s.conf.Router.Self(),

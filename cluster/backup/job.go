@@ -7,6 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	format "cairn/store/backup"
 )
@@ -19,7 +20,7 @@ type job struct {
 	states  fileSet // the state files that the partition written last refers to
 
 	mu      mutex // guards the rest while files are added
-	entry   controller.Backup
+	entry   table.Backup
 	archive *format.Writer
 	added   map[[sha256.Size]byte]bool // the files that the archive has, or marks as missing
 }

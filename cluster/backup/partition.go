@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	format "cairn/store/backup"
 )
@@ -25,8 +25,8 @@ type partitionRequest struct {
 }
 
 type partitionHeader struct {
-	Position controller.BackupPartition `cbor:"1,keyasint,omitempty"`
-	Slots    fsm.Range                  `cbor:"2,keyasint,omitempty"`
+	Position table.BackupPartition `cbor:"1,keyasint,omitempty"`
+	Slots    fsm.Range             `cbor:"2,keyasint,omitempty"`
 	// Exact is the index of the snapshot's last entry, of which Position has only a lower bound. It is 0 from a
 	// release that does not know partitionRequest.Exact.
 	Exact uint64 `cbor:"3,keyasint,omitempty"`
@@ -55,7 +55,7 @@ func (j *job) addPartitions(ctx context.Context) error {
 }
 
 // awaitPartition returns the partition that begins at a slot, once its split has been published.
-func (j *job) awaitPartition(ctx context.Context, first fsm.Slot) (row controller.Partition, _ error) {
+func (j *job) awaitPartition(ctx context.Context, first fsm.Slot) (row table.Partition, _ error) {
 	err := retry(ctx, func() error {
 		st := j.conf.Meta.State()
 		if row, _ = st.Partition(st.PartitionOf(first)); row.Range.First != first {
@@ -68,7 +68,7 @@ func (j *job) awaitPartition(ctx context.Context, first fsm.Slot) (row controlle
 
 // addPartition returns the slots of the snapshot, which may be fewer than the row's. It starts again
 // with the current leader if a transfer breaks.
-func (j *job) addPartition(ctx context.Context, row controller.Partition) (_ fsm.Range, err error) {
+func (j *job) addPartition(ctx context.Context, row table.Partition) (_ fsm.Range, err error) {
 	var header partitionHeader
 	for range maxTransfers {
 		if err = j.transferPartition(ctx, row, &header); !errors.Is(err, errBroken) || ctx.Err() != nil {
@@ -79,7 +79,7 @@ func (j *job) addPartition(ctx context.Context, row controller.Partition) (_ fsm
 	return header.Slots, err
 }
 
-func (j *job) transferPartition(ctx context.Context, row controller.Partition, header *partitionHeader) error {
+func (j *job) transferPartition(ctx context.Context, row table.Partition, header *partitionHeader) error {
 	req := streamRequest{Partition: partitionRequest{First: row.Range.First}, ToStore: j.toStore}
 	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), req, header)
 	if err != nil {
@@ -122,7 +122,7 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 
 // FetchState implements replica.FetchFunc, with the stream that a backup uses.
 func (s *Service) FetchState(
-	ctx context.Context, row controller.Partition, read func(io.Reader) error,
+	ctx context.Context, row table.Partition, read func(io.Reader) error,
 ) (index uint64, _ error) {
 	var header partitionHeader
 	req := streamRequest{Partition: partitionRequest{First: row.Range.First, Exact: true}}
@@ -148,7 +148,7 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 	}
 
 	// After the read barrier, the replica has applied every write that was acknowledged before the backup began.
-	position := controller.BackupPartition{ID: r.ID(), Term: r.Raft().Term()}
+	position := table.BackupPartition{ID: r.ID(), Term: r.Raft().Term()}
 	barrier, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
 	if err := r.Queue().Read(barrier); err != nil {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -108,7 +108,7 @@ func (s *Service) due() bool {
 	}
 
 	url := s.conf.Schedule.To.URL()
-	last, ok := st.Backups().Last(func(b *controller.Backup) bool { return b.Destination == url })
+	last, ok := st.Backups().Last(func(b *table.Backup) bool { return b.Destination == url })
 	// A clock that was ahead leaves an entry in the future. Without the absolute value, no backup would be due
 	// until that time.
 	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.conf.Schedule.Every
@@ -138,7 +138,7 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 		return fmt.Errorf("read %s back: %w", name, err)
 	}
 	entry.Destination = schedule.To.URL()
-	if err := s.propose(ctx, &controller.RecordBackup{Backup: entry}); err != nil {
+	if err := s.propose(ctx, &table.RecordBackup{Backup: entry}); err != nil {
 		return err
 	}
 
@@ -152,7 +152,7 @@ func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id strin
 
 // verifyStored reads an archive back. It deletes a damaged one, which a restore would select and retention would
 // count. One that cannot be read is probably intact, and may be the only recent one, so it stays until the next.
-func (s *Service) verifyStored(ctx context.Context, to Destination, name string, written controller.Backup) error {
+func (s *Service) verifyStored(ctx context.Context, to Destination, name string, written table.Backup) error {
 	err := readBack(ctx, to, name, written)
 	obsolete := s.unread
 	switch {
@@ -181,7 +181,7 @@ var (
 
 // readBack checks that a destination returns the bytes that were written, which needs no private
 // key. It reads them once, at up to maxRate, and in constant memory.
-func readBack(ctx context.Context, from Destination, name string, written controller.Backup) error {
+func readBack(ctx context.Context, from Destination, name string, written table.Backup) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(destinationTimeout, func() { cancel(errors.New("the destination does not respond")) })
@@ -265,8 +265,8 @@ func List(ctx context.Context, d Destination) ([]Archive, error) {
 // prune deletes the cluster's oldest archives beyond Schedule.Keep. It deletes neither the one just
 // written, which a clock that was set back makes look old, nor the last one without lost files.
 // It lists the destination, because the catalog is bounded and a directory differs between nodes.
-func prune(ctx context.Context, schedule Schedule, cluster string, catalog controller.Backups, written string) error {
-	complete, _ := catalog.Last(func(b *controller.Backup) bool {
+func prune(ctx context.Context, schedule Schedule, cluster string, catalog table.Backups, written string) error {
+	complete, _ := catalog.Last(func(b *table.Backup) bool {
 		return b.Destination == schedule.To.URL() && b.Lost == 0
 	})
 
@@ -298,8 +298,8 @@ func prune(ctx context.Context, schedule Schedule, cluster string, catalog contr
 
 // Stats describes the backups of the cluster, according to this node's copy of the catalog.
 type Stats struct {
-	Every    time.Duration     // of this node's schedule; zero without one
-	Last     controller.Backup // zero if there is none
+	Every    time.Duration // of this node's schedule; zero without one
+	Last     table.Backup  // zero if there is none
 	Failures uint64
 	Failing  bool // this node leads the controller, and its last scheduled backup failed
 }

@@ -14,7 +14,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 func names(t *testing.T, d Directory) (all []string) {
@@ -60,7 +60,7 @@ func TestPrune(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			catalog := controller.Backups{Entries: []controller.Backup{
+			catalog := table.Backups{Entries: []table.Backup{
 				{ID: id(tt.complete), Destination: d.URL(), Encrypted: tt.complete == '2'},
 				{ID: id('3'), Destination: d.URL(), Lost: 1},
 				{ID: "downloaded"},
@@ -84,7 +84,7 @@ func (unreadableDirectory) Open(context.Context, string) (io.ReadSeekCloser, err
 
 func TestNewestUnreadableArchiveIsKept(t *testing.T) {
 	d := Directory(t.TempDir())
-	written := controller.Backup{Size: 4, Hash: sha256.Sum256([]byte("good"))}
+	written := table.Backup{Size: 4, Hash: sha256.Sum256([]byte("good"))}
 	var s Service
 	for _, step := range []struct {
 		name, content string

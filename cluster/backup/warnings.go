@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/internal/heartbeat"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -49,7 +49,7 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	schedule := s.conf.Schedule
 	st := s.conf.Meta.State()
 	scheduled := schedule.To != nil
-	last, found := st.Backups().Last(func(b *controller.Backup) bool { return (b.Destination != "") == scheduled })
+	last, found := st.Backups().Last(func(b *table.Backup) bool { return (b.Destination != "") == scheduled })
 	age := s.conf.Clock.Now().Sub(last.Finished.Std())
 
 	switch {

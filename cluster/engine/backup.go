@@ -8,12 +8,13 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 )
 
 // HuntBackup is one hunt of a verified backup.
 type HuntBackup struct {
-	Entry      controller.Hunt // with the backup's id in Backup
+	Entry      catalog.Hunt // with the backup's id in Backup
 	Controller *controller.State
 	Cipher     *atrest.Cipher   // of the cluster that took the backup
 	States     []partition.Hunt // of the partitions that have installed it

@@ -50,7 +50,7 @@ type Upload struct {
 	Type  string              // stored with the reference
 	Quota partition.BlobUsage // of the owner
 	Write func(io.Writer) error
-	// Payer is the controller.Owner whose quota limits the recent uploads on each node, or empty.
+	// Payer is the catalog.Owner whose quota limits the recent uploads on each node, or empty.
 	Payer string
 	// Expires returns that field of the reference, once Write has returned. It may be nil.
 	Expires func() fsm.Time

@@ -13,7 +13,7 @@
 //     archive, so nothing remains of a hunt that was deleted during the backup.
 //  4. No reference names an object of the old cluster. Files are restored to the node's disk.
 //  5. Hunt incarnations and versions skip what the old cluster can have assigned after the backup.
-//     The application does the same for its own numbers, based on controller.Origin.
+//     The application does the same for its own numbers, based on table.Origin.
 //  6. The partitions are those of the snapshots, numbered from 0 in their old order. A split that
 //     followed a snapshot is undone, and none is in progress.
 package restore
@@ -35,6 +35,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/store"
 	"cairn/store/backup"
@@ -116,14 +117,14 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 		Skip:         admin.SkipAt(t.Now),
 		KeepWebhooks: t.KeepWebhooks,
 		Ranges:       ranges,
-		Member: controller.Member{
+		Member: table.Member{
 			ID:        id.Node,
 			Name:      placeholder,
 			Address:   placeholder,
 			Level:     feature.Latest,
 			PublicKey: id.PublicKey(),
 		},
-		Origin: controller.Origin{
+		Origin: table.Origin{
 			Cluster:  c.manifest.Cluster,
 			Backup:   c.manifest.ID,
 			Started:  fsm.TimeOf(c.manifest.Started),

@@ -26,6 +26,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -72,16 +74,16 @@ func sampleController(t testing.TB) *controller.State {
 	m, doc := controller.New(), []byte("opaque")
 	for _, c := range []controller.Command{
 		&controller.Bootstrap{
-			Cluster: "old", Now: 1, Partitions: 2, Member: controller.Member{ID: "n1", Name: "n1", Address: "old:7400"},
-			Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-			Tokens: []controller.Token{
+			Cluster: "old", Now: 1, Partitions: 2, Member: table.Member{ID: "n1", Name: "n1", Address: "old:7400"},
+			Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+			Tokens: []catalog.Token{
 				{ID: "admin", Role: "admin", Hash: [32]byte{1}}, {ID: "join", Role: "join", Hash: [32]byte{2}},
 			},
 		},
-		&controller.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
-		&controller.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc},
-		&controller.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"},
-		&controller.AddWebhook{Webhook: controller.Webhook{ID: "w", Hunt: 1}},
+		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
+		&catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc},
+		&catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"},
+		&catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w", Hunt: 1}},
 	} {
 		if res, err := m.Apply(controller.Encode(c)); err != nil || res.Err != nil {
 			t.Fatal(c, err, res.Err)

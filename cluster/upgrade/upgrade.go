@@ -1,5 +1,5 @@
 // Package upgrade finalizes an upgrade: it raises the cluster's feature level, after which no node can
-// be rolled back. An operator does that, or the controller's leader after controller.FinalizeAfter, or a
+// be rolled back. An operator does that, or the controller's leader after table.FinalizeAfter, or a
 // single node as soon as it has saved a backup.
 //
 // Invariants:
@@ -27,6 +27,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/store"
 )
@@ -131,7 +132,7 @@ func (s *Service) finalize(ctx context.Context, st *controller.State, act audit.
 
 	_, err := s.conf.Controller.Propose(ctx, &controller.Audited{
 		Act:     act.Describe("upgrade.finalize", "cluster", fmt.Sprintf("feature level %d, %s", level, reason)),
-		Command: &controller.SetFeatureLevel{Level: level},
+		Command: &table.SetFeatureLevel{Level: level},
 	})
 	if err != nil {
 		return err
@@ -155,9 +156,9 @@ func (s *Service) callMembers(ctx context.Context, st *controller.State, req lev
 	return errors.Join(errs...)
 }
 
-func currentMembers(st *controller.State) (members []controller.Member) {
+func currentMembers(st *controller.State) (members []table.Member) {
 	for _, m := range st.Members() {
-		if m.State != controller.Left {
+		if m.State != table.Left {
 			members = append(members, m)
 		}
 	}
@@ -216,13 +217,13 @@ func (s *Service) advance(ctx context.Context, st *controller.State) error {
 	switch {
 	case s.conf.Dir.Stamp().Level >= uint32(u.Level):
 		return s.finalize(ctx, st, s.ownAct(), "completing an earlier attempt")
-	case u.Waited >= controller.FinalizeAfter:
+	case u.Waited >= table.FinalizeAfter:
 		return s.finalize(ctx, st, s.ownAct(), "a day after the upgrade")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	_, err := s.conf.Controller.Propose(ctx, &controller.RecordUpgradeWait{
+	_, err := s.conf.Controller.Propose(ctx, &table.RecordUpgradeWait{
 		From: u.Waited, To: u.Waited + recordInterval,
 	})
 	return err

@@ -13,6 +13,8 @@ import (
 	"cairn/cluster/internal/clock"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/store"
 )
@@ -41,8 +43,8 @@ func (r *rig) Propose(_ context.Context, cmd controller.Command) (controller.Res
 	return res, nil
 }
 
-func member(id fsm.NodeID, level feature.Level) controller.Member {
-	return controller.Member{ID: id, Name: string(id), Address: "host:1", Level: level}
+func member(id fsm.NodeID, level feature.Level) table.Member {
+	return table.Member{ID: id, Name: string(id), Address: "host:1", Level: level}
 }
 
 func (r *rig) announce(id fsm.NodeID, level feature.Level) {
@@ -86,8 +88,8 @@ func run(t *testing.T, test func(*rig)) {
 		}
 		r.Propose(t.Context(), &controller.Bootstrap{
 			Cluster: "c", Now: 1, Member: member("a", 1), Partitions: 1,
-			Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-			Tokens:   []controller.Token{{ID: "join", Role: "join", Hash: [32]byte{1}}},
+			Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+			Tokens:   []catalog.Token{{ID: "join", Role: "join", Hash: [32]byte{1}}},
 		})
 		r.announce("a", 2)
 		test(r)
@@ -118,7 +120,7 @@ func TestStoppedMember(t *testing.T) {
 		if fsm.KindOf(err) != fsm.Conflict || r.stamped.Load() != 0 {
 			r.t.Fatalf("stamped %d directories: %v", r.stamped.Load(), err)
 		}
-		r.Propose(r.t.Context(), &controller.RemoveMember{Now: 1, Node: "b"})
+		r.Propose(r.t.Context(), &table.RemoveMember{Now: 1, Node: "b"})
 		r.lead(2*time.Minute, 2, "after its removal")
 	})
 }

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
 )
 
-func signInAs(account, role, session string) *SignIn {
+func signInAs(account, role, session string) *catalog.SignIn {
 	hash := sha256.Sum256([]byte(session))
-	return &SignIn{Account: account, Name: session, Role: role, Hash: hash, Session: Session{
+	return &catalog.SignIn{Account: account, Name: session, Role: role, Hash: hash, Session: catalog.Session{
 		Hash: hash, Renewed: 1, Expires: 9,
 	}}
 }
@@ -20,7 +21,7 @@ func TestSignIn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id := AccountToken("ada")
+	id := catalog.AccountToken("ada")
 	for _, step := range []struct {
 		role, session string
 		changed       bool
@@ -41,11 +42,11 @@ func TestSignIn(t *testing.T) {
 	wantKind(t, apply(t, m, signInAs("ada", "join", "node")), fsm.Invalid)
 
 	// The provider may fail, so an account does not count as the last admin token.
-	createToken(t, m, Token{ID: "last", Role: "admin"})
+	createToken(t, m, catalog.Token{ID: "last", Role: "admin"})
 	for _, k := range m.State().Tokens() {
 		if k.ID != id && k.ID != "last" {
-			apply(t, m, &RevokeToken{ID: k.ID})
+			apply(t, m, &catalog.RevokeToken{ID: k.ID})
 		}
 	}
-	wantKind(t, apply(t, m, &RevokeToken{ID: "last"}), fsm.Conflict)
+	wantKind(t, apply(t, m, &catalog.RevokeToken{ID: "last"}), fsm.Conflict)
 }

@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/table"
 )
 
 func TestBackupCatalog(t *testing.T) {
 	m := bootstrapped(t)
 	record := func(id, destination string, lost int) Result {
-		return apply(t, m, &RecordBackup{
-			Backup{ID: id, Started: 1, Node: "n0", Size: 1, Destination: destination, Lost: lost},
+		return apply(t, m, &table.RecordBackup{
+			Backup: table.Backup{ID: id, Started: 1, Node: "n0", Size: 1, Destination: destination, Lost: lost},
 		})
 	}
 	record("older", "/backups", 0)
@@ -23,12 +24,12 @@ func TestBackupCatalog(t *testing.T) {
 	if res := record("complete", "/elsewhere", 0); res.Changed || res.Err != nil {
 		t.Errorf("a repeated id: %s", describe(res))
 	}
-	for i := range MaxBackups {
+	for i := range table.MaxBackups {
 		record(fmt.Sprint("incomplete", i), "/backups", 1)
 		record(fmt.Sprint("download", i), "", 0)
 	}
 	entries := m.State().Backups().Entries
-	if len(entries) != MaxBackups || entries[0].ID != "complete" || entries[1].ID != "download50" {
+	if len(entries) != table.MaxBackups || entries[0].ID != "complete" || entries[1].ID != "download50" {
 		t.Errorf("%d entries, starting with %s and %s", len(entries), entries[0].ID, entries[1].ID)
 	}
 	record("repaired", "/backups", 0)
@@ -40,7 +41,9 @@ func TestBackupCatalog(t *testing.T) {
 	}
 
 	for _, at := range []fsm.Time{1, 2, 2} {
-		apply(t, m, &RecordBackupFailure{BackupFailure{"b2", at, "n0", "disk full"}})
+		apply(t, m, &table.RecordBackupFailure{
+			Failure: table.BackupFailure{ID: "b2", At: at, Node: "n0", Cause: "disk full"},
+		})
 	}
 	history := m.State().Backups()
 	if history.Failures != 2 || history.LastFailure.At != 2 {
@@ -64,16 +67,21 @@ func TestForBackup(t *testing.T) {
 func TestBackupCatalogRejects(t *testing.T) {
 	m := bootstrapped(t)
 	for _, c := range []Command{
-		&RecordBackup{Backup{ID: "../b", Started: 1, Node: "n0", Size: 1}},
-		&RecordBackup{Backup{ID: "b", Node: "n0", Size: 1}},
-		&RecordBackup{
-			Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", MaxBackupText+1)},
+		&table.RecordBackup{Backup: table.Backup{ID: "../b", Started: 1, Node: "n0", Size: 1}},
+		&table.RecordBackup{Backup: table.Backup{ID: "b", Node: "n0", Size: 1}},
+		&table.RecordBackup{
+			Backup: table.Backup{
+				ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", table.MaxBackupText+1),
+			},
 		},
-		&RecordBackup{
-			Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Partitions: make([]BackupPartition, MaxPartitions+1)},
+		&table.RecordBackup{
+			Backup: table.Backup{
+				ID: "b", Started: 1, Node: "n0", Size: 1,
+				Partitions: make([]table.BackupPartition, table.MaxPartitions+1),
+			},
 		},
-		&RecordBackupFailure{BackupFailure{"b2", 1, "n0", "two\nlines"}},
-		&RecordBackupFailure{BackupFailure{"b2", 0, "n0", "no time"}},
+		&table.RecordBackupFailure{Failure: table.BackupFailure{ID: "b2", At: 1, Node: "n0", Cause: "two\nlines"}},
+		&table.RecordBackupFailure{Failure: table.BackupFailure{ID: "b2", Node: "n0", Cause: "no time"}},
 	} {
 		if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Invalid {
 			t.Errorf("%.80v: %s", c, describe(res))

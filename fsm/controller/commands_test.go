@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -37,19 +39,19 @@ func randomDocument(i int) []byte { return fmt.Appendf(nil, "document %02d", i) 
 // randomDocuments has each of them under its hash.
 var randomDocuments = func() map[[32]byte]string {
 	all := map[[32]byte]string{}
-	for i := range MaxUploads + 6 {
+	for i := range catalog.MaxUploads + 6 {
 		all[sha256.Sum256(randomDocument(i))] = string(randomDocument(i))
 	}
 	return all
 }()
 
-func (r *random) document() []byte { return randomDocument(r.n(MaxUploads + 6)) }
+func (r *random) document() []byte { return randomDocument(r.n(catalog.MaxUploads + 6)) }
 
 func (r *random) hash() [32]byte { return sha256.Sum256(r.document()) }
 
-func (r *random) member() Member {
+func (r *random) member() table.Member {
 	id := r.node()
-	m := Member{
+	m := table.Member{
 		ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)],
 		Level: feature.Level(r.n(3)),
 	}
@@ -62,9 +64,9 @@ func (r *random) member() Member {
 	return m
 }
 
-func (r *random) token() Token {
+func (r *random) token() catalog.Token {
 	id := fmt.Sprint("t", r.n(8))
-	k := Token{
+	k := catalog.Token{
 		ID: id, Role: []string{"admin", "organizer", "join", "join", "king"}[r.n(5)],
 		Hash: sha256.Sum256([]byte{byte(r.n(10))}), Expires: []fsm.Time{0, 0, r.now + 1, r.now + 50}[r.n(4)],
 	}
@@ -77,13 +79,13 @@ func (r *random) token() Token {
 	return k
 }
 
-func (r *random) change(s *State) TargetChange {
-	c := TargetChange{Partition: r.partition(), Epoch: 1}
+func (r *random) change(s *State) table.TargetChange {
+	c := table.TargetChange{Partition: r.partition(), Epoch: 1}
 	if p, ok := s.Partition(c.Partition); ok && r.often(5) {
 		c.Epoch = p.Epoch
 	}
 	for range r.n(4) {
-		c.Target = append(c.Target, DesiredReplica{r.node(), r.often(3)})
+		c.Target = append(c.Target, table.DesiredReplica{Node: r.node(), Voter: r.often(3)})
 	}
 	if len(c.Target) > 0 {
 		c.Preferred = c.Target[r.n(len(c.Target))].Node
@@ -95,10 +97,10 @@ func (r *random) change(s *State) TargetChange {
 }
 
 // recovery usually picks survivors from the current targets.
-func (r *random) recovery(s *State) *Recover {
-	c := &Recover{}
+func (r *random) recovery(s *State) *table.Recover {
+	c := &table.Recover{}
 	for range r.n(3) {
-		v := Recovery{
+		v := table.Recovery{
 			Partition: r.partition(), Epoch: 1, Survivor: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))},
 		}
 		if p, ok := s.Partition(v.Partition); ok && r.often(5) {
@@ -114,14 +116,14 @@ func (r *random) recovery(s *State) *Recover {
 
 // recreation usually marks the nodes of a target as down first, so that Recreate can succeed.
 func (r *random) recreation(s *State) Command {
-	c := &Recreate{}
+	c := &table.Recreate{}
 	for range r.n(3) {
-		v := Recreation{Partition: r.partition(), Epoch: 1, Node: r.node()}
+		v := table.Recreation{Partition: r.partition(), Epoch: 1, Node: r.node()}
 		if p, ok := s.Partition(v.Partition); ok && r.often(5) {
 			v.Epoch = p.Epoch
 			down := p.Target[0].Replica.Node
 			if r.n(2) == 0 {
-				return &NodeDown{Now: r.now, Nodes: []fsm.NodeID{down}}
+				return &table.NodeDown{Now: r.now, Nodes: []fsm.NodeID{down}}
 			}
 		}
 		c.Partitions = append(c.Partitions, v)
@@ -129,8 +131,10 @@ func (r *random) recreation(s *State) Command {
 	return c
 }
 
-func (r *random) markRecreated(s *State) *MarkRecreated {
-	c := &MarkRecreated{Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
+func (r *random) markRecreated(s *State) *table.MarkRecreated {
+	c := &table.MarkRecreated{
+		Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))},
+	}
 	if p, ok := s.Partition(c.Partition); ok && r.often(4) {
 		c.Replica = p.Bootstrapper()
 	}
@@ -138,11 +142,13 @@ func (r *random) markRecreated(s *State) *MarkRecreated {
 }
 
 // reuseReplicas picks previously allocated incarnations.
-func (r *random) reuseReplicas(s *State) *ReuseReplicas {
-	c := &ReuseReplicas{Changes: []TargetChange{r.change(s)}}
+func (r *random) reuseReplicas(s *State) *table.ReuseReplicas {
+	c := &table.ReuseReplicas{Changes: []table.TargetChange{r.change(s)}}
 	for range r.n(3) {
 		ch := c.Changes[0]
-		k := ReusedReplica{ch.Partition, fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
+		k := table.ReusedReplica{
+			Partition: ch.Partition, Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))},
+		}
 		if len(ch.Target) > 0 && r.often(4) {
 			k.Replica.Node = ch.Target[r.n(len(ch.Target))].Node
 		}
@@ -151,16 +157,16 @@ func (r *random) reuseReplicas(s *State) *ReuseReplicas {
 	return c
 }
 
-func (r *random) snapshot() Snapshot {
-	return Snapshot{
+func (r *random) snapshot() table.Snapshot {
+	return table.Snapshot{
 		Partition: r.partition(), Replica: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(9) + 1)},
 		Index: uint64(r.n(100)), Term: 1, Size: int64(r.n(50)), Taken: r.now,
 	}
 }
 
-func (r *random) chunk() *PutChunk {
+func (r *random) chunk() *catalog.PutChunk {
 	doc := r.document()
-	c := &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc}
+	c := &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc}
 	switch r.n(8) {
 	case 0, 4:
 		c.Data = doc[:5]
@@ -184,11 +190,11 @@ func (r *random) memberCommand() Command {
 	}
 	switch r.n(3) {
 	case 0:
-		return &NodeDown{Now: r.now, Nodes: nodes}
+		return &table.NodeDown{Now: r.now, Nodes: nodes}
 	case 1:
-		return &NodeUp{Now: r.now, Nodes: nodes}
+		return &table.NodeUp{Now: r.now, Nodes: nodes}
 	default:
-		return &SetAdminState{Now: r.now, Node: r.node(), AdminState: AdminState(r.n(4))}
+		return &table.SetAdminState{Now: r.now, Node: r.node(), AdminState: table.AdminState(r.n(4))}
 	}
 }
 
@@ -201,72 +207,77 @@ func (r *random) command(s *State) Command {
 	case 1:
 		return &AddMember{Now: r.now, Member: r.member(), Token: "join"}
 	case 2:
-		return &RemoveMember{Now: r.now, Node: r.node()}
+		return &table.RemoveMember{Now: r.now, Node: r.node()}
 	case 3:
-		return &RenewMember{Now: r.now, Node: r.node()}
+		return &table.RenewMember{Now: r.now, Node: r.node()}
 	case 4:
 		return r.memberCommand()
 	case 5, 6:
-		c := &SetTargets{Changes: []TargetChange{r.change(s)}}
+		c := &table.SetTargets{Changes: []table.TargetChange{r.change(s)}}
 		for range r.n(3) {
 			c.Changes = append(c.Changes, r.change(s))
 		}
 		return c
 	case 7:
-		return &MarkBootstrapped{Partitions: []fsm.PartitionID{r.partition(), r.partition()}}
+		return &table.MarkBootstrapped{Partitions: []fsm.PartitionID{r.partition(), r.partition()}}
 	case 8, 9:
 		return r.chunk()
 	case 10, 11:
-		return &CreateHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: r.state()}
+		return &catalog.CreateHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: r.state()}
 	case 12:
-		return &PutHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), IfVersion: uint64(r.n(5))}
+		return &catalog.PutHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), IfVersion: uint64(r.n(5))}
 	case 13:
 		h, _ := s.Hunt(r.hunt())
 		if r.n(3) == 0 {
 			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
 			if r.n(2) == 0 {
 				move := fsm.Move{From: h.Transitioned, To: h.Transitioned + 1 - fsm.Time(r.n(4))}
-				return &RewindHunt{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Moves: []fsm.Move{move}}
+				return &catalog.RewindHunt{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Moves: []fsm.Move{move}}
 			}
-			return &SetFreeze{
+			return &catalog.SetFreeze{
 				Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3),
-				Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))},
+				Freeze: catalog.Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))},
 			}
 		}
 		if r.n(4) == 0 {
 			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
 			from := r.now - fsm.Time(r.n(30))
 			pause := fsm.Pause{From: from, Until: from + fsm.Time(r.n(10))}
-			return &EditPauses{Now: r.now, Hunt: ref, Pause: pause, Remove: r.n(3) == 0}
+			return &catalog.EditPauses{Now: r.now, Hunt: ref, Pause: pause, Remove: r.n(3) == 0}
 		}
-		return &SetHuntState{
+		return &catalog.SetHuntState{
 			Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain", Opened: fsm.Time(r.n(8) / 7),
 		}
 	case 14:
-		return &DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}
+		return &catalog.DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}
 	case 15:
 		return r.rare(s)
 	case 17:
 		h, _ := s.Hunt(r.hunt())
 		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
-		return &AddNotice{
-			ref, Notice{At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))}},
+		return &catalog.AddNotice{
+			Hunt: ref,
+			Notice: catalog.Notice{
+				At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))},
+			},
 		}
 	case 18:
 		h, _ := s.Hunt(r.hunt())
 		id, data := fmt.Sprint("w", r.n(3)), []byte{byte(r.n(2))}
-		add := &AddWebhook{Webhook{id, h.Incarnation, data, data, ""}}
-		return []Command{add, add, &RemoveWebhook{id}, &SetWebhookProgress{id, data}}[r.n(4)]
+		add := &catalog.AddWebhook{Webhook: catalog.Webhook{ID: id, Hunt: h.Incarnation, Config: data, Progress: data}}
+		return []Command{
+			add, add, &catalog.RemoveWebhook{ID: id}, &catalog.SetWebhookProgress{ID: id, Progress: data},
+		}[r.n(4)]
 	case 16:
-		return &CreateToken{Now: r.now, Token: r.token()}
+		return &catalog.CreateToken{Now: r.now, Token: r.token()}
 	default:
-		return &RevokeToken{Now: r.now, ID: fmt.Sprint("t", r.n(8))}
+		return &catalog.RevokeToken{Now: r.now, ID: fmt.Sprint("t", r.n(8))}
 	}
 }
 
 func (r *random) rare(s *State) Command {
 	if !r.often(25) {
-		return &Resume{Now: r.now, Node: r.node(), Skip: uint64(r.n(3))}
+		return &table.Resume{Now: r.now, Node: r.node(), Skip: uint64(r.n(3))}
 	}
 	switch r.n(13) {
 	case 5, 6:
@@ -280,21 +291,22 @@ func (r *random) rare(s *State) Command {
 	case 0:
 		return randomBootstrap(r.now)
 	case 1:
-		return &SetFeatureLevel{Level: feature.Level(r.n(int(feature.Latest) + 1))}
+		return &table.SetFeatureLevel{Level: feature.Level(r.n(int(feature.Latest) + 1))}
 	case 2, 3:
-		return &ForgetDeleted{Incarnation: fsm.Incarnation(r.n(12))}
+		return &catalog.ForgetDeleted{Incarnation: fsm.Incarnation(r.n(12))}
 	default:
-		return &RegisterSnapshots{Snapshots: []Snapshot{r.snapshot(), r.snapshot()}}
+		return &table.RegisterSnapshots{Snapshots: []table.Snapshot{r.snapshot(), r.snapshot()}}
 	}
 }
 
 // randomBootstrap bootstraps a cluster with the names that command uses.
 func randomBootstrap(now fsm.Time) *Bootstrap {
 	return &Bootstrap{
-		Cluster: "c", Now: now, Partitions: randomPartitions, Settings: Settings{1, 1}, CA: []byte("ca"),
+		Cluster: "c", Now: now, Partitions: randomPartitions,
+		Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1}, CA: []byte("ca"),
 		Secrets: []byte("sealed"),
-		Member:  Member{ID: "n0", Name: "name-n0", Address: "a:1"},
-		Tokens: []Token{
+		Member:  table.Member{ID: "n0", Name: "name-n0", Address: "a:1"},
+		Tokens: []catalog.Token{
 			{ID: "join", Role: "join", Hash: [32]byte{1}}, {ID: "admin", Role: "admin", Hash: [32]byte{2}},
 		},
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cairn/fsm/controller/internal/record"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -48,7 +49,11 @@ func FuzzRestore(f *testing.F) {
 			t.Fatalf("one state has two snapshots:\n%x\n%x", b, again)
 		}
 		m.Apply(Encode(randomBootstrap(5)))
-		m.Apply(Encode(&SetTargets{[]TargetChange{{0, 1, []DesiredReplica{{"n0", true}}, "n0", nil}}}))
+		m.Apply(Encode(&table.SetTargets{
+			Changes: []table.TargetChange{
+				{Partition: 0, Epoch: 1, Target: []table.DesiredReplica{{Node: "n0", Voter: true}}, Preferred: "n0"},
+			},
+		}))
 		if err := m.State().check(); err != nil {
 			t.Fatal(err)
 		}

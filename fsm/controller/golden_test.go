@@ -14,6 +14,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -26,100 +28,176 @@ var goldenAct = audit.Act{
 func goldenCommands() []Command {
 	now := fsm.Time(1_770_000_000_000_000)
 	hash := [32]byte{0: 0xab, 31: 0xcd}
-	member := Member{
+	member := table.Member{
 		ID: "01NODE", Name: "north", Address: "10.0.0.1:7400", HTTP: "10.0.0.1:8080", Zone: "z", Version: "v1",
-		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1, PublicKey: hash,
+		Level: 1, State: table.Down, Since: now, AdminState: table.Draining, Incarnation: 300, Joined: now - 1,
+		PublicKey: hash,
 	}
-	generation := Generation{2, now, []byte("ca"), []byte("sealed"), true, []Envelope{{"01NODE", []byte("key")}}}
-	token := Token{
+	generation := table.Generation{
+		Number: 2, Created: now, CA: []byte("ca"), Secrets: []byte("sealed"), NewSigningKey: true,
+		Envelopes: []table.Envelope{{Node: "01NODE", Sealed: []byte("key")}},
+	}
+	token := catalog.Token{
 		ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true,
 		FromKey: true,
 	}
 	return []Command{
 		&Bootstrap{
 			"01CLUSTER", now, member, 16,
-			Settings{5_000_000, 30_000_000},
+			table.Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000},
 			[]byte("ca"), []byte("sealed"),
-			[]Token{token},
+			[]catalog.Token{token},
 		},
 		&AddMember{now, member, "k1"},
 		&AdmitMember{now, member, "k1", "02NODE"},
-		&RemoveMember{now, "01NODE"},
-		&RenewMember{now, "01NODE"},
-		&NodeDown{now, []fsm.NodeID{"01NODE", "02NODE"}},
-		&SetTargets{
-			[]TargetChange{
-				{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}},
+		&table.RemoveMember{Now: now, Node: "01NODE"},
+		&table.RenewMember{Now: now, Node: "01NODE"},
+		&table.NodeDown{Now: now, Nodes: []fsm.NodeID{"01NODE", "02NODE"}},
+		&table.SetTargets{
+			Changes: []table.TargetChange{
+				{
+					Partition: 7, Epoch: 3,
+					Target:    []table.DesiredReplica{{Node: "01NODE", Voter: true}, {Node: "02NODE"}},
+					Preferred: "01NODE", Renew: []fsm.NodeID{"02NODE"},
+				},
 			},
 		},
-		&MarkBootstrapped{[]fsm.PartitionID{0, 300}},
-		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part"), "", 0},
-		&PutChunk{hash, 4, 0, []byte("part"), "o1", 4000},
-		&CreateHunt{
+		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 300}},
+		&catalog.PutChunk{Hash: hash, Total: 1 << 20, Off: 200 << 10, Data: []byte("part")},
+		&catalog.PutChunk{Hash: hash, Total: 4, Data: []byte("part"), Owner: "o1", Inflated: 4000},
+		&catalog.CreateHunt{
 			Now: now, Hunt: "h", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a", Spread: true,
 			RunOf: 4, RunKey: "key", HasPrizes: true,
 		},
-		&SpreadHunt{1, fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9}},
-		&PutHunt{Now: now, Hunt: "h", IfVersion: 4, Hash: hash, HasPrizes: true},
-		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
-		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
-		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},
-		&AdvanceHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 2, true, true},
-		&RestoreHunt{Hunt{ID: "h", Version: 2, Document: 1, State: "open", Hash: hash, Backup: "b"}},
-		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}, 1},
-		&EditPauses{now, fsm.HuntRef{ID: "h", Incarnation: 1}, fsm.Pause{From: 1, Until: 2}, true},
-		&DeleteHunt{now, "h", 9, 0},
-		&DeleteHunt{now, "h", 9, now},
-		&ForgetDeleted{9},
-		&CreateToken{now, token, false},
-		&RevokeToken{now, "k1"},
-		&RegisterSnapshots{[]Snapshot{{3, fsm.Replica{Node: "01NODE", Incarnation: 5}, 1000, 2, 4096, now}}},
-		&SetFeatureLevel{1},
-		&NodeUp{now, []fsm.NodeID{"01NODE"}},
-		&SetAdminState{now, "01NODE", Leaving},
-		&Recover{[]Recovery{{7, 3, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
-		&Resume{now, "01NODE", 1 << 20},
-		&Recreate{[]Recreation{{7, 3, "01NODE"}}},
-		&MarkRecreated{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
-		&ReuseReplicas{
-			[]TargetChange{
-				{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}},
-			}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}},
+		&catalog.SpreadHunt{Hunt: 1, Layout: fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9}},
+		&catalog.PutHunt{Now: now, Hunt: "h", IfVersion: 4, Hash: hash, HasPrizes: true},
+		&catalog.SetFreeze{
+			Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, IfVersion: 3,
+			Freeze: catalog.Freeze{Set: true, At: now, Replaces: now - 1, Immediate: true},
 		},
-		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
-		&AddWebhook{Webhook{"w1", 9, []byte("config"), []byte("progress"), "t1"}},
-		&CreateSession{"t1", Session{hash, hash, now, 0}},
-		&RenewSession{now, "t1", hash},
-		&RevokeSession{"t1", hash},
-		&AcceptInvitation{now, hash, hash, "a1", "Ada"},
-		&SignIn{"a1", "Ada", "admin", hash, Session{hash, hash, now, now}, ""},
-		&SignIn{"a1", "Ada", RoleCreator, hash, Session{hash, hash, now, now}, "o1"},
-		&CreateToken{now, Token{ID: "c1", Role: RoleCreator, Owner: "o1"}, true},
-		&CreateHunt{Hunt: "h-x", Owner: "o1", RequestedID: "h"},
-		&UpdateOwner{now, "o1", "Ada", On, Quota{1, 2, 3, 4, On, Off, On, 0, 0}, true},
-		&SetDefaultQuota{Quota: Quota{Rate: 5, DocumentBytes: 6}},
-		&DeleteOwner{"o1"},
-		&TransferHunt{fsm.HuntRef{ID: "h", Incarnation: 9}, "o1"},
-		&SetDefaultQuota{Quota{Hunts: 5}, true},
-		&RecordStorage{[]HuntStorage{{9, Storage{128, 2, 3}}}},
-		&RecordUpgradeWait{1, 2},
-		&SetReplicas{5},
-		&SetSite{Site{"https://a.example", true}, Site{"https://b.example", true}},
-		&SetListings{[]HuntListing{{9, hash, Listing{Public: true, Title: []byte("title")}}}},
-		&TrashHunt{now, fsm.HuntRef{ID: "h", Incarnation: 9}, 3, true},
-		&RemoveWebhook{"w1"},
-		&BeginRotation{generation},
-		&SetKeys{Keys{Switching, generation, &Generation{Number: 1}}},
-		&PublishSplit{Seed{1, 99}, 40_000, []fsm.NodeID{"01NODE", "02NODE"}, "02NODE"},
-		&FinishSplit{2},
-		&RestorePartition{2, 40_000, []fsm.Replica{{Node: "01NODE", Incarnation: 9}}, "01NODE"},
-		&Audited{goldenAct, &RemoveWebhook{"w1"}},
+		&catalog.RewindHunt{
+			Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, IfVersion: 4, Moves: []fsm.Move{{From: now + 9, To: now}},
+		},
+		&catalog.SetBudget{Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Bytes: 1 << 30, AtLeast: true},
+		&catalog.AdvanceHunt{Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Past: 2, Suspend: true, Restored: true},
+		&catalog.RestoreHunt{
+			Hunt: catalog.Hunt{ID: "h", Version: 2, Document: 1, State: "open", Hash: hash, Backup: "b"},
+		},
+		&catalog.SetHuntState{
+			Now: now, Hunt: "h", State: "paused", Reason: "rain", Pauses: fsm.Pauses{{From: 1, Until: 2}}, Opened: 1,
+		},
+		&catalog.EditPauses{
+			Now: now, Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Pause: fsm.Pause{From: 1, Until: 2}, Remove: true,
+		},
+		&catalog.DeleteHunt{Now: now, Hunt: "h", Incarnation: 9},
+		&catalog.DeleteHunt{Now: now, Hunt: "h", Incarnation: 9, IfTrashed: now},
+		&catalog.ForgetDeleted{Incarnation: 9},
+		&catalog.CreateToken{Now: now, Token: token},
+		&catalog.RevokeToken{Now: now, ID: "k1"},
+		&table.RegisterSnapshots{
+			Snapshots: []table.Snapshot{
+				{
+					Partition: 3, Replica: fsm.Replica{Node: "01NODE", Incarnation: 5}, Index: 1000, Term: 2,
+					Size: 4096, Taken: now,
+				},
+			},
+		},
+		&table.SetFeatureLevel{Level: 1},
+		&table.NodeUp{Now: now, Nodes: []fsm.NodeID{"01NODE"}},
+		&table.SetAdminState{Now: now, Node: "01NODE", AdminState: table.Leaving},
+		&table.Recover{
+			Partitions: []table.Recovery{
+				{Partition: 7, Epoch: 3, Survivor: fsm.Replica{Node: "01NODE", Incarnation: 5}},
+			},
+		},
+		&table.Resume{Now: now, Node: "01NODE", Skip: 1 << 20},
+		&table.Recreate{Partitions: []table.Recreation{{Partition: 7, Epoch: 3, Node: "01NODE"}}},
+		&table.MarkRecreated{Partition: 7, Replica: fsm.Replica{Node: "01NODE", Incarnation: 5}},
+		&table.ReuseReplicas{
+			Changes: []table.TargetChange{
+				{
+					Partition: 7, Epoch: 3,
+					Target:    []table.DesiredReplica{{Node: "01NODE", Voter: true}, {Node: "02NODE"}},
+					Preferred: "01NODE", Renew: []fsm.NodeID{"02NODE"},
+				},
+			}, Keep: []table.ReusedReplica{{Partition: 7, Replica: fsm.Replica{Node: "01NODE", Incarnation: 5}}},
+		},
+		&catalog.AddNotice{
+			Hunt:   fsm.HuntRef{ID: "h", Incarnation: 9},
+			Notice: catalog.Notice{At: now, Key: "k1", Body: []byte("body")},
+		},
+		&catalog.AddWebhook{
+			Webhook: catalog.Webhook{
+				ID: "w1", Hunt: 9, Config: []byte("config"), Progress: []byte("progress"), Creator: "t1",
+			},
+		},
+		&catalog.CreateSession{Token: "t1", Session: catalog.Session{Hash: hash, KeyHash: hash, Renewed: now}},
+		&catalog.RenewSession{Now: now, Token: "t1", Hash: hash},
+		&catalog.RevokeSession{Token: "t1", Hash: hash},
+		&catalog.AcceptInvitation{Now: now, Invitation: hash, Hash: hash, Account: "a1", Name: "Ada"},
+		&catalog.SignIn{
+			Account: "a1", Name: "Ada", Role: "admin", Hash: hash,
+			Session: catalog.Session{Hash: hash, KeyHash: hash, Renewed: now, Expires: now},
+		},
+		&catalog.SignIn{
+			Account: "a1", Name: "Ada", Role: catalog.RoleCreator, Hash: hash,
+			Session: catalog.Session{Hash: hash, KeyHash: hash, Renewed: now, Expires: now}, NewOwner: "o1",
+		},
+		&catalog.CreateToken{
+			Now: now, Token: catalog.Token{ID: "c1", Role: catalog.RoleCreator, Owner: "o1"}, NewOwner: true,
+		},
+		&catalog.CreateHunt{Hunt: "h-x", Owner: "o1", RequestedID: "h"},
+		&catalog.UpdateOwner{
+			Now: now, ID: "o1", Name: "Ada", Suspended: catalog.On,
+			Quota: catalog.Quota{
+				Hunts: 1, Tokens: 2, StateBytes: 3, FileBytes: 4, Listed: catalog.On, Interactive: catalog.Off,
+				Webhooks: catalog.On,
+			},
+			ResetQuota: true,
+		},
+		&catalog.SetDefaultQuota{Quota: catalog.Quota{Rate: 5, DocumentBytes: 6}},
+		&catalog.DeleteOwner{ID: "o1"},
+		&catalog.TransferHunt{Hunt: fsm.HuntRef{ID: "h", Incarnation: 9}, Owner: "o1"},
+		&catalog.SetDefaultQuota{Quota: catalog.Quota{Hunts: 5}, Reset: true},
+		&catalog.RecordStorage{
+			Hunts: []catalog.HuntStorage{{Hunt: 9, Storage: catalog.Storage{StateKiB: 128, FileMiB: 2, PhotoMiB: 3}}},
+		},
+		&table.RecordUpgradeWait{From: 1, To: 2},
+		&table.SetReplicas{Replicas: 5},
+		&catalog.SetSite{
+			From: catalog.Site{PublicURL: "https://a.example", AddressSearch: true},
+			To:   catalog.Site{PublicURL: "https://b.example", AddressSearch: true},
+		},
+		&catalog.SetListings{
+			Hunts: []catalog.HuntListing{
+				{Hunt: 9, Hash: hash, Listing: catalog.Listing{Public: true, Title: []byte("title")}},
+			},
+		},
+		&catalog.TrashHunt{Now: now, Hunt: fsm.HuntRef{ID: "h", Incarnation: 9}, IfVersion: 3, Undo: true},
+		&catalog.RemoveWebhook{ID: "w1"},
+		&table.BeginRotation{Next: generation},
+		&table.SetKeys{
+			Keys: table.Keys{Phase: table.Switching, Latest: generation, Previous: &table.Generation{Number: 1}},
+		},
+		&table.PublishSplit{
+			Seed: table.Seed{Parent: 1, Split: 99}, At: 40_000, Voters: []fsm.NodeID{"01NODE", "02NODE"},
+			Leader: "02NODE",
+		},
+		&table.FinishSplit{Partition: 2},
+		&table.RestorePartition{
+			Partition: 2, First: 40_000, Voters: []fsm.Replica{{Node: "01NODE", Incarnation: 9}}, Leader: "01NODE",
+		},
+		&Audited{goldenAct, &catalog.RemoveWebhook{ID: "w1"}},
 		&Audited{goldenAct, nil},
-		&RecordBackup{
-			Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}},
+		&table.RecordBackup{
+			Backup: table.Backup{
+				ID: "b1", Started: now, Finished: now + 1, Node: "01NODE", Destination: "s3://b/p", Size: 4096,
+				Hash: hash, Encrypted: true, Files: 3, Lost: 1,
+				Partitions: []table.BackupPartition{{ID: 7, Index: 1000, Term: 2}},
+			},
 		},
-		&RecordBackupFailure{BackupFailure{"b2", now, "01NODE", "disk full"}},
-		&SetWebhookProgress{"w1", []byte("progress")},
+		&table.RecordBackupFailure{Failure: table.BackupFailure{ID: "b2", At: now, Node: "01NODE", Cause: "disk full"}},
+		&catalog.SetWebhookProgress{ID: "w1", Progress: []byte("progress")},
 	}
 }
 
@@ -188,23 +266,21 @@ func goldenResults() []Result {
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
 		{
-			Hunt: &Hunt{
-				"h", 2, 3, 1, "open", "rain",
-				[32]byte{1},
-				[32]byte{7},
-				4, 5,
-				fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}},
-				Freeze{true, 6, 7, true},
-				rewind,
-				"token/a", DefaultBudget, true,
-				fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
-				3,
-				Listing{},
-				Run{"first", 2, "key", [32]byte{1}},
-				true, 2, "b", true,
-				0, 0, "", "",
-				Storage{},
-				0, false,
+			Hunt: &catalog.Hunt{
+				ID: "h", Incarnation: 2, Version: 3, Document: 1, State: "open", Reason: "rain",
+				Hash:    [32]byte{1},
+				Salt:    [32]byte{7},
+				Created: 4, Transitioned: 5,
+				Pauses:  fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}},
+				Freeze:  catalog.Freeze{Set: true, At: 6, Replaces: 7, Immediate: true},
+				Rewind:  rewind,
+				Creator: "token/a", Budget: catalog.DefaultBudget, BudgetSet: true,
+				Layout:    fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
+				Opened:    3,
+				Listing:   catalog.Listing{},
+				Run:       catalog.Run{Series: "first", Number: 2, Key: "key", SeriesSalt: [32]byte{1}},
+				HasPrizes: true, Recovered: 2, Backup: "b", Restoring: true,
+				Storage: catalog.Storage{},
 			}, Created: true, Changed: true,
 		},
 	}
@@ -238,21 +314,49 @@ func goldenState(t testing.TB) *State {
 	doc := []byte("document")
 	hash := sha256.Sum256(doc)
 	for _, c := range []Command{
-		&AddMember{2, Member{ID: "n1", Name: "one", Address: "b:1"}, "join"},
-		&SetTargets{[]TargetChange{{0, 1, []DesiredReplica{{"n1", true}, {"n0", false}}, "n1", nil}}},
-		&MarkBootstrapped{[]fsm.PartitionID{0}},
-		&PutChunk{hash, len(doc), 0, doc, "", 0},
-		&PutChunk{[32]byte{1}, 100, 0, []byte("a part"), "", 0},
-		&CreateHunt{Now: 3, Hunt: "gone", Hash: hash, Salt: [32]byte{7}, State: "draft"},
-		&CreateHunt{Now: 3, Hunt: "here", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a"},
-		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
-		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress"), "admin"}},
-		&CreateSession{"admin", Session{hash, hash, 4, 0}},
-		&Audited{goldenAct, &DeleteHunt{4, "gone", 0, 0}},
-		&RecordBackup{Backup{"b1", 4, 5, "n0", "/backups", 4096, hash, true, 3, 1, []BackupPartition{{0, 10, 1}}}},
-		&RecordBackupFailure{BackupFailure{"b2", 6, "n0", "disk full"}},
-		&Recover{[]Recovery{{0, 3, fsm.Replica{Node: "n1", Incarnation: 7}}}},
-		&RegisterSnapshots{[]Snapshot{{0, fsm.Replica{Node: "n1", Incarnation: 8}, 10, 1, 11, 5}}},
+		&AddMember{2, table.Member{ID: "n1", Name: "one", Address: "b:1"}, "join"},
+		&table.SetTargets{
+			Changes: []table.TargetChange{
+				{
+					Partition: 0, Epoch: 1, Target: []table.DesiredReplica{{Node: "n1", Voter: true}, {Node: "n0"}},
+					Preferred: "n1",
+				},
+			},
+		},
+		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0}},
+		&catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc},
+		&catalog.PutChunk{Hash: [32]byte{1}, Total: 100, Data: []byte("a part")},
+		&catalog.CreateHunt{Now: 3, Hunt: "gone", Hash: hash, Salt: [32]byte{7}, State: "draft"},
+		&catalog.CreateHunt{Now: 3, Hunt: "here", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a"},
+		&catalog.AddNotice{
+			Hunt:   fsm.HuntRef{ID: "here", Incarnation: 2},
+			Notice: catalog.Notice{At: 4, Key: "k1", Body: []byte("body")},
+		},
+		&catalog.AddWebhook{
+			Webhook: catalog.Webhook{
+				ID: "w1", Hunt: 2, Config: []byte("config"), Progress: []byte("progress"), Creator: "admin",
+			},
+		},
+		&catalog.CreateSession{Token: "admin", Session: catalog.Session{Hash: hash, KeyHash: hash, Renewed: 4}},
+		&Audited{goldenAct, &catalog.DeleteHunt{Now: 4, Hunt: "gone"}},
+		&table.RecordBackup{
+			Backup: table.Backup{
+				ID: "b1", Started: 4, Finished: 5, Node: "n0", Destination: "/backups", Size: 4096, Hash: hash,
+				Encrypted: true, Files: 3, Lost: 1, Partitions: []table.BackupPartition{{ID: 0, Index: 10, Term: 1}},
+			},
+		},
+		&table.RecordBackupFailure{Failure: table.BackupFailure{ID: "b2", At: 6, Node: "n0", Cause: "disk full"}},
+		&table.Recover{
+			Partitions: []table.Recovery{{Partition: 0, Epoch: 3, Survivor: fsm.Replica{Node: "n1", Incarnation: 7}}},
+		},
+		&table.RegisterSnapshots{
+			Snapshots: []table.Snapshot{
+				{
+					Partition: 0, Replica: fsm.Replica{Node: "n1", Incarnation: 8}, Index: 10, Term: 1, Size: 11,
+					Taken: 5,
+				},
+			},
+		},
 	} {
 		if res := apply(t, m, c); !res.Changed {
 			t.Fatalf("%T: %s", c, describe(res))
@@ -276,8 +380,8 @@ func TestSnapshotGolden(t *testing.T) {
 
 // TestDecodeIsStrict checks that a replica stops at whatever only a later release can apply.
 func TestDecodeIsStrict(t *testing.T) {
-	number := numberOf(&ForgetDeleted{})
-	fields := wire.Marshal(&ForgetDeleted{9})
+	number := numberOf(&catalog.ForgetDeleted{})
+	fields := wire.Marshal(&catalog.ForgetDeleted{Incarnation: 9})
 	for name, entry := range map[string]any{
 		"no command":         logEntry{},
 		"an unknown command": logEntry{Command: 255, Fields: fields},

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
 )
 
 func TestInvitationsAreBoundedAndExpire(t *testing.T) {
@@ -14,9 +15,11 @@ func TestInvitationsAreBoundedAndExpire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range MaxInvitedOrganizers + 1 {
-		res := createToken(t, m, Token{ID: fmt.Sprint("i", i), Role: "organizer", Hunt: "here", Name: "A", AcceptBy: 9})
-		if tooMany := res.Err != nil && res.Err.Kind == fsm.TooLarge; tooMany != (i == MaxInvitedOrganizers) {
+	for i := range catalog.MaxInvitedOrganizers + 1 {
+		res := createToken(t, m, catalog.Token{
+			ID: fmt.Sprint("i", i), Role: "organizer", Hunt: "here", Name: "A", AcceptBy: 9,
+		})
+		if tooMany := res.Err != nil && res.Err.Kind == fsm.TooLarge; tooMany != (i == catalog.MaxInvitedOrganizers) {
 			t.Fatalf("invitation %d: %s", i, describe(res))
 		}
 	}
@@ -35,7 +38,7 @@ func TestInvitationsAreBoundedAndExpire(t *testing.T) {
 	} {
 		invitation := sha256.Sum256([]byte(tt.invitation))
 		hash := sha256.Sum256([]byte(tt.token))
-		res := apply(t, m, &AcceptInvitation{Now: tt.now, Invitation: invitation, Hash: hash})
+		res := apply(t, m, &catalog.AcceptInvitation{Now: tt.now, Invitation: invitation, Hash: hash})
 		if (res.Err == nil) != tt.ok || res.Changed != tt.changed {
 			t.Errorf("%s: %s", tt.name, describe(res))
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // homes creates hunts in a cluster with a number of partitions.
@@ -20,8 +22,8 @@ type homes struct {
 func newHomes(t *testing.T, partitions int) *homes {
 	h := &homes{t: t, m: New()}
 	h.must(&Bootstrap{
-		Cluster: "c", Now: 1, Member: Member{ID: "n1", Name: "n1", Address: "n1:7400"}, Partitions: partitions,
-		Settings: Settings{NodeTimeout: 1, ReassignAfter: 1},
+		Cluster: "c", Now: 1, Member: table.Member{ID: "n1", Name: "n1", Address: "n1:7400"}, Partitions: partitions,
+		Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
 	})
 	return h
 }
@@ -34,16 +36,16 @@ func (h *homes) must(c Command) Result {
 	return res
 }
 
-func (h *homes) create(creator string) *Hunt {
-	return h.createWith(CreateHunt{Now: 1, Creator: creator})
+func (h *homes) create(creator string) *catalog.Hunt {
+	return h.createWith(catalog.CreateHunt{Now: 1, Creator: creator})
 }
 
 // createWith adds an id and a document to the command, and applies it.
-func (h *homes) createWith(c CreateHunt) *Hunt {
+func (h *homes) createWith(c catalog.CreateHunt) *catalog.Hunt {
 	h.n++
 	doc := []byte("document")
 	hash := sha256.Sum256(doc)
-	h.must(&PutChunk{Hash: hash, Total: len(doc), Data: doc})
+	h.must(&catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc})
 	c.Hunt = fsm.HuntID(fmt.Sprint("h", h.n))
 	c.Hash = hash
 	c.State = "open"
@@ -51,8 +53,10 @@ func (h *homes) createWith(c CreateHunt) *Hunt {
 }
 
 // place creates a hunt with a choice that was made from the current state, and returns its partition.
-func (h *homes) place(creator string, now fsm.Time, choice ...fsm.PartitionID) (*Hunt, fsm.PartitionID) {
-	created := h.createWith(CreateHunt{Now: now, Creator: creator, Homes: choice, HomesAt: h.m.State().NextHunt()})
+func (h *homes) place(creator string, now fsm.Time, choice ...fsm.PartitionID) (*catalog.Hunt, fsm.PartitionID) {
+	created := h.createWith(catalog.CreateHunt{
+		Now: now, Creator: creator, Homes: choice, HomesAt: h.m.State().NextHunt(),
+	})
 	return created, h.m.State().PartitionOf(created.Layout.Home)
 }
 
@@ -71,7 +75,7 @@ func TestHomeIsTheProposersChoice(t *testing.T) {
 // TestBurstDoesNotHerd applies commands whose proposers have all seen the same state.
 func TestBurstDoesNotHerd(t *testing.T) {
 	h := newHomes(t, 6)
-	c := CreateHunt{Now: 1, Homes: []fsm.PartitionID{5, 1, 2, 3}, HomesAt: h.m.State().NextHunt()}
+	c := catalog.CreateHunt{Now: 1, Homes: []fsm.PartitionID{5, 1, 2, 3}, HomesAt: h.m.State().NextHunt()}
 	counts := make([]int, 6)
 	for i := range 28 {
 		c.Creator = fmt.Sprint("token/", i)
@@ -90,7 +94,7 @@ func TestOrganizerCannotPileUp(t *testing.T) {
 		if created, p := h.place("token/a", 1, 0, 1, 2, 3, 4); p == 0 {
 			hits++
 		} else {
-			h.must(&DeleteHunt{Now: 1, Hunt: created.ID})
+			h.must(&catalog.DeleteHunt{Now: 1, Hunt: created.ID})
 		}
 	}
 	if hits != 1 {
@@ -104,7 +108,7 @@ func TestUpcoming(t *testing.T) {
 	h := newHomes(t, 4)
 	h.place("", now-day-1, 0) // still open, but old
 	closed, _ := h.place("", now, 1)
-	h.must(&SetHuntState{Now: now, Hunt: closed.ID, State: "closed"})
+	h.must(&catalog.SetHuntState{Now: now, Hunt: closed.ID, State: "closed"})
 	for range 3 {
 		h.place("token/a", now, 2)
 		h.place("", now-day, 3)
@@ -112,8 +116,8 @@ func TestUpcoming(t *testing.T) {
 
 	// Of these, which were all created long ago, only the second starts soon.
 	for _, starts := range []fsm.Time{now - 2*day, now + day, now + day + 1} {
-		listing := Listing{Title: []byte("t"), Starts: starts}
-		h.createWith(CreateHunt{Now: 1, Homes: []fsm.PartitionID{1}, Listing: listing})
+		listing := catalog.Listing{Title: []byte("t"), Starts: starts}
+		h.createWith(catalog.CreateHunt{Now: 1, Homes: []fsm.PartitionID{1}, Listing: listing})
 	}
 
 	if got := h.m.State().Upcoming(now); !slices.Equal(got, []int{0, 1, 1, 3}) {
@@ -141,10 +145,10 @@ func TestHomesAreBalanced(t *testing.T) {
 func TestOrganizerCannotAim(t *testing.T) {
 	h := newHomes(t, 9)
 	var hits int
-	var misses []*Hunt
+	var misses []*catalog.Hunt
 	for range 200 {
-		if hits+len(misses) == MaxCreatedHunts {
-			h.must(&DeleteHunt{Now: 1, Hunt: misses[0].ID})
+		if hits+len(misses) == catalog.MaxCreatedHunts {
+			h.must(&catalog.DeleteHunt{Now: 1, Hunt: misses[0].ID})
 			misses = misses[1:]
 		}
 		if created := h.create("token/a"); h.m.State().PartitionOf(created.Layout.Home) == 0 {
@@ -164,15 +168,15 @@ func TestSpreadHunt(t *testing.T) {
 	ref := fsm.HuntRef{ID: small.ID, Incarnation: small.Incarnation}
 	layout := fsm.Layout{Home: small.Layout.Home}.Pin(fsm.SlotOf(ref.ID, "old"))
 	otherHome := fsm.Layout{Home: layout.Home + 1}
-	wantKind(t, apply(t, h.m, &SpreadHunt{Hunt: ref.Incarnation, Layout: otherHome}), fsm.Invalid)
-	h.must(&SpreadHunt{Hunt: ref.Incarnation, Layout: layout})
-	if h.must(&SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Pin(1)}).Changed {
+	wantKind(t, apply(t, h.m, &catalog.SpreadHunt{Hunt: ref.Incarnation, Layout: otherHome}), fsm.Invalid)
+	h.must(&catalog.SpreadHunt{Hunt: ref.Incarnation, Layout: layout})
+	if h.must(&catalog.SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Pin(1)}).Changed {
 		t.Error("a hunt has spread twice")
 	}
 	if spread, _ := h.m.State().Hunt(ref.ID); spread.Version != small.Version {
 		t.Errorf("the version has changed to %d", spread.Version)
 	}
-	h.must(&DeleteHunt{Now: 1, Hunt: ref.ID}) // its teams must still be found
+	h.must(&catalog.DeleteHunt{Now: 1, Hunt: ref.ID}) // its teams must still be found
 	st := h.m.State()
 	if st.SlotOf(ref, "old") != layout.Home || st.SlotOf(ref, "new") != fsm.SlotOf(ref.ID, "new") {
 		t.Errorf("layout: %+v", st.Layout(ref))

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -40,9 +42,9 @@ func wantKind(t testing.TB, res Result, kind fsm.Kind) {
 // TestLimitsNeverStop checks that commands beyond each limit are rejected without stopping the
 // machine. A decoding failure would permanently stop every replica at that entry.
 func TestLimitsNeverStop(t *testing.T) {
-	long := strings.Repeat("x", MaxSecret+1)
-	member := func(change func(*Member)) *AddMember {
-		c := &AddMember{Now: 2, Token: "join", Member: Member{ID: "n1", Name: "n1", Address: "a:1"}}
+	long := strings.Repeat("x", table.MaxSecret+1)
+	member := func(change func(*table.Member)) *AddMember {
+		c := &AddMember{Now: 2, Token: "join", Member: table.Member{ID: "n1", Name: "n1", Address: "a:1"}}
 		change(&c.Member)
 		return c
 	}
@@ -59,50 +61,54 @@ func TestLimitsNeverStop(t *testing.T) {
 	}{
 		"no partitions": {found(func(c *Bootstrap) { c.Partitions = 0 }), fsm.Invalid, true},
 		"too many partitions": {
-			found(func(c *Bootstrap) { c.Partitions = MaxPartitions + 1 }), fsm.Invalid, true,
+			found(func(c *Bootstrap) { c.Partitions = table.MaxPartitions + 1 }), fsm.Invalid, true,
 		},
 		"negative partitions": {found(func(c *Bootstrap) { c.Partitions = -1 }), fsm.Invalid, true},
 		"long secrets":        {found(func(c *Bootstrap) { c.Secrets = []byte(long) }), fsm.TooLarge, true},
 		"long CA":             {found(func(c *Bootstrap) { c.CA = []byte(long) }), fsm.TooLarge, true},
-		"no timeouts":         {found(func(c *Bootstrap) { c.Settings = Settings{} }), fsm.Invalid, true},
+		"no timeouts":         {found(func(c *Bootstrap) { c.Settings = table.Settings{} }), fsm.Invalid, true},
 		"no time":             {found(func(c *Bootstrap) { c.Now = 0 }), fsm.Invalid, true},
 		"no cluster id":       {found(func(c *Bootstrap) { c.Cluster = "" }), fsm.Invalid, true},
 		"a bad first token":   {found(func(c *Bootstrap) { c.Tokens[0].Role = "king" }), fsm.Invalid, true},
-		"long name":           {member(func(m *Member) { m.Name = long }), fsm.Invalid, false},
-		"long address":        {member(func(m *Member) { m.Address = long }), fsm.Invalid, false},
-		"long HTTP":           {member(func(m *Member) { m.HTTP = long }), fsm.Invalid, false},
-		"long zone":           {member(func(m *Member) { m.Zone = long }), fsm.Invalid, false},
-		"broken UTF-8":        {member(func(m *Member) { m.Version = "\xff" }), fsm.Invalid, false},
-		"long node id":        {member(func(m *Member) { m.ID = fsm.NodeID(long) }), fsm.Invalid, false},
-		"long hunt id":        {&DeleteHunt{Now: 2, Hunt: fsm.HuntID(long)}, fsm.NotFound, false},
+		"long name":           {member(func(m *table.Member) { m.Name = long }), fsm.Invalid, false},
+		"long address":        {member(func(m *table.Member) { m.Address = long }), fsm.Invalid, false},
+		"long HTTP":           {member(func(m *table.Member) { m.HTTP = long }), fsm.Invalid, false},
+		"long zone":           {member(func(m *table.Member) { m.Zone = long }), fsm.Invalid, false},
+		"broken UTF-8":        {member(func(m *table.Member) { m.Version = "\xff" }), fsm.Invalid, false},
+		"long node id":        {member(func(m *table.Member) { m.ID = fsm.NodeID(long) }), fsm.Invalid, false},
+		"long hunt id":        {&catalog.DeleteHunt{Now: 2, Hunt: fsm.HuntID(long)}, fsm.NotFound, false},
 		"long reason": {
-			&SetHuntState{Now: 2, Hunt: "h", State: "open", Reason: long}, fsm.Invalid, false,
+			&catalog.SetHuntState{Now: 2, Hunt: "h", State: "open", Reason: long}, fsm.Invalid, false,
 		},
 		"long chunk": {
-			&PutChunk{Total: MaxDocument, Data: make([]byte, MaxChunk+1)}, fsm.TooLarge, false,
+			&catalog.PutChunk{Total: catalog.MaxDocument, Data: make([]byte, catalog.MaxChunk+1)}, fsm.TooLarge, false,
 		},
-		"long document":           {&PutChunk{Total: MaxDocument + 1, Data: doc}, fsm.TooLarge, false},
-		"negative total":          {&PutChunk{Total: -1, Data: doc}, fsm.Invalid, false},
-		"negative offset":         {&PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
-		"overflowing offset":      {&PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
-		"huge entry":              {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false},
-		"admin state 200":         {&SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
-		"no node is down":         {&NodeDown{Now: 2}, fsm.Invalid, false},
-		"an unknown node is down": {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "unknown"}}, fsm.NotFound, false},
-		"no changes":              {&SetTargets{}, fsm.Invalid, false},
+		"long document":      {&catalog.PutChunk{Total: catalog.MaxDocument + 1, Data: doc}, fsm.TooLarge, false},
+		"negative total":     {&catalog.PutChunk{Total: -1, Data: doc}, fsm.Invalid, false},
+		"negative offset":    {&catalog.PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
+		"overflowing offset": {&catalog.PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
+		"huge entry": {
+			&catalog.PutChunk{Total: catalog.MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false,
+		},
+		"admin state 200":         {&table.SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
+		"no node is down":         {&table.NodeDown{Now: 2}, fsm.Invalid, false},
+		"an unknown node is down": {&table.NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "unknown"}}, fsm.NotFound, false},
+		"no changes":              {&table.SetTargets{}, fsm.Invalid, false},
 		"too many replicas": {
-			&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]DesiredReplica, MaxReplicas+1)}}},
+			&table.SetTargets{
+				Changes: []table.TargetChange{{Epoch: 1, Target: make([]table.DesiredReplica, table.MaxReplicas+1)}},
+			},
 			fsm.Invalid, false,
 		},
-		"nothing to recover":        {&Recover{}, fsm.Invalid, false},
-		"resume without a skip":     {&Resume{Now: 2, Node: "n0"}, fsm.Invalid, false},
-		"resume with a huge skip":   {&Resume{Now: 2, Node: "n0", Skip: MaxSkip + 1}, fsm.Invalid, false},
-		"resume on an unknown node": {&Resume{Now: 2, Node: "unknown", Skip: 1}, fsm.NotFound, false},
-		"resume at no time":         {&Resume{Node: "n0", Skip: 1}, fsm.Invalid, false},
+		"nothing to recover":        {&table.Recover{}, fsm.Invalid, false},
+		"resume without a skip":     {&table.Resume{Now: 2, Node: "n0"}, fsm.Invalid, false},
+		"resume with a huge skip":   {&table.Resume{Now: 2, Node: "n0", Skip: table.MaxSkip + 1}, fsm.Invalid, false},
+		"resume on an unknown node": {&table.Resume{Now: 2, Node: "unknown", Skip: 1}, fsm.NotFound, false},
+		"resume at no time":         {&table.Resume{Node: "n0", Skip: 1}, fsm.Invalid, false},
 		"recover 65535": {
-			&Recover{Partitions: []Recovery{{Partition: 65535, Epoch: 1}}}, fsm.NotFound, false,
+			&table.Recover{Partitions: []table.Recovery{{Partition: 65535, Epoch: 1}}}, fsm.NotFound, false,
 		},
-		"partition 65535": {&MarkBootstrapped{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
+		"partition 65535": {&table.MarkBootstrapped{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := New()
@@ -124,11 +130,13 @@ func TestRecreateLimits(t *testing.T) {
 		c    Command
 		kind fsm.Kind
 	}{
-		"nothing to recreate":      {&Recreate{}, fsm.Invalid},
-		"recreate partition 65535": {&Recreate{Partitions: []Recreation{{Partition: 65535, Epoch: 1}}}, fsm.NotFound},
-		"recreate 65535":           {&MarkRecreated{Partition: 65535}, fsm.NotFound},
-		"reuse nothing":            {&ReuseReplicas{}, fsm.Invalid},
-		"reuse 65535":              {&ReuseReplicas{Keep: []ReusedReplica{{Partition: 65535}}}, fsm.NotFound},
+		"nothing to recreate": {&table.Recreate{}, fsm.Invalid},
+		"recreate partition 65535": {
+			&table.Recreate{Partitions: []table.Recreation{{Partition: 65535, Epoch: 1}}}, fsm.NotFound,
+		},
+		"recreate 65535": {&table.MarkRecreated{Partition: 65535}, fsm.NotFound},
+		"reuse nothing":  {&table.ReuseReplicas{}, fsm.Invalid},
+		"reuse 65535":    {&table.ReuseReplicas{Keep: []table.ReusedReplica{{Partition: 65535}}}, fsm.NotFound},
 	} {
 		m := bootstrapped(t)
 		before := m.State()
@@ -146,18 +154,18 @@ func TestMemberEviction(t *testing.T) {
 	add := func(i int) Result {
 		id := fmt.Sprintf("m%04d", i)
 		return apply(t, m, &AddMember{
-			Now: fsm.Time(i), Token: "join", Member: Member{ID: fsm.NodeID(id), Name: id, Address: "a:1"},
+			Now: fsm.Time(i), Token: "join", Member: table.Member{ID: fsm.NodeID(id), Name: id, Address: "a:1"},
 		})
 	}
-	for i := 1; i < MaxMembers; i++ {
+	for i := 1; i < table.MaxMembers; i++ {
 		if res := add(i); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 	}
-	wantKind(t, add(MaxMembers), fsm.TooLarge)
-	apply(t, m, &RemoveMember{Now: 5001, Node: "m0009"})
-	apply(t, m, &RemoveMember{Now: 5000, Node: "m0011"})
-	if res := add(MaxMembers); res.Err != nil {
+	wantKind(t, add(table.MaxMembers), fsm.TooLarge)
+	apply(t, m, &table.RemoveMember{Now: 5001, Node: "m0009"})
+	apply(t, m, &table.RemoveMember{Now: 5000, Node: "m0011"})
+	if res := add(table.MaxMembers); res.Err != nil {
 		t.Fatal(res.Err)
 	}
 	if _, ok := m.State().Member("m0011"); ok {
@@ -191,15 +199,16 @@ func TestRaiseLevel(t *testing.T) {
 	m := bootstrapped(t)
 	member := func(id string, level feature.Level) Result {
 		c := &AddMember{
-			Now: 2, Token: "join", Member: Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: "a:1", Level: level},
+			Now: 2, Token: "join",
+			Member: table.Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: "a:1", Level: level},
 		}
 		return apply(t, m, c)
 	}
-	raise := &SetFeatureLevel{Level: feature.Latest + 1}
+	raise := &table.SetFeatureLevel{Level: feature.Latest + 1}
 	member("n1", feature.Latest)
 	member("n0", feature.Latest+1)
 	wantKind(t, apply(t, m, raise), fsm.Conflict)
-	apply(t, m, &RemoveMember{Now: 3, Node: "n1"})
+	apply(t, m, &table.RemoveMember{Now: 3, Node: "n1"})
 	if res, err := m.Apply(Encode(raise)); res.Err != nil || err == nil || m.State().Level() != feature.Latest+1 {
 		t.Fatalf("raised to level %d: %s, %v", m.State().Level(), describe(res), err)
 	}

@@ -8,15 +8,16 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
 )
 
 func (w *model) doHunt(c Command) fsm.Kind {
 	switch c := c.(type) {
-	case *CreateHunt:
+	case *catalog.CreateHunt:
 		return w.create(c)
-	case *PutHunt:
+	case *catalog.PutHunt:
 		return w.put(c)
-	case *SetHuntState:
+	case *catalog.SetHuntState:
 		h, ok := w.Hunts[c.Hunt]
 		switch {
 		case c.State == "ajar":
@@ -35,7 +36,7 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			h.Version++
 		}
 		w.answer(h)
-	case *SetFreeze:
+	case *catalog.SetFreeze:
 		h, ok := w.Hunts[c.Hunt.ID]
 		switch {
 		case !ok || h.Incarnation != c.Hunt.Incarnation:
@@ -47,31 +48,31 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			h.Version++
 		}
 		w.answer(h)
-	case *EditPauses:
+	case *catalog.EditPauses:
 		return w.editPauses(c)
-	case *RewindHunt:
+	case *catalog.RewindHunt:
 		return w.rewind(c)
-	case *DeleteHunt:
+	case *catalog.DeleteHunt:
 		return w.deleteHunt(c)
-	case *AddNotice:
+	case *catalog.AddNotice:
 		return w.addNotice(c)
-	case *AddWebhook:
+	case *catalog.AddWebhook:
 		return w.addWebhook(c.Webhook)
-	case *RemoveWebhook:
-		return w.changeWebhook(c.ID, func(Webhook) { delete(w.Webhooks, c.ID) })
-	case *SetWebhookProgress:
-		return w.changeWebhook(c.ID, func(old Webhook) {
+	case *catalog.RemoveWebhook:
+		return w.changeWebhook(c.ID, func(catalog.Webhook) { delete(w.Webhooks, c.ID) })
+	case *catalog.SetWebhookProgress:
+		return w.changeWebhook(c.ID, func(old catalog.Webhook) {
 			old.Progress = c.Progress
 			w.Webhooks[c.ID] = old
 		})
-	case *ForgetDeleted:
+	case *catalog.ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}
 	return fine
 }
 
 // editPauses relies on fsm.Pauses, which has a model of its own.
-func (w *model) editPauses(c *EditPauses) fsm.Kind {
+func (w *model) editPauses(c *catalog.EditPauses) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt.ID]
 	switch {
 	case c.Pause.From <= 0 || c.Pause.From >= c.Pause.Until || c.Pause.Until > c.Now:
@@ -92,7 +93,7 @@ func (w *model) editPauses(c *EditPauses) fsm.Kind {
 }
 
 // rewind handles a command with one move.
-func (w *model) rewind(c *RewindHunt) fsm.Kind {
+func (w *model) rewind(c *catalog.RewindHunt) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt.ID]
 	m := c.Moves[0]
 	switch {
@@ -126,7 +127,7 @@ func (w *model) rewind(c *RewindHunt) fsm.Kind {
 }
 
 // answer stores a hunt and sets it as the result.
-func (w *model) answer(h Hunt) {
+func (w *model) answer(h catalog.Hunt) {
 	w.Hunts[h.ID] = h
 	w.Hunt = &h
 }
@@ -155,13 +156,13 @@ func (w *model) age() {
 			w.Age = append(w.Age, doc)
 		}
 	}
-	if len(w.Age) > MaxUploads {
+	if len(w.Age) > catalog.MaxUploads {
 		delete(w.Documents, w.Age[0])
 		w.Age = w.Age[1:]
 	}
 }
 
-func (w *model) create(c *CreateHunt) fsm.Kind {
+func (w *model) create(c *catalog.CreateHunt) fsm.Kind {
 	if c.State == "ajar" {
 		return fsm.Invalid
 	}
@@ -175,10 +176,10 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 	if _, whole := w.content(c.Hash); !whole {
 		return fsm.Unavailable
 	}
-	w.answer(Hunt{
+	w.answer(catalog.Hunt{
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now,
 		Transitioned: c.Now, Opened: c.Now,
-		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
+		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: catalog.DefaultBudget,
 		Layout: fsm.Layout{Home: w.home(c.Creator), Small: !c.Spread},
 	})
 	w.Life++
@@ -197,7 +198,7 @@ func (w *model) home(creator string) fsm.Slot {
 			if w.Table[id].Range.Contains(h.Layout.Home) {
 				load++
 				if creator != "" && h.Creator == creator {
-					load += MaxHunts
+					load += catalog.MaxHunts
 				}
 			}
 		}
@@ -210,7 +211,7 @@ func (w *model) home(creator string) fsm.Slot {
 	return best.First + fsm.Slot(uint64(w.Life)*goldenRatio%(1<<32)*uint64(best.Width())/(1<<32))
 }
 
-func (w *model) put(c *PutHunt) fsm.Kind {
+func (w *model) put(c *catalog.PutHunt) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt]
 	if !ok {
 		return fsm.NotFound
@@ -232,7 +233,7 @@ func (w *model) put(c *PutHunt) fsm.Kind {
 	return fine
 }
 
-func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
+func (w *model) deleteHunt(c *catalog.DeleteHunt) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt]
 	if c.Incarnation != 0 && (!ok || h.Incarnation != c.Incarnation) {
 		if c.Incarnation >= w.Life {
@@ -250,7 +251,7 @@ func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
 	w.Hunt = &was
 	delete(w.Hunts, c.Hunt)
 	delete(w.Notices, h.Incarnation)
-	maps.DeleteFunc(w.Webhooks, func(_ string, hook Webhook) bool { return hook.Hunt == h.Incarnation })
+	maps.DeleteFunc(w.Webhooks, func(_ string, hook catalog.Webhook) bool { return hook.Hunt == h.Incarnation })
 	for id, token := range w.Tokens {
 		if token.Hunt == c.Hunt {
 			delete(w.Tokens, id)
@@ -262,9 +263,9 @@ func (w *model) deleteHunt(c *DeleteHunt) fsm.Kind {
 	return fine
 }
 
-func (w *model) chunk(c *PutChunk) fsm.Kind {
+func (w *model) chunk(c *catalog.PutChunk) fsm.Kind {
 	doc := ""
-	for i := range MaxUploads + 6 {
+	for i := range catalog.MaxUploads + 6 {
 		if sha256.Sum256(randomDocument(i)) == c.Hash {
 			doc = string(randomDocument(i))
 		}
@@ -301,7 +302,7 @@ func modelPauses(before fsm.Pauses, state string, now fsm.Time) fsm.Pauses {
 	return after
 }
 
-func (w *model) addNotice(c *AddNotice) fsm.Kind {
+func (w *model) addNotice(c *catalog.AddNotice) fsm.Kind {
 	h, ok := w.Hunts[c.Hunt.ID]
 	if !ok || h.Incarnation != c.Hunt.Incarnation {
 		return fsm.NotFound
@@ -317,11 +318,11 @@ func (w *model) addNotice(c *AddNotice) fsm.Kind {
 			return fsm.KeyReused
 		}
 	}
-	w.Notices[h.Incarnation], w.Created = slices.Concat(w.Notices[h.Incarnation], []Notice{n}), true
+	w.Notices[h.Incarnation], w.Created = slices.Concat(w.Notices[h.Incarnation], []catalog.Notice{n}), true
 	return fine
 }
 
-func (w *model) addWebhook(hook Webhook) fsm.Kind {
+func (w *model) addWebhook(hook catalog.Webhook) fsm.Kind {
 	for _, h := range w.Hunts {
 		if h.Incarnation == hook.Hunt {
 			if _, exists := w.Webhooks[hook.ID]; !exists {
@@ -333,7 +334,7 @@ func (w *model) addWebhook(hook Webhook) fsm.Kind {
 	return fsm.NotFound
 }
 
-func (w *model) changeWebhook(id string, change func(Webhook)) fsm.Kind {
+func (w *model) changeWebhook(id string, change func(catalog.Webhook)) fsm.Kind {
 	old, ok := w.Webhooks[id]
 	if !ok {
 		return fsm.NotFound
@@ -342,8 +343,8 @@ func (w *model) changeWebhook(id string, change func(Webhook)) fsm.Kind {
 	return fine
 }
 
-func webhooksOf(s *State) map[string]Webhook {
-	all := map[string]Webhook{}
+func webhooksOf(s *State) map[string]catalog.Webhook {
+	all := map[string]catalog.Webhook{}
 	for _, hook := range s.Webhooks() {
 		all[hook.ID] = hook
 	}

@@ -5,24 +5,25 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/table"
 )
 
 func (w *model) doRecovery(c Command) fsm.Kind {
 	switch c := c.(type) {
-	case *Recover:
+	case *table.Recover:
 		return w.recover(c)
-	case *Resume:
+	case *table.Resume:
 		return w.resume(c)
-	case *Recreate:
+	case *table.Recreate:
 		return w.recreate(c)
-	case *MarkRecreated:
+	case *table.MarkRecreated:
 		return w.markRecreated(c)
 	default:
-		return w.reuseReplicas(c.(*ReuseReplicas))
+		return w.reuseReplicas(c.(*table.ReuseReplicas))
 	}
 }
 
-func (w *model) recover(c *Recover) fsm.Kind {
+func (w *model) recover(c *table.Recover) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, r := range c.Partitions {
 		p, ok := w.Table[r.Partition]
@@ -36,12 +37,14 @@ func (w *model) recover(c *Recover) fsm.Kind {
 		case r.Survivor.Incarnation < max(p.Base, 1) || r.Survivor.Incarnation >= w.Replica:
 			return fsm.Invalid
 		}
-		if k := w.alter(r.Survivor.Node, func(*Member) {}); k != fine {
+		if k := w.alter(r.Survivor.Node, func(*table.Member) {}); k != fine {
 			return k
 		}
 		seen[r.Partition] = true
 		p.Base, p.Adopt = w.next(), r.Survivor
-		p.Target = []TargetReplica{{fsm.Replica{Node: r.Survivor.Node, Incarnation: p.Base}, true}}
+		p.Target = []table.TargetReplica{
+			{Replica: fsm.Replica{Node: r.Survivor.Node, Incarnation: p.Base}, Voter: true},
+		}
 		p.Preferred = r.Survivor.Node
 		p.Epoch++
 		delete(w.Register, p.ID)
@@ -53,11 +56,11 @@ func (w *model) recover(c *Recover) fsm.Kind {
 	return fine
 }
 
-func (w *model) resume(c *Resume) fsm.Kind {
+func (w *model) resume(c *table.Resume) fsm.Kind {
 	if c.Skip == 0 {
 		return fsm.Invalid
 	}
-	if k := w.alter(c.Node, func(*Member) {}); k != fine {
+	if k := w.alter(c.Node, func(*table.Member) {}); k != fine {
 		return k
 	}
 	w.Replica += c.Skip
@@ -66,7 +69,7 @@ func (w *model) resume(c *Resume) fsm.Kind {
 	for _, id := range slices.Sorted(maps.Keys(w.Members)) {
 		m := w.Members[id]
 		switch {
-		case m.State == Left:
+		case m.State == table.Left:
 		case id == c.Node:
 			m.Incarnation = w.Incarnated
 		default:
@@ -85,7 +88,7 @@ func (w *model) resume(c *Resume) fsm.Kind {
 	return fine
 }
 
-func (w *model) recreate(c *Recreate) fsm.Kind {
+func (w *model) recreate(c *table.Recreate) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, r := range c.Partitions {
 		p, ok := w.Table[r.Partition]
@@ -98,19 +101,19 @@ func (w *model) recreate(c *Recreate) fsm.Kind {
 			return fsm.Conflict
 		}
 		for _, t := range p.Target {
-			if w.Members[t.Replica.Node].State == Alive {
+			if w.Members[t.Replica.Node].State == table.Alive {
 				return fsm.Conflict
 			}
 		}
-		if k := w.alter(r.Node, func(*Member) {}); k != fine {
+		if k := w.alter(r.Node, func(*table.Member) {}); k != fine {
 			return k
 		}
-		if w.Members[r.Node].State != Alive {
+		if w.Members[r.Node].State != table.Alive {
 			return fsm.Conflict
 		}
 		seen[r.Partition] = true
 		p.Base, p.Adopt, p.Bootstrapped = w.next(), fsm.Replica{Node: r.Node}, false
-		p.Target = []TargetReplica{{fsm.Replica{Node: r.Node, Incarnation: p.Base}, true}}
+		p.Target = []table.TargetReplica{{Replica: fsm.Replica{Node: r.Node, Incarnation: p.Base}, Voter: true}}
 		p.Preferred = r.Node
 		p.Epoch++
 		delete(w.Register, p.ID)
@@ -122,7 +125,7 @@ func (w *model) recreate(c *Recreate) fsm.Kind {
 	return fine
 }
 
-func (w *model) markRecreated(c *MarkRecreated) fsm.Kind {
+func (w *model) markRecreated(c *table.MarkRecreated) fsm.Kind {
 	p, ok := w.Table[c.Partition]
 	switch {
 	case !ok:
@@ -138,7 +141,7 @@ func (w *model) markRecreated(c *MarkRecreated) fsm.Kind {
 	return fine
 }
 
-func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
+func (w *model) reuseReplicas(c *table.ReuseReplicas) fsm.Kind {
 	used := map[uint64]bool{}
 	for _, m := range w.Members {
 		used[m.Incarnation] = true
@@ -148,7 +151,7 @@ func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 			used[t.Replica.Incarnation] = true
 		}
 	}
-	desired := map[fsm.PartitionID]TargetChange{}
+	desired := map[fsm.PartitionID]table.TargetChange{}
 	for _, ch := range slices.Backward(c.Changes) { // the first counts
 		desired[ch.Partition] = ch
 	}
@@ -158,8 +161,8 @@ func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 		p, ok := w.Table[k.Partition]
 		inc, node := k.Replica.Incarnation, k.Replica.Node
 		_, twice := keep[k.Partition][node]
-		is := func(w DesiredReplica) bool { return w.Node == node }
-		has := func(t TargetReplica) bool { return t.Replica.Node == node }
+		is := func(w table.DesiredReplica) bool { return w.Node == node }
+		has := func(t table.TargetReplica) bool { return t.Replica.Node == node }
 		switch {
 		case given[inc] || twice:
 			return fsm.Invalid

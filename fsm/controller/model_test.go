@@ -10,6 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -17,21 +19,21 @@ import (
 // state for each command. It is written from the commands' doc comments and shares no logic with
 // Machine.
 type model struct {
-	Members    map[fsm.NodeID]Member
-	Table      map[fsm.PartitionID]Partition
-	Hunts      map[fsm.HuntID]Hunt
-	Deleted    map[fsm.Incarnation]Hunt
+	Members    map[fsm.NodeID]table.Member
+	Table      map[fsm.PartitionID]table.Partition
+	Hunts      map[fsm.HuntID]catalog.Hunt
+	Deleted    map[fsm.Incarnation]catalog.Hunt
 	Documents  map[string]int // bytes uploaded, by content
 	Age        []string       // documents that no hunt refers to, oldest first
-	Notices    map[fsm.Incarnation][]Notice
-	Webhooks   map[string]Webhook
-	Tokens     map[string]Token
-	Register   map[fsm.PartitionID]Snapshot
+	Notices    map[fsm.Incarnation][]catalog.Notice
+	Webhooks   map[string]catalog.Webhook
+	Tokens     map[string]catalog.Token
+	Register   map[fsm.PartitionID]table.Snapshot
 	Level      feature.Level
 	Replica    uint64
 	Life       fsm.Incarnation
 	Incarnated uint64 // result of the last command
-	Hunt       *Hunt
+	Hunt       *catalog.Hunt
 	Created    bool
 }
 
@@ -39,16 +41,17 @@ func newModel(c *Bootstrap) *model {
 	m := c.Member
 	m.Level, m.Since, m.Joined, m.Incarnation = 1, c.Now, c.Now, 1
 	w := &model{
-		Members: map[fsm.NodeID]Member{m.ID: m}, Table: map[fsm.PartitionID]Partition{}, Hunts: map[fsm.HuntID]Hunt{},
-		Deleted: map[fsm.Incarnation]Hunt{}, Documents: map[string]int{}, Tokens: map[string]Token{},
-		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{},
-		Webhooks: map[string]Webhook{},
+		Members: map[fsm.NodeID]table.Member{m.ID: m}, Table: map[fsm.PartitionID]table.Partition{},
+		Hunts:   map[fsm.HuntID]catalog.Hunt{},
+		Deleted: map[fsm.Incarnation]catalog.Hunt{}, Documents: map[string]int{}, Tokens: map[string]catalog.Token{},
+		Register: map[fsm.PartitionID]table.Snapshot{}, Notices: map[fsm.Incarnation][]catalog.Notice{},
+		Webhooks: map[string]catalog.Webhook{},
 		Level:    1, Replica: 2, Life: 1,
 	}
 	for i, r := range fsm.SplitSlots(c.Partitions) {
-		w.Table[fsm.PartitionID(i)] = Partition{
+		w.Table[fsm.PartitionID(i)] = table.Partition{
 			ID: fsm.PartitionID(i), Range: r, Epoch: 1, Preferred: m.ID,
-			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: w.next()}, true}},
+			Target: []table.TargetReplica{{Replica: fsm.Replica{Node: m.ID, Incarnation: w.next()}, Voter: true}},
 		}
 	}
 	for _, k := range c.Tokens {
@@ -99,24 +102,24 @@ func (w *model) do(c Command) fsm.Kind {
 		return fsm.Conflict
 	case *AddMember:
 		return w.add(c)
-	case *RemoveMember:
+	case *table.RemoveMember:
 		return w.remove(c)
-	case *RenewMember:
-		return w.alter(c.Node, func(m *Member) { m.Incarnation = w.next(); w.Incarnated = m.Incarnation })
-	case *NodeDown:
-		return w.states(c.Nodes, Down, c.Now)
-	case *NodeUp:
-		return w.states(c.Nodes, Alive, c.Now)
-	case *SetAdminState:
-		if c.AdminState > Leaving {
+	case *table.RenewMember:
+		return w.alter(c.Node, func(m *table.Member) { m.Incarnation = w.next(); w.Incarnated = m.Incarnation })
+	case *table.NodeDown:
+		return w.states(c.Nodes, table.Down, c.Now)
+	case *table.NodeUp:
+		return w.states(c.Nodes, table.Alive, c.Now)
+	case *table.SetAdminState:
+		if c.AdminState > table.Leaving {
 			return fsm.Invalid
 		}
-		return w.alter(c.Node, func(m *Member) { m.AdminState = c.AdminState })
-	case *SetTargets:
+		return w.alter(c.Node, func(m *table.Member) { m.AdminState = c.AdminState })
+	case *table.SetTargets:
 		return w.targets(c.Changes, nil)
-	case *Recover, *Resume, *Recreate, *MarkRecreated, *ReuseReplicas:
+	case *table.Recover, *table.Resume, *table.Recreate, *table.MarkRecreated, *table.ReuseReplicas:
 		return w.doRecovery(c)
-	case *MarkBootstrapped:
+	case *table.MarkBootstrapped:
 		for _, id := range c.Partitions {
 			p, ok := w.Table[id]
 			if !ok {
@@ -131,13 +134,13 @@ func (w *model) do(c Command) fsm.Kind {
 			}
 			w.Table[id] = p
 		}
-	case *PutChunk:
+	case *catalog.PutChunk:
 		return w.chunk(c)
-	case *CreateToken:
+	case *catalog.CreateToken:
 		return w.newToken(c)
-	case *RevokeToken:
+	case *catalog.RevokeToken:
 		return w.revoke(c.ID)
-	case *RegisterSnapshots:
+	case *table.RegisterSnapshots:
 		for _, s := range c.Snapshots {
 			if _, ok := w.Table[s.Partition]; !ok {
 				return fsm.NotFound
@@ -149,9 +152,9 @@ func (w *model) do(c Command) fsm.Kind {
 				w.Register[s.Partition] = s
 			}
 		}
-	case *SetFeatureLevel:
+	case *table.SetFeatureLevel:
 		for _, m := range w.Members {
-			if m.State != Left && m.Level < c.Level && c.Level > w.Level {
+			if m.State != table.Left && m.Level < c.Level && c.Level > w.Level {
 				return fsm.Conflict
 			}
 		}
@@ -169,11 +172,11 @@ func (w *model) add(c *AddMember) fsm.Kind {
 	switch {
 	case m.Name == "line\nbreak":
 		return fsm.Invalid
-	case m.Level < w.Level || known && old.State == Left:
+	case m.Level < w.Level || known && old.State == table.Left:
 		return fsm.Conflict
 	}
 	for _, o := range w.Members {
-		if o.Name == m.Name && o.ID != m.ID && o.State != Left {
+		if o.Name == m.Name && o.ID != m.ID && o.State != table.Left {
 			return fsm.Conflict
 		}
 	}
@@ -195,7 +198,7 @@ func (w *model) add(c *AddMember) fsm.Kind {
 		}
 	}
 	if !known {
-		old = Member{Since: c.Now, Joined: c.Now, Incarnation: w.next()}
+		old = table.Member{Since: c.Now, Joined: c.Now, Incarnation: w.next()}
 	}
 	m.State = old.State
 	m.Since = old.Since
@@ -207,12 +210,12 @@ func (w *model) add(c *AddMember) fsm.Kind {
 	return fine
 }
 
-func (w *model) remove(c *RemoveMember) fsm.Kind {
+func (w *model) remove(c *table.RemoveMember) fsm.Kind {
 	m, ok := w.Members[c.Node]
 	if !ok {
 		return fsm.NotFound
 	}
-	if m.State == Left {
+	if m.State == table.Left {
 		return fine
 	}
 	for _, p := range w.Table {
@@ -222,12 +225,12 @@ func (w *model) remove(c *RemoveMember) fsm.Kind {
 			}
 		}
 	}
-	m.State, m.Since = Left, c.Now
+	m.State, m.Since = table.Left, c.Now
 	w.Members[c.Node] = m
 	return fine
 }
 
-func (w *model) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Kind {
+func (w *model) states(ids []fsm.NodeID, state table.MemberState, now fsm.Time) fsm.Kind {
 	if len(ids) == 0 {
 		return fsm.Invalid
 	}
@@ -236,7 +239,7 @@ func (w *model) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Ki
 		if !ok {
 			return fsm.NotFound
 		}
-		if m.State != Left && m.State != state {
+		if m.State != table.Left && m.State != state {
 			m.State, m.Since = state, now
 			w.Members[id] = m
 		}
@@ -244,12 +247,12 @@ func (w *model) states(ids []fsm.NodeID, state MemberState, now fsm.Time) fsm.Ki
 	return fine
 }
 
-func (w *model) alter(id fsm.NodeID, change func(*Member)) fsm.Kind {
+func (w *model) alter(id fsm.NodeID, change func(*table.Member)) fsm.Kind {
 	m, ok := w.Members[id]
 	if !ok {
 		return fsm.NotFound
 	}
-	if m.State == Left {
+	if m.State == table.Left {
 		return fsm.Conflict
 	}
 	change(&m)
@@ -257,7 +260,7 @@ func (w *model) alter(id fsm.NodeID, change func(*Member)) fsm.Kind {
 	return fine
 }
 
-func (w *model) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm.NodeID]fsm.Replica) fsm.Kind {
+func (w *model) targets(changes []table.TargetChange, keep map[fsm.PartitionID]map[fsm.NodeID]fsm.Replica) fsm.Kind {
 	seen := map[fsm.PartitionID]bool{}
 	for _, ch := range changes {
 		p, ok := w.Table[ch.Partition]
@@ -278,7 +281,7 @@ func (w *model) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm
 		}
 		votes := map[fsm.NodeID]bool{}
 		for _, desired := range ch.Target {
-			if k := w.alter(desired.Node, func(*Member) {}); k != fine {
+			if k := w.alter(desired.Node, func(*table.Member) {}); k != fine {
 				return k
 			}
 			if _, twice := votes[desired.Node]; twice {
@@ -304,7 +307,7 @@ func (w *model) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm
 			if !kept {
 				r = fsm.Replica{Node: n, Incarnation: w.next()}
 			}
-			p.Target = append(p.Target, TargetReplica{r, votes[n]})
+			p.Target = append(p.Target, table.TargetReplica{Replica: r, Voter: votes[n]})
 		}
 		p.Preferred = ch.Preferred
 		p.Epoch++
@@ -313,7 +316,7 @@ func (w *model) targets(changes []TargetChange, keep map[fsm.PartitionID]map[fsm
 	return fine
 }
 
-func (w *model) newToken(c *CreateToken) fsm.Kind {
+func (w *model) newToken(c *catalog.CreateToken) fsm.Kind {
 	k := c.Token
 	if k.Role == "king" || k.Limited && k.Uses == 0 || k.Hash == [32]byte{} {
 		return fsm.Invalid

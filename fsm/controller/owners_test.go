@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // ownersTest is a machine with the owners ada and bo, each with a token of that id, and one document.
@@ -18,10 +20,10 @@ type ownersTest struct {
 
 func newOwnersTest(t *testing.T) ownersTest {
 	o := ownersTest{t, bootstrapped(t), sha256.Sum256([]byte("document"))}
-	o.must(&PutChunk{Hash: o.document, Total: len("document"), Data: []byte("document")})
+	o.must(&catalog.PutChunk{Hash: o.document, Total: len("document"), Data: []byte("document")})
 	for _, id := range []string{"ada", "bo"} {
-		k := Token{ID: id, Role: RoleCreator, Owner: id, Name: id, Hash: sha256.Sum256([]byte(id))}
-		o.must(&CreateToken{Now: 1, Token: k, NewOwner: true})
+		k := catalog.Token{ID: id, Role: catalog.RoleCreator, Owner: id, Name: id, Hash: sha256.Sum256([]byte(id))}
+		o.must(&catalog.CreateToken{Now: 1, Token: k, NewOwner: true})
 	}
 	return o
 }
@@ -42,19 +44,19 @@ func (o ownersTest) rejects(kind fsm.Kind, c Command) {
 	}
 }
 
-func (o ownersTest) create(owner string, id fsm.HuntID) *CreateHunt {
-	return &CreateHunt{Now: 1, Hunt: id + "-x", RequestedID: id, Owner: owner, Hash: o.document, State: "open"}
+func (o ownersTest) create(owner string, id fsm.HuntID) *catalog.CreateHunt {
+	return &catalog.CreateHunt{Now: 1, Hunt: id + "-x", RequestedID: id, Owner: owner, Hash: o.document, State: "open"}
 }
 
-func judgeOf(hunt fsm.HuntID, id, creator string) *CreateToken {
-	k := Token{ID: id, Role: "judge", Hunt: hunt, Creator: creator, Hash: sha256.Sum256([]byte(id))}
-	return &CreateToken{Now: 1, Token: k}
+func judgeOf(hunt fsm.HuntID, id, creator string) *catalog.CreateToken {
+	k := catalog.Token{ID: id, Role: "judge", Hunt: hunt, Creator: creator, Hash: sha256.Sum256([]byte(id))}
+	return &catalog.CreateToken{Now: 1, Token: k}
 }
 
 func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 	o := newOwnersTest(t)
 	before := o.m.State().Uses()
-	o.must(&SetDefaultQuota{Quota: Quota{Hunts: 1, Tokens: 2}})
+	o.must(&catalog.SetDefaultQuota{Quota: catalog.Quota{Hunts: 1, Tokens: 2}})
 
 	h := o.must(o.create("ada", "a")).Hunt
 	o.must(judgeOf(h.ID, "j1", "ada"))
@@ -66,12 +68,12 @@ func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 	o.must(o.create("bo", "b"))
 
 	// Deletions that the partitions have not confirmed are limited too.
-	o.must(&DeleteHunt{Now: 1, Hunt: h.ID})
+	o.must(&catalog.DeleteHunt{Now: 1, Hunt: h.ID})
 	o.rejects(fsm.Overloaded, o.create("ada", "c"))
-	o.must(&ForgetDeleted{Incarnation: h.Incarnation})
+	o.must(&catalog.ForgetDeleted{Incarnation: h.Incarnation})
 	o.must(o.create("ada", "c"))
 
-	want := OwnerUse{Hunts: 1, Tokens: 1, DocumentBytes: len("document"), InflatedBytes: len("document")}
+	want := catalog.OwnerUse{Hunts: 1, Tokens: 1, DocumentBytes: len("document"), InflatedBytes: len("document")}
 	if got := reopen(t, o.m).State().OwnerUse("ada"); got != want {
 		t.Errorf("after a restore the use is %+v, want %+v", got, want)
 	}
@@ -79,19 +81,22 @@ func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 
 func TestDocumentsOfAnOwnerAreLimited(t *testing.T) {
 	o := newOwnersTest(t)
-	o.must(&UpdateOwner{Now: 1, ID: "ada", Quota: Quota{StateBytes: MinBudget}})
-	data := make([]byte, MaxChunk)
+	o.must(&catalog.UpdateOwner{Now: 1, ID: "ada", Quota: catalog.Quota{StateBytes: catalog.MinBudget}})
+	data := make([]byte, catalog.MaxChunk)
 	o.document = sha256.Sum256(data)
-	o.must(&PutChunk{Hash: o.document, Total: len(data), Data: data})
-	for i := range MinBudget / MaxChunk {
+	o.must(&catalog.PutChunk{Hash: o.document, Total: len(data), Data: data})
+	for i := range catalog.MinBudget / catalog.MaxChunk {
 		o.must(o.create("ada", fsm.HuntID(fmt.Sprint("h", i))))
 	}
 	o.rejects(fsm.BudgetExceeded, o.create("ada", "last"))
 
 	// The notices get what the documents leave, which is less than the budget of one hunt's.
 	h, _ := o.m.State().Hunt("h0-x")
-	notice := func(key string) *AddNotice {
-		return &AddNotice{fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Notice{1, key, make([]byte, 15<<10)}}
+	notice := func(key string) *catalog.AddNotice {
+		return &catalog.AddNotice{
+			Hunt:   fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation},
+			Notice: catalog.Notice{At: 1, Key: key, Body: make([]byte, 15<<10)},
+		}
 	}
 	o.must(notice("first"))
 	o.rejects(fsm.BudgetExceeded, notice("second"))
@@ -99,14 +104,18 @@ func TestDocumentsOfAnOwnerAreLimited(t *testing.T) {
 
 func TestHuntsShareTheirOwnersStorage(t *testing.T) {
 	o := newOwnersTest(t)
-	record := func(h *Hunt, stateMiB, fileMiB int64) Hunt {
-		o.must(&RecordStorage{[]HuntStorage{{h.Incarnation, NewStorage(stateMiB<<20, fileMiB<<20, 100<<20)}}})
+	record := func(h *catalog.Hunt, stateMiB, fileMiB int64) catalog.Hunt {
+		o.must(&catalog.RecordStorage{
+			Hunts: []catalog.HuntStorage{
+				{Hunt: h.Incarnation, Storage: catalog.NewStorage(stateMiB<<20, fileMiB<<20, 100<<20)},
+			},
+		})
 		recorded, _ := o.m.State().Hunt(h.ID)
 		return recorded
 	}
 
 	// Each hunt is filled, until the 64 MiB of the quota are used.
-	var hunts []*Hunt
+	var hunts []*catalog.Hunt
 	usedMiB := []int64{14, 14, 14, 14, 8, 0}
 	for i, wantMiB := range []int64{16, 16, 16, 16, 8, 1} {
 		h := o.must(o.create("ada", fsm.HuntID(fmt.Sprint("h", i)))).Hunt
@@ -124,7 +133,7 @@ func TestHuntsShareTheirOwnersStorage(t *testing.T) {
 	}
 
 	// A budget that an admin sets is outside of the quota.
-	o.must(&SetBudget{Hunt: fsm.HuntRef{ID: hunts[0].ID, Incarnation: hunts[0].Incarnation}, Bytes: 1 << 30})
+	o.must(&catalog.SetBudget{Hunt: fsm.HuntRef{ID: hunts[0].ID, Incarnation: hunts[0].Incarnation}, Bytes: 1 << 30})
 	if first, last := record(hunts[0], 500, 0), record(hunts[5], 0, 0); first.Budget != 1<<30 ||
 		last.Budget != 14<<20 || last.Version != 2 {
 		t.Errorf("the budgets are %d, and %d in version %d", first.Budget, last.Budget, last.Version)
@@ -135,18 +144,18 @@ func TestOwnersEvictOnlyTheirOwnUploads(t *testing.T) {
 	o := newOwnersTest(t)
 	upload := func(owner string, n int) [32]byte {
 		data := fmt.Append(nil, owner, n)
-		o.must(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
+		o.must(&catalog.PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
 		return sha256.Sum256(data)
 	}
 	h := o.must(o.create("ada", "a")).Hunt
-	for i := range MaxUploads {
+	for i := range catalog.MaxUploads {
 		upload(fmt.Sprint("former", i), 0)
 	}
 
 	kept := [][32]byte{upload("bo", 0), upload("bo", 1), upload("", 0)}
-	for i := range 2 * MaxUploads {
+	for i := range 2 * catalog.MaxUploads {
 		upload("ada", -1-i)
-		h = o.must(&PutHunt{Now: 1, Hunt: h.ID, IfVersion: h.Version, Hash: upload("ada", i)}).Hunt
+		h = o.must(&catalog.PutHunt{Now: 1, Hunt: h.ID, IfVersion: h.Version, Hash: upload("ada", i)}).Hunt
 	}
 	for i, hash := range kept {
 		if _, stored := o.m.State().Document(hash); !stored {
@@ -159,7 +168,7 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 	o := newOwnersTest(t)
 	upload := func(owner, text string) [32]byte {
 		data := []byte(text)
-		o.must(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
+		o.must(&catalog.PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
 		return sha256.Sum256(data)
 	}
 
@@ -167,7 +176,7 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 	o.must(o.create("ada", "other"))
 	create := o.create("ada", "early")
 	create.Hash = upload("ada", "deleted before the upgrade")
-	o.must(&DeleteHunt{Now: 1, Hunt: o.must(create).Hunt.ID})
+	o.must(&catalog.DeleteHunt{Now: 1, Hunt: o.must(create).Hunt.ID})
 	if o.m.State().DocumentSize(create.Hash) == 0 {
 		t.Error("a document is erased below the feature level")
 	}
@@ -175,14 +184,16 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 	member := o.m.State().Members()[0]
 	member.Level = 3
 	o.must(&AddMember{Now: 1, Member: member})
-	o.must(&SetFeatureLevel{Level: 3})
+	o.must(&table.SetFeatureLevel{Level: 3})
 	create = o.create("ada", "a")
 	create.Hash = upload("ada", "first version")
 	h := o.must(create).Hunt
-	o.must(&PutHunt{Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "second version")})
-	o.rejects(fsm.PreconditionFailed, &PutHunt{Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "rejected edit")})
+	o.must(&catalog.PutHunt{Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "second version")})
+	o.rejects(fsm.PreconditionFailed, &catalog.PutHunt{
+		Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "rejected edit"),
+	})
 	upload("bo", "another owner's upload")
-	o.must(&DeleteHunt{Now: 1, Hunt: h.ID})
+	o.must(&catalog.DeleteHunt{Now: 1, Hunt: h.ID})
 
 	var left []string
 	for content := range o.m.State().Contents() {
@@ -199,9 +210,9 @@ func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
 
 func TestWebhooksOfOwnersLeaveTheAdminsLimit(t *testing.T) {
 	o := newOwnersTest(t)
-	o.must(&SetDefaultQuota{Quota: Quota{Webhooks: On}})
+	o.must(&catalog.SetDefaultQuota{Quota: catalog.Quota{Webhooks: catalog.On}})
 	h := o.must(o.create("ada", "a")).Hunt
-	o.must(&AddWebhook{Webhook{ID: "w", Hunt: h.Incarnation, Creator: "ada"}})
+	o.must(&catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w", Hunt: h.Incarnation, Creator: "ada"}})
 	for _, use := range o.m.State().Uses() {
 		if use.What == "webhooks" && use.Used != 0 || use.What == "webhooks of owners" && use.Used != 1 {
 			t.Errorf("%+v", use)
@@ -211,9 +222,9 @@ func TestWebhooksOfOwnersLeaveTheAdminsLimit(t *testing.T) {
 
 func TestPublicVersion(t *testing.T) {
 	o := newOwnersTest(t)
-	create := func(owner string, id fsm.HuntID, public bool) *CreateHunt {
+	create := func(owner string, id fsm.HuntID, public bool) *catalog.CreateHunt {
 		c := o.create(owner, id)
-		c.Listing = Listing{Public: public, Title: []byte("title")}
+		c.Listing = catalog.Listing{Public: public, Title: []byte("title")}
 		return c
 	}
 	for i, step := range []struct {
@@ -223,10 +234,10 @@ func TestPublicVersion(t *testing.T) {
 		{create("", "private", false), false},
 		{create("ada", "unlisted", true), false},
 		{create("", "public", true), true},
-		{&SetHuntState{Now: 1, Hunt: "public-x", State: "closed"}, false},
-		{&SetHuntState{Now: 1, Hunt: "public-x", State: "draft"}, true},
-		{&UpdateOwner{Now: 1, ID: "ada", Quota: Quota{Listed: On}}, true},
-		{&DeleteHunt{Now: 1, Hunt: "unlisted-x"}, true},
+		{&catalog.SetHuntState{Now: 1, Hunt: "public-x", State: "closed"}, false},
+		{&catalog.SetHuntState{Now: 1, Hunt: "public-x", State: "draft"}, true},
+		{&catalog.UpdateOwner{Now: 1, ID: "ada", Quota: catalog.Quota{Listed: catalog.On}}, true},
+		{&catalog.DeleteHunt{Now: 1, Hunt: "unlisted-x"}, true},
 		{o.create("", "unknown"), true},
 	} {
 		before := o.m.State().PublicVersion()
@@ -249,13 +260,13 @@ func TestConcurrentAttemptsCreateOneHunt(t *testing.T) {
 
 func TestNothingOutlastsATransfer(t *testing.T) {
 	o := newOwnersTest(t)
-	o.must(&SetDefaultQuota{Quota: Quota{Webhooks: On}})
+	o.must(&catalog.SetDefaultQuota{Quota: catalog.Quota{Webhooks: catalog.On}})
 	h := o.must(o.create("ada", "a")).Hunt
-	webhook := &AddWebhook{Webhook{ID: "w", Hunt: h.Incarnation, Creator: "ada"}}
+	webhook := &catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w", Hunt: h.Incarnation, Creator: "ada"}}
 	o.must(webhook)
 	o.must(judgeOf(h.ID, "j", "ada"))
 
-	o.must(&TransferHunt{fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, "bo"})
+	o.must(&catalog.TransferHunt{Hunt: fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Owner: "bo"})
 	if _, exists := o.m.State().Token("j"); exists || len(o.m.State().Webhooks()) > 0 {
 		t.Error("the previous owner's judge or webhook remains")
 	}

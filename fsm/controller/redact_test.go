@@ -4,15 +4,17 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"cairn/fsm/controller/catalog"
 )
 
 // TestNothingPrintsSecrets formats every type that holds a secret with every verb that prints
 // fields.
 func TestNothingPrintsSecrets(t *testing.T) {
 	secret := "mellon-mellon-mellon"
-	token := Token{ID: "k1", Role: "admin", Hash: [32]byte([]byte(secret + secret)[:32])}
+	token := catalog.Token{ID: "k1", Role: "admin", Hash: [32]byte([]byte(secret + secret)[:32])}
 	c := randomBootstrap(1)
-	c.Secrets, c.Tokens = []byte(secret), []Token{token}
+	c.Secrets, c.Tokens = []byte(secret), []catalog.Token{token}
 	m := New()
 	if res := apply(t, m, c); res.Err != nil {
 		t.Fatal(res.Err)
@@ -20,10 +22,11 @@ func TestNothingPrintsSecrets(t *testing.T) {
 	for name, v := range map[string]any{
 		"*Bootstrap": c, "Bootstrap": *c, "[]Command": []Command{c},
 		"Token": token, "*Token": &token, "[]Token": m.State().Tokens(),
-		"*CreateToken": &CreateToken{1, token, false}, "CreateToken": CreateToken{1, token, false},
-		"*State": m.State(), "State": *m.State(), "*Machine": m,
+		"*CreateToken": &catalog.CreateToken{Now: 1, Token: token},
+		"CreateToken":  catalog.CreateToken{Now: 1, Token: token},
+		"*State":       m.State(), "State": *m.State(), "*Machine": m,
 		"*Table": m.State().Table, "*Catalog": m.State().Catalog,
-		"*PutChunk": &PutChunk{Data: []byte(secret)}, "PutChunk": PutChunk{Data: []byte(secret)},
+		"*PutChunk": &catalog.PutChunk{Data: []byte(secret)}, "PutChunk": catalog.PutChunk{Data: []byte(secret)},
 	} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {
 			out := strings.ToLower(fmt.Sprintf(verb, v))

@@ -5,6 +5,8 @@ package controller
 import (
 	"slices"
 	"testing"
+
+	"cairn/fsm/controller/catalog"
 )
 
 // TestRetryUndoesNothing applies a command A, random other commands, and A again. If A is declared to be safe to retry,
@@ -27,7 +29,7 @@ func TestRetryUndoesNothing(t *testing.T) {
 			earlier = slices.DeleteFunc(earlier, func(c Command) bool { return excusesRetry(c, later) })
 			for _, c := range earlier {
 				number := numberOf(c)
-				if !apply(t, newMachine(m.State(), InMemory), c).Changed {
+				if !apply(t, newMachine(m.State(), catalog.InMemory), c).Changed {
 					continue
 				}
 				if changed[number]++; changed[number] == 1 && RetrySafe(c) {
@@ -44,7 +46,7 @@ func TestRetryUndoesNothing(t *testing.T) {
 			t.Errorf("no %T had an effect", c)
 		}
 	}
-	for _, unsafe := range []Command{&EditPauses{}, &SetBudget{}, &CreateToken{}} {
+	for _, unsafe := range []Command{&catalog.EditPauses{}, &catalog.SetBudget{}, &catalog.CreateToken{}} {
 		if changed[numberOf(unsafe)] == 0 {
 			t.Errorf("the histories do not show that a retry of %T can undo a change", unsafe)
 		}
@@ -54,16 +56,16 @@ func TestRetryUndoesNothing(t *testing.T) {
 // excusesRetry reports whether a retry of c may have an effect after a later command.
 func excusesRetry(c, later Command) bool {
 	switch c := c.(type) {
-	case *PutChunk:
+	case *catalog.PutChunk:
 		return true // it may upload a document again that was dropped, which changes no hunt
-	case *DeleteHunt:
+	case *catalog.DeleteHunt:
 		return c.Incarnation == 0 // nodes always name the incarnation
-	case *RevokeSession:
+	case *catalog.RevokeSession:
 		// The secret of a real session is random, and is never used again.
 		switch later := later.(type) {
-		case *CreateSession:
+		case *catalog.CreateSession:
 			return later.Session.Hash == c.Hash
-		case *SignIn:
+		case *catalog.SignIn:
 			return later.Session.Hash == c.Hash
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -147,11 +149,11 @@ func (s *script) run(l line) string {
 		return l.verb + " " + l.word(0) + ": " + s.apply(splitCommand(l))
 	case "upload": // a whole document in one chunk
 		data := scriptDocument(l.word(0))
-		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{
+		return "upload " + l.word(0) + ": " + s.apply(&catalog.PutChunk{
 			Hash: sha256.Sum256(data), Total: len(data), Data: data,
 		})
 	case "targets": // changes are separated by "/"
-		c := &SetTargets{}
+		c := &table.SetTargets{}
 		for part := range strings.SplitSeq(strings.Join(l.words, " "), "/") {
 			c.Changes = append(c.Changes, s.change(strings.Fields(part)))
 		}
@@ -180,15 +182,15 @@ func (s *script) apply(c Command) string {
 
 // change parses "P@EPOCH n1 n2* n3?": * marks the preferred leader, ? a non-voter and ! a replica
 // to renew.
-func (s *script) change(f []string) TargetChange {
+func (s *script) change(f []string) table.TargetChange {
 	p, epoch, _ := strings.Cut(f[0], "@")
 	pn, _ := strconv.Atoi(p)
 	en, _ := strconv.ParseUint(epoch, 10, 64)
-	c := TargetChange{Partition: fsm.PartitionID(pn), Epoch: en}
+	c := table.TargetChange{Partition: fsm.PartitionID(pn), Epoch: en}
 	for _, w := range f[1:] {
 		node := fsm.NodeID(strings.Trim(w, "-*?!"))
 		if !strings.HasPrefix(w, "-") { // -n1! renews a node outside the target
-			c.Target = append(c.Target, DesiredReplica{node, !strings.Contains(w, "?")})
+			c.Target = append(c.Target, table.DesiredReplica{Node: node, Voter: !strings.Contains(w, "?")})
 		}
 		if strings.Contains(w, "*") {
 			c.Preferred = node
@@ -203,8 +205,8 @@ func (s *script) change(f []string) TargetChange {
 // scriptDocument returns the document with the given name in a script.
 func scriptDocument(name string) []byte { return []byte("document " + name) }
 
-func (s *script) token(l line) Token {
-	k := Token{ID: l.word(0), Role: l.opts["role"], Hunt: fsm.HuntID(l.opts["hunt"])}
+func (s *script) token(l line) catalog.Token {
+	k := catalog.Token{ID: l.word(0), Role: l.opts["role"], Hunt: fsm.HuntID(l.opts["hunt"])}
 	if l.opts["secret"] != "none" {
 		k.Hash = sha256.Sum256([]byte(l.word(0) + l.opts["secret"]))
 	}
@@ -217,9 +219,9 @@ func (s *script) token(l line) Token {
 	return k
 }
 
-func scriptMember(l line) Member {
+func scriptMember(l line) table.Member {
 	id := l.word(0)
-	m := Member{
+	m := table.Member{
 		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: feature.Level(l.num("level", 1)),
 		Zone: l.opts["zone"],
 	}
@@ -236,9 +238,9 @@ func (s *script) states(l line) Command {
 		nodes = append(nodes, fsm.NodeID(w))
 	}
 	if l.word(1) == "down" {
-		return &NodeDown{Now: s.now, Nodes: nodes}
+		return &table.NodeDown{Now: s.now, Nodes: nodes}
 	}
-	return &NodeUp{Now: s.now, Nodes: nodes}
+	return &table.NodeUp{Now: s.now, Nodes: nodes}
 }
 
 // command parses a line that maps to a single command.
@@ -249,32 +251,34 @@ func (s *script) command(l line) Command {
 		admin := s.token(parseLine("token first role=admin ttl=" + l.opts["admin"]))
 		return &Bootstrap{
 			Cluster: "c1", Now: s.now, Member: scriptMember(l), Partitions: l.num("partitions", 2),
-			Settings: Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000}, CA: []byte("ca"),
+			Settings: table.Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000}, CA: []byte("ca"),
 			Secrets: []byte("sealed"),
-			Tokens:  []Token{admin, s.token(parseLine("token join role=join ttl=24h"))},
+			Tokens:  []catalog.Token{admin, s.token(parseLine("token join role=join ttl=24h"))},
 		}
 	case "add":
 		return &AddMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"]}
 	case "remove":
-		return &RemoveMember{Now: s.now, Node: node}
+		return &table.RemoveMember{Now: s.now, Node: node}
 	case "renew":
-		return &RenewMember{Now: s.now, Node: node}
+		return &table.RenewMember{Now: s.now, Node: node}
 	case "member":
 		return s.states(l)
 	case "admin-state":
-		states := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
-		return &SetAdminState{Now: s.now, Node: node, AdminState: states[l.word(1)]}
+		states := map[string]table.AdminState{
+			"serving": table.Serving, "draining": table.Draining, "leaving": table.Leaving, "idle": 9,
+		}
+		return &table.SetAdminState{Now: s.now, Node: node, AdminState: states[l.word(1)]}
 	case "recover":
 		return s.recovery(l)
 	case "recreate": // PARTITION@EPOCH NODE, and so on
 		return s.recreation(l)
 	case "recreated":
 		pn, _ := strconv.Atoi(l.word(0))
-		return &MarkRecreated{Partition: fsm.PartitionID(pn), Replica: s.replica(l.word(1))}
+		return &table.MarkRecreated{Partition: fsm.PartitionID(pn), Replica: s.replica(l.word(1))}
 	case "resume":
-		return &Resume{Now: s.now, Node: node, Skip: uint64(l.num("skip", 0))}
+		return &table.Resume{Now: s.now, Node: node, Skip: uint64(l.num("skip", 0))}
 	case "bootstrapped":
-		c := &MarkBootstrapped{}
+		c := &table.MarkBootstrapped{}
 		for _, w := range l.words {
 			n, _ := strconv.Atoi(w)
 			c.Partitions = append(c.Partitions, fsm.PartitionID(n))
@@ -288,44 +292,46 @@ func (s *script) command(l line) Command {
 		if l.opts["bad"] != "" {
 			body = bytes.Repeat([]byte("x"), len(body))
 		}
-		return &PutChunk{Hash: sha256.Sum256(data), Total: l.num("total", len(data)), Off: off, Data: body}
+		return &catalog.PutChunk{Hash: sha256.Sum256(data), Total: l.num("total", len(data)), Off: off, Data: body}
 	case "create":
-		return &CreateHunt{
+		return &catalog.CreateHunt{
 			Now: s.now, Hunt: hunt, Hash: sha256.Sum256(scriptDocument(l.opts["doc"])), State: l.opts["state"],
 		}
 	case "put":
-		return &PutHunt{
+		return &catalog.PutHunt{
 			Now: s.now, Hunt: hunt, IfVersion: uint64(l.num("if", 0)),
 			Hash: sha256.Sum256(scriptDocument(l.opts["doc"])),
 		}
 	case "switch":
-		return &SetHuntState{Now: s.now, Hunt: hunt, State: l.word(1), Reason: l.opts["reason"]}
+		return &catalog.SetHuntState{Now: s.now, Hunt: hunt, State: l.word(1), Reason: l.opts["reason"]}
 	case "delete":
-		return &DeleteHunt{Now: s.now, Hunt: hunt, Incarnation: fsm.Incarnation(l.num("inc", 0))}
+		return &catalog.DeleteHunt{Now: s.now, Hunt: hunt, Incarnation: fsm.Incarnation(l.num("inc", 0))}
 	case "forget":
 		n, _ := strconv.ParseUint(l.word(0), 10, 64)
-		return &ForgetDeleted{Incarnation: fsm.Incarnation(n)}
+		return &catalog.ForgetDeleted{Incarnation: fsm.Incarnation(n)}
 	case "token":
-		return &CreateToken{Now: s.now, Token: s.token(l)}
+		return &catalog.CreateToken{Now: s.now, Token: s.token(l)}
 	case "revoke":
-		return &RevokeToken{Now: s.now, ID: l.word(0)}
+		return &catalog.RevokeToken{Now: s.now, ID: l.word(0)}
 	case "register":
 		return s.register(l, node)
 	case "level":
 		n, _ := strconv.Atoi(l.word(0))
-		return &SetFeatureLevel{Level: feature.Level(n)}
+		return &table.SetFeatureLevel{Level: feature.Level(n)}
 	}
 	return nil
 }
 
 // recovery reads PARTITION@EPOCH NODE.INCARNATION, and so on.
-func (s *script) recovery(l line) *Recover {
-	c := &Recover{}
+func (s *script) recovery(l line) *table.Recover {
+	c := &table.Recover{}
 	for i := 0; i+1 < len(l.words); i += 2 {
 		p, epoch, _ := strings.Cut(l.word(i), "@")
 		pn, _ := strconv.Atoi(p)
 		en, _ := strconv.ParseUint(epoch, 10, 64)
-		c.Partitions = append(c.Partitions, Recovery{fsm.PartitionID(pn), en, s.replica(l.word(i + 1))})
+		c.Partitions = append(c.Partitions, table.Recovery{
+			Partition: fsm.PartitionID(pn), Epoch: en, Survivor: s.replica(l.word(i + 1)),
+		})
 	}
 	return c
 }
@@ -338,34 +344,36 @@ func (s *script) replica(name string) fsm.Replica {
 	return r
 }
 
-func (s *script) recreation(l line) *Recreate {
-	c := &Recreate{}
+func (s *script) recreation(l line) *table.Recreate {
+	c := &table.Recreate{}
 	for i := 0; i+1 < len(l.words); i += 2 {
 		p, epoch, _ := strings.Cut(l.word(i), "@")
 		pn, _ := strconv.Atoi(p)
 		en, _ := strconv.ParseUint(epoch, 10, 64)
-		c.Partitions = append(c.Partitions, Recreation{fsm.PartitionID(pn), en, fsm.NodeID(l.word(i + 1))})
+		c.Partitions = append(c.Partitions, table.Recreation{
+			Partition: fsm.PartitionID(pn), Epoch: en, Node: fsm.NodeID(l.word(i + 1)),
+		})
 	}
 	return c
 }
 
-func (s *script) reuseReplicas(changes []TargetChange, keep []string) *ReuseReplicas {
-	c := &ReuseReplicas{Changes: changes}
+func (s *script) reuseReplicas(changes []table.TargetChange, keep []string) *table.ReuseReplicas {
+	c := &table.ReuseReplicas{Changes: changes}
 	for _, w := range keep {
 		p, name, _ := strings.Cut(w, ":")
 		pn, _ := strconv.Atoi(p)
-		c.Keep = append(c.Keep, ReusedReplica{fsm.PartitionID(pn), s.replica(name)})
+		c.Keep = append(c.Keep, table.ReusedReplica{Partition: fsm.PartitionID(pn), Replica: s.replica(name)})
 	}
 	return c
 }
 
-func (s *script) register(l line, node fsm.NodeID) *RegisterSnapshots {
-	c := &RegisterSnapshots{}
+func (s *script) register(l line, node fsm.NodeID) *table.RegisterSnapshots {
+	c := &table.RegisterSnapshots{}
 	for _, w := range l.list("at") {
 		p, index, _ := strings.Cut(w, ":")
 		pn, _ := strconv.Atoi(p)
 		in, _ := strconv.ParseUint(index, 10, 64)
-		c.Snapshots = append(c.Snapshots, Snapshot{
+		c.Snapshots = append(c.Snapshots, table.Snapshot{
 			Partition: fsm.PartitionID(pn), Replica: fsm.Replica{Node: node, Incarnation: 2}, Index: in, Term: 1,
 			Size: 100, Taken: s.now,
 		})
@@ -399,7 +407,7 @@ func describe(r Result) string {
 	return b.String()
 }
 
-func describeHunt(h Hunt) string {
+func describeHunt(h catalog.Hunt) string {
 	s := fmt.Sprintf("%s life=%d version=%d %s", h.ID, h.Incarnation, h.Version, h.State)
 	if h.Reason != "" {
 		s += " because=" + h.Reason

@@ -6,40 +6,41 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
 )
 
-func createToken(t *testing.T, m *Machine, k Token) Result {
+func createToken(t *testing.T, m *Machine, k catalog.Token) Result {
 	t.Helper()
 	k.Hash = sha256.Sum256([]byte(k.ID))
-	return apply(t, m, &CreateToken{5, k, false})
+	return apply(t, m, &catalog.CreateToken{Now: 5, Token: k})
 }
 
 func TestSessionsAreBoundedByToken(t *testing.T) {
 	m := bootstrapped(t)
-	createToken(t, m, Token{ID: "busy", Role: "organizer"})
+	createToken(t, m, catalog.Token{ID: "busy", Role: "organizer"})
 	want := func(token string, n byte, exists bool) {
 		t.Helper()
 		if _, ok := m.State().Session(token, [32]byte{n}); ok != exists {
 			t.Errorf("session %d of %s: exists = %t", n, token, ok)
 		}
 	}
-	apply(t, m, &CreateSession{"admin", Session{Hash: [32]byte{0}}})
-	for n := range byte(MaxSessions) {
-		apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{n}}})
+	apply(t, m, &catalog.CreateSession{Token: "admin", Session: catalog.Session{Hash: [32]byte{0}}})
+	for n := range byte(catalog.MaxSessions) {
+		apply(t, m, &catalog.CreateSession{Token: "busy", Session: catalog.Session{Hash: [32]byte{n}}})
 	}
-	apply(t, m, &RenewSession{9, "busy", [32]byte{0}})
-	apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{MaxSessions}}})
+	apply(t, m, &catalog.RenewSession{Now: 9, Token: "busy", Hash: [32]byte{0}})
+	apply(t, m, &catalog.CreateSession{Token: "busy", Session: catalog.Session{Hash: [32]byte{catalog.MaxSessions}}})
 	want("admin", 0, true)
 	want("busy", 0, true)
 	want("busy", 1, false)
 	want("busy", 2, true)
 
-	apply(t, m, &RevokeSession{"busy", [32]byte{2}})
-	apply(t, m, &RenewSession{10, "busy", [32]byte{2}})
+	apply(t, m, &catalog.RevokeSession{Token: "busy", Hash: [32]byte{2}})
+	apply(t, m, &catalog.RenewSession{Now: 10, Token: "busy", Hash: [32]byte{2}})
 	want("busy", 2, false)
 
-	apply(t, m, &RevokeToken{11, "busy"})
-	apply(t, m, &CreateSession{"busy", Session{Hash: [32]byte{0}}})
+	apply(t, m, &catalog.RevokeToken{Now: 11, ID: "busy"})
+	apply(t, m, &catalog.CreateSession{Token: "busy", Session: catalog.Session{Hash: [32]byte{0}}})
 	want("busy", 0, false)
 	if len(sessionsOf(ForBackup(m.State()))) != 0 {
 		t.Error("a backup has sessions")
@@ -58,8 +59,8 @@ func TestCreatorMustExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, res := range []Result{
-		createToken(t, m, Token{ID: "j", Role: "judge", Hunt: "here", Creator: "revoked"}),
-		apply(t, m, &AddWebhook{Webhook{ID: "w2", Hunt: 2, Creator: "revoked"}}),
+		createToken(t, m, catalog.Token{ID: "j", Role: "judge", Hunt: "here", Creator: "revoked"}),
+		apply(t, m, &catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w2", Hunt: 2, Creator: "revoked"}}),
 	} {
 		if res.Err == nil || res.Err.Kind != fsm.Unauthenticated {
 			t.Errorf("got %s, want Unauthenticated", describe(res))

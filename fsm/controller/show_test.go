@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"cairn/fsm/controller/table"
 )
 
 // show prints a part of a State for a script.
@@ -69,7 +71,7 @@ func show(s *State, what string) string {
 	return b.String()
 }
 
-func describeRow(p Partition) string {
+func describeRow(p table.Partition) string {
 	s := fmt.Sprintf("%d slots %d..%d epoch=%d", p.ID, p.Range.First, p.Range.Last, p.Epoch)
 	if p.Bootstrapped {
 		s += " bootstrapped"

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/table"
 )
 
 // splitCommand parses "split PARENT at=SLOT on=NODE,... [id=N]", "seeded PARTITION" and
@@ -17,15 +18,17 @@ func splitCommand(l line) Command {
 	p, at := fsm.PartitionID(n), fsm.Slot(l.num("at", 0))
 	switch l.verb {
 	case "seeded":
-		return &FinishSplit{p}
+		return &table.FinishSplit{Partition: p}
 	case "split":
-		c := &PublishSplit{Seed: Seed{p, uint64(l.num("id", 1))}, At: at, Leader: fsm.NodeID(l.list("on")[0])}
+		c := &table.PublishSplit{
+			Seed: table.Seed{Parent: p, Split: uint64(l.num("id", 1))}, At: at, Leader: fsm.NodeID(l.list("on")[0]),
+		}
 		for _, node := range l.list("on") {
 			c.Voters = append(c.Voters, fsm.NodeID(node))
 		}
 		return c
 	}
-	c := &RestorePartition{Partition: p, First: at}
+	c := &table.RestorePartition{Partition: p, First: at}
 	for _, name := range l.list("on") {
 		r, _ := fsm.ParseReplica(name)
 		c.Voters = append(c.Voters, r)
@@ -44,19 +47,23 @@ func TestRestoredRowsRepeatSplits(t *testing.T) {
 	}
 	rapid.Check(t, func(rt *rapid.T) {
 		split, restored := start(), start()
-		apply(t, restored, &Resume{Now: 1, Node: "n1", Skip: 1 << 20})
+		apply(t, restored, &table.Resume{Now: 1, Node: "n1", Skip: 1 << 20})
 		for _, at := range rapid.SliceOfN(rapid.Uint16(), 0, 12).Draw(rt, "slots") {
 			parent, child := split.State().PartitionOf(fsm.Slot(at)), len(split.State().Partitions())
-			res := apply(t, split, &PublishSplit{Seed{parent, 1}, fsm.Slot(at), []fsm.NodeID{"n1"}, "n1"})
+			res := apply(t, split, &table.PublishSplit{
+				Seed: table.Seed{Parent: parent, Split: 1}, At: fsm.Slot(at), Voters: []fsm.NodeID{"n1"}, Leader: "n1",
+			})
 			if res.Changed {
-				apply(t, split, &FinishSplit{fsm.PartitionID(child)})
+				apply(t, split, &table.FinishSplit{Partition: fsm.PartitionID(child)})
 			}
 		}
 		for _, row := range split.State().Partitions()[1:] {
-			apply(t, restored, &RestorePartition{row.ID, row.Range.First, []fsm.Replica{row.Target[0].Replica}, "n1"})
+			apply(t, restored, &table.RestorePartition{
+				Partition: row.ID, First: row.Range.First, Voters: []fsm.Replica{row.Target[0].Replica}, Leader: "n1",
+			})
 		}
 		st := reopen(t, restored).State()
-		if !slices.EqualFunc(split.State().Partitions(), st.Partitions(), func(a, b Partition) bool {
+		if !slices.EqualFunc(split.State().Partitions(), st.Partitions(), func(a, b table.Partition) bool {
 			return a.Range == b.Range
 		}) {
 			rt.Fatalf("the table is %v, but was restored as %v", split.State().Partitions(), st.Partitions())

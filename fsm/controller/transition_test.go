@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // TestTransitioned checks that only entering or leaving the open state moves Hunt.Transitioned.
@@ -17,17 +19,17 @@ func TestTransitioned(t *testing.T) {
 	apply(t, m, f)
 	for i := range 3 {
 		doc := randomDocument(i)
-		apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+		apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
 	}
 	hash := func(i int) [32]byte { return sha256.Sum256(randomDocument(i)) }
 	for i, c := range []Command{
-		&CreateHunt{Now: 10, Hunt: "h", Hash: hash(0), State: "open"},
-		&PutHunt{Now: 20, Hunt: "h", IfVersion: 1, Hash: hash(1)},
-		&SetHuntState{Now: 30, Hunt: "h", State: "paused"},
-		&PutHunt{Now: 40, Hunt: "h", IfVersion: 3, Hash: hash(2)},
-		&SetHuntState{Now: 50, Hunt: "h", State: "closed"},
-		&Resume{Now: 60, Node: f.Member.ID, Skip: 5},
-		&SetHuntState{Now: 70, Hunt: "h", State: "open"},
+		&catalog.CreateHunt{Now: 10, Hunt: "h", Hash: hash(0), State: "open"},
+		&catalog.PutHunt{Now: 20, Hunt: "h", IfVersion: 1, Hash: hash(1)},
+		&catalog.SetHuntState{Now: 30, Hunt: "h", State: "paused"},
+		&catalog.PutHunt{Now: 40, Hunt: "h", IfVersion: 3, Hash: hash(2)},
+		&catalog.SetHuntState{Now: 50, Hunt: "h", State: "closed"},
+		&table.Resume{Now: 60, Node: f.Member.ID, Skip: 5},
+		&catalog.SetHuntState{Now: 70, Hunt: "h", State: "open"},
 	} {
 		if res := apply(t, m, c); res.Err != nil {
 			t.Fatalf("%T: %v", c, res.Err)
@@ -41,22 +43,22 @@ func TestTransitioned(t *testing.T) {
 // TestPauseLimit checks that a hunt with the most pauses survives a restore and can still be closed.
 func TestPauseLimit(t *testing.T) {
 	m, doc := bootstrapped(t), randomDocument(0)
-	apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
-	apply(t, m, &CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
 	var want fsm.Pauses
 	for i := range fsm.Time(fsm.MaxPauses) {
 		pause := fsm.Pause{From: 1<<50 + 10*i, Until: 1<<50 + 10*i + 5}
-		apply(t, m, &SetHuntState{Now: pause.From, Hunt: "h", State: "paused"})
-		apply(t, m, &SetHuntState{Now: pause.Until, Hunt: "h", State: "open"})
+		apply(t, m, &catalog.SetHuntState{Now: pause.From, Hunt: "h", State: "paused"})
+		apply(t, m, &catalog.SetHuntState{Now: pause.Until, Hunt: "h", State: "open"})
 		want = append(want, pause)
 	}
-	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "paused"}); res.Err == nil ||
+	if res := apply(t, m, &catalog.SetHuntState{Now: 1 << 51, Hunt: "h", State: "paused"}); res.Err == nil ||
 		res.Err.Kind != fsm.Conflict {
 		t.Errorf("one pause too many: %s", describe(res))
 	}
 	h, _ := m.State().Hunt("h")
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-	for _, c := range []*EditPauses{
+	for _, c := range []*catalog.EditPauses{
 		{Now: 1 << 51, Hunt: ref, Pause: fsm.Pause{From: 1, Until: 2}},
 		{Now: 1 << 51, Hunt: ref, Pause: fsm.Pause{From: 1<<50 + 1, Until: 1<<50 + 2}, Remove: true}, // splits one
 	} {
@@ -64,7 +66,7 @@ func TestPauseLimit(t *testing.T) {
 			t.Errorf("%+v: %s", c, describe(res))
 		}
 	}
-	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "closed"}); res.Err != nil {
+	if res := apply(t, m, &catalog.SetHuntState{Now: 1 << 51, Hunt: "h", State: "closed"}); res.Err != nil {
 		t.Error(res.Err)
 	}
 	restored, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
@@ -80,9 +82,9 @@ func TestPauseLimit(t *testing.T) {
 func TestEditPauses(t *testing.T) {
 	m := bootstrapped(t)
 	doc := randomDocument(0)
-	apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
-	apply(t, m, &CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
-	h := apply(t, m, &SetHuntState{Now: 50, Hunt: "h", State: "paused"}).Hunt
+	apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	h := apply(t, m, &catalog.SetHuntState{Now: 50, Hunt: "h", State: "paused"}).Hunt
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
 	pause := func(from, until fsm.Time) fsm.Pause { return fsm.Pause{From: from, Until: until} }
 	for _, step := range []struct {
@@ -101,7 +103,7 @@ func TestEditPauses(t *testing.T) {
 		{pause(30, 30), false, 5, nil},
 		{pause(0, 30), false, 5, nil},
 	} {
-		res := apply(t, m, &EditPauses{Now: 100, Hunt: ref, Pause: step.pause, Remove: step.remove})
+		res := apply(t, m, &catalog.EditPauses{Now: 100, Hunt: ref, Pause: step.pause, Remove: step.remove})
 		got, _ := m.State().Hunt("h")
 		invalid := res.Err != nil && res.Err.Kind == fsm.Invalid
 		if got.Version != step.version || invalid != (step.want == nil) ||

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
-var week = fsm.Time(TrashPeriod.Microseconds())
+var week = fsm.Time(catalog.TrashPeriod.Microseconds())
 
 // withHunts returns a machine with one hunt in each state, which is also its id.
 func withHunts(t *testing.T) *Machine {
@@ -16,17 +18,21 @@ func withHunts(t *testing.T) *Machine {
 	for _, state := range []string{"draft", "open", "paused", "closed"} {
 		doc := []byte(state)
 		hash := sha256.Sum256(doc)
-		apply(t, m, &PutChunk{Hash: hash, Total: len(doc), Data: doc})
-		if res := apply(t, m, &CreateHunt{Now: 10, Hunt: fsm.HuntID(state), Hash: hash, State: state}); res.Err != nil {
+		apply(t, m, &catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc})
+		if res := apply(t, m, &catalog.CreateHunt{
+			Now: 10, Hunt: fsm.HuntID(state), Hash: hash, State: state,
+		}); res.Err != nil {
 			t.Fatal(res.Err)
 		}
 	}
 	return m
 }
 
-func trashCommand(m *Machine, id fsm.HuntID, now fsm.Time, undo bool) *TrashHunt {
+func trashCommand(m *Machine, id fsm.HuntID, now fsm.Time, undo bool) *catalog.TrashHunt {
 	h, _ := m.State().Hunt(id)
-	return &TrashHunt{now, fsm.HuntRef{ID: id, Incarnation: h.Incarnation}, h.Version, undo}
+	return &catalog.TrashHunt{
+		Now: now, Hunt: fsm.HuntRef{ID: id, Incarnation: h.Incarnation}, IfVersion: h.Version, Undo: undo,
+	}
 }
 
 func TestTrashKeepsTheState(t *testing.T) {
@@ -40,8 +46,8 @@ func TestTrashKeepsTheState(t *testing.T) {
 			t.Errorf("in the trash: %+v", h)
 		}
 		for _, c := range []Command{
-			&SetHuntState{Now: 25, Hunt: id, State: "open"},
-			&CreateHunt{Now: 25, Hunt: id, Hash: h.Hash, State: "open"},
+			&catalog.SetHuntState{Now: 25, Hunt: id, State: "open"},
+			&catalog.CreateHunt{Now: 25, Hunt: id, Hash: h.Hash, State: "open"},
 		} {
 			if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Conflict {
 				t.Errorf("%T in the trash: %+v", c, res)
@@ -54,7 +60,7 @@ func TestTrashKeepsTheState(t *testing.T) {
 		}
 
 		// Both were sent while the hunt was in the trash, and arrive late.
-		for _, c := range []Command{trash, &DeleteHunt{Now: 40, Hunt: id, IfTrashed: 20}} {
+		for _, c := range []Command{trash, &catalog.DeleteHunt{Now: 40, Hunt: id, IfTrashed: 20}} {
 			if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.PreconditionFailed {
 				t.Errorf("a late %T: %+v", c, res)
 			}
@@ -84,7 +90,8 @@ func TestTrashExpires(t *testing.T) {
 
 	// The period starts again when the cluster is restored.
 	s, err := FromBackup(s, NewCluster{
-		Cluster: "restored", Member: s.Members()[0], Ranges: fsm.SplitSlots(1), Origin: Origin{Restored: 1000}, Skip: 1,
+		Cluster: "restored", Member: s.Members()[0], Ranges: fsm.SplitSlots(1), Origin: table.Origin{Restored: 1000},
+		Skip: 1,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -72,9 +74,9 @@ func applyAndRetry(t *testing.T, m *Machine, c Command) Result {
 // idempotent is false for the commands that allocate new incarnations or versions each time.
 func idempotent(c Command) bool {
 	switch c := c.(type) {
-	case *RenewMember, *Resume:
+	case *table.RenewMember, *table.Resume:
 		return false
-	case *AdvanceHunt:
+	case *catalog.AdvanceHunt:
 		return !c.Suspend
 	}
 	return true
@@ -83,77 +85,77 @@ func idempotent(c Command) bool {
 // inEffect is the postcondition of the commands that the model does not know.
 func inEffect(s *State, c Command) bool {
 	switch c := c.(type) {
-	case *CreateSession:
+	case *catalog.CreateSession:
 		got, _ := s.Session(c.Token, c.Session.Hash)
 		return got == c.Session
-	case *RenewSession:
+	case *catalog.RenewSession:
 		got, _ := s.Session(c.Token, c.Hash)
 		return got.Renewed == c.Now
-	case *RevokeSession:
+	case *catalog.RevokeSession:
 		_, exists := s.Session(c.Token, c.Hash)
 		return !exists
-	case *SignIn:
-		k, _ := s.Token(AccountToken(c.Account))
-		return k.Role == c.Role && inEffect(s, &CreateSession{k.ID, c.Session})
-	case *AcceptInvitation:
+	case *catalog.SignIn:
+		k, _ := s.Token(catalog.AccountToken(c.Account))
+		return k.Role == c.Role && inEffect(s, &catalog.CreateSession{Token: k.ID, Session: c.Session})
+	case *catalog.AcceptInvitation:
 		k, _ := s.TokenByHash(c.Hash)
 		_, reusable := s.TokenByHash(c.Invitation)
 		return k.Accepted == c.Now && c.Now < k.AcceptBy && !reusable
-	case *CreateHunt:
+	case *catalog.CreateHunt:
 		source, isRun := s.HuntByIncarnation(c.RunOf)
 		return !isRun || s.Runs(source.ID)[0].ID == c.Hunt
-	case *RestoreHunt:
+	case *catalog.RestoreHunt:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Restoring && h.Hash == c.Hunt.Hash && h.Incarnation > c.Hunt.Incarnation
-	case *TrashHunt:
+	case *catalog.TrashHunt:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.InTrash() != c.Undo
-	case *SetBudget:
+	case *catalog.SetBudget:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Budget == c.Bytes
-	case *AdvanceHunt:
+	case *catalog.AdvanceHunt:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Version > c.Past && c.Suspend == (h.Recovered == h.Version)
-	case *SpreadHunt:
+	case *catalog.SpreadHunt:
 		return !s.Layout(fsm.HuntRef{Incarnation: c.Hunt}).Small
-	case *PublishSplit:
+	case *table.PublishSplit:
 		return s.Partitions()[s.PartitionOf(c.At)].Seed == c.Seed && s.PartitionOf(c.At-1) == c.Seed.Parent
-	case *FinishSplit:
+	case *table.FinishSplit:
 		return !s.Partitions()[c.Partition].Splitting()
-	case *RestorePartition:
+	case *table.RestorePartition:
 		return s.PartitionOf(c.First) == c.Partition
-	case *BeginRotation:
+	case *table.BeginRotation:
 		return s.Keys().Rotating() &&
-			!slices.ContainsFunc(s.Tokens(), func(k Token) bool { return k.Role == "join" })
-	case *SetReplicas:
+			!slices.ContainsFunc(s.Tokens(), func(k catalog.Token) bool { return k.Role == "join" })
+	case *table.SetReplicas:
 		return s.Replicas() == c.Replicas
-	case *SetListings:
+	case *catalog.SetListings:
 		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
 		return h.Hash != c.Hunts[0].Hash || h.ID == "" || h.Listing.Known()
-	case *UpdateOwner:
-		return c.Suspended == Unset || s.Suspended(c.ID) == (c.Suspended == On)
-	case *DeleteOwner:
+	case *catalog.UpdateOwner:
+		return c.Suspended == catalog.Unset || s.Suspended(c.ID) == (c.Suspended == catalog.On)
+	case *catalog.DeleteOwner:
 		_, exists := s.Owner(c.ID)
 		return !exists
-	case *TransferHunt:
-		return !slices.ContainsFunc(s.Runs(c.Hunt.ID), func(h Hunt) bool { return h.Owner != c.Owner })
-	case *RecordStorage:
+	case *catalog.TransferHunt:
+		return !slices.ContainsFunc(s.Runs(c.Hunt.ID), func(h catalog.Hunt) bool { return h.Owner != c.Owner })
+	case *catalog.RecordStorage:
 		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
 		return h.Owner == "" || h.Storage == c.Hunts[0].Storage && h.Budget == s.BudgetFor(&h)
-	case *SetDefaultQuota:
+	case *catalog.SetDefaultQuota:
 		return c.Quota.Hunts == 0 || s.DefaultQuota().Hunts == c.Quota.Hunts
-	case *SetSite:
+	case *catalog.SetSite:
 		return s.Site() == c.To
-	case *SetKeys:
+	case *table.SetKeys:
 		return s.Keys().Compare(c.Keys) == 0
 	case *AdmitMember:
 		m, _ := s.Member(c.Member.ID)
 		return m.Level == c.Member.Level && m.Zone == c.Member.Zone
-	case *RecordUpgradeWait:
+	case *table.RecordUpgradeWait:
 		return s.Upgrade().Waited == c.To
-	case *RecordBackup:
+	case *table.RecordBackup:
 		return s.Backups().Entries[len(s.Backups().Entries)-1].ID == c.Backup.ID
-	case *RecordBackupFailure:
+	case *table.RecordBackupFailure:
 		return s.Backups().LastFailure == c.Failure
 	}
 	return true
@@ -175,28 +177,30 @@ func (r *random) secret() [32]byte { return sha256.Sum256(fmt.Append(nil, r.src.
 
 func (r *random) accessCommand(s *State) Command {
 	k := s.Tokens()[r.n(len(s.Tokens()))]
-	session := Session{Hash: [32]byte{byte(r.n(2))}, Renewed: r.now, Expires: r.now + 50}
+	session := catalog.Session{Hash: [32]byte{byte(r.n(2))}, Renewed: r.now, Expires: r.now + 50}
 	switch r.n(7) {
 	case 0:
-		return &CreateSession{Token: k.ID, Session: session}
+		return &catalog.CreateSession{Token: k.ID, Session: session}
 	case 1:
-		return &RenewSession{Now: r.now, Token: k.ID, Hash: session.Hash}
+		return &catalog.RenewSession{Now: r.now, Token: k.ID, Hash: session.Hash}
 	case 2:
-		return &RevokeSession{Token: k.ID, Hash: session.Hash}
+		return &catalog.RevokeSession{Token: k.ID, Hash: session.Hash}
 	case 3:
 		role := []string{"admin", "organizer", "judge"}[r.n(3)]
-		return &SignIn{Account: fmt.Sprint("a", r.n(2)), Name: "Ada", Role: role, Hash: r.secret(), Session: session}
+		return &catalog.SignIn{
+			Account: fmt.Sprint("a", r.n(2)), Name: "Ada", Role: role, Hash: r.secret(), Session: session,
+		}
 	case 4:
-		return &CreateToken{Now: r.now, Token: Token{
+		return &catalog.CreateToken{Now: r.now, Token: catalog.Token{
 			ID: r.token().ID, Role: []string{"organizer", "judge"}[r.n(2)], Hunt: r.hunt(), Name: "Ada",
 			Hash: r.secret(), Creator: k.ID, AcceptBy: r.now + fsm.Time(r.n(200)),
 		}}
 	case 5:
-		return &AcceptInvitation{
+		return &catalog.AcceptInvitation{
 			Now: r.now, Invitation: k.Hash, Hash: r.secret(), Account: []string{"", "a0"}[r.n(2)], Name: "Ada",
 		}
 	default: // a rotation revokes it
-		return &CreateToken{Now: r.now, Token: Token{ID: "join", Role: "join", Hash: r.secret()}}
+		return &catalog.CreateToken{Now: r.now, Token: catalog.Token{ID: "join", Role: "join", Hash: r.secret()}}
 	}
 }
 
@@ -205,22 +209,31 @@ func (r *random) huntCommand(s *State) Command {
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
 	switch r.n(7) {
 	case 0:
-		return &SetBudget{Hunt: ref, Bytes: MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
+		return &catalog.SetBudget{Hunt: ref, Bytes: catalog.MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
 	case 1:
-		return &AdvanceHunt{Hunt: ref, Past: h.Version - uint64(r.n(2)), Suspend: r.often(2), Restored: r.often(2)}
+		return &catalog.AdvanceHunt{
+			Hunt: ref, Past: h.Version - uint64(r.n(2)), Suspend: r.often(2), Restored: r.often(2),
+		}
 	case 2:
-		return &SpreadHunt{Hunt: h.Incarnation, Layout: fsm.Layout{Home: h.Layout.Home + fsm.Slot(r.n(2))}}
+		return &catalog.SpreadHunt{Hunt: h.Incarnation, Layout: fsm.Layout{Home: h.Layout.Home + fsm.Slot(r.n(2))}}
 	case 3:
 		h.ID = r.hunt()
-		h.Run = Run{}
+		h.Run = catalog.Run{}
 		h.Backup = fmt.Sprint("b", r.n(2))
-		return &RestoreHunt{h}
+		return &catalog.RestoreHunt{Hunt: h}
 	case 4:
-		return &SetListings{[]HuntListing{{h.Incarnation, h.Hash, Listing{r.often(2), []byte("title"), r.now}}}}
+		return &catalog.SetListings{
+			Hunts: []catalog.HuntListing{
+				{
+					Hunt: h.Incarnation, Hash: h.Hash,
+					Listing: catalog.Listing{Public: r.often(2), Title: []byte("title"), Starts: r.now},
+				},
+			},
+		}
 	case 5:
-		return &TrashHunt{Now: r.now, Hunt: ref, IfVersion: h.Version, Undo: r.often(2)}
+		return &catalog.TrashHunt{Now: r.now, Hunt: ref, IfVersion: h.Version, Undo: r.often(2)}
 	default:
-		return &CreateHunt{
+		return &catalog.CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),
 			RunOf: h.Incarnation, RunKey: fmt.Sprint("k", r.n(3)), Owner: h.Owner,
 		}
@@ -230,28 +243,39 @@ func (r *random) huntCommand(s *State) Command {
 func (r *random) ownerCommand(s *State) Command {
 	owner := fmt.Sprint("o", r.n(3))
 	h, _ := s.Hunt(r.hunt())
-	quota := Quota{Hunts: r.n(6), Tokens: r.n(6), Webhooks: Switch(r.n(3))}
+	quota := catalog.Quota{Hunts: r.n(6), Tokens: r.n(6), Webhooks: catalog.Switch(r.n(3))}
 	quota.Rate = 100 * quota.Tokens
 	switch r.n(8) {
 	case 7:
-		return &RecordStorage{[]HuntStorage{{h.Incarnation, NewStorage(int64(r.n(70))<<20, int64(r.n(3))<<20, 0)}}}
+		return &catalog.RecordStorage{
+			Hunts: []catalog.HuntStorage{
+				{Hunt: h.Incarnation, Storage: catalog.NewStorage(int64(r.n(70))<<20, int64(r.n(3))<<20, 0)},
+			},
+		}
 	case 0:
-		k := Token{ID: r.token().ID, Role: RoleCreator, Owner: owner, Name: "Ada", Hash: r.secret()}
+		k := catalog.Token{ID: r.token().ID, Role: catalog.RoleCreator, Owner: owner, Name: "Ada", Hash: r.secret()}
 		k.AcceptBy = (r.now + 200) * fsm.Time(r.n(2))
-		return &CreateToken{Now: r.now, Token: k, NewOwner: r.often(2)}
+		return &catalog.CreateToken{Now: r.now, Token: k, NewOwner: r.often(2)}
 	case 1:
-		session := Session{Hash: r.secret(), Renewed: r.now, Expires: r.now + 50}
-		return &SignIn{fmt.Sprint("a", r.n(2)), "Ada", RoleCreator, r.secret(), session, owner}
+		session := catalog.Session{Hash: r.secret(), Renewed: r.now, Expires: r.now + 50}
+		return &catalog.SignIn{
+			Account: fmt.Sprint("a", r.n(2)), Name: "Ada", Role: catalog.RoleCreator, Hash: r.secret(),
+			Session: session, NewOwner: owner,
+		}
 	case 2:
-		return &UpdateOwner{Now: r.now, ID: owner, Suspended: Switch(r.n(3)), Quota: quota, ResetQuota: r.often(2)}
+		return &catalog.UpdateOwner{
+			Now: r.now, ID: owner, Suspended: catalog.Switch(r.n(3)), Quota: quota, ResetQuota: r.often(2),
+		}
 	case 3:
-		return &DeleteOwner{owner}
+		return &catalog.DeleteOwner{ID: owner}
 	case 4:
-		return &TransferHunt{fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, []string{owner, ""}[r.n(2)]}
+		return &catalog.TransferHunt{
+			Hunt: fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Owner: []string{owner, ""}[r.n(2)],
+		}
 	case 5:
-		return &SetDefaultQuota{quota, r.often(2)}
+		return &catalog.SetDefaultQuota{Quota: quota, Reset: r.often(2)}
 	default:
-		return &CreateHunt{
+		return &catalog.CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "open", Owner: owner, RequestedID: r.hunt(),
 		}
 	}
@@ -262,24 +286,37 @@ func (r *random) clusterCommand(s *State) Command {
 	slot := fsm.Slot(r.n(16) * fsm.Slots / 16)
 	switch r.n(11) {
 	case 0:
-		return &PublishSplit{Seed{s.PartitionOf(slot), uint64(r.n(9))}, slot, []fsm.NodeID{node, r.node()}, node}
+		return &table.PublishSplit{
+			Seed: table.Seed{Parent: s.PartitionOf(slot), Split: uint64(r.n(9))}, At: slot,
+			Voters: []fsm.NodeID{node, r.node()}, Leader: node,
+		}
 	case 1:
-		return &FinishSplit{Partition: s.PartitionOf(slot)}
+		return &table.FinishSplit{Partition: s.PartitionOf(slot)}
 	case 2:
 		voter := fsm.Replica{Node: node, Incarnation: uint64(r.n(40))}
-		return &RestorePartition{fsm.PartitionID(s.PartitionCount() - r.n(2)), slot, []fsm.Replica{voter}, node}
+		return &table.RestorePartition{
+			Partition: fsm.PartitionID(s.PartitionCount() - r.n(2)), First: slot, Voters: []fsm.Replica{voter},
+			Leader: node,
+		}
 	case 3:
 		return r.rotation(s)
 	case 4:
-		return &RecordBackup{Backup{ID: fmt.Sprint("b", r.n(9)), Node: node, Started: r.now, Size: int64(r.n(9))}}
+		return &table.RecordBackup{
+			Backup: table.Backup{ID: fmt.Sprint("b", r.n(9)), Node: node, Started: r.now, Size: int64(r.n(9))},
+		}
 	case 5:
-		return &RecordBackupFailure{BackupFailure{ID: "b", At: r.now, Node: node, Cause: "disk full"}}
+		return &table.RecordBackupFailure{
+			Failure: table.BackupFailure{ID: "b", At: r.now, Node: node, Cause: "disk full"},
+		}
 	case 6:
-		return &RecordUpgradeWait{From: s.Upgrade().Waited, To: s.Upgrade().Waited + 1}
+		return &table.RecordUpgradeWait{From: s.Upgrade().Waited, To: s.Upgrade().Waited + 1}
 	case 7:
-		return &SetReplicas{3 + r.n(3)}
+		return &table.SetReplicas{Replicas: 3 + r.n(3)}
 	case 8:
-		return &SetSite{From: s.Site(), To: Site{fmt.Sprintf("https://%d.example", r.n(3)), r.often(2)}}
+		return &catalog.SetSite{
+			From: s.Site(),
+			To:   catalog.Site{PublicURL: fmt.Sprintf("https://%d.example", r.n(3)), AddressSearch: r.often(2)},
+		}
 	default:
 		m := r.member()
 		m.Level = feature.Latest
@@ -290,13 +327,13 @@ func (r *random) clusterCommand(s *State) Command {
 func (r *random) rotation(s *State) Command {
 	keys := s.Keys()
 	if keys.Rotating() && r.often(4) {
-		return &SetKeys{keys.Advance()}
+		return &table.SetKeys{Keys: keys.Advance()}
 	}
-	next := Generation{Number: keys.Latest.Number + 1, Created: r.now, CA: fmt.Append(nil, keys.Latest.Number)}
+	next := table.Generation{Number: keys.Latest.Number + 1, Created: r.now, CA: fmt.Append(nil, keys.Latest.Number)}
 	for _, m := range s.Members() {
-		if m.State != Left && r.often(10) {
-			next.Envelopes = append(next.Envelopes, Envelope{m.ID, []byte("key")})
+		if m.State != table.Left && r.often(10) {
+			next.Envelopes = append(next.Envelopes, table.Envelope{Node: m.ID, Sealed: []byte("key")})
 		}
 	}
-	return &BeginRotation{next}
+	return &table.BeginRotation{Next: next}
 }

@@ -15,35 +15,35 @@ var gated = map[string][]string{
 	"the adjustment %v":        {"view.AdjustmentKind"},
 	"a plan":                   {"document.Map.Plan"},
 	"the gallery":              {"view.ListGallery", "view.ListAcceptedPhotos"},
-	"another run of a hunt":    {"controller.CreateHunt.RunOf", "controller.CreateHunt.RunKey"},
-	"an invitation":            {"controller.Token.AcceptBy", "controller.AcceptInvitation"},
-	"single sign-on":           {"controller.SignIn", "controller.Token.Account", "controller.Session.Expires"},
-	"restoring one hunt":       {"controller.RestoreHunt", "game.RestoreTeam"},
-	"a number of replicas":     {"controller.SetReplicas"},
+	"another run of a hunt":    {"catalog.CreateHunt.RunOf", "catalog.CreateHunt.RunKey"},
+	"an invitation":            {"catalog.Token.AcceptBy", "catalog.AcceptInvitation"},
+	"single sign-on":           {"catalog.SignIn", "catalog.Token.Account", "catalog.Session.Expires"},
+	"restoring one hunt":       {"catalog.RestoreHunt", "game.RestoreTeam"},
+	"a number of replicas":     {"table.SetReplicas"},
 	"the history of a visitor": {"game.ImportVisits"},
 
 	// Level 3.
 	"the trash": {
-		"controller.TrashHunt", "controller.Hunt.Trashed", "controller.Hunt.PausedByTrash",
-		"controller.DeleteHunt.IfTrashed",
+		"catalog.TrashHunt", "catalog.Hunt.Trashed", "catalog.Hunt.PausedByTrash",
+		"catalog.DeleteHunt.IfTrashed",
 	},
 	"an owner of hunts": {
-		"controller.Owner", "controller.UpdateOwner", "controller.DeleteOwner", "controller.TransferHunt",
-		"controller.CreateToken.NewOwner", "controller.SignIn.NewOwner", "controller.Token.Owner",
-		"controller.CreateHunt.Owner", "controller.CreateHunt.RequestedID", "controller.Hunt.Owner",
-		"controller.Hunt.RequestedID", "controller.PutChunk.Owner", "catalog.document.Owner",
+		"catalog.Owner", "catalog.UpdateOwner", "catalog.DeleteOwner", "catalog.TransferHunt",
+		"catalog.CreateToken.NewOwner", "catalog.SignIn.NewOwner", "catalog.Token.Owner",
+		"catalog.CreateHunt.Owner", "catalog.CreateHunt.RequestedID", "catalog.Hunt.Owner",
+		"catalog.Hunt.RequestedID", "catalog.PutChunk.Owner", "catalog.document.Owner",
 	},
 	"a quota": {
-		"controller.SetDefaultQuota", "controller.metadata.Quota", "controller.RecordStorage",
-		"controller.Hunt.Storage", "view.GetStorage",
+		"catalog.SetDefaultQuota", "controller.metadata.Quota", "catalog.RecordStorage",
+		"catalog.Hunt.Storage", "view.GetStorage",
 	},
-	"changing the server's settings": {"controller.SetSite", "controller.metadata.Site"},
+	"changing the server's settings": {"catalog.SetSite", "controller.metadata.Site"},
 	"the search for a hunt": {
-		"controller.SetListings", "controller.Hunt.Listing", "controller.CreateHunt.Listing",
-		"controller.PutHunt.Listing", "view.FindHuntsByJoinCode",
+		"catalog.SetListings", "catalog.Hunt.Listing", "catalog.CreateHunt.Listing",
+		"catalog.PutHunt.Listing", "view.FindHuntsByJoinCode",
 	},
-	"placing a hunt by load":          {"controller.CreateHunt.Homes", "controller.CreateHunt.HomesAt"},
-	"checking the vouchers of a run":  {"controller.PutHunt.IfOtherRuns"},
+	"placing a hunt by load":          {"catalog.CreateHunt.Homes", "catalog.CreateHunt.HomesAt"},
+	"checking the vouchers of a run":  {"catalog.PutHunt.IfOtherRuns"},
 	"a test team that ignores dates":  {"game.registered.ignoresDates", "game.patched.ignoresDates"},
 	"the time at which a team joined": {"game.RecordJoin", "game.joined", "game.registered.joined"},
 	"a phone's report":                {"game.ReportPhone"},
@@ -54,7 +54,7 @@ var gated = map[string][]string{
 	"a quiz question":                 {"rules.Clue.Continues", "game.spent", "game.Rejudge.Spent"},
 	"replacing an upload":             {"partition.Replacement", "partition.expireBody.Replace"},
 	"sending play again after a restore": {
-		"controller.Hunt.Restored", "controller.Hunt.FirstIncarnation", "game.Erase.Restored",
+		"catalog.Hunt.Restored", "catalog.Hunt.FirstIncarnation", "game.Erase.Restored",
 		"game.Submit.CountedFor", "game.submitted.withheld",
 	},
 	"late play": {
@@ -89,9 +89,9 @@ var gated = map[string][]string{
 	},
 
 	// Level 4.
-	"a quota of requests": {"controller.Quota.Rate"},
+	"a quota of requests": {"catalog.Quota.Rate"},
 	"a quota for the size of a hunt file": {
-		"controller.Quota.DocumentBytes", "controller.PutChunk.Inflated", "catalog.document.Inflated",
+		"catalog.Quota.DocumentBytes", "catalog.PutChunk.Inflated", "catalog.document.Inflated",
 	},
 	"an owner's share of the audit log": {"audit.Act.Owner"},
 	"a snapshot of a quarantined hunt": {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/debug"
@@ -132,7 +132,7 @@ func (c ServeConfig) Validate() error {
 		return fmt.Errorf("--partitions must be 1 to %d; it is only a minimum, and rarely needed", maxPartitions)
 	case c.MaxPartitions < c.Partitions || c.MaxPartitions > maxPartitions:
 		return fmt.Errorf("--max-partitions must be %d (the value of --partitions) to %d", c.Partitions, maxPartitions)
-	case c.Replicas != 0 && !controller.ValidReplicas(c.Replicas):
+	case c.Replicas != 0 && !table.ValidReplicas(c.Replicas):
 		return errors.New("--replicas must be 3, to tolerate the failure of one node, or 5, to tolerate two")
 	case c.LogFormat != server.LogText && c.LogFormat != server.LogJSON:
 		return errors.New("--log-format must be text or json")

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/backup"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	format "cairn/store/backup"
 	"cairn/store/blob/s3"
 )
@@ -78,9 +78,9 @@ func (c Config) ValidateBackups() error {
 	if inside, err := filepath.Rel(data, to); err == nil && filepath.IsLocal(inside) {
 		return errors.New("--backup-to must be outside the data directory, or the backups are lost with it")
 	}
-	if !controller.ValidBackupText(to) {
+	if !table.ValidBackupText(to) {
 		return fmt.Errorf("--backup-to must be at most %d bytes of UTF-8, without control characters",
-			controller.MaxBackupText)
+			table.MaxBackupText)
 	}
 	return nil
 }

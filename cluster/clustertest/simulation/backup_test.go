@@ -29,6 +29,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // interruptedBuffer calls a function once, when it holds a number of bytes.
@@ -47,7 +48,7 @@ func (b *interruptedBuffer) Write(p []byte) (int, error) {
 }
 
 // backUp takes a backup through node i, and checks it against its entry.
-func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *clustertest.Archive) {
+func (s *sim) backUp(i int, to *interruptedBuffer) (table.Backup, *clustertest.Archive) {
 	s.t.Helper()
 	entry, err := s.nodes[i].node.Backups().Create(s.t.Context(), backup.Request{}, to)
 	if err != nil {
@@ -70,7 +71,7 @@ func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *clustert
 	return entry, archive
 }
 
-func (s *sim) backupCatalog() (catalog controller.Backups) {
+func (s *sim) backupCatalog() (catalog table.Backups) {
 	s.t.Helper()
 	s.do("read the catalog", func(ctx context.Context) (err error) {
 		catalog, err = s.live(0).Backups().Catalog(ctx)
@@ -317,7 +318,7 @@ func TestScheduledBackups(t *testing.T) {
 			c.Backups = backup.Schedule{To: dir, Every: every, Keep: 2}
 		})
 		defer s.close()
-		await := func(n int) controller.Backups {
+		await := func(n int) table.Backups {
 			for range 3 * every / time.Second {
 				if len(s.live(0).Meta.State().Backups().Entries) >= n {
 					break
@@ -401,7 +402,7 @@ func TestBackupsAreReadBack(t *testing.T) {
 		})
 		defer s.close()
 		// await returns between two backups, once the catalog has changed.
-		await := func() controller.Backups {
+		await := func() table.Backups {
 			before := s.backupCatalog()
 			for range 3 * every / time.Second {
 				time.Sleep(time.Second)

@@ -17,7 +17,7 @@ import (
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -325,7 +325,7 @@ func TestClocksSetBack(t *testing.T) {
 		})
 		defer s.close()
 		s.crash(3)
-		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
+		s.until("the node is marked down", func() bool { return s.member(3).State == table.Down })
 		ahead.Store(0)
 		s.whole(3, 3)
 	})
@@ -350,7 +350,7 @@ func TestReassignmentUsesOneClock(t *testing.T) {
 		}
 		before := targeted()
 		s.crash(3)
-		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
+		s.until("the node is marked down", func() bool { return s.member(3).State == table.Down })
 		time.Sleep(cluster.DefaultReassignAfter / 2)
 		if now := targeted(); now != before || now == 0 {
 			t.Errorf("after half of the reassignment delay, %d of its %d replicas are still assigned to it",

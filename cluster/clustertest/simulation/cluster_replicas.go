@@ -12,11 +12,12 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
 // Table returns the newest partition table that a running node has.
-func (c *Cluster) Table() (rows []controller.Partition) {
+func (c *Cluster) Table() (rows []table.Partition) {
 	var version uint64
 	for _, i := range c.Running() {
 		if n := c.NodeAt(i); n != nil {

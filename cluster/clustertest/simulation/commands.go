@@ -24,28 +24,28 @@ var (
 	occasionalCommands = []string{
 		"game.Tick", "game.Rejudge", "game.ResetTeam", "game.DeleteTeam", "game.Ask",
 		"partition.Unload", "partition.Load",
-		"partition.Split", "partition.FinishSplit", "controller.PublishSplit", "controller.FinishSplit",
-		"controller.SpreadHunt", "controller.RegisterSnapshots", "controller.SetReplicas",
-		"controller.NodeDown", "controller.NodeUp", "controller.SetAdminState", "controller.RemoveMember",
-		"controller.BeginRotation", "controller.SetKeys",
+		"partition.Split", "partition.FinishSplit", "table.PublishSplit", "table.FinishSplit",
+		"catalog.SpreadHunt", "table.RegisterSnapshots", "table.SetReplicas",
+		"table.NodeDown", "table.NodeUp", "table.SetAdminState", "table.RemoveMember",
+		"table.BeginRotation", "table.SetKeys",
 	}
 
 	// exemptCommands are the commands that no random run must have, each with the reason and its directed test.
 	exemptCommands = map[string]string{
-		"controller.Recover":             losesWrites + "TestRecoverThroughCrashes",
-		"controller.Recreate":            losesWrites + "TestRecreateThroughCrashes",
-		"controller.MarkRecreated":       losesWrites + "TestRecreateThroughCrashes",
-		"controller.Resume":              losesWrites + "TestRecoverStaleController",
-		"controller.RestorePartition":    losesWrites + "TestRecoverControllerThatMissedSplit",
-		"controller.RenewMember":         "it needs a damaged disk; see recovery_corruption_test.go",
-		"controller.AddMember":           "it announces a new address or version; see membership_announce_test.go",
-		"controller.SetSite":             "only the REST API proposes it; see TestSetSite",
-		"controller.SetFeatureLevel":     "it needs two releases; see TestUpgrade",
-		"controller.RecordUpgradeWait":   "it needs two releases; see TestFinalizesAfterADay",
-		"controller.RewindHunt":          tooRare + "TestOneGuessUnderWrongClock",
-		"controller.ReuseReplicas":       tooRare + "TestReplicaIsReused",
-		"controller.RecordBackupFailure": tooRare + "backup_test.go",
-		"partition.SettleAct":            tooRare + "TestErasureMeetsQuarantine",
+		"table.Recover":             losesWrites + "TestRecoverThroughCrashes",
+		"table.Recreate":            losesWrites + "TestRecreateThroughCrashes",
+		"table.MarkRecreated":       losesWrites + "TestRecreateThroughCrashes",
+		"table.Resume":              losesWrites + "TestRecoverStaleController",
+		"table.RestorePartition":    losesWrites + "TestRecoverControllerThatMissedSplit",
+		"table.RenewMember":         "it needs a damaged disk; see recovery_corruption_test.go",
+		"controller.AddMember":      "it announces a new address or version; see membership_announce_test.go",
+		"catalog.SetSite":           "only the REST API proposes it; see TestSetSite",
+		"table.SetFeatureLevel":     "it needs two releases; see TestUpgrade",
+		"table.RecordUpgradeWait":   "it needs two releases; see TestFinalizesAfterADay",
+		"catalog.RewindHunt":        tooRare + "TestOneGuessUnderWrongClock",
+		"table.ReuseReplicas":       tooRare + "TestReplicaIsReused",
+		"table.RecordBackupFailure": tooRare + "backup_test.go",
+		"partition.SettleAct":       tooRare + "TestErasureMeetsQuarantine",
 	}
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"cairn/cluster"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestUnreachable checks that a node that sends heartbeats but accepts no connections is replaced
@@ -26,7 +26,7 @@ func TestUnreachable(t *testing.T) {
 		s.until("it leads something", func() bool { return s.member(3).Leading > 0 })
 		s.net.shut(s.nodes[3].name, true)
 		start := time.Now()
-		s.until("it is marked down", func() bool { return s.member(3).State == controller.Down })
+		s.until("it is marked down", func() bool { return s.member(3).State == table.Down })
 		if took := time.Since(start); took > 10*time.Second {
 			t.Errorf("that took %v", took)
 		}
@@ -40,7 +40,7 @@ func TestUnreachable(t *testing.T) {
 			}
 		}
 		s.net.shut(s.nodes[3].name, false)
-		s.until("it is up again", func() bool { return s.member(3).State == controller.Alive })
+		s.until("it is up again", func() bool { return s.member(3).State == table.Alive })
 		s.until("it has replicas again, and is ready", func() bool {
 			return hasTarget(s.live(0).Meta.State(), s.nodes[3].id) && len(unready(s.nodes[3].node)) == 0
 		})
@@ -68,10 +68,10 @@ func TestUnreachableController(t *testing.T) {
 		look := s.nodes[(lead+1)%4].node
 		s.until("it is marked down", func() bool {
 			for _, m := range look.Meta.State().Members() {
-				if m.State == controller.Down && m.ID != s.nodes[lead].id {
+				if m.State == table.Down && m.ID != s.nodes[lead].id {
 					t.Fatalf("%s is marked down", m.Name)
 				}
-				if m.State == controller.Down {
+				if m.State == table.Down {
 					return true
 				}
 			}
@@ -144,7 +144,7 @@ func TestShortNodeTimeout(t *testing.T) {
 		}
 		s.crash(2)
 		start := time.Now()
-		s.until("it is down", func() bool { return s.member(2).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(2).State == table.Down })
 		if took := time.Since(start); took > time.Second {
 			t.Errorf("it took %v to see that a node is down", took)
 		}

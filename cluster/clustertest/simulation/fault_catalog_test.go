@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // TestPausedEverywhere checks that an acknowledged pause also applies on a partition leader with
@@ -68,14 +68,14 @@ func TestRestoredHuntOnLaggingNode(t *testing.T) {
 		entry, _ := s.NodeAt(0).Meta.State().Hunt(s.hunt.ID)
 		entry.ID = "restored"
 		entry.Backup = "b"
-		res, err := s.NodeAt(0).Meta.Propose(ctx, &controller.RestoreHunt{Hunt: entry})
+		res, err := s.NodeAt(0).Meta.Propose(ctx, &catalog.RestoreHunt{Hunt: entry})
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // all nodes apply it
 
 		lead, late := s.lagLeader()
-		if _, err := s.NodeAt(lead).Meta.Propose(ctx, &controller.AdvanceHunt{
+		if _, err := s.NodeAt(lead).Meta.Propose(ctx, &catalog.AdvanceHunt{
 			Hunt: fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation}, Past: res.Hunt.Version, Restored: true,
 		}); err != nil {
 			t.Fatal(err)

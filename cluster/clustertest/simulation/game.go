@@ -24,7 +24,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
@@ -113,7 +113,7 @@ func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
 	w.Close()
 	sealed := n.Auth().Cipher().Seal("hunt document", deflated.Bytes())
 	hash := sha256.Sum256(sealed)
-	chunk := &controller.PutChunk{Hash: hash, Total: len(sealed), Data: sealed}
+	chunk := &catalog.PutChunk{Hash: hash, Total: len(sealed), Data: sealed}
 	if _, err := n.Meta.Propose(t.Context(), chunk); err != nil {
 		t.Fatal(err)
 	}

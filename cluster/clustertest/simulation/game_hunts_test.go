@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -57,12 +58,12 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 			}
 			return upload(t, n, stored, flate.HuffmanOnly)
 		}
-		propose(&controller.CreateHunt{Now: n.Clock.Time(), Hunt: "h", State: "open", Hash: file(simHunt)})
+		propose(&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "h", State: "open", Hash: file(simHunt)})
 		if _, created, err := n.CreateHunt(t.Context(), []byte(simHunt)); err != nil || created {
 			t.Errorf("posted again: created %t, %v", created, err)
 		}
 		changed := strings.Replace(simHunt, `"H"`, `"I"`, 1)
-		propose(&controller.PutHunt{Now: n.Clock.Time(), Hunt: "h", IfVersion: 1, Hash: file(changed)})
+		propose(&catalog.PutHunt{Now: n.Clock.Time(), Hunt: "h", IfVersion: 1, Hash: file(changed)})
 		if info, err := n.PutHunt(t.Context(), "h", 1, []byte(changed)); err != nil || info.Version != 2 {
 			t.Errorf("put again: %+v, %v", info, err)
 		}
@@ -110,8 +111,8 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range []controller.Command{
-			&controller.CreateHunt{Now: n.Clock.Time(), Hunt: "newer", State: "draft", Hash: hash},
-			&controller.CreateToken{Now: n.Clock.Time(), Token: token},
+			&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "newer", State: "draft", Hash: hash},
+			&catalog.CreateToken{Now: n.Clock.Time(), Token: token},
 		} {
 			if _, err := n.Meta.Propose(t.Context(), c); err != nil {
 				t.Fatal(err)

@@ -25,6 +25,7 @@ import (
 	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -38,7 +39,7 @@ func newQuotaSim(t *testing.T) *sim {
 }
 
 // ownedHunts creates an owner with a quota, and n empty hunts of it.
-func (s *sim) ownedHunts(quota controller.Quota, n int) (owner string, hunts []HuntRef) {
+func (s *sim) ownedHunts(quota catalog.Quota, n int) (owner string, hunts []HuntRef) {
 	node := s.live(0)
 	token, _, err := node.Auth().Generate(auth.RoleCreator, "", 0, 0)
 	if err != nil {
@@ -47,8 +48,8 @@ func (s *sim) ownedHunts(quota controller.Quota, n int) (owner string, hunts []H
 	token.Name = "Ada"
 	token.Owner = token.ID
 	for _, cmd := range []controller.Command{
-		&controller.CreateToken{Now: token.Created, Token: token, NewOwner: true},
-		&controller.UpdateOwner{Now: token.Created, ID: token.Owner, Quota: quota},
+		&catalog.CreateToken{Now: token.Created, Token: token, NewOwner: true},
+		&catalog.UpdateOwner{Now: token.Created, ID: token.Owner, Quota: quota},
 	} {
 		s.do("create the owner", func(ctx context.Context) error { return onlyErr(node.Meta.Propose(ctx, cmd)) })
 	}
@@ -94,7 +95,7 @@ func TestHuntsThatGrowAtOnceShareTheQuota(t *testing.T) {
 		const quota, huntCount, batch = 16 << 20, 12, 50
 		s := newQuotaSim(t)
 		defer s.close()
-		_, hunts := s.ownedHunts(controller.Quota{StateBytes: quota}, huntCount)
+		_, hunts := s.ownedHunts(catalog.Quota{StateBytes: quota}, huntCount)
 		for _, h := range hunts {
 			s.registerBatch(0, h, 0, 1)
 		}
@@ -120,7 +121,7 @@ func TestHuntsThatGrowAtOnceShareTheQuota(t *testing.T) {
 			}
 		}
 		t.Logf("%d hunts store %d bytes under a quota of %d", huntCount, stored, quota)
-		if stored < quota/2 || stored > quota+huntCount*controller.MinBudget {
+		if stored < quota/2 || stored > quota+huntCount*catalog.MinBudget {
 			t.Errorf("the hunts store %d MiB under a quota of %d", stored>>20, quota>>20)
 		}
 	})
@@ -147,8 +148,8 @@ func TestDeletedAndRejectedUploadsShareTheQuota(t *testing.T) {
 		const quota, fitting, attempts = 1 << 20, 8, 24
 		s := newQuotaSim(t)
 		defer s.close()
-		owner, hunts := s.ownedHunts(controller.Quota{FileBytes: quota}, 3)
-		_, neighbor := s.ownedHunts(controller.Quota{FileBytes: quota}, 1)
+		owner, hunts := s.ownedHunts(catalog.Quota{FileBytes: quota}, 3)
+		_, neighbor := s.ownedHunts(catalog.Quota{FileBytes: quota}, 1)
 
 		random := rand.NewChaCha8([32]byte{})
 		newFile := func() []byte {

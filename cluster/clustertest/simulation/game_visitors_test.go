@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 )
 
@@ -40,7 +40,7 @@ func TestVisitorsCountOnceUnderFaults(t *testing.T) {
 		h := s.createFrom(`{"id":"h","registration":"visitors","privacy":{"retain":"1m"},
 			"clues":[{"id":"a","answers":["yes"]}]}`, 0)
 		s.do("lower the budget", func(ctx context.Context) error {
-			cmd := &controller.SetBudget{Hunt: h, Bytes: controller.MinBudget}
+			cmd := &catalog.SetBudget{Hunt: h, Bytes: catalog.MinBudget}
 			return onlyErr(s.live(0).game().Catalog.Change(ctx, audit.Act{}, h.ID, cmd))
 		})
 		visitors := 0

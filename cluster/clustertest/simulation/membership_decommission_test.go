@@ -15,7 +15,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/internal/membership"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestRemovedComesBack checks that a node removed while offline detects its removal, and that a
@@ -26,9 +26,9 @@ func TestRemovedComesBack(t *testing.T) {
 		defer s.close()
 		id := s.nodes[3].node.ID()
 		s.crash(3)
-		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(3).State == table.Down })
 		s.do("remove", func(ctx context.Context) error { return s.live(0).Admin().Remove(ctx, noAct, id) })
-		s.until("it is removed", func() bool { return s.member(3).State == controller.Left })
+		s.until("it is removed", func() bool { return s.member(3).State == table.Left })
 		s.until("its heartbeat is dropped", func() bool {
 			_, reported := s.nodes[s.controllerLeader()].node.Coordinator.Heartbeats()[id]
 			return !reported
@@ -79,7 +79,7 @@ func TestLeaveBeforeCopied(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		s.net.silence("n0", false)
 		time.Sleep(5 * time.Second)
-		if m, _ := fresh.Meta.State().Member(old.id); m.State == controller.Left || old.left.Load() {
+		if m, _ := fresh.Meta.State().Member(old.id); m.State == table.Left || old.left.Load() {
 			t.Error("the node with the only replicas was removed")
 		}
 		for range cap(old.node.Replicas.Limits.SnapshotSends) {
@@ -110,7 +110,7 @@ func TestLeaveAndStopAll(t *testing.T) {
 		for i := range 2 {
 			s.net.hold(s.nodes[i].name, leaves.name, true)
 		}
-		for s.member(2).State != controller.Left {
+		for s.member(2).State != table.Left {
 			time.Sleep(10 * time.Millisecond)
 		}
 		s.net.repair()
@@ -173,7 +173,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		lead := s.controllerLeader()
 		dead := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !slices.Contains(s.controllers(), sn.id) })
 		s.crash(dead)
-		s.until("it is down", func() bool { return s.member(dead).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(dead).State == table.Down })
 		s.whole(3, dead)
 		leaves := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool {
 			return sn != s.nodes[lead] && sn != s.nodes[dead]
@@ -184,7 +184,7 @@ func TestLeaveWithAVote(t *testing.T) {
 		before := len(log.String())
 		s.do("leave", func(ctx context.Context) error { return s.live(lead).Admin().Leave(ctx, noAct, leaves.id) })
 		s.until("it has left and has no vote", func() bool {
-			return s.member(s.number(leaves.id)).State == controller.Left &&
+			return s.member(s.number(leaves.id)).State == table.Left &&
 				!slices.Contains(s.controllers(), leaves.id)
 		})
 		synctest.Wait()

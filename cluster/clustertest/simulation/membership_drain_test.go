@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestTransferHolds checks that rebalancing does not undo a transfer to a node that already leads
@@ -98,13 +98,13 @@ func TestLeaveNeedsCapacity(t *testing.T) {
 		s := newSim(t, 4)
 		defer s.close()
 		s.crash(3)
-		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(3).State == table.Down })
 		s.whole(3, 3)
 		time.Sleep(time.Minute)
 		leave := func(ctx context.Context) error { return s.live(0).Admin().Leave(ctx, noAct, s.nodes[2].id) }
 		s.refusedFor("start n3, or join", leave)
 		s.do("remove", func(ctx context.Context) error { return s.live(0).Admin().Remove(ctx, noAct, s.nodes[3].id) })
-		s.until("the dead one is gone", func() bool { return s.member(3).State == controller.Left })
+		s.until("the dead one is gone", func() bool { return s.member(3).State == table.Left })
 		s.do("leave", leave)
 		s.until("it has left", func() bool { return s.nodes[2].left.Load() })
 	})
@@ -120,7 +120,7 @@ func TestDrainSoleVoter(t *testing.T) {
 		s.nodes = append(s.nodes, &simNode{name: "n2", data: scratch(t) + "/data"})
 		s.start(2)
 		s.net.silence("n2", true)
-		s.until("it is down", func() bool { return s.member(2).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(2).State == table.Down })
 		time.Sleep(time.Minute)
 		lead := 0
 		if s.member(1).Leading > 0 {
@@ -153,7 +153,7 @@ func TestNotAllAtOnce(t *testing.T) {
 				serving := 0
 				for i, err := range errs {
 					m, _ := s.live(0).Meta.State().Member(s.nodes[i].id)
-					if serves := m.AdminState == controller.Serving; serves != (err != nil) {
+					if serves := m.AdminState == table.Serving; serves != (err != nil) {
 						t.Errorf("node %d is %s, and its request returned %v", i, m.AdminState, err)
 					} else if serves {
 						serving++

@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
@@ -52,7 +53,7 @@ func TestJoinAuthorization(t *testing.T) {
 		join := func(token string, id fsm.NodeID, key []byte, address string) error {
 			req := wire.Marshal(membership.JoinRequest{
 				Token: token, Clock: fsm.TimeOf(time.Now()),
-				Member: controller.Member{ID: id, Name: string(id), Address: address, Level: feature.Latest},
+				Member: table.Member{ID: id, Name: string(id), Address: address, Level: feature.Latest},
 			})
 			_, err := transport.Join(t.Context(), s.net.dialer("client"), "n0", fingerprint, key, req)
 			return err

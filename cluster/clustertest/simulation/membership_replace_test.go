@@ -16,6 +16,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/internal/membership"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestReplaceEveryDisk empties the disks of exactly three nodes in turn, each as soon as the
@@ -41,7 +42,7 @@ func TestReplaceEveryDisk(t *testing.T) {
 		check()
 		for i, old := range former {
 			m, _ := f.live(0).Meta.State().Member(old.ID())
-			if m.State != controller.Left || f.nodes[i].id == old.ID() {
+			if m.State != table.Left || f.nodes[i].id == old.ID() {
 				t.Errorf("the former %s: %+v", old.Name(), m)
 			}
 		}
@@ -154,7 +155,7 @@ func TestReplaceWithJoinToken(t *testing.T) {
 		s.nodes[2].name, s.nodes[2].called, s.nodes[2].data = "moved", "n2", filepath.Join(scratch(t), "data")
 		s.start(2)
 		s.until("the cluster is healthy", newMonitor(s).IsHealthy)
-		if m, _ := s.live(0).Meta.State().Member(former); m.State != controller.Left {
+		if m, _ := s.live(0).Meta.State().Member(former); m.State != table.Left {
 			t.Errorf("the former member: %+v", m)
 		}
 	})

@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/internal/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // member returns the view of node i.
@@ -100,7 +101,7 @@ func TestReassignment(t *testing.T) {
 		s.played(h, 8)
 		s.crash(4)
 		down := time.Now()
-		s.until("it is marked down", func() bool { return s.member(4).State == controller.Down })
+		s.until("it is marked down", func() bool { return s.member(4).State == table.Down })
 		silent := time.Since(down)
 		if silent < cluster.DefaultNodeTimeout-heartbeat.DefaultInterval || silent > 3*cluster.DefaultNodeTimeout {
 			t.Errorf("detection took %v", silent)
@@ -230,7 +231,7 @@ func TestQuorumChecks(t *testing.T) {
 		}
 		dead := id(2)
 		s.crash(2)
-		s.until("it is down", func() bool { return s.member(2).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(2).State == table.Down })
 		if err := s.live(0).Admin().Leave(ctx, noAct, dead); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a dead node leaves: %v", err)
 		}
@@ -241,7 +242,7 @@ func TestQuorumChecks(t *testing.T) {
 		if err := s.live(0).Admin().Remove(ctx, noAct, dead); err != nil {
 			t.Errorf("removing the dead node: %v", err)
 		}
-		s.until("it is gone", func() bool { return s.member(2).State == controller.Left })
+		s.until("it is gone", func() bool { return s.member(2).State == table.Left })
 		s.whole(2, 2)
 	})
 }
@@ -253,11 +254,11 @@ func TestRemoveSkipsDelay(t *testing.T) {
 		defer s.close()
 		dead := s.nodes[3].node.ID()
 		s.crash(3)
-		s.until("it is down", func() bool { return s.member(3).State == controller.Down })
+		s.until("it is down", func() bool { return s.member(3).State == table.Down })
 		start := time.Now()
 		s.do("remove", func(ctx context.Context) error { return s.live(0).Admin().Remove(ctx, noAct, dead) })
 		s.whole(3, 3)
-		s.until("it is gone", func() bool { return s.member(3).State == controller.Left })
+		s.until("it is gone", func() bool { return s.member(3).State == table.Left })
 		if took := time.Since(start); took > cluster.DefaultReassignAfter {
 			t.Errorf("it took %v", took)
 		}
@@ -343,7 +344,7 @@ func testTakeover(t *testing.T, within time.Duration, lose func(s *sim, i int)) 
 }
 
 // isTarget reports whether a replica is in a row's target.
-func isTarget(row controller.Partition, name fsm.Replica) bool {
+func isTarget(row table.Partition, name fsm.Replica) bool {
 	for _, t := range row.Target {
 		if t.Replica == name {
 			return true
@@ -380,7 +381,7 @@ func TestCheckJoiner(t *testing.T) {
 			{left, 0, ""},
 		} {
 			err := n.Membership.CheckJoiner(t.Context(), "pipe", &membership.JoinRequest{
-				Member: controller.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
+				Member: table.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
 			})
 			if tt.says == "" && err != nil ||
 				tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
@@ -421,5 +422,5 @@ func (s *sim) held(id fsm.NodeID) map[fsm.PartitionID]bool {
 
 // hasTarget reports whether the partition table assigns any replica to a node.
 func hasTarget(st *controller.State, id fsm.NodeID) bool {
-	return slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool { return p.HasTarget(id) })
+	return slices.ContainsFunc(st.Partitions(), func(p table.Partition) bool { return p.HasTarget(id) })
 }

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // monitor is a sim whose nodes start and stop concurrently, and whose invariants are checked meanwhile:
@@ -221,7 +221,7 @@ func (c *monitor) recordLeader(group string, term uint64, id fsm.NodeID) {
 
 // wellFormed checks invariant 3. A row changes by one replica at a time, so with five replicas it has four voters on
 // its way from three to five, or back. IsHealthy requires that such a change ends.
-func (c *monitor) wellFormed(row controller.Partition, replicas int) {
+func (c *monitor) wellFormed(row table.Partition, replicas int) {
 	seen, voters := map[fsm.NodeID]bool{}, 0
 	for _, t := range row.Target {
 		if seen[t.Replica.Node] {
@@ -247,10 +247,10 @@ func (c *monitor) IsHealthy() bool {
 
 	members := 0
 	for _, m := range v.Nodes {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			continue
 		}
-		if m.AdminState == controller.Draining {
+		if m.AdminState == table.Draining {
 			_ = c.live(0).Admin().Drain(c.t.Context(), noAct, m.ID, false)
 		}
 		members++

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // rotateKeys starts a rotation of the cluster's keys. In a third of the cases a node is down and misses the rotation.
@@ -65,7 +65,7 @@ func (c *Cluster) AwaitKeys() {
 		for _, i := range c.Running() {
 			if p := c.process(i); p != nil && !c.nodes[i].left.Load() {
 				held := p.node.Identity.Keys.Load().Public
-				if held.Phase != controller.Complete || held.Compare(p.node.Meta.State().Keys()) != 0 {
+				if held.Phase != table.Complete || held.Compare(p.node.Meta.State().Keys()) != 0 {
 					return false
 				}
 			}

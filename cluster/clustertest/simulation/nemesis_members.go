@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // join starts a node on the next unused machine.
@@ -44,8 +44,8 @@ func (c *Cluster) leave(rng *rand.Rand) string {
 	if p.node.Meta.ReadIndex(ctx) != nil {
 		return ""
 	}
-	staying := slices.DeleteFunc(p.node.Meta.State().Members(), func(m controller.Member) bool {
-		return m.ID == p.node.ID() || m.State == controller.Left || m.AdminState == controller.Leaving
+	staying := slices.DeleteFunc(p.node.Meta.State().Members(), func(m table.Member) bool {
+		return m.ID == p.node.ID() || m.State == table.Left || m.AdminState == table.Leaving
 	})
 	if len(staying) < 3 || p.node.Admin().Leave(ctx, noAct, p.node.ID()) != nil {
 		return ""

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -69,10 +69,10 @@ func (c *Cluster) splitPartition(rng *rand.Rand) string {
 }
 
 // width returns the number of a partition's slots.
-func width(row controller.Partition) int { return int(row.Range.Last-row.Range.First) + 1 }
+func width(row table.Partition) int { return int(row.Range.Last-row.Range.First) + 1 }
 
 // RequestSplit asks node i to split a partition, so that the new partition begins with the slot at.
-func (c *Cluster) RequestSplit(i int, row controller.Partition, at fsm.Slot) error {
+func (c *Cluster) RequestSplit(i int, row table.Partition, at fsm.Slot) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 	defer cancel()
 	return c.Call(ctx, i, func(ctx context.Context, n *Node) error { return n.Client.Split(ctx, row, at) })

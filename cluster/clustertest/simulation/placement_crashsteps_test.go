@@ -16,7 +16,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/rpc"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // parties are the nodes involved in moving a replica.
@@ -153,7 +153,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				s.remembered(h, 8)
 				lost := 0
 				for _, row := range before {
-					if slices.ContainsFunc(row.Target, func(r controller.TargetReplica) bool {
+					if slices.ContainsFunc(row.Target, func(r table.TargetReplica) bool {
 						return r.Replica.Node == s.nodes[dead].id
 					}) {
 						lost++
@@ -168,7 +168,7 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 }
 
 // missing returns a node without a replica of the row.
-func (s *sim) missing(row controller.Partition) int {
+func (s *sim) missing(row table.Partition) int {
 	for i, sn := range s.nodes {
 		here := false
 		for _, r := range row.Target {

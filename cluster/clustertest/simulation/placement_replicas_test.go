@@ -13,7 +13,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/rpc"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 func (s *sim) awaitReplicasWarning(want bool) {
@@ -56,7 +56,7 @@ func TestFiveReplicas(t *testing.T) {
 		s.readable(append(photos, s.photos(8, s.number(s.live(0).ID()))...))
 		s.awaitTolerance(0)
 
-		s.until("the lost node is down", func() bool { return s.member(gone[0]).State == controller.Down })
+		s.until("the lost node is down", func() bool { return s.member(gone[0]).State == table.Down })
 		s.do("remove", func(ctx context.Context) error {
 			return s.live(0).Admin().Remove(ctx, noAct, s.nodes[gone[0]].id)
 		})

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestReplicaIsReused crashes the destination of a moving replica, so that the source becomes a
@@ -25,29 +25,29 @@ func TestReplicaIsReused(t *testing.T) {
 		for _, sn := range s.nodes {
 			sn.id = sn.node.ID()
 		}
-		rows := func() []controller.Partition { return s.nodes[lead].node.Meta.State().Partitions() }
+		rows := func() []table.Partition { return s.nodes[lead].node.Meta.State().Partitions() }
 		to := (lead + 1) % len(s.nodes)
-		at := slices.IndexFunc(rows(), func(row controller.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
+		at := slices.IndexFunc(rows(), func(row table.Partition) bool { return !row.HasTarget(s.nodes[to].id) })
 		if at < 0 {
 			t.Fatal("every partition is on every node")
 		}
 		row := rows()[at]
-		i := slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool {
+		i := slices.IndexFunc(row.Target, func(r table.TargetReplica) bool {
 			return r.Replica.Node != row.Preferred && r.Replica.Node != s.nodes[lead].id
 		})
 		old := row.Target[i].Replica
-		c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
+		c := table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, r := range row.Target {
 			node := r.Replica.Node
 			if r.Replica == old {
 				node = s.nodes[to].id
 			}
-			c.Target = append(c.Target, controller.DesiredReplica{Node: node, Voter: true})
+			c.Target = append(c.Target, table.DesiredReplica{Node: node, Voter: true})
 		}
 		s.crash(to) // not detected yet
 		s.do("move it", func(ctx context.Context) error {
 			_, err := s.nodes[lead].node.Meta.Propose(ctx,
-				&controller.SetTargets{Changes: []controller.TargetChange{c}})
+				&table.SetTargets{Changes: []table.TargetChange{c}})
 			return err
 		})
 		fewest, gone := 3, false

@@ -19,7 +19,7 @@ import (
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestZones checks that each partition has a replica in each of three zones, and that no zone has
@@ -186,8 +186,8 @@ func TestLostPartition(t *testing.T) {
 		one, two := before[0].Target[0].Replica.Node, before[0].Target[1].Replica.Node
 		s.crash(s.number(one))
 		s.crash(s.number(two))
-		dead := func(r controller.TargetReplica) bool { return r.Replica.Node == one || r.Replica.Node == two }
-		var lost []controller.Partition
+		dead := func(r table.TargetReplica) bool { return r.Replica.Node == one || r.Replica.Node == two }
+		var lost []table.Partition
 		for _, row := range before {
 			if n := len(slices.DeleteFunc(slices.Clone(row.Target), dead)); n == 1 {
 				lost = append(lost, row)

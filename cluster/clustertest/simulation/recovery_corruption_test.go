@@ -20,7 +20,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -375,7 +375,7 @@ func TestTokens(t *testing.T) {
 
 func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 	t.Helper()
-	list, err := s.live(0).Auth().ListTokens(ctx, "", controller.MaxTokens)
+	list, err := s.live(0).Auth().ListTokens(ctx, "", catalog.MaxTokens)
 	if err != nil {
 		t.Fatal(err)
 	}

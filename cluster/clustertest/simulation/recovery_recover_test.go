@@ -20,7 +20,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -33,9 +33,9 @@ import (
 func (s *sim) lose() (gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
 	rows := s.live(0).Meta.State().Partitions()
-	holds := func(row controller.Partition, i int) bool {
+	holds := func(row table.Partition, i int) bool {
 		id := s.nodes[i].node.ID()
-		return slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica.Node == id })
+		return slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool { return t.Replica.Node == id })
 	}
 	for i := 1; i < len(s.nodes) && gone == nil; i++ {
 		for j := i + 1; j < len(s.nodes) && gone == nil; j++ {
@@ -60,7 +60,7 @@ func (s *sim) losePlanned() (gone []int, lost []fsm.PartitionID, plan []admin.Re
 	s.t.Helper()
 	gone, lost = s.lose()
 	s.until("they are marked down", func() bool {
-		return s.member(gone[0]).State == controller.Down && s.member(gone[1]).State == controller.Down
+		return s.member(gone[0]).State == table.Down && s.member(gone[1]).State == table.Down
 	})
 	plan, err := s.plan()
 	if err != nil || len(plan) != len(lost) {
@@ -96,7 +96,7 @@ func TestRecover(t *testing.T) {
 			t.Errorf("got a plan before the nodes were marked down: %v", err)
 		}
 		s.until("they are marked down", func() bool {
-			return s.member(gone[0]).State == controller.Down && s.member(gone[1]).State == controller.Down
+			return s.member(gone[0]).State == table.Down && s.member(gone[1]).State == table.Down
 		})
 		plan, err := s.plan()
 		if err != nil || len(plan) != len(lost) {
@@ -202,7 +202,7 @@ func TestRecoverPartially(t *testing.T) {
 		lead, silent := s.controllerLeader(), s.bystander(gone)
 		s.net.isolate(s.nodes[silent].name, true)
 		time.Sleep(heartbeat.MaxAge + heartbeat.DefaultInterval)
-		if m, _ := s.nodes[lead].node.Meta.State().Member(s.nodes[silent].id); m.State == controller.Down {
+		if m, _ := s.nodes[lead].node.Meta.State().Member(s.nodes[silent].id); m.State == table.Down {
 			t.Fatal("the silent node is already marked down: this test shows nothing")
 		}
 		if _, err := s.planBy(lead, gone.ID); fsm.KindOf(err) != fsm.Conflict {
@@ -228,9 +228,9 @@ func TestRecoverThroughCrashes(t *testing.T) {
 		s.played(h, 12)
 		time.Sleep(5 * time.Second)
 		gone, _, plan := s.losePlanned()
-		cmd := &controller.Recover{}
+		cmd := &table.Recover{}
 		for _, r := range plan {
-			cmd.Partitions = append(cmd.Partitions, controller.Recovery{
+			cmd.Partitions = append(cmd.Partitions, table.Recovery{
 				Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Survivor,
 			})
 		}
@@ -271,7 +271,7 @@ func adopterNeverEmpty(t *testing.T, damaged bool) {
 	// Suspend the replica manager, so that only this test carries out the recovery.
 	n.Leadership.SetDraining(true)
 	s.do("decide", func(ctx context.Context) error {
-		_, err := n.Meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+		_, err := n.Meta.Propose(ctx, &table.Recover{Partitions: []table.Recovery{{
 			Partition: row.ID, Epoch: row.Epoch, Survivor: old.Raft().Replica(),
 		}}})
 		return err
@@ -361,7 +361,7 @@ func recoverOntoFullDisk(t *testing.T, corrupt bool) {
 		}
 		full.Store(true)
 		s.do("decide", func(ctx context.Context) error {
-			_, err := n.Meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+			_, err := n.Meta.Propose(ctx, &table.Recover{Partitions: []table.Recovery{{
 				Partition: row.ID, Epoch: row.Epoch, Survivor: n.Replicas.Get(row.ID).Raft().Replica(),
 			}}})
 			return err

@@ -15,7 +15,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/internal/identity"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game/view"
 )
 
@@ -75,7 +75,7 @@ func TestControllerSurvivor(t *testing.T) {
 		}
 		s.start(0)
 		s.until("the others are marked down", func() bool {
-			return s.member(1).State == controller.Down && s.member(2).State == controller.Down
+			return s.member(1).State == table.Down && s.member(2).State == table.Down
 		})
 		plan, err := s.plan()
 		if err != nil || len(plan) != simPartitions {

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -25,7 +25,7 @@ func (s *sim) number(id fsm.NodeID) int {
 // loseWhole crashes the nodes of one partition of a seven-node cluster in turn, so that the
 // controller keeps its quorum, and calls between in between. It returns the row once they are
 // marked down.
-func (s *sim) loseWhole(between func()) (gone controller.Partition) {
+func (s *sim) loseWhole(between func()) (gone table.Partition) {
 	s.t.Helper()
 	for _, sn := range s.nodes {
 		sn.id = sn.node.ID()
@@ -42,7 +42,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 	})
 	time.Sleep(time.Minute) // wait for all moves: a replica that is being removed may still exist
 	rows := s.live(0).Meta.State().Partitions()
-	i := slices.IndexFunc(rows, func(row controller.Partition) bool {
+	i := slices.IndexFunc(rows, func(row table.Partition) bool {
 		voters := 0
 		for _, r := range row.Target {
 			if votes[r.Replica.Node] {
@@ -62,7 +62,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 	s.until("they are marked down, and all others vote in the controller", func() bool {
 		for i, n := range s.nodes {
 			m := s.member(i)
-			if n.node == nil && m.State != controller.Down || n.node != nil && m.Controller == "non_voter" {
+			if n.node == nil && m.State != table.Down || n.node != nil && m.Controller == "non_voter" {
 				return false
 			}
 		}
@@ -73,7 +73,7 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 
 // bystander returns a live node that has no replica of a partition and does not lead the
 // controller.
-func (s *sim) bystander(gone controller.Partition) int {
+func (s *sim) bystander(gone table.Partition) int {
 	lead := s.controllerLeader()
 	return slices.IndexFunc(s.nodes, func(n *simNode) bool {
 		return n.node != nil && n != s.nodes[lead] && !gone.HasTarget(n.id)
@@ -81,10 +81,10 @@ func (s *sim) bystander(gone controller.Partition) int {
 }
 
 // emptied returns the partitions whose target lies entirely on the nodes of gone.
-func emptied(rows []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
+func emptied(rows []table.Partition, gone table.Partition) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
 	for _, row := range rows {
-		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+		out[row.ID] = !slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool {
 			return !gone.HasTarget(t.Replica.Node)
 		})
 	}
@@ -215,21 +215,21 @@ func TestRecreateThroughCrashes(t *testing.T) {
 		defer s.close()
 		gone := s.loseWhole(func() {})
 		creator := s.bystander(gone)
-		row := func() controller.Partition {
+		row := func() table.Partition {
 			p, _ := s.live(creator + 1).Meta.State().Partition(gone.ID)
 			return p
 		}
 		decide := func(i int) {
 			s.do("decide", func(ctx context.Context) error {
-				_, err := s.live(creator+1).Meta.Propose(ctx, &controller.Recreate{
-					Partitions: []controller.Recreation{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
+				_, err := s.live(creator+1).Meta.Propose(ctx, &table.Recreate{
+					Partitions: []table.Recreation{{Partition: gone.ID, Epoch: row().Epoch, Node: s.nodes[i].id}},
 				})
 				return err
 			})
 		}
 		s.crash(creator)
 		decide(creator) // its failure is not detected yet
-		s.until("the recreating node is down", func() bool { return s.member(creator).State == controller.Down })
+		s.until("the recreating node is down", func() bool { return s.member(creator).State == table.Down })
 		plan, err := s.plan(gone.ID)
 		if err != nil || len(plan) != 1 || plan[0].RecreateOn == "" || plan[0].RecreateOn == s.nodes[creator].id {
 			t.Fatalf("the recreating node is gone; the plan is %+v, %v", plan, err)

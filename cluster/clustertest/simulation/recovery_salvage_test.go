@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // corrupt cuts the power of all nodes and corrupts some copies of a partition. If wholly is set,
@@ -127,7 +127,7 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		s.played(h, teams)
 		corrupted := s.of(h, 0)
 		s.corrupt(corrupted, 1, false)
-		var row controller.Partition
+		var row table.Partition
 		s.until("a new incarnation is assigned", func() bool {
 			var known bool // false until the node has read its log
 			row, known = s.live(0).Meta.State().Partition(corrupted)
@@ -135,7 +135,7 @@ func TestSalvageThroughCrashes(t *testing.T) {
 				row.Target[0].Replica.Incarnation > s.live(0).Replicas.Damaged()[corrupted].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
-			_, err := s.live(0).Meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
+			_, err := s.live(0).Meta.Propose(ctx, &table.Recover{Partitions: []table.Recovery{{
 				Partition: corrupted, Epoch: row.Epoch, Survivor: s.live(0).Replicas.Damaged()[corrupted],
 			}}})
 			return err

@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -82,7 +82,7 @@ func TestLoadsOfOneOwnerAreSpread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := newUnloadingSim(t)
 		defer s.close()
-		_, hunts := s.ownedHunts(controller.Quota{}, 20)
+		_, hunts := s.ownedHunts(catalog.Quota{}, 20)
 		for _, h := range hunts {
 			s.registerBatch(0, h, 0, 1)
 		}

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -21,7 +22,7 @@ func TestMalformedProposal(t *testing.T) {
 		defer s.close()
 		lead := s.controllerLeader()
 		far := s.nodes[(lead+1)%3].node
-		good := controller.Encode(&controller.SetFeatureLevel{Level: 1})
+		good := controller.Encode(&table.SetFeatureLevel{Level: 1})
 		for name, entry := range map[string][]byte{
 			"of a later release": wire.Marshal(map[int]int{1: 255}),
 			"cut off":            good[:2],

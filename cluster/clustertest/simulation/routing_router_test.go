@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -91,8 +92,8 @@ func TestRetryDoesNotOverwrite(t *testing.T) {
 			}
 		}
 		s.lostThen(rpc.ControllerGroup,
-			propose(&controller.SetBudget{Hunt: h, Bytes: 2 << 20}),
-			propose(&controller.SetBudget{Hunt: h, Bytes: 3 << 20}))
+			propose(&catalog.SetBudget{Hunt: h, Bytes: 2 << 20}),
+			propose(&catalog.SetBudget{Hunt: h, Bytes: 3 << 20}))
 		if got, err := s.nodes[0].node.FreshHunt(t.Context(), h.ID); err != nil || got.Budget != 3<<20 {
 			t.Errorf("the hunt whose budget was raised last is %+v, %v", got, err)
 		}

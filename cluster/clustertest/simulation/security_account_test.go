@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 func TestAccountSessions(t *testing.T) {
@@ -42,10 +42,10 @@ func TestAccountSessions(t *testing.T) {
 		// A session that was just renewed ends at its expiry.
 		secret += "2"
 		now := fsm.TimeOf(time.Now())
-		session := controller.Session{
+		session := catalog.Session{
 			Hash: transport.HashToken(secret), Renewed: now, Expires: fsm.TimeOf(time.Now().Add(5 * time.Second)),
 		}
-		if _, err := n.Meta.Propose(ctx, &controller.CreateSession{Token: who.Token, Session: session}); err != nil {
+		if _, err := n.Meta.Propose(ctx, &catalog.CreateSession{Token: who.Token, Session: session}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := n.Auth().Authenticate(ctx, secret); err != nil {

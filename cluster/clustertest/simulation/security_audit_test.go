@@ -21,6 +21,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
@@ -178,10 +180,10 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 		s.whole(3)
 		n, last := s.live(0), s.nodes[3].node.ID()
 		row, _ := n.Meta.State().Partition(0)
-		follower := row.Target[slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool {
+		follower := row.Target[slices.IndexFunc(row.Target, func(r table.TargetReplica) bool {
 			return r.Replica.Node != row.Preferred
 		})].Replica.Node
-		var token controller.Token
+		var token catalog.Token
 		for _, command := range []func(context.Context, audit.Act) error{
 			func(ctx context.Context, act audit.Act) error { return n.Admin().Transfer(ctx, act, 0, follower) },
 			func(ctx context.Context, act audit.Act) (err error) {

@@ -25,7 +25,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/store"
 )
@@ -174,7 +174,7 @@ func TestStolenDisk(t *testing.T) {
 			t.Fatal("the control is not compressed")
 		}
 		s.do("upload a document in the clear", func(ctx context.Context) error {
-			_, err := s.live(0).Meta.Propose(ctx, &controller.PutChunk{
+			_, err := s.live(0).Meta.Propose(ctx, &catalog.PutChunk{
 				Hash: sha256.Sum256(control), Total: len(control), Data: control,
 			})
 			return err

@@ -18,7 +18,7 @@ import (
 	"cairn/cluster/internal/rotation"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // keySim is a sim with a hunt whose teams have played, and helpers for rotations.
@@ -56,7 +56,7 @@ func (s keySim) rotate(teamTokens bool) {
 	s.awaitGeneration(b.Generation)
 }
 
-func (s keySim) held(i int) controller.Keys { return s.nodes[i].node.Identity.Keys.Load().Public }
+func (s keySim) held(i int) table.Keys { return s.nodes[i].node.Identity.Keys.Load().Public }
 
 // awaitGeneration waits until the controller and all running nodes have completed a rotation.
 func (s keySim) awaitGeneration(number uint64) {
@@ -173,7 +173,7 @@ func TestRotationIsSeamless(t *testing.T) {
 func TestRotationSurvivesCrashes(t *testing.T) {
 	// relative to the leader
 	victims := map[string][]int{"leader": {0}, "follower": {1}, "majority": {0, 1}, "all": {1, 2, 0}}
-	for phase := controller.Distributing; phase <= controller.Complete; phase++ {
+	for phase := table.Distributing; phase <= table.Complete; phase++ {
 		for name, offsets := range victims {
 			t.Run(fmt.Sprint(phase, "/", name), func(t *testing.T) {
 				runKeySim(t, 3, nil, func(t *testing.T, s keySim) {
@@ -298,7 +298,7 @@ func TestJoinDuringRotation(t *testing.T) {
 		}
 		s.nodes[3].bare = true // it uses the secret instead
 		s.start(3)
-		if k := s.held(3); k.Phase != controller.Distributing || len(k.Latest.Envelopes) != 3 {
+		if k := s.held(3); k.Phase != table.Distributing || len(k.Latest.Envelopes) != 3 {
 			t.Fatalf("precondition failed: the node joined in the phase %s, with %d envelopes",
 				k.Phase, len(k.Latest.Envelopes))
 		}

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // signIn returns the id of a new token, and a session of it.
@@ -124,7 +124,7 @@ func TestSessionLastsWhileUsed(t *testing.T) {
 			{auth.SessionLifetime + time.Hour, false, false},
 		} {
 			then := fsm.TimeOf(time.Now().Add(-tt.age))
-			if _, err := n.Meta.Propose(ctx, &controller.RenewSession{Now: then, Token: id, Hash: hash}); err != nil {
+			if _, err := n.Meta.Propose(ctx, &catalog.RenewSession{Now: then, Token: id, Hash: hash}); err != nil {
 				t.Fatal(err)
 			}
 			_, err := n.Auth().Authenticate(ctx, secret)

@@ -17,7 +17,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // thief has the data directory of a removed node.
@@ -110,7 +110,7 @@ func (a thief) injectsKeys() bool {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	err = n.Identity.Keys.Adopt(controller.Keys{Phase: controller.Complete, Latest: forged})
+	err = n.Identity.Keys.Adopt(table.Keys{Phase: table.Complete, Latest: forged})
 	if err != nil && !errors.Is(err, identity.ErrUnrelated) {
 		a.t.Errorf("the forged keys failed for another reason: %v", err)
 	}

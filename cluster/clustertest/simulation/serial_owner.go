@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // manageOwner takes an owner from its first token to its deletion.
@@ -18,7 +18,7 @@ func manageOwner(c *serialClient) {
 	o := newStaff(c, "accounts")
 	o.loseListing()
 
-	var token controller.Token
+	var token catalog.Token
 	var secret string
 	o.must("generate a token", o.as, func(_ context.Context, s *gameSession) (err error) {
 		token, secret, err = s.node.Auth().Generate(auth.RoleCreator, "", 0, 0)
@@ -26,8 +26,8 @@ func manageOwner(c *serialClient) {
 	})
 	token.Name = "Ada"
 	token.Owner = token.ID
-	o.propose(&controller.CreateToken{Now: token.Created, Token: token, NewOwner: true})
-	o.propose(&controller.SetDefaultQuota{Quota: controller.Quota{StateBytes: 8 << 20}})
+	o.propose(&catalog.CreateToken{Now: token.Created, Token: token, NewOwner: true})
+	o.propose(&catalog.SetDefaultQuota{Quota: catalog.Quota{StateBytes: 8 << 20}})
 
 	// However often its creation is retried, the owner has one hunt.
 	who := &access.Principal{Role: access.RoleCreator, Owner: token.Owner, Token: token.ID}
@@ -44,8 +44,8 @@ func manageOwner(c *serialClient) {
 	o.upload(access.Request{Who: who, Level: permission.Organize, Hunt: hunt}, file)
 	o.expectOwner(token.Owner, hunt, ownerModel{hunts: 1, fileMiB: 1, budgetMiB: 2})
 
-	o.propose(&controller.UpdateOwner{
-		Now: token.Created, ID: token.Owner, Suspended: controller.On, Quota: controller.Quota{StateBytes: 16 << 20},
+	o.propose(&catalog.UpdateOwner{
+		Now: token.Created, ID: token.Owner, Suspended: catalog.On, Quota: catalog.Quota{StateBytes: 16 << 20},
 	})
 	o.must("await the suspension", o.as, func(ctx context.Context, s *gameSession) error {
 		return s.node.Auth().AwaitRevocation(ctx)
@@ -57,7 +57,7 @@ func manageOwner(c *serialClient) {
 	o.must("transfer", asAdmin(hunt), func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Hunts.Transfer(ctx, s.Session, ""))
 	})
-	o.propose(&controller.DeleteOwner{ID: token.Owner})
+	o.propose(&catalog.DeleteOwner{ID: token.Owner})
 	o.expectOwner(token.Owner, hunt, ownerModel{deleted: true, budgetMiB: 4})
 }
 
@@ -90,7 +90,7 @@ func (o *staff) expectOwner(owner string, hunt fsm.HuntID, want ownerModel) {
 // loseListing stores the hunt's document again without a listing, as an older release would. It must get one back.
 func (o *staff) loseListing() {
 	o.must("store the document", o.as, func(ctx context.Context, s *gameSession) error {
-		cmd := &controller.PutHunt{Now: s.Hunt().Created, Hunt: o.as.Hunt, IfVersion: 1, Hash: s.Hunt().Hash}
+		cmd := &catalog.PutHunt{Now: s.Hunt().Created, Hunt: o.as.Hunt, IfVersion: 1, Hash: s.Hunt().Hash}
 		return onlyErr(s.node.Meta.Propose(ctx, cmd))
 	})
 	o.expect("the version with a listing", o.as, 2, func(_ context.Context, s *gameSession) (any, error) {

@@ -21,7 +21,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/restore"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
@@ -333,7 +333,7 @@ func playVisitors(c *serialClient) {
 		if i == visitors-5 {
 			c.awaitAbandoned()
 			c.must("lower the budget", as, func(ctx context.Context, s *gameSession) error {
-				return onlyErr(s.game.Hunts.SetBudget(ctx, s.Session, controller.MinBudget))
+				return onlyErr(s.game.Hunts.SetBudget(ctx, s.Session, catalog.MinBudget))
 			})
 		}
 		c.must("visit", as, func(ctx context.Context, s *gameSession) error { return s.node.visit(ctx, s.Ref(), i) })

@@ -22,6 +22,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -71,7 +72,7 @@ func (o *staff) expectRole(secret, role string) {
 
 func (o *staff) invite() {
 	var (
-		token                     controller.Token
+		token                     catalog.Token
 		invitation, text, session string
 	)
 	role := []string{auth.RoleJudge, auth.RoleOrganizer}[o.rng.IntN(2)]
@@ -95,7 +96,7 @@ func (o *staff) invite() {
 		session, err = s.node.Auth().CreateSession(ctx, token.ID, [32]byte{})
 		return err
 	})
-	o.propose(&controller.RenewSession{ // to yesterday, so that the next use renews it
+	o.propose(&catalog.RenewSession{ // to yesterday, so that the next use renews it
 		Now: fsm.TimeOf(time.Now().Add(-24 * time.Hour)), Token: token.ID, Hash: transport.HashToken(session),
 	})
 	o.expectRole(session, role)
@@ -145,7 +146,7 @@ func (o *staff) subscribe() {
 	})
 
 	w.Delivered = 7
-	o.propose(&controller.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
+	o.propose(&catalog.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
 	deliveries := func(_ context.Context, s *gameSession) (any, error) {
 		list, err := s.game.Webhooks.List(s.Session)
 		var counts []uint64

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // TestRecoverFromReplicaThatMissedSplit loses the two replicas that took part in a split. The third
@@ -57,7 +57,7 @@ func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 					var plan []admin.Recovery
 					s.until(fmt.Sprint(ids, " can be recovered"), func() (ok bool) {
 						plan, _ = s.plan(ids...)
-						return len(plan) == len(ids) && s.member(survivor).State == controller.Alive
+						return len(plan) == len(ids) && s.member(survivor).State == table.Alive
 					})
 					for _, r := range plan {
 						if r.Partition == 1 && !r.Survivor.IsZero() {

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 	"cairn/store/storetest/crashfs"
 )
@@ -108,7 +108,7 @@ func TestViewOfLargestCluster(t *testing.T) {
 		lead := s.controllerLeader()
 		messages := map[fsm.NodeID]heartbeat.Message{}
 		const nodes = 1000
-		for p := range controller.MaxPartitions {
+		for p := range table.MaxPartitions {
 			for i := range 3 {
 				id := fsm.NodeID(fmt.Sprintf("01KCX3ABCDEFGHJKMNPQRS%04d", (p+i)%nodes))
 				name := fsm.Replica{Node: id, Incarnation: uint64(3*p + i)}
@@ -117,7 +117,7 @@ func TestViewOfLargestCluster(t *testing.T) {
 				m.Replicas = append(m.Replicas, heartbeat.Replica{
 					Partition: fsm.PartitionID(p), Replica: name, Leader: name, Term: 3, Last: 1 << 20,
 					Applied: 1 << 20, Rate: 100.0 / 7, Steady: 100.0 / 3,
-					Snapshot: &controller.Snapshot{
+					Snapshot: &table.Snapshot{
 						Partition: fsm.PartitionID(p), Replica: name, Index: 1 << 20, Size: 1 << 20,
 					},
 				})

@@ -27,7 +27,8 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/restore"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -216,7 +217,7 @@ func TestRecoveryOfUnloadedHunts(t *testing.T) {
 		}
 		s.start(0)
 		s.until("the others are marked down", func() bool {
-			return s.member(1).State == controller.Down && s.member(2).State == controller.Down
+			return s.member(1).State == table.Down && s.member(2).State == table.Down
 		})
 		plan, err := s.plan()
 		if err != nil {
@@ -618,7 +619,7 @@ func TestUnloadedHuntMissesEdit(t *testing.T) {
 		defer s.close()
 		before := s.awaitUnloaded(h)
 		s.do("close", func(ctx context.Context) error {
-			cmd := &controller.SetHuntState{Now: s.live(0).Clock.Time(), Hunt: h.ID, State: "closed"}
+			cmd := &catalog.SetHuntState{Now: s.live(0).Clock.Time(), Hunt: h.ID, State: "closed"}
 			return onlyErr(s.live(0).Meta.Propose(ctx, cmd))
 		})
 		s.until("the partition has the edit", func() bool {

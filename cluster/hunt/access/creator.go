@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // A creator's token names no hunt, and by itself it opens none. For each request, the Authorizer replaces its
@@ -49,10 +50,10 @@ func (a *Authorizer) In(who *Principal, hunt fsm.HuntID) *Principal {
 }
 
 // invitations yields the valid invitations to hunts that an owner has accepted, as itself or with its account.
-func (a *Authorizer) invitations(st *controller.State, owner string) iter.Seq[controller.Token] {
+func (a *Authorizer) invitations(st *controller.State, owner string) iter.Seq[catalog.Token] {
 	o, _ := st.Owner(owner)
 	now := a.meta.Now()
-	return func(yield func(controller.Token) bool) {
+	return func(yield func(catalog.Token) bool) {
 		for _, account := range []string{o.ID, o.Account} {
 			for _, t := range st.Invitations(account) {
 				if t.Hunt != "" && !t.Expired(now) && !yield(t) {
@@ -92,10 +93,10 @@ func (s *Session) WhoIn(hunt fsm.HuntID) *Principal {
 }
 
 // CreatorHunts yields the hunts that the caller, a creator, owns or was invited to, and that follow after in an order.
-func (s *Session) CreatorHunts(st *controller.State, order compiled.Order, after fsm.HuntRef) iter.Seq[controller.Hunt] {
+func (s *Session) CreatorHunts(st *controller.State, order compiled.Order, after fsm.HuntRef) iter.Seq[catalog.Hunt] {
 	owner := s.req.Who.Owner
-	hunts := func(yield func(controller.Hunt) bool) {
-		visit := func(h controller.Hunt) bool { return st.Suspended(h.Owner) || yield(h) }
+	hunts := func(yield func(catalog.Hunt) bool) {
+		visit := func(h catalog.Hunt) bool { return st.Suspended(h.Owner) || yield(h) }
 		for h := range st.HuntsOwnedBy(owner, "") {
 			if !visit(h) {
 				return

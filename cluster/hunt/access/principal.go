@@ -12,14 +12,14 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Roles of a Principal.
 const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = compiled.RoleOrganizer
-	RoleCreator   = controller.RoleCreator
+	RoleCreator   = catalog.RoleCreator
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleTeam      = "team"

@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 )
 
@@ -459,7 +459,7 @@ func (s *Session) Holder() admission.Holder {
 	case exists: // staff of one hunt
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: who.Token}
 	case who.IsCreator():
-		return admission.Holder{Tenant: controller.OwnerTenant(who.Owner), Owner: who.Token}
+		return admission.Holder{Tenant: catalog.OwnerTenant(who.Owner), Owner: who.Token}
 	}
 	return admission.Holder{Tenant: compiled.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}
 }

@@ -75,7 +75,7 @@ type pause struct {
 type Schedule struct {
 	State  string // draft, open, paused or closed
 	Pauses fsm.Pauses
-	Opened fsm.Time // see controller.Hunt; 0 if it is not known
+	Opened fsm.Time // see catalog.Hunt; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
 	// PastVisits are the counts of deleted visitors. It may be nil.

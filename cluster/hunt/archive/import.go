@@ -17,7 +17,7 @@ import (
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -94,7 +94,7 @@ func (s *Service) suspendPrizes(ctx context.Context, session *access.Session) er
 		return nil
 	}
 	return retry(ctx, func(ctx context.Context) error {
-		cmd := &controller.AdvanceHunt{Hunt: session.Ref(), Suspend: true}
+		cmd := &catalog.AdvanceHunt{Hunt: session.Ref(), Suspend: true}
 		_, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 		return err
 	})
@@ -122,7 +122,7 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		return nil
 	}
 
-	cmd := &controller.SetHuntState{
+	cmd := &catalog.SetHuntState{
 		Now:    s.meta.Now(),
 		Hunt:   session.Ref().ID,
 		State:  want.State,

@@ -21,7 +21,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/joincode"
@@ -35,12 +35,12 @@ import (
 // their hashes; if a name is repeated, the last one counts. It is never stored, so the format may change with any
 // release.
 type extract struct {
-	Level    feature.Level       `cbor:"1,keyasint,omitempty"`
-	Entry    controller.Hunt     `cbor:"2,keyasint,omitzero"`
-	Document []byte              `cbor:"3,keyasint,omitempty"`
-	Notices  []controller.Notice `cbor:"4,keyasint,omitempty"`
-	Game     game.Backup         `cbor:"5,keyasint,omitempty"` // its join codes are not encrypted
-	Blobs    []partition.Blob    `cbor:"6,keyasint,omitempty"`
+	Level    feature.Level    `cbor:"1,keyasint,omitempty"`
+	Entry    catalog.Hunt     `cbor:"2,keyasint,omitzero"`
+	Document []byte           `cbor:"3,keyasint,omitempty"`
+	Notices  []catalog.Notice `cbor:"4,keyasint,omitempty"`
+	Game     game.Backup      `cbor:"5,keyasint,omitempty"` // its join codes are not encrypted
+	Blobs    []partition.Blob `cbor:"6,keyasint,omitempty"`
 
 	// These identify the backup's place in the audit log; see laterRemovals.
 	Cluster  string         `cbor:"7,keyasint,omitempty"`
@@ -227,7 +227,7 @@ func (s *Service) fitToLevel(ctx context.Context, x *extract) error {
 		x.Game.Downgrade(compiled)
 
 		// Such a cluster has no owners, so the hunt becomes the admin's, as it does if its owner was deleted.
-		x.Entry.Owner, x.Entry.RequestedID, x.Entry.Storage = "", "", controller.Storage{}
+		x.Entry.Owner, x.Entry.RequestedID, x.Entry.Storage = "", "", catalog.Storage{}
 		x.Entry.Restored, x.Entry.FirstIncarnation = 0, 0
 	} else if err != nil {
 		return err
@@ -259,7 +259,7 @@ func (s *Service) completeRestore(ctx context.Context, session *access.Session, 
 
 	for _, n := range x.Notices {
 		if err := retry(ctx, func(ctx context.Context) error {
-			_, err := s.meta.Propose(ctx, &controller.AddNotice{Hunt: h.Ref(), Notice: n})
+			_, err := s.meta.Propose(ctx, &catalog.AddNotice{Hunt: h.Ref(), Notice: n})
 			return err
 		}); err != nil {
 			return err
@@ -269,7 +269,7 @@ func (s *Service) completeRestore(ctx context.Context, session *access.Session, 
 	// AdvanceHunt has no effect if the hunt got another version in the meantime, and the hunt is then still marked
 	// as being restored.
 	return retry(ctx, func(ctx context.Context) error {
-		finish := &controller.AdvanceHunt{Hunt: h.Ref(), Past: h.Version, Restored: true}
+		finish := &catalog.AdvanceHunt{Hunt: h.Ref(), Past: h.Version, Restored: true}
 		after, err := s.catalog.Change(ctx, session.Act(), h.ID, finish)
 		if err == nil && after.Restoring {
 			return game.ErrRestoreInterrupted

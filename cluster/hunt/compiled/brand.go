@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 
 	"cairn/cluster/hunt/document"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Brand is a hunt's brand with the keys of its pictures. A key lets anyone download its picture, because a join
@@ -19,7 +19,7 @@ type Brand struct {
 }
 
 // BrandOf returns the brand of a hunt.
-func BrandOf(entry *controller.Hunt, sum *Summary) Brand {
+func BrandOf(entry *catalog.Hunt, sum *Summary) Brand {
 	key := func(media string) string {
 		if media == "" {
 			return ""

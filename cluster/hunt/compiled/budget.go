@@ -4,13 +4,14 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
 // partitionsBudget returns the part of a hunt's budget that its partitions may fill with teams. The rest is for the
 // notices, and for the reserved bytes of the document and the winners.
-func partitionsBudget(entry *controller.Hunt, reserved int) int64 {
+func partitionsBudget(entry *catalog.Hunt, reserved int) int64 {
 	return max(entry.Budget-entry.NoticeBudget()-int64(reserved), 1)
 }
 
@@ -21,9 +22,9 @@ func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int,
 	st := c.meta.State()
 	entry, exists := st.Hunt(id)
 	if !exists && owner != "" {
-		entry.Budget = st.BudgetFor(&controller.Hunt{Owner: owner})
+		entry.Budget = st.BudgetFor(&catalog.Hunt{Owner: owner})
 	} else if !exists {
-		entry.Budget = controller.DefaultBudget
+		entry.Budget = catalog.DefaultBudget
 	}
 	if need := int64(document) + rules*int64(len(st.Partitions())); need > entry.Budget/2 {
 		return fsm.Errorf(fsm.BudgetExceeded,
@@ -33,9 +34,9 @@ func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int,
 	return nil
 }
 
-// checkDocumentSize enforces controller.Quota.DocumentBytes. previous is the size of the version that an edit replaces.
+// checkDocumentSize enforces catalog.Quota.DocumentBytes. previous is the size of the version that an edit replaces.
 func checkDocumentSize(st *controller.State, owner string, size, previous int) error {
-	if owner == "" || st.Level() < controller.AccountLevel {
+	if owner == "" || st.Level() < catalog.AccountLevel {
 		return nil
 	}
 
@@ -51,7 +52,7 @@ func checkDocumentSize(st *controller.State, owner string, size, previous int) e
 }
 
 // logLowBudget warns once for each tenth of its budget that a hunt uses, from game.WarnPercent on.
-func (c *Catalog) logLowBudget(r engine.Replica, entry *controller.Hunt) {
+func (c *Catalog) logLowBudget(r engine.Replica, entry *catalog.Hunt) {
 	ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
 	var percent int
 	var visitors bool

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
@@ -89,12 +90,12 @@ func (c *Catalog) LastOverflow() time.Time { return c.cache.lru.LastOverflow() }
 
 // Compile returns the compiled hunt for an entry of st. If that is not cached, it waits for a lease, and returns
 // Unavailable if ctx ends first.
-func (c *Catalog) Compile(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+func (c *Catalog) Compile(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	return c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compileStored(st, entry) })
 }
 
 // compileCommitted is Compile for the result of a change that has been committed, and its document.
-func (c *Catalog) compileCommitted(ctx context.Context, entry controller.Hunt, raw []byte) (*Hunt, error) {
+func (c *Catalog) compileCommitted(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	h, err := c.cache.load(ctx, entry, func() (*Hunt, error) { return c.cache.compile(entry, raw) })
 	return h, afterCommit(err)
 }
@@ -109,7 +110,7 @@ func afterCommit(err error) error {
 
 // replaced returns the version of a hunt that an edit replaces. It is empty if this node cannot read the document,
 // which must not prevent its replacement.
-func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	h, err := c.Compile(ctx, st, entry)
 	if err != nil && !errors.Is(err, errNoLease) {
 		return new(Hunt), nil
@@ -118,12 +119,12 @@ func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry cont
 }
 
 // load returns the cached hunt for an entry, or else calls compile with a lease.
-func (c *huntCache) load(ctx context.Context, entry controller.Hunt, compile func() (*Hunt, error)) (*Hunt, error) {
+func (c *huntCache) load(ctx context.Context, entry catalog.Hunt, compile func() (*Hunt, error)) (*Hunt, error) {
 	return load(ctx, c.leases, entry.Tenant(), func() *Hunt { return c.cached(entry) }, compile)
 }
 
 // compileStored is compile for a document in the catalog.
-func (c *huntCache) compileStored(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+func (c *huntCache) compileStored(st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	raw, err := c.document(st, entry)
 	if err != nil {
 		return nil, errUnreadable(entry, err)
@@ -132,7 +133,7 @@ func (c *huntCache) compileStored(st *controller.State, entry controller.Hunt) (
 }
 
 // compile compiles a hunt and caches it. It requires a lease.
-func (c *huntCache) compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+func (c *huntCache) compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	h, err := compile(entry, raw)
 	if err != nil {
 		return nil, errUnreadable(entry, err)
@@ -150,12 +151,12 @@ func (c *huntCache) compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 }
 
 // errUnreadable does not wrap err: a stored document that fails to parse is this node's fault, not the client's.
-func errUnreadable(entry controller.Hunt, err error) error {
+func errUnreadable(entry catalog.Hunt, err error) error {
 	return fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
 }
 
 // wasCompiled reports whether this node has recently compiled the entry's version.
-func (c *huntCache) wasCompiled(entry controller.Hunt) bool {
+func (c *huntCache) wasCompiled(entry catalog.Hunt) bool {
 	last, ok := c.compiled.Load(entry.Incarnation)
 	return ok && last.(compilation).version == entry.Version
 }
@@ -171,7 +172,7 @@ func (c *huntCache) inUse(hunt fsm.Incarnation) bool {
 
 // admit returns Overloaded if a hunt would have to be compiled again, and its tenant or the node has used up its quota
 // for that. An admin is always admitted, and can thus delete such a hunt.
-func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
+func (c *huntCache) admit(ctx context.Context, entry catalog.Hunt) error {
 	if !c.wasCompiled(entry) || admission.IsOperator(ctx) {
 		return nil
 	}
@@ -190,7 +191,7 @@ func (c *huntCache) admit(ctx context.Context, entry controller.Hunt) error {
 }
 
 // cached returns the compiled form of exactly this entry, or nil.
-func (c *huntCache) cached(entry controller.Hunt) *Hunt {
+func (c *huntCache) cached(entry catalog.Hunt) *Hunt {
 	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version && !spreadSince(h, entry) {
 		return h
 	}
@@ -198,7 +199,7 @@ func (c *huntCache) cached(entry controller.Hunt) *Hunt {
 }
 
 // spreadSince reports whether entry has a later layout than h. A hunt keeps its version when it spreads.
-func spreadSince(h *Hunt, entry controller.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
+func spreadSince(h *Hunt, entry catalog.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
 
 // put caches h, unless the cache has a later form of its hunt.
 func (c *huntCache) put(h *Hunt) {
@@ -221,7 +222,7 @@ func (c *huntCache) expire(st *controller.State) {
 }
 
 // Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
-func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
+func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Summary, error) {
 	cached := func() *Summary {
 		if s, ok := c.cache.summaries.Get(entry.Hash); ok {
 			return s
@@ -236,7 +237,7 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 }
 
 // readSummary parses a hunt's summary and caches it. It requires a lease.
-func (c *Catalog) readSummary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
+func (c *Catalog) readSummary(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Summary, error) {
 	raw, err := c.cache.document(st, entry)
 	if err != nil {
 		return nil, err
@@ -254,7 +255,7 @@ func (c *Catalog) readSummary(ctx context.Context, st *controller.State, entry c
 }
 
 // document returns a hunt's JSON without compiling it.
-func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byte, error) {
+func (c *huntCache) document(st *controller.State, entry catalog.Hunt) ([]byte, error) {
 	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Hash == entry.Hash {
 		return h.JSON, nil
 	}

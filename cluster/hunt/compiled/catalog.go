@@ -29,6 +29,7 @@ import (
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Catalog reads and changes the hunts in the controller's catalog.
@@ -44,7 +45,7 @@ type Catalog struct {
 	cache   *huntCache
 	workers *worker.Pool
 	memory  admission.Memory
-	spread  bool // see controller.CreateHunt
+	spread  bool // see catalog.CreateHunt
 
 	pressure       atomic.Int32 // a Pressure
 	warmups        warmups
@@ -113,7 +114,7 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 // loadWith is Load, and calls compile if the hunt is not cached.
 func (c *Catalog) loadWith(
 	ctx context.Context, ref fsm.HuntRef,
-	compile func(context.Context, *controller.State, controller.Hunt) (*Hunt, error),
+	compile func(context.Context, *controller.State, catalog.Hunt) (*Hunt, error),
 ) (*Hunt, error) {
 	for synced := false; ; synced = true {
 		st := c.meta.State()
@@ -140,7 +141,7 @@ func (c *Catalog) loadWith(
 }
 
 // compileCurrent is Compile for a caller that accepts a later version, and is subject to huntCache.admit.
-func (c *Catalog) compileCurrent(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+func (c *Catalog) compileCurrent(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	// The hunt may be edited during the wait for a lease. The cache keeps only the newest version, so each waiting
 	// caller would compile the old version again.
 	cached := func() *Hunt {

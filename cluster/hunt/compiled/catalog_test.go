@@ -20,6 +20,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]}`
@@ -67,7 +68,7 @@ func TestUploadOutlastsDeletionOfAnotherHunt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return &controller.CreateHunt{Now: 1, Hunt: "h", Hash: hash, State: "draft"}
+		return &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: hash, State: "draft"}
 	})
 	if err != nil || attempts != 2 {
 		t.Errorf("after %d attempts: %v", attempts, err)
@@ -132,7 +133,7 @@ func TestCacheFollowsMemory(t *testing.T) {
 	} {
 		c := newHuntCache(nil, tt.memory)
 		for i := range uint64(4 * tt.want) {
-			entry := controller.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
+			entry := catalog.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
 			c.put(&Hunt{Hunt: entry, memory: tt.size})
 			if c.cached(entry) == nil {
 				t.Fatalf("%+v: the newest hunt is not cached", tt)

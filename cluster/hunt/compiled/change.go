@@ -16,6 +16,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -54,7 +55,7 @@ func (c *Catalog) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, 
 		return nil, err
 	}
 	if !bytes.Equal(p.Stored, h.JSON) {
-		return nil, controller.ErrHuntExists(h.ID)
+		return nil, catalog.ErrHuntExists(h.ID)
 	}
 	return p.advise(h), nil
 }
@@ -90,7 +91,7 @@ func (c *Catalog) create(
 
 	doc := p.doc
 	res, err := c.store(ctx, act, doc.ID, from.owner, p.Stored, func(hash [32]byte) controller.Command {
-		cmd := &controller.CreateHunt{
+		cmd := &catalog.CreateHunt{
 			Now:       c.meta.Now(),
 			Hunt:      doc.ID,
 			Hash:      hash,
@@ -156,7 +157,7 @@ func (c *Catalog) Put(
 	}
 
 	res, err := c.store(ctx, act, id, entry.Owner, p.Stored, func(hash [32]byte) controller.Command {
-		return &controller.PutHunt{
+		return &catalog.PutHunt{
 			Now:         c.meta.Now(),
 			Hunt:        id,
 			IfVersion:   ifVersion,
@@ -204,7 +205,7 @@ func (c *Catalog) prepare(
 		}
 	}
 	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
-	if err == nil && (creator(act) != "" || act.Actor.Role == controller.RoleCreator) { // an admin's document is exempt
+	if err == nil && (creator(act) != "" || act.Actor.Role == catalog.RoleCreator) { // an admin's document is exempt
 		err = cmp.Or(
 			checkDocumentSize(st, owner, len(stored), len(p.previous.JSON)),
 			c.checkDocumentBudget(doc.ID, owner, len(stored)+winnersMemory(compiled), memory),
@@ -258,12 +259,12 @@ func (c *Catalog) SetState(ctx context.Context, act audit.Act, id fsm.HuntID, st
 	if _, ok := document.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
-	return c.Change(ctx, act, id, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+	return c.Change(ctx, act, id, &catalog.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
 }
 
 // SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.
-func (c *Catalog) SetFreeze(ctx context.Context, act audit.Act, h *Hunt, f controller.Freeze) (*Hunt, error) {
-	res, err := c.commit(ctx, act, h.ID, &controller.SetFreeze{Hunt: h.Ref(), IfVersion: h.Version, Freeze: f})
+func (c *Catalog) SetFreeze(ctx context.Context, act audit.Act, h *Hunt, f catalog.Freeze) (*Hunt, error) {
+	res, err := c.commit(ctx, act, h.ID, &catalog.SetFreeze{Hunt: h.Ref(), IfVersion: h.Version, Freeze: f})
 	if err != nil {
 		return nil, err
 	}
@@ -280,7 +281,7 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 	if _, err := c.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
 		return nil, err
 	}
-	if set, ok := cmd.(*controller.SetHuntState); ok {
+	if set, ok := cmd.(*catalog.SetHuntState); ok {
 		if err := c.checkSchedule(ctx, act, id, set.State, nil); err != nil {
 			return nil, err
 		}
@@ -340,7 +341,7 @@ func (c *Catalog) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) erro
 		return err
 	}
 	// The incarnation keeps a retry from deleting a newer hunt with the same id.
-	res, err := c.commit(ctx, act, id, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	res, err := c.commit(ctx, act, id, &catalog.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
 	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
 		return err
 	}
@@ -412,10 +413,10 @@ func (c *Catalog) upload(ctx context.Context, owner string, raw []byte) ([32]byt
 		return hash, nil
 	}
 
-	for off := 0; off < len(stored); off += controller.MaxChunk {
-		data := stored[off:min(off+controller.MaxChunk, len(stored))]
-		chunk := &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data, Owner: owner}
-		if c.meta.State().Level() >= controller.AccountLevel {
+	for off := 0; off < len(stored); off += catalog.MaxChunk {
+		data := stored[off:min(off+catalog.MaxChunk, len(stored))]
+		chunk := &catalog.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data, Owner: owner}
+		if c.meta.State().Level() >= catalog.AccountLevel {
 			chunk.Inflated = uint32(len(raw))
 		}
 		if _, err := c.meta.Propose(ctx, chunk); err != nil {
@@ -431,51 +432,51 @@ func (c *Catalog) commit(
 ) (controller.Result, error) {
 	act.Hunt.ID = hunt
 	switch cmd := cmd.(type) {
-	case *controller.CreateHunt:
+	case *catalog.CreateHunt:
 		act.Action = "hunt.create"
 		act.Detail = cmd.State
 		if cmd.RunOf != 0 {
 			act.Detail = "next run"
 		}
-	case *controller.PutHunt:
+	case *catalog.PutHunt:
 		act.Action = "hunt.update"
 		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)
-	case *controller.SetHuntState:
+	case *catalog.SetHuntState:
 		act.Action = "hunt.set_state"
 		act.Detail = cmd.State
-	case *controller.EditPauses:
+	case *catalog.EditPauses:
 		act.Action = "hunt.add_pause"
 		if cmd.Remove {
 			act.Action = "hunt.remove_pause"
 		}
 		act.Detail = fmt.Sprintf("%v to %v", cmd.Pause.From, cmd.Pause.Until)
-	case *controller.TrashHunt:
+	case *catalog.TrashHunt:
 		act.Action = "hunt.trash"
 		if cmd.Undo {
 			act.Action = "hunt.untrash"
 		}
-	case *controller.SetBudget:
+	case *catalog.SetBudget:
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
-	case *controller.AdvanceHunt:
+	case *catalog.AdvanceHunt:
 		act.Action = "prize.suspend"
 		if cmd.Restored {
 			act.Action = "hunt.finish_restore"
 		}
-	case *controller.RestoreHunt:
+	case *catalog.RestoreHunt:
 		act.Action = "hunt.restore"
 		act.Detail = "from backup " + cmd.Hunt.Backup
-	case *controller.TransferHunt:
+	case *catalog.TransferHunt:
 		act.Action = "hunt.transfer"
 		act.Detail = cmp.Or(cmd.Owner, "admin")
-	case *controller.DeleteHunt:
+	case *catalog.DeleteHunt:
 		act.Action = "hunt.delete"
 	}
 
 	return c.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
 }
 
-// creator returns the controller.Hunt.Creator of the hunt that act creates.
+// creator returns the catalog.Hunt.Creator of the hunt that act creates.
 func creator(act audit.Act) string {
 	if act.Actor.Role != RoleOrganizer {
 		return ""

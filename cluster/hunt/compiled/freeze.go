@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
 )
 
@@ -19,7 +19,7 @@ type Freeze struct{ From, until fsm.Time }
 
 // FreezeOf combines a hunt's document with its last freeze or reveal. That command applies only as
 // long as the document's freeze_at is the one that it overrode, so an edit of anything else keeps it.
-func FreezeOf(entry *controller.Hunt, doc *Summary) Freeze {
+func FreezeOf(entry *catalog.Hunt, doc *Summary) Freeze {
 	f := Freeze{doc.freezeAt, fsm.Never}
 	if entry.Freeze.Set && entry.Freeze.Replaces == doc.freezeAt {
 		f.From = entry.Freeze.At

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -93,7 +93,7 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 		return h, nil
 	}
 
-	// Beyond the quota, each hunt keeps controller.MinBudget. That room is for a class that plays, not for archives.
+	// Beyond the quota, each hunt keeps catalog.MinBudget. That room is for a class that plays, not for archives.
 	st := c.meta.State()
 	quota := st.Quota(h.Owner).StateBytes
 	if cmd.Kind == kindImport && st.OwnerUse(h.Owner).StateBytes >= quota {
@@ -105,7 +105,7 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 	// Teams must be able to play while the controller has no leader. Then only each hunt's last budget limits play.
 	byPlayer := cmd.Act == nil
 	growth := c.growthOf(h.Owner)
-	limit := max(quota/unrecordedDivisor, controller.MinBudget/4)
+	limit := max(quota/unrecordedDivisor, catalog.MinBudget/4)
 	if growth.add(cmd, limit) || byPlayer && c.recordFailed.Load() {
 		return h, nil
 	}
@@ -161,7 +161,7 @@ func (c *Catalog) recordOwner(ctx context.Context, owner string, growth *ownerGr
 	return round.commit(ctx)
 }
 
-func isLoaded(r engine.Replica, entry *controller.Hunt) (loaded bool) {
+func isLoaded(r engine.Replica, entry *catalog.Hunt) (loaded bool) {
 	r.View(func(m *partition.Machine) { loaded = m.Hunt(entry.ID, entry.Incarnation) != nil })
 	return loaded
 }

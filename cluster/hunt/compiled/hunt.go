@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -20,7 +20,7 @@ import (
 // Hunt is one version of a hunt: its catalog entry and its compiled document.
 // It is shared between requests and must not be modified.
 type Hunt struct {
-	controller.Hunt
+	catalog.Hunt
 	JSON     []byte // the stored document, including its answers
 	Document *document.Document
 	Advice   *Advice // only in the results of Catalog.Create, Existing and Put
@@ -105,28 +105,28 @@ func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
 
 // IsPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
 // enters the teams before checking the settings.
-func IsPublic(entry *controller.Hunt, sum *Summary) bool { return sum.Public && mayBePublic(entry) }
+func IsPublic(entry *catalog.Hunt, sum *Summary) bool { return sum.Public && mayBePublic(entry) }
 
-func mayBePublic(entry *controller.Hunt) bool {
+func mayBePublic(entry *catalog.Hunt) bool {
 	return !IsDraft(entry) && !entry.Restoring && !entry.InTrash()
 }
 
 // IsDraft reports whether a hunt is a draft.
-func IsDraft(entry *controller.Hunt) bool {
+func IsDraft(entry *catalog.Hunt) bool {
 	state, _ := document.ParseState(entry.State)
 	return state == rules.Draft
 }
 
 // Started reports whether play has begun. A hunt that was paused or closed before
 // its start time begins when it is opened, unless the team in question has played.
-func Started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
+func Started(h *catalog.Hunt, startsAt, now fsm.Time, played bool) bool {
 	state, _ := document.ParseState(h.State)
 	return state != rules.Draft && startsAt <= now &&
 		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
 // compile parses a stored document, and derives what requests and partitions need of it.
-func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err

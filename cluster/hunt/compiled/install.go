@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 )
 
@@ -98,7 +99,7 @@ type installation struct {
 }
 
 // isInstalled reports whether the replica has a later version of a hunt, or this one and its layout.
-func isInstalled(r engine.Replica, h *controller.Hunt) (ok bool) {
+func isInstalled(r engine.Replica, h *catalog.Hunt) (ok bool) {
 	r.View(func(m *partition.Machine) {
 		layout, _ := m.Layout(fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation})
 		version := VersionIn(m, h)
@@ -108,13 +109,13 @@ func isInstalled(r engine.Replica, h *controller.Hunt) (ok bool) {
 }
 
 // installedVersion returns the replica's version of a hunt's incarnation, or 0.
-func installedVersion(r engine.Replica, h controller.Hunt) (version uint64) {
+func installedVersion(r engine.Replica, h catalog.Hunt) (version uint64) {
 	r.View(func(m *partition.Machine) { version = VersionIn(m, &h) })
 	return version
 }
 
 // VersionIn returns a partition's version of a hunt's incarnation, or 0.
-func VersionIn(m *partition.Machine, h *controller.Hunt) uint64 {
+func VersionIn(m *partition.Machine, h *catalog.Hunt) uint64 {
 	if in, ok := m.Installed(h.ID); ok && in.Incarnation == h.Incarnation && !in.Deleted {
 		return in.Version
 	}
@@ -149,8 +150,8 @@ func (c *Catalog) Maintain(ctx context.Context) {
 
 // LoadedHunts yields the entries in st of the hunts that a replica has in memory. Periodic work goes through these
 // and never through the catalog, which also holds years of history. The replica is not locked during the loop.
-func LoadedHunts(r engine.Replica, st *controller.State) iter.Seq2[fsm.HuntRef, controller.Hunt] {
-	return func(yield func(fsm.HuntRef, controller.Hunt) bool) {
+func LoadedHunts(r engine.Replica, st *controller.State) iter.Seq2[fsm.HuntRef, catalog.Hunt] {
+	return func(yield func(fsm.HuntRef, catalog.Hunt) bool) {
 		var refs []fsm.HuntRef
 		r.View(func(m *partition.Machine) {
 			for ref := range m.Layouts() {
@@ -205,14 +206,14 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 	}
 }
 
-func (c *Catalog) removeTombstone(ctx context.Context, h controller.Hunt) {
+func (c *Catalog) removeTombstone(ctx context.Context, h catalog.Hunt) {
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
 	if c.engine.Broadcast(ctx, deleteCommand(h)) == nil {
-		_, _ = c.meta.Propose(ctx, &controller.ForgetDeleted{Incarnation: h.Incarnation})
+		_, _ = c.meta.Propose(ctx, &catalog.ForgetDeleted{Incarnation: h.Incarnation})
 	}
 }
 
-func deleteCommand(h controller.Hunt) *partition.Command {
+func deleteCommand(h catalog.Hunt) *partition.Command {
 	return partition.DeleteHunt(h.ID, h.Incarnation)
 }

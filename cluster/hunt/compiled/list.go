@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // publicIndex lists the public hunts of a catalog. Anyone may ask for them, and they can be few among thousands
@@ -49,14 +50,14 @@ func (o Order) Compare(a, b fsm.HuntRef) int {
 }
 
 // RefOf identifies the incarnation of an entry.
-func RefOf(entry *controller.Hunt) fsm.HuntRef {
+func RefOf(entry *catalog.Hunt) fsm.HuntRef {
 	return fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
 }
 
 // InOrder sorts some hunts of st, and yields each of those that follow after once.
 func InOrder(
-	st *controller.State, hunts iter.Seq[controller.Hunt], order Order, after fsm.HuntRef,
-) iter.Seq[controller.Hunt] {
+	st *controller.State, hunts iter.Seq[catalog.Hunt], order Order, after fsm.HuntRef,
+) iter.Seq[catalog.Hunt] {
 	var refs []fsm.HuntRef
 	for h := range hunts {
 		if ref := RefOf(&h); order.Compare(ref, after) > 0 {
@@ -66,7 +67,7 @@ func InOrder(
 	slices.SortFunc(refs, order.Compare)
 	refs = slices.Compact(refs)
 
-	return func(yield func(controller.Hunt) bool) {
+	return func(yield func(catalog.Hunt) bool) {
 		for _, ref := range refs {
 			if h, _ := st.Hunt(ref.ID); !yield(h) {
 				return
@@ -83,7 +84,7 @@ func newPublicIndex() *publicIndex {
 // more hunt to yield, which may be private. If ctx ends first, it returns that error, and the next call continues.
 func (c *Catalog) PublicHunts(
 	ctx context.Context, st *controller.State, order Order, after fsm.HuntRef, also fsm.HuntID,
-) (iter.Seq[controller.Hunt], error) {
+) (iter.Seq[catalog.Hunt], error) {
 	list, err := c.publicList(ctx, st)
 	if err != nil {
 		return nil, err
@@ -93,7 +94,7 @@ func (c *Catalog) PublicHunts(
 		refs = list.newest()
 	}
 
-	return func(yield func(controller.Hunt) bool) {
+	return func(yield func(catalog.Hunt) bool) {
 		visit := func(ref fsm.HuntRef) bool {
 			entry, exists := st.HuntByIncarnation(ref.Incarnation) // the list may be of a later state
 			return !exists || order.Compare(ref, after) <= 0 || yield(entry)
@@ -172,7 +173,7 @@ func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*public
 }
 
 // isPublic is readPublic with a cache. It requires publicIndex.updating.
-func (c *Catalog) isPublic(st *controller.State, entry controller.Hunt) bool {
+func (c *Catalog) isPublic(st *controller.State, entry catalog.Hunt) bool {
 	settings := c.cache.public.settings
 	public, known := settings[entry.Hash]
 	if !known {
@@ -183,7 +184,7 @@ func (c *Catalog) isPublic(st *controller.State, entry controller.Hunt) bool {
 }
 
 // readPublic returns the setting of a hunt's document. One that cannot be read is private.
-func (c *Catalog) readPublic(st *controller.State, entry controller.Hunt) bool {
+func (c *Catalog) readPublic(st *controller.State, entry catalog.Hunt) bool {
 	raw, err := c.cache.document(st, entry)
 	if err != nil {
 		c.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)

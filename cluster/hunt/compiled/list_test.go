@@ -16,7 +16,7 @@ import (
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 func listHunts(ctx context.Context, e engine.Engine, c *compiled.Catalog, limit int) ([]hunts.View, error) {
@@ -81,7 +81,7 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	compiled.CreateHunts(t, c, 1)
 	hash, err := compiled.Upload(c, t.Context(), "", []byte(`{"id":"bad","from":"a newer release"}`))
 	if err == nil {
-		_, err = e.Metadata().Propose(t.Context(), &controller.CreateHunt{
+		_, err = e.Metadata().Propose(t.Context(), &catalog.CreateHunt{
 			Now: e.Metadata().Now(), Hunt: "bad", State: "open", Hash: hash,
 		})
 	}
@@ -103,7 +103,7 @@ func TestListingsAreFilledIn(t *testing.T) {
 		doc := fmt.Sprintf(`{"id":%q,"title":"Über Town","public":%v,"clues":[{"id":"a","answers":["x"]}]}`, id, public)
 		hash, err := compiled.Upload(c, t.Context(), "", []byte(doc))
 		if err == nil {
-			_, err = e.Metadata().Propose(t.Context(), &controller.CreateHunt{
+			_, err = e.Metadata().Propose(t.Context(), &catalog.CreateHunt{
 				Now: e.Metadata().Now(), Hunt: id, State: "open", Hash: hash,
 			})
 		}

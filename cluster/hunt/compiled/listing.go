@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 const (
@@ -29,18 +30,18 @@ func searchedTitle(title string) string {
 	return title[:min(len(title), maxSearchedTitle)]
 }
 
-// listing returns the controller.Listing of a document, which is zero until the cluster's feature level allows one.
-func (c *Catalog) listing(title string, public bool, starts fsm.Time) controller.Listing {
-	if c.meta.State().Level() < controller.ListingLevel {
-		return controller.Listing{}
+// listing returns the catalog.Listing of a document, which is zero until the cluster's feature level allows one.
+func (c *Catalog) listing(title string, public bool, starts fsm.Time) catalog.Listing {
+	if c.meta.State().Level() < catalog.ListingLevel {
+		return catalog.Listing{}
 	}
 	sealed := c.cipher.Seal(titlePurpose, []byte(searchedTitle(title)))
-	return controller.Listing{Public: public, Title: sealed, Starts: starts}
+	return catalog.Listing{Public: public, Title: sealed, Starts: starts}
 }
 
 // Matches reports whether a hunt's id or title contains text, which must be in lower case. It charges the caller, and
 // reads the document only of a hunt that has no listing yet.
-func (c *Catalog) Matches(ctx context.Context, st *controller.State, entry controller.Hunt, text string) (bool, error) {
+func (c *Catalog) Matches(ctx context.Context, st *controller.State, entry catalog.Hunt, text string) (bool, error) {
 	if strings.Contains(string(entry.ID), text) {
 		return true, nil
 	}
@@ -57,13 +58,13 @@ func (c *Catalog) Matches(ctx context.Context, st *controller.State, entry contr
 // fillListings stores the listings of some of the hunts that have none. It runs on the controller's leader, and the
 // next call continues it.
 func (c *Catalog) fillListings(ctx context.Context, st *controller.State) {
-	if st.Level() < controller.ListingLevel {
+	if st.Level() < catalog.ListingLevel {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
 	defer cancel()
 
-	var cmd controller.SetListings
+	var cmd catalog.SetListings
 	began := time.Now()
 	for entry := range st.HuntsWithoutListing() {
 		sum, err := c.Summary(ctx, st, entry)
@@ -74,7 +75,7 @@ func (c *Catalog) fillListings(ctx context.Context, st *controller.State) {
 			sum = new(Summary)
 		}
 
-		cmd.Hunts = append(cmd.Hunts, controller.HuntListing{
+		cmd.Hunts = append(cmd.Hunts, catalog.HuntListing{
 			Hunt:    entry.Incarnation,
 			Hash:    entry.Hash,
 			Listing: c.listing(sum.Title, sum.Public, sum.StartsAt),

@@ -9,12 +9,13 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // ErrNoPages rejects an interactive clue of an owner who may have none.
 var ErrNoPages = fsm.Errorf(fsm.Forbidden, "interactive pages are turned off for this hunt; an admin can allow them")
 
-// origin says whose a new hunt is, and whether it is a run. See controller.CreateHunt.
+// origin says whose a new hunt is, and whether it is a run. See catalog.CreateHunt.
 type origin struct {
 	owner  string // empty for the admin
 	runOf  fsm.Incarnation
@@ -23,7 +24,7 @@ type origin struct {
 
 // ownerOf returns the owner of the hunts that an actor creates from a document.
 func (c *Catalog) ownerOf(actor audit.Actor) (string, error) {
-	if actor.Role != controller.RoleCreator {
+	if actor.Role != catalog.RoleCreator {
 		return "", nil
 	}
 	token, _ := c.meta.State().Token(actor.Token)
@@ -43,7 +44,7 @@ const (
 	maxStem        = fsm.MaxID - suffixLength - 1
 )
 
-// chooseID returns the id of a new hunt whose document declares an id, and its controller.Hunt.RequestedID.
+// chooseID returns the id of a new hunt whose document declares an id, and its catalog.Hunt.RequestedID.
 func (c *Catalog) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.HuntID) {
 	if from.owner == "" {
 		return declared, ""

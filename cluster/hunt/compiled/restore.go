@@ -8,10 +8,11 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
-// BeginRestore stores a backup's entry with its document, as controller.RestoreHunt describes.
-func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry controller.Hunt, doc []byte) (*Hunt, error) {
+// BeginRestore stores a backup's entry with its document, as catalog.RestoreHunt describes.
+func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry catalog.Hunt, doc []byte) (*Hunt, error) {
 	uncached := func() *Hunt { return nil }
 	_, err := load(ctx, c.cache.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, doc) })
 	if errors.Is(err, errNoLease) {
@@ -21,7 +22,7 @@ func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry control
 	}
 
 	// The backup's listing may be encrypted with another cluster's key. Maintain stores a new one.
-	entry.Listing = controller.Listing{}
+	entry.Listing = catalog.Listing{}
 
 	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
 	// hunt's first incarnation. Until an upgrade is finalized, the hunt is restored without either.
@@ -36,7 +37,7 @@ func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry control
 
 	res, err := c.store(ctx, act, entry.ID, "", doc, func(hash [32]byte) controller.Command {
 		entry.Hash = hash
-		return &controller.RestoreHunt{Hunt: entry}
+		return &catalog.RestoreHunt{Hunt: entry}
 	})
 	if err != nil {
 		return nil, err

@@ -8,12 +8,13 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
-// This file reports to the controller what the hunts of owners store; see controller.RecordStorage.
+// This file reports to the controller what the hunts of owners store; see catalog.RecordStorage.
 
 // One call of recordStorage reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
 // partitions, so the call measures at most maxSpreadReads spread hunts.
@@ -31,25 +32,25 @@ type storageKey struct {
 // storageSample is what a partition's leader saw when it last measured a spread hunt. The leader measures the hunt
 // again only when the sample changes.
 type storageSample struct {
-	local controller.Storage
+	local catalog.Storage
 	// recorded is the controller's value, and is set only in the hunt's home partition. An older report of one leader
 	// can arrive after a newer report of another leader. So whenever the controller's value changes, the home
 	// partition's leader measures the hunt again.
-	recorded controller.Storage
+	recorded catalog.Storage
 }
 
 // localStorage returns what one partition holds of a hunt, multiplied by factor. It returns false if the partition has
 // not loaded the hunt.
-func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ controller.Storage, loaded bool) {
+func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ catalog.Storage, loaded bool) {
 	if m.Hunt(ref.ID, ref.Incarnation) == nil {
-		return controller.Storage{}, false
+		return catalog.Storage{}, false
 	}
 	s, _ := game.NewReader(m, ref).GetStorage(view.GetStorage{}) // it cannot fail
-	return controller.NewStorage(factor*s.State, factor*s.Files, factor*s.Photos), true
+	return catalog.NewStorage(factor*s.State, factor*s.Files, factor*s.Photos), true
 }
 
 // StorageUnrecorded reports whether Maintain has yet to record what a small hunt stores in m.
-func StorageUnrecorded(m *partition.Machine, entry *controller.Hunt) bool {
+func StorageUnrecorded(m *partition.Machine, entry *catalog.Hunt) bool {
 	if entry.Owner == "" {
 		return false
 	}
@@ -90,7 +91,7 @@ func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
 type storageRound struct {
 	catalog   *Catalog
 	state     *controller.State
-	cmd       controller.RecordStorage
+	cmd       catalog.RecordStorage
 	samples   map[storageKey]storageSample
 	readsLeft int
 	// precision multiplies a partition's part of a spread hunt before it is rounded. Otherwise a hunt could keep
@@ -109,7 +110,7 @@ func (c *Catalog) newStorageRound(st *controller.State, reads int) *storageRound
 }
 
 // visit adds a hunt to the command if its storage has changed, or it is due a larger budget.
-func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *controller.Hunt) {
+func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *catalog.Hunt) {
 	if entry.Owner == "" || entry.Restoring || len(s.cmd.Hunts) >= maxRecordedHunts {
 		return
 	}
@@ -119,10 +120,10 @@ func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *contr
 }
 
 // add puts a hunt into the command. Several partitions may add the same hunt, and a measured change takes precedence.
-func (s *storageRound) add(entry *controller.Hunt, total controller.Storage) {
-	i := slices.IndexFunc(s.cmd.Hunts, func(h controller.HuntStorage) bool { return h.Hunt == entry.Incarnation })
+func (s *storageRound) add(entry *catalog.Hunt, total catalog.Storage) {
+	i := slices.IndexFunc(s.cmd.Hunts, func(h catalog.HuntStorage) bool { return h.Hunt == entry.Incarnation })
 	if i < 0 {
-		s.cmd.Hunts = append(s.cmd.Hunts, controller.HuntStorage{Hunt: entry.Incarnation, Storage: total})
+		s.cmd.Hunts = append(s.cmd.Hunts, catalog.HuntStorage{Hunt: entry.Incarnation, Storage: total})
 	} else if total != entry.Storage {
 		s.cmd.Hunts[i].Storage = total
 	}
@@ -146,7 +147,7 @@ func (s *storageRound) commit(ctx context.Context) (err error) {
 
 // measure returns what all partitions hold of a hunt. It returns the recorded value if this partition has no reason to
 // measure the hunt, or if the measurement fails.
-func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *controller.Hunt) controller.Storage {
+func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *catalog.Hunt) catalog.Storage {
 	factor := s.precision
 	if entry.Layout.Small {
 		factor = 1
@@ -188,5 +189,5 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *con
 		sum.Files += part.Files
 		sum.Photos += part.Photos
 	}
-	return controller.NewStorage(sum.State, sum.Files, sum.Photos)
+	return catalog.NewStorage(sum.State, sum.Files, sum.Photos)
 }

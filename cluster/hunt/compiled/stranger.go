@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // A stranger is a caller who has no token of the hunt that it asks for.
@@ -78,7 +79,7 @@ func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool)
 // visibility returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for
 // searching the document.
 func (c *Catalog) visibility(
-	ctx context.Context, st *controller.State, entry controller.Hunt,
+	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*document.Visibility, error) {
 	cached := func() *document.Visibility {
 		v, _ := c.cache.visibility.Get(entry.Hash)

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // searchByteWork is for decrypting, inflating and searching a byte of a stored document.
@@ -17,7 +18,7 @@ const searchByteWork admission.Work = 40 * time.Nanosecond
 // checkSeriesCodes returns Invalid if replacing a version's document by next adds a voucher code that another run of
 // the series has. A code that was issued cannot leave its document (see fencePrizes), so no ledger needs to be read.
 //
-// The result is the edit's controller.PutHunt.IfOtherRuns, which keeps two concurrent edits from adding the same code.
+// The result is the edit's catalog.PutHunt.IfOtherRuns, which keeps two concurrent edits from adding the same code.
 // It is zero for an edit that adds no code, and below feature level 3.
 func (c *Catalog) checkSeriesCodes(
 	ctx context.Context, version uint64, next *document.Document,
@@ -57,7 +58,7 @@ func (c *Catalog) checkSeriesCodes(
 
 // prizeCodes returns the voucher codes of a run, at the caller's expense. It does not compile the run, so a long
 // series evicts no hunt that is being played.
-func (c *Catalog) prizeCodes(ctx context.Context, st *controller.State, run controller.Hunt) ([]string, error) {
+func (c *Catalog) prizeCodes(ctx context.Context, st *controller.State, run catalog.Hunt) ([]string, error) {
 	if ctx.Err() != nil {
 		return nil, fsm.Errorf(fsm.Unavailable,
 			"the codes could not be compared with the other runs in time; repeat the request with a longer timeout")

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // A command that waits for its hunt to be compiled holds a permit of the scheduler, on the node that has received it.
@@ -51,7 +52,7 @@ func (c *Catalog) LoadForCommand(ctx context.Context, ref fsm.HuntRef) (*Hunt, e
 	return c.loadWith(ctx, ref, c.awaitWarmup)
 }
 
-func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry controller.Hunt) (*Hunt, error) {
+func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	w, p := c.joinWarmup(ctx, st, entry)
 	isExcessive := func() bool {
 		c.warmups.mu.Lock()
@@ -74,7 +75,7 @@ func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry c
 
 // joinWarmup counts a wait for a hunt, and starts to compile the hunt unless that is pending.
 func (c *Catalog) joinWarmup(
-	ctx context.Context, st *controller.State, entry controller.Hunt,
+	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*warmup, *pendingHunt) {
 	all := &c.warmups
 	all.mu.Lock()

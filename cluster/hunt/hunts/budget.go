@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/message"
@@ -60,7 +60,7 @@ func (s *Service) SetBudget(ctx context.Context, session *access.Session, bytes 
 		return nil, err
 	}
 	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID,
-		&controller.SetBudget{Hunt: session.Ref(), Bytes: bytes})
+		&catalog.SetBudget{Hunt: session.Ref(), Bytes: bytes})
 	if err != nil {
 		return nil, err
 	}
@@ -81,11 +81,11 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 	}
 	entry, _ := s.meta.State().Hunt(session.Ref().ID)
 	need := int64(stats.Registered) * budgetPerTeam
-	if need <= max(entry.Budget, controller.DefaultBudget) {
+	if need <= max(entry.Budget, catalog.DefaultBudget) {
 		return nil
 	}
 
-	cmd := &controller.SetBudget{Hunt: session.Ref(), Bytes: 1 << bits.Len64(uint64(need)), AtLeast: true}
+	cmd := &catalog.SetBudget{Hunt: session.Ref(), Bytes: 1 << bits.Len64(uint64(need)), AtLeast: true}
 	_, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	return err
 }

@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/message"
 )
 
@@ -149,7 +149,7 @@ func (s *Service) Transfer(ctx context.Context, session *access.Session, owner s
 	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
-	cmd := &controller.TransferHunt{Hunt: session.Ref(), Owner: owner}
+	cmd := &catalog.TransferHunt{Hunt: session.Ref(), Owner: owner}
 	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Freeze hides all play from a time on from everyone but organizers. If at is nil that time is
@@ -51,7 +51,7 @@ func (s *Service) RestoreFreeze(ctx context.Context, session *access.Session) er
 }
 
 // SetFreeze changes the hunt's freeze. choose is given the current one, and returns the At and Immediate of the new
-// controller.Freeze. It may be called several times. It needs permission.Organize.
+// catalog.Freeze. It may be called several times. It needs permission.Organize.
 func (s *Service) SetFreeze(
 	ctx context.Context, session *access.Session, choose func(current compiled.Freeze) (fsm.Time, bool),
 ) (*View, error) {
@@ -66,7 +66,7 @@ func (s *Service) SetFreeze(
 			return nil, err
 		}
 		h := session.Hunt()
-		set := controller.Freeze{Set: true, Replaces: h.Document.FreezeAt}
+		set := catalog.Freeze{Set: true, Replaces: h.Document.FreezeAt}
 		set.At, set.Immediate = choose(h.FreezeInterval())
 
 		action := "hunt.reveal"
@@ -75,7 +75,7 @@ func (s *Service) SetFreeze(
 			action = "hunt.freeze"
 		}
 		if set.At == set.Replaces { // the document says the same, so there is nothing to override
-			set = controller.Freeze{}
+			set = catalog.Freeze{}
 		}
 
 		h, err := s.catalog.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)

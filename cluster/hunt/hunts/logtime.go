@@ -16,6 +16,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -103,7 +104,7 @@ func (r timeRepair) run(ctx context.Context) (Time, error) {
 	last := moves[len(moves)-1]
 	_, err = r.service.meta.Propose(ctx, &controller.Audited{
 		Act:     r.act.Describe("hunt.repair_time", "", fmt.Sprintf("from %v to %v", last.From, last.To)),
-		Command: &controller.RewindHunt{Hunt: r.hunt, IfVersion: h.Version, Moves: moves},
+		Command: &catalog.RewindHunt{Hunt: r.hunt, IfVersion: h.Version, Moves: moves},
 	})
 	if err != nil {
 		return Time{}, err

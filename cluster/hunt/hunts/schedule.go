@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/message"
@@ -23,7 +23,7 @@ func (s *Service) EditPauses(ctx context.Context, session *access.Session, p fsm
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	cmd := &controller.EditPauses{Now: s.meta.Now(), Hunt: session.Ref(), Pause: p, Remove: remove}
+	cmd := &catalog.EditPauses{Now: s.meta.Now(), Hunt: session.Ref(), Pause: p, Remove: remove}
 	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	if err != nil {
 		return nil, err

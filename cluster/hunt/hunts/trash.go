@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Trashed describes a hunt in the trash.
@@ -21,7 +22,7 @@ type Trashed struct {
 	DeleteAt  fsm.Time
 }
 
-func describeTrashed(st *controller.State, entry *controller.Hunt, title string) Trashed {
+func describeTrashed(st *controller.State, entry *catalog.Hunt, title string) Trashed {
 	return Trashed{
 		ID:        entry.ID,
 		Title:     title,
@@ -31,7 +32,7 @@ func describeTrashed(st *controller.State, entry *controller.Hunt, title string)
 	}
 }
 
-// Trash moves the hunt to the trash; see controller.TrashHunt. Repeating it has no effect. It needs
+// Trash moves the hunt to the trash; see catalog.TrashHunt. Repeating it has no effect. It needs
 // permission.Organize.
 func (s *Service) Trash(ctx context.Context, session *access.Session) (Trashed, error) {
 	if err := session.Require(permission.Organize); err != nil {
@@ -87,10 +88,10 @@ func (s *Service) ListTrash(
 }
 
 // trashOf yields the hunts in the trash that a caller organizes, without visiting those of other organizers.
-func trashOf(session *access.Session, st *controller.State, after fsm.HuntID) iter.Seq[controller.Hunt] {
+func trashOf(session *access.Session, st *controller.State, after fsm.HuntID) iter.Seq[catalog.Hunt] {
 	who := session.Who()
 	if who.IsCreator() {
-		return func(yield func(controller.Hunt) bool) {
+		return func(yield func(catalog.Hunt) bool) {
 			for h := range session.CreatorHunts(st, compiled.ByID, fsm.HuntRef{ID: after}) {
 				if h.InTrash() && session.WhoIn(h.ID).Can(permission.Organize, h.ID, "") && !yield(h) {
 					return
@@ -101,7 +102,7 @@ func trashOf(session *access.Session, st *controller.State, after fsm.HuntID) it
 	if who.Can(permission.Organize, "", "") { // an admin, or an organizer of all hunts
 		return st.TrashAfter(after)
 	}
-	return func(yield func(controller.Hunt) bool) {
+	return func(yield func(catalog.Hunt) bool) {
 		if h, _ := st.Hunt(who.Hunt.ID); h.InTrash() && h.ID > after {
 			yield(h)
 		}

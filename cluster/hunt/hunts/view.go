@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // maxListBytes is the size of text beyond which a page of hunts ends early.
@@ -79,7 +80,7 @@ func (s *Service) Get(session *access.Session) *View {
 }
 
 // newView adds the hunt's identity, state and brand to the settings that a caller may see.
-func newView(entry *controller.Hunt, sum *compiled.Summary, settings show.Overview) View {
+func newView(entry *catalog.Hunt, sum *compiled.Summary, settings show.Overview) View {
 	v := View{Overview: settings, Incarnation: entry.Incarnation, BrandKeys: compiled.BrandOf(entry, sum)}
 	v.ID = entry.ID
 	v.Version = entry.Version
@@ -190,7 +191,7 @@ var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be rea
 // candidates yields the hunts that a caller may see, without visiting the others.
 func (s *Service) candidates(
 	ctx context.Context, session *access.Session, st *controller.State, sel Selection,
-) (iter.Seq[controller.Hunt], error) {
+) (iter.Seq[catalog.Hunt], error) {
 	order, after := sel.Order, sel.After
 	switch who := session.Who(); {
 	case sel.Owner != "":
@@ -212,7 +213,7 @@ func (s *Service) candidates(
 
 // view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the
 // rounds that are locked at the start.
-func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *compiled.Summary) View {
+func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compiled.Summary) View {
 	v := newView(entry, sum, sum.Overview)
 	v.Stable = true
 	v.Public = compiled.IsPublic(entry, sum) // the summary has the document's setting, which a draft does not apply

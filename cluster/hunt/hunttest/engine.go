@@ -26,6 +26,8 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -82,9 +84,9 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster:    "test",
 		Now:        Start,
-		Member:     controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
+		Member:     table.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
 		Partitions: 1,
-		Settings:   controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		Settings:   table.Settings{NodeTimeout: 1, ReassignAfter: 1},
 	})
 	if err != nil {
 		panic(err)
@@ -117,10 +119,10 @@ func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx
 
 // Finalize raises the feature level of the controller's state from 1 to the latest level. It does not change Level.
 func (e *Engine) Finalize() {
-	member := controller.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest}
+	member := table.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest}
 	for _, cmd := range []controller.Command{
 		&controller.AddMember{Now: Start, Member: member},
-		&controller.SetFeatureLevel{Level: feature.Latest},
+		&table.SetFeatureLevel{Level: feature.Latest},
 	} {
 		if _, err := e.applyController(cmd); err != nil {
 			panic(err)
@@ -298,7 +300,7 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	// In a cluster, a small hunt that outgrows its home slot is spread in the background. Here it is spread at once.
 	for ref, layout := range e.partition.Layouts() {
 		if layout = layout.Final(); !layout.Small && e.controller.State().Layout(ref).Small {
-			_, _ = e.controller.Apply(controller.Encode(&controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
+			_, _ = e.controller.Apply(controller.Encode(&catalog.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
 		}
 	}
 	e.notify()

@@ -18,7 +18,7 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 )
 
@@ -107,7 +107,7 @@ func (s *Stream) seek(position string) bool {
 	if len(parts) == 1 {
 		parts = []string{s.timeline(), position, "0"}
 	}
-	const maxMaskDigits = controller.MaxNotices / 5 // a digit in base 36 holds more than 5 bits
+	const maxMaskDigits = catalog.MaxNotices / 5 // a digit in base 36 holds more than 5 bits
 	if len(parts) != 3 || parts[0] != s.timeline() || len(parts[2]) > maxMaskDigits {
 		return false
 	}

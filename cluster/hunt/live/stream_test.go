@@ -6,7 +6,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunttest"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // FuzzPosition checks that an accepted position is within the timeline and survives a round trip.
@@ -17,7 +17,7 @@ func FuzzPosition(f *testing.F) {
 	hub := &Hub{access: access.New(hunttest.NewBareEngine(), nil)}
 	f.Fuzz(func(t *testing.T, position string) {
 		session := new(access.Session)
-		session.SetHunt(&compiled.Hunt{Hunt: controller.Hunt{ID: "h", Incarnation: 7}})
+		session.SetHunt(&compiled.Hunt{Hunt: catalog.Hunt{ID: "h", Incarnation: 7}})
 		newStream := func() *Stream {
 			return &Stream{subscriber: subscriber{hub: hub, session: session}, length: 10}
 		}
@@ -34,7 +34,7 @@ func FuzzPosition(f *testing.F) {
 func TestPositionFitsAllNotices(t *testing.T) {
 	hub := &Hub{access: access.New(hunttest.NewBareEngine(), nil)}
 	s := &Stream{subscriber: subscriber{hub: hub, session: new(access.Session)}}
-	s.notices.sent.SetBit(&s.notices.sent, controller.MaxNotices-1, 1)
+	s.notices.sent.SetBit(&s.notices.sent, catalog.MaxNotices-1, 1)
 	if !s.seek(s.Position()) {
 		t.Errorf("%s is rejected", s.Position())
 	}

@@ -6,7 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/compiled"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // TestOldVersionsAreDisplaced has a stream for each version of a hunt, as if none of them could catch up.
@@ -20,7 +20,7 @@ func TestOldVersionsAreDisplaced(t *testing.T) {
 			s := &subscriber{hub: hub}
 			done := make(chan struct{})
 			s.end = func() { close(done) }
-			if err := s.reserveHunts(&compiled.Hunt{Hunt: controller.Hunt{ID: "h", Version: version}}); err != nil {
+			if err := s.reserveHunts(&compiled.Hunt{Hunt: catalog.Hunt{ID: "h", Version: version}}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() {

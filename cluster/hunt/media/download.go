@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -99,7 +99,7 @@ func (s *Service) noticeFile(
 	// Most ids are in no notice. A search of the stored bytes shows that without decoding them or reading the team.
 	link := []byte("media:" + id)
 	stored := s.meta.State().Notices(session.Ref().Incarnation)
-	if !slices.ContainsFunc(stored, func(n controller.Notice) bool { return bytes.Contains(n.Body, link) }) {
+	if !slices.ContainsFunc(stored, func(n catalog.Notice) bool { return bytes.Contains(n.Body, link) }) {
 		return nil, ErrNoFile
 	}
 

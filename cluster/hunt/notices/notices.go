@@ -21,7 +21,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/wire"
 )
 
@@ -37,7 +37,7 @@ func New(e engine.Engine, teams *teams.Service) *Service {
 	return &Service{engine: e, meta: e.Metadata(), teams: teams}
 }
 
-// Limits of a notice. A hunt has at most controller.MaxNotices.
+// Limits of a notice. A hunt has at most catalog.MaxNotices.
 const (
 	MaxText  = 4096 // bytes
 	MaxTeams = 100
@@ -57,7 +57,7 @@ type Notice struct {
 }
 
 // Decode decodes stored[i]. An unknown field is an error, because it may restrict the audience.
-func Decode(ctx context.Context, stored []controller.Notice, i int) (*Notice, error) {
+func Decode(ctx context.Context, stored []catalog.Notice, i int) (*Notice, error) {
 	const perNotice, perByte = 2 * time.Microsecond, 8 * time.Nanosecond
 	admission.Spend(ctx, perNotice+perByte*admission.Work(len(stored[i].Body)))
 
@@ -72,7 +72,7 @@ func Decode(ctx context.Context, stored []controller.Notice, i int) (*Notice, er
 }
 
 // Size estimates the bytes of notices once they are decoded.
-func Size(stored []controller.Notice) (bytes int) {
+func Size(stored []catalog.Notice) (bytes int) {
 	const perNotice = 96
 	for i := range stored {
 		bytes += perNotice + len(stored[i].Body)
@@ -120,7 +120,7 @@ func (s *Service) Send(
 	}
 
 	// The audience is checked only the first time. A retry must succeed even if the clue has been removed since.
-	hasKey := func(n controller.Notice) bool { return n.Key == key }
+	hasKey := func(n catalog.Notice) bool { return n.Key == key }
 	if !slices.ContainsFunc(s.meta.State().Notices(session.Ref().Incarnation), hasKey) {
 		if err := s.checkAudience(ctx, session, &n); err != nil {
 			return nil, false, err
@@ -128,9 +128,9 @@ func (s *Service) Send(
 	}
 
 	detail := audit.Details(audit.Labeled("clue", n.Clue), audit.Labeled("teams", len(n.Teams)))
-	res, err := session.Commit(ctx, "notice.send", "", detail, &controller.AddNotice{
+	res, err := session.Commit(ctx, "notice.send", "", detail, &catalog.AddNotice{
 		Hunt:   session.Ref(),
-		Notice: controller.Notice{At: s.meta.Now(), Key: key, Body: wire.Marshal(n)},
+		Notice: catalog.Notice{At: s.meta.Now(), Key: key, Body: wire.Marshal(n)},
 	})
 	if err != nil {
 		return nil, false, err

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -200,7 +200,7 @@ func withTimeout(ctx context.Context, timeout time.Duration, f func(context.Cont
 // liftFence advances the hunt past a fenced version, so that the ledger decides claims again. If the edit that set the
 // fence is still under way, it then fails, because it is based on the fenced version.
 func (s *Service) liftFence(ctx context.Context, ref fsm.HuntRef, fenced uint64) error {
-	if _, err := s.engine.Metadata().Propose(ctx, &controller.AdvanceHunt{Hunt: ref, Past: fenced}); err != nil {
+	if _, err := s.engine.Metadata().Propose(ctx, &catalog.AdvanceHunt{Hunt: ref, Past: fenced}); err != nil {
 		return err
 	}
 	h, err := s.catalog.LoadVersion(ctx, ref, fenced+1)

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
 )
@@ -107,7 +108,7 @@ func recentHunts(st *controller.State) (refs []fsm.HuntRef) {
 	return refs
 }
 
-func refsOf(hunts []controller.Hunt) []fsm.HuntRef {
+func refsOf(hunts []catalog.Hunt) []fsm.HuntRef {
 	refs := make([]fsm.HuntRef, len(hunts))
 	for i := range hunts {
 		refs[i] = fsm.HuntRef{ID: hunts[i].ID, Incarnation: hunts[i].Incarnation}

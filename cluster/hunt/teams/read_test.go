@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
@@ -35,7 +35,7 @@ func TestBegun(t *testing.T) {
 		{"postponed, although it was played", "paused", start, start - 5, view.Normal, true},
 	} {
 		h := &compiled.Hunt{
-			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
+			Hunt:     catalog.Hunt{State: c.state, Created: created, Transitioned: c.changed},
 			Document: &document.Document{HuntSettings: rules.HuntSettings{StartsAt: c.starts}},
 		}
 		team := &view.Team{Kind: c.kind, Clues: make([]view.UnlockedClue, 2)}
@@ -69,7 +69,7 @@ func TestBegunAtOwnStart(t *testing.T) {
 			HuntSettings: rules.HuntSettings{StartsAt: c.hunt},
 			Clock:        document.Clock{Enabled: true, TeamStart: true},
 		}
-		h := &compiled.Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
+		h := &compiled.Hunt{Hunt: catalog.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
 		if got := begun(h, &view.Team{StartsAt: c.own, Clock: &view.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // maxJoinRuns is the number of runs in which FindTeamRun looks for a join code. Older ones need their own link.
@@ -45,17 +46,17 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 const listedRunWork admission.Work = 500 * time.Nanosecond
 
 // runsOf returns the runs of a hunt, and charges for each. Those of a suspended owner look deleted.
-func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []controller.Hunt {
+func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []catalog.Hunt {
 	runs := st.Runs(id)
 	admission.Spend(ctx, listedRunWork*admission.Work(len(runs)))
-	return slices.DeleteFunc(runs, func(run controller.Hunt) bool { return st.Suspended(run.Owner) })
+	return slices.DeleteFunc(runs, func(run catalog.Hunt) bool { return st.Suspended(run.Owner) })
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
 // ahead of its day thus does not take the players of the current one.
 func (s *Service) newestOpen(
-	ctx context.Context, st *controller.State, runs []controller.Hunt,
-) (next *controller.Hunt, _ error) {
+	ctx context.Context, st *controller.State, runs []catalog.Hunt,
+) (next *catalog.Hunt, _ error) {
 	now := s.meta.Now()
 	nextStart := fsm.Never
 	for i, run := range runs {
@@ -79,7 +80,7 @@ func (s *Service) newestOpen(
 }
 
 // isClosed reports whether a run takes no new players.
-func isClosed(run controller.Hunt) bool { return run.State == "closed" || run.InTrash() }
+func isClosed(run catalog.Hunt) bool { return run.State == "closed" || run.InTrash() }
 
 // FindTeamRun returns the run of a hunt in which a team has the join code. As for Join, the adapter must limit the
 // rate of calls that fail with NotFound. The reads are concurrent, and a missing hunt causes one too, so that the
@@ -92,7 +93,7 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 
 	runs := slices.DeleteFunc(runsOf(ctx, s.meta.State(), id), isClosed)
 	if len(runs) == 0 {
-		runs = []controller.Hunt{{ID: id}}
+		runs = []catalog.Hunt{{ID: id}}
 	}
 
 	return s.huntWithCode(ctx, refsOf(runs[:min(len(runs), maxJoinRuns)]), code)

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
@@ -57,10 +57,10 @@ func (s *Service) Maintain(ctx context.Context) {
 
 // hunt returns the hunt of a webhook. It returns false once this node must stop delivering: the webhook is gone,
 // its creator's token has expired, its hunt's owner may send none, or the node no longer leads the controller.
-func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
+func (s *Service) hunt(w *Webhook) (catalog.Hunt, bool) {
 	state := s.meta.State()
 	if creator, ok := state.Token(w.Creator); ok && creator.Expired(s.meta.Now()) {
-		return controller.Hunt{}, false
+		return catalog.Hunt{}, false
 	}
 	for _, stored := range state.Webhooks() {
 		if stored.ID == w.ID && stored.Creator == w.Creator && s.meta.Leads() {
@@ -68,7 +68,7 @@ func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
 			return h, exists && state.MaySendWebhooks(h.Owner)
 		}
 	}
-	return controller.Hunt{}, false
+	return catalog.Hunt{}, false
 }
 
 // run delivers a webhook's events in rounds, for as long as this node is responsible for it.
@@ -119,7 +119,7 @@ func (s *Service) run(ctx context.Context, w *Webhook) {
 func (s *Service) save(ctx context.Context, w *Webhook) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, err := s.meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
+	_, err := s.meta.Propose(ctx, &catalog.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
 	return err == nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
@@ -107,7 +107,7 @@ func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	c := atrest.New([32]byte{})
 	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c,
-		controller.Hunt{Incarnation: 1})
+		catalog.Hunt{Incarnation: 1})
 	config, _ := c.Open(configPurpose, stored.Config)
 	f.Add(config, stored.Progress)
 	f.Fuzz(func(t *testing.T, config, progress []byte) {

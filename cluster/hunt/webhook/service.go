@@ -21,7 +21,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -83,7 +83,7 @@ func (s *Service) Add(
 		Creator: session.Who().Token,
 	}
 	rand.Read(w.Key)
-	res, err := session.Commit(ctx, "webhook.create", "webhook/"+w.ID, audit.Details(types...), &controller.AddWebhook{
+	res, err := session.Commit(ctx, "webhook.create", "webhook/"+w.ID, audit.Details(types...), &catalog.AddWebhook{
 		Webhook: w.Stored(s.cipher, session.Hunt().Hunt),
 	})
 	if err != nil {
@@ -141,7 +141,7 @@ func (s *Service) Remove(ctx context.Context, session *access.Session, id string
 	if _, err := s.get(session, id); err != nil {
 		return err
 	}
-	_, err := session.Commit(ctx, "webhook.delete", "webhook/"+id, "", &controller.RemoveWebhook{ID: id})
+	_, err := session.Commit(ctx, "webhook.delete", "webhook/"+id, "", &catalog.RemoveWebhook{ID: id})
 	return err
 }
 

@@ -22,7 +22,7 @@ import (
 
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
@@ -115,7 +115,7 @@ type storedConfig struct {
 
 // Stored returns a new webhook in the controller's form, with its URL and key encrypted. It will
 // deliver the events after w.Created.
-func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webhook {
+func (w *Webhook) Stored(c *atrest.Cipher, hunt catalog.Hunt) catalog.Webhook {
 	config := wire.Marshal(storedConfig{URL: w.URL, Key: w.Key, Created: w.Created, Types: w.Types})
 	var progress Progress
 	start := view.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
@@ -123,7 +123,7 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webh
 		progress.Cursors = append(progress.Cursors, view.RangeCursor{Slots: slots, After: start})
 	}
 
-	return controller.Webhook{
+	return catalog.Webhook{
 		ID:       w.ID,
 		Hunt:     hunt.Incarnation,
 		Creator:  w.Creator,
@@ -142,7 +142,7 @@ func (w *Webhook) startBy(now fsm.Time) {
 }
 
 // Decode is the inverse of Stored.
-func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
+func Decode(c *atrest.Cipher, stored catalog.Webhook) (*Webhook, error) {
 	plaintext, err := c.Open(configPurpose, stored.Config)
 	if err != nil {
 		return nil, fmt.Errorf("decrypt webhook %s: %w", stored.ID, err)

@@ -27,7 +27,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/blob"
@@ -210,7 +210,7 @@ func (s *Service) likelyHolders(p fsm.PartitionID) []fsm.NodeID {
 		add(t.Replica.Node)
 	}
 	for _, m := range st.Members() {
-		if m.State != controller.Left {
+		if m.State != table.Left {
 			add(m.ID)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store/blob"
 )
@@ -25,7 +25,7 @@ func (s *Service) Export(ctx context.Context, hunt fsm.HuntRef, b partition.Blob
 	// Waiting for a member that is down would make one lost file prevent all backups.
 	down := func(id fsm.NodeID) bool {
 		m, _ := s.conf.Meta.State().Member(id)
-		return m.State != controller.Alive && id != s.conf.Router.Self()
+		return m.State != table.Alive && id != s.conf.Router.Self()
 	}
 	live := slices.DeleteFunc(s.likelyHolders(s.partitionOf(hunt, b)), down)
 	sources, err := s.sources(b, live)

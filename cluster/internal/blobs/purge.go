@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store/blob"
 )
@@ -34,7 +34,7 @@ func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partiti
 	var calls errgroup.Group
 	calls.Go(func() error { return s.deleteObjects(ctx, removed) })
 	for _, m := range s.conf.Meta.State().Members() {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			continue
 		}
 		calls.Go(func() (failure error) {

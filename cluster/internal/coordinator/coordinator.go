@@ -28,6 +28,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Leadership controls the Raft groups on this node and starts elections on others.
@@ -54,7 +55,7 @@ type Config struct {
 	Reassigned func(reason string)
 	// Split splits a partition, see replica.Client.Split. DidSplit is called with the reason for
 	// each one that succeeds.
-	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	Split    func(ctx context.Context, parent table.Partition, at fsm.Slot) error
 	DidSplit func(reason string)
 	Log      *slog.Logger
 }
@@ -241,7 +242,7 @@ func (c *Coordinator) forgetDeparted(st *controller.State) {
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.received, func(id fsm.NodeID, _ arrival) bool {
 		m, ok := st.Member(id)
-		return ok && m.State == controller.Left
+		return ok && m.State == table.Left
 	})
 }
 
@@ -274,7 +275,7 @@ func (c *Coordinator) registerSnapshots() {
 		registered[s.Partition] = s.Index
 	}
 
-	newest := map[fsm.PartitionID]controller.Snapshot{}
+	newest := map[fsm.PartitionID]table.Snapshot{}
 	for _, h := range c.Heartbeats() {
 		for _, r := range h.Message.Replicas {
 			row, _ := st.Partition(r.Partition)
@@ -291,11 +292,11 @@ func (c *Coordinator) registerSnapshots() {
 	}
 
 	if len(newest) > 0 {
-		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int {
+		sorted := slices.SortedFunc(maps.Values(newest), func(a, b table.Snapshot) int {
 			return cmp.Compare(a.Partition, b.Partition)
 		})
 		for batch := range slices.Chunk(sorted, partitionsPerEntry) {
-			_ = c.commit(&controller.RegisterSnapshots{Snapshots: batch}) // retried at the next tick
+			_ = c.commit(&table.RegisterSnapshots{Snapshots: batch}) // retried at the next tick
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // finishDecommissions removes leaving nodes that hold no replicas. It is the last of three
@@ -20,7 +21,7 @@ func (c *Coordinator) finishDecommissions(st *controller.State) {
 
 	holds := replicaHolders(c.conf.Meta.State(), c.Heartbeats())
 	for _, m := range st.Members() {
-		leaving := m.State != controller.Left && m.AdminState == controller.Leaving
+		leaving := m.State != table.Left && m.AdminState == table.Leaving
 		if !leaving || holds[m.ID] || hasTarget(st, m.ID) {
 			continue
 		}
@@ -33,7 +34,7 @@ func (c *Coordinator) finishDecommissions(st *controller.State) {
 			continue
 		}
 
-		if err := c.commit(&controller.RemoveMember{Now: c.conf.Clock.Time(), Node: m.ID}); err != nil {
+		if err := c.commit(&table.RemoveMember{Now: c.conf.Clock.Time(), Node: m.ID}); err != nil {
 			c.conf.Log.Warn("failed to remove a decommissioned node; retrying", "member", m.Name, "err", err)
 			continue
 		}
@@ -61,7 +62,7 @@ func (c *Coordinator) rebuiltWithout(st *controller.State, id fsm.NodeID) bool {
 
 	// The partitions.
 	leaders := c.Heartbeats().Leaders()
-	return !slices.ContainsFunc(st.Partitions(), func(row controller.Partition) bool {
+	return !slices.ContainsFunc(st.Partitions(), func(row table.Partition) bool {
 		leader, ok := leaders[row.ID]
 		voters := slices.DeleteFunc(slices.Clone(leader.Members), func(m heartbeat.Member) bool { return !m.Voter })
 		return ok && len(voters) < len(heartbeat.TargetVoters(row))

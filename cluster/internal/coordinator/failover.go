@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // This file detects silent nodes. The top of failover.go in package replica describes the whole failover.
@@ -40,10 +41,10 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 		}
 
 		if len(result.Down) > 0 {
-			c.mark("down", result.Down, &controller.NodeDown{Now: c.conf.Clock.Time(), Nodes: result.Down})
+			c.mark("down", result.Down, &table.NodeDown{Now: c.conf.Clock.Time(), Nodes: result.Down})
 		}
 		if len(result.Up) > 0 {
-			c.mark("up", result.Up, &controller.NodeUp{Now: c.conf.Clock.Time(), Nodes: result.Up})
+			c.mark("up", result.Up, &table.NodeUp{Now: c.conf.Clock.Time(), Nodes: result.Up})
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -79,8 +80,8 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, d
 
 	var members []health.Member
 	for _, member := range st.Members() {
-		if member.State != controller.Left {
-			members = append(members, health.Member{ID: member.ID, Down: member.State == controller.Down})
+		if member.State != table.Left {
+			members = append(members, health.Member{ID: member.ID, Down: member.State == table.Down})
 		}
 	}
 	m.updateResponses(st, now)
@@ -171,7 +172,7 @@ func (m *monitor) selfUnreachable(st *controller.State, v health.Result, now tim
 	oneWay := 0
 	successors := 0
 	for _, member := range st.Members() {
-		if member.State != controller.Alive || member.ID == m.self {
+		if member.State != table.Alive || member.ID == m.self {
 			continue
 		}
 		peers++
@@ -255,7 +256,7 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 func tooFewClocks(st *controller.State) bool {
 	up := 0
 	for _, m := range st.Members() {
-		if m.State == controller.Alive {
+		if m.State == table.Alive {
 			up++
 		}
 	}
@@ -307,8 +308,8 @@ func (m *monitor) warmedUp(st *controller.State, now time.Time) bool {
 		return false
 	}
 	return now.Sub(m.since) >= 2*heartbeat.Interval(st) ||
-		!slices.ContainsFunc(st.Members(), func(member controller.Member) bool {
-			return member.State == controller.Alive && m.lastHeartbeat[member.ID].IsZero()
+		!slices.ContainsFunc(st.Members(), func(member table.Member) bool {
+			return member.State == table.Alive && m.lastHeartbeat[member.ID].IsZero()
 		})
 }
 

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // partitionsPerEntry keeps a batch of targets or snapshots well below the size limit of a log entry.
@@ -18,7 +19,7 @@ const partitionsPerEntry = 512
 // plan starts the splits that are due, and commits one round of changes to the partition table.
 func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.Time) {
 	rows := st.Partitions()
-	beingCreated := func(row controller.Partition) bool { return !row.Bootstrapped && row.Base == 0 }
+	beingCreated := func(row table.Partition) bool { return !row.Bootstrapped && row.Base == 0 }
 	if slices.ContainsFunc(rows, beingCreated) {
 		return // the initial node is still creating the partitions
 	}
@@ -26,7 +27,7 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 	// Heartbeats carry each node's --replicas. After a change st is out of date, so planning waits for the next
 	// round. The command is rejected until an upgrade is finalized, which the cluster's status explains.
 	heartbeats := c.Heartbeats()
-	if n := heartbeats.WantReplicas(st); n != st.Replicas() && c.commit(&controller.SetReplicas{Replicas: n}) == nil {
+	if n := heartbeats.WantReplicas(st); n != st.Replicas() && c.commit(&table.SetReplicas{Replicas: n}) == nil {
 		c.conf.Log.Info("changed the number of replicas per partition", "from", st.Replicas(), "to", n)
 		return
 	}
@@ -132,12 +133,12 @@ func (c *Coordinator) placementNodes(
 	slow, busy := c.monitor.classes()
 	reassignAfter := time.Duration(st.Settings().ReassignAfter) * time.Microsecond
 	for _, m := range st.Members() {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			continue
 		}
 
-		down := m.State == controller.Down
-		leaving := m.AdminState == controller.Leaving
+		down := m.State == table.Down
+		leaving := m.AdminState == table.Leaving
 		// Time before this process started does not count: the whole cluster may have been stopped.
 		downFor := min(c.conf.Clock.Now().Sub(m.Since.Std()), now.Sub(c.started))
 
@@ -147,7 +148,7 @@ func (c *Coordinator) placementNodes(
 			Leaving: leaving,
 			// A node that has returned but is not marked up yet keeps its replicas.
 			Dead:   down && (leaving || !hasTarget(st, m.ID) || c.monitor.dead(m.ID, downFor, now, reassignAfter)),
-			Barred: down || m.AdminState == controller.Draining || slow[m.ID],
+			Barred: down || m.AdminState == table.Draining || slow[m.ID],
 			CPU:    heartbeats[m.ID].Message.Load,
 			Busy:   busy[m.ID],
 			Full:   heartbeats[m.ID].Message.Full(),
@@ -158,7 +159,7 @@ func (c *Coordinator) placementNodes(
 
 // hasTarget reports whether the partition table assigns any replica to a node.
 func hasTarget(st *controller.State, id fsm.NodeID) bool {
-	return slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool { return p.HasTarget(id) })
+	return slices.ContainsFunc(st.Partitions(), func(p table.Partition) bool { return p.HasTarget(id) })
 }
 
 // partitionRates returns each partition's load. Every replica applies all commands, so the
@@ -181,7 +182,7 @@ func partitionRates(heartbeats heartbeat.Table) map[fsm.PartitionID]heartbeat.Ra
 }
 
 // renewals assigns a new incarnation to each target replica that is reported as damaged.
-func renewals(rows []controller.Partition, heartbeats heartbeat.Table) (changes []placement.Change) {
+func renewals(rows []table.Partition, heartbeats heartbeat.Table) (changes []placement.Change) {
 	damaged := map[fsm.Replica]bool{}
 	for _, h := range heartbeats {
 		if h.Fresh() {
@@ -196,9 +197,9 @@ func renewals(rows []controller.Partition, heartbeats heartbeat.Table) (changes 
 			continue
 		}
 
-		change := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
+		change := table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, t := range row.Target {
-			change.Target = append(change.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
+			change.Target = append(change.Target, table.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 			if damaged[t.Replica] {
 				change.Renew = append(change.Renew, t.Replica.Node)
 			}
@@ -227,7 +228,7 @@ func runningMembers(leader heartbeat.Replica, heartbeats heartbeat.Table) (membe
 func (c *Coordinator) commitTargets(st *controller.State, heartbeats heartbeat.Table, changes []placement.Change) {
 	leaders := heartbeats.Leaders()
 	for batch := range slices.Chunk(changes, partitionsPerEntry) {
-		reuse := &controller.ReuseReplicas{}
+		reuse := &table.ReuseReplicas{}
 		reasons := map[string]int{}
 		for _, change := range batch {
 			reuse.Changes = append(reuse.Changes, change.TargetChange)
@@ -235,13 +236,13 @@ func (c *Coordinator) commitTargets(st *controller.State, heartbeats heartbeat.T
 			row, _ := st.Partition(change.Partition)
 			for _, r := range placement.ReusableReplicas(row, change.TargetChange,
 				runningMembers(leaders[change.Partition], heartbeats)) {
-				reuse.Keep = append(reuse.Keep, controller.ReusedReplica{Partition: change.Partition, Replica: r})
+				reuse.Keep = append(reuse.Keep, table.ReusedReplica{Partition: change.Partition, Replica: r})
 			}
 		}
 
 		var cmd controller.Command = reuse
 		if len(reuse.Keep) == 0 {
-			cmd = &controller.SetTargets{Changes: reuse.Changes}
+			cmd = &table.SetTargets{Changes: reuse.Changes}
 		}
 		if err := c.commit(cmd); err != nil {
 			if fsm.KindOf(err) != fsm.NotLeader {

@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 // that it does not delay repairs. The partitions' leaders carry out each split; split.go in package replica
 // describes how.
 type splitter struct {
-	split func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	split func(ctx context.Context, parent table.Partition, at fsm.Slot) error
 	done  func(reason string)
 	log   *slog.Logger
 	wg    sync.WaitGroup
@@ -47,7 +47,7 @@ type splitter struct {
 // describes. It returns the partitions being split, and whether balancing should wait for more
 // splits, after which smaller replicas can be moved.
 func (s *splitter) advance(
-	ctx context.Context, rows []controller.Partition, v placement.SplitView, now time.Time,
+	ctx context.Context, rows []table.Partition, v placement.SplitView, now time.Time,
 ) (running []fsm.PartitionID, hold bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +76,7 @@ func (s *splitter) advance(
 
 // run requests one split. An error need not be undone or retried here: a split that has begun completes by
 // itself, and one that has not is planned again if it is still due.
-func (s *splitter) run(ctx context.Context, row controller.Partition, split placement.Split) {
+func (s *splitter) run(ctx context.Context, row table.Partition, split placement.Split) {
 	began := time.Now()
 	attempt, cancel := context.WithTimeout(ctx, splitTimeout)
 	defer cancel()

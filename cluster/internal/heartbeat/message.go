@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/internal/history"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -112,23 +113,23 @@ type Warning struct {
 
 // Replica is the state of one replica on the sending node. Rates are per second.
 type Replica struct {
-	Partition fsm.PartitionID      `cbor:"1,keyasint,omitempty"`
-	Replica   fsm.Replica          `cbor:"2,keyasint,omitempty"`
-	Leads     bool                 `cbor:"3,keyasint,omitempty"`
-	Leader    fsm.Replica          `cbor:"4,keyasint,omitempty"`
-	Voter     bool                 `cbor:"5,keyasint,omitempty"`
-	Config    uint64               `cbor:"6,keyasint,omitempty"` // log index of its Raft configuration
-	Term      uint64               `cbor:"7,keyasint,omitempty"`
-	Last      uint64               `cbor:"8,keyasint,omitempty"` // index of its last entry
-	LastTerm  uint64               `cbor:"9,keyasint,omitempty"` // set only while no leader is known
-	Applied   uint64               `cbor:"10,keyasint,omitempty"`
-	Rate      float64              `cbor:"11,keyasint,omitempty"` // commands applied, see Rate.Recent
-	Steady    float64              `cbor:"12,keyasint,omitempty"` // commands applied, see Rate.Steady
-	Reads     float64              `cbor:"13,keyasint,omitempty"` // reads and changes served as the leader
-	Members   []Member             `cbor:"14,keyasint,omitempty"` // set only by the leader
-	Voters    []fsm.Replica        `cbor:"15,keyasint,omitempty"` // set only while no leader is known
-	Snapshot  *controller.Snapshot `cbor:"16,keyasint,omitempty"`
-	Covered   uint64               `cbor:"17,keyasint,omitempty"` // see Message.Salvageable
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Replica   fsm.Replica     `cbor:"2,keyasint,omitempty"`
+	Leads     bool            `cbor:"3,keyasint,omitempty"`
+	Leader    fsm.Replica     `cbor:"4,keyasint,omitempty"`
+	Voter     bool            `cbor:"5,keyasint,omitempty"`
+	Config    uint64          `cbor:"6,keyasint,omitempty"` // log index of its Raft configuration
+	Term      uint64          `cbor:"7,keyasint,omitempty"`
+	Last      uint64          `cbor:"8,keyasint,omitempty"` // index of its last entry
+	LastTerm  uint64          `cbor:"9,keyasint,omitempty"` // set only while no leader is known
+	Applied   uint64          `cbor:"10,keyasint,omitempty"`
+	Rate      float64         `cbor:"11,keyasint,omitempty"` // commands applied, see Rate.Recent
+	Steady    float64         `cbor:"12,keyasint,omitempty"` // commands applied, see Rate.Steady
+	Reads     float64         `cbor:"13,keyasint,omitempty"` // reads and changes served as the leader
+	Members   []Member        `cbor:"14,keyasint,omitempty"` // set only by the leader
+	Voters    []fsm.Replica   `cbor:"15,keyasint,omitempty"` // set only while no leader is known
+	Snapshot  *table.Snapshot `cbor:"16,keyasint,omitempty"`
+	Covered   uint64          `cbor:"17,keyasint,omitempty"` // see Message.Salvageable
 
 	// The rest is set only by the leader; see placement.PartitionStats.
 	Range  fsm.Range `cbor:"18,keyasint,omitempty"`
@@ -157,7 +158,7 @@ type Member struct {
 }
 
 // Converged reports whether a leader's configuration equals the target.
-func (r Replica) Converged(target []controller.TargetReplica) bool {
+func (r Replica) Converged(target []table.TargetReplica) bool {
 	if len(r.Members) != len(target) {
 		return false
 	}

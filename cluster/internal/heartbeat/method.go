@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // The controller's leader serves these methods.
@@ -25,7 +25,7 @@ type TableResponse struct {
 
 // Limits of a Message, which the controller's leader retains.
 const (
-	maxListLen = controller.MaxPartitions
+	maxListLen = table.MaxPartitions
 	maxTextLen = 1024 // bytes
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/internal/health"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // maxRoundTrip is how long a ping may take. A node on a slower link is unreachable, not slow.
@@ -58,14 +58,14 @@ func (s *Sender) shortestRoundTrip(ctx context.Context) time.Duration {
 
 // neighbors returns the live members before and after self, in a ring that is ordered by zone. Every node
 // thus has at most two neighbors, and one of them is in its own zone unless it is alone there.
-func neighbors(members []controller.Member, self fsm.NodeID) []fsm.NodeID {
-	ring := slices.DeleteFunc(slices.Clone(members), func(m controller.Member) bool {
-		return m.State != controller.Alive && m.ID != self
+func neighbors(members []table.Member, self fsm.NodeID) []fsm.NodeID {
+	ring := slices.DeleteFunc(slices.Clone(members), func(m table.Member) bool {
+		return m.State != table.Alive && m.ID != self
 	})
-	slices.SortFunc(ring, func(a, b controller.Member) int {
+	slices.SortFunc(ring, func(a, b table.Member) int {
 		return cmp.Or(cmp.Compare(a.Zone, b.Zone), cmp.Compare(a.ID, b.ID))
 	})
-	i := slices.IndexFunc(ring, func(m controller.Member) bool { return m.ID == self })
+	i := slices.IndexFunc(ring, func(m table.Member) bool { return m.ID == self })
 	if i < 0 || len(ring) == 1 {
 		return nil
 	}

@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 func TestNeighbors(t *testing.T) {
-	members := []controller.Member{
-		{ID: "a", Zone: "x", State: controller.Alive},
-		{ID: "b", Zone: "y", State: controller.Alive},
-		{ID: "c", Zone: "x", State: controller.Down},
-		{ID: "d", Zone: "y", State: controller.Alive},
-		{ID: "e", Zone: "x", State: controller.Alive},
+	members := []table.Member{
+		{ID: "a", Zone: "x", State: table.Alive},
+		{ID: "b", Zone: "y", State: table.Alive},
+		{ID: "c", Zone: "x", State: table.Down},
+		{ID: "d", Zone: "y", State: table.Alive},
+		{ID: "e", Zone: "x", State: table.Alive},
 	}
 	for _, tt := range []struct {
 		members int

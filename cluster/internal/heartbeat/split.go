@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // SplitView returns the input of [placement.Splits]. No partition is Ready while Confirm fails.
@@ -21,7 +22,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 	v.Idlest = math.Inf(1)
 	for _, m := range st.Members() {
 		h := t[m.ID]
-		if m.State == controller.Left || m.AdminState == controller.Leaving {
+		if m.State == table.Left || m.AdminState == table.Leaving {
 			continue
 		}
 
@@ -29,12 +30,12 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		if limit := h.Message.MaxPartitions; limit > 0 && (v.Max == 0 || limit < v.Max) {
 			v.Max = limit
 		}
-		if m.State == controller.Alive {
+		if m.State == table.Alive {
 			v.Nodes++
 			v.Min = max(v.Min, h.Message.MinPartitions)
 			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}
-		if healthy[m.ID] && m.AdminState == controller.Serving {
+		if healthy[m.ID] && m.AdminState == table.Serving {
 			v.Idlest = min(v.Idlest, utilization[m.ID])
 		}
 	}
@@ -99,7 +100,7 @@ func (t Table) utilizations() map[fsm.NodeID]float64 {
 }
 
 // Splitting returns the partitions that take part in an unfinished split, as parent or child.
-func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica) map[fsm.PartitionID]bool {
+func Splitting(rows []table.Partition, leaders map[fsm.PartitionID]Replica) map[fsm.PartitionID]bool {
 	splitting := map[fsm.PartitionID]bool{}
 	for _, row := range rows {
 		// A parent commits a split to its own log before the table has it, and keeps the outgoing state
@@ -117,7 +118,7 @@ func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica)
 
 // AwaitsSeeding reports whether a partition is the child of a split, and will have a quorum once
 // the voters that heartbeats do not show yet have been seeded from their replicas of the parent.
-func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) bool {
+func (t Table) AwaitsSeeding(row table.Partition, up map[fsm.NodeID]bool) bool {
 	parent, ok := t.parentOf(row)
 	if !ok {
 		return false
@@ -140,7 +141,7 @@ func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) b
 
 // parentOf returns the partition from which row is being split. A split can finish within one
 // heartbeat interval, so the parent's latest heartbeat may show it after the table has ceased to.
-func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
+func (t Table) parentOf(row table.Partition) (fsm.PartitionID, bool) {
 	if row.Splitting() {
 		return row.Seed.Parent, true
 	}
@@ -162,7 +163,7 @@ func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
 // Confirm returns an error unless the heartbeats show that the partition table has all splits so
 // far. One may be unpublished, or lost in an unsafe recovery of the controller; a new split would
 // then be planned from a wrong table, and could take the id of a running partition.
-func (t Table) Confirm(rows []controller.Partition) error {
+func (t Table) Confirm(rows []table.Partition) error {
 	leaders := t.Leaders()
 	for _, row := range rows {
 		switch leader, ok := leaders[row.ID]; {

@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -22,10 +23,10 @@ func TestSplitView(t *testing.T) {
 	m := controller.New()
 	for _, c := range []controller.Command{
 		&controller.Bootstrap{
-			Cluster: "c", Now: 1, Partitions: 2, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-			Member: controller.Member{ID: "A", Name: "a", Address: "a:7400"},
+			Cluster: "c", Now: 1, Partitions: 2, Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+			Member: table.Member{ID: "A", Name: "a", Address: "a:7400"},
 		},
-		&controller.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
+		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
 	} {
 		if res, err := m.Apply(controller.Encode(c)); err != nil || res.Err != nil {
 			t.Fatal(err, res.Err)

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/internal/health"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Received is a node's latest heartbeat. The zero value stands for a node that sent none.
@@ -55,7 +56,7 @@ func (t Table) Leaders() map[fsm.PartitionID]Replica {
 
 // Voters returns the voters of a leaderless partition. It prefers the newest configuration
 // that a replica reports, because the partition table's target may not have been reached.
-func (t Table) Voters(row controller.Partition) []fsm.Replica {
+func (t Table) Voters(row table.Partition) []fsm.Replica {
 	var newest Replica
 	for _, h := range t {
 		for _, r := range h.Message.Replicas {
@@ -73,7 +74,7 @@ func (t Table) Voters(row controller.Partition) []fsm.Replica {
 }
 
 // TargetVoters returns the voters that the partition table assigns to a partition.
-func TargetVoters(row controller.Partition) (voters []fsm.Replica) {
+func TargetVoters(row table.Partition) (voters []fsm.Replica) {
 	for _, t := range row.Target {
 		if t.Voter {
 			voters = append(voters, t.Replica)
@@ -98,7 +99,7 @@ func (t Table) HasQuorum(voters []fsm.Replica, up map[fsm.NodeID]bool) bool {
 func Up(st *controller.State) map[fsm.NodeID]bool {
 	up := map[fsm.NodeID]bool{}
 	for _, m := range st.Members() {
-		up[m.ID] = m.State == controller.Alive
+		up[m.ID] = m.State == table.Alive
 	}
 	return up
 }
@@ -110,10 +111,10 @@ func (t Table) WantReplicas(st *controller.State) int {
 	want := 0
 	for _, m := range st.Members() {
 		switch h := t[m.ID]; {
-		case m.State == controller.Left:
+		case m.State == table.Left:
 		case !h.Fresh():
 			want = max(want, st.Replicas())
-		case controller.ValidReplicas(h.Message.WantReplicas):
+		case table.ValidReplicas(h.Message.WantReplicas):
 			want = max(want, h.Message.WantReplicas)
 		}
 	}
@@ -140,7 +141,7 @@ func OutOfSpace(st *controller.State, voters []fsm.Replica, full []fsm.NodeID) b
 		m, _ := st.Member(r.Node)
 		if slices.Contains(full, r.Node) {
 			anyFull = true
-		} else if m.State == controller.Alive {
+		} else if m.State == table.Alive {
 			withSpace++
 		}
 	}

@@ -3,6 +3,7 @@ package history
 import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Values of Event.Kind. The first two are reported by the new leader. The others are entries of the controller's log.
@@ -64,11 +65,11 @@ func changesBetween(before, after *controller.State) (events []Event) {
 	return events
 }
 
-var kindOfState = map[controller.MemberState]string{controller.Alive: Up, controller.Down: Down, controller.Left: Leave}
+var kindOfState = map[table.MemberState]string{table.Alive: Up, table.Down: Down, table.Left: Leave}
 
 // moves returns an event for each node that a change adds to a partition's target. The table does not say which
 // node replaces which, so the added and the removed nodes are paired in order.
-func moves(before, after controller.Partition) (events []Event) {
+func moves(before, after table.Partition) (events []Event) {
 	var removed []fsm.NodeID
 	for _, t := range before.Target {
 		if !after.HasTarget(t.Replica.Node) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const start Second = 1_000_000
@@ -14,14 +14,14 @@ const start Second = 1_000_000
 // nodes is the recorders of a cluster, with one clock that the test advances.
 type nodes struct {
 	now       time.Time
-	members   []controller.Member
+	members   []table.Member
 	recorders map[fsm.NodeID]*Recorder
 }
 
 func newNodes(ids ...fsm.NodeID) *nodes {
 	c := &nodes{now: start.Start(), recorders: map[fsm.NodeID]*Recorder{}}
 	for _, id := range ids {
-		c.members = append(c.members, controller.Member{ID: id, State: controller.Alive})
+		c.members = append(c.members, table.Member{ID: id, State: table.Alive})
 		c.recorders[id] = New(func() time.Time { return c.now })
 	}
 	return c
@@ -84,7 +84,7 @@ func TestCountGuess(t *testing.T) {
 // TestUnreported checks that a point waits for a node, and then says that it lacks the node.
 func TestUnreported(t *testing.T) {
 	c := newNodes("a", "silent", "down")
-	c.members[2].State = controller.Down
+	c.members[2].State = table.Down
 	leader := c.recorders["a"]
 
 	c.pass(3)

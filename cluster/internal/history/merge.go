@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Merge makes the points that are due, from the latest report of each node. Only the controller's leader calls it,
 // with the time for which it has led.
-func (r *Recorder) Merge(members []controller.Member, reports map[fsm.NodeID]Report, leading time.Duration) {
+func (r *Recorder) Merge(members []table.Member, reports map[fsm.NodeID]Report, leading time.Duration) {
 	now := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -35,14 +35,14 @@ func (r *Recorder) Merge(members []controller.Member, reports map[fsm.NodeID]Rep
 }
 
 // mergeSamples adds up the members' samples of one second.
-func mergeSamples(second Second, members []controller.Member, reports map[fsm.NodeID]Report) Point {
+func mergeSamples(second Second, members []table.Member, reports map[fsm.NodeID]Report) Point {
 	p := Point{Second: second}
 	latencies := make(Histogram, buckets)
 	for _, m := range members {
 		samples := reports[m.ID].Samples
 		i := slices.IndexFunc(samples, func(s Sample) bool { return s.Second == second })
 		if i < 0 {
-			if m.State == controller.Alive && secondOf(m.Joined.Std()) < second {
+			if m.State == table.Alive && secondOf(m.Joined.Std()) < second {
 				p.Unreported++
 			}
 			continue

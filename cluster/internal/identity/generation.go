@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // MaxMissed is the number of rotations that a member can miss and still obtain the current keys.
@@ -24,7 +24,7 @@ type Generation struct {
 }
 
 // newGeneration creates a CA and a cluster key, and stores the CA and the sealed secrets in public.
-func newGeneration(cluster string, s Secrets, public *controller.Generation) (*Generation, error) {
+func newGeneration(cluster string, s Secrets, public *table.Generation) (*Generation, error) {
 	ca, err := transport.NewAuthority(cluster)
 	if err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func newGeneration(cluster string, s Secrets, public *controller.Generation) (*G
 	return g, nil
 }
 
-func openGeneration(cluster string, public *controller.Generation, key [32]byte) (*Generation, error) {
+func openGeneration(cluster string, public *table.Generation, key [32]byte) (*Generation, error) {
 	s, err := openSecrets(key, cluster, public)
 	if err != nil {
 		return nil, err
@@ -62,14 +62,14 @@ func (g *Generation) descendsFrom(ancestor *Generation) bool {
 type Keys struct {
 	// Public is a copy of the controller's record. A restarted node needs it before it has a
 	// quorum, and sends it to members that missed a rotation.
-	Public   controller.Keys
+	Public   table.Keys
 	Latest   *Generation
 	Previous *Generation // nil outside a rotation
 }
 
 // Active returns the generation that signs certificates and tokens.
 func (k *Keys) Active() *Generation {
-	if k.Public.Phase == controller.Distributing {
+	if k.Public.Phase == table.Distributing {
 		return k.Previous
 	}
 	return k.Latest
@@ -85,8 +85,8 @@ func (k *Keys) Accepted() []*Generation {
 
 // Next creates the generation that follows k's latest, with an envelope for each of the members
 // that has not left. They must be sorted by id.
-func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) (controller.Generation, error) {
-	public := controller.Generation{Number: k.Public.Latest.Number + 1, Created: now, NewSigningKey: teamTokens}
+func (k *Keys) Next(now fsm.Time, members []table.Member, teamTokens bool) (table.Generation, error) {
+	public := table.Generation{Number: k.Public.Latest.Number + 1, Created: now, NewSigningKey: teamTokens}
 	cluster := k.Latest.Authority.Cluster()
 
 	// The secrets carry over. Their proofs of ancestry let a member that missed this rotation recognize
@@ -103,14 +103,14 @@ func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) 
 	}
 
 	for _, m := range members {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			continue
 		}
 		sealed, err := sealEnvelope(m.PublicKey, envelopeInfo(cluster, m.ID, public.Number), g.ClusterKey)
 		if err != nil {
 			return public, fmt.Errorf("encrypt the new key for node %s: %w", m.Name, err)
 		}
-		public.Envelopes = append(public.Envelopes, controller.Envelope{Node: m.ID, Sealed: sealed})
+		public.Envelopes = append(public.Envelopes, table.Envelope{Node: m.ID, Sealed: sealed})
 	}
 	return public, nil
 }
@@ -122,7 +122,7 @@ var ErrUnrelated = errors.New("the keys do not descend from this node's")
 
 // follow returns the keys that the member id holds under a later record. The record need not come
 // from a trusted source: only a holder of keys that k accepts can have created one that passes.
-func (k *Keys) follow(id *Identity, public controller.Keys) (next *Keys, err error) {
+func (k *Keys) follow(id *Identity, public table.Keys) (next *Keys, err error) {
 	if err := public.Validate(); err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (k *Keys) follow(id *Identity, public controller.Keys) (next *Keys, err err
 }
 
 // open decrypts a generation that k holds already, or that descends from one that k accepts.
-func (k *Keys) open(id *Identity, public *controller.Generation) (*Generation, error) {
+func (k *Keys) open(id *Identity, public *table.Generation) (*Generation, error) {
 	for _, g := range k.Accepted() {
 		if bytes.Equal(g.Authority.CertPEM(), public.CA) {
 			return openGeneration(id.Cluster, public, g.ClusterKey)
@@ -156,9 +156,9 @@ func (k *Keys) open(id *Identity, public *controller.Generation) (*Generation, e
 
 // KeyBundle is the form of Keys in the data directory and in the response to a join. It is a secret.
 type KeyBundle struct {
-	Public   controller.Keys `cbor:"1,keyasint,omitempty" json:"public"`
-	Latest   [32]byte        `cbor:"2,keyasint,omitzero" json:"latest"`
-	Previous [32]byte        `cbor:"3,keyasint,omitzero" json:"previous,omitzero"`
+	Public   table.Keys `cbor:"1,keyasint,omitempty" json:"public"`
+	Latest   [32]byte   `cbor:"2,keyasint,omitzero" json:"latest"`
+	Previous [32]byte   `cbor:"3,keyasint,omitzero" json:"previous,omitzero"`
 }
 
 // Export returns the bundle that yields k.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"testing"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -33,13 +33,13 @@ func clone(tb testing.TB, id *Identity) *Identity {
 }
 
 // begin returns the first phase of a rotation in which id is the only member.
-func begin(id *Identity) controller.Keys {
+func begin(id *Identity) table.Keys {
 	k := id.Keys.Load()
-	next := must(k.Next(1, []controller.Member{{ID: id.Node, PublicKey: id.PublicKey()}}, false))
-	return controller.Keys{Phase: controller.Distributing, Latest: next, Previous: &k.Public.Latest}
+	next := must(k.Next(1, []table.Member{{ID: id.Node, PublicKey: id.PublicKey()}}, false))
+	return table.Keys{Phase: table.Distributing, Latest: next, Previous: &k.Public.Latest}
 }
 
-func rotate(tb testing.TB, id *Identity) controller.Keys {
+func rotate(tb testing.TB, id *Identity) table.Keys {
 	public := begin(id).Advance().Advance()
 	if err := id.Keys.Adopt(public); err != nil {
 		tb.Fatal(err)
@@ -56,7 +56,7 @@ func TestPhases(t *testing.T) {
 	}
 	old, first := id.Keys.Load().Latest.ClusterKey, begin(id)
 	for _, tt := range []struct {
-		public   controller.Keys
+		public   table.Keys
 		usesOld  bool
 		accepted int
 	}{
@@ -97,16 +97,16 @@ func TestAdoptRejects(t *testing.T) {
 	current := rotate(t, id)
 	rotate(t, thief)
 	forged := rotate(t, thief)
-	renumber := func(k controller.Keys) controller.Keys { k.Latest.Number = 9; return k }
-	for name, public := range map[string]controller.Keys{
+	renumber := func(k table.Keys) table.Keys { k.Latest.Number = 9; return k }
+	for name, public := range map[string]table.Keys{
 		"another history":    forged,
-		"a forged successor": {Phase: controller.Switching, Latest: forged.Latest, Previous: &current.Latest},
+		"a forged successor": {Phase: table.Switching, Latest: forged.Latest, Previous: &current.Latest},
 		"the retired one as previous": {
-			Phase: controller.Distributing, Latest: begin(id).Latest, Previous: &retired.Latest,
+			Phase: table.Distributing, Latest: begin(id).Latest, Previous: &retired.Latest,
 		},
 		"the retired one, renumbered":  renumber(retired),
 		"the current one, renumbered":  renumber(current),
-		"a phase without its previous": {Phase: controller.Switching, Latest: begin(id).Latest},
+		"a phase without its previous": {Phase: table.Switching, Latest: begin(id).Latest},
 	} {
 		if err := id.Keys.Adopt(public); err == nil || id.Keys.Load().Public.Compare(current) != 0 {
 			t.Fatalf("%s: adopted, with the error %v", name, err)
@@ -133,7 +133,7 @@ func FuzzFollow(f *testing.F) {
 	f.Add(must(json.Marshal(genuine)))
 	f.Add(must(json.Marshal(genuine.Advance().Advance())))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		var public controller.Keys
+		var public table.Keys
 		if json.Unmarshal(raw, &public) != nil {
 			return
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -41,7 +41,7 @@ func (r *Keyring) OnChange(f func()) { r.changed = f }
 
 // Adopt moves to the keys of a later record, and ignores any other: keys never revert. It fails,
 // and changes nothing, if the record has no envelope for this node or is ErrUnrelated.
-func (r *Keyring) Adopt(public controller.Keys) error {
+func (r *Keyring) Adopt(public table.Keys) error {
 	if public.Compare(r.Load().Public) <= 0 {
 		return nil
 	}
@@ -121,7 +121,7 @@ func NewCluster(d *store.Dir, app AppSecrets) (*Identity, error) {
 		return nil, err
 	}
 	id := &Identity{Cluster: ulid.Make().String(), Node: node, Key: key, Incarnation: 1}
-	public := controller.InitialKeys(fsm.TimeOf(time.Now()), nil, nil)
+	public := table.InitialKeys(fsm.TimeOf(time.Now()), nil, nil)
 	g, err := newGeneration(id.Cluster, Secrets{AppSecrets: app}, &public.Latest)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -27,7 +28,7 @@ type MemberList struct {
 func MemberListOf(s *controller.State) MemberList {
 	l := MemberList{Version: s.MembersVersion(), Address: map[fsm.NodeID]string{}, Left: map[fsm.NodeID]bool{}}
 	for _, m := range s.Members() {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			l.Left[m.ID] = true
 		} else {
 			l.Address[m.ID] = m.Address

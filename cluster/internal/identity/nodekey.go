@@ -14,7 +14,7 @@ import (
 
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // NewNodeKey generates a key pair and the node id derived from it. key is in PKCS #8 form.
@@ -75,8 +75,8 @@ func sealEnvelope(to [32]byte, info []byte, clusterKey [32]byte) ([]byte, error)
 }
 
 // openEnvelope returns the cluster key of a generation.
-func (id *Identity) openEnvelope(g *controller.Generation) (key [32]byte, err error) {
-	i := slices.IndexFunc(g.Envelopes, func(e controller.Envelope) bool { return e.Node == id.Node })
+func (id *Identity) openEnvelope(g *table.Generation) (key [32]byte, err error) {
+	i := slices.IndexFunc(g.Envelopes, func(e table.Envelope) bool { return e.Node == id.Node })
 	if i < 0 {
 		return key, errors.New("this node was not a member when they were created")
 	}

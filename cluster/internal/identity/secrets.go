@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"cairn/cluster/internal/transport"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // AppSecrets are the keys that the application's data depends on. A backup holds them, and a
@@ -59,16 +59,16 @@ type Secrets struct {
 }
 
 // additionalData binds sealed secrets to their cluster, generation and CA.
-func additionalData(cluster string, g *controller.Generation) []byte {
+func additionalData(cluster string, g *table.Generation) []byte {
 	return fmt.Appendf(nil, "cairn/secrets/2/%s/%d/%x", cluster, g.Number, sha256.Sum256(g.CA))
 }
 
-func (s *Secrets) seal(clusterKey [32]byte, cluster string, g *controller.Generation) []byte {
+func (s *Secrets) seal(clusterKey [32]byte, cluster string, g *table.Generation) []byte {
 	raw, _ := json.Marshal(s) // bytes always encode
 	return transport.Seal(clusterKey, raw, additionalData(cluster, g))
 }
 
-func openSecrets(clusterKey [32]byte, cluster string, g *controller.Generation) (*Secrets, error) {
+func openSecrets(clusterKey [32]byte, cluster string, g *table.Generation) (*Secrets, error) {
 	raw, err := transport.Unseal(clusterKey, g.Secrets, additionalData(cluster, g))
 	if err != nil {
 		return nil, fmt.Errorf("decrypt the secrets of generation %d: %w", g.Number, err)

@@ -16,6 +16,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -101,9 +103,9 @@ func (s *Service) admit(
 // AdmitMember checks the token again, because joins may race for its last use.
 func (s *Service) authorizeJoin(
 	ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, provedSecret bool,
-) (controller.Token, error) {
+) (catalog.Token, error) {
 	if !identity.OwnsID(pub, req.Member.ID) {
-		return controller.Token{}, fsm.Errorf(fsm.Forbidden,
+		return catalog.Token{}, fsm.Errorf(fsm.Forbidden,
 			"node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
 
@@ -112,12 +114,12 @@ func (s *Service) authorizeJoin(
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
 	if err := s.meta.ReadIndex(ctx); err != nil {
-		return controller.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s",
+		return catalog.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s",
 			s.id.Name, s.meta.DescribeOutage())
 	}
 
 	if provedSecret {
-		return controller.Token{}, nil
+		return catalog.Token{}, nil
 	}
 	t, err := s.auth.Lookup(ctx, req.Token)
 	if err != nil {
@@ -141,7 +143,7 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 	// A successful dial proves nothing if another member listens there. The address of a member
 	// that no longer responds may be reused.
 	for _, m := range s.meta.State().Members() {
-		taken := m.State != controller.Left && m.ID != req.Member.ID && m.Address == req.Member.Address
+		taken := m.State != table.Left && m.ID != req.Member.ID && m.Address == req.Member.Address
 		if taken && (m.ID == s.id.Node || s.router.Ping(ctx, m.ID) == nil) {
 			return fsm.Errorf(fsm.Invalid,
 				"%q is the address of member %s (%s), which is running: use --advertise to give the joining node its own address, reachable by all members",

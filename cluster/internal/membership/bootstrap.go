@@ -9,6 +9,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // newCluster creates the identity of a cluster's initial node, and the cluster's keys.
@@ -35,9 +37,9 @@ type InitialTokens struct {
 // Bootstrap describes a new cluster.
 type Bootstrap struct {
 	Partitions int
-	Settings   controller.Settings
+	Settings   table.Settings
 	// Start creates the first replica of each of the partitions, and initializes it.
-	Start func(context.Context, []controller.Partition) error
+	Start func(context.Context, []table.Partition) error
 	// Deliver outputs the tokens for the operator. If it fails, or the process ends before it
 	// returns, the next start creates new tokens.
 	Deliver func(InitialTokens) error
@@ -55,7 +57,7 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 		return err
 	}
 
-	if err := s.bootstrapController(ctx, b, []controller.Token{admin, join}); err != nil {
+	if err := s.bootstrapController(ctx, b, []catalog.Token{admin, join}); err != nil {
 		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
 	if err := s.bootstrapPartitions(ctx, b); err != nil {
@@ -68,7 +70,7 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 		Cluster:    s.id.Cluster,
 		AdminToken: adminText,
 		JoinToken:  joinText,
-		Restored:   s.meta.State().Backups().Origin != controller.Origin{},
+		Restored:   s.meta.State().Backups().Origin != table.Origin{},
 	}
 	if err := b.Deliver(tokens); err != nil {
 		return err
@@ -79,7 +81,7 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 
 // bootstrapController commits the cluster's first entry with the tokens, or only adds the tokens if that
 // entry exists.
-func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens []controller.Token) error {
+func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens []catalog.Token) error {
 	// The entry exists if an earlier start failed before it delivered its tokens, or if the cluster was
 	// restored. The state shows that only once the log has been applied.
 	if err := s.meta.ReadIndex(ctx); err != nil {
@@ -108,7 +110,7 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 }
 
 // createTokens commits those of the tokens that the controller lacks.
-func (s *Service) createTokens(ctx context.Context, tokens []controller.Token) error {
+func (s *Service) createTokens(ctx context.Context, tokens []catalog.Token) error {
 	for _, t := range tokens {
 		// A token that the operator supplied is the same at every start.
 		if _, ok := s.meta.State().TokenByHash(t.Hash); ok {
@@ -117,7 +119,7 @@ func (s *Service) createTokens(ctx context.Context, tokens []controller.Token) e
 
 		actor := audit.Actor{Role: audit.RoleNode, Node: s.id.Node}
 		act := auth.NewAct(s.conf.Clock.Time(), actor).Describe("token.create", "token/"+t.ID, t.Role)
-		cmd := &controller.Audited{Act: act, Command: &controller.CreateToken{Now: act.At, Token: t}}
+		cmd := &controller.Audited{Act: act, Command: &catalog.CreateToken{Now: act.At, Token: t}}
 		if _, err := s.meta.Propose(ctx, cmd); err != nil {
 			return err
 		}
@@ -127,7 +129,7 @@ func (s *Service) createTokens(ctx context.Context, tokens []controller.Token) e
 
 // bootstrapPartitions starts the partitions and records that, so none is bootstrapped twice.
 func (s *Service) bootstrapPartitions(ctx context.Context, b Bootstrap) error {
-	var rows []controller.Partition
+	var rows []table.Partition
 	var ids []fsm.PartitionID
 	for _, row := range s.meta.State().Partitions() {
 		if !row.Bootstrapped {
@@ -142,6 +144,6 @@ func (s *Service) bootstrapPartitions(ctx context.Context, b Bootstrap) error {
 	if err := b.Start(ctx, rows); err != nil {
 		return err
 	}
-	_, err := s.meta.Propose(ctx, &controller.MarkBootstrapped{Partitions: ids})
+	_, err := s.meta.Propose(ctx, &table.MarkBootstrapped{Partitions: ids})
 	return err
 }

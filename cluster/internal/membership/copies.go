@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Two processes that run on copies of one data directory would vote twice under one name. A node
@@ -103,7 +103,7 @@ func (s *Service) restoreAddress(ctx context.Context) {
 		return
 	}
 	m, ok := s.meta.State().Member(s.id.Node)
-	if !ok || m.State == controller.Left || m.Address == s.conf.Advertise {
+	if !ok || m.State == table.Left || m.Address == s.conf.Advertise {
 		return
 	}
 	s.conf.Log.Warn("a copy of this node has announced another address; restoring this one", "address", m.Address)

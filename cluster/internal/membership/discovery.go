@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // The controller's log carries the membership, but a node can be cut off from the log by
@@ -39,7 +40,7 @@ func (s *Service) Discover(ctx context.Context) {
 		s.UpdateMembers(st) // Announce may be waiting for a leader that is not on the list yet
 
 		searchDue := time.Since(last) >= searchInterval &&
-			slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
+			slices.ContainsFunc(st.Members(), func(m table.Member) bool { return m.State == table.Down })
 		if s.sawUnlisted.Swap(false) || searchDue || !s.upToDate() {
 			err := s.refresh(ctx)
 			s.refreshErr.Store(&err)
@@ -227,9 +228,9 @@ func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) err
 func (s *Service) serveMembers(
 	_ context.Context, from fsm.NodeID, _ uint32, req nodeAddress,
 ) (identity.MemberList, error) {
-	if len(req.Address) == 0 || len(req.Address) > controller.MaxAddress {
+	if len(req.Address) == 0 || len(req.Address) > table.MaxAddress {
 		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes",
-			controller.MaxAddress)
+			table.MaxAddress)
 	}
 	list := s.conf.Book.List()
 	if list.Address[from] != req.Address {

@@ -13,16 +13,16 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
 // JoinRequest is sent by a joining node. Its public key is not part of it: that comes from the
 // TLS handshake, which proves possession of the private key.
 type JoinRequest struct {
-	Token  string            `cbor:"1,keyasint,omitempty"`
-	Member controller.Member `cbor:"2,keyasint,omitzero"`
-	Clock  fsm.Time          `cbor:"3,keyasint,omitempty"` // the sender's wall clock
+	Token  string       `cbor:"1,keyasint,omitempty"`
+	Member table.Member `cbor:"2,keyasint,omitzero"`
+	Clock  fsm.Time     `cbor:"3,keyasint,omitempty"` // the sender's wall clock
 }
 
 type joinResponse struct {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/internal/transport"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -34,11 +34,11 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 		}
 
 		m, known := s.meta.State().Member(s.id.Node) // unknown until the log is replayed
-		if known && m.State == controller.Left {
+		if known && m.State == table.Left {
 			return true
 		}
 
-		leaving := known && m.AdminState == controller.Leaving && empty()
+		leaving := known && m.AdminState == table.Leaving && empty()
 		isolated := !s.inContact()
 		interval = removalInterval
 		if leaving {

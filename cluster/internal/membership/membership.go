@@ -27,7 +27,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/store"
 )
@@ -69,8 +69,8 @@ type Config struct {
 }
 
 // member returns the controller's record of this node.
-func (c *Config) member(id *identity.Identity) controller.Member {
-	return controller.Member{
+func (c *Config) member(id *identity.Identity) table.Member {
+	return table.Member{
 		ID:        id.Node,
 		Name:      id.Name,
 		Zone:      id.Zone,
@@ -162,4 +162,4 @@ func New(conf Config, c Components) *Service {
 func (s *Service) peers() []fsm.NodeID { return s.conf.Book.Peers(s.id.Node) }
 
 // Self returns the controller's record of this node, as it announces it.
-func (s *Service) Self() controller.Member { return s.conf.member(s.id) }
+func (s *Service) Self() table.Member { return s.conf.member(s.id) }

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // renewMethod returns a new incarnation for the caller's controller replica.
@@ -68,7 +68,7 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 }
 
 func (s *Service) serveRenew(ctx context.Context, from fsm.NodeID, _ uint32, _ struct{}) (renewal, error) {
-	res, err := s.meta.Propose(ctx, &controller.RenewMember{Node: from, Now: s.conf.Clock.Time()})
+	res, err := s.meta.Propose(ctx, &table.RenewMember{Node: from, Now: s.conf.Clock.Time()})
 	if err != nil {
 		return renewal{}, err
 	}

@@ -6,15 +6,15 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // predecessor returns the member whose name a joining node takes, or "" if the name is free. It
 // returns Conflict if that member is running, and Unavailable while it cannot be replaced.
-func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fsm.NodeID, error) {
+func (s *Service) predecessor(ctx context.Context, joiner table.Member) (fsm.NodeID, error) {
 	members := s.meta.State().Members()
-	i := slices.IndexFunc(members, func(m controller.Member) bool {
-		return m.State != controller.Left && m.Name == joiner.Name && m.ID != joiner.ID
+	i := slices.IndexFunc(members, func(m table.Member) bool {
+		return m.State != table.Left && m.Name == joiner.Name && m.ID != joiner.ID
 	})
 	if i < 0 {
 		return "", nil
@@ -28,7 +28,7 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 			"the name %q is taken by node %s, which is running: choose another with --name, or stop that node "+
 				"to replace it", m.Name, m.ID)
 	}
-	if m.State != controller.Down {
+	if m.State != table.Down {
 		return "", fsm.Errorf(fsm.Unavailable,
 			"the name %q is taken by node %s, which will be replaced once it is down", m.Name, m.ID)
 	}
@@ -45,14 +45,14 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 func (s *Service) Incomplete() error {
 	st := s.meta.State()
 	members := st.Members() // including those that left
-	restored := st.Backups().Origin != (controller.Origin{})
+	restored := st.Backups().Origin != (table.Origin{})
 	if st.Bootstrapped() && !restored && len(members) < s.conf.BootstrapExpect {
 		return fmt.Errorf("%d of %d expected nodes have joined", len(members), s.conf.BootstrapExpect)
 	}
 
 	for _, m := range members {
-		if m.State != controller.Left && m.AdminState == controller.Leaving &&
-			m.Name == controller.ReplacedName(s.id.Name, m.ID) {
+		if m.State != table.Left && m.AdminState == table.Leaving &&
+			m.Name == table.ReplacedName(s.id.Name, m.ID) {
 			return fmt.Errorf("the replicas of node %s, which this one replaces, are being rebuilt", m.ID)
 		}
 	}

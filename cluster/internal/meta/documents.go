@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/store"
 )
 
@@ -15,19 +16,19 @@ import (
 // A scratch file only grows. With each snapshot the documents move to a new one, which leaves behind those that the
 // state has dropped. A document thus leaves this file when it leaves the snapshots.
 
-// document is a controller.Content in a scratch file.
+// document is a catalog.Content in a scratch file.
 type document struct{ extent atomic.Pointer[store.Extent] }
 
 func (d *document) Bytes() []byte { return d.extent.Load().Read() }
 
-// keep is the machine's controller.Keeper.
-func (m *Machine) keep(data []byte) controller.Content {
+// keep is the machine's catalog.Keeper.
+func (m *Machine) keep(data []byte) catalog.Content {
 	if m.scratch == nil {
-		return controller.InMemory(data)
+		return catalog.InMemory(data)
 	}
 	extent, err := m.scratch.Append(data)
 	if err != nil { // such as on a full disk; the next restart tries again
-		return controller.InMemory(data)
+		return catalog.InMemory(data)
 	}
 
 	d := new(document)

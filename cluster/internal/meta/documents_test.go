@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -30,7 +32,7 @@ func TestDocumentsAreOnDisk(t *testing.T) {
 	}
 	upload := func(text string) [32]byte {
 		hash := sha256.Sum256([]byte(text))
-		apply(&controller.PutChunk{Hash: hash, Total: len(text), Data: []byte(text)})
+		apply(&catalog.PutChunk{Hash: hash, Total: len(text), Data: []byte(text)})
 		return hash
 	}
 	extents := func() map[*store.Extent]bool {
@@ -46,14 +48,14 @@ func TestDocumentsAreOnDisk(t *testing.T) {
 	}
 
 	apply(&controller.Bootstrap{
-		Cluster: "c", Now: 1, Partitions: 1, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-		Member: controller.Member{ID: "n", Name: "n", Address: "a:1"},
+		Cluster: "c", Now: 1, Partitions: 1, Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		Member: table.Member{ID: "n", Name: "n", Address: "a:1"},
 	})
 	deleted := upload("the first document")
-	apply(&controller.CreateHunt{Now: 2, Hunt: "first", Hash: deleted, State: "draft"})
-	apply(&controller.CreateHunt{Now: 2, Hunt: "second", Hash: upload("the second document"), State: "draft"})
+	apply(&catalog.CreateHunt{Now: 2, Hunt: "first", Hash: deleted, State: "draft"})
+	apply(&catalog.CreateHunt{Now: 2, Hunt: "second", Hash: upload("the second document"), State: "draft"})
 	older := onDisk.State()
-	apply(&controller.DeleteHunt{Now: 3, Hunt: "first", Incarnation: 1})
+	apply(&catalog.DeleteHunt{Now: 3, Hunt: "first", Incarnation: 1})
 	for i := 0; onDisk.State().DocumentSize(deleted) > 0 && i < 10_000; i++ {
 		upload(fmt.Sprint("an upload that evicts it ", i))
 	}

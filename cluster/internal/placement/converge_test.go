@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // violation describes how a converged world violates the contract of Plan, or returns "".
@@ -49,7 +49,7 @@ func (w *world) zone(n *Node) string {
 }
 
 // rowViolation checks one converged row.
-func (w *world) rowViolation(row controller.Partition, usable, want, zones int) string {
+func (w *world) rowViolation(row table.Partition, usable, want, zones int) string {
 	voters, spanned, fit, replaceable := 0, map[string]int{}, 0, false
 	for _, t := range row.Target {
 		n := w.node(t.Replica.Node)

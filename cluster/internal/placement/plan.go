@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // Node is the planner's view of one member.
@@ -41,7 +41,7 @@ type View struct {
 	// Replicas is the cluster's number of replicas per partition; see RowSize.
 	Replicas int
 	// Table is the partition table, indexed by id.
-	Table []controller.Partition
+	Table []table.Partition
 	// Lost marks the partitions without a live majority. Plan never changes them.
 	Lost []bool
 	// Moving marks the partitions whose configuration does not match the table yet, or has a replica
@@ -61,7 +61,7 @@ type View struct {
 
 // Change is a change to one row and its reason.
 type Change struct {
-	controller.TargetChange
+	table.TargetChange
 	Reason string
 }
 
@@ -476,7 +476,7 @@ func without(list []int, x int) []int {
 
 // votesInTable reports whether node n is a voter of row i in the table.
 func (p *planner) votesInTable(i, n int) bool {
-	return slices.ContainsFunc(p.view.Table[i].Target, func(t controller.TargetReplica) bool {
+	return slices.ContainsFunc(p.view.Table[i].Target, func(t table.TargetReplica) bool {
 		return t.Voter && t.Replica.Node == p.nodes[n].ID
 	})
 }
@@ -501,7 +501,7 @@ func (p *planner) changes() []Change {
 		c.Preferred = p.nodes[r.leader].ID
 		slices.Sort(r.replicas)
 		for _, n := range r.replicas {
-			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.shouldVote(i, n)})
+			c.Target = append(c.Target, table.DesiredReplica{Node: p.nodes[n].ID, Voter: p.shouldVote(i, n)})
 		}
 
 		// Without a reason, no replica was added or dropped. What differs is then either which replicas
@@ -536,7 +536,7 @@ func (p *planner) matchesTable(i int) bool {
 
 	for _, n := range r.replicas {
 		voter := p.shouldVote(i, n)
-		matches := func(t controller.TargetReplica) bool { return t.Voter == voter && t.Replica.Node == p.nodes[n].ID }
+		matches := func(t table.TargetReplica) bool { return t.Voter == voter && t.Replica.Node == p.nodes[n].ID }
 		if !slices.ContainsFunc(target, matches) {
 			return false
 		}

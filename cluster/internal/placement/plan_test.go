@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // nodesOf parses nodes such as "a b/x c! d- e~": /x is in zone x, ! dead, - leaving, ~ barred, and
@@ -37,10 +37,10 @@ func nodesOf(spec string) []Node {
 
 // rowsOf parses rows such as "A*b*c* b*c*D*": * marks a voter, and the capital is the preferred
 // leader.
-func rowsOf(spec string) []controller.Partition {
-	var out []controller.Partition
+func rowsOf(spec string) []table.Partition {
+	var out []table.Partition
 	for i, s := range strings.Fields(spec) {
-		row := controller.Partition{ID: fsm.PartitionID(i), Epoch: 7}
+		row := table.Partition{ID: fsm.PartitionID(i), Epoch: 7}
 		for k, c := range s {
 			if c == '*' {
 				continue
@@ -49,7 +49,7 @@ func rowsOf(spec string) []controller.Partition {
 			if c < 'a' {
 				row.Preferred = id
 			}
-			row.Target = append(row.Target, controller.TargetReplica{
+			row.Target = append(row.Target, table.TargetReplica{
 				Replica: fsm.Replica{Node: id, Incarnation: 1}, Voter: strings.HasPrefix(s[k+1:], "*"),
 			})
 		}

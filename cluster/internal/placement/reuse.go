@@ -2,14 +2,14 @@ package placement
 
 import (
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // ReusableReplicas returns, for the nodes that a change adds to a row, the replicas that those
 // nodes still have as live members of the group from an earlier assignment. Reusing one avoids a
 // copy. Under a new name the old replica would have to be removed first, and the group would lack
 // a voter until the copy completes.
-func ReusableReplicas(row controller.Partition, c controller.TargetChange, members []Member) (reusable []fsm.Replica) {
+func ReusableReplicas(row table.Partition, c table.TargetChange, members []Member) (reusable []fsm.Replica) {
 	for _, desired := range c.Target {
 		if row.HasTarget(desired.Node) {
 			continue

@@ -7,13 +7,13 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // rows models a group and its table row. A node runs one replica at a time, and starts the desired
 // one only after the previous one has left the configuration.
 type rows struct {
-	row     controller.Partition
+	row     table.Partition
 	next    uint64
 	members map[fsm.Replica]bool // true for voters
 	runs    map[fsm.NodeID]fsm.Replica
@@ -27,7 +27,7 @@ func newRows(nodes []fsm.NodeID) *rows {
 	}
 	for _, n := range nodes {
 		r := m.fresh(n)
-		m.row.Target = append(m.row.Target, controller.TargetReplica{Replica: r, Voter: true})
+		m.row.Target = append(m.row.Target, table.TargetReplica{Replica: r, Voter: true})
 		m.members[r], m.runs[n] = true, r
 	}
 	m.leader, m.row.Preferred = m.row.Target[0].Replica, nodes[0]
@@ -63,12 +63,12 @@ func (m *rows) live() (voters, live int) {
 
 // setDesired changes the row as the controller does.
 func (m *rows) setDesired(nodes []fsm.NodeID) {
-	c := controller.TargetChange{Preferred: nodes[0]}
+	c := table.TargetChange{Preferred: nodes[0]}
 	for _, n := range nodes {
-		c.Target = append(c.Target, controller.DesiredReplica{Node: n, Voter: true})
+		c.Target = append(c.Target, table.DesiredReplica{Node: n, Voter: true})
 	}
 	reusable := ReusableReplicas(m.row, c, m.view())
-	var target []controller.TargetReplica
+	var target []table.TargetReplica
 	for _, n := range nodes {
 		r := fsm.Replica{}
 		for _, t := range m.row.Target {
@@ -84,7 +84,7 @@ func (m *rows) setDesired(nodes []fsm.NodeID) {
 		if r.IsZero() {
 			r = m.fresh(n)
 		}
-		target = append(target, controller.TargetReplica{Replica: r, Voter: true})
+		target = append(target, table.TargetReplica{Replica: r, Voter: true})
 	}
 	m.row.Target, m.row.Preferred = target, nodes[0]
 }
@@ -137,7 +137,7 @@ func TestNextKeepsThree(t *testing.T) {
 			case 0: // only live nodes are added
 				var able []fsm.NodeID
 				for _, n := range rapid.Permutation(names).Draw(t, "desired") {
-					if !m.dead[n] || slices.ContainsFunc(m.row.Target, func(r controller.TargetReplica) bool {
+					if !m.dead[n] || slices.ContainsFunc(m.row.Target, func(r table.TargetReplica) bool {
 						return r.Replica.Node == n
 					}) {
 						able = append(able, n)

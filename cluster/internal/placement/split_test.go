@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // keyspace is a table of ranges with a fixed distribution of state and load over the slots.
@@ -298,7 +298,7 @@ func (w *world) grow(t failer, nodes int) {
 	parents := slices.Clone(w.table)
 	for i, r := range k.ranges {
 		if i >= len(parents) {
-			child := parents[slices.IndexFunc(parents, func(p controller.Partition) bool {
+			child := parents[slices.IndexFunc(parents, func(p table.Partition) bool {
 				return p.Range.Contains(r.First)
 			})]
 			child.ID = fsm.PartitionID(i)

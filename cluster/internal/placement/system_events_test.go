@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // required reports whether removing a node would cost a group its majority or leave too few nodes
@@ -16,7 +17,7 @@ func (w *system) required(id fsm.NodeID) bool {
 	live, dead := 0, 0
 	for _, m := range w.present() {
 		switch {
-		case m.ID == id || m.AdminState == controller.Leaving:
+		case m.ID == id || m.AdminState == table.Leaving:
 		case w.up[m.ID]:
 			live++
 		default:
@@ -35,7 +36,7 @@ func (w *system) event(zones []string) {
 	what := rapid.SampledFrom([]string{
 		"join", "join", "die", "die", "return", "return", "damage", "leave", "drain", "serve",
 	}).Draw(w.t, "event")
-	setState := func(d controller.AdminState) { w.do(&controller.SetAdminState{Now: w.now, Node: m.ID, AdminState: d}) }
+	setState := func(d table.AdminState) { w.do(&table.SetAdminState{Now: w.now, Node: m.ID, AdminState: d}) }
 	w.note("%s: %s", m.ID, what)
 	switch {
 	case what == "join" && len(members) < 9:
@@ -53,12 +54,12 @@ func (w *system) event(zones []string) {
 			delete(g.runs, m.ID)
 		}
 		w.up[m.ID] = true
-	case what == "leave" && w.up[m.ID] == (m.State == controller.Alive) && !w.required(m.ID):
-		setState(controller.Leaving)
-	case what == "drain" && m.AdminState == controller.Serving:
-		setState(controller.Draining)
+	case what == "leave" && w.up[m.ID] == (m.State == table.Alive) && !w.required(m.ID):
+		setState(table.Leaving)
+	case what == "drain" && m.AdminState == table.Serving:
+		setState(table.Draining)
 	case what == "serve":
-		setState(controller.Serving)
+		setState(table.Serving)
 	}
 }
 
@@ -94,7 +95,7 @@ func TestSystemConverges(t *testing.T) {
 func (w *system) mustBeReplicated() {
 	stay, live := 0, 0
 	for _, m := range w.present() {
-		if m.AdminState != controller.Leaving {
+		if m.AdminState != table.Leaving {
 			stay++
 			if w.up[m.ID] {
 				live++

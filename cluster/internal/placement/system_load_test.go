@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // The shares of a node's CPU in a loadedWorld. With four hot hunts in one partition, its leader uses half of its CPU,
@@ -38,7 +38,7 @@ func newLoadedWorld(t *testing.T, nodes int, background float64) *loadedWorld {
 }
 
 // hotIn returns the home slots of a partition's hot hunts.
-func (w *loadedWorld) hotIn(row controller.Partition) []fsm.Slot {
+func (w *loadedWorld) hotIn(row table.Partition) []fsm.Slot {
 	return slices.DeleteFunc(slices.Clone(w.hot), func(s fsm.Slot) bool { return !row.Range.Contains(s) })
 }
 
@@ -164,9 +164,9 @@ func TestSystemLeavesEvenLoadAlone(t *testing.T) {
 }
 
 func TestHomes(t *testing.T) {
-	var rows []controller.Partition
+	var rows []table.Partition
 	for i, leader := range []fsm.NodeID{"a", "b", "c", "a", "b", "c"} {
-		rows = append(rows, controller.Partition{ID: fsm.PartitionID(i), Preferred: leader})
+		rows = append(rows, table.Partition{ID: fsm.PartitionID(i), Preferred: leader})
 	}
 
 	for name, tt := range map[string]struct {

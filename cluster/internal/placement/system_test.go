@@ -9,6 +9,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 )
 
@@ -42,10 +44,10 @@ func newSystem(t *rapid.T, partitions, fill int) *system {
 	w := &system{t: t, m: controller.New(), up: map[fsm.NodeID]bool{}, downAt: map[fsm.NodeID]int{}, fill: fill}
 	first := w.member("")
 	w.do(&controller.Bootstrap{
-		Cluster: "C", Now: 1, Partitions: partitions, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-		Member: first, Tokens: []controller.Token{{ID: "j", Role: "join", Hash: [32]byte{1}}},
+		Cluster: "C", Now: 1, Partitions: partitions, Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		Member: first, Tokens: []catalog.Token{{ID: "j", Role: "join", Hash: [32]byte{1}}},
 	})
-	bootstrapped := &controller.MarkBootstrapped{}
+	bootstrapped := &table.MarkBootstrapped{}
 	for _, row := range w.m.State().Partitions() {
 		bootstrapped.Partitions = append(bootstrapped.Partitions, row.ID)
 		r := row.Target[0].Replica
@@ -60,10 +62,10 @@ func newSystem(t *rapid.T, partitions, fill int) *system {
 }
 
 // member creates a node.
-func (w *system) member(zone string) controller.Member {
+func (w *system) member(zone string) table.Member {
 	id := name(len(w.up))
 	w.up[id] = true
-	return controller.Member{ID: id, Name: string(id), Address: "a", Zone: zone, Level: feature.Latest}
+	return table.Member{ID: id, Name: string(id), Address: "a", Zone: zone, Level: feature.Latest}
 }
 
 // do applies a command that must succeed.
@@ -90,9 +92,9 @@ func (w *system) fail(format string, args ...any) {
 }
 
 // present returns the members that have not left.
-func (w *system) present() []controller.Member {
-	return slices.DeleteFunc(w.m.State().Members(), func(m controller.Member) bool {
-		return m.State == controller.Left
+func (w *system) present() []table.Member {
+	return slices.DeleteFunc(w.m.State().Members(), func(m table.Member) bool {
+		return m.State == table.Left
 	})
 }
 
@@ -136,7 +138,7 @@ func (w *system) elect(g *groupState) bool {
 }
 
 // reconcile applies Next until it returns Wait.
-func (w *system) reconcile(row controller.Partition, g *groupState) {
+func (w *system) reconcile(row table.Partition, g *groupState) {
 	for steps := 0; w.elect(g); steps++ {
 		if steps > 20 {
 			w.fail("partition %d does not converge", row.ID)
@@ -168,7 +170,7 @@ func (w *system) reconcile(row controller.Partition, g *groupState) {
 }
 
 // manageReplica starts or drops a node's replica according to its row.
-func (w *system) manageReplica(row controller.Partition, g *groupState, id fsm.NodeID) {
+func (w *system) manageReplica(row table.Partition, g *groupState, id fsm.NodeID) {
 	var desired fsm.Replica
 	for _, t := range row.Target {
 		if t.Replica.Node == id {
@@ -199,31 +201,31 @@ func (w *system) manageReplica(row controller.Partition, g *groupState, id fsm.N
 func (w *system) detect() {
 	for _, m := range w.present() {
 		switch {
-		case m.State == controller.Alive && !w.up[m.ID]:
+		case m.State == table.Alive && !w.up[m.ID]:
 			w.downAt[m.ID] = w.turns
-			w.do(&controller.NodeDown{Now: w.now, Nodes: []fsm.NodeID{m.ID}})
-		case m.State == controller.Down && w.up[m.ID]:
-			w.do(&controller.NodeUp{Now: w.now, Nodes: []fsm.NodeID{m.ID}})
+			w.do(&table.NodeDown{Now: w.now, Nodes: []fsm.NodeID{m.ID}})
+		case m.State == table.Down && w.up[m.ID]:
+			w.do(&table.NodeUp{Now: w.now, Nodes: []fsm.NodeID{m.ID}})
 		}
 	}
 }
 
 // view returns the input for Plan, and the rows with replicas to recreate.
-func (w *system) view() (v View, renew []controller.TargetChange) {
+func (w *system) view() (v View, renew []table.TargetChange) {
 	v.Table = w.m.State().Partitions()
 	for _, m := range w.present() {
-		down := m.State == controller.Down
+		down := m.State == table.Down
 		v.Nodes = append(v.Nodes, Node{
-			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving,
-			Barred: down || m.AdminState == controller.Draining,
-			Dead:   down && (m.AdminState == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
+			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == table.Leaving,
+			Barred: down || m.AdminState == table.Draining,
+			Dead:   down && (m.AdminState == table.Leaving || w.turns-w.downAt[m.ID] >= 3),
 		})
 	}
 	for i, row := range v.Table {
 		g := w.groups[i]
-		c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
+		c := table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
 		for _, t := range row.Target {
-			c.Target = append(c.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
+			c.Target = append(c.Target, table.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
 			if w.up[t.Replica.Node] && g.damaged[t.Replica.Node] == t.Replica {
 				c.Renew = append(c.Renew, t.Replica.Node)
 			}
@@ -238,8 +240,8 @@ func (w *system) view() (v View, renew []controller.TargetChange) {
 }
 
 // matches reports whether a group's configuration equals its row.
-func (g *groupState) matches(row controller.Partition) bool {
-	return len(g.members) == len(row.Target) && !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+func (g *groupState) matches(row table.Partition) bool {
+	return len(g.members) == len(row.Target) && !slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool {
 		votes, in := g.members[t.Replica]
 		return !in || votes != t.Voter
 	})
@@ -249,15 +251,15 @@ func (g *groupState) matches(row controller.Partition) bool {
 func (w *system) place() bool {
 	v, renew := w.view()
 	if len(renew) > 0 {
-		w.do(&controller.SetTargets{Changes: renew})
+		w.do(&table.SetTargets{Changes: renew})
 		return true
 	}
-	cmd := &controller.ReuseReplicas{}
+	cmd := &table.ReuseReplicas{}
 	for _, c := range Plan(v) {
 		w.note("partition %d: %s, %v led by %s", c.Partition, c.Reason, c.Target, c.Preferred)
 		cmd.Changes = append(cmd.Changes, c.TargetChange)
 		for _, r := range ReusableReplicas(v.Table[c.Partition], c.TargetChange, w.leaderView(w.groups[c.Partition])) {
-			cmd.Keep = append(cmd.Keep, controller.ReusedReplica{Partition: c.Partition, Replica: r})
+			cmd.Keep = append(cmd.Keep, table.ReusedReplica{Partition: c.Partition, Replica: r})
 		}
 	}
 	if len(cmd.Changes) > 0 {
@@ -293,8 +295,8 @@ func (w *system) turn() bool {
 	}
 	changed := w.place()
 	for _, m := range w.present() {
-		if m.AdminState == controller.Leaving && !w.holds(m.ID) {
-			w.do(&controller.RemoveMember{Now: w.now, Node: m.ID})
+		if m.AdminState == table.Leaving && !w.holds(m.ID) {
+			w.do(&table.RemoveMember{Now: w.now, Node: m.ID})
 			w.up[m.ID] = false
 		}
 	}

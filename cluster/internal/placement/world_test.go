@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // world is a cluster to which Plan's changes are applied, immediately or after some rounds.
 type world struct {
 	nodes     []Node
-	table     []controller.Partition
+	table     []table.Partition
 	rate      []float64
 	replicas  int   // see View.Replicas
 	slow      int   // rounds that a move takes
@@ -36,9 +36,9 @@ func newWorld(partitions int) *world {
 	w := &world{nodes: []Node{{ID: name(0)}}, joined: 1, left: make([]int, partitions)}
 	for i := range partitions {
 		w.next++
-		w.table = append(w.table, controller.Partition{
+		w.table = append(w.table, table.Partition{
 			ID: fsm.PartitionID(i), Preferred: name(0), Bootstrapped: true,
-			Target: []controller.TargetReplica{{Replica: fsm.Replica{Node: name(0), Incarnation: w.next}, Voter: true}},
+			Target: []table.TargetReplica{{Replica: fsm.Replica{Node: name(0), Incarnation: w.next}, Voter: true}},
 		})
 	}
 	return w
@@ -86,7 +86,7 @@ func (w *world) view() View {
 }
 
 // majority reports whether a majority of a row's voters is alive.
-func (w *world) majority(row controller.Partition) bool {
+func (w *world) majority(row table.Partition) bool {
 	voters, live := 0, 0
 	for _, t := range row.Target {
 		if t.Voter {
@@ -110,16 +110,16 @@ func (w *world) apply(changes []Change) (made int) {
 		}
 		row.Target, row.Preferred, row.Epoch = nil, c.Preferred, row.Epoch+1
 		for _, target := range c.Target {
-			i := slices.IndexFunc(old, func(t controller.TargetReplica) bool { return t.Replica.Node == target.Node })
+			i := slices.IndexFunc(old, func(t table.TargetReplica) bool { return t.Replica.Node == target.Node })
 			if i < 0 {
 				w.next++
 				made++
-				row.Target = append(row.Target, controller.TargetReplica{
+				row.Target = append(row.Target, table.TargetReplica{
 					Replica: fsm.Replica{Node: target.Node, Incarnation: w.next}, Voter: target.Voter,
 				})
 				continue
 			}
-			row.Target = append(row.Target, controller.TargetReplica{Replica: old[i].Replica, Voter: target.Voter})
+			row.Target = append(row.Target, table.TargetReplica{Replica: old[i].Replica, Voter: target.Voter})
 		}
 		if c.Reason != ReasonLeader && c.Reason != ReasonLoad && !slices.Equal(old, row.Target) {
 			w.left[c.Partition] = w.slow
@@ -207,7 +207,7 @@ func (w *world) unsafe(v View, changes []Change) string {
 }
 
 // leaver returns the node that leaves a row.
-func (w *world) leaver(row controller.Partition, c Change) *Node {
+func (w *world) leaver(row table.Partition, c Change) *Node {
 	for _, t := range row.Target {
 		if n := w.node(t.Replica.Node); n != nil && n.Leaving && !targets(c, n.ID) {
 			return n
@@ -217,11 +217,11 @@ func (w *world) leaver(row controller.Partition, c Change) *Node {
 }
 
 func targets(c Change, id fsm.NodeID) bool {
-	return slices.ContainsFunc(c.Target, func(w controller.DesiredReplica) bool { return w.Node == id })
+	return slices.ContainsFunc(c.Target, func(w table.DesiredReplica) bool { return w.Node == id })
 }
 
-func (w *world) sameSet(row controller.Partition, c Change) bool {
-	return len(row.Target) == len(c.Target) && !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+func (w *world) sameSet(row table.Partition, c Change) bool {
+	return len(row.Target) == len(c.Target) && !slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool {
 		return !targets(c, t.Replica.Node)
 	})
 }
@@ -230,7 +230,7 @@ func (w *world) sameSet(row controller.Partition, c Change) bool {
 func (w *world) unsafeChange(v View, c Change) string {
 	row := v.Table[c.Partition]
 	has := func(id fsm.NodeID) bool {
-		return slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica.Node == id })
+		return slices.ContainsFunc(row.Target, func(t table.TargetReplica) bool { return t.Replica.Node == id })
 	}
 	stay, usable := 0, 0
 	for _, n := range w.nodes {
@@ -298,7 +298,7 @@ func (w *world) unsafeChange(v View, c Change) string {
 }
 
 // members counts a row's replicas on members.
-func (w *world) members(row controller.Partition) (n int) {
+func (w *world) members(row table.Partition) (n int) {
 	for _, t := range row.Target {
 		if w.node(t.Replica.Node) != nil {
 			n++

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 	"cairn/store"
 )
@@ -55,7 +55,7 @@ func TestAppendRoundTrip(t *testing.T) {
 // controller group with the maximum number of members and the long incarnations of a recovery.
 func TestLargestConfiguration(t *testing.T) {
 	var conf raft.Configuration
-	for i := range controller.MaxMembers {
+	for i := range table.MaxMembers {
 		name := fsm.Replica{
 			Node: fsm.NodeID(fmt.Sprintf("01HZZZZZZZZZZZZZZZZZZZ%04d", i)), Incarnation: 1<<44 + uint64(i),
 		}.String()

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -78,7 +79,7 @@ func (c *Client) Scatter(
 	}
 
 	// Each partition must have exactly the expected slots, or a team could be missed or counted twice.
-	return c.Cover(ctx, func(row controller.Partition) error {
+	return c.Cover(ctx, func(row table.Partition) error {
 		req := queryRequest{Slots: row.Range, Exact: true, Hunt: hunt.Incarnation}
 		return each(row.Range, c.reader(ctx, row.ID, consistency, req))
 	})

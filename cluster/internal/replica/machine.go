@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -275,7 +275,7 @@ func (p *Machine) View(f func(m *partition.Machine)) {
 }
 
 // initEntry returns the first log entry of a partition.
-func initEntry(row controller.Partition) []byte {
+func initEntry(row table.Partition) []byte {
 	var b partition.Batch
 	b.Add(0, partition.Init(row.ID, row.Range, row.Epoch))
 	return b.Bytes()

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // leaderTimeout is how long to look for a partition's leader before assuming that a damaged replica
@@ -114,7 +115,7 @@ func (m *Manager) startMissing(
 
 // retained reports whether a damaged replica is kept instead of replaced: it is fenced and not
 // quarantined yet, or it may be the last copy of a partition that has lost its quorum.
-func (m *Manager) retained(p fsm.PartitionID, row controller.Partition, name fsm.Replica) bool {
+func (m *Manager) retained(p fsm.PartitionID, row table.Partition, name fsm.Replica) bool {
 	return row.Fenced(name) || m.set.isSalvageable(p) && slices.Contains(m.lost(), p)
 }
 
@@ -181,7 +182,7 @@ func (m *Manager) leaderConfig(
 
 // start starts a desired replica that does not exist here. It begins empty, and is filled by its leader, unless
 // it is one of the first replicas after an unsafe recovery or a split.
-func (m *Manager) start(row controller.Partition, name fsm.Replica) {
+func (m *Manager) start(row table.Partition, name fsm.Replica) {
 	if name == row.Adopter() {
 		m.adopt(row) // must not start empty
 		return
@@ -196,7 +197,7 @@ func (m *Manager) start(row controller.Partition, name fsm.Replica) {
 	}
 }
 
-func (m *Manager) adopt(row controller.Partition) {
+func (m *Manager) adopt(row table.Partition) {
 	began := time.Now()
 	if err := m.set.adopt(row); err != nil {
 		m.log.Error("cannot recover a partition; will retry", "partition", row.ID, "from", row.Adopt,
@@ -208,7 +209,7 @@ func (m *Manager) adopt(row controller.Partition) {
 }
 
 // recreate bootstraps an empty partition and records that in the controller. Every step is idempotent.
-func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
+func (m *Manager) recreate(ctx context.Context, row table.Partition) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
 
@@ -222,7 +223,7 @@ func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
 		err = r.Initialize(ctx, row)
 	}
 	if err == nil {
-		_, err = m.set.conf.Meta.Propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
+		_, err = m.set.conf.Meta.Propose(ctx, &table.MarkRecreated{Partition: row.ID, Replica: name})
 	}
 
 	if err != nil {
@@ -257,7 +258,7 @@ func (m *Manager) drop(p fsm.PartitionID, reason string) {
 }
 
 // dropIfExcluded calls DropExcluded if the leader has removed the replica, and reports whether it did.
-func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row controller.Partition) bool {
+func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row table.Partition) bool {
 	conf := m.Excluded(ctx, row, r.group.Replica())
 	if conf != nil {
 		m.DropExcluded(ctx, r, *conf)
@@ -268,7 +269,7 @@ func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row controller
 // Excluded returns the leader's configuration if it is committed and does not contain the replica,
 // and nil otherwise. Until then an acknowledged entry may depend on the replica's copy. The leader of
 // a fenced history is ignored.
-func (m *Manager) Excluded(ctx context.Context, row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
+func (m *Manager) Excluded(ctx context.Context, row table.Partition, name fsm.Replica) *raftgroup.Configuration {
 	conf, err := m.leaderConfig(ctx, row.ID, rpc.AttemptTimeout)
 	fenced := func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }
 	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, fenced) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/internal/rpc"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -27,7 +27,7 @@ const (
 
 // FetchFunc passes a snapshot of a partition's leader to read, and returns the index of its last entry. That entry was
 // committed after the call began.
-type FetchFunc func(ctx context.Context, row controller.Partition, read func(io.Reader) error) (index uint64, _ error)
+type FetchFunc func(ctx context.Context, row table.Partition, read func(io.Reader) error) (index uint64, _ error)
 
 // Rebuilder rebuilds this node's followers after a quarantine. It takes one at a time, because a replica's state is in
 // memory twice meanwhile.

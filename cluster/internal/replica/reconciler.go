@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -92,7 +93,7 @@ func (rc *Reconciler) Run(ctx context.Context) {
 }
 
 // reconcilePartition continues a split of a partition that r leads, or else moves its configuration toward row.
-func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row controller.Partition) {
+func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row table.Partition) {
 	select {
 	case r.reconfiguring <- struct{}{}:
 		defer func() { <-r.reconfiguring }()
@@ -147,17 +148,17 @@ func (rc *Reconciler) reconcileController(ctx context.Context, st *controller.St
 func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placement.ControllerNode {
 	var nodes []placement.ControllerNode
 	for _, m := range st.Members() {
-		if m.State == controller.Left {
+		if m.State == table.Left {
 			continue
 		}
 		nodes = append(nodes, placement.ControllerNode{
 			Replica:  fsm.Replica{Node: m.ID, Incarnation: m.Incarnation},
 			Zone:     m.Zone,
 			Joined:   m.Joined,
-			Alive:    m.State == controller.Alive,
+			Alive:    m.State == table.Alive,
 			Unfit:    unfit[m.ID],
-			Draining: m.AdminState == controller.Draining,
-			Leaving:  m.AdminState == controller.Leaving,
+			Draining: m.AdminState == table.Draining,
+			Leaving:  m.AdminState == table.Leaving,
 		})
 	}
 	return nodes
@@ -280,7 +281,7 @@ func (rc *Reconciler) plan(
 	for i := range view.Members {
 		m := &view.Members[i]
 		member, _ := rc.meta.State().Member(m.Replica.Node)
-		m.Leaving = member.AdminState == controller.Leaving
+		m.Leaving = member.AdminState == table.Leaving
 	}
 	return placement.Next(view), view, nil
 }

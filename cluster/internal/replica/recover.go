@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/blob"
@@ -29,9 +29,9 @@ import (
 // QuarantineRetry is the interval between attempts to save a fenced replica on a full disk.
 const QuarantineRetry = time.Minute
 
-// adopt restarts the surviving replica as the only voter of a new history, see controller.Recover.
+// adopt restarts the surviving replica as the only voter of a new history, see table.Recover.
 // It resumes after a crash at any step.
-func (s *Set) adopt(row controller.Partition) error {
+func (s *Set) adopt(row table.Partition) error {
 	p := row.ID
 	old := row.Adopt
 	as := row.Adopter()
@@ -88,7 +88,7 @@ func (s *Set) adopt(row controller.Partition) error {
 
 // startHistory writes the first snapshot of the new history: the survivor's state. If the survivor
 // is empty, that is what a local parent has of the slots, or else an initialized partition.
-func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
+func (s *Set) startHistory(row table.Partition, c raftgroup.Config) error {
 	last, err := c.Logs.LastIndex()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
 
 // inherited returns the state of a row's slots in a local replica that missed the split which
 // created the row, or has not finished it. It returns nil if there is none.
-func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
+func (s *Set) inherited(row table.Partition) (*partition.Machine, error) {
 	at := row.Range.First
 	for _, r := range s.All() {
 		// A parent either has the slots in its outgoing state, or has missed the split and still owns them.
@@ -164,7 +164,7 @@ func (r *Replica) restoreRow(ctx context.Context) {
 		err = r.queue.Read(ctx) // a deposed leader must not publish its configuration
 	}
 	if err == nil {
-		_, err = r.meta.Propose(ctx, &controller.RestorePartition{
+		_, err = r.meta.Propose(ctx, &table.RestorePartition{
 			Partition: r.id,
 			First:     r.slots().First,
 			Voters:    voters(conf),

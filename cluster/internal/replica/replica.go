@@ -15,7 +15,7 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -105,7 +105,7 @@ func (r *Replica) close() {
 }
 
 // Initialize assigns a bootstrapped partition its slot range, retrying until ctx ends. It is idempotent.
-func (r *Replica) Initialize(ctx context.Context, row controller.Partition) error {
+func (r *Replica) Initialize(ctx context.Context, row table.Partition) error {
 	cmd := partition.Init(row.ID, row.Range, row.Epoch)
 	for attempt := 0; ; attempt++ {
 		res, err := r.queue.Do(ctx, cmd)
@@ -186,7 +186,7 @@ func (r *Replica) Status() heartbeat.Replica {
 	}
 
 	if s := r.group.LastSnapshot(); s != nil {
-		out.Snapshot = &controller.Snapshot{
+		out.Snapshot = &table.Snapshot{
 			Partition: r.id,
 			Replica:   r.group.Replica(),
 			Index:     s.Index,

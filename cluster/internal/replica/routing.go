@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
@@ -23,7 +24,7 @@ var errSplitting = &fsm.Error{
 
 // Locate returns the partition that owns a slot according to this node's table. The table must be
 // bootstrapped; see meta.Group.Table.
-func (c *Client) Locate(slot fsm.Slot) controller.Partition {
+func (c *Client) Locate(slot fsm.Slot) table.Partition {
 	st := c.set.conf.Meta.State()
 	row, _ := st.Partition(st.PartitionOf(slot))
 	return row
@@ -77,7 +78,7 @@ func (c *Client) awaitTable(ctx context.Context, changed func(*controller.State)
 // Cover calls f concurrently for every partition, and returns the first error. If f returns Moved,
 // Cover calls it for each partition that has the same slots in a later table. So the ranges of the
 // calls that succeed cover every slot exactly once.
-func (c *Client) Cover(ctx context.Context, f func(controller.Partition) error) error {
+func (c *Client) Cover(ctx context.Context, f func(table.Partition) error) error {
 	st, err := c.set.conf.Meta.Table(ctx)
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func (c *Client) Cover(ctx context.Context, f func(controller.Partition) error) 
 
 // cover is Cover for a range of slots, starting from the table in st.
 func (c *Client) cover(
-	ctx context.Context, st *controller.State, slots fsm.Range, f func(controller.Partition) error,
+	ctx context.Context, st *controller.State, slots fsm.Range, f func(table.Partition) error,
 ) error {
 	rows := st.Covering(slots)
 
@@ -145,7 +146,7 @@ func (c *Client) Broadcast(ctx context.Context, cmd *partition.Command) error {
 		return err
 	}
 
-	return c.Cover(ctx, func(row controller.Partition) error {
+	return c.Cover(ctx, func(row table.Partition) error {
 		res, err := c.Propose(ctx, row.ID, cmd)
 		if err == nil && res.Slots.Last < row.Range.Last {
 			return partition.ErrMoved

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -84,7 +85,7 @@ func (s *Set) scanDamaged() error {
 // salvage is adopt for a damaged survivor: the new history starts from whatever is readable, and the
 // corrupt files go to quarantine/. A crash before the new log exists restarts it, from the new
 // snapshot if that was written.
-func (s *Set) salvage(row controller.Partition) error {
+func (s *Set) salvage(row table.Partition) error {
 	began := time.Now()
 	p := row.ID
 	as := row.Adopter()

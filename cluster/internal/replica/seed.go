@@ -3,14 +3,14 @@ package replica
 import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
 
 // Seed creates the only replica of a partition in a directory that no node runs on, as when a cluster is
 // restored from a backup. The replica begins with the given state.
-func Seed(dir *store.Dir, row controller.Partition, state *partition.Frozen) error {
+func Seed(dir *store.Dir, row table.Partition, state *partition.Frozen) error {
 	name := row.Target[0].Replica
 	used, err := openIncarnations(dir)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/store"
 )
 
@@ -217,7 +217,7 @@ func (s *Set) Heartbeat(m *heartbeat.Message) {
 // Ready reports whether a target replica on this node has had contact with a leader within
 // maxSilence and has applied nearly all that is committed. A replica that is still being added does
 // not affect readiness, unless the node had a replica of that partition at startup.
-func (s *Set) Ready(p fsm.PartitionID, target controller.TargetReplica, maxSilence time.Duration) bool {
+func (s *Set) Ready(p fsm.PartitionID, target table.TargetReplica, maxSilence time.Duration) bool {
 	r := s.Get(p)
 	established := r != nil && r.group.Replica() == target.Replica && hasRole(r.group, target)
 
@@ -235,7 +235,7 @@ func (s *Set) Ready(p fsm.PartitionID, target controller.TargetReplica, maxSilen
 	return time.Since(r.group.LastContact()) <= maxSilence && ok && lag <= MaxLag
 }
 
-func hasRole(g *raftgroup.Group, target controller.TargetReplica) bool {
+func hasRole(g *raftgroup.Group, target table.TargetReplica) bool {
 	conf, err := g.Configuration()
 	server, ok := conf.Has(target.Replica)
 	return err == nil && ok && server.Voter == target.Voter

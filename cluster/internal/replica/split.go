@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -31,7 +32,7 @@ import (
 //     After a crash here, the parent has an outgoing part, and the table still assigns those slots to it.
 //     No partition serves them until the parent's next leader has taken step 2.
 //
-//  2. publishSplit, on the parent's leader, commits controller.PublishSplit to the controller's log. That
+//  2. publishSplit, on the parent's leader, commits table.PublishSplit to the controller's log. That
 //     shrinks the parent's row, and adds a row for the child that is marked as Splitting.
 //     After a crash here, the child has a row and no replicas. Each of its nodes sees the row, at the
 //     latest after its restart, and takes step 3.
@@ -41,7 +42,7 @@ import (
 //     After a crash here, a node either has a complete replica or repeats the step; see Set.create.
 //
 //  4. confirmSeeded, on the child's leader, commits an entry to the child's log, which proves that a majority
-//     has the state. It then commits controller.FinishSplit, which clears the mark Splitting. It first waits
+//     has the state. It then commits table.FinishSplit, which clears the mark Splitting. It first waits
 //     a few seconds for the other voters. A crash between the two commits repeats the step.
 //     After a crash here, the child is an ordinary partition, and the parent has a copy that is not needed.
 //     A node that has missed step 3 starts an empty replica, to which the child's leader sends a snapshot.
@@ -53,7 +54,7 @@ import (
 // the request. From step 1 on, the replicated state alone shows which step is next: the Reconciler calls
 // continueSplit on every leader twice a second, and Manager.Sync finds the rows for step 3.
 //
-// An operator's unsafe recovery (controller.Recover) can interrupt a split, and discard entries of the parent's log.
+// An operator's unsafe recovery (table.Recover) can interrupt a split, and discard entries of the parent's log.
 // It sets the row's Base to a new incarnation. Incarnations only grow, so comparing Base with the incarnation of a
 // child's replica shows whether the recovery came after step 2. continueSplit and seedChild handle those cases.
 //
@@ -72,7 +73,7 @@ import (
 
 // MaxSplitPartitions is the number of partitions at which no further split begins. A split cannot be undone
 // after step 1, so the table must have room for a child of every partition that may be in the middle of one.
-const MaxSplitPartitions = controller.MaxPartitions / 2
+const MaxSplitPartitions = table.MaxPartitions / 2
 
 type splitRequest struct {
 	Slots fsm.Range `cbor:"1,keyasint,omitempty"` // of the parent, as the caller knows them
@@ -87,7 +88,7 @@ var splitMethod = rpc.Method[splitRequest, struct{}]{ID: rpc.IDSplit}
 // The error is Invalid if a part would be empty, TooLarge at MaxSplitPartitions, and Conflict if
 // the parent's range has changed, or if the parent is in another split or is not at its target with
 // all voters responding. After OutcomeUnknown, a split that has begun completes by itself.
-func (c *Client) Split(ctx context.Context, parent controller.Partition, at fsm.Slot) error {
+func (c *Client) Split(ctx context.Context, parent table.Partition, at fsm.Slot) error {
 	_, err := splitMethod.CallLeader(ctx, c.router, rpc.GroupOf(parent.ID), splitRequest{parent.Range, at})
 	if err == nil {
 		c.awaitTable(ctx, func(st *controller.State) bool { return st.PartitionOf(at) != parent.ID })
@@ -150,7 +151,7 @@ func (s *Set) serveSplit(ctx context.Context, _ fsm.NodeID, group uint32, req sp
 func (r *Replica) checkSplit(st *controller.State, slots fsm.Range) error {
 	row, _ := st.Partition(r.id)
 	view, err := Observe(r.group)
-	missingOrBehind := func(t controller.TargetReplica) bool {
+	missingOrBehind := func(t table.TargetReplica) bool {
 		return !slices.ContainsFunc(view.Members, func(m placement.Member) bool {
 			return m.Replica == t.Replica && m.Voter == t.Voter && (m.CaughtUp || m.KeepsPace)
 		})
@@ -267,8 +268,8 @@ func (r *Replica) publishSplit(ctx context.Context) error {
 		return err
 	}
 
-	cmd := &controller.PublishSplit{
-		Seed:   controller.Seed{Parent: r.id, Split: out.Split},
+	cmd := &table.PublishSplit{
+		Seed:   table.Seed{Parent: r.id, Split: out.Split},
 		At:     out.Slots.First,
 		Leader: r.group.Replica().Node,
 	}
@@ -290,7 +291,7 @@ func (r *Replica) publishSplit(ctx context.Context) error {
 // If that state is not available yet, it starts nothing, and the next Sync tries again. It must not start an
 // empty replica meanwhile: were a majority of the child's replicas empty, none could be elected. It returns
 // false only if the state will never be available, and the caller must then start an empty replica after all.
-func (m *Manager) seedChild(row controller.Partition, name fsm.Replica) (handled bool) {
+func (m *Manager) seedChild(row table.Partition, name fsm.Replica) (handled bool) {
 	parent := m.set.Get(row.Seed.Parent)
 	if parent == nil {
 		return true
@@ -336,7 +337,7 @@ func (m *Manager) seedChild(row controller.Partition, name fsm.Replica) (handled
 // createSeeded is Create for a replica that begins with a state. live, if not nil, is a machine in
 // that state, which saves reading the snapshot back.
 func (s *Set) createSeeded(
-	row controller.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine,
+	row table.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine,
 ) error {
 	// Every node writes the same state and the same voters, so the group needs no bootstrap.
 	var voters []fsm.Replica
@@ -368,7 +369,7 @@ func (r *Replica) confirmSeeded(ctx context.Context) error {
 	if err := r.queue.Read(ctx); err != nil {
 		return err
 	}
-	res, err := r.meta.Propose(ctx, &controller.FinishSplit{Partition: r.id})
+	res, err := r.meta.Propose(ctx, &table.FinishSplit{Partition: r.id})
 	if res.Changed {
 		r.log.Info("split: a majority has the new partition", "partition", r.id)
 	}

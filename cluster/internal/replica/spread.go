@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 )
 
@@ -35,7 +35,7 @@ func (s *Set) RecordSpreads(ctx context.Context) {
 	}
 }
 
-func (s *Set) unrecordedSpreads() (cmds []*controller.SpreadHunt) {
+func (s *Set) unrecordedSpreads() (cmds []*catalog.SpreadHunt) {
 	st := s.conf.Meta.State()
 	for _, r := range s.All() {
 		if !r.Leads() || s.Serving(r.id) == nil {
@@ -44,7 +44,7 @@ func (s *Set) unrecordedSpreads() (cmds []*controller.SpreadHunt) {
 		r.View(func(m *partition.Machine) {
 			for ref, layout := range m.Layouts() {
 				if entry, _ := st.HuntByIncarnation(ref.Incarnation); entry.Layout.Small && !layout.Final().Small {
-					cmds = append(cmds, &controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Final()})
+					cmds = append(cmds, &catalog.SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Final()})
 				}
 			}
 		})

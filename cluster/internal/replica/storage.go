@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -328,7 +328,7 @@ func (s *Set) deleteData(p fsm.PartitionID) error {
 
 // Bootstrap creates the first replica of each partition of a new cluster, and commits its slot
 // range. It may be repeated after a crash.
-func (s *Set) Bootstrap(ctx context.Context, rows []controller.Partition) error {
+func (s *Set) Bootstrap(ctx context.Context, rows []table.Partition) error {
 	for _, row := range rows {
 		r, err := s.Create(row.ID, row.Target[0].Replica)
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/wire"
 )
 
@@ -105,8 +105,8 @@ func (c *Certificates) renew(now time.Time) {
 
 // offer is the message of an exchange; see transport.Exchanger.
 type offer struct {
-	Now  fsm.Time        `cbor:"1,keyasint,omitempty"`
-	Keys controller.Keys `cbor:"2,keyasint,omitempty"`
+	Now  fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Keys table.Keys `cbor:"2,keyasint,omitempty"`
 }
 
 // Offer implements transport.Exchanger.
@@ -136,7 +136,7 @@ func (c *Certificates) Accept(from fsm.NodeID, raw []byte) {
 }
 
 // adopt moves to the keys of a later record, and reports whether that succeeded or was unnecessary.
-func (c *Certificates) adopt(public controller.Keys, from fsm.NodeID) bool {
+func (c *Certificates) adopt(public table.Keys, from fsm.NodeID) bool {
 	err := c.id.Keys.Adopt(public)
 	if err == nil {
 		return true

@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 const (
@@ -46,7 +47,7 @@ type Begun struct {
 
 // Begin commits the first step of a rotation. The controller's leader, whichever node that is,
 // completes it. With teamTokens, it also replaces the key that signs team tokens. The errors are
-// those of [controller.BeginRotation].
+// those of [table.BeginRotation].
 func (s *Service) Begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
 	for range maxAttempts {
 		if b, err = s.begin(ctx, act, teamTokens); err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
@@ -82,7 +83,7 @@ func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 		detail += ", with team tokens"
 	}
 	cmd := &controller.Audited{
-		Act: act.Describe("keys.rotate", "", detail), Command: &controller.BeginRotation{Next: next},
+		Act: act.Describe("keys.rotate", "", detail), Command: &table.BeginRotation{Next: next},
 	}
 	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		return b, err
@@ -138,18 +139,18 @@ func (s *Service) step(ctx context.Context, st *controller.State) (idle bool) {
 		// entries; a linearizable read shows which. Reverting would readmit removed nodes, so lost keys are
 		// committed again.
 		if s.meta.ReadIndex(ctx) == nil && held.Compare(s.meta.State().Keys()) > 0 {
-			_, _ = s.meta.Propose(ctx, &controller.SetKeys{Keys: held})
+			_, _ = s.meta.Propose(ctx, &table.SetKeys{Keys: held})
 		}
 		return false
 	case held.Rotating() && s.meta.Raft().Leads() && s.confirmed(ctx, st):
-		_, _ = s.meta.Propose(ctx, &controller.SetKeys{Keys: held.Advance()})
+		_, _ = s.meta.Propose(ctx, &table.SetKeys{Keys: held.Advance()})
 	}
 	return !st.Keys().Rotating()
 }
 
 // confirmed reports whether every member that is not down has durably entered the current phase.
 func (s *Service) confirmed(ctx context.Context, st *controller.State) bool {
-	alive := slices.DeleteFunc(st.Members(), func(m controller.Member) bool { return m.State != controller.Alive })
+	alive := slices.DeleteFunc(st.Members(), func(m table.Member) bool { return m.State != table.Alive })
 	return !slices.ContainsFunc(s.poll(ctx, st.Keys(), alive), func(n Node) bool { return !n.Current })
 }
 
@@ -158,7 +159,7 @@ func (s *Service) confirmed(ctx context.Context, st *controller.State) bool {
 // handshake fails, and it then obtains the current ones.
 func (s *Service) dropSkipped() {
 	for _, m := range s.meta.State().Members() {
-		if m.State == controller.Down && m.ID != s.router.Self() {
+		if m.State == table.Down && m.ID != s.router.Self() {
 			s.certs.link.Drop(m.ID)
 		}
 	}

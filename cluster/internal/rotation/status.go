@@ -10,7 +10,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 )
 
 // reportTimeout bounds the wait for one member's report.
@@ -18,10 +18,10 @@ const reportTimeout = 2 * time.Second
 
 // Report is what a member holds durably.
 type Report struct {
-	Generation  uint64           `cbor:"1,keyasint,omitempty"`
-	Phase       controller.Phase `cbor:"2,keyasint,omitempty"`
-	Fingerprint string           `cbor:"3,keyasint,omitempty"` // of that generation's CA
-	Expires     fsm.Time         `cbor:"4,keyasint,omitempty"` // of the member's certificate
+	Generation  uint64      `cbor:"1,keyasint,omitempty"`
+	Phase       table.Phase `cbor:"2,keyasint,omitempty"`
+	Fingerprint string      `cbor:"3,keyasint,omitempty"` // of that generation's CA
+	Expires     fsm.Time    `cbor:"4,keyasint,omitempty"` // of the member's certificate
 }
 
 var reportMethod = rpc.Method[struct{}, Report]{ID: rpc.IDKeys}
@@ -40,7 +40,7 @@ func (s *Service) serveReport(context.Context, fsm.NodeID, uint32, struct{}) (Re
 
 // Node is a member and its report.
 type Node struct {
-	Member controller.Member
+	Member table.Member
 	Report
 	Err     error // why there is no report
 	Current bool  // it has the cluster's latest generation, in the cluster's phase or a later one
@@ -48,11 +48,11 @@ type Node struct {
 
 // Status describes the cluster's keys.
 type Status struct {
-	Keys        controller.Keys
+	Keys        table.Keys
 	Fingerprint string // of the latest CA
 	Nodes       []Node // current members
 	// Exposed are the removed nodes that were given the latest generation.
-	Exposed []controller.Member
+	Exposed []table.Member
 }
 
 // Status reads the controller's keys linearizably, and asks every member for its report.
@@ -63,9 +63,9 @@ func (s *Service) Status(ctx context.Context) (Status, error) {
 
 	st := s.meta.State()
 	status := Status{Keys: st.Keys()}
-	var members []controller.Member
+	var members []table.Member
 	for _, m := range st.Members() {
-		if m.State != controller.Left {
+		if m.State != table.Left {
 			members = append(members, m)
 		} else if receivedGeneration(&status.Keys.Latest, &m) {
 			status.Exposed = append(status.Exposed, m)
@@ -79,14 +79,14 @@ func (s *Service) Status(ctx context.Context) (Status, error) {
 }
 
 // receivedGeneration reports whether a node received a generation, in an envelope or when it joined.
-func receivedGeneration(g *controller.Generation, m *controller.Member) bool {
+func receivedGeneration(g *table.Generation, m *table.Member) bool {
 	joinedLater := g.Created.Std().Sub(m.Joined.Std()) <= clock.MaxSkew // the two times are from different clocks
-	hasEnvelope := slices.ContainsFunc(g.Envelopes, func(e controller.Envelope) bool { return e.Node == m.ID })
+	hasEnvelope := slices.ContainsFunc(g.Envelopes, func(e table.Envelope) bool { return e.Node == m.ID })
 	return g.Number == 1 || joinedLater || hasEnvelope
 }
 
 // poll asks the members for their reports concurrently, and compares them with keys.
-func (s *Service) poll(ctx context.Context, keys controller.Keys, members []controller.Member) []Node {
+func (s *Service) poll(ctx context.Context, keys table.Keys, members []table.Member) []Node {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	fingerprint, _ := transport.Fingerprint(keys.Latest.CA) // empty on error, which matches no report

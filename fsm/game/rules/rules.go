@@ -46,7 +46,7 @@ type Hunt struct {
 	Categories []string `cbor:"120,keyasint,omitempty" level:"3"`
 
 	Prizes []Prize `cbor:"80,keyasint,omitempty" level:"2"`
-	// Recovered comes from the catalog; see controller.Hunt.
+	// Recovered comes from the catalog; see catalog.Hunt.
 	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
 }
 

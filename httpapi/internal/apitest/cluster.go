@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // Cluster implements httpapi.Cluster. The engine's Fault and Calls also cover the
@@ -23,9 +24,9 @@ type Cluster struct {
 
 	game     *hunt.Service
 	mu       sync.Mutex
-	tokens   map[string]controller.Token // by secret
-	sessions map[string]session          // by secret
-	creators int                         // the tokens that CreateCreator has made
+	tokens   map[string]catalog.Token // by secret
+	sessions map[string]session       // by secret
+	creators int                      // the tokens that CreateCreator has made
 }
 
 // Start is the time at which the default clock starts.
@@ -44,7 +45,7 @@ func New() *Cluster { return NewWith(hunt.Config{}) }
 
 // NewWith is New with a configuration of the game service.
 func NewWith(conf hunt.Config) *Cluster {
-	c := &Cluster{sessions: map[string]session{}, tokens: map[string]controller.Token{
+	c := &Cluster{sessions: map[string]session{}, tokens: map[string]catalog.Token{
 		Admin:     {ID: "tk-admin", Role: "admin", Created: Start},
 		Organizer: {ID: "tk-org", Role: "organizer", Created: Start},
 		OfMaze:    {ID: "tk-maze", Role: "organizer", Hunt: "maze", Created: Start},

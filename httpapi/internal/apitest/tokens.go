@@ -21,6 +21,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -60,16 +61,16 @@ func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*access.
 // CreateToken implements httpapi.Tokens.
 func (c *Cluster) CreateToken(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
-		return controller.Token{}, "", err
+		return catalog.Token{}, "", err
 	}
 	admission.Spend(ctx, engine.MetadataWork)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := len(c.tokens)
-	t := controller.Token{
+	t := catalog.Token{
 		ID: fmt.Sprintf("tk-%04d", n), Role: role, Hunt: hunt, Created: c.Now(), Uses: uses, Limited: uses > 0,
 	}
 	if role == "join" && ttl == 0 {
@@ -88,7 +89,7 @@ func (c *Cluster) CreateToken(
 // CreateDelegated implements httpapi.Tokens.
 func (c *Cluster) CreateDelegated(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	t, secret, err := c.CreateToken(ctx, act, role, hunt, ttl, 0)
 	if err == nil {
 		c.mu.Lock()
@@ -102,7 +103,7 @@ func (c *Cluster) CreateDelegated(
 // Invite implements httpapi.Tokens. The secret is the id of the token with the prefix cairn_i_.
 func (c *Cluster) Invite(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	t, secret, err := c.CreateDelegated(ctx, act, role, hunt, name, 0)
 	if err != nil {
 		return t, "", err
@@ -117,7 +118,7 @@ func (c *Cluster) Invite(
 // AcceptInvitation implements httpapi.Tokens, without retries or an audit record.
 func (c *Cluster) AcceptInvitation(
 	_ context.Context, secret, _ string, dryRun bool,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for token, t := range c.tokens {
@@ -131,7 +132,7 @@ func (c *Cluster) AcceptInvitation(
 		c.tokens[token] = t
 		return t, token, nil
 	}
-	return controller.Token{}, "", fsm.Errorf(fsm.NotFound, "there is no such invitation")
+	return catalog.Token{}, "", fsm.Errorf(fsm.NotFound, "there is no such invitation")
 }
 
 // RevokeToken implements httpapi.Tokens.
@@ -151,43 +152,43 @@ func (c *Cluster) RevokeToken(ctx context.Context, act audit.Act, id string) err
 }
 
 // ListTokens implements httpapi.Tokens.
-func (c *Cluster) ListTokens(ctx context.Context, after string, limit int) ([]controller.Token, error) {
+func (c *Cluster) ListTokens(ctx context.Context, after string, limit int) ([]catalog.Token, error) {
 	if err := c.Begin(ctx, "ListTokens"); err != nil {
 		return nil, err
 	}
-	return c.findTokens(limit, func(t *controller.Token) bool { return t.ID > after }), nil
+	return c.findTokens(limit, func(t *catalog.Token) bool { return t.ID > after }), nil
 }
 
 // HuntTokens implements httpapi.Tokens.
-func (c *Cluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]controller.Token, error) {
+func (c *Cluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.Token, error) {
 	if err := c.Begin(ctx, "ListTokens"); err != nil {
 		return nil, err
 	}
-	return c.findTokens(math.MaxInt, func(t *controller.Token) bool { return t.Hunt == hunt }), nil
+	return c.findTokens(math.MaxInt, func(t *catalog.Token) bool { return t.Hunt == hunt }), nil
 }
 
 // PermanentAdmins implements httpapi.Tokens.
-func (c *Cluster) PermanentAdmins(ctx context.Context) ([]controller.Token, error) {
+func (c *Cluster) PermanentAdmins(ctx context.Context) ([]catalog.Token, error) {
 	if err := c.Begin(ctx, "ListTokens"); err != nil {
 		return nil, err
 	}
-	return c.findTokens(math.MaxInt, (*controller.Token).PermanentAdmin), nil
+	return c.findTokens(math.MaxInt, (*catalog.Token).PermanentAdmin), nil
 }
 
 // TokensCreatedBy implements httpapi.Tokens.
-func (c *Cluster) TokensCreatedBy(ids []string) iter.Seq[controller.Token] {
-	createdBy := func(t *controller.Token) bool { return t.Creator != "" && slices.Contains(ids, t.Creator) }
+func (c *Cluster) TokensCreatedBy(ids []string) iter.Seq[catalog.Token] {
+	createdBy := func(t *catalog.Token) bool { return t.Creator != "" && slices.Contains(ids, t.Creator) }
 	return slices.Values(c.findTokens(math.MaxInt, createdBy))
 }
 
 // findTokens returns the first tokens that match, in order of id. It copies no others, because TestCosts would
 // attribute that to the request.
-func (c *Cluster) findTokens(limit int, match func(*controller.Token) bool) (found []controller.Token) {
+func (c *Cluster) findTokens(limit int, match func(*catalog.Token) bool) (found []catalog.Token) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	type key struct{ id, secret string }
 	var keys []key
-	t := new(controller.Token)
+	t := new(catalog.Token)
 	for secret := range c.tokens {
 		if *t = c.tokens[secret]; match(t) {
 			keys = append(keys, key{t.ID, secret})
@@ -204,12 +205,12 @@ func (c *Cluster) findTokens(limit int, match func(*controller.Token) bool) (fou
 // CreateCreator implements httpapi.Tokens. The first new owner has the id ow-1, and its token the secret cairn_c_1.
 func (c *Cluster) CreateCreator(
 	ctx context.Context, act audit.Act, in auth.NewCreator,
-) (controller.Token, string, error) {
+) (catalog.Token, string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.creators++
 	secret := fmt.Sprint("cairn_c_", c.creators)
-	t := controller.Token{
+	t := catalog.Token{
 		ID:      fmt.Sprint("tk-c", c.creators),
 		Role:    access.RoleCreator,
 		Owner:   cmp.Or(in.Owner, fmt.Sprint("ow-", c.creators)),
@@ -223,7 +224,7 @@ func (c *Cluster) CreateCreator(
 
 	cmd := &controller.Audited{
 		Act:     act.Describe("token.create", "", ""),
-		Command: &controller.CreateToken{Now: c.Now(), Token: t, NewOwner: in.Owner == ""},
+		Command: &catalog.CreateToken{Now: c.Now(), Token: t, NewOwner: in.Owner == ""},
 	}
 	if _, err := c.Metadata().Propose(ctx, cmd); err != nil {
 		return t, "", err
@@ -236,7 +237,7 @@ func (c *Cluster) CreateCreator(
 }
 
 // AttachInvitation implements httpapi.Tokens. It spends the invitation, but gives the owner no access.
-func (c *Cluster) AttachInvitation(ctx context.Context, _, secret string) (controller.Token, error) {
+func (c *Cluster) AttachInvitation(ctx context.Context, _, secret string) (catalog.Token, error) {
 	t, _, err := c.AcceptInvitation(ctx, secret, "", false)
 	return t, err
 }
@@ -245,10 +246,10 @@ func (c *Cluster) AttachInvitation(ctx context.Context, _, secret string) (contr
 func (c *Cluster) AwaitRevocation(context.Context) error { return nil }
 
 // register makes a token's id and expiry known to the controller, which webhooks need of their creator.
-func (c *Cluster) register(t controller.Token) {
-	stored := controller.Token{ID: t.ID, Role: "organizer", Hash: sha256.Sum256([]byte(t.ID)), Expires: t.Expires}
+func (c *Cluster) register(t catalog.Token) {
+	stored := catalog.Token{ID: t.ID, Role: "organizer", Hash: sha256.Sum256([]byte(t.ID)), Expires: t.Expires}
 	// Only an injected fault makes this fail.
-	_, _ = c.Metadata().Propose(context.Background(), &controller.CreateToken{Now: Start, Token: stored})
+	_, _ = c.Metadata().Propose(context.Background(), &catalog.CreateToken{Now: Start, Token: stored})
 }
 
 type session struct {

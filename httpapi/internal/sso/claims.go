@@ -58,7 +58,7 @@ func (c Config) person(subject string, all claims) Person {
 	return p
 }
 
-// maxName leaves room for the account within controller.MaxTokenName, in bytes.
+// maxName leaves room for the account within catalog.MaxTokenName, in bytes.
 const maxName = 88
 
 // name returns a claim if it is fit to be shown, and otherwise "". It is not shortened or cleaned,

@@ -32,10 +32,10 @@ var innerPackages = []string{
 
 // innerLimits cannot be reached either, because a limit of the table is lower, or is the same in another unit.
 var innerLimits = strings.Fields(`
-	controller.MaxAddress controller.MaxBackupText controller.MaxChunk controller.MaxDocument controller.MaxEntry
-	controller.MaxEnvelope controller.MaxName controller.MaxNotice controller.MaxReason controller.MaxReplicas
-	controller.MaxSecret controller.MaxSkip controller.MaxUploads controller.MaxWebhookConfig
-	controller.MaxHomes controller.MaxWebhookProgress
+	table.MaxAddress table.MaxBackupText catalog.MaxChunk catalog.MaxDocument controller.MaxEntry
+	table.MaxEnvelope table.MaxName catalog.MaxNotice catalog.MaxReason table.MaxReplicas
+	table.MaxSecret table.MaxSkip catalog.MaxUploads catalog.MaxWebhookConfig
+	catalog.MaxHomes catalog.MaxWebhookProgress
 	document.MaxAnswerChars document.MaxNameChars document.MaxRounds
 	fsm.MaxLead fsm.MaxMoves game.MaxRecordEvents
 	importer.MaxDepth importer.MaxEntries importer.MaxFile importer.MaxFileBytes importer.MaxFiles importer.MaxNodes

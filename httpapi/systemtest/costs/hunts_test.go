@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/media/zipfs"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
@@ -36,8 +36,8 @@ const (
 	heavyTeam = "heavy" // the team that has made itself expensive
 	manyTeams = 3000
 	// manyHunts and manyTokens leave a little room below the limits, for the requests that create some.
-	manyHunts  = controller.MaxHuntsAtLevel2 - 100
-	manyTokens = controller.MaxTokens / 2
+	manyHunts  = catalog.MaxHuntsAtLevel2 - 100
+	manyTokens = catalog.MaxTokens / 2
 )
 
 // huntInFullCluster is a small hunt beside all that other organizers can create.
@@ -103,7 +103,7 @@ func (n *node) textsHunt() *hunt {
 	h := n.create("texts", object{"rounds": rounds, "clues": clues, "description": prose(60_000)})
 
 	n.guess(h, object{"clue": "key", "answer": "yes"})
-	for i := range controller.MaxNotices - 20 {
+	for i := range catalog.MaxNotices - 20 {
 		n.must("POST", h.path("/notices"), apitest.Organizer, encode(object{"text": fmt.Sprint(i, prose(1900))}))
 	}
 	for range game.MaxQuestions - 2*game.MaxOpenQuestions {

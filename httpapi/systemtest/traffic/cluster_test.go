@@ -19,7 +19,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/httpapi"
 	"cairn/httpapi/client"
@@ -119,16 +119,16 @@ func (s *sim) start(i, partitions int, root string) {
 func (s *sim) place() {
 	meta := s.nodes[0].Internals().Meta
 	for placed := false; !placed; {
-		var changes []controller.TargetChange
+		var changes []table.TargetChange
 		for i, row := range meta.State().Partitions() {
-			c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: s.nodes[i].ID()}
+			c := table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: s.nodes[i].ID()}
 			for j := range 3 {
 				node := s.nodes[(i+j)%len(s.nodes)]
-				c.Target = append(c.Target, controller.DesiredReplica{Node: node.ID(), Voter: true})
+				c.Target = append(c.Target, table.DesiredReplica{Node: node.ID(), Voter: true})
 			}
 			changes = append(changes, c)
 		}
-		_, err := meta.Propose(s.t.Context(), &controller.SetTargets{Changes: changes})
+		_, err := meta.Propose(s.t.Context(), &table.SetTargets{Changes: changes})
 		if placed = err == nil; !placed && fsm.KindOf(err) != fsm.Conflict { // with a move of the coordinator
 			s.t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/systemtest/jepsen"
 	format "cairn/store/backup"
@@ -53,7 +53,7 @@ func runPrizes(t *testing.T, nodes, partitions int, script func(t *testing.T, r 
 }
 
 // partitionOf returns the partition of a team or of a prize's ledger.
-func (r *prizeRun) partitionOf(id fsm.TeamID) controller.Partition {
+func (r *prizeRun) partitionOf(id fsm.TeamID) table.Partition {
 	st := r.NodeAt(r.Running()[0]).Meta.State()
 	row, _ := st.Partition(st.PartitionOf(fsm.SlotOf(jepsen.PrizeClaimsID, id)))
 	return row
@@ -138,8 +138,8 @@ func TestPrizeLedgerWithoutQuorum(t *testing.T) {
 }
 
 // chooseOutage returns two nodes without which a partition has no quorum, and some teams whose partitions have one.
-func (r *prizeRun) chooseOutage(row controller.Partition) (victims []int, teams []fsm.TeamID) {
-	outside := func(row controller.Partition) func(int) bool {
+func (r *prizeRun) chooseOutage(row table.Partition) (victims []int, teams []fsm.TeamID) {
+	outside := func(row table.Partition) func(int) bool {
 		return func(i int) bool { return !row.HasTarget(r.NodeAt(i).ID()) }
 	}
 	voters := slices.DeleteFunc(r.Running(), outside(row))

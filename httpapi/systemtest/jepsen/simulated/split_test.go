@@ -19,7 +19,7 @@ import (
 	"cairn/cluster/clustertest/simulation"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -415,11 +415,11 @@ func TestVotersStayDuringSplit(t *testing.T) {
 		s.blockSeeding(s.voters()...)
 		s.request(s.leader)
 		n := s.NodeAt(s.leader)
-		change := controller.TargetChange{Epoch: s.Table()[0].Epoch, Preferred: n.ID()}
+		change := table.TargetChange{Epoch: s.Table()[0].Epoch, Preferred: n.ID()}
 		for _, i := range append(s.outsiders, s.leader) {
-			change.Target = append(change.Target, controller.DesiredReplica{Node: s.NodeAt(i).ID(), Voter: true})
+			change.Target = append(change.Target, table.DesiredReplica{Node: s.NodeAt(i).ID(), Voter: true})
 		}
-		_, err := n.Meta.Propose(t.Context(), &controller.SetTargets{Changes: []controller.TargetChange{change}})
+		_, err := n.Meta.Propose(t.Context(), &table.SetTargets{Changes: []table.TargetChange{change}})
 		if err != nil {
 			t.Fatalf("precondition failed: %v", err)
 		}
