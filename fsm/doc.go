@@ -1,8 +1,8 @@
 // Package fsm defines what the replicated state machines share: identifiers, the slot function,
 // time and error kinds.
 //
-// The state machines are in subpackages. [cairn/fsm/controller] owns membership, the partition
-// table and the hunt catalog; [cairn/fsm/partition] owns the teams and submissions of a range of
+// The state machines are in subpackages. [cairn/fsm/controller] holds the partition table
+// and the hunt catalog; [cairn/fsm/partition] holds the teams and submissions of a range of
 // slots. Both use the encoding of [cairn/fsm/wire].
 //
 // Every state machine is deterministic: the result of Apply depends only on the state and the

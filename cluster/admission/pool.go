@@ -12,13 +12,13 @@ import (
 // hierarchy, widest first, so more hunts do not enlarge a tenant's share, and more teams do not
 // enlarge that of an address. An empty field is a value like any other.
 type Holder struct {
-	Tenant  string // see catalog.Hunt.Tenant
-	Hunt    fsm.HuntID
-	Address string // of the client
-	Owner   string // a team or a token
+	Tenant    string // see catalog.Hunt.Tenant
+	Hunt      fsm.HuntID
+	Address   string // of the client
+	Principal string // a team or a token
 }
 
-func (h Holder) path() []string { return []string{h.Tenant, string(h.Hunt), h.Address, h.Owner} }
+func (h Holder) path() []string { return []string{h.Tenant, string(h.Hunt), h.Address, h.Principal} }
 
 // Claim is a request for a lease.
 type Claim struct {

@@ -134,7 +134,7 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	return j.archive.Add(format.Section{Kind: format.MissingFile, Hash: ref.Hash, Size: ref.Size}, nil)
 }
 
-// referenceMethod reports whether a partition still has a reference. It returns Moved if the owner
+// referenceMethod reports whether a partition still has a reference. It returns Moved if the team
 // belongs to another partition.
 var referenceMethod = rpc.Method[reference, referenceResponse]{ID: rpc.IDBackupReference}
 

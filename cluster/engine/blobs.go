@@ -46,9 +46,9 @@ var ErrManyUploads = &fsm.Error{
 // Upload is a file to be stored.
 type Upload struct {
 	Hunt  fsm.HuntRef
-	Owner fsm.TeamID          // with the hunt, it selects the partition; may be empty
+	Team  fsm.TeamID          // with the hunt, it selects the partition; may be empty
 	Type  string              // stored with the reference
-	Quota partition.BlobUsage // of the owner
+	Quota partition.BlobUsage // of the team, or of the hunt's own files
 	Write func(io.Writer) error
 	// Payer is the catalog.Owner whose quota limits the recent uploads on each node, or empty.
 	Payer string

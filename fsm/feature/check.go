@@ -31,7 +31,6 @@ func check(v any, cluster Level) error {
 		return nil
 	}
 
-	// The console finds the feature's name by the words that follow it.
 	err := fsm.Errorf(fsm.Conflict, "%s needs feature level %d, but the cluster is at level %d: do without it, "+
 		`or upgrade every node and run "cairn operator finalize", which rules out a rollback`, name, needed, cluster)
 	err.Reason = fsm.ReasonUpgradePending

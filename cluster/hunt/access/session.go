@@ -445,9 +445,9 @@ func (s *Session) Holder() admission.Holder {
 	case who == nil && s.hunt == nil:
 		return admission.Holder{}
 	case who == nil:
-		return admission.Holder{Owner: string(s.hunt.ID)}
+		return admission.Holder{Principal: string(s.hunt.ID)}
 	case who.Role == RoleAdmin:
-		return admission.Holder{Tenant: adminTenant, Hunt: s.ref.ID, Owner: who.Token}
+		return admission.Holder{Tenant: adminTenant, Hunt: s.ref.ID, Principal: who.Token}
 	}
 
 	h, exists := s.authorizer.meta.State().Hunt(who.Hunt.ID)
@@ -455,11 +455,11 @@ func (s *Session) Holder() admission.Holder {
 	case who.IsTeam() && h.Incarnation != who.Hunt.Incarnation: // its hunt was deleted
 		return admission.Holder{}
 	case who.IsTeam():
-		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: string(who.Team)}
+		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: string(who.Team)}
 	case exists: // staff of one hunt
-		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: who.Token}
+		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: who.Token}
 	case who.IsCreator():
-		return admission.Holder{Tenant: catalog.OwnerTenant(who.Owner), Owner: who.Token}
+		return admission.Holder{Tenant: catalog.OwnerTenant(who.Owner), Principal: who.Token}
 	}
-	return admission.Holder{Tenant: compiled.OrganizerTenant(who.Token), Hunt: s.ref.ID, Owner: who.Token}
+	return admission.Holder{Tenant: compiled.OrganizerTenant(who.Token), Hunt: s.ref.ID, Principal: who.Token}
 }

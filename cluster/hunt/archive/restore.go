@@ -315,7 +315,7 @@ func (s *Service) restoreFile(ctx context.Context, hunt fsm.HuntRef, x *extract,
 
 	_, err = s.engine.Blobs().Put(ctx, engine.Upload{
 		Hunt:  hunt,
-		Owner: b.Team,
+		Team:  b.Team,
 		Type:  b.Type,
 		Quota: partition.BlobUsage{Files: math.MaxInt64, Bytes: math.MaxInt64},
 		Write: func(w io.Writer) error {

@@ -34,7 +34,9 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run co
 }
 
 // CreateCopy is CreateRun for an independent copy with new codes.
-func (s *Service) CreateCopy(ctx context.Context, session *access.Session, in compiled.NewCopy) (created bool, _ error) {
+func (s *Service) CreateCopy(
+	ctx context.Context, session *access.Session, in compiled.NewCopy,
+) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}

@@ -24,7 +24,7 @@ func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error)
 	if err := u.Write(&content); err != nil {
 		return partition.Blob{}, err
 	}
-	b := partition.Blob{Hash: sha256.Sum256(content.Bytes()), Team: u.Owner, Size: int64(content.Len()), Type: u.Type}
+	b := partition.Blob{Hash: sha256.Sum256(content.Bytes()), Team: u.Team, Size: int64(content.Len()), Type: u.Type}
 
 	if err := s.e.Begin(ctx, "PutBlob"); err != nil {
 		return b, err

@@ -101,7 +101,7 @@ func (s *Pages) Verify(ctx context.Context, token string) (*PageGrant, error) {
 		return nil, err
 	}
 	return &PageGrant{
-		Holder:    admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Owner: team},
+		Holder:    admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: team},
 		Remaining: remaining,
 		hunt:      ref,
 		blob:      found[0],

@@ -72,7 +72,7 @@ func (s *Service) uploadPhoto(
 
 	b, err = s.storePhoto(ctx, body, engine.Upload{
 		Hunt:    session.Ref(),
-		Owner:   session.Team(),
+		Team:    session.Team(),
 		Type:    mediaType,
 		Quota:   quota,
 		Payer:   payer,
@@ -128,7 +128,7 @@ func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Uploa
 	// A clip that no guess names would block the team's next one until it expires. A photo cannot be read again, so
 	// it is stored when its phone retries.
 	blocked := fsm.KindOf(err) == fsm.RateLimited
-	if blocked && s.replaceAbandoned(ctx, u.Hunt, u.Owner, int64(stored)) && picture.IsVideo(mediaType) {
+	if blocked && s.replaceAbandoned(ctx, u.Hunt, u.Team, int64(stored)) && picture.IsVideo(mediaType) {
 		return s.engine.Blobs().Put(context.WithoutCancel(ctx), u)
 	}
 	return b, err

@@ -7,7 +7,7 @@
 //  2. A replica becomes a voter, and a live voter is removed, only when the new voter or the
 //     remaining ones have every file that any live voter has.
 //  3. Content is deleted only if it has no reference, according to state that is known to be recent,
-//     and either has had none for gracePeriod or is purged while no other owner is uploading it.
+//     and either has had none for gracePeriod or is purged while no other referrer is uploading it.
 //  4. Content that comes from another machine is stored only if it has the expected hash.
 package blobs
 
@@ -188,7 +188,7 @@ func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {
 	return s.cache.Open(hash, size)
 }
 
-// partitionOf returns the partition of a file's owner, according to this node's table and catalog.
+// partitionOf returns the partition of a file's referrer, according to this node's table and catalog.
 func (s *Service) partitionOf(hunt fsm.HuntRef, b partition.Blob) fsm.PartitionID {
 	st := s.conf.Meta.State()
 	return st.PartitionOf(st.SlotOf(hunt, b.Team))

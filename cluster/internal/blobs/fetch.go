@@ -30,7 +30,7 @@ var maintenance = admission.Holder{}
 
 // transferHolder returns the holder of a transfer for an upload or a download.
 func (s *Service) transferHolder(hunt fsm.HuntID, b partition.Blob) admission.Holder {
-	return admission.Holder{Tenant: s.conf.Meta.State().Tenant(hunt), Hunt: hunt, Owner: string(b.Team)}
+	return admission.Holder{Tenant: s.conf.Meta.State().Tenant(hunt), Hunt: hunt, Principal: string(b.Team)}
 }
 
 // errLost means that every source responded, and none has an intact copy.

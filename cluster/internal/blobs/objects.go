@@ -67,8 +67,8 @@ func (s *Service) objectKey(location string) (string, error) {
 
 // uploadID identifies the reference that an upload creates.
 type uploadID struct {
-	owner partition.BlobReferrer
-	hash  blob.Hash
+	referrer partition.BlobReferrer
+	hash     blob.Hash
 }
 
 // lockUpload waits until no other upload of the same reference is in progress on this node.
@@ -145,7 +145,7 @@ func (u objectUpload) create(ctx context.Context, slot fsm.Slot) (location strin
 	return s.storeName() + "/" + keys[len(keys)-1], nil
 }
 
-// checkLeads returns NotLeader or Moved unless the replica still leads a slot in the given term, and the file's owner
+// checkLeads returns NotLeader or Moved unless the replica still leads a slot in the given term, and the file's team
 // has not left the partition.
 func (u objectUpload) checkLeads(term uint64, slot fsm.Slot) (err error) {
 	u.replica.View(func(m *partition.Machine) {

@@ -77,16 +77,16 @@ type purgeRequest struct {
 
 var purgeMethod = rpc.Method[purgeRequest, struct{}]{ID: rpc.IDBlobPurge}
 
-// servePurge keeps a durable file that another owner refers to or is uploading. The request's own
+// servePurge keeps a durable file that another team or hunt refers to or is uploading. The request's own
 // references do not count, because this node's replicas may not have applied their removal yet.
 func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req purgeRequest) (none struct{}, err error) {
-	owners := map[blob.Hash][]partition.BlobReferrer{}
+	referrers := map[blob.Hash][]partition.BlobReferrer{}
 	for _, b := range req.Removed {
-		owners[b.Hash] = append(owners[b.Hash], partition.BlobReferrer{Hunt: req.Hunt, Team: b.Team})
+		referrers[b.Hash] = append(referrers[b.Hash], partition.BlobReferrer{Hunt: req.Hunt, Team: b.Team})
 	}
 
 	hunt, _ := s.conf.Meta.State().HuntByIncarnation(req.Hunt.Incarnation)
-	for hash, removed := range owners {
+	for hash, removed := range referrers {
 		// An upload waits only for a majority, so its transfer to this node may still be running, and
 		// would store the file again.
 		s.fetcher.await(ctx, s.durable, hash)
@@ -103,7 +103,7 @@ func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req pu
 	return none, nil
 }
 
-// removeDurable deletes the durable copy of a file, unless an owner other than those of except needs it.
+// removeDurable deletes the durable copy of a file, unless a referrer that is not in except needs it.
 func (s *Service) removeDurable(hash blob.Hash, except []partition.BlobReferrer) error {
 	return s.uploads.release(hash, except, func() error {
 		if !s.durable.Contains(hash) {
@@ -136,8 +136,8 @@ func (s *Service) purgeAgain() {
 func (s *Service) referenced(hash blob.Hash, except []partition.BlobReferrer) (found, known bool) {
 	known = s.visitReferences(func(r *replica.Replica) {
 		r.View(func(m *partition.Machine) {
-			for owner := range m.BlobReferrers(hash) {
-				found = found || !slices.Contains(except, owner)
+			for referrer := range m.BlobReferrers(hash) {
+				found = found || !slices.Contains(except, referrer)
 			}
 		})
 	})
@@ -151,22 +151,22 @@ type recentUploads struct {
 	stored map[blob.Hash]map[partition.BlobReferrer]time.Time
 }
 
-func (u *recentUploads) add(hash blob.Hash, owner partition.BlobReferrer) {
+func (u *recentUploads) add(hash blob.Hash, referrer partition.BlobReferrer) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.stored[hash] == nil {
 		u.stored[hash] = map[partition.BlobReferrer]time.Time{}
 	}
-	u.stored[hash][owner] = time.Now()
+	u.stored[hash][referrer] = time.Now()
 }
 
-// release drops the uploads of some owners. If no others remain, it calls remove, during which no
+// release drops the uploads of some referrers. If no upload remains, it calls remove, during which no
 // upload can begin.
-func (u *recentUploads) release(hash blob.Hash, owners []partition.BlobReferrer, remove func() error) error {
+func (u *recentUploads) release(hash blob.Hash, referrers []partition.BlobReferrer, remove func() error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, owner := range owners {
-		delete(u.stored[hash], owner)
+	for _, referrer := range referrers {
+		delete(u.stored[hash], referrer)
 	}
 	if len(u.stored[hash]) > 0 {
 		return nil
@@ -178,13 +178,13 @@ func (u *recentUploads) release(hash blob.Hash, owners []partition.BlobReferrer,
 func (u *recentUploads) expire() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for hash, owners := range u.stored {
-		for owner, at := range owners {
+	for hash, referrers := range u.stored {
+		for referrer, at := range referrers {
 			if time.Since(at) > gracePeriod {
-				delete(owners, owner)
+				delete(referrers, referrer)
 			}
 		}
-		if len(owners) == 0 {
+		if len(referrers) == 0 {
 			delete(u.stored, hash)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // A node sends only a few files to the object store at a time, so that each has a useful share of a slow link. The
-// others wait, and take turns by tenant, hunt and owner. Large files have a queue of their own, because they would
+// others wait, and take turns by tenant, hunt and team. Large files have a queue of their own, because they would
 // keep photos waiting for minutes.
 const (
 	maxSmallPuts = 10

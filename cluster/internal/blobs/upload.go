@@ -95,7 +95,7 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, pinned *blob.Reade
 		return b, nil, err
 	}
 
-	b = partition.Blob{Team: u.Owner, Type: u.Type}
+	b = partition.Blob{Team: u.Team, Type: u.Type}
 	b.Hash, b.Size = w.Sum()
 	if u.Expires != nil {
 		b.Expires = u.Expires()
@@ -218,7 +218,7 @@ func (s *Service) serveCommit(
 		defer unlock()
 	}
 
-	// Check the owner and the quota before any content is copied. A file that is uploaded again keeps its
+	// Check the team and the quota before any content is copied. A file that is uploaded again keeps its
 	// reference, and so its location.
 	exists := false
 	r.View(func(m *partition.Machine) {

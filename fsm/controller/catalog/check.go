@@ -72,8 +72,10 @@ func (cat *Catalog) checkHunts() error {
 			return violation(3, "hunt %s is not found by its incarnation", h.ID)
 		}
 	}
-	if sorted.Len(cat.byIncarnation) != sorted.Len(cat.hunts) || cat.sharedUse().Hunts > cat.capacity(cat.huntLimit(), true) ||
-		cat.sharedUse().Deleting > MaxDeleted {
+
+	use := cat.sharedUse()
+	overLimit := use.Hunts > cat.capacity(cat.huntLimit(), true) || use.Deleting > MaxDeleted
+	if sorted.Len(cat.byIncarnation) != sorted.Len(cat.hunts) || overLimit {
 		return violation(3, "%d hunts, %d deleted, %d by incarnation",
 			sorted.Len(cat.hunts), sorted.Len(cat.deleted), sorted.Len(cat.byIncarnation))
 	}

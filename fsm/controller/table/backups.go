@@ -134,8 +134,8 @@ func (b *Backups) recordFailure(f BackupFailure) Result {
 func ValidBackupText(s string) bool { return valid.Text(s, MaxBackupText) }
 
 func (e *Backup) valid() bool {
-	return valid.Name(e.ID) && valid.Name(string(e.Node)) && e.Started > 0 && e.Size > 0 && e.Files >= 0 && e.Lost >= 0 &&
-		ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions
+	return valid.Name(e.ID) && valid.Name(string(e.Node)) && e.Started > 0 && e.Size > 0 &&
+		e.Files >= 0 && e.Lost >= 0 && ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions
 }
 
 func (b Backups) empty() bool { return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} }
