@@ -6,7 +6,7 @@ const clues = [{ id: 'gate', title: 'The gate', points: 10, answers: ['friend'] 
 
 test('the app is installable, and each of its tabs stays current', async ({ cluster, device }) => {
   const code = await createHunt(cluster, { id: 'tabs', clues });
-  const laptop = await device('tabs');
+  const laptop = await device('tabs', { ownBrowser: true });
   await join(laptop, 'tabs', code);
   const devtools = await laptop.context.newCDPSession(laptop.page);
   expect(await devtools.send('Page.getInstallabilityErrors')).toEqual({ installabilityErrors: [] });

@@ -19,31 +19,43 @@ interface Node {
   cluster: string;
 }
 
-/** Three real nodes behind a failover proxy, under a path prefix. */
+export interface ClusterOptions {
+  /** Default: 1. */
+  nodes?: 1 | 3;
+  /** The program that the nodes start with. Default: the build that is tested. */
+  program?: string;
+  /** The host that the nodes put into links and QR codes. Default: 127.0.0.1. */
+  publicHost?: string;
+  /** Whether those links are HTTPS, with a self-signed certificate. */
+  https?: boolean;
+}
+
+/** How to wait for a node. Playwright's default intervals grow to a second, which is as long as a node takes to start. */
+const STARTING = { timeout: 120_000, intervals: [50] };
+
+/** Real nodes behind a failover proxy, under a path prefix. */
 export class Cluster {
   readonly dir = mkdtempSync(join(tmpdir(), 'cairn-browser-'));
   readonly proxy = new Proxy();
-  /** The public URL, without a trailing slash. */
+  /** The proxy's URL on loopback, with the path prefix and without a trailing slash. */
   url = '';
-  /** The host that the nodes put into links and QR codes. */
-  publicHost = '127.0.0.1';
-  /** Whether those links are HTTPS, with a self-signed certificate. */
-  https = false;
-  /** The start of those links. */
+  /** The start of the links and QR codes that the nodes make. */
   publicUrl = '';
   adminToken = '';
   env = process.env;
-  /** The program that the nodes start with. */
-  program = binary;
   private readonly nodes: Node[] = [];
 
-  /** With `single`, there is only one node. `configure` returns variables for the nodes, once the URL is known. */
-  async start(single = false, configure?: () => Promise<NodeJS.ProcessEnv>): Promise<void> {
+  constructor(private readonly options: ClusterOptions = {}) {}
+
+  /** `configure` returns environment variables for the nodes. It is called once the URL is known. */
+  async start(configure?: () => Promise<NodeJS.ProcessEnv>): Promise<void> {
+    const { nodes = 1, publicHost = '127.0.0.1', https } = this.options;
     this.url = `http://127.0.0.1:${await this.proxy.listen()}/games`;
-    this.publicUrl = this.https
-      ? `https://${this.publicHost}:${await this.proxy.listenWithTls(this.publicHost)}/games`
-      : this.url.replace('127.0.0.1', this.publicHost);
+    this.publicUrl = https
+      ? `https://${publicHost}:${await this.proxy.listenWithTls(publicHost)}/games`
+      : this.url.replace('127.0.0.1', publicHost);
     this.env = { ...process.env, ...(await configure?.()) };
+
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([
       'serve',
@@ -53,10 +65,11 @@ export class Cluster {
       `--join-token-file=${invite}`,
     ]);
     this.adminToken = readFileSync(admin, 'utf8').trim();
+
     const joining = ['join', first.cluster, `--token=${readFileSync(invite, 'utf8').trim()}`];
-    if (!single) await Promise.all([this.launch(joining), this.launch(joining)]);
+    await Promise.all(Array.from({ length: nodes - 1 }, () => this.launch(joining)));
     this.proxy.upstreams = this.nodes.map((node) => node.http);
-    if (!single) await expect.poll(() => this.toleratesFailure(), { timeout: 120_000 }).toBe(true);
+    if (nodes > 1) await expect.poll(() => this.toleratesFailure(), { ...STARTING, intervals: [250] }).toBe(true);
   }
 
   async stop(): Promise<void> {
@@ -71,7 +84,7 @@ export class Cluster {
     if (process.kill('SIGKILL')) await once(process, 'exit');
   }
 
-  /** Restarts the nodes that were killed, and waits until another may be. */
+  /** Restarts the nodes that were killed, and waits until each node is ready. */
   async heal(): Promise<void> {
     for (const node of this.nodes.filter(({ process }) => process.signalCode)) {
       const addresses = [`--http=${new URL(node.http).host}`, `--cluster=${node.cluster}`];
@@ -81,11 +94,11 @@ export class Cluster {
           ({ ok }) => ok,
           () => false,
         );
-      await expect.poll(ready, { timeout: 120_000 }).toBe(true);
+      await expect.poll(ready, STARTING).toBe(true);
     }
   }
 
-  /** Kills some nodes, one at a time, and restarts each with another program. They are numbered from 0. */
+  /** Kills some nodes, one at a time, and restarts each node with another program. Nodes are numbered from 0. */
   async replace(program: string, ...numbers: number[]): Promise<void> {
     for (const number of numbers) {
       const node = this.nodes[number]!;
@@ -95,7 +108,7 @@ export class Cluster {
     }
   }
 
-  /** Replaces a single node by one that is restored from a backup. */
+  /** Replaces the data of a cluster's only node with a backup. */
   async restore(backup: string): Promise<void> {
     const node = this.nodes[0]!;
     const data = join(this.dir, node.name);
@@ -103,15 +116,6 @@ export class Cluster {
     rmSync(data, { recursive: true });
     await this.cli('backup', 'restore', backup, `--data=${data}`);
     await this.heal();
-  }
-
-  /** Deletes what earlier tests have left, because which tests share a cluster differs from run to run. */
-  async deleteHunts(): Promise<void> {
-    const { hunts } = await this.api<Schemas['Hunts']>('GET', '/hunts');
-    for (const { id } of hunts) {
-      // A repeated request may find that the first one has been applied.
-      await this.api('DELETE', `/hunts/${id}`).catch((error) => expect(error.message).toContain('"status":404'));
-    }
   }
 
   /** Calls the API as the admin, and repeats the call through a failover. A path is relative to /v1. */
@@ -141,15 +145,17 @@ export class Cluster {
   private async launch(command: string[]): Promise<Node> {
     const name = `n${this.nodes.length + 1}`;
     const ready = join(this.dir, `${name}.ready`);
-    const process = this.spawn(this.program, name, [
+    const { program = binary } = this.options;
+    const process = this.spawn(program, name, [
       ...command,
       `--ready-file=${ready}`,
       '--http=127.0.0.1:0',
       '--cluster=127.0.0.1:0',
     ]);
-    const node = { name, process, program: this.program, http: '', cluster: '' };
+    const node = { name, process, program, http: '', cluster: '' };
     this.nodes.push(node);
-    await expect.poll(() => existsSync(ready) || process.exitCode !== null, { timeout: 60_000 }).toBe(true);
+
+    await expect.poll(() => existsSync(ready) || process.exitCode !== null, STARTING).toBe(true);
     if (process.exitCode !== null)
       throw new Error(`${name} exited: ${readFileSync(join(this.dir, `${name}.log`), 'utf8')}`);
     return Object.assign(node, JSON.parse(readFileSync(ready, 'utf8')));

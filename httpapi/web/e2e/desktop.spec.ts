@@ -6,23 +6,29 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { expect, test } from '@playwright/test';
 import { binary, Cluster } from './cluster';
-import { Device } from './device';
+import { expect, test as base } from './fixtures';
 
-test('start without flags, read the help, and go online', async () => {
-  const cluster = new Cluster(); // only for its directory and its URL
+// The test starts the program itself. It uses the cluster only for its directory and its URL.
+const test = base.extend({
+  cluster: async ({}, use) => {
+    const cluster = new Cluster();
+    await use(cluster);
+    await cluster.stop();
+  },
+});
+
+test('start without flags, read the help, and go online', async ({ cluster, device }) => {
   const signInPage = join(cluster.dir, 'cairn-sign-in.html');
   const folder = join(cluster.dir, '.local/share/cairn');
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'address.json'), '{"port": 26470}');
   const program = spawn(binary, ['serve'], { env: { HOME: cluster.dir }, stdio: 'ignore' });
-  const computer = new Device(cluster, 'computer');
 
   try {
     await expect.poll(() => existsSync(signInPage)).toBe(true);
     cluster.url = /http:\/\/localhost:\d+/.exec(readFileSync(signInPage, 'utf8'))![0];
-    await computer.start({ viewport: { width: 1280, height: 800 }, hasTouch: false });
+    const computer = await device('computer', { viewport: { width: 1280, height: 800 }, hasTouch: false });
     const { page } = computer;
     const button = (name: string) => page.getByRole('button', { name, exact: true });
 
@@ -112,10 +118,7 @@ test('start without flags, read the help, and go online', async () => {
       await expect(page.getByRole('img').first()).not.toHaveJSProperty('naturalWidth', 0);
       await computer.audit('help');
     });
-    expect(computer.problems).toEqual([]);
   } finally {
-    await computer.context?.close();
     if (program.kill('SIGKILL')) await once(program, 'exit');
-    await cluster.stop();
   }
 });

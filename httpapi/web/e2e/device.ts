@@ -1,15 +1,22 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import AxeBuilder from '@axe-core/playwright';
-import { chromium, expect, test, type BrowserContext, type BrowserContextOptions, type Page } from '@playwright/test';
+import { expect, test, type BrowserContext, type BrowserContextOptions, type Page } from '@playwright/test';
+import type { Camera } from './camera';
 import type { Cluster } from './cluster';
 
 /** A host name for the proxy that is not a secure context, like a laptop's address on a LAN. */
 export const LAN_HOST = 'lan.test';
 
-const FRAME = { width: 640, height: 480 };
+export const PHONE_CONTEXT: BrowserContextOptions = {
+  viewport: { width: 390, height: 844 },
+  hasTouch: true,
+  locale: 'en-US',
+  reducedMotion: 'reduce',
+  permissions: ['camera', 'geolocation'],
+};
 
 /** The minified form of the version of axe-core that AxeBuilder depends on. */
 const AXE_SOURCE = readFileSync(
@@ -20,7 +27,7 @@ const AXE_SOURCE = readFileSync(
 /**
  * The address bar's popups are hidden pages that take half of the CPU time of a launch, and a spare renderer is a
  * process that most tests never use. Chromium reads only the last --disable-features, so the second group repeats
- * those that Playwright disables.
+ * the features that Playwright disables.
  */
 const DISABLED_FEATURES = [
   'WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,SpareRendererForSitePerProcess',
@@ -45,48 +52,32 @@ export function findChromium(): string {
   return found;
 }
 
+export function launchOptions(camera: Camera) {
+  const network = [`--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`, '--ignore-certificate-errors'];
+  return { executablePath: findChromium(), args: [...camera.flags, ...network, ...LEAN_CHROMIUM] };
+}
+
 /** Returns the messages of the checks that an element has failed. */
 const reasons = ({ any, all, none }: Record<'any' | 'all' | 'none', { message: string }[]>) =>
   [...any, ...all, ...none].map(({ message }) => message).join('; ');
 
-/** A browser of its own, with a fake camera and an emulated position. By default it is a phone. */
+/** A phone or a computer: a browser context with its own storage, position and connection to the proxy. */
 export class Device {
   /** Uncaught errors, violations of the Content-Security-Policy, and requests to third parties. */
   readonly problems: string[] = [];
-  context!: BrowserContext;
   page!: Page;
-  private readonly video: string;
   private tileOrigin?: string;
 
-  /** The name is the User-Agent, by which the proxy knows the device. */
+  /** The name is the context's User-Agent, by which the proxy identifies the device. */
   constructor(
     private readonly cluster: Cluster,
+    private readonly camera: Camera,
     readonly name: string,
-  ) {
-    this.video = join(cluster.dir, `${name}.y4m`);
-  }
+    readonly context: BrowserContext,
+  ) {}
 
-  async start(options: BrowserContextOptions = {}): Promise<void> {
-    this.writeVideo(Buffer.alloc(FRAME.width * FRAME.height, 128));
-    // An empty path gives a temporary profile. Unlike a private window, it can install an app.
-    this.context = await chromium.launchPersistentContext('', {
-      executablePath: findChromium(),
-      args: [
-        '--use-fake-device-for-media-stream',
-        `--use-file-for-fake-video-capture=${this.video}`,
-        `--user-agent=${this.name}`,
-        `--accept-lang=${options.locale ?? 'en-US'}`, // the emulated locale does not apply to the service worker
-        `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`,
-        ...(this.cluster.https ? ['--ignore-certificate-errors'] : []),
-        ...LEAN_CHROMIUM,
-      ],
-      viewport: { width: 390, height: 844 },
-      hasTouch: true,
-      locale: 'en-US',
-      reducedMotion: 'reduce',
-      permissions: ['camera', 'geolocation'],
-      ...options,
-    });
+  /** Begins to record problems, and opens a blank page. */
+  async start(): Promise<void> {
     this.context.setDefaultTimeout(45_000);
     this.context.on('weberror', (error) => this.problems.push(error.error().stack || error.error().message));
     this.context.on('request', (request) => {
@@ -99,7 +90,8 @@ export class Device {
     await this.context.addInitScript(
       `addEventListener('securitypolicyviolation', (e) => reportViolation(e.violatedDirective + ' ' + e.blockedURI))`,
     );
-    this.page = this.context.pages()[0]!;
+
+    this.page = this.context.pages()[0] ?? (await this.context.newPage());
   }
 
   /** Opens a path below the public URL. */
@@ -119,7 +111,7 @@ export class Device {
     await this.context.setOffline(!online);
   }
 
-  /** Returns what the service worker has stored. */
+  /** Returns the URLs that the service worker has stored. */
   cachedUrls(): Promise<string[]> {
     return this.page.evaluate(async () => {
       const stored = (await caches.keys()).map(async (name) => (await caches.open(name)).keys());
@@ -137,22 +129,8 @@ export class Device {
     await sheet.goto(pathToFileURL(file).href);
     const png = await sheet.locator(selector).screenshot();
     await sheet.goto('about:blank');
-    const gray = await sheet.evaluate(
-      async ({ base64, width, height }) => {
-        const picture = await createImageBitmap(new Blob([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))]));
-        const canvas = new OffscreenCanvas(width, height).getContext('2d')!;
-        canvas.fillStyle = '#999';
-        canvas.fillRect(0, 0, width, height);
-        canvas.translate(width / 2, height / 2);
-        canvas.rotate(0.1);
-        canvas.drawImage(picture, -130, -130, 260, 260);
-        const red = canvas.getImageData(0, 0, width, height).data.filter((_, i) => i % 4 === 0);
-        return btoa(Array.from(red, (value) => String.fromCharCode(value)).join(''));
-      },
-      { base64: png.toString('base64'), ...FRAME },
-    );
+    await this.camera.show(png, sheet);
     await sheet.close();
-    this.writeVideo(Buffer.from(gray, 'base64'));
   }
 
   /** Checks the screen with axe-core in both themes. With SCREENSHOTS set to a directory, it saves pictures there. */
@@ -181,12 +159,5 @@ export class Device {
         if (directory) await page.screenshot({ path: join(directory, `${screen}-${colorScheme}.png`) });
       }
     });
-  }
-
-  /** Writes a gray frame as a YUV4MPEG2 file, which Chromium plays in a loop. */
-  private writeVideo(luma: Buffer): void {
-    const header = `YUV4MPEG2 W${FRAME.width} H${FRAME.height} F10:1 Ip A1:1 C420jpeg\nFRAME\n`;
-    writeFileSync(`${this.video}.new`, Buffer.concat([Buffer.from(header), luma, Buffer.alloc(luma.length / 2, 128)]));
-    renameSync(`${this.video}.new`, this.video);
   }
 }

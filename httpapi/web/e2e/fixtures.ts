@@ -1,58 +1,76 @@
-import { test as base, expect, type BrowserContextOptions } from '@playwright/test';
-import { Cluster } from './cluster';
-import { Device } from './device';
+import { test as base, chromium, expect, type BrowserContextOptions } from '@playwright/test';
+import { Camera } from './camera';
+import { Cluster, type ClusterOptions } from './cluster';
+import { Device, launchOptions, PHONE_CONTEXT } from './device';
 import { messagesIn } from './language';
 
 export { expect };
 
-type NewDevice = (name: string, options?: BrowserContextOptions) => Promise<Device>;
+/**
+ * Opens a phone, unless the options say otherwise. A device is a private window of the worker's Chromium. A private
+ * window cannot install an app, so `ownBrowser` starts another Chromium for the device, which is much slower.
+ */
+type NewDevice = (name: string, options?: BrowserContextOptions & { ownBrowser?: boolean }) => Promise<Device>;
 
 /**
- * Opens a path below /admin on a desktop that is signed in. The default token is a new one of an organizer of all hunts.
- * Requests for the default base map get a blank tile.
+ * Opens a path below /admin on a desktop that is signed in. The default token is a new token of an organizer of all
+ * hunts. Requests for the default base map get a blank tile.
  */
 type NewOrganizer = (
   path?: string,
   options?: BrowserContextOptions & { name?: string; token?: string },
 ) => Promise<Device>;
 
-const PER_WORKER = { scope: 'worker', timeout: 300_000 } as const;
-
-async function withCluster(
-  single: boolean,
-  use: (cluster: Cluster) => Promise<void>,
-  host?: string,
-  https = false,
-): Promise<void> {
-  const cluster = new Cluster();
-  if (host) cluster.publicHost = host;
-  cluster.https = https;
-  try {
-    await cluster.start(single);
-    await use(cluster);
-  } finally {
-    await cluster.stop();
-  }
+interface Fixtures {
+  /** The default is one node. A test that injects a fault asks for more: `test.use({ clusterOptions: { nodes: 3 } })`. */
+  clusterOptions: ClusterOptions;
+  cluster: Cluster;
+  device: NewDevice;
+  organizer: NewOrganizer;
 }
 
-/** The tests of a worker share one cluster. A test fails if one of its devices had a problem. */
-export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, { cluster: Cluster }>({
-  cluster: [({}, use) => withCluster(false, use), PER_WORKER],
+/** Each test has a new, empty cluster. A test fails if one of its devices had a problem. */
+export const test = base.extend<Fixtures, { camera: Camera }>({
+  camera: [
+    async ({}, use) => {
+      const camera = new Camera();
+      await use(camera);
+      camera.remove();
+    },
+    { scope: 'worker' },
+  ],
 
-  device: async ({ cluster }, use, info) => {
-    await cluster.heal();
-    await cluster.deleteHunts();
+  launchOptions: [({ camera }, use) => use(launchOptions(camera)), { scope: 'worker' }],
+
+  clusterOptions: [{}, { option: true }],
+
+  cluster: async ({ clusterOptions }, use) => {
+    const cluster = new Cluster(clusterOptions);
+    try {
+      await cluster.start();
+      await use(cluster);
+    } finally {
+      await cluster.stop();
+    }
+  },
+
+  device: async ({ browser, camera, cluster }, use, info) => {
+    camera.showNothing();
     const devices: Device[] = [];
-    await use(async (name, options) => {
-      const device = new Device(cluster, name);
-      await device.start(options);
+    await use(async (name, { ownBrowser, ...custom } = {}) => {
+      const options = { ...PHONE_CONTEXT, userAgent: name, ...custom };
+      const context = ownBrowser
+        ? await chromium.launchPersistentContext('', { ...launchOptions(camera), ...options }) // a temporary profile
+        : await browser.newContext(options);
+      const device = new Device(cluster, camera, name, context);
       devices.push(device);
+      await device.start();
       return device;
     });
+
     for (const { name, page, context, problems } of devices) {
       if (info.errors.length > 0) await page.screenshot({ path: info.outputPath(`${name}.png`) }).catch(() => {});
       await context.close();
-      cluster.proxy.setConnected(name, true);
       expect.soft(problems, `problems of ${name}`).toEqual([]);
     }
   },
@@ -63,14 +81,15 @@ export const test = base.extend<{ device: NewDevice; organizer: NewOrganizer }, 
       const desktop = await device(name, { viewport: { width: 1280, height: 800 }, hasTouch: false, ...options });
       await desktop.serveTiles('https://tile.openstreetmap.org');
       await desktop.open(`/admin${path}#token=${token}`);
+
+      // On a phone, the list of hunts hides the navigation bar.
       const { frame } = messagesIn((await desktop.page.locator('html').getAttribute('lang'))!, 'console');
-      // On a phone, the list of hunts has no navigation bar.
       await expect(desktop.page.getByLabel(frame.navigation, { exact: true })).toBeAttached();
       return desktop;
     });
   },
 });
 
-/** Returns a `test` that has a new single node to itself. Its links and QR codes may name another host. */
+/** Returns a `test` whose links and QR codes name another host. */
 export const onEmptyServer = (publicHost?: string, { https = false } = {}) =>
-  test.extend({ cluster: [({}, use) => withCluster(true, use, publicHost, https), PER_WORKER] });
+  test.extend({ clusterOptions: { publicHost, https } });

@@ -10,7 +10,7 @@ async function withProvider({}, use: (cluster: Cluster) => Promise<void>) {
   const cluster = new Cluster();
   let stopProvider = () => {};
   try {
-    await cluster.start(true, async () => {
+    await cluster.start(async () => {
       const args = ['run', './httpapi/internal/sso/ssotest/provider', `${cluster.url}/admin/signin`];
       const provider = spawn('go', args, { cwd: repository, stdio: ['pipe', 'pipe', 'inherit'] });
       stopProvider = () => void provider.stdin.end();
@@ -29,7 +29,7 @@ async function withProvider({}, use: (cluster: Cluster) => Promise<void>) {
   }
 }
 
-const test = base.extend({ cluster: [withProvider, { scope: 'worker', timeout: 300_000 }] });
+const test = base.extend({ cluster: withProvider });
 
 async function login(page: Page, button: string, user: string) {
   await page.getByRole('button', { name: button }).click();

@@ -2,30 +2,15 @@
 
 import type { Page } from '@playwright/test';
 import type { Schemas } from '../src/data/model';
-import { binary, Cluster } from './cluster';
+import { binary, type Cluster } from './cluster';
 import type { Device } from './device';
-import { expect, test as base } from './fixtures';
+import { expect, test } from './fixtures';
 import { button, join, paste } from './player';
 
 /** The program of the last release, with its pages. TestBaselinePages builds it. */
 const baseline = process.env.BASELINE_BINARY!;
 
-const test = base.extend({
-  cluster: [
-    async ({}, use) => {
-      const cluster = new Cluster();
-      cluster.program = baseline;
-      try {
-        await cluster.start();
-        await use(cluster);
-      } finally {
-        await cluster.stop();
-      }
-    },
-    { scope: 'worker', timeout: 300_000 },
-  ],
-});
-
+test.use({ clusterOptions: { nodes: 3, program: baseline } });
 test.skip(!baseline, 'runs in make test-upgrade');
 
 const CLUES = 9;

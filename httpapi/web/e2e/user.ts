@@ -1,8 +1,8 @@
-/** The fixture of the tests that run in each of the three engines. */
+/** The fixture of the tests that run in each of the three browser engines. Such a test has the tag @engines. */
 
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Cleanup, Driver, Engine, Size } from './engines';
+import { engines, type Cleanup, type Driver, type Engine, type Size } from './engines';
 import { test as base, expect } from './fixtures';
 import { Link } from './link';
 
@@ -60,7 +60,7 @@ export class User {
     return this.leavePage(() => this.driver.open(this.link.url + path));
   }
 
-  /** Does something that loads a page, and waits until the current one is gone. */
+  /** Does something that loads a page, and waits until the current page is gone. */
   async leavePage(action: () => Promise<unknown>): Promise<void> {
     await this.driver.evaluate('(document.documentElement.dataset.old = "true")');
     await action();
@@ -113,15 +113,21 @@ export class User {
   }
 }
 
-export const test = base.extend<{ user: (engine: Engine, size: Size) => Promise<User> }>({
-  user: async ({ cluster }, use, info) => {
-    await cluster.heal();
-    await cluster.deleteHunts();
+export interface EngineOption {
+  engine: keyof typeof engines;
+}
+
+export const test = base.extend<EngineOption & { user: (size: Size) => Promise<User> }>({
+  engine: ['chromium', { option: true }],
+
+  user: async ({ cluster, engine: name }, use, info) => {
+    const engine = engines[name];
     const users: User[] = [];
-    await use(async (engine, size) => {
+    await use(async (size) => {
       const absent = !engine.installed();
       if (absent) console.warn(`SKIPPED: THE PAGES ARE NOT TESTED IN ${engine.name}. It needs: ${engine.packages}`);
       info.skip(absent);
+
       const link = new Link(cluster.url);
       await link.listen();
       const user = new User(link, engine, mkdtempSync(join(cluster.dir, 'profile-')), size);
@@ -129,6 +135,7 @@ export const test = base.extend<{ user: (engine: Engine, size: Size) => Promise<
       await user.start();
       return user;
     });
+
     for (const [i, user] of users.entries()) {
       const save = async () => writeFileSync(info.outputPath(`failure-${i + 1}.png`), await user.driver.screenshot());
       if (info.errors.length > 0) await save().catch(() => {});
