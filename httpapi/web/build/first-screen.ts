@@ -39,6 +39,6 @@ export const groups: Rolldown.CodeSplittingGroup[] = [
   { name: 'reload', test: /\/src\/ui\/reload\.ts$/ },
   {
     name: (id, context) => (startsPlayer(id, context) ? 'common' : null),
-    test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|ui)\/|\/src\/player\/.*\.ts$/,
+    test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|map|offline|ui)\/|\/src\/player\/.*\.ts$/,
   },
 ];

@@ -9,10 +9,10 @@ import {
   type KeyboardEvent,
 } from 'preact/compat';
 import 'virtual:messages/prizes';
+import { listTitle } from '../data/divisions';
 import { useNow } from '../data/live';
 import type { Hunt } from '../data/model';
 import { format, t } from '../i18n';
-import { listTitle } from '../player/prizes/ranks';
 import { Button, IconButton } from '../ui/Button';
 import { Mark } from '../ui/Mark';
 import { announced, isNews, keyOf, nextWin, winsOf, type Award, type Win } from './awards';

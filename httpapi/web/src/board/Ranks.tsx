@@ -1,11 +1,11 @@
 import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-preact';
 import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import { divisionTitle } from '../admin/teams/divisions';
+import { divisionTitle } from '../data/divisions';
 import type { Hunt, Leaderboard, Row } from '../data/model';
 import { format, t } from '../i18n';
-import { timesOf } from '../player/standing';
 import { IconButton } from '../ui/Button';
 import { Empty } from '../ui/Empty';
+import { timesOf } from '../ui/times';
 import { hasScored, PAGE_SIZE, pagesInCycle } from './pages';
 
 /** Milliseconds for which a page is shown. The leaders get twice as long. */

@@ -1,13 +1,12 @@
 /** The typed client of the REST API. Pages authenticate with their cookie; see also credentials.ts. */
 
 import createClient from 'openapi-fetch';
-import { parseDuration } from '../i18n/format';
 import { addCredentials } from './credentials';
 import type { Problem } from './model';
 import { Cell } from './observable';
 import { preferredLanguages, prefix } from './page';
 import type { paths } from './schema';
-import { serverClock } from './time';
+import { parseDuration, serverClock } from './time';
 
 /** Longer than the server's own timeout of 10 s, so that the server's error arrives first. */
 export const REQUEST_TIMEOUT = 15_000;

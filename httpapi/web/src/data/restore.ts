@@ -5,9 +5,9 @@
  * erasure adds an event to the timeline.
  */
 
-import { parseDuration } from '../i18n/format';
 import type { StoredEntry } from './entries';
 import type { Entry, GameState, TeamEvent } from './model';
+import { parseDuration } from './time';
 
 /** How many accepted actions are kept, for how many milliseconds, and how many bytes of their photos and videos. */
 export const MAX_ACCEPTED = 200;

@@ -29,6 +29,11 @@ export function lastErasure(timeline: TeamEvent[]): number {
   return event ? Date.parse(event.at) : 0;
 }
 
+/** Returns when the team was last reset, in milliseconds, or 0. */
+export function lastReset(timeline: TeamEvent[]): number {
+  return Date.parse(timeline.findLast(({ type }) => type === 'reset')?.at ?? '1970');
+}
+
 export class GameStore {
   readonly state = new Cell(EMPTY);
   /** The leaderboard that is watched, as far as a socket has delivered it. */

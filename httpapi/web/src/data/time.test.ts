@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ServerClock } from './time';
+import { parseDuration, ServerClock } from './time';
 
 /** Observes responses from a server whose clock is ahead by an offset, with round trips of 100 ms. */
 function observe(clock: ServerClock, offset: number, count: number): void {
@@ -32,3 +32,11 @@ test('a stored offset is used only before the first response', () => {
   clock.restore(5000);
   expect(clock.offset).toBe(0);
 });
+
+test.each([
+  [undefined, 0],
+  ['1h2m3.5s', 3_723_500],
+  ['-5m0s', -300_000],
+  ['250ms', 250],
+  ['500µs', 0.5],
+])('the Go duration %s is %d ms', (text, ms) => expect(parseDuration(text)).toBe(ms));

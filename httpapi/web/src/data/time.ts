@@ -1,4 +1,24 @@
-/** The server's time, estimated from Date headers, because a phone's clock may be wrong. */
+/** The API's durations, and the server's time, estimated from Date headers because a phone's clock may be wrong. */
+
+const unitMs: Record<string, number> = {
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
+  µs: 1e-3,
+  us: 1e-3,
+  ns: 1e-6,
+};
+
+/** Converts a Go duration such as "1h2m3.5s", or days such as "90d", to milliseconds. An absent duration is 0. */
+export function parseDuration(text = ''): number {
+  let ms = 0;
+  for (const [, value, unit = ''] of text.matchAll(/([\d.]+)(ms|µs|us|ns|d|h|m|s)/g)) {
+    ms += Number(value) * (unitMs[unit] ?? 0);
+  }
+  return text.startsWith('-') ? -ms : ms;
+}
 
 /** The resolution of the Date header, in milliseconds. */
 const RESOLUTION = 1000;

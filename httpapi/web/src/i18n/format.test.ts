@@ -1,17 +1,9 @@
 import { expect, test } from 'vitest';
 import { localeOf, t } from '.';
-import { formats, parseDuration } from './format';
+import { formats } from './format';
 
 const en = formats('en-US');
 const plain = (text: string) => text.replace(/\s/g, ' ');
-
-test.each([
-  [undefined, 0],
-  ['1h2m3.5s', 3_723_500],
-  ['-5m0s', -300_000],
-  ['250ms', 250],
-  ['500µs', 0.5],
-])('the Go duration %s is %d ms', (text, ms) => expect(parseDuration(text)).toBe(ms));
 
 test.each([
   [-1, '0:00'],

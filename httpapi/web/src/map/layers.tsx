@@ -2,8 +2,8 @@
 
 import L from 'leaflet';
 import { createPortal, useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import type { Point } from '../player/geometry';
 import { backgroundLayer, boundsOf, type Background } from './background';
+import type { Point } from './geometry';
 
 interface LayerProps {
   map: L.Map;

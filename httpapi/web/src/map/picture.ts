@@ -1,7 +1,7 @@
 /** The geometry of pictures: plans, and those that are placed by three corners. */
 
 import type { Hunt } from '../data/model';
-import type { Point } from '../player/geometry';
+import type { Point } from './geometry';
 
 /** Fractions of a picture's width and height, from its top left. */
 export interface PlanPoint {

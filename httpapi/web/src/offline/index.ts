@@ -1,4 +1,3 @@
 /** Offline play. The server lists what only this module imports separately, so that other hunts never fetch it. */
 
-export { OfflineStatus } from './OfflineStatus';
 export { OfflinePlay } from './play';

@@ -1,6 +1,7 @@
 /** Combines the server's state with the one that the engine computed. Either may know something that the other lacks. */
 
-import type { Clue, GameState, TeamEvent } from '../data/model';
+import type { Clue, GameState } from '../data/model';
+import { lastReset } from '../data/store';
 import type { Output } from './engine';
 
 const STAGES = { open: 0, closed: 1, pending: 2, skipped: 3, solved: 4 };
@@ -13,11 +14,6 @@ function isFurther(a: Clue, b: Clue): boolean {
     (clue.parts?.found ?? 0) +
     clue.hints.filter((hint) => hint.taken).length;
   return steps(a) > steps(b);
-}
-
-/** Returns when the team was last reset, in milliseconds, or 0. */
-export function lastReset(timeline: TeamEvent[]): number {
-  return Date.parse(timeline.findLast(({ type }) => type === 'reset')?.at ?? '1970');
 }
 
 /**

@@ -12,12 +12,13 @@ import type { Entry, GameState, Schemas } from '../data/model';
 import { Cell, type Observable } from '../data/observable';
 import { keepOffline, mediaOf } from '../data/offline';
 import { mediaUrl } from '../data/page';
+import { lastReset } from '../data/store';
 import { backoff, Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { canStoreApp, storeApp } from './app';
 import { EngineError, startEngine, type Action, type Engine, type Output } from './engine';
 import { absolute, Files } from './files';
-import { lastReset } from './merge';
+import { WAITING, type Obstacle, type Status } from './status';
 import { PackStorage, StorageError, type Base, type CodeKeys } from './storage';
 
 /** In milliseconds: the time for a pack without its files, and the least between two requests for a checkpoint. */
@@ -25,17 +26,6 @@ const PACK_TIMEOUT = 180_000;
 const SPACING = 500;
 /** Milliseconds between attempts after an error that may be permanent. */
 export const BLOCKED_WAIT = 30_000;
-
-export type Obstacle = 'storage' | 'insecure' | 'browser' | 'reload' | 'server';
-
-export type Status =
-  | { state: 'checking' }
-  /** The app is counted in files, the rest in bytes. A total of 0 is unknown. */
-  | { state: 'app' | 'files'; done: number; total: number }
-  | { state: 'blocked'; obstacle: Obstacle }
-  | { state: 'ready'; size: number; incomplete: boolean; persistent: boolean };
-
-export const WAITING: Status = { state: 'files', done: 0, total: 0 };
 
 export interface PackOptions {
   /** Data that was stored for another owner is deleted. */

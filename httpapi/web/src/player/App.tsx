@@ -1,11 +1,11 @@
 import { lazy, useEffect } from 'preact/compat';
-import { mediaUrl, useGameState } from '../data';
 import { followHuntLanguages } from '../i18n/choice';
 import { MediaUrl } from '../ui/Markdown';
 import { usePath } from '../ui/router';
 import { useAppBrand } from './brand';
 import { ClueList } from './clues/ClueList';
 import { ClueScreen } from './clues/ClueScreen';
+import { mediaUrl, useGameState } from './data';
 import { Boundary } from './frame/Boundary';
 import { Frame } from './frame/Frame';
 import { Connecting, Join } from './join/Join';

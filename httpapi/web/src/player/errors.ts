@@ -1,7 +1,7 @@
 import { useState } from 'preact/compat';
-import { asApiError } from '../data';
 import type { Problem } from '../data/model';
 import { t } from '../i18n';
+import { asApiError } from './data';
 
 /** An error whose message is from the catalog and says what to do. */
 export class UserError extends Error {}

@@ -1,11 +1,11 @@
 import '../ui/base.css';
 import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
-import { huntPath } from '../data';
 import { followLastRun } from '../data/runs';
 import { takeLinkLanguage } from '../i18n/choice';
 import { startRouter } from '../ui/router';
 import { App } from './App';
+import { huntPath } from './data';
 import { takeLinkCode } from './openedLinks';
 import { applyTheme } from './theme';
 

@@ -1,6 +1,6 @@
-import { huntId, huntPath, shareUrl, useGameState } from '../data';
+import { stored } from '../data/stored';
+import { huntId, huntPath, shareUrl, useGameState } from './data';
 import { fragmentCode } from './links';
-import { stored } from './storage';
 
 /** The codes of the join link and the station link that opened this tab, until they are used. */
 export const openedCodes = {

@@ -1,4 +1,4 @@
-import { stored } from './storage';
+import { stored } from '../data/stored';
 
 export const themes = ['system', 'light', 'dark'] as const;
 

@@ -1,6 +1,6 @@
-import { useGameState, type Hunt, type Team } from '../data';
 import { format, t } from '../i18n';
 import { isOpen } from './clues/summary';
+import { useGameState, type Hunt, type Team } from './data';
 
 type Clock = NonNullable<Team['clock']>;
 

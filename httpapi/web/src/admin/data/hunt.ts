@@ -1,12 +1,13 @@
-/** The hunt of the current route. */
+/** The hunt of the current route, and the user's role in it. */
 
 import { createContext, use, useEffect, useState } from 'preact/compat';
 import { ApiError, asApiError, body } from '../../data/api';
+import { useObservable } from '../../data/live';
 import type { Connection, Hunt, Live } from '../../data/model';
 import { EventStream } from '../../data/stream';
 import { api, LONG_TIMEOUT, withTimeout } from './api';
 import { refresh, updates, useQuery } from './query';
-import { checkSession, session } from './session';
+import { checkSession, session, type Staff } from './session';
 
 export type HuntDocument = NonNullable<Hunt['document']>;
 
@@ -15,6 +16,17 @@ export const CurrentHunt = createContext<Hunt | undefined>(undefined);
 /** Returns the current hunt, which is kept up to date. Its document is present unless the user is a judge. */
 export function useHunt(): Hunt {
   return use(CurrentHunt)!;
+}
+
+/** Returns what a user is in a hunt. In a hunt to which it was invited, a creator is like any other colleague. */
+export function staffIn(staff: Staff, hunt?: Hunt): Staff {
+  if (staff.role !== 'creator' || !hunt || hunt.owner === staff.owner) return staff;
+  return { ...staff, role: hunt.document ? 'organizer' : 'judge', hunt: hunt.id, quota: undefined };
+}
+
+/** Returns the signed-in user, with its role in the current hunt. Pages are mounted only while there is one. */
+export function useStaff(): Staff {
+  return staffIn(useObservable(session).staff!, use(CurrentHunt));
 }
 
 /** The most hunts that the console reads at once. A cluster can hold a million. */

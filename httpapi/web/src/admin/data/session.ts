@@ -1,16 +1,13 @@
 /** The staff session of this browser. A token is exchanged for an HttpOnly cookie, and never stored. */
 
-import { use } from 'preact/compat';
 import { ApiError, asApiError, body, newKey } from '../../data/api';
 import { ensureSessionKey, fallback } from '../../data/credentials';
-import { useObservable } from '../../data/live';
-import type { Hunt, Schemas } from '../../data/model';
+import type { Schemas } from '../../data/model';
 import { Cell } from '../../data/observable';
 import { backoff, Task } from '../../data/task';
 import { frame as text } from '../../i18n/console';
 import { api, apiUrl, rejections } from './api';
 import { errorMessage, UserError } from './errors';
-import { CurrentHunt } from './hunt';
 import { refresh } from './query';
 
 export type Staff = Schemas['WhoAmI'];
@@ -41,17 +38,6 @@ export const offeredLink = new Cell<{ token: string; staff: Staff } | undefined>
 /** Returns the URL of a download or a page to print. Its proof tells the server that the console made the link. */
 export function downloadUrl(path: string, query: Parameters<typeof apiUrl>[1] = {}): string {
   return apiUrl(path, { ...query, proof: session.get().staff?.proof });
-}
-
-/** Returns what a user is in a hunt. In a hunt to which it was invited, a creator is like any other colleague. */
-export function staffIn(staff: Staff, hunt?: Hunt): Staff {
-  if (staff.role !== 'creator' || !hunt || hunt.owner === staff.owner) return staff;
-  return { ...staff, role: hunt.document ? 'organizer' : 'judge', hunt: hunt.id, quota: undefined };
-}
-
-/** Returns the signed-in user, with its role in the current hunt. Pages are mounted only while there is one. */
-export function useStaff(): Staff {
-  return staffIn(useObservable(session).staff!, use(CurrentHunt));
 }
 
 /** Returns the token in a sign-in link, or else the trimmed text. */

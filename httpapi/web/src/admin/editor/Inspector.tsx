@@ -16,7 +16,7 @@ import { LanguageBar } from './LanguageBar';
 import { languagesOf, withTranslation } from './languages';
 import { readStats } from './server';
 import { hasOwnSheet, withArrival, withOwnSheet } from './stations';
-import type { ViewProps } from './Workspace';
+import type { ViewProps } from './view';
 
 export function Inspector(props: ViewProps & { onBack: () => void }) {
   const { editor, document, selection, select, onBack } = props;

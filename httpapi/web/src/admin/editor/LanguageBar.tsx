@@ -7,8 +7,8 @@ import { EditedLanguage, languageName } from './forms/translation';
 import { subjectOf } from './items';
 import { formatPath } from './json';
 import { missingTexts } from './languages';
+import type { ViewProps } from './view';
 import './languages.css';
-import type { ViewProps } from './Workspace';
 
 const words = catalog.languages;
 

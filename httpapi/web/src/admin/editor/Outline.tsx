@@ -24,7 +24,7 @@ import {
   type List,
 } from './items';
 import { DEFAULT_POINTS } from './list';
-import type { Select, ViewProps } from './Workspace';
+import type { Select, ViewProps } from './view';
 
 /** A longer list can be searched. */
 const SEARCH_FROM = 15;

@@ -1,9 +1,9 @@
 /** The results of a rehearsal: of the draft in the editor, and of the stored hunt before it starts. */
 
 import { useEffect, useState, type ReactNode } from 'preact/compat';
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
 import { editor as catalog } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Button, Spinner } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';

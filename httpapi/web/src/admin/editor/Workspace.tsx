@@ -10,14 +10,14 @@ import { Segmented } from '../../ui/Segmented';
 import { usesAdvanced, usesMap, usesUnlocks } from '../data/uses';
 import { useRoute } from '../route';
 import { IsAdvanced, useAdvanced } from './advanced';
-import type { Editor, EditorState } from './editor';
-import { focusPath, type Problem } from './forms/problems';
+import { focusPath } from './forms/problems';
 import { EditedLanguage } from './forms/translation';
 import { Inspector } from './Inspector';
-import { asText, type JsonObject } from './json';
+import { asText } from './json';
 import { languagesOf, withConfirmed } from './languages';
 import { Outline } from './Outline';
 import { idOf, itemsOf, selectionParameters, type Selection } from './items';
+import type { Select, ViewProps } from './view';
 import YamlView from './views/YamlView';
 
 const views = {
@@ -28,25 +28,6 @@ const views = {
   yaml: YamlView,
 };
 type View = keyof typeof views | 'edit';
-
-/** Selects an item. A narrow screen then shows its form, unless `stay` is set. The field at `path` gets the focus. */
-export type Select = (selection: Selection | undefined, options?: { stay?: boolean; path?: string }) => void;
-
-export interface ViewProps extends EditorState {
-  hunt: string;
-  editor: Editor;
-  /** The draft equals the stored hunt. */
-  saved: boolean;
-  problems: Problem[];
-  selection?: Selection;
-  /** The selected clue. */
-  clue?: JsonObject;
-  /** The round that a new clue joins. */
-  round?: string;
-  select: Select;
-  /** Chooses the language being edited. */
-  setLanguage: (language: string) => void;
-}
 
 const wideScreen = matchMedia('(min-width: 75rem)');
 

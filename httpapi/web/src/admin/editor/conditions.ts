@@ -1,8 +1,8 @@
 /** Unlock conditions, by kind and in words. */
 
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { editor as catalog } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
 import { idOf, itemsOf, titleOf, type List } from './items';
 

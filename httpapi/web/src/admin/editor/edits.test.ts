@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Team } from '../../data/model';
-import { distance } from '../../player/geometry';
+import { distance } from '../../map/geometry';
 import { unlockGraph } from './graph';
 import { pathOf, rehearsedTeams, settingLink } from './findings';
 import { affectsVerdicts, copyOf, insert, nextId, remove, removeHint, rename, revoke, slug } from './items';

@@ -1,7 +1,7 @@
 /** The edits that concern play without a signal. */
 
 import type { Schemas } from '../../data/model';
-import { parseDuration } from '../../i18n/format';
+import { parseDuration } from '../../data/time';
 import { idOf, itemsOf, mapItems } from './items';
 import { asList, asObject, asText, setIn, type JsonObject, type Value } from './json';
 import { OUTDOOR_GRACE } from './places';

@@ -1,8 +1,8 @@
 /** The places of a clue: its location, and those of its answers and nudges. */
 
 import type { Background } from '../../map/background';
+import type { Point } from '../../map/geometry';
 import { onGround, type PlanPoint } from '../../map/picture';
-import type { Point } from '../../player/geometry';
 import { itemsOf } from './items';
 import {
   asList,

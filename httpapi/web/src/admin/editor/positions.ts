@@ -1,6 +1,6 @@
 /** Reads a position as people copy it: in degrees, with minutes and seconds, or in a link from a maps app. */
 
-import type { Point } from './places';
+import type { Point } from '../../map/geometry';
 
 /** Returns the position in a text, if it has one. */
 export function parsePoint(text: string): Point | undefined {

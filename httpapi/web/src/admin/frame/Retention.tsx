@@ -1,8 +1,7 @@
 import { Eraser } from 'lucide-preact';
-import { serverClock } from '../../data/time';
+import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { frame as text } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useQuery, type Hunt } from '../data';

@@ -13,9 +13,9 @@ import {
 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { live, teams } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';

@@ -1,8 +1,8 @@
 import { Ban, Check, Hourglass, Lightbulb, SkipForward, TriangleAlert, X, type LucideIcon } from 'lucide-preact';
 import { memo, useState, type KeyboardEvent } from 'preact/compat';
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { live } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Link } from '../../ui/router';
 import { useHunt } from '../data';
 import { clueCount } from '../teams/divisions';

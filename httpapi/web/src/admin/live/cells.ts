@@ -1,7 +1,7 @@
 /** What the grid shows for a team and a clue. */
 
 import type { Hunt, Schemas } from '../../data/model';
-import { parseDuration } from '../../i18n/format';
+import { parseDuration } from '../../data/time';
 
 export type TeamProgress = Schemas['TeamProgress'];
 export type ClueProgress = Schemas['ClueProgress'];

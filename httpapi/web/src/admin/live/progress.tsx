@@ -1,7 +1,7 @@
 import { useRef } from 'preact/compat';
+import { divisionTitle } from '../../data/divisions';
 import { live as t } from '../../i18n/console';
 import { aged, api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
-import { divisionTitle } from '../teams/divisions';
 import { Select } from '../ui';
 
 export type Progress = Schemas['Progress'];

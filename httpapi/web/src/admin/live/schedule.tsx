@@ -1,10 +1,9 @@
 /** The dialogs that change a hunt's state and schedule. */
 
 import { useState } from 'preact/compat';
-import { serverClock } from '../../data/time';
+import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { live, teams } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { browserZone, knownZone } from '../../i18n/zone';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';

@@ -1,7 +1,6 @@
+import { categoryTitle, divisionTitle } from '../../data/divisions';
 import type { Hunt, Schemas } from '../../data/model';
 import { prizes as text } from '../../i18n/console';
-import { categoryTitle } from '../teams/categories';
-import { divisionTitle } from '../teams/divisions';
 
 /** Says which places win a prize, and in which list. */
 export function describeRanks(hunt: Hunt, { first, last, division, category = '' }: Schemas['Ranks']): string {

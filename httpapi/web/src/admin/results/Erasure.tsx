@@ -1,8 +1,8 @@
 import { Eraser } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { api, body, LONG_TIMEOUT, useHunt, withTimeout, type Team } from '../data';

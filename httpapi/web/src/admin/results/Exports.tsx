@@ -9,10 +9,9 @@ import {
   Package,
   type LucideIcon,
 } from 'lucide-preact';
+import { categoryTitle, divisionTitle } from '../../data/divisions';
 import { results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
-import { categoryTitle } from '../teams/categories';
-import { divisionTitle } from '../teams/divisions';
 import { Panel } from '../ui';
 
 const t = results.exports;

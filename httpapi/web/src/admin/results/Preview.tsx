@@ -2,11 +2,11 @@
 
 import { ArrowRight } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
+import { divisionTitle } from '../../data/divisions';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { api, body, errorMessage, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
-import { divisionTitle } from '../teams/divisions';
 import { Table, type Column } from '../ui';
 import { changesRank, changesScore, shownRank, visibleChanges, type Change, type Ranking } from './changes';
 import { Place } from './Place';

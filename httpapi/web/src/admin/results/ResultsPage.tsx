@@ -1,5 +1,6 @@
 import { Megaphone, Presentation, Scale, Snowflake } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { categoryTitle, divisionTitle } from '../../data/divisions';
 import type { Row } from '../../data/model';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
@@ -12,8 +13,6 @@ import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { Awarding } from '../prizes/Awarding';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
-import { categoryTitle } from '../teams/categories';
-import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
 import { Exports, Feeds } from './Exports';

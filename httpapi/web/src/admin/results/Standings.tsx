@@ -1,5 +1,6 @@
 import { ArrowDown, ArrowUp, Smartphone, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { categoryOptions, divisionTitle } from '../../data/divisions';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
 import { AsOf } from '../../ui/AsOf';
@@ -9,8 +10,6 @@ import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { aged, api, useHunt, useQuery } from '../data';
-import { categoryOptions } from '../teams/categories';
-import { divisionTitle } from '../teams/divisions';
 import { readTeams } from '../teams/shared';
 import { Loaded, Panel, Select, Table, type Column } from '../ui';
 import { Place } from './Place';

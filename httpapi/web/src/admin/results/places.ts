@@ -1,9 +1,9 @@
 /** The rows of the results, and the reason for their order. */
 
 import type { Hunt, Row, Team } from '../../data/model';
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 
 const t = results.why;
 

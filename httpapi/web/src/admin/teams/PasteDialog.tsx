@@ -1,15 +1,14 @@
 import { useEffect, useMemo, useState } from 'preact/compat';
-import { serverClock } from '../../data/time';
+import { categoryTitles, divisionTitle } from '../../data/divisions';
+import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
-import { parseDuration, WITH_DATE } from '../../i18n/format';
+import { WITH_DATE } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import { errorMessage, refresh, request, useHunt, UserError, type Schemas } from '../data';
 import { FormDialog, Select, TextArea, toast } from '../ui';
-import { categoryTitles } from './categories';
-import { divisionTitle } from './divisions';
 import { rememberPasted } from './order';
 import { dayOfStarts, entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
 import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';

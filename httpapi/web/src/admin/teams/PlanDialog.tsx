@@ -1,14 +1,14 @@
 import { useState } from 'preact/compat';
-import { serverClock } from '../../data/time';
+import { divisionTitle } from '../../data/divisions';
+import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
-import { parseDuration, WITH_DATE } from '../../i18n/format';
+import { WITH_DATE } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Progress } from '../../ui/Progress';
 import { api, useHunt, useQuery, type Team } from '../data';
 import { FormDialog, Loaded, Select, Table, TimeInput, toast } from '../ui';
-import { divisionTitle } from './divisions';
 import { asAdded, MAX_PLANNED_TEAMS } from './order';
 import { byDivisionAndName, readTeams } from './shared';
 import { canBePlanned, MINUTE, nextMultiple, planStarts, startProblem, timeOf, timestamp } from './starts';

@@ -10,10 +10,11 @@ import {
   Trash2,
 } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { categoryTitles, divisionTitle } from '../../data/divisions';
 import { phaseOf } from '../../data/phase';
+import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { live, results, teams as text } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
@@ -25,8 +26,7 @@ import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
-import { categoryTitles } from './categories';
-import { clueCount, divisionTitle } from './divisions';
+import { clueCount } from './divisions';
 import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
 import { clueTitle, followTeam, TeamChips } from './shared';

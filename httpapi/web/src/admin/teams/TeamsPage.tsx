@@ -15,6 +15,7 @@ import {
   Users,
 } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
+import { categoryTitles, divisionTitle } from '../../data/divisions';
 import { shareUrl } from '../../data/page';
 import { fill, format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
@@ -27,8 +28,6 @@ import { usesSheets } from '../data/uses';
 import { StartDialog } from '../live/schedule';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
-import { categoryTitles } from './categories';
-import { divisionTitle } from './divisions';
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
 import { OpenInvitation } from './OpenInvitation';

@@ -24,9 +24,9 @@ import {
 } from 'lucide-preact';
 import { useState, type ReactNode } from 'preact/compat';
 import type { Notice, TeamEvent } from '../../data/model';
+import { parseDuration } from '../../data/time';
 import { fill, format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';

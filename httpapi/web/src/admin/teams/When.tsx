@@ -1,8 +1,7 @@
 import { useState } from 'preact/compat';
-import { serverClock } from '../../data/time';
+import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
 import { useHunt, type Schemas } from '../data';

@@ -1,10 +1,5 @@
 import type { Hunt } from '../../data/model';
 
-/** Returns the title of a declared division. Any other is its own title. */
-export function divisionTitle(hunt: Pick<Hunt, 'divisions'>, id = ''): string {
-  return hunt.divisions?.find((division) => division.id === id)?.title ?? id;
-}
-
 /** Returns how many clues a team of a division can get. */
 export function clueCount({ document }: Pick<Hunt, 'document'>, division?: string): number {
   const rounds = document?.divisions?.find(({ id }) => id === division)?.rounds;

@@ -1,8 +1,8 @@
 /** The dialogs that add a team, edit it, and send it a message. */
 
 import { useState } from 'preact/compat';
+import { parseDuration } from '../../data/time';
 import { teams as text } from '../../i18n/console';
-import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';

@@ -19,10 +19,10 @@ import {
   X,
   type LucideIcon,
 } from 'lucide-preact';
-import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip, type Tone } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
+import type { Clue, Position } from '../data';
 import { useEntries } from '../guess/entries';
 import { declinedBy } from '../guess/reviews';
 import { useTeamValue } from '../storage';

@@ -1,12 +1,12 @@
 import { Compass, Lock, QrCode, SearchX } from 'lucide-preact';
 import { lazy, useState } from 'preact/compat';
-import type { Position } from '../../data';
 import { t } from '../../i18n';
 import { Empty } from '../../ui/Empty';
 import { Field } from '../../ui/Field';
 import { Markdown } from '../../ui/Markdown';
 import { Progress } from '../../ui/Progress';
 import { Link } from '../../ui/router';
+import type { Position } from '../data';
 import { usePosition } from '../device/position';
 import { Boundary } from '../frame/Boundary';
 import { Prizes } from '../frame/Prizes';

@@ -1,11 +1,11 @@
 import { ArrowLeft, Download, Flag, Lock, MapPinCheck, Megaphone, Timer } from 'lucide-preact';
 import { lazy, useEffect, useSyncExternalStore, type ReactNode } from 'preact/compat';
-import { mediaUrl, useNow, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { goBack } from '../../ui/router';
+import { mediaUrl, useNow, type Clue } from '../data';
 import { Boundary } from '../frame/Boundary';
 import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';

@@ -1,14 +1,14 @@
 import { Compass, ExternalLink, LocateFixed, Map, MapPin, MapPinOff, Navigation2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
+import { bearing, compassPoint, distance } from '../../map/geometry';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
+import type { Clue, Position } from '../data';
 import { compassAccess, useHeading } from '../device/compass';
 import { COARSE_ACCURACY_M } from '../device/locator';
 import { hasLocation, locator, usePosition } from '../device/position';
-import { bearing, compassPoint, distance } from '../geometry';
 import type { Place } from './summary';
 
 /** The distance and the bearing to a place. The arrow turns with the phone; without a compass, north is at the top. */

@@ -1,11 +1,11 @@
 import { Lightbulb, Lock, SkipForward, Timer, type LucideIcon } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { useGame, useNow, type Clue, type Hint } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
+import { useGame, useNow, type Clue, type Hint } from '../data';
 import { useAction } from '../errors';
 import { usePlay } from '../usePlay';
 import { describePrice, isSpent } from './summary';

@@ -1,7 +1,6 @@
 import { ChevronDown, KeyRound } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import 'virtual:messages/keys';
-import { useGame } from '../../data';
 import type { Schemas } from '../../data/model';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -9,6 +8,7 @@ import { Alert, Chip } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
 import { navigate } from '../../ui/router';
+import { useGame } from '../data';
 import { useAction } from '../errors';
 import { usePlay } from '../usePlay';
 import './offers.css';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Clue, TeamEvent } from '../../data';
+import type { Clue, TeamEvent } from '../data';
 import { needsOf } from '../guess/needs';
 import { describeEvent } from '../screens/events';
 import { groupByRound, matches, placeOf } from './summary';

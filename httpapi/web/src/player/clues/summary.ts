@@ -1,9 +1,9 @@
 /** What the lists and the map derive from the team's clues. */
 
-import type { Clue, Hint, Round, TeamEvent } from '../../data';
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
-import type { Point } from '../geometry';
+import type { Point } from '../../map/geometry';
+import type { Clue, Hint, Round, TeamEvent } from '../data';
 
 /** A pin, or the circle in which to search. The radius is in meters, and 0 for a pin without one. */
 export interface Place extends Point {

@@ -1,8 +1,8 @@
 /** The phone's position. The receiver runs only while a visible screen needs it, because it drains the battery. */
 
-import type { Position } from '../../data';
 import { Cell, type Observable } from '../../data/observable';
 import { t } from '../../i18n';
+import type { Position } from '../data';
 import { UserError } from '../errors';
 
 export const DEFAULT_MAX_ACCURACY_M = 50;

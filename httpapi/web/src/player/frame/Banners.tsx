@@ -1,9 +1,9 @@
 import { CloudUpload, Flag, Hourglass, Pause, RotateCcw, Snowflake } from 'lucide-preact';
-import { useNow, useOutbox } from '../../data';
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
+import { useNow, useOutbox } from '../data';
 import { NewTeamCode } from '../join/NewTeamCode';
 import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';

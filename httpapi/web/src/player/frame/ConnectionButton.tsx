@@ -1,10 +1,10 @@
 import { RefreshCw, WifiOff } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { useConnection, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
+import { useConnection, useGame, useOutbox } from '../data';
 import { useAction } from '../errors';
 import { UnsentRow } from '../guess/Guesses';
 import { Offline } from './Offline';

@@ -1,8 +1,8 @@
 import { Hourglass, RotateCcw } from 'lucide-preact';
-import { useGame, useOutbox } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
+import { useGame, useOutbox } from '../data';
 import { describeGuess, useBlocker } from '../guess/entries';
 import { usePlay } from '../usePlay';
 

@@ -1,7 +1,7 @@
 import { lazy, Suspense, use } from 'preact/compat';
-import { PreviewGame } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
+import { PreviewGame } from '../data';
 import type { Props } from '../prizes/PrizeView';
 import { usePlay } from '../usePlay';
 

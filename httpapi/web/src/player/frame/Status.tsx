@@ -1,6 +1,6 @@
-import { useNow } from '../../data';
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
+import { useNow } from '../data';
 import { standing, usePlay } from '../usePlay';
 
 const URGENT_MS = 5 * 60_000;

@@ -1,6 +1,6 @@
 import { use, useEffect, useRef } from 'preact/compat';
-import { PreviewGame, useGameState } from '../../data';
 import { t } from '../../i18n';
+import { PreviewGame, useGameState } from '../data';
 
 /** A screen's heading. It names the tab and takes the focus, so that screen readers announce the new screen. */
 export function Title({ children, className }: { children: string; className?: string }) {

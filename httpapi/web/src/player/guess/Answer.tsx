@@ -1,6 +1,5 @@
 import { Hourglass, Lock, MapPin, SkipForward, Timer, TriangleAlert, UserCheck } from 'lucide-preact';
 import { Fragment, useEffect, useRef } from 'preact/compat';
-import { useNow, type Clue, type TeamEvent } from '../../data';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
@@ -8,6 +7,7 @@ import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
 import { NoLocation } from '../clues/Direction';
 import { describePrice, isOpen, isSpent, openedByPhoto } from '../clues/summary';
+import { useNow, type Clue, type TeamEvent } from '../data';
 import { hasLocation } from '../device/position';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';

@@ -1,9 +1,9 @@
 import { useEffect } from 'preact/compat';
-import { awaitsConfirmation, useGame, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { isOpen } from '../clues/summary';
+import { awaitsConfirmation, useGame, useOutbox } from '../data';
 import { usePlay } from '../usePlay';
 
 interface Props {

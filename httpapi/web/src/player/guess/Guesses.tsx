@@ -1,9 +1,9 @@
 import { useState, type ReactNode } from 'preact/compat';
-import { isMiss, isPurchase, mediaUrl, useGame, type Clue, type Entry } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
+import { isMiss, isPurchase, mediaUrl, useGame, type Clue, type Entry } from '../data';
 import { rejectionMessage } from '../errors';
 import { usePlay } from '../usePlay';
 import { describeGuess, isPastArrival, isRecordedBy, rejection, useEntries, verdictStyle } from './entries';

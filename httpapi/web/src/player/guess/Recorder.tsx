@@ -1,6 +1,5 @@
 import { Circle, Send, Square, SwitchCamera, Video } from 'lucide-preact';
 import { useEffect, useRef, useState } from 'preact/compat';
-import { useNow } from '../../data';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -8,13 +7,14 @@ import { Dialog } from '../../ui/Dialog';
 import { FileButton } from '../../ui/FileButton';
 import { focusOnMount } from '../../ui/focus';
 import { Progress } from '../../ui/Progress';
+import { useNow } from '../data';
 import { closeCamera } from '../device/camera';
 import { canRecord, fitClip, MAX_SECONDS, openRecordingCamera, record } from '../device/video';
 import { useAction } from '../errors';
-import type { Props } from './controls';
+import type { ControlProps } from './useSender';
 
 /** Records a video, plays it back and sends it. It is loaded on demand. */
-export default function Recorder({ clue, sender, disabled }: Props) {
+export default function Recorder({ clue, sender, disabled }: ControlProps) {
   const [filming, setFilming] = useState(false);
   const [draft, setDraft] = useState<{ clip: Blob; url: string }>();
   useEffect(() => () => draft && URL.revokeObjectURL(draft.url), [draft]);

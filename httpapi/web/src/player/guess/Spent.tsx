@@ -1,9 +1,9 @@
 import { ArrowRight } from 'lucide-preact';
-import type { Clue } from '../../data';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { nextOpen } from '../clues/summary';
+import type { Clue } from '../data';
 import { usePlay } from '../usePlay';
 
 /** Leads on from a quiz question that the team got wrong. `judged` means that the verdict is on the screen already. */

@@ -1,6 +1,5 @@
 import { ArrowRight, CloudUpload } from 'lucide-preact';
 import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import { serverClock, useConnection, useNow, type Clue, type Submission } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
@@ -10,6 +9,7 @@ import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
 import { describePrice, isOpen, nextOpen, solvers } from '../clues/summary';
+import { serverClock, useConnection, useNow, type Clue, type Submission } from '../data';
 import { problemMessage, rejectionMessage } from '../errors';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';

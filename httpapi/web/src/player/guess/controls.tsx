@@ -2,7 +2,6 @@
 
 import { ArrowRight, Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
 import { lazy, useEffect, useId, useState } from 'preact/compat';
-import type { Clue } from '../../data';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
@@ -17,18 +16,12 @@ import { ScanButton } from '../device/ScanButton';
 import { useAction } from '../errors';
 import { Boundary } from '../frame/Boundary';
 import { useTeamValue } from '../storage';
-import type { Sender } from './useSender';
-
-export interface Props {
-  clue: Clue;
-  sender: Sender;
-  disabled: boolean;
-}
+import type { ControlProps } from './useSender';
 
 /** The API's limit. */
 const MAX_ANSWER = 1000;
 
-export function TextForm({ clue, sender, disabled }: Props) {
+export function TextForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useTeamValue(`${clue.arrive ? 'code' : 'draft'}/${clue.id}`, '');
   const typed = clue.kinds.filter((kind) => ['text', 'number', 'coordinates', 'code'].includes(kind));
   const only = typed.length === 1 ? typed[0] : undefined;
@@ -84,7 +77,7 @@ export function TextForm({ clue, sender, disabled }: Props) {
   );
 }
 
-export function OpenForm({ clue, sender, disabled }: Props) {
+export function OpenForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useTeamValue(`draft/${clue.id}`, '');
   const id = useId();
   return (
@@ -111,7 +104,7 @@ export function OpenForm({ clue, sender, disabled }: Props) {
 
 const Recorder = lazy(() => import('./Recorder'));
 
-export function VideoForm(props: Props) {
+export function VideoForm(props: ControlProps) {
   return (
     <Boundary>
       <Recorder {...props} />
@@ -119,7 +112,7 @@ export function VideoForm(props: Props) {
   );
 }
 
-export function ChoiceForm({ clue, sender, disabled }: Props) {
+export function ChoiceForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useTeamValue(`choice/${clue.id}`, '');
   const choices = clue.choices ?? [];
   const selected = choices.map(({ id }) => id).filter((id) => draft.split(',').includes(id));
@@ -151,7 +144,7 @@ export function ChoiceForm({ clue, sender, disabled }: Props) {
   );
 }
 
-export function Continue({ clue, sender, disabled }: Props) {
+export function Continue({ clue, sender, disabled }: ControlProps) {
   const send = () => sender.send({ clue: clue.id, answer: 'continue' });
   return (
     <Button variant="primary" busy={sender.busy} disabled={disabled} onClick={send}>
@@ -160,7 +153,7 @@ export function Continue({ clue, sender, disabled }: Props) {
   );
 }
 
-export function CheckIn({ clue, sender, disabled }: Props) {
+export function CheckIn({ clue, sender, disabled }: ControlProps) {
   return (
     <div className="stack tight">
       <Button
@@ -177,7 +170,7 @@ export function CheckIn({ clue, sender, disabled }: Props) {
   );
 }
 
-export function PhotoForm({ clue, sender, disabled }: Props) {
+export function PhotoForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useState<{ photo: Blob; url: string }>();
   const action = useAction();
   useEffect(() => () => draft && URL.revokeObjectURL(draft.url), [draft]);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Entry, TeamEvent } from '../../data';
+import type { Entry, TeamEvent } from '../data';
 import { isRecordedBy } from './entries';
 
 test('only a later event with the same answer records a guess in flight', () => {

@@ -13,6 +13,8 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { useMemo } from 'preact/compat';
+import { t } from '../../i18n';
+import type { Tone } from '../../ui/Callout';
 import {
   asShown,
   isMiss,
@@ -24,9 +26,7 @@ import {
   type Entry,
   type Guess,
   type TeamEvent,
-} from '../../data';
-import { t } from '../../i18n';
-import type { Tone } from '../../ui/Callout';
+} from '../data';
 import { useTeamValue } from '../storage';
 
 export interface ClueEntry extends Entry {

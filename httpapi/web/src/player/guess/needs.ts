@@ -1,5 +1,5 @@
-import type { Clue, Guess } from '../../data';
 import { isOpen } from '../clues/summary';
+import type { Clue, Guess } from '../data';
 
 /** What has to happen before a guess is sent. */
 export interface Needs {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TeamEvent } from '../../data';
+import type { TeamEvent } from '../data';
 import { declinedBy, reviews } from './reviews';
 
 type Step = Partial<TeamEvent>;

@@ -1,6 +1,6 @@
 /** What became of the team's photos. A submission keeps its first verdict, and a review is a later decision or adjustment. */
 
-import type { TeamEvent } from '../../data';
+import type { TeamEvent } from '../data';
 
 export interface Review {
   /** replaced: a later guess made the review unnecessary. */

@@ -1,10 +1,10 @@
 import { useEffect, useState } from 'preact/compat';
-import { useGame, type Guess } from '../../data';
 import { format, t } from '../../i18n';
 import { Spinner } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { navigate, usePath } from '../../ui/router';
 import { NoLocation } from '../clues/Direction';
+import { useGame, type Clue, type Guess } from '../data';
 import { hasLocation, locator, usePosition } from '../device/position';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
@@ -15,6 +15,13 @@ import { FinishDialog } from './Finish';
 import { needsOf } from './needs';
 
 export type Sender = ReturnType<typeof useSender>;
+
+/** What a control for one kind of guess receives. */
+export interface ControlProps {
+  clue: Clue;
+  sender: Sender;
+  disabled: boolean;
+}
 
 /**
  * Takes guesses to the outbox: it asks before the finish and adds a fresh position where one is needed. The origin is

@@ -1,5 +1,4 @@
 import { useState, type ReactNode } from 'preact/compat';
-import { useConnection, useGame, useGameState, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
@@ -9,6 +8,7 @@ import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { navigate, usePath } from '../../ui/router';
+import { useConnection, useGame, useGameState, useOutbox } from '../data';
 import { useAction } from '../errors';
 import { Title } from '../frame/Title';
 import { invitedCode, openedCodes } from '../openedLinks';

@@ -1,9 +1,10 @@
 import { KeyRound } from 'lucide-preact';
-import { huntId } from '../../data';
+import { stored } from '../../data/stored';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { stored, useCell } from '../storage';
+import { huntId } from '../data';
+import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import './join.css';
 

@@ -1,11 +1,11 @@
 import { ShieldCheck } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { useGameState, type Privacy } from '../../data';
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
+import { useGameState, type Privacy } from '../data';
 import './join.css';
 
 interface Props {

@@ -1,5 +1,4 @@
 import { Play } from 'lucide-preact';
-import { useGame, useGameState, useNow, type Game, type Hunt } from '../../data';
 import { phaseOf } from '../../data/phase';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -7,6 +6,7 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { navigate } from '../../ui/router';
 import { isOpen } from '../clues/summary';
+import { useGame, useGameState, useNow, type Game, type Hunt } from '../data';
 import { useAction } from '../errors';
 import { openedCodes } from '../openedLinks';
 import { forgetTeamValues } from '../storage';

@@ -1,5 +1,4 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { asApiError, useGame, useGameState, type Privacy, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -7,6 +6,7 @@ import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { invitedBrand } from '../brand';
+import { asApiError, useGame, useGameState, type Privacy, type Team } from '../data';
 import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';

@@ -1,12 +1,12 @@
 import { Repeat } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
-import { huntPath, serverClock, useGameState } from '../../data';
 import { phaseOf } from '../../data/phase';
 import { findOtherRun, forgetRun, openRun } from '../../data/runs';
+import { stored } from '../../data/stored';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
+import { huntPath, serverClock, useGameState } from '../data';
 import { openedCodes } from '../openedLinks';
-import { stored } from '../storage';
 
 /** Takes a phone without a team to the newest open run. It returns true once the phone is known to stay. */
 export function useOpenRun(): boolean {

@@ -1,9 +1,11 @@
-import { useStandings } from '../../data';
+import { divisionOf } from '../../data/divisions';
 import { format, locale, t } from '../../i18n';
 import { knownZone } from '../../i18n/zone';
 import { BrandCover } from '../../ui/Brand';
 import { Mark } from '../../ui/Mark';
-import { divisionOf, finalStatus, timesOf } from '../standing';
+import { timesOf } from '../../ui/times';
+import { useStandings } from '../data';
+import { finalStatus } from '../standing';
 import { hasScored, usePlay } from '../usePlay';
 
 /** One sheet of paper. Without a name, a visitor's has a line to write on. */

@@ -1,10 +1,10 @@
 import { BookOpen, Printer } from 'lucide-preact';
 import { useRef } from 'preact/compat';
-import { mediaUrl, type TeamEvent } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { Markdown } from '../../ui/Markdown';
+import { mediaUrl, type TeamEvent } from '../data';
 import { Title } from '../frame/Title';
 import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';

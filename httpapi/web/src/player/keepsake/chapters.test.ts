@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Clue, TeamEvent } from '../../data';
+import type { Clue, TeamEvent } from '../data';
 import { chaptersOf } from './chapters';
 
 const at = (minute: number) => `2030-05-01T10:0${minute}:00Z`;

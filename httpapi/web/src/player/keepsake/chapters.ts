@@ -1,4 +1,4 @@
-import type { Clue, TeamEvent } from '../../data';
+import type { Clue, TeamEvent } from '../data';
 import { reviews } from '../guess/reviews';
 
 export interface Chapter {

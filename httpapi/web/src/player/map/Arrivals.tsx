@@ -1,10 +1,10 @@
 import { MapPin } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
-import { useGame, type Clue, type Position } from '../../data';
 import { t } from '../../i18n';
 import { Link, usePath } from '../../ui/router';
 import { showToast } from '../../ui/Toasts';
 import { isOpen, placeOf } from '../clues/summary';
+import { useGame, type Clue, type Position } from '../data';
 import { chime } from '../device/chime';
 import { locator, usePosition } from '../device/position';
 import { useEntries } from '../guess/entries';

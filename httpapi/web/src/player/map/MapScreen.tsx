@@ -1,5 +1,6 @@
 import { MapPinOff } from 'lucide-preact';
 import { t } from '../../i18n';
+import { distance } from '../../map/geometry';
 import { planOf } from '../../map/picture';
 import { Empty } from '../../ui/Empty';
 import { ClueCards } from '../clues/ClueCard';
@@ -7,7 +8,6 @@ import { PositionStatus } from '../clues/Direction';
 import { isOpen, placeOf } from '../clues/summary';
 import { hasLocation, usePosition } from '../device/position';
 import { Title } from '../frame/Title';
-import { distance } from '../geometry';
 import { keepAwake, playsSound } from '../settings';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';

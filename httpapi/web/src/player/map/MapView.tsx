@@ -1,7 +1,6 @@
 import L from 'leaflet';
 import { LocateFixed, Navigation2 } from 'lucide-preact';
 import { Fragment, useEffect, useMemo, useState } from 'preact/compat';
-import { mediaUrl, useConnection, useGame, type Clue, type Position } from '../../data';
 import { format, t } from '../../i18n';
 import { boundsOf, showPlan, type Background } from '../../map/background';
 import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
@@ -10,6 +9,7 @@ import { planOf } from '../../map/picture';
 import { Button, IconButton } from '../../ui/Button';
 import { ClueCards, clueStyle } from '../clues/ClueCard';
 import { isOpen } from '../clues/summary';
+import { mediaUrl, useConnection, useGame, type Clue, type Position } from '../data';
 import { useHeading } from '../device/compass';
 import { hasLocation, locator } from '../device/position';
 import type { Pin } from './pins';

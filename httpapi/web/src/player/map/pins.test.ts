@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Clue } from '../../data';
+import type { Clue } from '../data';
 import { isAt, pinsOf } from './pins';
 
 const location = { show: 'exact', lat: 47, lon: 8, radius_m: 25 };

@@ -1,8 +1,8 @@
-import type { Clue, Position } from '../../data';
+import { distance } from '../../map/geometry';
 import { onPlan } from '../../map/picture';
 import { placeOf, type Place } from '../clues/summary';
+import type { Clue, Position } from '../data';
 import { DEFAULT_MAX_ACCURACY_M } from '../device/locator';
-import { distance } from '../geometry';
 
 export interface Pin {
   clue: Clue;

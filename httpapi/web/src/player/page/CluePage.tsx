@@ -1,6 +1,5 @@
 import { RotateCw } from 'lucide-preact';
 import { useEffect, useRef, useState } from 'preact/compat';
-import { asApiError, asShown, useGame, type Clue, type Game, type Schemas } from '../../data';
 import { api, body, newKey } from '../../data/api';
 import { sleep } from '../../data/browser';
 import { backoff } from '../../data/task';
@@ -10,6 +9,7 @@ import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Loading } from '../../ui/Empty';
 import { isOpen } from '../clues/summary';
+import { asApiError, asShown, useGame, type Clue, type Game, type Schemas } from '../data';
 import { locator } from '../device/position';
 import { problemMessage } from '../errors';
 import { FinishDialog } from '../guess/Finish';

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/compat';
-import { asApiError } from '../../data';
+import { asApiError } from '../data';
 import { problemMessage } from '../errors';
 import { handle, type Host } from './bridge';
 import './page.css';

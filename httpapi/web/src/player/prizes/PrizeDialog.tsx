@@ -1,16 +1,16 @@
 import { Check, Copy, Gift, Trophy } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
-import type { Schemas } from '../../data';
+import { listTitle } from '../../data/divisions';
 import { Cell } from '../../data/observable';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { useCopy } from '../../ui/clipboard';
 import { Dialog } from '../../ui/Dialog';
+import type { Schemas } from '../data';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
-import { listTitle } from './ranks';
 import { usePrizes } from './usePrizes';
 
 export type TeamPrize = Schemas['TeamPrize'];

@@ -1,14 +1,14 @@
 import { ChevronRight, Gift, Hourglass, Trophy, type LucideIcon } from 'lucide-preact';
 import type { ReactElement, ReactNode } from 'preact/compat';
 import 'virtual:messages/prizes';
-import type { Schemas } from '../../data';
+import { listTitle } from '../../data/divisions';
 import { t } from '../../i18n';
 import { Callout, type Tone } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
+import type { Schemas } from '../data';
 import { usePlay } from '../usePlay';
 import { openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
 import './prizes.css';
-import { listTitle } from './ranks';
 import { usePrizes } from './usePrizes';
 
 type Prize = Schemas['Prize'];

@@ -1,6 +1,6 @@
-import { huntId, type Schemas } from '../../data';
 import { api, body } from '../../data/api';
 import { NO_EVENTS, useQuery } from '../../data/live';
+import { huntId, type Schemas } from '../data';
 
 type Prize = Schemas['Prize'];
 

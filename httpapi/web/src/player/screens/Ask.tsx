@@ -1,11 +1,11 @@
 import { Hourglass, MessageCircleQuestion, Send } from 'lucide-preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/compat';
-import { useGame, type Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Form } from '../../ui/Form';
+import { useGame, type Clue } from '../data';
 import { useAction } from '../errors';
 import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';

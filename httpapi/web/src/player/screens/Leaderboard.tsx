@@ -1,7 +1,7 @@
 import { Snowflake, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
-import { useHistory, useNow, useStandings, type Row } from '../../data';
+import { divisionOf, divisionTitle } from '../../data/divisions';
 import { resultsHeld } from '../../data/phase';
 import { format, t } from '../../i18n';
 import { AsOf } from '../../ui/AsOf';
@@ -9,10 +9,11 @@ import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty, Loading } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
+import { timesOf } from '../../ui/times';
+import { useHistory, useNow, useStandings, type Row } from '../data';
 import { DivisionSelect } from '../DivisionSelect';
 import { problemMessage } from '../errors';
 import { Title } from '../frame/Title';
-import { divisionOf, divisionTitle, timesOf } from '../standing';
 import { hasScored, standing, usePlay } from '../usePlay';
 import './screens.css';
 

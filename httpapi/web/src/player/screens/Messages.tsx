@@ -1,11 +1,11 @@
 import { Megaphone } from 'lucide-preact';
 import { useEffect, useState, type ReactNode } from 'preact/compat';
-import type { Clue } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
+import type { Clue } from '../data';
 import { Title } from '../frame/Title';
 import { useTeamValue } from '../storage';
 import { useClueTitle, usePlay } from '../usePlay';

@@ -1,11 +1,11 @@
 import { QrCode } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
-import { useGame } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { navigate } from '../../ui/router';
 import { useSeenClues } from '../clues/ClueCard';
+import { useGame } from '../data';
 import { Title } from '../frame/Title';
 import { useEntries } from '../guess/entries';
 import { useSender } from '../guess/useSender';

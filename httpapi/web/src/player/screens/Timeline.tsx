@@ -1,5 +1,5 @@
+import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
 import { reviews } from '../guess/reviews';
 import { useClueTitle, usePlay } from '../usePlay';
 import { describeEvent } from './events';

@@ -1,5 +1,5 @@
-import type { TeamEvent } from '../../data';
 import { fill, t } from '../../i18n';
+import type { TeamEvent } from '../data';
 
 /**
  * Returns the timeline's sentence for an event at the clue with the given title. Events that changed neither progress,

@@ -1,6 +1,6 @@
 /** The team's questions to the organizers, derived from its timeline. */
 
-import type { TeamEvent } from '../../data';
+import type { TeamEvent } from '../data';
 
 export interface Question {
   asked: TeamEvent;

@@ -1,5 +1,5 @@
+import { parseDuration } from '../../../data/time';
 import { editor as catalog } from '../../../i18n/console';
-import { parseDuration } from '../../../i18n/format';
 import { describePrice } from '../../../player/clues/summary';
 import { Checkbox } from '../../ui';
 import { Advanced } from '../advanced';

@@ -10,7 +10,7 @@ import { titles } from '../conditions';
 import { subjectOf } from '../items';
 import { asObject, type Cursor } from '../json';
 import { hasRemedy, withOffline, withRemedy } from '../offline';
-import type { Select } from '../Workspace';
+import type { Select } from '../view';
 import * as f from './fields';
 
 const words = catalog.offline;

@@ -1,8 +1,8 @@
 import { Upload } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
+import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
-import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { usesMap, usesPhotos } from '../../data/uses';
 import { Checkbox } from '../../ui';

@@ -2,9 +2,9 @@
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
 import { editor as catalog, inSentence } from '../../../i18n/console';
-import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox, timeInput } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';

@@ -13,7 +13,7 @@ import { defaultMap } from '../../data';
 import { mapItems } from '../items';
 import { asObject } from '../json';
 import { placeOnGround, translation, type Point } from '../places';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 import { FindPlace } from './FindPlace';
 import { moveByKey, toPoint } from './layers';
 

@@ -10,7 +10,7 @@ import { Messages, ProblemIcon } from '../forms/problems';
 import { unlockGraph, type GraphEdge, type GraphNode } from '../graph';
 import { titleOf } from '../items';
 import type { JsonObject } from '../json';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 
 /** A pane narrower than this, in pixels, has the graph from top to bottom. */
 const WIDE = 700;

@@ -18,7 +18,7 @@ import { asList, type JsonObject } from '../json';
 import { clueNumbers, groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
 import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 import { AlignView } from './AlignView';
 import { FindPlace } from './FindPlace';
 import { MAX_LABELS, SharedStation, Station, toPoint, useTap } from './layers';

@@ -1,7 +1,7 @@
 import { RotateCw } from 'lucide-preact';
 import { use, useMemo, useState } from 'preact/compat';
-import type { Schemas } from '../../../data';
 import { editor as catalog } from '../../../i18n/console';
+import type { Schemas } from '../../../player/data';
 import { PageState } from '../../../player/page/bridge';
 import { PageFrame } from '../../../player/page/PageFrame';
 import { Button } from '../../../ui/Button';

@@ -14,7 +14,7 @@ import { UploadButton } from '../forms/media';
 import { clueNumbers, groups, idOf, insert, mapItems, newId, titleOf } from '../items';
 import { asObject } from '../json';
 import { backgroundOf, placeOnPlan, planPointOf, stationKinds } from '../places';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 import { MAX_LABELS, Pin, useTap } from './layers';
 
 /** The kinds of station that need no position of the phone. */

@@ -12,7 +12,7 @@ import { Loading } from '../../../ui/Empty';
 import { api, body, useAction, useHunt, type Schemas } from '../../data';
 import { Menu, toast } from '../../ui';
 import { joinTrial, placesOf, sheetsOf, TRIAL_TEAM, type Place } from '../trial';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 
 const words = catalog.play;
 

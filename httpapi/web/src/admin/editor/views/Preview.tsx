@@ -2,12 +2,12 @@
 
 import { Smartphone } from 'lucide-preact';
 import { use, useEffect, useMemo, useState } from 'preact/compat';
-import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
 import { Cell } from '../../../data/observable';
 import { t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { ClueBody } from '../../../player/clues/ClueScreen';
 import { Chapter } from '../../../player/clues/Story';
+import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../player/data';
 import { Alert } from '../../../ui/Callout';
 import { Empty } from '../../../ui/Empty';
 import { Markdown, MediaUrl } from '../../../ui/Markdown';
@@ -18,7 +18,7 @@ import { asObject, asText, type JsonObject } from '../json';
 import { idOf, itemsOf, titleOf } from '../items';
 import { EditedLanguage } from '../forms/translation';
 import { localized } from '../languages';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 import { PagePreview } from './PagePreview';
 
 const DELAY_MS = 150;

@@ -7,7 +7,7 @@ import { attempt } from '../../ui';
 import { allCodes } from '../codes';
 import { ProblemIcon } from '../forms/problems';
 import { validate } from '../server';
-import type { ViewProps } from '../Workspace';
+import type { ViewProps } from '../view';
 
 /** The draft as a hunt file. Code editors for the web inject styles, which the page's policy forbids. */
 export default function YamlView({ hunt, editor, document, unparsed, check, problems }: ViewProps) {

@@ -1,14 +1,14 @@
 /** The standings in the player app. A socket pushes them; without one, or in an outage, they are read. */
 
 import { useEffect, useMemo } from 'preact/compat';
-import { aged, api, body } from './api';
+import { aged, api, body } from '../../data/api';
+import { historyQuery, leaderboardQuery, NO_EVENTS, useObservable, useQuery } from '../../data/live';
+import type { History, Leaderboard, Live, Standings, Team } from '../../data/model';
+import { huntId } from '../../data/page';
+import type { Events, Query } from '../../data/query';
+import { RECONNECT_TIME } from '../../data/sync';
+import { serverClock } from '../../data/time';
 import type { Game } from './game';
-import { historyQuery, leaderboardQuery, NO_EVENTS, useObservable, useQuery } from './live';
-import type { History, Leaderboard, Live, Standings, Team } from './model';
-import { huntId } from './page';
-import type { Events, Query } from './query';
-import { RECONNECT_TIME } from './sync';
-import { serverClock } from './time';
 
 /** Milliseconds between two reads of standings, and the least between two of the graph. */
 const SPACING = 5000;

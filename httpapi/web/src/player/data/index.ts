@@ -1,19 +1,19 @@
 /** The data layer, as the player app's screens use it. */
 
 import { createContext, use } from 'preact/compat';
+import { pageLifetime, useObservable } from '../../data/live';
+import type { Connection, GameState, History, Live, OutboxState, Standings } from '../../data/model';
+import { huntId } from '../../data/page';
 import { Game } from './game';
-import { pageLifetime, useObservable } from './live';
-import type { Connection, GameState, History, Live, OutboxState, Standings } from './model';
-import { huntId } from './page';
 import { useHistoryOf, useStandingsOf } from './standings';
 
-export { ApiError, asApiError } from './api';
-export { useNow } from './live';
+export { ApiError, asApiError } from '../../data/api';
+export { useNow } from '../../data/live';
 export type { Game };
-export type * from './model';
-export { asShown, awaitsConfirmation, isMiss, isPurchase } from './outbox';
-export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
-export { serverClock } from './time';
+export type * from '../../data/model';
+export { asShown, awaitsConfirmation, isMiss, isPurchase } from '../../data/outbox';
+export { huntId, huntPath, mediaUrl, prefix, shareUrl } from '../../data/page';
+export { serverClock } from '../../data/time';
 
 let game: Game | undefined;
 

@@ -1,20 +1,20 @@
-/** Connects the store and the outbox of the player app. */
+/** Connects the store, the outbox and offline play. */
 
-import type { OfflinePlay } from '../offline';
-import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from './api';
-import { openChannel, sleep } from './browser';
-import type { GameState, Guess, OutboxState, Schemas } from './model';
-import { Cell } from './observable';
-import { deletePack, hasWorker, keepOffline, mediaOf } from './offline';
-import { Outbox } from './outbox';
-import { allowTiles } from './page';
-import type { ServerState } from './restore';
-import { rememberRun } from './runs';
-import type { paths } from './schema';
-import { teamIdentity } from './snapshot';
-import { GameStore, lastErasure } from './store';
-import { backoff } from './task';
-import { serverClock } from './time';
+import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
+import { openChannel, sleep } from '../../data/browser';
+import type { GameState, Guess, OutboxState, Schemas } from '../../data/model';
+import { Cell } from '../../data/observable';
+import { deletePack, hasWorker, keepOffline, mediaOf } from '../../data/offline';
+import { Outbox } from '../../data/outbox';
+import { allowTiles } from '../../data/page';
+import type { ServerState } from '../../data/restore';
+import { rememberRun } from '../../data/runs';
+import type { paths } from '../../data/schema';
+import { teamIdentity } from '../../data/snapshot';
+import { GameStore, lastErasure } from '../../data/store';
+import { backoff } from '../../data/task';
+import { serverClock } from '../../data/time';
+import type { OfflinePlay } from '../../offline';
 
 const TEAM_PATH = '/v1/hunts/{hunt}/teams/{team}';
 
@@ -324,7 +324,7 @@ export class Game {
 
   /** Resolves once the state can be shown. */
   private async startOffline(owner: string, stopped: AbortSignal): Promise<void> {
-    const module = await import('../offline').catch(() => undefined);
+    const module = await import('../../offline').catch(() => undefined);
     if (stopped.aborted) return;
     this.offlineFailed.set(!module);
     if (!module) return;
