@@ -32,5 +32,27 @@ export default defineConfig({
       },
     },
   },
-  test: { include: ['src/**/*.test.{ts,tsx}'], setupFiles: 'build/test-messages.ts', testTimeout: 60_000 },
+  test: {
+    setupFiles: ['build/test-messages.ts'],
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    // Every worker starts jsdom and loads the libraries, which costs more than it gains on a small machine.
+    maxWorkers: '50%',
+    // The tests' catalog is complete, so the groups that a page loads on demand add nothing.
+    alias: [{ find: /^virtual:messages\/.*/, replacement: '/build/test-messages.ts' }],
+    projects: [
+      { extends: true, test: { name: 'unit', include: ['src/**/*.test.ts'] } },
+      {
+        extends: true,
+        test: {
+          name: 'components',
+          include: ['src/**/*.test.tsx'],
+          environment: 'jsdom',
+          env: { TZ: 'UTC' },
+          setupFiles: ['src/testing/setup.ts'],
+          isolate: false,
+        },
+      },
+    ],
+  },
 });

@@ -1,14 +1,9 @@
-/** Gives unit tests the English messages, as the server gives a page those of its language. */
+/** Gives tests the English messages, as the server gives a page those of its language. */
 
 import { compile, read } from './messages.ts';
 
-Object.assign(globalThis, {
-  cairnMessages: {
-    get player() {
-      return compile(read('player', 'en'));
-    },
-    get console() {
-      return compile(read('console', 'en'));
-    },
-  },
-});
+// Files of tests share a process, which compiles the catalogs once.
+if (!('cairnMessages' in globalThis)) {
+  const [player, console] = [compile(read('player', 'en')), compile(read('console', 'en'))];
+  Object.assign(globalThis, { cairnMessages: { player, console } });
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { Schemas } from '../../data/model';
+import { at, expectAccessible, MINUTE, rows, screen, server, user } from '../../testing';
+import { oldTown, openConsole, ORGANIZER } from '../../testing/console';
+
+function record(action: string, fields: Partial<Schemas['AuditRecord']> = {}): Schemas['AuditRecord'] {
+  const actor = { role: 'admin', token: 'tk-admin' } as const;
+  return { id: action, at: at(-MINUTE), last_at: at(-MINUTE), count: 1, actor, action, hunt: 'old-town', ...fields };
+}
+
+test('an admin reaches the log from the account, and pages through the records of one hunt', async () => {
+  const adjustment = record('team.adjust', { target: 'team/red', detail: 'points +5' });
+  server.on('GET /v1/hunts', { hunts: [oldTown()] });
+  server.on('GET /v1/audit', ({ query }) =>
+    query.page_token ? { records: [record('hunt.create')] } : { records: [adjustment], next_page_token: 'older' },
+  );
+  await openConsole('nowhere');
+
+  await user.click(screen.getByRole('button', { name: /account and settings/ }));
+  await user.click(screen.getByRole('button', { name: 'Audit log' }));
+  expect(rows()).toEqual([expect.stringContaining('team.adjust old-town team/red points +5 Admin tk-admin')]);
+  await expectAccessible();
+
+  await user.selectOptions(screen.getByLabelText('Hunt'), 'old-town');
+  await user.click(screen.getByRole('button', { name: 'Older records' }));
+  expect(server.last('GET /v1/audit').query).toMatchObject({ hunt: 'old-town', page_size: '50', page_token: 'older' });
+  expect(rows()).toEqual([expect.stringContaining('hunt.create')]);
+  expect(screen.getByRole('button', { name: 'Older records' })).toBeDisabled();
+});
+
+test('an organizer filters the log by subject, and cannot choose another hunt', async () => {
+  server.on('GET /v1/audit', ({ query }) => ({ records: [record(query.action ? 'hunt.create' : 'team.create')] }));
+  await openConsole('audit', { staff: ORGANIZER });
+  expect(screen.queryByLabelText('Hunt')).toBeNull();
+  await expectAccessible();
+
+  await user.selectOptions(screen.getByLabelText('Subject'), 'Hunts');
+
+  expect(server.last('GET /v1/audit').query.action).toBe('hunt');
+  expect(rows()).toEqual([expect.stringContaining('hunt.create old-town')]);
+});

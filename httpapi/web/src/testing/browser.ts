@@ -1,0 +1,89 @@
+/** The parts of a browser that jsdom lacks, and a record of what a page has asked the browser to do. */
+
+import { Blob, File } from 'node:buffer';
+import { vi } from 'vitest';
+
+export const browser = {
+  /** The addresses to which the page has left, such as an identity provider's. A reload adds the page's own. */
+  loads: [] as string[],
+  /** The files that the page has offered for saving. */
+  downloads: [] as { name: string; blob: globalThis.Blob }[],
+  /** The media queries that match, such as "(prefers-reduced-motion: reduce)". */
+  media: new Set<string>(),
+};
+
+/** jsdom has no layout, so there is nothing to observe. */
+class IdleObserver {
+  observe() {}
+  unobserve() {}
+  disconnect() {}
+}
+
+function ignore() {}
+
+/** Gives a test a browser that has done nothing yet. vi.unstubAllGlobals removes it. */
+export function stubBrowser(): void {
+  Object.assign(browser, { loads: [], downloads: [], media: new Set() });
+  localStorage.clear();
+  sessionStorage.clear();
+  history.replaceState(null, '', '/');
+
+  stubLayout();
+  stubDialogs();
+  stubFiles();
+  stubLocation();
+}
+
+function stubLayout() {
+  vi.stubGlobal('ResizeObserver', IdleObserver);
+  vi.stubGlobal('IntersectionObserver', IdleObserver);
+  vi.stubGlobal('scrollTo', ignore);
+  vi.stubGlobal('matchMedia', (query: string) =>
+    Object.assign(new EventTarget(), { matches: browser.media.has(query) }),
+  );
+  Object.assign(Element.prototype, { scrollIntoView: ignore, scrollTo: ignore, animate: () => ({ cancel: ignore }) });
+  Object.assign(HTMLCanvasElement.prototype, { getContext: () => null });
+}
+
+/** Unlike a browser's, this modal dialog leaves the page behind it active, and ignores Escape. */
+function stubDialogs() {
+  HTMLDialogElement.prototype.showModal = function () {
+    this.open = true;
+  };
+  HTMLDialogElement.prototype.close = function () {
+    if (!this.open) return;
+    this.open = false;
+    setImmediate(() => this.dispatchEvent(new Event('close')));
+  };
+}
+
+function stubFiles() {
+  // The Blob of jsdom can be neither read as text nor sent.
+  vi.stubGlobal('Blob', Blob);
+  vi.stubGlobal('File', File);
+
+  const blobs = new Map<string, globalThis.Blob>();
+  URL.revokeObjectURL = ignore;
+  URL.createObjectURL = (blob) => {
+    const url = `blob:${location.origin}/${blobs.size}`;
+    blobs.set(url, blob as globalThis.Blob);
+    return url;
+  };
+  HTMLAnchorElement.prototype.click = function () {
+    const blob = blobs.get(this.href);
+    if (blob && this.download) browser.downloads.push({ name: this.download, blob });
+    else HTMLElement.prototype.click.call(this);
+  };
+}
+
+/** jsdom cannot load another page, and its location cannot be changed, so a proxy takes the place of it. */
+function stubLocation() {
+  const real = document.location;
+  const load = (url: string | URL) => void browser.loads.push(new URL(url, real.href).href);
+  const methods = { assign: load, replace: load, reload: () => load(real.href) };
+  const proxy = new Proxy(methods, {
+    get: (_, name) => Reflect.get(methods, name) ?? Reflect.get(real, name),
+    set: (_, name, value) => Reflect.set(real, name, value),
+  });
+  vi.stubGlobal('location', proxy);
+}

@@ -1,0 +1,84 @@
+/**
+ * Runs before each file of component tests. Starting jsdom and loading the libraries takes seconds, so all files share
+ * one window. Each file gets new instances of Cairn's own modules, and each test a new clock, server and storage.
+ */
+
+import '@testing-library/jest-dom/vitest';
+import { cleanup, configure } from '@testing-library/preact/pure';
+import { options } from 'preact';
+import { afterAll, afterEach, beforeEach, expect, vi } from 'vitest';
+import { stubBrowser } from './browser';
+import { advance, SECOND, settle, START } from './clock';
+import './page'; // its user adds listeners to the document, which must outlast this file
+import { server } from './server';
+
+// What the server writes into a page. Modules read it when they are loaded.
+document.documentElement.lang = 'en';
+document.head.innerHTML = `
+  <meta name="cairn-hunt" content="old-town" />
+  <meta name="cairn-languages" content="en de es" />
+  <meta name="cairn-preference" content="en" />`;
+
+// Effects would wait for the next frame, which the fake clock holds back.
+options.requestAnimationFrame = setImmediate;
+
+configure({
+  async asyncWrapper(action) {
+    const result = await action();
+    await advance(SECOND);
+    return result;
+  },
+});
+
+/** Removes the listeners that this file's modules add to the window and the document, such as the router's. */
+const removals: (() => void)[] = [];
+for (const target of [window, document] as EventTarget[]) {
+  const add = target.addEventListener;
+  removals.push(() => (target.addEventListener = add));
+  target.addEventListener = (type, listener, options) => {
+    removals.push(() => target.removeEventListener(type, listener, options));
+    add.call(target, type, listener, options);
+  };
+}
+
+/** The errors that components have thrown, and that the page has caught to show a notice instead. */
+let reported: unknown[] = [];
+
+beforeEach(() => {
+  vi.useFakeTimers({
+    now: START,
+    toFake: [
+      'Date',
+      'performance',
+      'setTimeout',
+      'clearTimeout',
+      'setInterval',
+      'clearInterval',
+      'requestAnimationFrame',
+      'cancelAnimationFrame',
+    ],
+  });
+  stubBrowser();
+  vi.stubGlobal('fetch', server.fetch);
+  reported = [];
+  vi.stubGlobal('reportError', (error: unknown) => reported.push(error));
+});
+
+afterEach(async () => {
+  cleanup();
+  await settle();
+  const failures = server.reset();
+  await settle();
+  server.reset();
+
+  document.body.replaceChildren();
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+  vi.restoreAllMocks();
+  expect([...failures, ...reported]).toEqual([]);
+});
+
+afterAll(() => {
+  for (const remove of removals) remove();
+  vi.resetModules();
+});
