@@ -25,6 +25,7 @@ function remember(code: string, scope: Scope): void {
   history.replaceState(history.state, '', url);
 }
 
+/** If the new page takes longer than the service worker waits, the language changes only at the next load. */
 export function chooseLanguage(code: string, scope: Scope): void {
   remember(code, scope);
   location.reload();

@@ -8,7 +8,10 @@ import { refresh } from './query';
 /** An error whose message is from a catalog and says what to do. */
 export class UserError extends Error {}
 
-/** Returns the server's name for a feature that it rejected because an upgrade is not finalized. */
+/**
+ * Returns the server's name for a feature that it rejected because an upgrade is not finalized. The API reports that as
+ * an ordinary conflict, so only the English detail identifies it; see feature.Check. No other code may parse a detail.
+ */
 export function pendingFeature({ code, detail }: Partial<Problem>): string | undefined {
   return code === 'conflict' ? detail?.match(/([^:]+) needs feature level \d/)?.[1]?.trim() : undefined;
 }

@@ -15,7 +15,10 @@ async function readScript(): Promise<string> {
   return response.text();
 }
 
-/** The steps to a rented server. The browser makes its admin token, so it can show the sign-in link in advance. */
+/**
+ * The steps to a rented server. The browser makes that server's admin token, so it can show the sign-in link in
+ * advance. The server of this console never sees the token.
+ */
 export function RentedServer() {
   const script = useQuery('user data', readScript, { interval: 3_600_000 });
   const [token] = useState(newServerToken);

@@ -7,7 +7,7 @@ import { Button } from '../../ui/Button';
 import { Thumbnail } from '../../ui/Picture';
 import { usePlay } from '../usePlay';
 
-/** Each photo is loaded in full, often over a mobile network. */
+/** How many photos appear at a time. Only staff get thumbnails, so a phone loads each photo in full. */
 const STEP = 6;
 
 /** All teams' accepted photos of a clue that this team has solved. It is loaded on demand, and polls. */

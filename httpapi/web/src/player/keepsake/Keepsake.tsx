@@ -15,7 +15,10 @@ import './keepsake.css';
 /** The characters of names that fit on the certificate. */
 const MAX_NAMES = 100;
 
-/** A team's certificate, story and photos, to read or print. It is loaded on demand. */
+/**
+ * A team's certificate, story and photos, to read or print. It is loaded on demand. It is derived from the clues and
+ * the timeline, and the names on the certificate stay on this phone.
+ */
 export default function Keepsake() {
   const { hunt, team, clues, timeline, intro, ending } = usePlay();
   const [names, setNames] = useTeamValue('names', '');
