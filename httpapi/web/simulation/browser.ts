@@ -2,8 +2,8 @@
 
 import 'fake-indexeddb/auto';
 import { IDBFactory } from 'fake-indexeddb';
-import type { Call } from '../src/offline/engine';
 import type { instantiate } from '../src/offline/engine-module';
+import type { Call } from '../src/offline/engine-protocol';
 
 /** Bodies are in base64. */
 export interface HttpRequest {

@@ -57,10 +57,11 @@ export function Slideshow({ photos }: { photos: Schemas['SharedPhoto'][] }) {
   const [shown, setShown] = useState([photos[0]!.media]);
   const next = photos.reduce((a, b) => (shown.indexOf(b.media) < shown.indexOf(a.media) ? b : a));
   const current = photos.find(({ media }) => media === shown.at(-1));
-  const advance = useEffectEvent(() => {
+  function showNext() {
     const others = shown.filter((id) => id !== next.media && photos.some(({ media }) => media === id));
     setShown([...others, next.media]);
-  });
+  }
+  const advance = useEffectEvent(showNext);
   const [unplayable, setUnplayable] = useState<string>();
   useEffect(() => {
     if (!current) return advance();
@@ -82,7 +83,7 @@ export function Slideshow({ photos }: { photos: Schemas['SharedPhoto'][] }) {
           muted
           playsInline
           loop={playing && next.media === media}
-          onEnded={() => playing && advance()}
+          onEnded={() => playing && showNext()}
           onError={() => setUnplayable(media)}
         />
       ) : (

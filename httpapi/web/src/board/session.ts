@@ -18,7 +18,9 @@ export async function signIn(token: string): Promise<void> {
 export async function followLink(): Promise<void> {
   const token = displayTokenIn(location.hash);
   history.replaceState(null, '', location.pathname + location.search);
-  for (let attempt = 0; token; attempt++) {
+  if (!token) return;
+
+  for (let attempt = 0; ; attempt++) {
     try {
       return await signIn(token);
     } catch (error) {

@@ -8,9 +8,9 @@ import { huntId, huntPath } from './page';
 const LAST_RUN = `cairn last run ${huntPath('')}`;
 
 /** Without storage, a sheet leads to the newest open run. */
-function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+function withStorage<T>(access: (storage: Storage) => T): T | undefined {
   try {
-    return use(localStorage);
+    return access(localStorage);
   } catch {
     return undefined;
   }

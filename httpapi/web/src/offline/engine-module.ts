@@ -1,7 +1,7 @@
 /** Calls the functions of httpapi/web/engine, and derives the keys of codes for it. */
 
 import { argon2id } from 'hash-wasm';
-import type { Input, Output, ReadableFile, Reply } from './engine';
+import type { Input, Output, ReadableFile, Reply } from './engine-protocol';
 import './generated/wasm_exec.js';
 
 declare const Go: new () => { importObject: WebAssembly.Imports; run(instance: WebAssembly.Instance): Promise<void> };

@@ -1,7 +1,7 @@
 /** The worker behind engine.ts. It answers each call with one reply, in order. */
 
-import type { Call, Reply } from './engine';
 import { instantiate } from './engine-module';
+import type { Call, Reply } from './engine-protocol';
 
 let engine: Awaited<ReturnType<typeof instantiate>>;
 let previous = Promise.resolve();

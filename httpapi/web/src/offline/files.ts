@@ -7,7 +7,8 @@
 import { asApiError, baseUrl } from '../data/api';
 import { mediaUrl } from '../data/page';
 import { describe, download, type RemoteFile } from './download';
-import type { Engine, ReadableFile } from './engine';
+import type { Engine } from './engine';
+import type { ReadableFile } from './engine-protocol';
 import { StorageError, type Base, type PackStorage } from './storage';
 
 /** The header of a readable copy that has the name of its source. */

@@ -2,7 +2,7 @@
 
 import type { Clue, GameState } from '../data/model';
 import { lastReset } from '../data/store';
-import type { Output } from './engine';
+import type { Output } from './engine-protocol';
 
 const STAGES = { open: 0, closed: 1, pending: 2, skipped: 3, solved: 4 };
 

@@ -13,7 +13,7 @@ import {
   settle,
   uniqueName,
 } from '../data/testing';
-import type { Action, Output } from './engine';
+import type { Action, Output } from './engine-protocol';
 import { Overlay, SERVER_WAIT } from './overlay';
 import type { Base } from './storage';
 

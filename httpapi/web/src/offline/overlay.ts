@@ -14,7 +14,7 @@ import { isPurchase, type Outbox } from '../data/outbox';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { isOverruled } from './differences';
-import type { Action, Output } from './engine';
+import type { Action, Output } from './engine-protocol';
 import { isAhead, merge } from './merge';
 import type { Base } from './storage';
 
@@ -196,7 +196,8 @@ export class Overlay {
   /** Returns the milliseconds until the next run, if one is needed. */
   private async evaluate(): Promise<number | undefined> {
     const base = this.options.base.get();
-    // A hidden tab has an old checkpoint, and would repeat the key derivations of the visible one.
+    // A phone's camera opens each station in a new tab, so many tabs may be open. A hidden tab has an old checkpoint,
+    // and would repeat the key derivations of the visible tab.
     if (!base || (this.last && !isVisible())) return undefined;
     const replayed = this.replayed(base);
     const ids = replayed.map(actionId);

@@ -6,7 +6,7 @@ import { advance, htmlPage, json, networkError, openTab, problem, serve, settle,
 import { withRange } from '../worker/range';
 import { canStoreApp, storeApp } from './app';
 import { PART_SIZE } from './download';
-import type { Input } from './engine';
+import type { Input } from './engine-protocol';
 import { BLOCKED_WAIT, Pack } from './pack';
 import { PackStorage } from './storage';
 

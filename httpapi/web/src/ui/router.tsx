@@ -51,6 +51,7 @@ export function Link({ to, ...rest }: Omit<ComponentProps<'a'>, 'href' | 'role'>
     event.preventDefault();
     navigate(to);
   }
+  // oxlint-disable-next-line jsx-a11y/anchor-has-content -- the children are in rest
   return <a href={href(to)} onClick={follow} {...rest} />;
 }
 

@@ -94,7 +94,7 @@ describe('the shell', () => {
 
     await caches.open(packCache(app));
     network = offline;
-    await expect(shell.complete(app, [])).rejects.toThrow();
+    await expect(shell.complete(app, [])).rejects.toThrow('offline');
     network = serving('old', 'old.wasm');
     await shell.complete(app, []);
     network = serving('new', 'old.wasm');

@@ -23,7 +23,7 @@ const columns: Column<AuditRecord>[] = [
         <strong>{action}</strong>
         <span className="facts">
           {[hunt, target, detail, count > 1 && text.changes({ count: format.number(count) })].map(
-            (fact) => fact && <bdi>{fact}</bdi>,
+            (fact, i) => fact && <bdi key={i}>{fact}</bdi>,
           )}
         </span>
       </>

@@ -45,7 +45,7 @@ function useOutcome(key: unknown, delay: number, load: () => Promise<[JsonObject
         return { error: errorMessage(cause) };
       }
     }
-    const timer = setTimeout(() => void run().then((next) => current && setOutcome(next)), delay);
+    const timer = setTimeout(() => void run().then((result) => current && setOutcome(result)), delay);
     return () => {
       current = false;
       clearTimeout(timer);

@@ -54,6 +54,7 @@ export function AdvancedSwitch({ on, required, set }: AdvancedState) {
       </span>
       <input
         type="checkbox"
+        // oxlint-disable-next-line jsx-a11y/role-has-required-aria-props -- a native checkbox reports its own state
         role="switch"
         checked={on}
         disabled={required}

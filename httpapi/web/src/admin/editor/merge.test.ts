@@ -119,7 +119,9 @@ test('random edits: every changed title is in the result or in a conflict', () =
     expect(result.size).toBe(asList(merged.clues).length);
     for (const item of sides.flatMap((side) => asList(side.clues))) {
       const [id, title] = [getIn(item, ['id']), getIn(item, ['title'])];
-      if (String(title).length > 1 && !conflicts.some(({ path }) => path[1] === id)) expect(result.get(id)).toBe(title);
+      const wasEdited = String(title).length > 1;
+      if (!wasEdited || conflicts.some(({ path }) => path[1] === id)) continue;
+      expect(result.get(id)).toBe(title);
     }
   }
 });

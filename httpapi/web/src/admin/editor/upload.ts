@@ -48,5 +48,6 @@ const DIRECTORY_BYTES = 4 << 20;
  */
 export async function isExport(file: Blob): Promise<boolean> {
   const tail = new TextDecoder('latin1').decode(await file.slice(-DIRECTORY_BYTES).arrayBuffer());
+  // oxlint-disable-next-line no-control-regex -- the text is binary data
   return /PK\x01\x02.{24}\x0d\x00.{16}manifest\.json/s.test(tail);
 }

@@ -70,6 +70,7 @@ export function Menu({ label, icon, items }: Props) {
         <IconButton icon={Ellipsis} label={label} {...props} />
       )}
       {open && (
+        // oxlint-disable-next-line jsx-a11y/interactive-supports-focus -- the items take the focus
         <div ref={list} className="menu-list" role="menu" aria-label={label} onKeyDown={onKeyDown}>
           {items.map(
             (item, i) =>

@@ -28,4 +28,5 @@ export function helpUrl(page: string, rest: string[] = []): string {
 }
 
 /** The script that installs Cairn on a rented server. */
-export const userDataUrl = `${prefix}/docs/` + 'deploy/user-data.sh';
+const USER_DATA = 'deploy/user-data.sh';
+export const userDataUrl = `${prefix}/docs/${USER_DATA}`;

@@ -20,13 +20,13 @@ export function shrinkPhoto(file: Blob): Promise<Blob> {
 }
 
 /** Decodes a picture for a function. The browser applies the EXIF orientation. It rejects with a UserError. */
-export async function withPicture<T>(file: Blob, use: (image: HTMLImageElement) => Promise<T>): Promise<T> {
+export async function withPicture<T>(file: Blob, read: (image: HTMLImageElement) => Promise<T>): Promise<T> {
   if (file.size > MAX_FILE_BYTES) throw new UserError(t.photo.tooLarge);
   const image = new Image();
   image.src = URL.createObjectURL(file);
   try {
     await image.decode();
-    return await use(image);
+    return await read(image);
   } catch {
     throw new UserError(t.photo.notPicture);
   } finally {

@@ -91,6 +91,7 @@ export default function PlayView({ base, saved }: ViewProps) {
       <Alert>{error}</Alert>
       {!saved && <Callout tone="info">{words.unsaved}</Callout>}
       <div className="editor-phone">
+        {/* oxlint-disable-next-line react/iframe-missing-sandbox -- this is the player app, which needs its cookie */}
         <iframe
           title={words.frame}
           src={huntPath(hunt.id)}
