@@ -283,3 +283,17 @@ func TestUnrecordedRejectionsRevealNothing(t *testing.T) {
 	w.send(`{"clue":"hidden",`+positionAt(47.2, 8, 5)+`}`, "incorrect")
 	w.send(`{"clue":"hidden",`+here+`}`, "correct")
 }
+
+// An organizer may decide on a photo by an adjustment, as with "cairn team adjust". The photo then no longer waits.
+func TestAdjustmentDecidesAWaitingPhoto(t *testing.T) {
+	h := newTestHunt(t, `"clues":[{"id":"pose","points":5,"answers":[{"kind":"photo"}]}]`, "red")
+
+	for i, kind := range []string{"unsolve", "solve"} {
+		item := h.sendPhoto("red", "pose", i+1)
+		h.wantInbox("state=open", 1, item+" open")
+
+		h.post(nil, "/teams/red/adjustments", apitest.Organizer, `{"kind":"`+kind+`","clue":"pose","reason":"seen"}`)
+		h.wantInbox("state=open", 0)
+	}
+	h.wantBoard("1 red 5")
+}

@@ -245,3 +245,16 @@ func TestShiftMovesEachTeamOnce(t *testing.T) {
 		}
 	})
 }
+
+// The console's Reopen enters the time since the end as a pause, and then opens the hunt.
+func TestTimeSinceTheEndBecomesAPause(t *testing.T) {
+	withTimedHunt(t, `"clock":{"limit":"1h"},"clues":[{"id":"a","answers":["x"]}]`, func(_ *testing.T, h *timedHunt) {
+		h.at("10m").setState("closed")
+		h.wantText(h.organize("GET", "", ""), `"stopped_at":"@10m"`)
+
+		h.at("30m").organize("POST", "/pauses", `{"from":"@10m","until":"@30m"}`)
+		h.setState("open")
+
+		h.wantText(h.organize("GET", "", ""), `"state":"open"`, `"pauses":[{"from":"@10m","until":"@30m"`)
+	})
+}

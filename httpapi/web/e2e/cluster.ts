@@ -14,7 +14,6 @@ export const binary = process.env.CAIRN_BINARY ?? join(repository, 'cairn');
 interface Node {
   name: string;
   process: ChildProcess;
-  program: string;
   http: string;
   cluster: string;
 }
@@ -84,41 +83,20 @@ export class Cluster {
     if (process.kill('SIGKILL')) await once(process, 'exit');
   }
 
-  /** Restarts the nodes that were killed, and waits until each node is ready. */
-  async heal(): Promise<void> {
-    for (const node of this.nodes.filter(({ process }) => process.signalCode)) {
-      const addresses = [`--http=${new URL(node.http).host}`, `--cluster=${node.cluster}`];
-      node.process = this.spawn(node.program, node.name, ['serve', ...addresses]);
-      const ready = () =>
-        fetch(`${node.http}/readyz`).then(
-          ({ ok }) => ok,
-          () => false,
-        );
-      await expect.poll(ready, STARTING).toBe(true);
-    }
-  }
-
   /** Kills some nodes, one at a time, and restarts each node with another program. Nodes are numbered from 0. */
   async replace(program: string, ...numbers: number[]): Promise<void> {
     for (const number of numbers) {
       const node = this.nodes[number]!;
-      node.program = program;
       await this.kill(node.http);
-      await this.heal();
+
+      const addresses = [`--http=${new URL(node.http).host}`, `--cluster=${node.cluster}`];
+      node.process = this.spawn(program, node.name, ['serve', ...addresses]);
+      const isReady = async () => (await fetch(`${node.http}/readyz`).catch(() => undefined))?.ok;
+      await expect.poll(isReady, STARTING).toBe(true);
     }
   }
 
-  /** Replaces the data of a cluster's only node with a backup. */
-  async restore(backup: string): Promise<void> {
-    const node = this.nodes[0]!;
-    const data = join(this.dir, node.name);
-    await this.kill(node.http);
-    rmSync(data, { recursive: true });
-    await this.cli('backup', 'restore', backup, `--data=${data}`);
-    await this.heal();
-  }
-
-  /** Calls the API as the admin, and repeats the call through a failover. A path is relative to /v1. */
+  /** Calls the API as the admin, and repeats the call while the cluster fails over. A path is relative to /v1. */
   async api<T>(method: string, path: string, body?: unknown): Promise<T> {
     const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID() };
     let response!: Response;
@@ -152,7 +130,7 @@ export class Cluster {
       '--http=127.0.0.1:0',
       '--cluster=127.0.0.1:0',
     ]);
-    const node = { name, process, program, http: '', cluster: '' };
+    const node = { name, process, http: '', cluster: '' };
     this.nodes.push(node);
 
     await expect.poll(() => existsSync(ready) || process.exitCode !== null, STARTING).toBe(true);

@@ -1,6 +1,5 @@
 /** The main paths of all pages, in each of the three engines. */
 
-import { engines } from './engines';
 import { expect } from './fixtures';
 import { createHunt, verdicts } from './player';
 import { DESKTOP, PHONE, test } from './user';
@@ -26,12 +25,12 @@ function prolongTransaction(): void {
   };
 }
 
-for (const [id, engine] of Object.entries(engines)) {
-  test(`${engine.name}: a team joins despite a failed script, and plays on offline`, async ({ cluster, user }) => {
-    const code = await createHunt(cluster, { id, clues, clock: { limit: '10h' } });
-    const phone = await user(engine, PHONE);
+test.describe('in each engine', { tag: '@engines' }, () => {
+  test('a team joins despite a failed script, and plays on offline', async ({ cluster, user }) => {
+    const code = await createHunt(cluster, { id: 'walk', clues, clock: { limit: '10h' } });
+    const phone = await user(PHONE);
     const lost = cluster.proxy.loseResponse(/assets\/common-.*\.js/);
-    await phone.open(`/h/${id}/join#${code}`);
+    await phone.open(`/h/walk/join#${code}`);
     await lost;
     await phone.expect('document.readyState', 'complete');
     await phone.expect('innerWidth', PHONE.width);
@@ -49,7 +48,7 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.see('Correct!');
     await phone.fits('solved');
 
-    await phone.expect(`caches.match('${phone.link.url}/h/${id}', { ignoreVary: true }).then(Boolean)`, true);
+    await phone.expect(`caches.match('${phone.link.url}/h/walk', { ignoreVary: true }).then(Boolean)`, true);
     phone.link.setConnected(false);
     await phone.click('Map');
     await phone.click('The pier', '//section');
@@ -58,13 +57,13 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.see('Offline, 1 to send');
     await phone.driver.evaluate(`(${prolongTransaction})()`);
     await phone.expect('document.documentElement.dataset.prolonged', 'true');
-    await phone.open(`/h/${id}`);
+    await phone.open('/h/walk');
     await phone.see('Offline, 1 to send');
     await phone.driver.evaluate('(document.documentElement.style.fontSize = "200%")');
     await phone.fits('large-clues');
     phone.link.setConnected(true);
     await phone.see(/kelp The pier .* Correct!/);
-    expect(await verdicts(cluster, id)).toEqual(['correct', 'correct']);
+    expect(await verdicts(cluster, 'walk')).toEqual(['correct', 'correct']);
     await phone.see('30 pts'); // the new state follows the verdict, and reorders the clues
     await phone.fits('large-sent');
 
@@ -78,18 +77,15 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.see(/Otters You 2 solved scored in [\d:]+ 30.*The top ten/);
     await phone.fits('large-ranks');
 
-    await phone.open(`/h/${id}/team?lang=ar`);
+    await phone.open('/h/walk/team?lang=ar');
     await phone.see('إضافة هاتف');
     await phone.fits('arabic-team');
   });
 
-  test(`${engine.name}: an organizer builds and starts a hunt, and the big screen follows`, async ({
-    cluster,
-    user,
-  }) => {
-    const name = `${id}-trail`;
+  test('an organizer builds and starts a hunt, and the big screen follows', async ({ cluster, user }) => {
+    const name = 'town-trail';
     const { token } = await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer' });
-    const desktop = await user(engine, DESKTOP);
+    const desktop = await user(DESKTOP);
     await desktop.open(`/admin/new#token=${token}`);
     await desktop.type('Name of the hunt', name);
     await desktop.driver.type('//textarea', 'Walk on, and on. '.repeat(6));
@@ -123,12 +119,12 @@ for (const [id, engine] of Object.entries(engines)) {
     await desktop.expect(`document.querySelector('.screen-graph svg').clientHeight > innerHeight / 4`, true);
     await desktop.fits('board');
   });
-}
+});
 
 // LINK_KBITS=50 slows the link, for the times that this prints.
 test('a first visit transfers little, and is never blank', async ({ cluster, user }) => {
   const code = await createHunt(cluster, { id: 'first', clues });
-  const phone = await user(engines.chromium, PHONE);
+  const phone = await user(PHONE);
   phone.link.kilobitsPerSecond = Number(process.env.LINK_KBITS ?? Infinity);
   const began = Date.now();
   const report = (screen: string) => console.log(`${screen}: ${Date.now() - began} ms, ${phone.link.bytes} bytes`);

@@ -1,4 +1,4 @@
-/** Drives the system's WebKitGTK, Firefox and Chromium. Playwright can launch only its own builds of the first two. */
+/** Drives the system's WebKitGTK, Firefox and Chromium. Playwright can launch only its own builds of WebKit and Firefox. */
 
 import { spawn, spawnSync, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,16 +28,16 @@ export interface Driver {
 
 export interface Engine {
   name: string;
-  /** The Debian packages that it needs. */
+  /** The Debian packages that the engine needs. */
   packages: string;
   installed(): boolean;
-  /** Starts a browser with a new or a used profile directory. It adds what ends the browser to `cleanups`. */
+  /** Starts a browser with a new or a used profile directory. It adds the functions that end the browser to `cleanups`. */
   launch(profile: string, size: Size, cleanups: Cleanup[]): Promise<Driver>;
 }
 
 export type Cleanup = () => unknown;
 
-/** These only end what hangs, in milliseconds. */
+/** These timeouts, in milliseconds, only end a browser that hangs. */
 const COMMAND_TIMEOUT = 20_000;
 const START = { timeout: 120_000, intervals: [100] };
 

@@ -89,7 +89,3 @@ export const test = base.extend<Fixtures, { camera: Camera }>({
     });
   },
 });
-
-/** Returns a `test` whose links and QR codes name another host. */
-export const onEmptyServer = (publicHost?: string, { https = false } = {}) =>
-  test.extend({ clusterOptions: { publicHost, https } });

@@ -5,7 +5,6 @@ import type { FrameLocator } from '@playwright/test';
 import { strToU8, zipSync } from 'fflate';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { repository } from './cluster';
-import { engines } from './engines';
 import { expect } from './fixtures';
 import { button, join, verdicts, showAdvanced } from './player';
 import { PHONE, test } from './user';
@@ -104,43 +103,41 @@ const hostilePage = (otherPage: string) => `<!doctype html><body><script type="m
   }
 </script>`;
 
-for (const engine of Object.values(engines)) {
-  test(`${engine.name}: a hostile page reaches nothing, in its frame or outside`, async ({ cluster, user }) => {
-    const dir = mkdtempSync(joinPath(cluster.dir, 'hostile-'));
-    const file = joinPath(dir, 'hunt.yaml');
-    const pageOf = (hunt: string, clue: string) =>
-      cluster.api<{ url: string; state: unknown }>('GET', `/hunts/${hunt}/teams/otters/clues/${clue}/page`);
-    await cluster.cli('hunt', 'create', '-f', joinPath(example, 'hunt.yaml'));
-    await cluster.addTeam('night-signal', { id: 'otters', name: 'Otters' });
-    const index = strToU8(hostilePage((await pageOf('night-signal', 'windows')).url));
-    writeFileSync(joinPath(dir, 'page.zip'), zipSync({ 'index.html': index, 'own.txt': strToU8('own') }));
-    writeFileSync(file, 'id: hostile\nclues: [{id: trap, page: page.zip, answers: [x]}, {id: other, answers: [kelp]}]');
-    await cluster.cli('hunt', 'create', '-f', file);
-    const { join_code } = await cluster.addTeam('hostile', { id: 'otters', name: 'Otters' });
-    const { token } = await cluster.api<{ token: string }>('POST', '/tokens', { role: 'admin' });
-    const logged = cluster.proxy.log.length;
+test('a hostile page reaches nothing, in its frame or outside', { tag: '@engines' }, async ({ cluster, user }) => {
+  const dir = mkdtempSync(joinPath(cluster.dir, 'hostile-'));
+  const file = joinPath(dir, 'hunt.yaml');
+  const pageOf = (hunt: string, clue: string) =>
+    cluster.api<{ url: string; state: unknown }>('GET', `/hunts/${hunt}/teams/otters/clues/${clue}/page`);
+  await cluster.cli('hunt', 'create', '-f', joinPath(example, 'hunt.yaml'));
+  await cluster.addTeam('night-signal', { id: 'otters', name: 'Otters' });
+  const index = strToU8(hostilePage((await pageOf('night-signal', 'windows')).url));
+  writeFileSync(joinPath(dir, 'page.zip'), zipSync({ 'index.html': index, 'own.txt': strToU8('own') }));
+  writeFileSync(file, 'id: hostile\nclues: [{id: trap, page: page.zip, answers: [x]}, {id: other, answers: [kelp]}]');
+  await cluster.cli('hunt', 'create', '-f', file);
+  const { join_code } = await cluster.addTeam('hostile', { id: 'otters', name: 'Otters' });
+  const { token } = await cluster.api<{ token: string }>('POST', '/tokens', { role: 'admin' });
+  const logged = cluster.proxy.log.length;
 
-    const victim = await user(engine, PHONE);
-    await victim.open(`/admin#token=${token}`);
-    await victim.see('The Night Signal');
-    await victim.driver.evaluate('(document.cookie = "readable=1; path=/")');
-    await victim.open(`/h/hostile/join#${join_code}`);
-    await victim.click('Join team');
-    await victim.click('trap');
-    await expect
-      .poll(async () => (await pageOf('hostile', 'trap')).state)
-      .toEqual({ succeeded: ['ownFile'], result: { verdict: 'incorrect' } });
+  const victim = await user(PHONE);
+  await victim.open(`/admin#token=${token}`);
+  await victim.see('The Night Signal');
+  await victim.driver.evaluate('(document.cookie = "readable=1; path=/")');
+  await victim.open(`/h/hostile/join#${join_code}`);
+  await victim.click('Join team');
+  await victim.click('trap');
+  await expect
+    .poll(async () => (await pageOf('hostile', 'trap')).state)
+    .toEqual({ succeeded: ['ownFile'], result: { verdict: 'incorrect' } });
 
-    // Only the frame's messages count, and the frame cannot leave the sandbox's paths.
-    await victim.driver.evaluate(`postMessage({ type: 'cairn:guess', answer: 'x' }, '*')`);
-    await victim.driver.evaluate(`addEventListener('securitypolicyviolation', () => (document.body.id = 'blocked'))`);
-    await victim.expect(`(frames[0].postMessage('leave', '*'), document.body.id)`, 'blocked');
+  // Only the frame's messages count, and the frame cannot leave the sandbox's paths.
+  await victim.driver.evaluate(`postMessage({ type: 'cairn:guess', answer: 'x' }, '*')`);
+  await victim.driver.evaluate(`addEventListener('securitypolicyviolation', () => (document.body.id = 'blocked'))`);
+  await victim.expect(`(frames[0].postMessage('leave', '*'), document.body.id)`, 'blocked');
 
-    const path = (await pageOf('hostile', 'trap')).url.replace(/.*(?=\/sandbox\/)/, '');
-    await victim.open(`${path}?plain-http`);
-    await victim.see(/succeeded: ownFile\./);
-    const requests = cluster.proxy.log.slice(logged).map(({ request }) => request);
-    expect(requests.filter((request) => request.includes('attack'))).toEqual([]);
-    expect(await verdicts(cluster, 'hostile')).toEqual(['incorrect']);
-  });
-}
+  const path = (await pageOf('hostile', 'trap')).url.replace(/.*(?=\/sandbox\/)/, '');
+  await victim.open(`${path}?plain-http`);
+  await victim.see(/succeeded: ownFile\./);
+  const requests = cluster.proxy.log.slice(logged).map(({ request }) => request);
+  expect(requests.filter((request) => request.includes('attack'))).toEqual([]);
+  expect(await verdicts(cluster, 'hostile')).toEqual(['incorrect']);
+});

@@ -9,7 +9,7 @@ export function messagesIn<Name extends Catalog = 'player'>(language: string, ca
   return bind(compile(read(catalog, 'en'), read(catalog, language)), language, language === 'ar') as Catalogs[Name];
 }
 
-/** Returns the words of a text in lower case, with a space around each. */
+/** Returns the words of a text in lower case, with a space around each word. */
 const words = (text: string) =>
   ` ${
     text
@@ -45,7 +45,7 @@ function shownTexts(): string[] {
 }
 
 /**
- * Fails if a page, which may be one to print, shows words of an English message that its own language's messages do
+ * Fails if a page, which may be a page to print, shows words of an English message that its own language's messages do
  * not have. A single word counts only on a line of its own, because it may be part of a name.
  */
 export async function expectNoEnglish(page: Page, catalog: Catalog = 'player'): Promise<void> {

@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** The bytes that a connection sends before another gets its turn. */
+/** The bytes that a connection sends before another connection gets its turn. */
 const SEGMENT = 1400;
 
 /** One phone's connection to the proxy: a TCP relay on a port of its own, which can be cut or slowed. */
 export class Link {
   /** The public URL through this link. */
   url = '';
-  /** The bytes that it has carried in both directions. */
+  /** The bytes that the link has carried in both directions. */
   bytes = 0;
   /** The rate that all connections and both directions share. */
   kilobitsPerSecond = Infinity;

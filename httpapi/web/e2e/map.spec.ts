@@ -1,7 +1,8 @@
 import type { Page } from '@playwright/test';
 import type { Cluster } from './cluster';
+import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
-import { button, createHunt, join, picture } from './player';
+import { button, chooseFile, createHunt, join, picture } from './player';
 
 const place = { lat: 47.2, lon: 8.5 };
 const clues = [{ id: 'pier', title: 'The pier', location: { ...place, show: 'exact' }, answers: ['kelp'] }];
@@ -102,4 +103,77 @@ test('the map works without a background and with every source of tiles', async 
   await page.route(`${tiles}/**`, (route) => route.fulfill({ body: png, contentType: 'image/png' }));
   await setMap(cluster, { tiles: `${tiles}/{z}/{x}/{y}.png`, attribution: 'Survey' });
   await expect(loaded(tiles)).toBeVisible();
+});
+
+test("a private hunt's tiles are allowed after joining, also through the stored page", async ({ cluster, device }) => {
+  // Another host on the proxy's port is another origin.
+  const origin = new URL(cluster.url.replace('127.0.0.1', LAN_HOST)).origin;
+  const map = { tiles: `${origin}/games/icons/64.png?{z}/{x}/{y}`, attribution: 'Test tiles' };
+  const code = await createHunt(cluster, { id: 'secret', public: false, map, clues });
+  const phone = await device('secret');
+  const { page } = phone;
+
+  await join(phone, 'secret', code);
+  await expect(page.locator('meta[name="cairn-tiles"]')).toHaveAttribute('content', '');
+  await expect.poll(() => phone.cachedUrls()).toContain(`${cluster.url}/h/secret`);
+
+  const tile = page.waitForRequest((request) => request.url().startsWith(origin));
+  await page.getByRole('link', { name: 'Map' }).click();
+  await expect(page.locator('img.leaflet-tile').first()).toHaveJSProperty('naturalWidth', 64);
+  expect(await (await tile).headerValue('Referer')).toBe(`${new URL(cluster.url).origin}/`);
+});
+
+test('a drawing becomes a plan, and then a turned map', async ({ cluster, organizer, device }) => {
+  const code = await createHunt(cluster, {
+    id: 'yard',
+    map: {},
+    clues: [{ id: 'oak', title: 'The oak', answers: ['acorn'] }],
+  });
+  const desk = await organizer('/h/yard/build', { serviceWorkers: 'block' });
+  const { page } = desk;
+  async function save() {
+    await Promise.all([
+      page.waitForResponse((response) => response.request().method() === 'PUT' && response.ok()),
+      button(page, 'Save').click(),
+    ]);
+    return (await cluster.api<{ clues: { location: object }[] }>('GET', '/hunts/yard/teams/otters/clues')).clues[1]!
+      .location;
+  }
+
+  await chooseFile(page, 'Use my own drawing', await picture(page, 'image/png', 600, 300), 'image/png');
+  const plan = (await page.locator('.leaflet-image-layer').boundingBox())!;
+  expect(plan.width / plan.height).toBeCloseTo(2, 1);
+  await page.mouse.click(plan.x + plan.width / 2, plan.y + plan.height / 2);
+  await button(page, 'Pin of Station 2').waitFor();
+  expect(await save()).toMatchObject({ x: expect.closeTo(0.5), y: expect.closeTo(0.5) });
+
+  const player = await device('yard');
+  const phone = player.page;
+  await join(player, 'yard', code);
+  await phone.getByRole('link', { name: 'Map', exact: true }).click();
+  await expect(button(phone, 'Station 2').locator('.pin-head')).toHaveText('1');
+
+  const json = { enabled: true, addresses: [{ name: 'School, Oslo', lat: 60, lon: 10 }] };
+  await page.route(/\/v1\/addresses.*q=school/, (route) => route.fulfill({ json }));
+  await button(page, 'More map actions').click();
+  await page.getByRole('menuitem', { name: 'Align the picture' }).click();
+  await page.getByLabel('Or go to coordinates').fill('school');
+  await button(page, 'Go').click();
+  await button(page, 'School, Oslo').click();
+
+  // The middle lies between the two other corners, so it stays where it is.
+  await button(page, 'Top left').hover();
+  const handle = (await button(page, 'Top left').boundingBox())!;
+  const to = { x: handle.x + 60, y: handle.y - 40 };
+  await page.mouse.down();
+  await page.mouse.move(to.x, to.y, { steps: 3 });
+  await page.mouse.up();
+  const corner = await page
+    .locator('.map-turned image')
+    .evaluate((image: SVGImageElement) => new DOMPoint().matrixTransform(image.getScreenCTM()!).toJSON());
+  expect(Math.hypot(corner.x - to.x, corner.y - to.y)).toBeLessThan(3);
+
+  await button(page, 'Done').click();
+  expect(await save()).toEqual({ show: 'exact', lat: expect.closeTo(60, 4), lon: expect.closeTo(10, 4) });
+  await expect(phone.locator('.map-turned image')).toBeVisible();
 });

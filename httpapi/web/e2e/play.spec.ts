@@ -6,6 +6,8 @@ import type { Device } from './device';
 import { expect, test } from './fixtures';
 import { button, chooseFile, picture } from './player';
 
+test.use({ clusterOptions: { nodes: 3 } });
+
 const pier = { lat: 56.49759, lon: -2.00593 };
 const fountain = { lat: 56.49982, lon: -2.00049 };
 
@@ -26,6 +28,8 @@ const city = {
       round: 'harbor',
       title: 'Signal flags',
       points: 10,
+      prompt:
+        'Flags cost $5 and $10. Let $n = p \\cdot q$ and $\\pmb{e} = 2^{16} + 1$.\n\n$$\\frac{1}{n^2} < \\sqrt{e}$$',
       answers: ['kelp'],
       hints: [{ id: 'sea', text: 'It grows in the sea.', cost: 1 }],
     },
@@ -109,14 +113,12 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
   const sheets = await organize(cluster);
   const [ann, bob] = [await device('ann'), await device('bob')];
 
-  await test.step('both scan the printed team card', async () => {
+  await test.step('both phones scan the printed team card', async () => {
     for (const phone of [ann, bob]) {
       await phone.pointCameraAt(sheets, '.card[data-team="otters"] svg.qr');
       await phone.open('/h/city');
-      if (phone === ann)
-        await button(ann.page, 'Scan team card')
-          .waitFor()
-          .then(() => ann.audit('join'));
+      await button(phone.page, 'Scan team card').waitFor();
+      if (phone === ann) await ann.audit('join');
       await button(phone.page, 'Scan team card').click();
       await phone.page.getByRole('textbox', { name: 'Your nickname' }).fill(phone.name);
       if (phone === ann) await ann.audit('confirm');
@@ -128,8 +130,15 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
     await button(ann.page, 'Start now').click();
   });
 
-  await test.step('each sees what the other does', async () => {
+  await test.step('formulas keep their styles under the security policy', async () => {
     await openClue(bob, 'Signal flags');
+    const main = bob.page.getByRole('main');
+    await expect(main).toContainText('Flags cost $5 and $10.');
+    await expect(main.locator('math')).toHaveCount(3);
+    await expect(main.locator('math [style*=bold]')).toHaveCSS('font-weight', '700');
+  });
+
+  await test.step('each phone sees what the other phone does', async () => {
     await openClue(ann, 'Signal flags');
     await answer(ann, 'help');
     await verdict(ann, 'Not right');
@@ -149,7 +158,7 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
     await bob.audit('correct');
   });
 
-  await test.step('one plays on without a signal, also after a reload', async () => {
+  await test.step('one phone plays on without a signal, also after a reload', async () => {
     // The app, and the pictures of the map and of a clue that this phone has not opened.
     await expect.poll(() => bob.cachedUrls()).toContain(`${cluster.url}/h/city`);
     await expect.poll(async () => (await bob.cachedUrls()).filter((url) => url.includes('/media/'))).toHaveLength(2);

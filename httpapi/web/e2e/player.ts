@@ -25,7 +25,7 @@ export async function verdicts(cluster: Cluster, hunt: string): Promise<string[]
   return submissions.map(({ verdict }) => verdict).reverse();
 }
 
-/** Taps a button that asks for a file, and provides one. */
+/** Taps a button that asks for a file, and provides the file. */
 export async function chooseFile(
   page: Page,
   name: string,

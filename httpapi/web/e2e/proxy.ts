@@ -14,8 +14,10 @@ export class Proxy {
   readonly log: { agent: string; request: string }[] = [];
   private readonly server = createServer((req, res) => void this.serve(req, res).catch(() => res.destroy()));
   private tls?: TlsServer;
+  /** The User-Agent of each response and each socket that is open. */
   private readonly open = new Map<ServerResponse, string>();
   private readonly sockets = new Map<Duplex, string>();
+  /** The User-Agents that have no connection. */
   private readonly cut = new Set<string>();
   /** The User-Agents whose requests and messages get neither a response nor an error. */
   readonly stalled = new Set<string>();
@@ -48,7 +50,7 @@ export class Proxy {
     for (const socket of this.sockets.keys()) socket.destroy();
   }
 
-  /** Drops the connections of a User-Agent, including those of its service worker, until it is connected again. */
+  /** Drops the connections of a device and of its service worker, until the device is connected again. */
   setConnected(agent: string, connected: boolean): void {
     if (connected) return void this.cut.delete(agent);
     this.cut.add(agent);
@@ -61,18 +63,12 @@ export class Proxy {
     return own.reduce((sum, [socket]) => sum + (socket as Socket).bytesWritten, 0);
   }
 
-  /** Adds an event to the open event streams of a User-Agent. */
-  sendEvent(agent: string, type: string, data: unknown): void {
-    const event = `event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
-    for (const [res, owner] of this.open) if (owner === agent && res.req.url?.includes('/events')) res.write(event);
-  }
-
-  /** Replaces the next successful response to a matching request with an error page. Resolves to the node that sent it. */
+  /** Replaces the next successful response to a matching request with an error page. Resolves to the URL of the node. */
   loseResponse(pattern: RegExp): Promise<string> {
     return new Promise((sprung) => (this.trap = { pattern, sprung }));
   }
 
-  /** Connects to the first node that accepts. */
+  /** Connects to the first node that accepts a connection. */
   private async dial(): Promise<{ upstream: string; node: Socket } | undefined> {
     for (const upstream of this.upstreams) {
       const node = connect(Number(new URL(upstream).port), '127.0.0.1');
@@ -87,6 +83,7 @@ export class Proxy {
     this.sockets.set(client, agent);
     if (this.stalled.has(agent)) return;
     if (this.withoutSockets.has(agent)) return void client.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
+
     const { upstream, node } = (await this.dial()) ?? {};
     if (!node || client.destroyed || this.cut.has(agent)) return void [client, node].map((end) => end?.destroy());
     this.log.push({ agent, request: `GET ${req.url}` });
@@ -95,10 +92,11 @@ export class Proxy {
     const headers = Object.entries(req.headers).map(([name, value]) => `${name}: ${value}\r\n`);
     node.write(`GET ${req.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
     client.on('data', (chunk) => this.stalled.has(agent) || node.write(chunk)).on('end', () => node.end());
+
     const guess = `POST ${req.url!.replace(/socket.*/, 'submissions')}`;
     node.on('data', (chunk) => {
       if (this.stalled.has(agent)) return;
-      // A server's frames are not masked, and small ones are not compressed.
+      // A result can be recognized, because a server does not mask its frames, and does not compress a small frame.
       if (chunk.includes('{"result":')) this.log.push({ agent, request: guess });
       if (!chunk.includes('{"result":') || !this.trap?.pattern.test(guess)) return void client.write(chunk);
       this.trap.sprung(upstream!);
@@ -113,6 +111,7 @@ export class Proxy {
     this.open.set(res, agent);
     res.on('close', () => this.open.delete(res));
     if (this.stalled.has(agent)) return;
+
     const body = await buffer(req);
     // Browsers send Fetch Metadata to loopback, but not to other hosts without HTTPS.
     if (req.url?.endsWith('?plain-http')) delete req.headers['sec-fetch-dest'];
@@ -124,6 +123,7 @@ export class Proxy {
       );
       if (reply instanceof Error && reply.code === 'ECONNREFUSED') continue;
       if (reply instanceof Error) break;
+
       this.log.push({ agent, request: line });
       if (reply.statusCode === 200 && this.trap?.pattern.test(line)) {
         this.trap.sprung(upstream);

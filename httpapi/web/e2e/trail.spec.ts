@@ -4,7 +4,6 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Team } from '../src/data/model';
 import type { Cluster } from './cluster';
-import { engines } from './engines';
 import { expect } from './fixtures';
 import { verdicts } from './player';
 import { PHONE, test, type User } from './user';
@@ -77,20 +76,22 @@ async function resultOf(cluster: Cluster, hunt: string, id: string) {
   return { score, solves, solved, state: clock?.state };
 }
 
-/** The ways in which phones return are the server's concern, so the engines share them out. */
-const variants = [
-  { id: 'webkit', times: 'claimed', together: false },
-  { id: 'firefox', times: 'arrival', together: false },
-  { id: 'chromium', times: 'claimed', together: true },
-] as const;
+/**
+ * Whether the hunt believes the phones' times, and whether both phones return at once. These differences concern only
+ * the server, so each engine runs one combination.
+ */
+const VARIANTS = {
+  webkit: { times: 'claimed', together: false },
+  firefox: { times: 'arrival', together: false },
+  chromium: { times: 'claimed', together: true },
+};
 
-for (const { id, times, together } of variants) {
-  const engine = engines[id];
-  test(`${engine.name}: two phones play a sealed trail apart, and return while a node is killed`, async ({
-    cluster,
-    user,
-  }) => {
-    const hunt = `forest-${id}`;
+test.use({ clusterOptions: { nodes: 3 } });
+
+test.describe('in each engine', { tag: '@engines' }, () => {
+  test('two phones play a sealed trail apart, and return while a node is killed', async ({ cluster, engine, user }) => {
+    const { times, together } = VARIANTS[engine];
+    const hunt = 'forest';
     const codes = await createTrail(cluster, hunt, times);
     await cluster.addTeam(hunt, { id: 'herons', name: 'Herons' });
     for (const clue of STATIONS) {
@@ -101,7 +102,7 @@ for (const { id, times, together } of variants) {
 
     const { join_code } = await cluster.addTeam(hunt, { id: 'otters', name: 'Otters' });
     async function play(branch: string[], restartsAfter?: number): Promise<User> {
-      const phone = await user(engine, PHONE);
+      const phone = await user(PHONE);
       await phone.open(`/h/${hunt}/join#${join_code}`);
       await phone.click('Join team');
       await phone.see('Ready for offline');
@@ -136,4 +137,4 @@ for (const { id, times, together } of variants) {
     expect((await verdicts(cluster, hunt)).sort()).toEqual(recorded);
     await north.fits('offline-returned');
   });
-}
+});

@@ -46,3 +46,31 @@ export function textOf(element: Element): string {
 export function rows(table: Element = document.body): string[] {
   return [...table.querySelectorAll('tbody tr')].map(textOf);
 }
+
+/** Returns what the user can reach: the dialog that is on top, or else the page. */
+export function front(): HTMLElement {
+  return [...document.querySelectorAll<HTMLElement>('dialog[open]')].at(-1) ?? document.body;
+}
+
+/** Returns the text of the dialog that is on top, or else of the page. */
+export function shown(): string {
+  return textOf(front());
+}
+
+export function button(name: string | RegExp): HTMLElement {
+  return within(front()).getByRole('button', { name });
+}
+
+/** Returns a field, a list of options, a checkbox or a radio button by its label. */
+export function field(label: string | RegExp): HTMLInputElement {
+  return within(front()).getByLabelText(label, { selector: 'input, select, textarea' });
+}
+
+/** Returns the text of each item of a list. */
+export function items(list: string): string[] {
+  return [...within(front()).getByRole('list', { name: list }).children].map(textOf);
+}
+
+export function press(name: string | RegExp): Promise<void> {
+  return user.click(button(name));
+}

@@ -1,4 +1,4 @@
-/** A player's first minutes: finding the hunt, joining a team, and seeing what to do next without scrolling. */
+/** In a player's first minutes, the next step is on the screen without scrolling. */
 
 import type { Locator } from '@playwright/test';
 import { expect, test } from './fixtures';
@@ -93,51 +93,19 @@ test('each first screen shows the next step, and a solve and the finish are cele
   expect(await confetti.count()).toBe(0);
 });
 
-test('a new team sees its code, and a teammate joins it instead of creating it again', async ({ cluster, device }) => {
+test('a new team sees its code above its first clue', async ({ cluster, device }) => {
   const clues = [{ id: 'gate', title: 'The gate', answers: ['friend'] }];
   await createHunt(cluster, { id: 'club', public: false, registration: 'open', clues });
   const phone = await device('club');
   const { page } = phone;
-  async function create(name: string) {
-    await page.getByRole('textbox', { name: 'Team name' }).fill(name);
-    await button(page, 'Create team').click();
-  }
 
   await phone.open('/h/club');
   await button(page, 'Create a team').click();
   await expectOnScreen(button(page, 'Create team'));
-  await create('otters');
-  await expect(page.getByRole('heading', { name: 'Is “otters” your team?' })).toBeFocused();
-  await phone.audit('name-taken');
-  await button(page, 'Yes, join with its code').click();
-  await expect(page.getByRole('textbox', { name: 'Team code' })).toBeVisible();
-  await button(page, 'Create a team').click();
-  await create('Otters');
-  await button(page, 'No, choose another name').click();
-  await create('Foxes');
+  await page.getByRole('textbox', { name: 'Team name' }).fill('Foxes');
+  await button(page, 'Create team').click();
 
-  const shown = page.getByText(/^\w{4}-\w{4}-\w{4}$/);
-  await expectOnScreen(shown);
+  await expectOnScreen(page.getByText(/^\w{4}-\w{4}-\w{4}$/));
   await expectOnScreen(page.getByRole('link', { name: 'The gate' }));
   await phone.audit('new-team');
-  const code = await shown.innerText();
-  await button(page, 'Got it').click();
-  await expect(shown).toBeHidden();
-
-  // The teammate has only the code and the server's address.
-  await page.getByRole('link', { name: 'Team', exact: true }).click();
-  await button(page, 'Sign out').click();
-  await button(page.getByRole('dialog'), 'Sign out').click();
-  await expect(button(page, 'Create a team')).toBeVisible();
-  await phone.open('/');
-  const field = page.getByRole('textbox', { name: 'Team code' });
-  await field.fill('7KQ2-M9XD-40TB');
-  await button(page, 'Continue').click();
-  await expect(page.getByRole('alert')).toContainText('No current hunt has a team with that code');
-  await phone.audit('home-code');
-  await field.fill(code.toLowerCase().replaceAll('-', ' '));
-  await button(page, 'Continue').click();
-  await expect(page.getByRole('heading', { name: 'You are joining Foxes' })).toBeVisible();
-  const { teams } = await cluster.api<{ teams: { name: string }[] }>('GET', '/hunts/club/teams');
-  expect(teams.map(({ name }) => name).sort()).toEqual(['Foxes', 'Otters']);
 });

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import {
+  at,
+  browser,
+  DAY,
+  example,
+  expectAccessible,
+  fill,
+  problem,
+  render,
+  screen,
+  server,
+  textOf,
+  user,
+} from '../testing';
+import { Home } from './Home';
+
+const FIND = 'POST /v1/hunts:find';
+
+test('the home page says when a public hunt starts', async () => {
+  const hunt = example('GET /v1/hunts/{hunt}', { title: 'Spring Puzzle Night', public: true, starts_at: at(2 * DAY) });
+  server.on('GET /v1/hunts', { hunts: [hunt] });
+
+  await render(<Home />);
+
+  expect(textOf(screen.getByRole('listitem'))).toMatch(/Starts .* Spring Puzzle Night/);
+  await expectAccessible();
+});
+
+test('a team’s code leads to the page that joins the team', async () => {
+  server.on('GET /v1/hunts', { hunts: [] });
+  server.on(FIND, ({ body }) => (body.code === '4qya wkrt b5bd' ? { hunt: 'club' } : problem(404, 'not_found')));
+  await render(<Home />);
+
+  await fill(screen.getByLabelText('Team code'), '7KQ2-M9XD-40TB');
+  await user.click(screen.getByRole('button', { name: 'Continue' }));
+  expect(screen.getByRole('alert')).toHaveTextContent('No current hunt has a team with that code');
+  await expectAccessible();
+
+  await fill(screen.getByLabelText('Team code'), '4qya wkrt b5bd');
+  await user.click(screen.getByRole('button', { name: 'Continue' }));
+  expect(browser.loads).toEqual([`${location.origin}/h/club/join#4qya%20wkrt%20b5bd`]);
+});

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { example, screen, server } from '../../testing';
+import { backend, clue, openApp, press, screenText } from '../../testing/player';
+
+const HINTS = 'POST /v1/hunts/{hunt}/teams/{team}/hints';
+
+test('a hint that requires another hint is offered once the team has that hint', async () => {
+  const first = { id: 'first', cost: 1, taken: false };
+  const second = { id: 'second', cost: 0, taken: false };
+  server.on(HINTS, () => {
+    backend.set({ clues: [clue('tree', { hints: [{ ...first, taken: true, text: 'It is a tree.' }, second] })] });
+    return example(HINTS);
+  });
+  await openApp('clues/tree', { clues: [clue('tree', { hints: [first, { ...second, requires: 'first' }] })] });
+  expect(screenText()).toContain('after hint 1');
+  expect(screen.queryByRole('button', { name: 'Reveal hint 2' })).toBeNull();
+
+  await press('Reveal hint 1');
+  await press('Reveal hint');
+
+  expect(server.bodies(HINTS)).toEqual([{ clue: 'tree', hint: 'first' }]);
+  expect(screenText()).toContain('It is a tree.');
+  expect(screen.getByRole('button', { name: 'Reveal hint 2' })).toBeVisible();
+});

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { at, expectAccessible, screen, textOf, user } from '../../testing';
+import { backend, clue, follow, openApp, phone, press, screenText } from '../../testing/player';
+
+const intro = 'The owl has lost her glasses.';
+const solvedTree = clue('tree', { state: 'solved', solved_at: at(0), after: 'A feather falls.' });
+const pond = clue('pond', { kinds: ['geo'], arrive: { by: 'position', within_m: 30 } });
+
+test('a teammate’s solve continues the story, on the clue’s screen and above the list', async () => {
+  await openApp('', { intro, clues: [clue('tree')] });
+  expect(screenText()).toContain(intro);
+  await follow(/^The tree/);
+
+  await backend.change({ clues: [solvedTree, pond] });
+  expect(screenText()).toContain('A feather falls.');
+
+  await press('Back');
+  expect(screenText()).toMatch(/A feather falls.*The pond/);
+});
+
+test('a phone that joins late has only the latest part above its clues', async () => {
+  await openApp('', { intro, clues: [solvedTree, pond] });
+
+  expect([...document.querySelectorAll('.chapter')].map(textOf)).toEqual(['The tree A feather falls.']);
+});
+
+test('a last step without a task leads to the ending, and the story can be read again', async () => {
+  await openApp('clues/pond', { intro, clues: [solvedTree, pond] });
+  await phone.moveTo(47.2, 8.5);
+
+  backend.willJudge('arrived', {}, () => ({ clues: [solvedTree, clue('pond', { kinds: ['continue'] })] }));
+  await press('I am here');
+  backend.willJudge('correct', {}, () => ({ ending: 'She can read again.' }));
+  await press('Continue');
+
+  expect(backend.guesses).toMatchObject([{ position: { lat: 47.2, lon: 8.5 } }, { clue: 'pond', answer: 'continue' }]);
+  expect(screenText()).toContain('She can read again.');
+  expect(screenText()).not.toContain(intro);
+  await user.click(screen.getByText('Read the story again'));
+  expect(screenText()).toContain(intro);
+  await expectAccessible();
+});

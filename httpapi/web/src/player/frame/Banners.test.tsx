@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { advance, expectAccessible, MINUTE, screen } from '../../testing';
+import { backend, clue, conflict, openApp, phone, press, screenText, station } from '../../testing/player';
+
+test('a hunt in the trash looks paused, and the session and a queued guess outlast the trash', async () => {
+  await openApp('c#7KQ4-M9XD', { clues: [station('oak'), station('elm')] });
+  await phone.setOnline(false);
+  await press('Send code');
+
+  backend.rejection = conflict('hunt_paused');
+  await phone.setOnline(true);
+  await openApp('');
+  expect(screenText()).toMatch(/paused/i);
+  await expectAccessible();
+
+  backend.rejection = undefined;
+  backend.willJudge('correct', { clue: 'oak' });
+  await advance(MINUTE);
+  expect(backend.guesses).toMatchObject([{ answer: '7KQ4-M9XD' }]);
+  expect(screenText()).not.toMatch(/paused/i);
+});
+
+test('the list of clues says what a team needs for a place', async () => {
+  const late_penalty = { points: 2, per: '1m0s', max: '30m0s' };
+  const clock = { start: 'hunt', limit: '1h0m0s', late_penalty } as const;
+
+  await openApp('', { hunt: { place_requires: 'finish', clock }, clues: [clue('tree')] });
+
+  expect(screenText()).toContain('only if it reaches the finish. A team that is more than 30 min late');
+});
+
+test('the app follows a reset and a deletion of its team', async () => {
+  const guesses = () => screen.queryByRole('list', { name: 'Your team’s guesses' });
+  const registered = backend.timeline;
+  const timeline = backend.timelineWith({ type: 'submission', clue: 'word', answer: 'coral', verdict: 'incorrect' });
+  await openApp('clues/word', { clues: [clue('word')], timeline });
+  expect(guesses()).toHaveTextContent('coral');
+
+  backend.timeline = registered;
+  await backend.change({ timeline: backend.timelineWith({ type: 'reset' }) });
+  expect(screenText()).toContain('The organizers reset your team');
+  expect(guesses()).toBeNull();
+  await expectAccessible();
+
+  backend.endSession();
+  await advance(MINUTE);
+  expect(screenText()).toContain('or removed the team');
+  await expectAccessible();
+});

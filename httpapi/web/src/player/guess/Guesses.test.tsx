@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import { advance, at, expectAccessible, MINUTE, screen } from '../../testing';
+import {
+  answer,
+  backend,
+  clue,
+  follow,
+  items,
+  openApp,
+  openTab,
+  phone,
+  press,
+  screenText,
+  sendCode,
+  station,
+} from '../../testing/player';
+
+const SENT = 'Saved guesses that were sent';
+
+test('guesses that were made offline get their verdicts in order, and a wrong code is not sent again', async () => {
+  await openApp('clues/gate', { clues: [clue('gate'), station('shed')] });
+  await phone.setOnline(false);
+  await answer('freind');
+  expect(items('Your team’s guesses')).toEqual([expect.stringMatching(/freind.*Saved, not sent yet/)]);
+  await openTab('Clues');
+  await sendCode('well-code'); // the well is still locked
+  await sendCode('shed-code');
+  expect(screen.getByRole('button', { name: 'Offline, 3 to send' })).toBeVisible();
+
+  backend.willJudge('incorrect');
+  backend.willJudge('incorrect');
+  backend.willJudge('correct', { clue: 'shed' });
+  await phone.setOnline(true);
+
+  expect(items(SENT)).toEqual([
+    expect.stringMatching(/freind The gate .* Not right/),
+    expect.stringMatching(/well-code .* Not right/),
+    expect.stringMatching(/shed-code The shed .* Correct!/),
+  ]);
+  await expectAccessible();
+  await press('Got it');
+  expect(screen.queryByRole('list', { name: SENT })).toBeNull();
+
+  // The well's code would be correct now, but the player has not been there since the well was unlocked.
+  backend.willJudge('correct', { unlocked: ['well'] }, () => ({ clues: [...backend.clues, station('well')] }));
+  await follow(/^The gate/);
+  await answer('friend');
+  await openTab('Clues');
+  await advance(MINUTE);
+  expect(screen.getByRole('link', { name: /^The well/ })).toBeVisible();
+  expect(backend.guesses.map(({ answer }) => answer)).toEqual(['freind', 'well-code', 'shed-code', 'friend']);
+});
+
+test('a team is warned of an unsent guess before the end, and later sees that it did not count', async () => {
+  await openApp('clues/gate', {
+    hunt: { clock: { start: 'team', limit: '14m', grace: '5m' } },
+    team: { clock: { state: 'running', deadline: at(14 * MINUTE) } },
+    clues: [clue('gate')],
+  });
+  await phone.setOnline(false);
+  await answer('friend');
+  expect(screenText()).toContain('1 guess has not been sent');
+  await expectAccessible();
+
+  backend.set({ hunt: { state: 'closed' }, team: { clock: { state: 'over' } } });
+  backend.willReject('hunt_not_open', { late: true });
+  await phone.setOnline(true);
+  await follow('See your results');
+
+  expect(screenText()).toMatch(/Guesses that did not count friend .* Sent late .*The organizers have it/);
+  await expectAccessible();
+});
+
+test('a guess no longer counts as sent late once the organizers accept it', async () => {
+  await openApp('clues/gate', { clues: [clue('gate')] });
+  await phone.setOnline(false);
+  await answer('friend');
+  backend.set({ hunt: { state: 'closed' }, team: { clock: { state: 'over' } } });
+  backend.willReject('hunt_not_open', { late: true });
+  await phone.setOnline(true);
+  await follow('See your results');
+  expect(screenText()).toContain('Sent late');
+
+  await backend.change({ timeline: backend.timelineWith({ type: 'late_accepted' }) });
+
+  expect(screenText()).toContain('The organizers accepted your late play');
+  expect(screenText()).not.toContain('Sent late');
+});
