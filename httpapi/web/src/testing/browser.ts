@@ -29,7 +29,10 @@ export function stubBrowser(): void {
   history.replaceState(null, '', '/');
 
   stubLayout();
+  stubStyles();
   stubDialogs();
+  stubFocus();
+  stubLabels();
   stubFiles();
   stubLocation();
 }
@@ -38,11 +41,28 @@ function stubLayout() {
   vi.stubGlobal('ResizeObserver', IdleObserver);
   vi.stubGlobal('IntersectionObserver', IdleObserver);
   vi.stubGlobal('scrollTo', ignore);
+  // A module may keep the result for all tests of a file, so `matches` is read anew each time.
   vi.stubGlobal('matchMedia', (query: string) =>
-    Object.assign(new EventTarget(), { matches: browser.media.has(query) }),
+    Object.defineProperty(new EventTarget(), 'matches', { get: () => browser.media.has(query) }),
   );
   Object.assign(Element.prototype, { scrollIntoView: ignore, scrollTo: ignore, animate: () => ({ cancel: ignore }) });
   Object.assign(HTMLCanvasElement.prototype, { getContext: () => null });
+}
+
+const computeStyle = globalThis.getComputedStyle;
+const styles = new Map<string, CSSStyleDeclaration>();
+
+/**
+ * Queries by role and axe-core ask for the style of most elements, and after each change of the page jsdom would match
+ * its whole style sheet against each of them again. Tests load no CSS, so elements that look alike can share a style.
+ */
+function stubStyles() {
+  vi.stubGlobal('getComputedStyle', (element: Element) => {
+    const attributes = ['type', 'hidden', 'open', 'style'].map((name) => element.getAttribute(name));
+    const key = JSON.stringify([element.localName, attributes]);
+    if (!styles.has(key)) styles.set(key, computeStyle(element.cloneNode() as Element));
+    return styles.get(key);
+  });
 }
 
 /** Unlike a browser's, this modal dialog leaves the page behind it active, and ignores Escape. */
@@ -55,6 +75,30 @@ function stubDialogs() {
     this.open = false;
     setImmediate(() => this.dispatchEvent(new Event('close')));
   };
+}
+
+/** jsdom ignores `inert`. In the editor's preview, that attribute keeps a heading from taking the focus of a field. */
+function stubFocus() {
+  const { focus } = HTMLElement.prototype;
+  vi.spyOn(HTMLElement.prototype, 'focus').mockImplementation(function (this: HTMLElement) {
+    if (!this.closest('[inert]')) focus.call(this);
+  });
+}
+
+/**
+ * To find the labels of a control, jsdom walks the page once for each label on it. A query by label or by role does
+ * that for every control, which takes seconds in a large form.
+ */
+function stubLabels() {
+  function get(this: HTMLElement) {
+    const labels = [...document.querySelectorAll('label')];
+    return labels.filter((label) =>
+      label.htmlFor ? label.htmlFor === this.id : label.contains(this) && label.control === this,
+    );
+  }
+  for (const control of [HTMLButtonElement, HTMLInputElement, HTMLSelectElement, HTMLTextAreaElement]) {
+    Object.defineProperty(control.prototype, 'labels', { get });
+  }
 }
 
 function stubFiles() {

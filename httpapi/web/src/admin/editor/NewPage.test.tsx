@@ -1,0 +1,145 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { strToU8, zipSync } from 'fflate';
+import { expect, test } from 'vitest';
+import type { Schemas } from '../../data/model';
+import { dialog, example, expectAccessible, screen, server, textOf, user } from '../../testing';
+import { field, press } from '../../testing/console';
+import { expectGoldenVersions, openNewHunt, pick, store, stored, type, upload } from '../../testing/editor';
+
+function importFile(name: string, content: BlobPart = 'the content of the file') {
+  return upload(screen.getByRole('button', { name: 'Choose a file' }), new File([content], name));
+}
+
+const clues = (...ids: string[]) => ids.map((id) => ({ id, answers: [id] }));
+
+test('a template becomes a forgiving draft in the chosen languages, and its files are uploaded', async () => {
+  const title = { en: 'The yard', de: 'Der Hof', es: 'El patio' };
+  const oak = { id: 'oak', answers: [{ value: { en: 'oak', de: 'Eiche', es: 'roble' } }] };
+  const document = { id: 'yard', languages: ['en', 'de', 'es'], title, clues: [oak] };
+  const files = [{ id: 'ab12', path: 'plan.svg', data: btoa('<svg/>') }];
+  server.on('GET /v1/templates', { templates: [{ name: 'school-yard', document, files }] });
+  server.allow('POST /v1/hunts/{hunt}/media');
+  await openNewHunt();
+
+  await press(/^School yard/);
+  await user.click(field('Español'));
+  await type('Title', 'Class 4b');
+  await press('Create hunt');
+
+  expect(stored()).toEqual({
+    id: 'class-4b',
+    title: { en: 'Class 4b', es: 'Class 4b' },
+    state: 'draft',
+    languages: ['en', 'es'],
+    matching: 'forgiving',
+    time_zone: 'UTC',
+    privacy: { retain: '90d' },
+    clues: [{ id: 'oak', answers: [{ value: { en: 'oak', es: 'roble' } }] }],
+  });
+  expect(server.requests('POST /v1/hunts/{hunt}/media')).toMatchObject([
+    { params: { hunt: 'class-4b' }, text: '<svg/>' },
+  ]);
+  expect(location.pathname).toBe('/admin/h/class-4b/build');
+});
+
+test('an import shows its notes before the hunt is created', async () => {
+  const notes = [{ item: 'Sunday', detail: 'tracks were not imported' }];
+  server.on(
+    'POST /v1/imports',
+    example('POST /v1/imports', { document: { id: 'walk', clues: clues('oak') }, notes, columns: undefined }),
+  );
+  await openNewHunt();
+
+  await importFile('walk.gpx', '<gpx/>');
+  expect(server.last('POST /v1/imports')).toMatchObject({ query: { name: 'walk.gpx' }, text: '<gpx/>' });
+  expect(textOf(dialog('Import walk.gpx').getByRole('listitem'))).toBe('Sunday: tracks were not imported');
+  expect(server.requests('POST /v1/hunts')).toEqual([]);
+
+  await type('Title', 'Imported walk');
+  await press('Create hunt');
+  expect(stored()).toMatchObject({ id: 'imported-walk', title: 'Imported walk', clues: [{ id: 'oak' }] });
+});
+
+test('choosing one course of an IOF file imports the file again', async () => {
+  server.on('POST /v1/imports', ({ query }) => {
+    const controls = query.course === 'Short' ? clues('start', '31', 'finish') : clues('start', '31', '32', 'finish');
+    const document = { id: 'park', finish_clue: 'finish', clues: controls };
+    return example('POST /v1/imports', { document, courses: ['Short', 'Long'], columns: undefined });
+  });
+  await openNewHunt();
+  await importFile('park.xml');
+  await type('Title', 'Park race');
+
+  const courses = dialog().getByLabelText('Course');
+  expect([...courses.children].map(textOf)).toEqual(['All courses, in one hunt', 'Short', 'Long']);
+  await pick('Course', 'Short');
+  expect(dialog().getByText(/It has 3 clues\./)).toBeVisible();
+  expect(courses).toHaveValue('Short');
+
+  await press('Create hunt');
+  expect(stored()).toMatchObject({ id: 'park-race', finish_clue: 'finish', clues: { length: 3 } });
+});
+
+test('the organizer says what the unsure columns of a table are', async () => {
+  server.on('POST /v1/imports', ({ query }) => {
+    const chosen = new URLSearchParams(query.columns?.replaceAll(',', '&'));
+    const answers = ['B', 'C', 'D'].map((letter) => ({
+      letter,
+      meaning: chosen.get(letter) ?? 'ignore',
+      unsure: !chosen.has(letter),
+    }));
+    const columns = [{ letter: 'A', meaning: 'prompt' }, ...answers] as Schemas['ImportColumn'][];
+    const document = { id: 'capitals', title: 'Capitals', clues: clues(chosen.size === 3 ? 'paris' : 'unanswered') };
+    return example('POST /v1/imports', { document, columns });
+  });
+  await openNewHunt();
+
+  await importFile('capitals.csv');
+  expect(screen.getByLabelText('What column A becomes')).toHaveValue('prompt');
+  expect(screen.getByLabelText('What column B becomes')).toHaveValue('ignore');
+  expect(screen.getAllByText(/Please check/)).toHaveLength(3);
+  await expectAccessible();
+
+  await pick('What column B becomes', 'Right answer');
+  await pick('What column C becomes', 'Wrong option');
+  await pick('What column D becomes', 'Wrong option');
+  expect(server.last('POST /v1/imports').query.columns).toBe('B=answer,C=wrong_option,D=wrong_option');
+  expect(screen.queryByText(/Please check/)).toBeNull();
+
+  await press('Create hunt');
+  expect(stored()).toMatchObject({ id: 'capitals', clues: [{ id: 'paris' }] });
+});
+
+test('a quiz sheet needs no questions, and each of its rows gets points', async () => {
+  // TestConsoleImportsAQuizSheet records this response of the real importer.
+  const recorded = join(import.meta.dirname, '../../../../testdata/golden/api_import_quiz.json');
+  server.on('POST /v1/imports', JSON.parse(readFileSync(recorded, 'utf8')) as Schemas['Import']);
+  await openNewHunt();
+
+  await importFile('Science.csv');
+  expect(screen.getAllByLabelText(/^What column . becomes$/)).toHaveLength(6);
+  expect(screen.queryByText(/Please check/)).toBeNull();
+
+  await press('Create hunt');
+  expect(stored().clues!.map(({ points }) => points)).toEqual([10, 10, 10]);
+  await expectGoldenVersions('quiz-sheet');
+});
+
+test('an unchanged export does not open the hunt that it came from', async () => {
+  server.on('POST /v1/archives', ({ query: { id = 'last-year' } }) =>
+    example('POST /v1/archives', { hunt: id, created: id !== 'last-year' }),
+  );
+  await openNewHunt();
+  store({ id: 'last-year-2' });
+
+  await importFile('last-year.zip', zipSync({ 'manifest.json': strToU8('{}') }) as Uint8Array<ArrayBuffer>);
+  await user.click(screen.getByLabelText(/^Include teams and results/));
+  await press('Create hunt');
+  expect(dialog().getByRole('alert')).toHaveTextContent('This hunt already exists as “last-year”');
+  expect(location.pathname).toBe('/admin/new');
+
+  await press('Create hunt');
+  expect(server.last('POST /v1/archives').query).toMatchObject({ id: 'last-year-2', results: 'true' });
+  expect(location.pathname).toBe('/admin/h/last-year-2/build');
+});

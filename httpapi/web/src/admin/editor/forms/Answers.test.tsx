@@ -1,0 +1,87 @@
+import { expect, test, vi } from 'vitest';
+import { screen, server, user, within } from '../../../testing';
+import { field, press } from '../../../testing/console';
+import {
+  expectGoldenVersions,
+  type HuntDocument,
+  openEditor,
+  openNewHunt,
+  openSection,
+  pick,
+  save,
+  select,
+  store,
+  stored,
+  type,
+} from '../../../testing/editor';
+
+test('a pub quiz keeps its typed answers when they become a choice and a number', async () => {
+  vi.spyOn(Math, 'random').mockReturnValue(0.5); // the right choice is the second of three
+  await openNewHunt();
+  for (const option of ['Any order', 'Online', 'Anyone']) await user.click(screen.getByLabelText(option));
+  await user.click(field('Clue 1'));
+  await user.paste('The capital? | Canberra\nThe year? | 1989\nThe band? | The Beatles');
+  await press('Make my hunt');
+
+  await openSection('Clock and finish');
+  await user.type(field('Time limit'), '20');
+
+  await select('Clue 1');
+  await pick('Kind of answer', 'Multiple choice');
+  expect(field('Choice 2')).toHaveValue('Canberra');
+  expect(field('Choice 2 is right')).toBeChecked();
+  await type('Choice 1', 'Sydney');
+  await type('Choice 3', 'Perth');
+
+  await select('Clue 2');
+  await pick('Kind of answer', 'A number');
+  expect(field('Number')).toHaveValue('1989');
+
+  // The clock has no start of its own, so all teams share one countdown.
+  await save();
+  expect(stored().clock).toEqual({ limit: '20m' });
+  await expectGoldenVersions('pub-quiz');
+});
+
+test('a forgiving hunt shows the variants of an answer that the server accepts', async () => {
+  server.on('POST /v1/hunts:try', ({ body }) => ({ verdict: body.answer === 'piano' ? 'incorrect' : 'correct' }));
+  const clues = [{ id: 'band', answers: ['The Beatles'] }];
+  await openEditor({ id: 'quiz', matching: 'forgiving', languages: ['en'], clues }, 'clue=band');
+
+  await user.click(field('Text'));
+  expect(screen.getByText(/“beatles” and “the beatlees” count too/)).toBeVisible();
+  expect(server.last('POST /v1/hunts:try').body.document).toMatchObject({ matching: 'forgiving', languages: ['en'] });
+
+  await type('Text', 'Grand piano');
+  expect(screen.getByText(/: “grand pianno” counts too/)).toBeVisible();
+});
+
+test('a guess is tried against the answer that is not saved yet', async () => {
+  server.on('POST /v1/hunts:try', { verdict: 'correct' });
+  await openEditor({ id: 'yard', clues: [{ id: 'tree', answers: ['Ash'] }] }, 'clue=tree');
+  await type('Text', 'Oak');
+
+  await openSection('Try an answer');
+  await type('Guess', 'OAK!');
+  await press('Try');
+
+  const draft = { id: 'yard', clues: [{ id: 'tree', answers: ['Oak'] }] };
+  expect(server.bodies('POST /v1/hunts:try')).toEqual([{ document: draft, clue: 'tree', answer: 'OAK!' }]);
+  expect(within(field('Guess').closest('details')!).getByRole('status')).toHaveTextContent(/^Correct$/);
+});
+
+test('a clue gets a different answer for each team, and shows the secret that the server generates', async () => {
+  const secret = 'ef'.repeat(16);
+  server.on('PUT /v1/hunts/{hunt}', ({ text }) => {
+    const saved: HuntDocument = JSON.parse(text);
+    return store({ ...saved, clues: [{ ...saved.clues![0]!, secret }] });
+  });
+  await openEditor({ id: 'flags', clues: [{ id: 'rsa', prompt: '`{{answer}}`', answers: ['x'] }] }, 'clue=rsa');
+
+  await user.click(screen.getByRole('switch', { name: 'Advanced' }));
+  await pick('Kind of answer', 'A different answer for each team');
+  await save();
+
+  expect(field('Secret')).toHaveValue(secret);
+  await expectGoldenVersions('per-team');
+});

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { example, screen, server, user, within } from '../../../testing';
+import { press } from '../../../testing/console';
+import { expectGoldenVersions, openEditor, openSection, save, stored, type, upload } from '../../../testing/editor';
+
+async function openAdvancedSection(title: string) {
+  await openEditor({ id: 'relay', clues: [{ id: 'gate', answers: [{ kind: 'code' }] }] });
+  await user.click(screen.getByRole('switch', { name: 'Advanced' }));
+  await openSection(title);
+}
+
+test('the id of a new division follows its name', async () => {
+  await openAdvancedSection('Divisions');
+
+  await press('Add a division');
+  await type('Name of the division', 'Under 14');
+  await save();
+
+  expect(stored().divisions).toEqual([{ id: 'under-14', title: 'Under 14' }]);
+  await expectGoldenVersions('division');
+});
+
+test('a brand has a color that is typed without its #, and pictures that lose their metadata', async () => {
+  server.on('POST /v1/hunts/{hunt}/media', ({ text }) => example('POST /v1/hunts/{hunt}/media', { id: text }));
+  await openAdvancedSection('Logo and color');
+
+  await type('Color', '0057b8');
+  expect(screen.getByLabelText('Choose a color')).toHaveValue('#0057b8');
+
+  for (const [name, content] of [['Logo', 'a1'] as const, ['Cover picture', 'b2'] as const]) {
+    const group = within(screen.getByText(name, { selector: 'legend' }).parentElement!);
+    await upload(group.getByRole('button'), new File([content], 'picture.png', { type: 'image/png' }));
+    expect(server.last('POST /v1/hunts/{hunt}/media').query.picture).toBe('true');
+    expect(group.getByRole('img', { name }).getAttribute('src')).toContain(`/v1/hunts/relay/media/${content}`);
+  }
+
+  await save();
+  expect(stored().brand).toEqual({ color: '#0057b8', logo: 'a1', cover: 'b2' });
+});

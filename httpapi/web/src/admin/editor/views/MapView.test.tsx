@@ -1,0 +1,81 @@
+import L from 'leaflet';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { example, fireEvent, screen, server, settle, user } from '../../../testing';
+import { field, press } from '../../../testing/console';
+import {
+  expectGoldenVersions,
+  openEditor,
+  openNewHunt,
+  pick,
+  save,
+  select,
+  stored,
+  type,
+} from '../../../testing/editor';
+
+// The map is 800 pixels wide and high. Leaflet does not recognize jsdom's SVG, in which it draws circles.
+beforeEach(() => {
+  vi.spyOn(Element.prototype, 'clientWidth', 'get').mockReturnValue(800);
+  vi.spyOn(Element.prototype, 'clientHeight', 'get').mockReturnValue(800);
+  Object.assign(L.Browser, { svg: true });
+  server.on('GET /v1/addresses', example('GET /v1/addresses', { enabled: false, addresses: [] }));
+});
+
+/** Adds a station at a number of pixels east of the map's center. */
+async function addStation(kind: string, east: number) {
+  await pick('Kind of new stations', kind);
+  fireEvent.click(screen.getByLabelText('Map of the stations'), { clientX: 400 + east, clientY: 400 });
+  await settle();
+}
+
+test('an outdoor hunt gets five stations of four kinds', async () => {
+  await openNewHunt();
+  for (const option of ['Any order', 'Outdoors']) await user.click(screen.getByLabelText(option));
+  await type('Name of the hunt', 'School Trail');
+  await type('Teams', '');
+  await press('Make my hunt');
+
+  await user.type(screen.getByPlaceholderText(/^47\./), '47.2, 8.5{Enter}');
+  expect(screen.getByText(/^Tap to add a station/)).toBeVisible();
+
+  const stations = [
+    { kind: 'Check-in or QR code', title: 'The gate', points: '1' },
+    { kind: 'QR code', title: 'The pond', points: '2' },
+    { kind: 'Photo', title: 'The statue', points: '4' },
+    { kind: 'QR code', title: 'The tower', points: '16' },
+    { kind: 'Question', title: 'The old tree', points: '8' },
+  ];
+  for (const [i, { kind, title, points }] of stations.entries()) {
+    await addStation(kind, 50 * i);
+    expect(field('Title')).toHaveValue(`Station ${i + 1}`);
+    await type('Title', title);
+    await type('Points', points);
+    expect(screen.getByLabelText(`Pin of ${title}`)).toHaveAttribute('aria-pressed', 'true');
+  }
+  await type('Text', 'Lime');
+  await save();
+
+  expect(stored().clock).toEqual({ grace: '5m' });
+  const center = { lat: expect.closeTo(47.2, 4), lon: expect.closeTo(8.5, 4) };
+  expect(stored().clues![0]).toMatchObject({
+    location: center,
+    answers: [{ kind: 'geo', ...center }, { kind: 'code' }],
+  });
+  expect(screen.getByRole('link', { name: 'Add teams' })).toBeVisible();
+  await expectGoldenVersions('school-trail');
+});
+
+test('a shared station is placed on the map, and a second clue uses it', async () => {
+  const again = { id: 'again', title: 'Once more', answers: [{ kind: 'code' as const }] };
+  await openEditor({ id: 'relay', clues: [{ ...again, location: { lat: 47.2, lon: 8.5 } }] });
+
+  await addStation('QR code for several clues', 100);
+  expect(screen.getByLabelText('Shared station Station 2')).toBeVisible();
+  await select('Once more');
+  await pick('Station', 'Station 2');
+  await save();
+
+  const answers = [{ kind: 'code', station: stored().stations![0]!.id }];
+  expect(stored().clues).toMatchObject([{ answers }, { answers }]);
+  await expectGoldenVersions('shared-station');
+});

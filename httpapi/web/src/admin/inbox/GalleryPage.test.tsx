@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { at, expectAccessible, screen, server, textOf, user, within } from '../../testing';
+import { field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
+import type { Item } from './items';
+
+const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
+
+function item(id: string, team: string, clue: string, fields: Partial<Item> = { media: 'ab'.repeat(32) }): Item {
+  return { id, kind: 'photo', state: 'open', team, team_name: team, clue, clue_title: clue, at: at(0), ...fields };
+}
+
+const openGallery = () => openConsole('h/old-town/gallery', { staff: JUDGE, hunt: oldTown({ document: undefined }) });
+
+test('a judge accepts all that waits at once, and then rejects one photo', async () => {
+  const gallery = [
+    item('research.1', 'Research', 'The cover'),
+    item('research.2', 'Research', 'The deal'),
+    item('sales.1', 'Sales', 'The slogan', { form: 'text', text: 'Open daily. No parking.' }),
+  ];
+  const decisions: string[] = [];
+  function decide(id: string | undefined, state: Item['state']) {
+    decisions.push(`${id} ${state}`);
+    const decision = state === 'open' ? undefined : { judge: 'Ada', at: at(0), mine: true };
+    return Object.assign(
+      gallery.find((each) => each.id === id)!,
+      { state, decision },
+    );
+  }
+  server.on('GET /v1/hunts/{hunt}/gallery', () => ({ gallery }));
+  server.on(`POST ${ITEM}/accept`, ({ params }) => decide(params.item, 'accepted'));
+  server.on(`POST ${ITEM}/reject`, ({ params }) => decide(params.item, 'rejected'));
+  server.on(`POST ${ITEM}/reopen`, ({ params }) => decide(params.item, 'open'));
+  const tiles = (team: string) =>
+    within(screen.getByRole('region', { name: team }))
+      .getAllByRole('listitem')
+      .map(textOf);
+  await openGallery();
+
+  await user.click(field('By team'));
+  await press('Select 3 waiting');
+  await expectAccessible();
+  await press('Accept');
+  expect(tiles('Sales')).toEqual(['Open daily. No parking. The slogan Accepted']);
+
+  await user.click(screen.getByRole('checkbox', { name: /The deal/ }));
+  await press('Reject');
+  expect(tiles('Research')).toEqual(['The cover Accepted', 'The deal Rejected']);
+  expect(decisions.slice(3), 'an accepted photo is reopened first').toEqual(['research.2 open', 'research.2 rejected']);
+});
+
+test('an empty gallery says what will appear in it', async () => {
+  server.on('GET /v1/hunts/{hunt}/gallery', { gallery: [] });
+
+  await openGallery();
+
+  expect(shown()).toContain('Nothing here yet');
+});

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { example, expectAccessible, problem, server } from '../../testing';
+import { allowLivePage, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
+
+test('a trial goes back to draft, which discards its guesses and its open question', async () => {
+  let hunt = oldTown();
+  const stats = example('GET /v1/hunts/{hunt}/stats', { submissions: { correct: 1, incorrect: 1 } });
+  server.on('GET /v1/hunts/{hunt}/stats', stats);
+  server.on('POST /v1/hunts/{hunt}/state', ({ body }) => (hunt = serveHunt({ ...hunt, ...body })));
+  server.on('POST /v1/hunts/{hunt}/reset', () => {
+    if (hunt.state !== 'draft') return problem(409, 'conflict');
+    server.on('GET /v1/hunts/{hunt}/inbox', { inbox: [], open: 0 });
+    return { teams: 2, done: true };
+  });
+  allowLivePage();
+  await openConsole('h/old-town/live', { hunt });
+
+  server.on('GET /v1/hunts/{hunt}/inbox', { inbox: [], open: 1 });
+  await server.emit('inbox');
+  expect(document.title).toMatch(/^\(1\) /);
+
+  await press('Back to draft');
+  expect(shown()).toContain('teams have sent 2 guesses');
+  await expectAccessible();
+
+  await press('Back to draft');
+  expect(server.bodies('POST /v1/hunts/{hunt}/state')).toEqual([{ state: 'draft' }]);
+  expect(shown()).toContain('All play was discarded.');
+  expect(shown()).toMatch(/of 2 teams have joined/);
+  expect(document.title).not.toMatch(/^\(/);
+});

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { at, screen, server } from '../../testing';
+import { allowLivePage, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
+
+test.each([
+  { clock: undefined, warns: true },
+  { clock: { offline_times: 'claimed' } as const, warns: false },
+])('the start of an offline hunt with the clock $clock says that arrival decides: $warns', async ({ clock, warns }) => {
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.allow('POST /v1/hunts:rehearse');
+  allowLivePage();
+  const hunt = oldTown({ state: 'draft', offline: 'all' }, { offline: 'all', clock });
+  await openConsole('h/old-town/live', { hunt });
+
+  await press('Start now');
+
+  expect(shown()).toContain('A fast team needs about');
+  expect(shown().includes('the first team to get a signal wins')).toBe(warns);
+});
+
+test('a freeze outlasts the end of the hunt', async () => {
+  const frozen = oldTown({ frozen: true, freeze_at: at(0) });
+  server.on('POST /v1/hunts/{hunt}/freeze', () => serveHunt(frozen));
+  server.on('POST /v1/hunts/{hunt}/state', ({ body }) => serveHunt({ ...frozen, ...body }));
+  allowLivePage();
+  await openConsole('h/old-town/live');
+
+  await press('Freeze');
+  await press('Freeze now');
+  expect(shown()).toContain('Leaderboard frozen since');
+
+  await press('End');
+  await press('End the hunt');
+  expect(server.bodies('POST /v1/hunts/{hunt}/state')).toEqual([{ state: 'closed' }]);
+  expect(screen.getByRole('link', { name: 'Reveal' })).toHaveAttribute('href', '/admin/h/old-town/results');
+});

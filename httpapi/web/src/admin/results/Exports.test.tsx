@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest';
+import { screen, user } from '../../testing';
+import { ADMIN, allowResultsPage, openConsole } from '../../testing/console';
+
+test('each download leads to its export, with the proof that the console has made the link', async () => {
+  const target = (name: RegExp) => screen.getByRole<HTMLAnchorElement>('link', { name }).href.split('/old-town/')[1];
+  allowResultsPage();
+  await openConsole('h/old-town/results', { staff: { ...ADMIN, proof: 'p' } });
+  await user.click(screen.getByText('Other systems and storage'));
+
+  expect(target(/^Photos/)).toBe('photos.zip?proof=p&session=staff');
+  expect(target(/^The hunt with its results/)).toBe('export?results=true&proof=p&session=staff');
+  expect(target(/^CTFtime feed/)).toBe('leaderboard?format=ctftime&proof=p&session=staff');
+});

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { expectAccessible, screen, user } from '../../testing';
+import { backend, clue, follow, openApp, press, screenText } from '../../testing/player';
+
+function question(id: string) {
+  const choices = ['Six', 'Eight'].map((text) => ({ id: text.toLowerCase(), text }));
+  return clue(id, { kinds: ['choice'], choices, attempts_left: 1 });
+}
+
+async function submit(choice: string) {
+  await user.click(screen.getByRole('radio', { name: choice }));
+  await press('Submit choice');
+}
+
+test('a wrong choice in a quiz leads on, and the last question leads to the results', async () => {
+  await openApp('clues/spider', { hunt: { ends_with_clues: true }, clues: [question('spider')] });
+
+  const spent = { spent: true, attempts: 1, attempts_left: 0, solution: 'Count them.' } as const;
+  backend.willJudge('incorrect', { unlocked: ['octopus'] }, () => ({
+    clues: [...backend.cluesWith('spider', spent), question('octopus')],
+  }));
+  await submit('Six');
+  expect(screenText()).toMatch(/Not right.*Count them\./);
+  expect(screen.queryByRole('button', { name: 'Submit choice' }), 'a second attempt').toBeNull();
+  await expectAccessible();
+
+  await follow('Next clue');
+  backend.willJudge('correct', {}, () => ({ team: { complete: true } }));
+  await submit('Eight');
+  expect(backend.guesses).toMatchObject([{ answer: 'six' }, { clue: 'octopus', answer: 'eight' }]);
+  expect(screenText()).toContain('Correct!');
+  expect(screen.getAllByRole('link', { name: /results/i })[0]).toBeVisible();
+  await expectAccessible();
+});

@@ -1,0 +1,143 @@
+/**
+ * Opens the editor and the page "New hunt" in a component test, with a server that stores one hunt. That server accepts
+ * every document. To show that a real server does too, a test calls `expectGoldenVersions`.
+ */
+
+import { join } from 'node:path';
+import { screen, within } from '@testing-library/preact/pure';
+import { expect, vi } from 'vitest';
+import type { Hunt, Schemas } from '../data/model';
+import { browser } from './browser';
+import { field, oldTown, openConsole, press, serveHunt } from './console';
+import { fill, user } from './page';
+import { example, json, problem, server } from './server';
+
+export type HuntDocument = Schemas['HuntDocument'];
+
+/** Every version of the hunt's document that the server has stored, oldest first. */
+let versions: HuntDocument[] = [];
+
+export const stored = () => versions.at(-1)!;
+
+/** Stores a new version of the hunt, as the save of another editor does. It returns the server's response. */
+export function store(document: HuntDocument, status = 200): Response {
+  versions.push(document);
+  const { id, title, state = 'open', registration = 'closed', time_zone } = document;
+  const version = versions.length;
+  const fields = { id, title: typeof title === 'string' ? title : id, state, registration, time_zone, version };
+  return json(serveHunt(oldTown({ ...fields, document } as Partial<Hunt>)), status, { ETag: `"${version}"` });
+}
+
+/** Returns the result of checking a document. Its file is in JSON, which is a form of YAML. */
+export function checked(document: HuntDocument, findings: Partial<Schemas['Validation']> = {}): Schemas['Validation'] {
+  return { document, yaml: JSON.stringify(document, null, 2), errors: [], warnings: [], ...findings };
+}
+
+/** Sets what the server finds in a draft. */
+export function onCheck(find: (draft: HuntDocument) => Partial<Schemas['Validation']>): void {
+  server.on('POST /v1/hunts:validate', ({ text }) => checked(JSON.parse(text), find(JSON.parse(text))));
+}
+
+export const CLEAN_REHEARSAL: Schemas['Rehearsal'] = { findings: [], duration: { fast: '2m0s', slow: '10m0s' } };
+
+/** Responds to the editor's requests, unless the test has set their responses before. */
+function serveEditor(): void {
+  versions = [];
+  server.fallBack('POST /v1/hunts', ({ text }) => store(JSON.parse(text), 201));
+  server.fallBack('PUT /v1/hunts/{hunt}', ({ headers, text }) =>
+    headers.get('If-Match') === `"${versions.length}"` ? store(JSON.parse(text)) : problem(412, 'precondition_failed'),
+  );
+
+  server.fallBack('POST /v1/hunts:validate', ({ text }) => checked(JSON.parse(text)));
+  server.fallBack('POST /v1/hunts:rehearse', CLEAN_REHEARSAL);
+  server.fallBack('POST /v1/hunts:try', { verdict: 'incorrect' });
+  server.fallBack('POST /v1/hunts:preview', ({ body }) => {
+    const { id, prompt } = (body.document as HuntDocument).clues![0]!;
+    return example('POST /v1/hunts:preview', { id, prompt: prompt as string | undefined });
+  });
+
+  server.fallBack('GET /v1/templates', { templates: [] });
+  server.fallBack('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.fallBack('GET /v1/hunts/{hunt}/submissions', { submissions: [] });
+}
+
+/** An upload uses XMLHttpRequest for its progress. This one passes the request to the fake server. */
+class Upload {
+  readonly upload = {};
+  status = 0;
+  response: unknown = null;
+  onloadend = () => {};
+  private url = '';
+
+  open(_method: string, url: string): void {
+    this.url = url;
+  }
+
+  setRequestHeader(): void {}
+
+  async send(body: Blob): Promise<void> {
+    const response = await server.fetch(this.url, { method: 'POST', body }).catch(() => undefined);
+    this.status = response?.status ?? 0;
+    this.response = (await response?.json()) ?? null;
+    this.onloadend();
+  }
+}
+
+interface Options {
+  /** A phone shows one pane of the editor at a time. The default is a wide screen, with all three panes. */
+  onPhone?: boolean;
+}
+
+function prepare({ onPhone }: Options): void {
+  serveEditor();
+  vi.stubGlobal('XMLHttpRequest', Upload);
+  vi.stubGlobal('isSecureContext', true);
+  if (!onPhone) browser.media.add('(min-width: 75rem)');
+}
+
+export function openNewHunt(options: Options = {}) {
+  prepare(options);
+  return openConsole('new');
+}
+
+/** Opens the editor of a hunt with a document. The query selects a clue or a view, as in "clue=gate&view=map". */
+export function openEditor(document: HuntDocument, query = '', options: Options = {}) {
+  prepare(options);
+  store(document);
+  return openConsole(`h/${document.id}/build?${query}`);
+}
+
+/** Replaces the text of the field with a label. */
+export const type = (label: string, text: string) => fill(field(label), text);
+
+/** Selects the option with a text in the list with a label. */
+export const pick = (label: string | RegExp, option: string) => user.selectOptions(field(label), option);
+
+/** Selects a clue, or "Hunt settings", in the list beside the form. */
+export const select = (title: string) => user.click(within(screen.getByLabelText('Rounds and clues')).getByText(title));
+
+export const openSection = (title: string) => user.click(screen.getByText(title, { selector: 'summary > strong' }));
+
+/** Gives a file to a button that asks for one. The button's hidden input follows it. */
+export const upload = (button: HTMLElement, file: File) => user.upload(button.nextElementSibling as HTMLElement, file);
+
+export async function save(): Promise<void> {
+  await press('Save');
+  expect(screen.getByText('Saved')).toBeVisible();
+}
+
+/**
+ * Compares the stored versions with httpapi/testdata/console/NAME.json. The Go tests in httpapi/console_test.go send
+ * those versions to a real server, and play them. "npm test -- --update" rewrites the files.
+ */
+export async function expectGoldenVersions(name: string): Promise<void> {
+  // The console's ids end at random. Here they are numbered in the order of their first use.
+  const ids: string[] = [];
+  const text = JSON.stringify(versions, null, 2).replace(/"([a-z-]+)-[0-9a-f]{4,5}"/g, (id, word) => {
+    if (!ids.includes(id)) ids.push(id);
+    return `"${word}-${ids.indexOf(id)}"`;
+  });
+
+  const file = join(import.meta.dirname, '../../../testdata/console', `${name}.json`);
+  await expect(`${text}\n`).toMatchFileSnapshot(file);
+}
