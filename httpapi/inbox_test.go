@@ -273,3 +273,19 @@ func TestInboxEvents(t *testing.T) {
 		}
 	})
 }
+
+// TestErasedPhotoIsDecided checks that a photo stays in the inbox if it is erased while it waits for a judge.
+func TestErasedPhotoIsDecided(t *testing.T) {
+	h := newTestHunt(t, photoClues, "red")
+	item := h.sendPhoto("red", "pose", 1)
+
+	h.post(nil, "/erase", apitest.Organizer, `{"photos":true}`)
+	h.wantInbox("", 1, item+" open")
+	var detail rest.InboxDetail
+	if h.get(&detail, "/inbox/"+item, apitest.Organizer); detail.Media != "" {
+		t.Errorf("the item still has the photo %s", detail.Media)
+	}
+
+	h.post(nil, "/inbox/"+item+"/reject", apitest.Organizer, "{}")
+	h.wantInbox("", 0)
+}

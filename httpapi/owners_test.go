@@ -518,11 +518,12 @@ func TestCreatorsSignInAtAProvider(t *testing.T) {
 				}
 			})
 			var status int
+			var chosenHunt string
 			signIn := func(user, invitation string) (who rest.SignedIn) {
 				var to rest.SignInRedirect
 				s.must(t, &to, "POST", startPath, "", "{}", keyHeader, sessionKey)
-				body := fmt.Sprintf(`{"code":%q,"state":%q,"invitation":%q}`,
-					provider.Login(t, to.URL, user), to.State, invitation)
+				body := fmt.Sprintf(`{"code":%q,"state":%q,"invitation":%q,"hunt":%q}`,
+					provider.Login(t, to.URL, user), to.State, invitation, chosenHunt)
 				a := s.do(t, "POST", finishPath, "", body, keyHeader, sessionKey)
 				if status = a.status; status == http.StatusOK {
 					a.decode(t, &who)
@@ -555,11 +556,20 @@ func TestCreatorsSignInAtAProvider(t *testing.T) {
 				return
 			}
 
-			// A judge of two owners' hunts keeps one when the owner of the other is suspended.
+			// A judge of two owners' hunts is offered both hunts, and gets a session for the chosen hunt.
 			di, ed := s.creator(t, "Di"), s.creator(t, "Ed")
-			kept := s.ownHunt(t, di.Secret, maze)
+			kept, lost := s.ownHunt(t, di.Secret, maze), s.ownHunt(t, ed.Secret, maze)
 			signIn("cy", s.invite(t, kept, di.Secret, "judge").Secret)
-			signIn("cy", s.invite(t, s.ownHunt(t, ed.Secret, maze), ed.Secret, "judge").Secret)
+			signIn("cy", s.invite(t, lost, ed.Secret, "judge").Secret)
+			for _, hunt := range []string{kept, lost} {
+				chosenHunt = path.Base(hunt)
+				if cy := signIn("cy", ""); string(cy.Hunt) != chosenHunt || len(cy.Hunts) != 2 {
+					t.Errorf("the judge's sign-in for %s is %+v", chosenHunt, cy)
+				}
+			}
+
+			// The judge keeps one hunt when the owner of the other hunt is suspended.
+			chosenHunt = ""
 			s.must(t, nil, "PATCH", "/v1/owners/"+ed.Owner, apitest.Admin, `{"suspended":true}`)
 			if cy := signIn("cy", ""); string(cy.Hunt) != path.Base(kept) {
 				t.Errorf("the judge's sign-in has the status %d: %+v", status, cy)

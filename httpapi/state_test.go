@@ -450,6 +450,34 @@ func TestWatchedLeaderboard(t *testing.T) {
 	})
 }
 
+// TestWatchHasTheTeamsRanks checks that a team below the watched rows gets its rank and its rank in its division.
+func TestWatchHasTheTeamsRanks(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		s.useBubbleTime()
+		s.team(t, "maze", "green")
+		for _, team := range []struct{ id, division, points string }{
+			{"green", "adults", "30"}, {"blue", "youth", "20"}, {"red", "youth", "10"},
+		} {
+			s.organize("PATCH", "/teams/"+team.id, `{"division":"`+team.division+`"}`)
+			bonus := `{"kind":"points","reason":"bonus","value":` + team.points + `}`
+			s.organize("POST", "/teams/"+team.id+"/adjustments", bonus)
+		}
+		s.elapse(3 * time.Second)
+		f := s.phone("maze", "red", red).connect()
+		f.take()
+
+		f.send(rest.ClientMessage{Watch: &rest.Watch{Division: "youth", Size: 1}})
+
+		messages := f.take()
+		if len(messages) != 1 || messages[0].Leaderboard == nil {
+			t.Fatalf("the messages are %s, want one leaderboard", asJSON(messages))
+		}
+		if board := messages[0].Leaderboard; len(board.Rows) != 1 || board.Rank != 3 || board.DivisionRank != 2 {
+			t.Errorf("the leaderboard is %s, want one row, rank 3 and rank 2 in the division", asJSON(board))
+		}
+	})
+}
+
 // A read that is shed is repeated on the same socket, and an edit is not shown before the partition has it.
 func TestStateSurvivesRejections(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
