@@ -3,6 +3,9 @@ import { compress } from './build/compress.ts';
 import { firstScreen, groups } from './build/first-screen.ts';
 import { messages } from './build/messages.ts';
 
+/** A mock of a module outlasts its file in a shared process, so the files that call vi.mock get their own processes. */
+const TESTS_WITH_MOCKS = ['src/admin/data/errors.test.ts', 'src/offline/pack.test.ts'];
+
 export default defineConfig({
   // Relative URLs let one build run under any path prefix. The server completes those in the HTML.
   base: './',
@@ -33,7 +36,7 @@ export default defineConfig({
     },
   },
   test: {
-    setupFiles: ['build/test-messages.ts'],
+    setupFiles: ['build/test-messages.ts', 'src/testing/modules.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     // Every worker starts jsdom and loads the libraries, which costs more than it gains on a small machine.
@@ -41,7 +44,11 @@ export default defineConfig({
     // The tests' catalog is complete, so the groups that a page loads on demand add nothing.
     alias: [{ find: /^virtual:messages\/.*/, replacement: '/build/test-messages.ts' }],
     projects: [
-      { extends: true, test: { name: 'unit', include: ['src/**/*.test.ts'] } },
+      {
+        extends: true,
+        test: { name: 'unit', include: ['src/**/*.test.ts'], exclude: TESTS_WITH_MOCKS, isolate: false },
+      },
+      { extends: true, test: { name: 'mocks', include: TESTS_WITH_MOCKS } },
       {
         extends: true,
         test: {

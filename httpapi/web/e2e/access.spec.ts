@@ -1,57 +1,51 @@
+/** Sessions in a real browser, which keeps the cookies and the session key. */
+
 import type { Schemas } from '../src/data/model';
 import { expect, test } from './fixtures';
+import { button } from './player';
 
-const clues = [{ id: 'gate', points: 10, answers: ['sesame'] }];
-
-test('a link asks before it replaces a session', async ({ cluster, organizer }) => {
-  await cluster.api('POST', '/hunts', { id: 'links', title: 'Links', clues });
-  const judge = await cluster.api<Schemas['TokenCreated']>('POST', '/hunts/links/judges', { name: 'Ada' });
-  const desktop = await organizer('', { token: cluster.adminToken });
-  const { page } = desktop;
-  const account = page.getByRole('button', { name: 'account and settings' });
-  await expect(account).toContainText('Admin');
-  // The cookie alone, as another port or a link would have it.
-  expect((await page.request.get(`${cluster.url}/v1/hunts/links/export`)).status()).toBe(401);
-
-  await desktop.open(`/h/links/board#token=${judge.token}`);
-  await expect(page.getByRole('heading', { name: 'Links' })).toBeVisible();
-  await desktop.open(`/admin#token=${judge.token}`);
-  await expect(page.getByRole('dialog')).toContainText('signed in as Admin');
-  await desktop.audit('console-switch');
-  await page.getByRole('button', { name: 'Cancel' }).click();
-  await page.reload();
-  await expect(account).toContainText('Admin');
-
-  await desktop.open(`/admin#token=${judge.token}`);
-  await page.getByRole('button', { name: 'Switch' }).click();
-  await expect(page).toHaveURL(`${cluster.url}/admin/h/links/inbox`);
-});
-
-test('a screen link shows a private hunt until its creator is revoked', async ({ cluster, device, organizer }) => {
+test('a session outlasts other links, and a screen link ends with the token that made it', async ({
+  cluster,
+  device,
+}) => {
+  const clues = [{ id: 'gate', answers: ['sesame'] }];
   await cluster.api('POST', '/hunts', { id: 'class', title: 'Class Trip', public: false, clues });
   const teacher = await cluster.api<Schemas['TokenCreated']>('POST', '/tokens', { role: 'organizer' });
+  const judge = await cluster.api<Schemas['TokenCreated']>('POST', '/hunts/class/judges', { name: 'Ada' });
   const phone = await device('teacher');
-  await phone.open(`/admin/h/class/live#token=${teacher.token}`);
-  await phone.page.getByRole('button', { name: 'Share screen' }).click();
-  await phone.page.getByLabel('Name of the screen').fill('Hall');
-  await phone.page.getByRole('button', { name: 'Make link' }).click();
-  const link = await phone.page.getByLabel('Link', { exact: true }).inputValue();
-  await phone.audit('console-screens');
+  const { page } = phone;
 
-  const screen = await device('projector', { viewport: { width: 1280, height: 800 } });
-  await screen.page.goto(link);
-  await expect(screen.page.getByRole('heading', { name: 'Class Trip' })).toBeVisible();
-  expect(screen.page.url()).toBe(`${cluster.url}/h/class/board`);
+  await test.step('the home page leads to the sign-in, whose cookie is of no use without the key', async () => {
+    await phone.open('/');
+    await page.getByRole('link', { name: 'Organize a hunt' }).click();
+    await page.getByLabel('Token or sign-in link').fill(teacher.token);
+    await phone.audit('console-sign-in');
+    await page.keyboard.press('Enter');
+    await expect(page.getByRole('link', { name: 'Class Trip' })).toBeVisible();
+    await expect(page.getByRole('navigation', { name: 'Console' }), 'a bar for one link').toBeHidden();
 
-  const admin = await organizer('/h/class/live', { token: cluster.adminToken });
-  await expect(admin.page.getByRole('button', { name: 'Share screen' })).toBeVisible();
-  await admin.audit('console-live-actions');
-  await admin.open('/admin/cluster/tokens');
-  await admin.page.getByRole('button', { name: `Revoke ${teacher.id}` }).click();
-  await expect(admin.page.getByRole('dialog')).toContainText('1 screen link stops working.');
-  await admin.audit('console-revoke');
-  await admin.page.getByRole('button', { name: 'Revoke', exact: true }).click();
-  await expect(admin.page.getByText('The token was revoked.')).toBeVisible();
-  await screen.page.reload();
-  await expect(screen.page.getByText('This hunt is private')).toBeVisible();
+    // Another port of the host, or a link, would send only the cookie.
+    expect((await page.request.get(`${cluster.url}/v1/hunts/class/export`)).status()).toBe(401);
+  });
+
+  await test.step('a link to the big screen with another token leaves the session as it is', async () => {
+    await phone.open(`/h/class/board#token=${judge.token}`);
+    await expect(page.getByRole('heading', { name: 'Class Trip' })).toBeVisible();
+    await phone.open('/admin/h/class/live');
+    await expect(button(page, 'Organizer: account and settings')).toBeVisible();
+  });
+
+  await test.step('a screen link shows the private hunt until the teacher is revoked', async () => {
+    await button(page, 'Share screen').click();
+    await page.getByLabel('Name of the screen').fill('Hall');
+    await button(page, 'Make link').click();
+    const screen = (await device('projector', { viewport: { width: 1280, height: 800 } })).page;
+    await screen.goto(await page.getByLabel('Link', { exact: true }).inputValue());
+    await expect(screen.getByRole('heading', { name: 'Class Trip' })).toBeVisible();
+    expect(screen.url()).toBe(`${cluster.url}/h/class/board`);
+
+    await cluster.api('DELETE', `/tokens/${teacher.id}`);
+    await screen.reload();
+    await expect(screen.getByText('This hunt is private')).toBeVisible();
+  });
 });

@@ -13,12 +13,10 @@ test('the API reference sends a request with a token', async ({ cluster, device 
   await page.getByRole('button', { name: 'Apply credentials' }).first().click();
   await page.getByRole('button', { name: 'Close', exact: true }).first().click();
 
-  // The example of the request is valid. It only gets another id, because the tests share a cluster.
+  // The example of the request is valid.
   const operation = page.locator('#operations-Hunts-createHunt');
   await operation.getByText('/v1/hunts').first().click();
-  const body = operation.locator('textarea');
-  await expect(body).toHaveValue(/old-town/);
-  await body.fill((await body.inputValue()).replace('old-town', 'reference'));
+  await expect(operation.locator('textarea')).toHaveValue(/old-town/);
   await operation.getByRole('button', { name: 'Execute' }).click();
   await expect(operation.locator('.live-responses-table tbody .response-col_status')).toHaveText('201');
 });

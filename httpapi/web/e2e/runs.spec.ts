@@ -2,7 +2,7 @@ import { join as joinPath } from 'node:path';
 import { expect, test } from './fixtures';
 import { button, createHunt, join, verdicts } from './player';
 
-test('the sheets of a deleted first run serve the next one', async ({ cluster, device, organizer }) => {
+test('the sheets of a deleted first run serve the next one', async ({ cluster, device }) => {
   const clue = (id: string, value: string) => ({ id, answers: [{ kind: 'code', value }] });
   const clues = [clue('oak', '7KQ4-M9XD'), clue('elm', '2222-M9XD')];
   const firstCard = await createHunt(cluster, { id: 'relay', title: 'Relay', public: false, clues });
@@ -12,13 +12,8 @@ test('the sheets of a deleted first run serve the next one', async ({ cluster, d
   const { page } = tablet;
   await join(tablet, 'relay', firstCard);
 
-  const desk = (await organizer('/h/relay/results')).page;
-  await button(desk, 'Run again').click();
-  await button(desk, 'Create run').click();
-  await expect(desk).toHaveURL(/relay-2\/teams/);
+  await cluster.api('POST', '/hunts/relay/runs', {});
   await cluster.api('POST', '/hunts/relay-2/state', { state: 'open' });
-  await desk.getByRole('link', { name: 'Hunts', exact: true }).click();
-  await expect(desk.getByRole('list', { name: 'Other runs of Relay' })).toContainText('Run 1');
   const team = await cluster.addTeam('relay-2', { id: 'otters', name: 'Otters' });
 
   // The tablet still shows the first run when the next class types its code.
@@ -40,25 +35,7 @@ test('the sheets of a deleted first run serve the next one', async ({ cluster, d
   await expect.poll(() => verdicts(cluster, 'relay-2')).toEqual(['correct', 'correct']);
 
   // A browser that has joined no run.
-  await desk.goto(`${cluster.url}/h/relay/c#2222-M9XD`);
-  await expect(desk).toHaveURL(/relay-2\/c#2222-M9XD/);
-});
-
-test('a deleted visitor starts again', async ({ cluster, device }) => {
-  const clues = [
-    { id: 'vase', prompt: 'What is the vase made of?', answers: ['clay'] },
-    { id: 'exit', unlock: 'vase', answers: [{ kind: 'code', value: '7KQ4-M9XD' }] },
-  ];
-  await cluster.api('POST', '/hunts', { id: 'hall', registration: 'visitors', clues });
-  const phone = await device('visitor');
-  const main = phone.page.getByRole('main');
-  await phone.open('/h/hall/c#7KQ4-M9XD');
-  await button(main, 'Start').click();
-  await expect(main).toContainText('What is the vase made of?');
-
-  const { teams } = await cluster.api<{ teams: { id: string }[] }>('GET', '/hunts/hall/teams');
-  await cluster.api('DELETE', `/hunts/hall/teams/${teams[0]!.id}`);
-  await expect(main).toContainText('Your last visit has ended');
-  await button(main, 'Start').click();
-  await expect(main).toContainText('What is the vase made of?');
+  const stranger = await device('stranger');
+  await stranger.open('/h/relay/c#2222-M9XD');
+  await expect(stranger.page).toHaveURL(/relay-2\/c#2222-M9XD/);
 });

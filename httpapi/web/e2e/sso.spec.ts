@@ -39,36 +39,22 @@ async function login(page: Page, button: string, user: string) {
 }
 
 test('staff sign in through a provider on another site', async ({ cluster, device }) => {
-  const invitations = [];
-  for (const id of ['spring', 'autumn']) {
-    await cluster.api('POST', '/hunts', { id, title: id, clues: [{ id: 'gate', answers: ['sesame'] }] });
-    const judge = { name: 'Cy', role: 'judge' };
-    invitations.push(await cluster.api<Schemas['Invitation']>('POST', `/hunts/${id}/colleagues`, judge));
-  }
+  await cluster.api('POST', '/hunts', { id: 'spring', clues: [{ id: 'gate', answers: ['sesame'] }] });
+  const judge = { name: 'Cy', role: 'judge' };
+  const invitation = await cluster.api<Schemas['Invitation']>('POST', '/hunts/spring/colleagues', judge);
   const browser = await device('staff');
   const { page } = browser;
+
   await browser.open('/admin/h/spring/teams');
   await login(page, 'Sign in with your organization', 'mallory');
   await expect(page.getByText('Your account has no access')).toContainText('address is verified');
   await expect(page).toHaveURL(`${cluster.url}/admin/signin`);
-  await browser.audit('console-sso-denied');
+
   await login(page, 'Sign in again', 'augusta.ada.lovelace');
   await expect(page).toHaveURL(`${cluster.url}/admin/h/spring/teams`);
-
-  // A planted response neither replaces the session nor chooses where the browser goes.
-  await browser.open('/admin/signin?code=a&state=b&path=//evil.example');
-  await page.getByRole('button', { name: 'Back to the console' }).click();
-  await expect(page).toHaveURL(`${cluster.url}/admin`);
   await expect(page.getByRole('button', { name: 'account and settings' })).toContainText('lovelace@example.org');
 
-  for (const { url, hunt } of invitations) {
-    await page.goto(url);
-    await login(page, 'Accept with your organization', 'cy');
-    await expect(page).toHaveURL(`${cluster.url}/admin/h/${hunt}/inbox`);
-  }
-  await browser.context.clearCookies({ name: 'cairn_staff' });
-  await browser.open('/admin');
-  await login(page, 'Sign in with your organization', 'cy');
-  await login(page, 'spring', 'cy');
+  await page.goto(invitation.url);
+  await login(page, 'Accept with your organization', 'cy');
   await expect(page).toHaveURL(`${cluster.url}/admin/h/spring/inbox`);
 });

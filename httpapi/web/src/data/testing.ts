@@ -1,9 +1,13 @@
 /** Fakes for the tests of the data layer. */
 
 import 'fake-indexeddb/auto';
+import { IDBFactory } from 'fake-indexeddb';
 import { afterEach, beforeEach, vi } from 'vitest';
 import { reachable } from './api';
 import type { OutboxOptions } from './outbox';
+
+// An earlier file of tests may have used the same process.
+globalThis.indexedDB = new IDBFactory();
 
 export function json(body: unknown, status = 200): Response {
   const type = status < 400 ? 'application/json' : 'application/problem+json';

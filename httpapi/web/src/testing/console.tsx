@@ -1,13 +1,18 @@
-/** Opens the console in a component test. */
+/** Opens the console in a component test, and does what organizers often do in it. */
 
-import { session, startSession, type Staff } from '../admin/data/session';
+import { screen } from '@testing-library/preact/pure';
+import { offeredLink, session, startSession, type Staff } from '../admin/data/session';
 import { App } from '../admin/frame/App';
 import { reachable } from '../data/api';
-import type { Hunt } from '../data/model';
+import { fallback } from '../data/credentials';
+import type { Hunt, Schemas, Team } from '../data/model';
 import { startRouter } from '../ui/router';
 import { clearToasts } from '../ui/Toasts';
-import { render } from './page';
+import { at, HOUR } from './clock';
+import { press, render, user } from './page';
 import { example, json, server } from './server';
+
+export { button, field, front, items, press, shown } from './page';
 
 export const ADMIN: Staff = { role: 'admin', token_id: 'tk-admin' };
 export const ORGANIZER: Staff = { role: 'organizer', token_id: 'tk-organizer', hunt: 'old-town' };
@@ -23,6 +28,47 @@ export function oldTown(changes: Partial<Hunt> = {}, document: Partial<NonNullab
 export function serveHunt(hunt: Hunt): Hunt {
   server.on('GET /v1/hunts/{hunt}', json(hunt, 200, { ETag: `"${hunt.version}"` }));
   return hunt;
+}
+
+/** Returns a team that has not played. The id of the team "Night Owls" is "night-owls". */
+export function team(name: string, fields: Partial<Team> = {}): Team {
+  const id = name.toLowerCase().replaceAll(' ', '-');
+  return { id, name, kind: 'normal', status: 'active', created_at: at(-HOUR), score: 0, solves: 0, ...fields };
+}
+
+export const NO_LATE_PLAY: Schemas['LatePlay'] = {
+  teams: [],
+  undecided: 0,
+  phones: 0,
+  silent: 0,
+  silent_phones: [],
+  implausible: [],
+};
+
+// The following functions respond to the reads of a page that tests of several components open. Like `server.allow`,
+// they keep the responses that the test has set.
+
+export function allowHuntsPage(): void {
+  server.fallBack('GET /v1/hunts', { hunts: [oldTown()] });
+  server.fallBack('GET /v1/trash', { hunts: [] });
+  server.allow('GET /v1/cluster');
+}
+
+export function allowLivePage(): void {
+  server.fallBack('GET /v1/hunts/{hunt}/late_play', NO_LATE_PLAY);
+  server.allow('GET /v1/hunts/{hunt}/progress', 'GET /v1/hunts/{hunt}/screen', 'GET /v1/hunts/{hunt}/leaderboard');
+}
+
+export function allowResultsPage(): void {
+  server.fallBack('GET /v1/hunts/{hunt}/late_play', NO_LATE_PLAY);
+  server.fallBack('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.fallBack('GET /v1/hunts/{hunt}/webhooks', { webhooks: [] });
+  server.allow('GET /v1/hunts/{hunt}/leaderboard');
+}
+
+export function allowClusterPage(): void {
+  server.fallBack('GET /v1/cluster/history', { points: [], events: [] });
+  server.allow('GET /v1/cluster', 'GET /v1/cluster/partitions');
 }
 
 interface Options {
@@ -48,6 +94,8 @@ export async function openConsole(path: string, { staff = ADMIN, hunt }: Options
 
   // The tests of a file share these modules.
   session.set({ state: 'loading' });
+  offeredLink.set(undefined);
+  fallback.token = undefined;
   reachable.set(undefined);
   clearToasts();
 
@@ -58,4 +106,10 @@ export async function openConsole(path: string, { staff = ADMIN, hunt }: Options
   dispatchEvent(new Event('hashchange')); // the session and the invitation are read again
 
   return render(<App />);
+}
+
+/** Opens a menu, and chooses an item. */
+export async function choose(menu: string, item: string): Promise<void> {
+  await press(menu);
+  await user.click(screen.getByRole('menuitem', { name: item }));
 }

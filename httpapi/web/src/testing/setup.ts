@@ -1,6 +1,6 @@
 /**
- * Runs before each file of component tests. Starting jsdom and loading the libraries takes seconds, so all files share
- * one window. Each file gets new instances of Cairn's own modules, and each test a new clock, server and storage.
+ * Runs before each file of component tests. Starting jsdom takes seconds, so all files share one window. Each test gets
+ * a new clock, a new server and empty storage.
  */
 
 import '@testing-library/jest-dom/vitest';
@@ -9,7 +9,7 @@ import { options } from 'preact';
 import { afterAll, afterEach, beforeEach, expect, vi } from 'vitest';
 import { stubBrowser } from './browser';
 import { advance, SECOND, settle, START } from './clock';
-import './page'; // its user adds listeners to the document, which must outlast this file
+import { textOf } from './page'; // the user there adds listeners to the document, which must outlast this file
 import { server } from './server';
 
 // What the server writes into a page. Modules read it when they are loaded.
@@ -23,6 +23,11 @@ document.head.innerHTML = `
 options.requestAnimationFrame = setImmediate;
 
 configure({
+  // The default prints the whole DOM, in which the icons bury the text.
+  getElementError(message, container) {
+    const [reason] = (message ?? '').split('\n');
+    return new Error(`${reason}\n\nShown: ${textOf(container).slice(0, 3000)}`);
+  },
   async asyncWrapper(action) {
     const result = await action();
     await advance(SECOND);
@@ -80,5 +85,4 @@ afterEach(async () => {
 
 afterAll(() => {
   for (const remove of removals) remove();
-  vi.resetModules();
 });

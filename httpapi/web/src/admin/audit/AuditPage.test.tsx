@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Schemas } from '../../data/model';
-import { at, expectAccessible, MINUTE, rows, screen, server, user } from '../../testing';
+import { at, expectAccessible, fill, MINUTE, rows, screen, server, user } from '../../testing';
 import { oldTown, openConsole, ORGANIZER } from '../../testing/console';
 
 function record(action: string, fields: Partial<Schemas['AuditRecord']> = {}): Schemas['AuditRecord'] {
@@ -38,4 +38,17 @@ test('an organizer filters the log by subject, and cannot choose another hunt', 
 
   expect(server.last('GET /v1/audit').query.action).toBe('hunt');
   expect(rows()).toEqual([expect.stringContaining('hunt.create old-town')]);
+});
+
+test('a hunt that is too old for the list of choices is found by a search', async () => {
+  const newest = Array.from({ length: 50 }, (_, i) => oldTown({ id: `new-${i}` }));
+  const ancient = oldTown({ id: 'ancient', title: 'Ancient Forest' });
+  server.on('GET /v1/hunts', ({ query }) => ({ hunts: query.search === 'FOREST' ? [ancient] : newest }));
+  server.on('GET /v1/audit', ({ query }) => ({ records: [record('hunt.create', { hunt: query.hunt })] }));
+  await openConsole('audit');
+
+  await fill(screen.getByLabelText('Search hunts'), 'FOREST');
+  await user.selectOptions(screen.getByLabelText('Hunt'), 'Ancient Forest (ancient)');
+
+  expect(rows()).toEqual([expect.stringContaining('hunt.create ancient')]);
 });

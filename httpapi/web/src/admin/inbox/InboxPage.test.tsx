@@ -1,0 +1,180 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { Schemas } from '../../data/model';
+import {
+  at,
+  expectAccessible,
+  fill,
+  fireEvent,
+  MINUTE,
+  problem,
+  screen,
+  server,
+  settle,
+  textOf,
+  user,
+  within,
+} from '../../testing';
+import { button, field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
+import type { Detail, Item } from './items';
+
+const LIST = 'GET /v1/hunts/{hunt}/inbox';
+const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
+
+/** The items that the server has, oldest first. */
+let inbox: Detail[];
+
+function send(kind: Item['kind'], fields: Partial<Detail>): Detail {
+  const id = `otters.${inbox.length + 1}`;
+  inbox.push({ id, kind, state: 'open', team: 'otters', team_name: 'Otters', at: at(0), guesses: [], ...fields });
+  return inbox.at(-1)!;
+}
+
+const ask = (text: string, fields: Partial<Detail> = {}) => send('question', { text, ...fields });
+const sendPhoto = (fields: Partial<Detail> = {}) =>
+  send('photo', { clue: 'statue', media: 'ab'.repeat(32), ...fields });
+
+const find = (id?: string) => inbox.find((item) => item.id === id);
+
+function decide(id: string | undefined, state: Item['state'], judge = 'Organizer'): Item {
+  const decision = state === 'open' ? undefined : { judge, at: at(0), mine: judge === 'Organizer' };
+  return Object.assign(find(id)!, { state, decision, claim: undefined });
+}
+
+beforeEach(() => {
+  inbox = [];
+  server.on(LIST, ({ query }) => {
+    const open = inbox.filter(({ state }) => state === 'open');
+    const closed = inbox.filter(({ state }) => state !== 'open').reverse();
+    return { inbox: query.state === 'closed' ? closed : open, open: open.length };
+  });
+  server.on(`GET ${ITEM}`, ({ params }) => find(params.item) ?? problem(404, 'not_found'));
+  server.on(`POST ${ITEM}/claim`, ({ params }) =>
+    find(params.item)!.claim ? problem(409, 'conflict') : find(params.item)!,
+  );
+  server.allow(`POST ${ITEM}/release`);
+
+  server.on(`POST ${ITEM}/answer`, ({ params }) => decide(params.item, 'answered'));
+  server.on(`POST ${ITEM}/accept`, ({ params }) => decide(params.item, 'accepted'));
+  server.on(`POST ${ITEM}/reopen`, ({ params }) => decide(params.item, 'open'));
+  server.on(`POST ${ITEM}/reject`, ({ params }) =>
+    decide(params.item, find(params.item)!.kind === 'question' ? 'dismissed' : 'rejected'),
+  );
+});
+
+const announce = () => server.emit('inbox', { team: 'otters' });
+const queue = () => within(screen.getByRole('region', { name: /, (oldest|latest) first/ })).getAllByRole('listitem');
+const question = () => screen.getByRole('blockquote').textContent;
+
+/** jsdom loads no pictures. */
+async function showPhoto() {
+  fireEvent.load(screen.getByRole('button', { name: /Photo from Otters/ }).querySelector('img')!);
+  await settle();
+}
+
+const reference = (fields: Partial<Schemas['InboxReference']>) => ({
+  title: 'A clue',
+  points: 5,
+  hints: [],
+  ...fields,
+});
+
+test('a question arrives with its clue and the team’s guesses, and Ctrl+Enter sends the answer', async () => {
+  await openConsole('h/old-town/inbox');
+  expect(shown()).toContain('The inbox is empty');
+
+  const guesses = [{ seq: 2, type: 'submission' as const, at: at(-MINUTE), answer: 'coral', points: 0, score: 0 }];
+  ask('Is it a plant?', { clue: 'word', guesses, reference: reference({ prompt: 'It grows in the sea.' }) });
+  await announce();
+  expect(shown()).toMatch(/Is it a plant\?.*It grows in the sea\..*coral/);
+
+  await fill(field('Your answer'), 'Almost: an alga.');
+  await expectAccessible();
+  await user.keyboard('{Control>}{Enter}{/Control}');
+  expect(server.bodies(`POST ${ITEM}/answer`)).toEqual([{ text: 'Almost: an alga.' }]);
+});
+
+test('once a photo is shown, single keys accept it, undo that, and reject it with a reason', async () => {
+  sendPhoto({ reference: reference({ solution: 'Everybody jumps.' }) });
+  await openConsole('h/old-town/inbox');
+  expect(shown()).toContain('Everybody jumps.');
+  expect(button('Accept')).toBeDisabled();
+  await showPhoto();
+  await expectAccessible();
+
+  await user.keyboard('a');
+  expect(shown()).toContain('Accepted the photo of Otters');
+
+  await user.keyboard('u');
+  await showPhoto();
+  await user.keyboard('1');
+  expect(server.bodies(`POST ${ITEM}/reject`)).toEqual([{ reason: 'The photo is too blurry or dark.' }]);
+});
+
+test('Done lists the decided items', async () => {
+  decide(ask('Is it a plant?').id, 'answered');
+  decide(sendPhoto().id, 'rejected');
+  await openConsole('h/old-town/inbox');
+
+  await user.click(field('Done'));
+
+  expect(queue().map(textOf)).toEqual([expect.stringMatching(/Rejected$/), expect.stringMatching(/Answered$/)]);
+});
+
+test('a judge claims the next photo, and accepts it with a bonus', async () => {
+  const { id } = sendPhoto();
+  await openConsole('h/old-town/inbox', { staff: JUDGE, hunt: oldTown({ document: undefined }) });
+  await showPhoto();
+  expect(server.last(`POST ${ITEM}/claim`).params.item).toBe(id);
+  expect(screen.queryByRole('link', { name: /^(Teams|Otters)$/ })).toBeNull();
+  await expectAccessible();
+
+  await fill(field('Bonus points'), '2');
+  await press('Accept');
+
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ bonus: 2 }]);
+});
+
+test('an item that another judge has claimed cannot be decided, and follows what happens to it', async () => {
+  const { id } = sendPhoto({ claim: { judge: 'Ada', mine: false, expires_at: at(2 * MINUTE) } });
+  await openConsole('h/old-town/inbox');
+
+  await user.click(within(queue()[0]!).getByText('Ada'));
+  await showPhoto();
+  expect(shown()).toContain('Ada is looking at this');
+  expect(button('Accept')).toBeDisabled();
+  await expectAccessible();
+
+  decide(id, 'accepted', 'Ada');
+  await announce();
+  expect(shown()).toContain('Accepted by Ada');
+
+  inbox = []; // the team is reset
+  await announce();
+  expect(shown()).toContain('This item no longer exists');
+});
+
+test('a photo that was erased while it waited can still be decided', async () => {
+  sendPhoto({ media: undefined });
+  await openConsole('h/old-town/inbox');
+  expect(shown()).toContain('The photo has been erased.');
+
+  await press('Reject');
+
+  expect(shown()).toContain('The inbox is empty');
+});
+
+test('a decided item is not shown again by a list that was read before the decision', async () => {
+  for (const text of ['First?', 'Second?', 'Third?']) ask(text);
+  await openConsole('h/old-town/inbox');
+  expect(question()).toBe('First?');
+
+  // From here on, the list is the one that was read now.
+  server.on(LIST, { inbox: structuredClone(inbox), open: 100 });
+  await press('Close without an answer');
+  expect(question()).toBe('Second?');
+
+  await announce();
+  expect(shown()).toContain('100 waiting');
+  await press('Close without an answer');
+  expect(question()).toBe('Third?');
+});

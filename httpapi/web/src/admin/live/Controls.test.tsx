@@ -1,0 +1,136 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { Hunt } from '../../data/model';
+import { at, expectAccessible, fill, HOUR, MINUTE, screen, server, user } from '../../testing';
+import {
+  allowLivePage,
+  allowResultsPage,
+  button,
+  field,
+  NO_LATE_PLAY,
+  oldTown,
+  openConsole,
+  press,
+  serveHunt,
+  shown,
+} from '../../testing/console';
+
+const STATE = 'POST /v1/hunts/{hunt}/state';
+
+let hunt: Hunt;
+
+function change(fields: Partial<Hunt>): Hunt {
+  return (hunt = serveHunt({ ...hunt, ...fields, version: hunt.version + 1 }));
+}
+
+beforeEach(() => {
+  server.on(STATE, ({ body }) => change(body));
+  server.on('PUT /v1/hunts/{hunt}', ({ body }) => {
+    const document = body as NonNullable<Hunt['document']>;
+    return change({ document, starts_at: document.starts_at, ends_at: document.ends_at });
+  });
+
+  // The dialogs that start a hunt read its teams, and rehearse it.
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.allow('POST /v1/hunts:rehearse');
+});
+
+/** Opens a hunt without a time limit. */
+async function openLive(fields: Partial<Hunt> = {}) {
+  const { starts_at, ends_at } = fields;
+  hunt = oldTown({ clock: undefined, ...fields }, { clock: undefined, starts_at, ends_at });
+  allowLivePage();
+  await openConsole('h/old-town/live', { hunt });
+}
+
+test('a draft that was planned for later is started now', async () => {
+  await openLive({ state: 'draft', starts_at: at(HOUR), ends_at: at(2 * HOUR) });
+
+  await press('Start now');
+  await press('Start now');
+
+  expect(hunt).toMatchObject({ state: 'open', ends_at: at(2 * HOUR) });
+  expect(Date.parse(hunt.starts_at!)).toBeLessThanOrEqual(Date.now());
+  expect(button('Pause')).toBeVisible();
+});
+
+test('a pause announces its reason, and play is resumed', async () => {
+  server.allow('POST /v1/hunts/{hunt}/notices');
+  await openLive();
+
+  await press('Pause');
+  await fill(field('Reason'), 'Thunder');
+  await press('Pause');
+  expect(server.bodies('POST /v1/hunts/{hunt}/notices')).toEqual([{ text: 'Thunder' }]);
+
+  await press('Resume');
+  expect(server.bodies(STATE)).toEqual([{ state: 'paused', reason: 'Thunder' }, { state: 'open' }]);
+  expect(button('Pause')).toBeVisible();
+});
+
+test('Extend adds a quarter of an hour', async () => {
+  await openLive({ ends_at: at(HOUR) });
+
+  await press('Extend');
+  await press('Extend');
+
+  expect(hunt.ends_at).toBe(at(HOUR + 15 * MINUTE));
+});
+
+test('a start that is scheduled after the first team’s moves the teams’ starts along', async () => {
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 5, first: at(60 * MINUTE), last: at(70 * MINUTE) });
+  server.allow('POST /v1/hunts/{hunt}/teams:shift');
+  await openLive({ state: 'draft', time_zone: 'Asia/Tokyo' });
+
+  // It is 12:05 in Tokyo.
+  await press('Schedule');
+  await fill(field('Start (Tokyo time)'), '2026-01-02T13:35');
+  expect(field(/^Move the starts of 5 teams 30 min later/)).toBeChecked();
+  await press('Schedule');
+
+  expect(hunt).toMatchObject({ state: 'open', starts_at: at(90 * MINUTE) });
+  expect(server.bodies('POST /v1/hunts/{hunt}/teams:shift')).toEqual([{ by: '1800s' }]);
+  expect(shown()).toContain('until the start');
+});
+
+test('a hunt ends with its results held, until they are published', async () => {
+  server.on('POST /v1/hunts/{hunt}/freeze', () => change({ frozen: true, freeze_at: at(0) }));
+  server.on('POST /v1/hunts/{hunt}/reveal', () => change({ frozen: false }));
+  await openLive({ place_requires: 'finish' });
+
+  await press('End');
+  expect(shown()).toContain('2 teams have not finished');
+  await user.click(field(/^Hold the results/));
+  await press('End the hunt');
+  expect(hunt).toMatchObject({ state: 'closed', frozen: true });
+
+  allowResultsPage();
+  await user.click(screen.getByRole('link', { name: 'Reveal' }));
+  await press('Publish the results');
+  await press('Publish the results');
+  expect(hunt.frozen).toBe(false);
+  expect(shown()).toContain('The real standings are public.');
+});
+
+test('before the end of a hunt with offline play, the dialog says that the phones have reported', async () => {
+  server.on('GET /v1/hunts/{hunt}/late_play', { ...NO_LATE_PLAY, phones: 1 });
+  await openLive({ offline: 'all' });
+
+  await press('End');
+
+  expect(shown()).toContain('The one phone in play has reported in the last two minutes');
+});
+
+test('Reopen counts the time since End as a pause', async () => {
+  const PAUSES = 'POST /v1/hunts/{hunt}/pauses';
+  server.on(PAUSES, () => hunt);
+  await openLive({ state: 'closed', stopped_at: at(-HOUR), pauses: [] });
+
+  await press('Reopen');
+  expect(field(/as a pause/)).toBeChecked();
+  await expectAccessible();
+  await press('Reopen');
+
+  expect(server.bodies(PAUSES)).toEqual([{ from: at(-HOUR), until: expect.stringContaining('2026-01-02T03:0') }]);
+  expect(hunt.state).toBe('open');
+});

@@ -1,0 +1,142 @@
+import { beforeEach, expect, test } from 'vitest';
+import type { Hunt, Row, Schemas } from '../../data/model';
+import {
+  advance,
+  at,
+  example,
+  expectAccessible,
+  fill,
+  rows,
+  screen,
+  SECOND,
+  server,
+  textOf,
+  user,
+} from '../../testing';
+import {
+  allowResultsPage,
+  button,
+  field,
+  items,
+  oldTown,
+  openConsole,
+  press,
+  shown,
+  team,
+} from '../../testing/console';
+
+const BOARD = 'GET /v1/hunts/{hunt}/leaderboard';
+
+function row(name: string, fields: Partial<Row>): Row {
+  return { team: name.toLowerCase(), name, score: 100, solves: 1, ...fields };
+}
+
+beforeEach(allowResultsPage);
+
+const openResults = (hunt: Partial<Hunt> = {}) =>
+  openConsole('h/old-town/results', { hunt: oldTown({ state: 'closed', ...hunt }) });
+
+test('the standings say why a team has no place, and why one team is above the next', async () => {
+  const leaderboard = [
+    row('Ants', { rank: 1, solves: 2, elapsed: '55m0s' }),
+    row('Bees', { rank: 2, solves: 2, elapsed: '58m0s' }),
+    row('Cats', { status: 'not_finished' }),
+    row('Eels', { status: 'guest' }),
+  ];
+  server.on(BOARD, { frozen: false, leaderboard });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [team('Dogs', { status: 'disqualified' })] });
+
+  await openResults();
+  expect(rows()).toEqual([
+    '1 Ants 2 55:00 100',
+    '2 Bees 2 58:00 100',
+    '– Cats Did not finish 1 – 100',
+    '– Eels Guest 1 – 100',
+    '– Dogs Disqualified 0 – 0',
+  ]);
+
+  await press(/^1st place/);
+  expect(shown()).toContain(
+    'Ants is above Bees: they are equal in points, and it finished in less time, 55:00 against 58:00.',
+  );
+  await expectAccessible();
+});
+
+test('a category has its own ranks, on the page and in the export', async () => {
+  const everyone = [row('Owls', { rank: 1 }), row('Otters', { rank: 2 }), row('Élans', { rank: 3 })];
+  const veterans = [row('Otters', { rank: 1 }), row('Élans', { rank: 2 })];
+  server.on(BOARD, ({ query }) => ({ frozen: false, leaderboard: query.category === 'vet' ? veterans : everyone }));
+  await openResults({ ranking: ['points'], categories: [{ id: 'vet', title: 'Veterans' }] });
+
+  await user.selectOptions(field('Category'), 'Veterans');
+
+  expect(rows()).toEqual(['1 Otters 1 100', '2 Élans 1 100']);
+  const { pathname, searchParams } = new URL(
+    screen.getByRole<HTMLAnchorElement>('link', { name: /^Results as CSV/ }).href,
+  );
+  expect(pathname).toBe('/v1/hunts/old-town/results');
+  expect(Object.fromEntries(searchParams)).toMatchObject({ format: 'csv', bom: 'true', category: 'vet' });
+});
+
+test('all teams are rejudged after a preview', async () => {
+  const REJUDGE = 'POST /v1/hunts/{hunt}/rejudge';
+  const change = { team: 'kim', name: 'Kim', clue: 'tower', before: 'unsolved', after: 'solved' } as const;
+  server.on(REJUDGE, example(REJUDGE, { changes: [change], done: true }));
+  server.allow('POST /v1/hunts/{hunt}/results/preview');
+  await openResults();
+
+  await press('Rejudge');
+  expect(items('What would change')).toEqual(['Kim The Tower Solved']);
+  await press('Rejudge');
+
+  expect(server.bodies(REJUDGE)).toEqual([
+    { revoke: false, dry_run: true },
+    { revoke: false, dry_run: false },
+  ]);
+  expect(shown()).toContain('Rejudged: 1 change.');
+});
+
+test('personal data is erased only after the hunt’s id is typed', async () => {
+  server.on('POST /v1/hunts/{hunt}/erase', { teams: 1, photos: 0, submissions: 1, done: true });
+  await openResults();
+
+  await press('Erase…');
+  expect(button('Erase permanently')).toBeDisabled();
+  await fill(field('Type old-town to confirm'), 'old-town');
+  expect(server.requests('POST /v1/hunts/{hunt}/erase')).toEqual([]);
+  await expectAccessible();
+
+  await press('Erase permanently');
+  const everything = { photos: true, positions: true, nicknames: true, questions: true };
+  expect(server.bodies('POST /v1/hunts/{hunt}/erase')).toEqual([everything]);
+  expect(shown()).toContain('Erased 0 photos, and the personal data in 1 record.');
+});
+
+test('a webhook is added with its secret shown once, and deleted', async () => {
+  const url = 'https://hooks.example/cairn';
+  let webhooks: Schemas['Webhook'][] = [];
+  server.on('GET /v1/hunts/{hunt}/webhooks', () => ({ webhooks }));
+  server.on('POST /v1/hunts/{hunt}/webhooks', ({ body }) => {
+    webhooks = [{ id: 'wh-1', url: body.url, events: body.events!, created_at: at(0), delivered: 0 }];
+    return { ...webhooks[0]!, secret: 'whsec_new' };
+  });
+  server.on('DELETE /v1/hunts/{hunt}/webhooks/{webhook}', () => void (webhooks = []));
+  await openResults();
+  await user.click(screen.getByText('Other systems and storage'));
+
+  await press('Add webhook');
+  await fill(field('URL'), url);
+  await user.click(field('Inbox items'));
+  await press('Add webhook');
+  expect(shown()).toContain('whsec_new');
+
+  await press('Done');
+  expect(textOf(screen.getByText(url).closest('li')!)).toBe(`${url} Solves · Finishes Nothing sent yet`);
+  await expectAccessible();
+
+  await press(`Delete the webhook ${url}`);
+  await press('Delete');
+  await advance(SECOND);
+  expect(server.last('DELETE /v1/hunts/{hunt}/webhooks/{webhook}').params.webhook).toBe('wh-1');
+  expect(shown()).not.toContain(url);
+});

@@ -1,0 +1,119 @@
+import { beforeEach, expect, test, vi } from 'vitest';
+import type { Schemas, Team } from '../../data/model';
+import { advance, at, expectAccessible, fill, MINUTE, rows, screen, SECOND, server, user } from '../../testing';
+import { button, choose, field, front, oldTown, openConsole, press, shown, team } from '../../testing/console';
+
+/** The teams that the server has, by id. */
+let teams: Map<string, Team>;
+
+function register(...added: Team[]) {
+  for (const each of added) teams.set(each.id, each);
+}
+
+beforeEach(() => {
+  teams = new Map();
+  server.on('GET /v1/hunts/{hunt}/teams', ({ query: { search = '', page_token = 0, page_size } }) => {
+    const found = [...teams.values()].filter(({ id }) => id.includes(search)).sort((a, b) => a.id.localeCompare(b.id));
+    const end = Number(page_token) + Number(page_size);
+    return { teams: found.slice(Number(page_token), end), next_page_token: end < found.length ? `${end}` : undefined };
+  });
+
+  server.on('POST /v1/hunts/{hunt}/teams:batch', ({ text }) => {
+    const results = text
+      .split('\n')
+      .filter(Boolean)
+      .map((line): Schemas['TeamLine'] => {
+        const { id, name, division } = JSON.parse(line) as Team;
+        const status = teams.has(id) ? 'exists' : 'created';
+        register(team(name, { id, division }));
+        return { status };
+      });
+    return new Response(results.map((result) => `${JSON.stringify(result)}\n`).join(''));
+  });
+});
+
+async function pasteList(list: string) {
+  await press('Paste a list');
+  await fill(field('One team on each line'), list);
+}
+
+test('a pasted list adds each team once, and a repeated line must be corrected', async () => {
+  const list = 'Class\tTeam\n5a\tNight Owls\n5b\tRed Foxes';
+  await openConsole('h/old-town/teams');
+
+  await pasteList(`${list}\n5a\tNight Owls`);
+  expect(shown()).toContain('Repeats an earlier line');
+  expect(button('Add 3 teams')).toBeDisabled();
+
+  await fill(field('One team on each line'), list);
+  await press('Add 2 teams');
+  expect(shown()).toContain('Added 2 teams.');
+  expect([...teams.keys()]).toEqual(['5a-night-owls', '5b-red-foxes']);
+
+  await pasteList(list);
+  await press('Add 2 teams');
+  expect(shown()).toContain('Added 0 teams. 2 teams existed already.');
+});
+
+test('a long list has pages', async () => {
+  register(...Array.from({ length: 60 }, (_, i) => team(`Team ${10 + i}`)));
+  await openConsole('h/old-town/teams');
+
+  await user.click(screen.getByLabelText('Next page'));
+
+  expect(shown()).toContain('51–60');
+  expect(rows()[0]).toMatch(/^Team 60 /);
+});
+
+test('teams are found, and the cards of only those are printed', async () => {
+  const open = vi.fn();
+  vi.stubGlobal('open', open);
+  register(team('Night Owls'), team('Red Foxes'));
+  await openConsole('h/old-town/teams', { staff: { role: 'organizer', proof: 'from-console' } });
+
+  await fill(field('Search by name or division'), 'owl');
+  await advance(SECOND);
+  expect(rows()).toEqual([expect.stringMatching(/^Night Owls /)]);
+  await expectAccessible();
+
+  await choose('Print', 'Cards of the teams found');
+  const { pathname, searchParams } = new URL(open.mock.lastCall![0]);
+  expect(pathname).toBe('/v1/hunts/old-town/sheets/cards');
+  expect(Object.fromEntries(searchParams)).toMatchObject({ search: 'owl', proof: 'from-console' });
+});
+
+test('starts are planned in the hunt’s time zone', async () => {
+  register(...['Ants', 'Bees', 'Cats', 'Dogs'].map((name) => team(name)), team('Eels', { kind: 'guest' }));
+  server.on('PATCH /v1/hunts/{hunt}/teams/{team}', ({ params }) => teams.get(params.team!)!);
+  await openConsole('h/old-town/teams', { hunt: oldTown({ state: 'draft', time_zone: 'Asia/Tokyo' }) });
+
+  // It is 3:05 in the browser, and 12:05 in Tokyo.
+  await choose('Starts', 'Plan the starts');
+  await fill(field('Teams at a time'), '2');
+  await fill(field('First start (Tokyo time)'), '2026-01-02T13:05');
+  expect(rows(front())).toEqual([
+    expect.stringMatching(/^1:05 PM.*Tokyo.* Ants, Bees$/),
+    expect.stringMatching(/^1:10 PM.* Cats, Dogs$/),
+    expect.stringMatching(/^1:15 PM.* Eels$/),
+  ]);
+  await press('Set 5 starts');
+
+  const sent = server.requests('PATCH /v1/hunts/{hunt}/teams/{team}');
+  expect(Object.fromEntries(sent.map(({ params, body }) => [params.team, body.starts_at]))).toEqual({
+    ants: at(60 * MINUTE),
+    bees: at(60 * MINUTE),
+    cats: at(65 * MINUTE),
+    dogs: at(65 * MINUTE),
+    eels: at(70 * MINUTE),
+  });
+});
+
+test('starts follow the order of a pasted list', async () => {
+  await openConsole('h/old-town/teams');
+  await pasteList('Wrens\nAnts\nMoles');
+  await press('Add 3 teams');
+
+  await choose('Starts', 'Plan the starts');
+
+  expect(rows(front()).map((row) => row.split(' ').at(-1))).toEqual(['Wrens', 'Ants', 'Moles']);
+});

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { at, expectAccessible, fill, screen, server, textOf, user, within } from '../../testing';
+import { backend, clue, openApp, press, screenText } from '../../testing/player';
+
+const ASK = 'POST /v1/hunts/{hunt}/teams/{team}/requests';
+
+test('a question about a clue gets its answer there, and as a new message', async () => {
+  server.on(ASK, ({ body: { text, clue } }) => {
+    backend.set({ timeline: backend.timelineWith({ type: 'question', item: 'otters.2', clue, text }) });
+    return { id: 'otters.2', state: 'open', at: at(0), clue, text };
+  });
+  await openApp('clues/word', { clues: [clue('word')] });
+
+  await press('Ask the organizers');
+  await fill(screen.getByLabelText('Your question about “The word”'), 'Is it a plant?');
+  await expectAccessible();
+  await press('Send question');
+  expect(server.bodies(ASK)).toMatchObject([{ clue: 'word', text: 'Is it a plant?' }]);
+  expect(screenText()).toContain('Is it a plant? Waiting for an answer');
+
+  const answered = { type: 'question_answered', item: 'otters.2', text: 'Almost: an alga.' } as const;
+  await backend.change({ timeline: backend.timelineWith(answered) });
+  expect(screenText()).toContain('The organizers answered Almost: an alga.');
+  await expectAccessible();
+
+  await user.click(screen.getByRole('link', { name: /Messages.*1/ }));
+  expect(textOf(within(screen.getByRole('main')).getByRole('listitem'))).toMatch(/^New .*Almost: an alga\./);
+  await expectAccessible();
+});
+
+test('a judge’s decisions on photos reach the clue', async () => {
+  const sent = { type: 'submission', clue: 'pose', verdict: 'pending', media: 'ab'.repeat(32) } as const;
+  backend.set({ timeline: backend.timelineWith({ ...sent, item: 'otters.2' }) });
+  await openApp('clues/pose', { clues: [clue('pose', { kinds: ['photo'] })] });
+
+  const reason = 'The photo is too blurry or dark.';
+  await backend.change({
+    timeline: backend.timelineWith({ type: 'photo_rejected', clue: 'pose', item: 'otters.2', reason }),
+  });
+  expect(screenText()).toContain(reason);
+
+  backend.set({ timeline: backend.timelineWith({ ...sent, item: 'otters.4' }) });
+  await backend.change({
+    timeline: backend.timelineWith({ type: 'photo_accepted', clue: 'pose', item: 'otters.4' }),
+    clues: backend.cluesWith('pose', { state: 'solved' }),
+  });
+  expect(screen.getByRole('list', { name: 'Your team’s guesses' })).toHaveTextContent(/Accepted.*Not counted/);
+});
