@@ -3,7 +3,8 @@ import { errorMessage } from './errors';
 
 test('a feature that awaits finalizing is told apart from other conflicts', () => {
   const detail = 'line 2: late play needs feature level 3, but the cluster is at level 2: do without it';
-  expect(errorMessage({ code: 'conflict', detail })).toMatch(/new feature \(\W?late play\W?\).*Ask an admin/);
+  const pending = errorMessage({ code: 'conflict', reason: 'upgrade_pending', detail });
+  expect(pending).toMatch(/new feature.*Ask an admin.*\nLine 2: late play/);
   expect(errorMessage({ code: 'conflict', detail: 'the hunt is closed' })).toBe('The hunt is closed.');
 });
 

@@ -8,13 +8,8 @@ import { refresh } from './query';
 /** An error whose message is from a catalog and says what to do. */
 export class UserError extends Error {}
 
-/**
- * Returns the server's name for a feature that it rejected because an upgrade is not finalized. The API reports that as
- * an ordinary conflict, so only the English detail identifies it; see feature.Check. No other code may parse a detail.
- */
-export function pendingFeature({ code, detail }: Partial<Problem>): string | undefined {
-  return code === 'conflict' ? detail?.match(/([^:]+) needs feature level \d/)?.[1]?.trim() : undefined;
-}
+/** Reports whether the server rejected a feature because an upgrade is not finalized. */
+export const awaitsUpgrade = ({ reason }: Partial<Problem>): boolean => reason === 'upgrade_pending';
 
 function sentence(detail: string): string {
   return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');
@@ -29,8 +24,10 @@ export function errorMessage(cause: unknown): string {
   if (cause instanceof UserError) return cause.message;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;
-  const feature = pendingFeature(problem);
-  if (feature) return text.upgradePending({ feature });
+
+  // Only the server's text says which feature must wait.
+  if (awaitsUpgrade(problem)) return `${text.upgradePending}\n${sentence(problem.detail ?? '')}`;
+
   const known = (text.errors as Partial<Record<string, string>>)[problem.code];
   const translated = known ?? problem.localized_detail ?? (language === 'en' ? problem.detail : undefined);
   if (translated) return sentence(translated);

@@ -10,7 +10,7 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, useAction, useQuery, useStaff } from '../data';
-import { pendingFeature, UserError } from '../data/errors';
+import { awaitsUpgrade, UserError } from '../data/errors';
 import { QuotaNotice } from '../hunts/QuotaNotice';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import { Columns, type ImportedTable } from './Columns';
@@ -287,7 +287,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       if (cause instanceof UserError) throw cause;
       if (asApiError(cause).transient) interrupted.add(id);
       const { problem } = asApiError(cause);
-      throw problem.code === 'conflict' && !pendingFeature(problem) ? new UserError(words.taken) : cause;
+      throw problem.code === 'conflict' && !awaitsUpgrade(problem) ? new UserError(words.taken) : cause;
     } finally {
       setProgress(undefined);
     }

@@ -2,7 +2,7 @@ import type { Schemas, Team } from '../../data/model';
 import { editor as catalog } from '../../i18n/console';
 import { api, asApiError, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
-import { pendingFeature } from '../data/errors';
+import { awaitsUpgrade } from '../data/errors';
 import { toast } from '../ui';
 import { CodeLists } from './codes';
 import { withoutNewSettings } from './defaults';
@@ -24,7 +24,7 @@ export async function createHunt(document: JsonObject, { hasConsoleSettings = fa
   try {
     return await post(document);
   } catch (cause) {
-    if (!hasConsoleSettings || !pendingFeature(asApiError(cause).problem)) throw cause;
+    if (!hasConsoleSettings || !awaitsUpgrade(asApiError(cause).problem)) throw cause;
     const created = await post(withoutNewSettings(document));
     toast(catalog.create.upgradePending);
     return created;

@@ -8,7 +8,7 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, asApiError, body, useNow, useQuery, type Hunt, type Schemas } from '../data';
-import { pendingFeature, UserError } from '../data/errors';
+import { awaitsUpgrade, UserError } from '../data/errors';
 import { attempt, ConfirmAction, Panel, toast } from '../ui';
 
 type Trashed = Schemas['TrashedHunt'];
@@ -25,7 +25,7 @@ export function DeleteHunt({ hunt, onClose }: { hunt: Hunt; onClose: () => void 
   if (atOnce) return <DeleteNow hunt={hunt} exportable onClose={onClose} />;
   async function submit() {
     await api.POST('/v1/hunts/{hunt}/trash', pathOf(hunt)).catch((cause) => {
-      throw pendingFeature(asApiError(cause).problem) ? new UserError(text.upgradePending) : cause;
+      throw awaitsUpgrade(asApiError(cause).problem) ? new UserError(text.upgradePending) : cause;
     });
     toast(text.moved({ hunt: hunt.title }), { undo: () => restore(hunt) });
   }

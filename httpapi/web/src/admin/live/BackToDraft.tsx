@@ -2,7 +2,7 @@ import { useState } from 'preact/compat';
 import { live } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { api, asApiError, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
-import { pendingFeature } from '../data/errors';
+import { awaitsUpgrade } from '../data/errors';
 import { ConfirmAction, toast } from '../ui';
 import { setState } from './schedule';
 
@@ -30,7 +30,7 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
     // Play is stopped only after the server has asked for a draft. Until an upgrade is finalized, it cannot reset.
     let next = await step().catch(async (cause) => {
       const { problem } = asApiError(cause);
-      if (problem.code !== 'conflict' || pendingFeature(problem)) throw cause;
+      if (problem.code !== 'conflict' || awaitsUpgrade(problem)) throw cause;
       await setState(id, 'draft');
       return step();
     });
