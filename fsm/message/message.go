@@ -17,6 +17,7 @@ package message
 import (
 	"encoding/binary"
 	"fmt"
+	"reflect"
 	"strconv"
 	"strings"
 )
@@ -120,30 +121,41 @@ func cutVerb(format string) (before, verb, after string) {
 	return format[:start], format[start:end], format[end:]
 }
 
-func isFlagOrDigit(c byte) bool { return '0' <= c && c <= '9' || strings.IndexByte(".+-# ", c) >= 0 }
+func isFlagOrDigit(c byte) bool {
+	return '0' <= c && c <= '9' || c == '.' || c == '+' || c == '-' || c == '#' || c == ' '
+}
 
 func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
 
 // appendArgument appends a formatted argument. If that is the text of a message, it also returns the message's spans.
+//
+// A call of fmt for each argument would be slower than one Sprintf, so numbers, strings and ids do without.
 func appendArgument(text []byte, verb string, arg any) ([]byte, Spans) {
 	if verb == "%w" {
 		verb = "%v"
 	}
-	if n, isInt := arg.(int); isInt && verb == "%d" { // each call of fmt costs as much as a short Sprintf
-		return strconv.AppendInt(text, int64(n), 10), ""
-	}
-	if verb != "%s" && verb != "%v" {
-		return fmt.Appendf(text, verb, arg), ""
-	}
+	asText := verb == "%s" || verb == "%v"
 
 	switch arg := arg.(type) {
-	case string:
-		return append(text, arg...), ""
 	case Message:
-		return append(text, arg.Text...), arg.Spans
+		if asText {
+			return append(text, arg.Text...), arg.Spans
+		}
 	case Carrier:
-		m := arg.Message()
-		return append(text, m.Text...), m.Spans
+		if asText {
+			m := arg.Message()
+			return append(text, m.Text...), m.Spans
+		}
+	case fmt.Formatter, fmt.Stringer, error: // fmt calls their methods
+	default:
+		switch value := reflect.ValueOf(arg); {
+		case asText && value.Kind() == reflect.String:
+			return append(text, value.String()...), ""
+		case verb == "%d" && value.CanInt():
+			return strconv.AppendInt(text, value.Int(), 10), ""
+		case verb == "%d" && value.CanUint():
+			return strconv.AppendUint(text, value.Uint(), 10), ""
+		}
 	}
 	return fmt.Appendf(text, verb, arg), ""
 }
