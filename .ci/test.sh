@@ -79,9 +79,9 @@ full() {
 	tagged_packages >"$results/tagged"
 	while read -r package; do
 		case $package in
-		*/e2e | */jepsen/process) processes+=("$package") ;;
+		*/e2e | */jepsen/process | */properties) processes+=("$package") ;;
 		cairn/fsm/* | cairn/store | cairn/cluster/*) background+=("$package") ;;
-		*/jepsen/simulated | */phone | */costs | */properties | */traffic) background+=("$package") ;;
+		*/jepsen/simulated | */costs | */traffic) background+=("$package") ;;
 		*) others+=("$package") ;;
 		esac
 	done <"$results/tagged"
@@ -100,7 +100,7 @@ full() {
 	step "Running the slow tests of single packages" go_test "${tier[@]}" -timeout 30m "${others[@]}"
 
 	# Some process tests need the whole machine, so their packages run one at a time. They are never taken from
-	# the cache, because they also depend on the system packages that are installed. Their nodes use a real disk.
+	# the cache, because they also depend on the system packages and on the pages. Their nodes use a real disk.
 	step "Running the process tests" go_test "${tier[@]}" -timeout 40m -count 1 -p 1 "${processes[@]}"
 	step "Running the browser tests" browser
 	wait

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -203,6 +204,10 @@ func wrongClockLeads(t *testing.T, nodes int) {
 func TestWrongClockAfterRestart(t *testing.T) {
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		for wrong := range 3 {
+			// The short form has each node once: the clock of the second node is behind, and the other clocks are ahead.
+			if inShortForm := (off < 0) == (wrong == 1); !inShortForm && os.Getenv("CAIRN_LONG") != "1" {
+				continue
+			}
 			t.Run(fmt.Sprint(off, " on node ", wrong), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { wrongClockAfterRestart(t, wrong, off) })
 			})

@@ -5,6 +5,8 @@ package simulated
 import (
 	"context"
 	"math/rand/v2"
+	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,16 +14,21 @@ import (
 	"cairn/httpapi/systemtest/jepsen"
 )
 
-// TestGrowthUnderLoad grows a cluster with the default settings from 1 to 3, 9 and 21 nodes, under the
-// workload and the checkers of the random seeds. Nodes retry internally, so no request fails.
+// TestGrowthUnderLoad grows a cluster with the default settings from 1 to 3 and 9 nodes, and with CAIRN_LONG=1 to 21,
+// under the workload and the checkers of the random seeds. Nodes retry internally, so no request fails.
 func TestGrowthUnderLoad(t *testing.T) {
+	sizes, rounds := []int{3, 9}, 3
+	if os.Getenv("CAIRN_LONG") == "1" {
+		sizes, rounds = []int{3, 9, 21}, 4
+	}
+
 	seed := rand.Uint64() >> 32
-	p := plan{seed: seed, cluster: simulation.Config{Nodes: 1, MaxNodes: 21}, checkInterval: time.Second}
+	p := plan{seed: seed, cluster: simulation.Config{Nodes: 1, MaxNodes: slices.Max(sizes)}, checkInterval: time.Second}
 	p.workload = jepsen.Workload{
 		Seed:      seed,
 		Clients:   16,
 		PerTeam:   1,
-		Rounds:    4,
+		Rounds:    rounds,
 		Round:     40 * time.Second,
 		Pause:     time.Second,
 		Timeout:   callTimeout,
@@ -32,7 +39,7 @@ func TestGrowthUnderLoad(t *testing.T) {
 	}
 	p.script = func(r *rig) {
 		time.Sleep(10 * time.Second)
-		for _, nodes := range []int{3, 9, 21} {
+		for _, nodes := range sizes {
 			for i := r.Nodes(); i < nodes; i++ {
 				if !r.Start(i) {
 					r.t.Fatalf("node %d did not join", i)

@@ -219,14 +219,21 @@ func (s *splitRun) crashAfter(step simulation.SplitStep, fate string, choose fun
 
 // TestSeedingFailsAtEveryOperation stops seeding at each of its disk operations in turn, on all nodes alike. At that
 // operation the nodes either lose power, or run out of space for a while.
+//
+// The short form stops at every third operation, and a random offset decides at which of them.
 func TestSeedingFailsAtEveryOperation(t *testing.T) {
+	stride := int32(3)
+	if os.Getenv("CAIRN_LONG") == "1" {
+		stride = 1
+	}
+
 	for fault, least := range map[string]int32{"power cut": 12, "full disk": 5} {
-		for at, reached := int32(1), true; reached && !t.Failed(); at++ {
+		for at, reached := 1+rand.N(stride), true; reached && !t.Failed(); at += stride {
 			reached = false
 			t.Run(fmt.Sprintf("%s/%d", fault, at), func(t *testing.T) {
 				runSplit(t, 3, func(t *testing.T, s *splitRun) {
 					if reached = s.failSeeding(at, fault == "power cut"); !reached && at <= least {
-						t.Errorf("precondition failed: seeding has only %d operations", at-1)
+						t.Errorf("precondition failed: seeding has fewer than %d operations", at)
 					}
 				})
 			})
