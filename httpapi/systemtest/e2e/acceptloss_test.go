@@ -26,14 +26,12 @@ type lossy struct {
 // TestAcceptLoss destroys two of five nodes. Partitions that had two replicas on them are
 // unavailable until an operator recovers them from the third. The other partitions are unaffected.
 func TestAcceptLoss(t *testing.T) {
-	if !longForm {
-		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it; package cluster has a short form in virtual time")
-	}
+	onlyLongForm(t, "it takes a minute; the simulation has TestRecover")
 	doc := quiz("loss", 2)
 	c := lossy{cluster: start(t, 5, "--reassign-after", "5s"), hunt: doc.id()}
 	c.teams, c.tokens = c.open(doc, 256)
-	c.all("c1", "before")
-	eventually(t, settleWithin, "every follower has it", c.even)
+	c.solveForAll("c1", "before")
+	eventually(t, settleWithin, "every follower has it", c.caughtUp)
 	c.lose(3)
 	c.lose(4)
 	began := time.Now()
@@ -49,8 +47,8 @@ func TestAcceptLoss(t *testing.T) {
 	recovering := time.Now()
 	c.mustCLI("partitions", "recover", "--accept-loss")
 	t.Logf("recovered in %v", time.Since(recovering).Round(10*time.Millisecond))
-	c.all("c2", "during")
-	c.all("c1", "before")
+	c.solveForAll("c2", "during")
+	c.solveForAll("c1", "before")
 	stats, err := client.Call(t.Context(), c.admin(), rest.GetStats,
 		rest.HuntRead{Hunt: c.hunt, Consistency: rest.Strong}, nil)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
@@ -71,14 +69,12 @@ func TestAcceptLoss(t *testing.T) {
 // loses its quorum. After an unsafe recovery on one survivor, the other survivor and the restarted
 // node must discard their own copies.
 func TestControllerLoss(t *testing.T) {
-	if !longForm {
-		t.Skip("takes half a minute: CAIRN_LONG=1 (make sim) runs it; package cluster has a short form in virtual time")
-	}
+	onlyLongForm(t, "it takes half a minute; the simulation has TestControllerSurvivor")
 	doc := quiz("alone", 2)
 	c := lossy{cluster: start(t, 5), hunt: doc.id()}
 	c.teams, c.tokens = c.open(doc, 64)
-	c.all("c1", "before")
-	eventually(t, settleWithin, "every follower has it", c.even)
+	c.solveForAll("c1", "before")
+	eventually(t, settleWithin, "every follower has it", c.caughtUp)
 	data := c.Data(0)
 	if out := c.cli("operator", "raft", "recover", "--data", data); out.code == 0 ||
 		!strings.Contains(out.stderr, "use") {
@@ -108,8 +104,8 @@ func TestControllerLoss(t *testing.T) {
 		return nil
 	})
 	c.mustCLI("partitions", "recover", "--accept-loss")
-	c.all("c1", "before")
-	c.all("c2", "after")
+	c.solveForAll("c1", "before")
+	c.solveForAll("c2", "after")
 	t.Logf("plays again after %v", time.Since(began).Round(100*time.Millisecond))
 	c.mustCLI("remove", "--node", c.Name(2), "--force")
 	c.mustCLI("remove", "--node", c.Name(3), "--force")
@@ -136,8 +132,8 @@ func (c *lossy) submit(team fsm.TeamID, clue fsm.ClueID, key string) error {
 	return err
 }
 
-// all has every team solve a clue.
-func (c *lossy) all(clue fsm.ClueID, key string) {
+// solveForAll has every team solve a clue.
+func (c *lossy) solveForAll(clue fsm.ClueID, key string) {
 	c.t.Helper()
 	for _, team := range c.teams {
 		if err := c.submit(team, clue, key); err != nil {
@@ -146,8 +142,8 @@ func (c *lossy) all(clue fsm.ClueID, key string) {
 	}
 }
 
-// even returns an error unless all replicas have applied the same entries.
-func (c *lossy) even() error {
+// caughtUp returns an error unless all replicas have applied the same entries.
+func (c *lossy) caughtUp() error {
 	parts, err := client.Call(c.t.Context(), c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
@@ -171,7 +167,7 @@ func (c *lossy) lose(i int) {
 	}
 }
 
-// expectUnavailable checks that some teams get no response, and that none gets a wrong one.
+// expectUnavailable checks that the given number of teams get no response, and that no team gets a wrong response.
 func (c *lossy) expectUnavailable(some int) {
 	c.t.Helper()
 	lost := 0

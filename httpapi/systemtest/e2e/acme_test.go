@@ -57,8 +57,6 @@ func certifiedAddresses(t *testing.T) []string {
 
 // startACME starts a cluster with a certificate for hosts. Only the profile "shortlived" has the given lifetime.
 func startACME(t *testing.T, nodes int, lifetime time.Duration, hosts ...string) *authority {
-	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
-	t.Setenv("PEBBLE_AUTHZREUSE", "0")
 	a := &authority{challenged: make([]atomic.Int32, nodes)}
 	for range nodes {
 		a.plain = append(a.plain, unusedAddr(t))
@@ -139,6 +137,7 @@ func (a *authority) issues() []time.Time {
 }
 
 func TestACME(t *testing.T) {
+	parallel(t)
 	a := startACME(t, 1, time.Hour, "localhost")
 	serial := a.awaitCertificate("", 0)
 	a.Kill(0)
@@ -162,6 +161,7 @@ func TestACME(t *testing.T) {
 }
 
 func TestACMEForAddresses(t *testing.T) {
+	parallel(t)
 	hosts := certifiedAddresses(t)
 	if longForm { // each validation takes seconds
 		hosts = append(hosts, "localhost")
@@ -200,9 +200,7 @@ func TestACMEForAddresses(t *testing.T) {
 
 // TestACMEAfterExpiry starts a node whose certificate has expired while it was switched off.
 func TestACMEAfterExpiry(t *testing.T) {
-	if !longForm {
-		t.Skip("takes half a minute: CAIRN_LONG=1 (make sim) runs it; package certs has a short form in virtual time")
-	}
+	onlyLongForm(t, "it takes half a minute; package certs has a test in virtual time")
 	const lifetime = 16 * time.Second
 	a := startACME(t, 1, lifetime, certifiedAddresses(t)...)
 	serial := a.awaitCertificate("", 0)
@@ -221,6 +219,7 @@ func TestACMEAfterExpiry(t *testing.T) {
 // TestACMEInACluster checks that three nodes share one certificate, and that the others renew it
 // when the node that ordered it is gone.
 func TestACMEInACluster(t *testing.T) {
+	parallel(t)
 	const lifetime = 16 * time.Second
 	a := startACME(t, 3, lifetime, natAddress)
 	serial := a.awaitCertificate("", 0, 1, 2)

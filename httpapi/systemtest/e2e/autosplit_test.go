@@ -45,6 +45,7 @@ func (c *cluster) awaitSplit(reason string, within time.Duration, meanwhile func
 
 // TestSplitBySize registers one team more than a partition may have, and then splits by hand.
 func TestSplitBySize(t *testing.T) {
+	parallel(t)
 	c := start(t, 1, local.NoRateLimits()...)
 	if _, err := load.CreateHunt(t.Context(), c.admin(), "large", clustertest.SplitTeams+1); err != nil {
 		t.Fatal(err)
@@ -67,9 +68,7 @@ func TestSplitBySize(t *testing.T) {
 // TestSplitByLoad sends all submissions to teams in the lowest tenth of the slots. Their partition
 // must be cut among them, and not in the middle of its range.
 func TestSplitByLoad(t *testing.T) {
-	if !longForm {
-		t.Skip("takes 600,000 submissions: CAIRN_LONG=1 (make sim) runs it")
-	}
+	onlyLongForm(t, "it takes 600,000 submissions")
 	const hotSlots = fsm.Slots / 10
 	c := start(t, 3, local.NoRateLimits()...)
 	hunt, err := load.CreateHunt(t.Context(), c.admin(), "hot", 10_000)

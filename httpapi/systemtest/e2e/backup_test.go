@@ -121,8 +121,7 @@ func TestBackupStartsAgain(t *testing.T) {
 }
 
 func TestBackupsInS3(t *testing.T) {
-	t.Setenv("AWS_ACCESS_KEY_ID", s3Key)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3Secret)
+	parallel(t)
 	endpoint, admin := startSeaweedFS(t)
 	var bucket *s3.Store
 	eventually(t, time.Minute, "open the bucket", func() (err error) {

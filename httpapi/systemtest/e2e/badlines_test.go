@@ -24,7 +24,7 @@ const goodLines, goodLinesLong = 20_000, 200_000 // the latter nearly fills a ba
 // a line.
 func TestBadLines(t *testing.T) {
 	parallel(t)
-	c := start(t, 3, "--partitions", "4")
+	c := start(t, form(1, 3), "--partitions", "4")
 	doc := quiz("lines", 1)
 	c.open(doc, 200)
 	n := form(goodLines, goodLinesLong)

@@ -18,15 +18,14 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
 const (
-	flips, flipsLong                   = 4, 200
-	flipPartitions, flipPartitionsLong = 1, 2
+	flips          = 200
+	flipPartitions = 2
 	// flipTeams teams submit flipGuesses answers of flipAnswer characters per partition, which is
 	// enough for every group to take a snapshot.
 	flipTeams, flipGuesses, flipAnswer = 100, 14_000, 1000
@@ -49,26 +48,26 @@ var corruption = regexp.MustCompile(`damaged|corrupt`)
 // returns a wrong response. The node must work normally, be repaired by its peers, or exit with
 // advice, in which case the bit is restored.
 func TestBitFlips(t *testing.T) {
-	parallel(t)
-	c := start(t, 3, exactly(form(flipPartitions, flipPartitionsLong))...)
+	onlyLongForm(t, "it first writes 50 MB; package store has a TestBitFlips for each kind of file")
+	c := start(t, 3, exactly(flipPartitions)...)
 	rng := random(t)
 	f := newFlipped(t, c, rng)
-	n := form(flips, flipsLong)
 	outcomes := map[string]int{}
-	for i := range n {
-		outcome := f.one(i)
+	for i := range flips {
+		outcome := f.flipOneBit(i)
 		outcomes[outcome]++
 		if t.Failed() {
 			t.Fatalf("after flip %d, which was %s", i, outcome)
 		}
 	}
-	t.Logf("%d flips: %v", n, outcomes)
+	t.Logf("%d flips: %v", flips, outcomes)
 	for i := range c.Nodes() {
 		f.ledger.audit(t, c.at(i, c.AdminToken()), rest.Default)
 	}
 }
 
-// flipped is a cluster with a static hunt, whose responses are known, and an active one.
+// flipped is a cluster with two hunts. Nothing changes in the static hunt, so its responses are known. The active
+// hunt receives a submission after each flip.
 type flipped struct {
 	t        *testing.T
 	c        *cluster
@@ -94,15 +93,14 @@ func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 			}
 		}
 	}
-	partitions := form(flipPartitions, flipPartitionsLong)
-	n := partitions * flipGuesses
+	n := flipPartitions * flipGuesses
 	c.guess(still.id(), guesses(t, teams, 0, n, flipAnswer), n, false)
 	for n := range ballast {
 		if _, err := client.Call(t.Context(), c.admin(), rest.CreateHunt, nil, heavy(n, rng).json()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.awaitSnapshots(partitions)
+	c.awaitSnapshots(flipPartitions)
 	eventually(t, recoverWithin, "every node has a snapshot of the controller", func() error {
 		return c.haveSnapshots("controller")
 	})
@@ -140,7 +138,7 @@ func (f *flipped) learn(hunt fsm.HuntID, teams []fsm.TeamID) {
 	}
 }
 
-// strongly makes a leaderboard read strongly consistent. Other reads are by default.
+// strongly makes a leaderboard read strongly consistent. Other reads are consistent by default.
 func strongly(path string) string {
 	if strings.Contains(path, "/leaderboard?") {
 		return path + "&consistency=strong"
@@ -155,8 +153,8 @@ func stalely(path string) string {
 	return path + "?consistency=stale"
 }
 
-// one flips one bit and returns the outcome.
-func (f *flipped) one(n int) string {
+// flipOneBit corrupts a file of a random node, and returns the outcome: "works", "heals" or "refuses".
+func (f *flipped) flipOneBit(n int) string {
 	f.t.Helper()
 	victim := f.rng.IntN(f.c.Nodes())
 	if f.rng.IntN(2) == 0 {
@@ -237,12 +235,10 @@ func (f *flipped) heal(victim int, what string) bool {
 		for i := range f.c.Nodes() {
 			f.verify(i, path[:1], strongly, false)
 		}
-		delay.Sleep(f.t.Context(), form(pollEvery, 0)) // the short form leaves CPU time for parallel tests
 	}
 }
 
-// verify compares a node's responses with the expected ones. Errors are tolerated unless must is
-// set.
+// verify compares a node's responses with the recorded responses. A request may fail, unless must is set.
 func (f *flipped) verify(node int, paths []string, how func(string) string, must bool) {
 	f.t.Helper()
 	for _, path := range paths {

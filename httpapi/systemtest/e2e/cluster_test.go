@@ -25,12 +25,12 @@ import (
 )
 
 const (
-	// startWithin bounds the startup of a cluster or node, and settleWithin the time until every
-	// group has a leader and caught-up voters.
-	startWithin  = 2 * time.Minute
+	// startWithin bounds the startup of a cluster or node.
+	startWithin = 2 * time.Minute
+	// settleWithin bounds the time until every group has a leader and caught-up voters.
 	settleWithin = 2 * time.Minute
-	// electWithin bounds an election after a node failure. It is several times the worst measured
-	// value.
+	// electWithin bounds an election after a node failure. It is several times the longest election
+	// that was measured.
 	electWithin = 30 * time.Second
 	// Polling backs off from pollEvery to pollLater, because it competes with the nodes for CPU.
 	pollEvery, pollLater = 20 * time.Millisecond, 160 * time.Millisecond
@@ -42,7 +42,7 @@ const (
 type cluster struct {
 	*local.Cluster
 	t    *testing.T
-	dir  string // of the nodes' data and logs
+	dir  string // holds the nodes' data directories and logs
 	http *http.Client
 }
 
@@ -52,13 +52,16 @@ func start(t *testing.T, nodes int, flags ...string) *cluster {
 	return launchIn(t, t.TempDir(), nodes, flags...)
 }
 
-// exactly returns the flags for a table that keeps its number of partitions.
+// exactly returns the flags for a cluster that starts with this number of partitions, and never splits one by itself.
 func exactly(partitions int) []string {
 	return []string{"--partitions", strconv.Itoa(partitions), "--max-partitions", strconv.Itoa(partitions)}
 }
 
-// launchIn is like start, with a directory in which the first node may have data already. Hunts are spread
-// from their first team, so that tests with a few teams cross partitions; smallHunts restores the default.
+// launchIn is like start, but takes the directory. The first node may already have data there, for example from a
+// restore.
+//
+// By default a hunt with few teams stays in one partition. These clusters spread every hunt, so that a test with a few
+// teams crosses partitions. The flag smallHunts restores the default.
 func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
 	t.Helper()
 	flags = append([]string{"--spread-hunts"}, flags...)
@@ -67,6 +70,7 @@ func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
 
 const smallHunts = "--spread-hunts=false"
 
+// launchWith is like start, but takes the whole configuration and adds no flag.
 func launchWith(t *testing.T, conf local.Config) *cluster {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startWithin)
@@ -144,7 +148,7 @@ func (c *cluster) restart(i int) {
 	}
 }
 
-// restartTogether starts all nodes concurrently, because none becomes ready without a quorum.
+// restartTogether starts all nodes concurrently, because no node becomes ready without a quorum.
 func (c *cluster) restartTogether() {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
@@ -166,6 +170,7 @@ func (c *cluster) logSize(i int) int {
 	return len(c.logSince(i, 0))
 }
 
+// logSince returns what a node has logged since its log had the given size.
 func (c *cluster) logSince(i, size int) string {
 	c.t.Helper()
 	log, err := os.ReadFile(c.Log(i))
@@ -209,7 +214,7 @@ func (c *cluster) any(token string) *client.Client {
 	return &client.Client{Addrs: c.URLs(), Token: token, HTTP: c.http}
 }
 
-// admin is the client of all nodes with the admin's token.
+// admin returns a client for all nodes, with the admin token.
 func (c *cluster) admin() *client.Client { return c.any(c.AdminToken()) }
 
 // get sends a GET request to one node, with the admin token.
@@ -269,6 +274,7 @@ func (c *cluster) mustCLI(args ...string) string {
 	return r.stdout
 }
 
+// runCommand runs a cairn command that knows no cluster, apart from what the variables in env say.
 func runCommand(t *testing.T, env []string, args ...string) commandResult {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), binary, args...)
@@ -304,7 +310,7 @@ func eventually(t *testing.T, within time.Duration, what string, check func() er
 	}
 }
 
-// wantKind fails the test unless err is of one of the kinds.
+// wantKind fails the test unless err has one of the given kinds. what names the request in the message.
 func wantKind(t *testing.T, what string, err error, kinds ...fsm.Kind) {
 	t.Helper()
 	if err == nil || !slices.Contains(kinds, fsm.KindOf(err)) {
@@ -312,7 +318,7 @@ func wantKind(t *testing.T, what string, err error, kinds ...fsm.Kind) {
 	}
 }
 
-// leader returns the node that leads a team's partition, -1 if none does.
+// leader returns the index of the node that leads a team's partition, or -1 if the partition has no leader.
 func (c *cluster) leader(hunt fsm.HuntID, team fsm.TeamID) int {
 	c.t.Helper()
 	routing, err := client.Call(c.t.Context(), c.admin(), rest.GetRouting, nil, nil)

@@ -25,8 +25,9 @@ const ctfData = "../../../testdata/events/fallctf2025"
 // TestRealCTF replays a CTF. Values, scores and ranks must equal those that CTFd published. Then it
 // adds bonuses and a freeze at half time, and compares the public view with a recount.
 func TestRealCTF(t *testing.T) {
+	parallel(t)
 	const id, teams, clues, solves = "fallctf-2025", 131, 74, 3745
-	c := start(t, 3, smallHunts)
+	c := start(t, 1, smallHunts)
 	c.mustCLI("hunt", "create", "-f", filepath.Join(ctfData, "hunt.json"))
 	c.mustCLI("team", "import", id, filepath.Join(ctfData, "teams.tsv"))
 	if sum := c.replay(id, filepath.Join(ctfData, "submissions.ndjson.gz")); sum.Lines != solves {

@@ -7,7 +7,8 @@
 //   - The binary is built once per run, with the race detector if the tests use it.
 //     A data race or a panic in a node's log fails the test.
 //   - Faults are derived from a printed seed, which CAIRN_SEED=N sets.
-//   - CAIRN_LONG=1 selects the long forms; see form.
+//   - A test starts one node, unless it injects a fault or its subject is what happens between nodes.
+//   - CAIRN_LONG=1 selects the long forms, as "make test-release" does; see form and onlyLongForm.
 //   - Tests named TestInterop… run only in "make test-interop"; see interop.
 //   - Tests that do not measure performance run in parallel; see parallel.
 //   - Waits poll a condition with a generous deadline, so a busy machine only slows them.

@@ -27,18 +27,21 @@ func TestFixtures(t *testing.T) {
 	t.Run("unreleased", func(t *testing.T) { openFixture(t, makeFixture(t)) })
 }
 
-// openFixture opens a version's fixtures with this tree, and with the next release in twenty years,
-// when the certificates in them have expired.
+// openFixture opens a version's fixtures with this tree. The long form also opens them with the next release in twenty
+// years, when the certificates in them have expired.
 func openFixture(t *testing.T, dir string) {
 	var f fixture
 	failOn(t, json.Unmarshal(noError(os.ReadFile(filepath.Join(dir, "fixture.json")))(t), &f))
-	later := func(int) local.Place {
-		return local.Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Env: []string{yearsVariable + "=20"}}
+
+	programs := map[string]local.Config{"now": {Nodes: 1, Binary: binary}}
+	if longForm {
+		later := func(int) local.Place {
+			return local.Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Env: []string{yearsVariable + "=20"}}
+		}
+		programs["later"] = local.Config{Nodes: 1, Binary: noError(nextBinary())(t), Place: later}
 	}
-	for when, conf := range map[string]local.Config{
-		"now":   {Nodes: 1, Binary: binary},
-		"later": {Nodes: 1, Binary: noError(nextBinary())(t), Place: later},
-	} {
+
+	for when, conf := range programs {
 		t.Run(when+"/directory", func(t *testing.T) { f.serveDirectory(t, dir, conf) })
 		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, dir, conf) })
 		t.Run(when+"/archive", func(t *testing.T) { f.importArchive(t, dir, conf) })

@@ -14,13 +14,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// source is a hunt as an organizer writes it.
+// source is a hunt's document, as an organizer writes it.
 type source map[string]any
 
-// right solves every clue of a quiz.
+// right is the answer that solves every clue of a quiz.
 const right = "right"
 
-// quiz is a hunt of n clues, "c1" and on, 10 points each.
+// quiz returns a hunt with n clues of 10 points each, whose ids are "c1", "c2" and so on.
 func quiz(id fsm.HuntID, n int) source {
 	clues := make([]map[string]any, n)
 	for i := range clues {
@@ -31,7 +31,7 @@ func quiz(id fsm.HuntID, n int) source {
 	}
 }
 
-// with returns a copy that differs in one field.
+// with returns a copy of the document that differs in one field.
 func (d source) with(field string, value any) source {
 	other := maps.Clone(d)
 	other[field] = value
@@ -48,8 +48,7 @@ func (d source) json() []byte {
 
 func (d source) id() fsm.HuntID { return d["id"].(fsm.HuntID) }
 
-// open creates a hunt with n teams, "t1" and on, and returns their ids and their
-// tokens.
+// open creates a hunt with n teams, whose ids are "t1", "t2" and so on. It returns the teams' ids and tokens.
 func (c *cluster) open(doc source, n int) ([]fsm.TeamID, map[fsm.TeamID]string) {
 	c.t.Helper()
 	cl, ctx := c.admin(), c.t.Context()
@@ -92,8 +91,8 @@ func newLedger(hunt fsm.HuntID) *ledger {
 	}
 }
 
-// submit sends a submission and records it as acknowledged or unknown. A rejected submission is
-// not recorded.
+// submit sends a submission, and records that it was acknowledged or that its outcome is unknown, as after a timeout.
+// A rejected submission is not recorded, so the audit fails if the history contains it.
 func (b *ledger) submit(
 	ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string,
 ) error {
@@ -118,7 +117,7 @@ func set[V any](m map[fsm.TeamID]map[string]V, team fsm.TeamID, key string, v V)
 	m[team][key] = v
 }
 
-// resolve retries every submission with an unknown outcome until it has a definite one.
+// resolve retries every submission with an unknown outcome until the cluster acknowledges it.
 func (b *ledger) resolve(t *testing.T, cl *client.Client) {
 	t.Helper()
 	for team, keys := range b.unknownOutcome {
@@ -130,8 +129,8 @@ func (b *ledger) resolve(t *testing.T, cl *client.Client) {
 	}
 }
 
-// audit checks that every team's history contains each acknowledged submission exactly once, with
-// the same result, and otherwise only submissions with an unknown outcome.
+// audit checks that every team's history contains each acknowledged submission exactly once, with the result that was
+// acknowledged. The history may also contain submissions whose outcome is unknown, but no other submission.
 func (b *ledger) audit(t *testing.T, cl *client.Client, cons rest.Consistency) {
 	t.Helper()
 	b.mu.Lock()

@@ -15,9 +15,7 @@ import (
 // submission may fail, be lost or count twice, and replicas and leaders must be balanced after
 // each step.
 func TestGrowth(t *testing.T) {
-	if !longForm {
-		t.Skip("takes minutes: CAIRN_LONG=1 (make sim) runs it; TestMembership is the short form")
-	}
+	onlyLongForm(t, "it takes minutes; TestMembership grows a smaller cluster")
 	c := start(t, 1)
 	doc := quiz("growth", 1)
 	teams, tokens := c.open(doc, 64)
@@ -52,9 +50,7 @@ func TestGrowth(t *testing.T) {
 
 // TestThirtyAtOnce joins thirty nodes concurrently.
 func TestThirtyAtOnce(t *testing.T) {
-	if !longForm {
-		t.Skip("wants 31 processes: CAIRN_LONG=1 (make sim) runs it")
-	}
+	onlyLongForm(t, "it starts 31 processes")
 	c := start(t, 1)
 	began := time.Now()
 	c.addNodes(30)

@@ -60,7 +60,7 @@ func runGuide(t *testing.T, d *doctest.Document) {
 			t.Fatal(err)
 		}
 	}
-	// The variables replace the default ports, for commands that name none.
+	// The variables replace the default ports, for commands that name no port.
 	script := "export CAIRN_HTTP=127.0.0.1:8080 CAIRN_CLUSTER=127.0.0.1:7400 CAIRN_ADDR=http://127.0.0.1:8080\n"
 	steps := d.Steps()
 	for _, step := range steps {
@@ -106,7 +106,7 @@ func inBackground(step string) string {
 		strings.TrimSpace(step), addr)
 }
 
-// portMap maps the loopback addresses of a document to free ones.
+// portMap maps the loopback addresses of a document to addresses with free ports.
 type portMap map[string]string
 
 var loopbackAddress = regexp.MustCompile(`127\.0\.0\.1:\d+`)

@@ -20,9 +20,7 @@ import (
 // the nodes' CPU use evens out. It is a measurement: other work on the machine changes its figures, and
 // prevents any split if it leaves the busiest node less than a quarter of a core.
 func TestHotHunts(t *testing.T) {
-	if !longForm {
-		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it; TestHotHuntsAreSeparated is the form in virtual time")
-	}
+	onlyLongForm(t, "it takes a minute; the simulation has TestHotHuntsAreSeparated")
 	t.Setenv("GOMAXPROCS", "1") // the nodes share this machine, so none has all of its cores
 
 	// New hunts avoid each other, so these are created before the cluster grows.
@@ -85,7 +83,7 @@ func (c *cluster) playFlatOut(players []hotPlayer) (stop func()) {
 // created in a cluster with one partition. Homes follow the multiples of the golden ratio.
 func inFirstSixth(incarnation int) bool { return uint32(incarnation)*0x9e3779b9 < (1<<32)/6 }
 
-// replicasCopied returns how many replicas the nodes have started, other than those that a split creates.
+// replicasCopied returns how many replicas the nodes have started, without the replicas that a split creates.
 func (c *cluster) replicasCopied() (n int) {
 	for i := range c.Nodes() {
 		n += strings.Count(c.logSince(i, 0), `msg="starting a replica"`)
@@ -114,15 +112,13 @@ func (c *cluster) meanCPU(span time.Duration) (cpu []float64, last *rest.Cluster
 }
 
 // TestNewHuntsAfterJoin adds a fourth node to a cluster with old hunts. The split leaves two partitions with half as
-// many of them as the others, which must not attract the new ones. Playing those then loads all nodes evenly.
+// many old hunts as the other partitions. That must not attract the new hunts, whose play must load all nodes evenly.
 func TestNewHuntsAfterJoin(t *testing.T) {
-	if !longForm {
-		t.Skip("CAIRN_LONG=1 (make sim) runs it")
-	}
+	onlyLongForm(t, "it measures the CPU use of four nodes")
 	c := start(t, 3, smallHunts, "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
 	c.spread("three nodes")
 
-	// A hunt stays upcoming for a day unless it is closed, so closed ones stand in for old ones.
+	// A hunt stays upcoming for a day unless it is closed, so closed hunts stand in for old hunts.
 	const old = 90
 	for i := range old {
 		id := fmt.Sprint("old", i)

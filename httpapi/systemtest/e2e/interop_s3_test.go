@@ -38,11 +38,6 @@ type s3Server struct {
 	admin         *minio.Client
 }
 
-func useS3Credentials(t *testing.T) {
-	t.Setenv("AWS_ACCESS_KEY_ID", s3Key)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3Secret)
-}
-
 func unusedStoreAddress(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	failOn(t, err)
@@ -204,7 +199,6 @@ func (c *cluster) backUpAndRestore(config, endpoint string, hunt fsm.HuntID, fil
 // stores share one test, so that they wait for the collection together.
 func TestInteropS3Stores(t *testing.T) {
 	interop(t)
-	useS3Credentials(t)
 	stores := []s3Server{startGarage(t), startRclone(t), startMinIO(t)}
 	needProgram(t, "weed")
 	endpoint, admin := startSeaweedFS(t)
@@ -312,7 +306,6 @@ func startSlowLink(t *testing.T, to string, bitsPerSecond int) *slowLink {
 // TestInteropS3SlowBackup needs more than a minute for one part of the archive.
 func TestInteropS3SlowBackup(t *testing.T) {
 	interop(t)
-	useS3Credentials(t)
 	link := startSlowLink(t, startGarage(t).address, 4_000_000)
 	large := randomFile(0, 34<<20)
 	c, config := startConfigurable(t)
@@ -322,7 +315,6 @@ func TestInteropS3SlowBackup(t *testing.T) {
 
 func TestInteropS3SlowMedia(t *testing.T) {
 	interop(t)
-	useS3Credentials(t)
 	link := startSlowLink(t, startGarage(t).address, 10_000_000)
 	c := start(t, 3, "--media=s3://media", "--media-endpoint", link.endpoint)
 	c.createWithFile("files", []byte("small"))

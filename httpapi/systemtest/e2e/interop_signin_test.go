@@ -77,7 +77,7 @@ func (b *staffBrowser) wantRole(code rest.SignInCode, role string) {
 	}
 }
 
-// wantDoubt expects a rejection that names a doubt, or none.
+// wantDoubt expects a rejection that names the given doubt, or no doubt if it is empty.
 func (b *staffBrowser) wantDoubt(code rest.SignInCode, doubt string) {
 	b.t.Helper()
 	var p rest.Problem

@@ -17,8 +17,9 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// rounds is the number of repetitions of each change, because a short lag is not always visible.
-var rounds = form(8, 20)
+// rounds is the number of repetitions of each change. The short form makes a change once through each node. The long
+// form repeats it, because a short lag is not always visible.
+var rounds = form(3, 20)
 
 // TestChangesAreInForce makes every kind of change through one node, and checks that all nodes
 // apply it as soon as it is acknowledged.

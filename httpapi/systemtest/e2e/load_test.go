@@ -36,7 +36,7 @@ func TestWrk(t *testing.T) {
 	if _, err := exec.LookPath("wrk"); err != nil {
 		t.Skip("SKIPPED: wrk is not installed; run make deps")
 	}
-	c := start(t, 3, "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
+	c := start(t, form(1, 3), "--team-rate", "0", "--staff-rate", "0", "--address-rate", "0")
 	hunt := quiz("wrk", 1)
 	teams, tokens := c.open(hunt, 64)
 	for _, id := range teams[:40] { // populate the leaderboard

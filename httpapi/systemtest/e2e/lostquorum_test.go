@@ -21,17 +21,17 @@ const (
 	// requests to partitions that have lost their quorum.
 	slowdown = 1.3
 	// measureFor is the least duration of one measurement. The median ratio must be acceptable after at
-	// most maxRounds rounds, and at least minRounds or minRoundsLong.
-	measureFor               = 2 * time.Second
-	minRounds, minRoundsLong = 1, 3
-	maxRounds                = 15
-	askers, lostAskers       = 8, 4
+	// least minRounds and at most maxRounds rounds.
+	measureFor           = 2 * time.Second
+	minRounds, maxRounds = 3, 15
+	askers, lostAskers   = 8, 4
 )
 
 // TestLostQuorumIsolation pauses two of five nodes, so that some partitions lose their quorum, and
-// checks that requests to them do not slow down the others. Paused nodes are the harder case,
-// because requests to them block.
+// checks that requests to those partitions do not slow down the healthy partitions. A paused node is
+// a harder case than a dead node, because requests to it block.
 func TestLostQuorumIsolation(t *testing.T) {
+	onlyLongForm(t, "it compares latencies; package admission has TestHalfOfThePartitionsStalled")
 	c := start(t, 5, "--reassign-after", "1h")
 	doc := quiz("lost", 1)
 	teams, tokens := c.open(doc, 160)
@@ -40,7 +40,7 @@ func TestLostQuorumIsolation(t *testing.T) {
 	var ratios []float64
 	for len(ratios) < maxRounds {
 		ratios = append(ratios, w.round(len(ratios)))
-		if m := median(ratios); len(ratios) >= form(minRounds, minRoundsLong) && m <= slowdown {
+		if m := median(ratios); len(ratios) >= minRounds && m <= slowdown {
 			return
 		}
 		if t.Failed() {

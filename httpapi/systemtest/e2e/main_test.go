@@ -22,15 +22,25 @@ var binary string
 // pebbleWorker ignores the goroutine of Pebble's validator, which cannot be stopped.
 var pebbleWorker = goleak.IgnoreAnyFunction("github.com/letsencrypt/pebble/v2/va.VAImpl.processTasks")
 
-// longForm selects the variants of tests that take minutes.
+// longForm selects the long form of each test, which "make test-release" runs.
 var longForm = os.Getenv("CAIRN_LONG") == "1"
 
-// form returns a test parameter for the short form or, in "make sim", for the long form.
+// form returns the value of a parameter for the form that is running. For example, form(1, 20) kills a node once in
+// the merge gate, and twenty times before a release.
 func form[V any](short, long V) V {
 	if longForm {
 		return long
 	}
 	return short
+}
+
+// onlyLongForm skips a test that has no short form. The reason says what makes the test expensive, and which test of
+// the merge gate covers its subject.
+func onlyLongForm(t *testing.T, reason string) {
+	t.Helper()
+	if !longForm {
+		t.Skip("CAIRN_LONG=1 (make test-release) runs this test: " + reason)
+	}
 }
 
 // interop skips a test unless the long forms are selected, as "make test-interop" does. Such a test runs Cairn with
@@ -42,8 +52,9 @@ func interop(t *testing.T) {
 	}
 }
 
-// minParallel is the minimum number of parallel tests. With fewer, two cores are mostly idle.
-const minParallel = 3
+// minParallel is the minimum number of parallel tests. A test mostly waits for elections and heartbeats, so fewer
+// tests would leave two cores idle.
+const minParallel = 4
 
 // setParallelism sets -parallel unless it was given.
 func setParallelism() error {
@@ -64,36 +75,60 @@ func parallel(t *testing.T) {
 	}
 }
 
-func TestMain(m *testing.M) { os.Exit(run(m)) }
+// environment is set for the whole run, because t.Setenv would keep a test from running in parallel.
+var environment = map[string]string{
+	// Without these, an S3 client looks for the role of a cloud instance. SeaweedFS reads them too, and then requires
+	// signatures.
+	"AWS_ACCESS_KEY_ID":     s3Key,
+	"AWS_SECRET_ACCESS_KEY": s3Secret,
 
-func run(m *testing.M) int {
-	flag.Parse()
-	dir, err := os.MkdirTemp("", "cairn-e2e-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	defer os.RemoveAll(dir)
-	binary = filepath.Join(dir, "cairn")
-	if err := build(binary); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	if err := setParallelism(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	code := m.Run()
-	if code == 0 {
-		if err := goleak.Find(pebbleWorker); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			return 1
-		}
-	}
-	return code
+	// The ACME server validates each challenge at once, and never reuses a validation.
+	"PEBBLE_VA_NOSLEEP": "1",
+	"PEBBLE_AUTHZREUSE": "0",
 }
 
-// build makes the program from this tree.
+// The credentials of all S3 stores have the form that Garage requires.
+const (
+	s3Key    = "GK000000000000000000000000"
+	s3Secret = "0000000000000000000000000000000000000000000000000000000000000000"
+)
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if err := run(m); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// run builds the program, runs the tests, and checks that they have leaked no goroutine.
+func run(m *testing.M) error {
+	dir, err := os.MkdirTemp("", "cairn-e2e-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	binary = filepath.Join(dir, "cairn")
+	if err := build(binary); err != nil {
+		return err
+	}
+	if err := setParallelism(); err != nil {
+		return err
+	}
+	for name, value := range environment {
+		if err := os.Setenv(name, value); err != nil {
+			return err
+		}
+	}
+
+	if m.Run() != 0 {
+		return nil // the testing package exits with the status of m.Run
+	}
+	return goleak.Find(pebbleWorker)
+}
+
+// build compiles the program from this tree, and writes it to the path to.
 func build(to string, flags ...string) error {
 	args := []string{"build", "-buildvcs=false", "-o", to, "-ldflags=-w"}
 	args = append(args, flags...)

@@ -61,7 +61,7 @@ func TestMakeFixtures(t *testing.T) {
 }
 
 // makeFixture writes the fixtures of this tree, and returns their directory. It plays the script twice. A
-// restore in between turns the hunts named "snapshot" into snapshots; those named "log" remain in the logs.
+// restore in between turns the hunts named "snapshot" into snapshots; the "log" hunts remain in the logs.
 // The former are spread over the partitions, and the latter are small, and most of them end up unloaded.
 func makeFixture(t *testing.T) string {
 	dir := t.TempDir()

@@ -64,12 +64,6 @@ func TestFilesOnReplicas(t *testing.T) {
 	playWithFiles(t, start(t, 3))
 }
 
-// The credentials of all stores have the form that garage requires.
-const (
-	s3Key    = "GK000000000000000000000000"
-	s3Secret = "0000000000000000000000000000000000000000000000000000000000000000"
-)
-
 // startSeaweedFS runs an S3 server with an empty bucket "media", and returns its URL and a client.
 func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 	weed, err := exec.LookPath("weed")
@@ -119,8 +113,7 @@ func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 }
 
 func TestFilesInS3(t *testing.T) {
-	t.Setenv("AWS_ACCESS_KEY_ID", s3Key) // SeaweedFS reads these too, and then requires signatures
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3Secret)
+	parallel(t)
 	endpoint, admin := startSeaweedFS(t)
 	var bucket *s3.Store
 	eventually(t, time.Minute, "open the bucket", func() (err error) {

@@ -66,7 +66,7 @@ type workload struct {
 	took []time.Duration // latencies since the last lap
 }
 
-// lap logs and resets the latencies.
+// lap logs the latencies since the previous call, under the name of that phase of the test.
 func (p *workload) lap(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -82,7 +82,7 @@ func (p *workload) play(teams []fsm.TeamID) (stop func()) {
 	for w := range workers {
 		all.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				p.one(teams[(w+n*workers)%len(teams)], fmt.Sprintf("%d-%d", w, n))
+				p.submit(teams[(w+n*workers)%len(teams)], fmt.Sprintf("%d-%d", w, n))
 				delay.Sleep(ctx, 20*time.Millisecond)
 			}
 		})
@@ -93,8 +93,9 @@ func (p *workload) play(teams []fsm.TeamID) (stop func()) {
 	})
 }
 
-// one sends one submission, with bounded retries on other nodes.
-func (p *workload) one(team fsm.TeamID, key string) {
+// submit sends a wrong answer. Without a balancer, the client retries it on other nodes for as long as an election
+// may take.
+func (p *workload) submit(team fsm.TeamID, key string) {
 	ctx, cancel := context.WithTimeout(context.Background(), electWithin)
 	defer cancel()
 	began := time.Now()
@@ -166,8 +167,8 @@ func (c *cluster) leave(i int) {
 	}
 }
 
-// spread waits until every partition has three caught-up voters, none on a gone node, and no
-// node's replicas or leaderships exceed the rounded-up mean by more than one.
+// spread waits until every partition has three caught-up voters, and the nodes listed in gone have no replica. No
+// node may have more replicas or leaderships than the mean, rounded up, plus one.
 func (c *cluster) spread(after string, gone ...int) {
 	c.t.Helper()
 	began := time.Now()

@@ -168,8 +168,8 @@ func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone ti
 	}
 }
 
-// TestPausedLeader pauses a leader, lets the others elect a new one, and resumes it. It must not
-// serve stale data.
+// TestPausedLeader pauses a leader, lets the other nodes elect a new leader, and resumes the old leader,
+// which must not serve stale data.
 func TestPausedLeader(t *testing.T) {
 	parallel(t)
 	c := start(t, 3, exactly(1)...)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"path/filepath"
 	"sync"
 	"testing"
 	"time"
@@ -35,9 +36,9 @@ var (
 	longKills  = killSchedule{duration: 60 * time.Second, kills: 10, maxKills: math.MaxInt, apart: 2 * time.Second}
 )
 
-// TestRealHunt replays a real hunt while nodes are killed, then kills all nodes at once, and
-// replays it again. Every submission must count exactly once, and the ranks must match the
-// published ones.
+// TestRealHunt replays a real hunt while nodes are killed. It then kills all nodes at once, restores a backup into a
+// new cluster, and replays the hunt again. Every submission must count exactly once, the ranks must match the
+// published ranks, and the leaderboard must stay the same, byte for byte.
 func TestRealHunt(t *testing.T) {
 	h := loadRealHunt(t)
 	c := start(t, 3, smallHunts)
@@ -70,6 +71,15 @@ func TestRealHunt(t *testing.T) {
 		t.Errorf("after all nodes were killed at once the board is\n%.2000s\nand was\n%.2000s", after, before)
 	}
 
+	backup := filepath.Join(t.TempDir(), "backup")
+	c.mustCLI("backup", "create", backup)
+	c.destroy()
+	c = startRestored(t, form(1, 3), []string{backup})
+	if after := h.check(c); !bytes.Equal(after, before) {
+		t.Errorf("the restored leaderboard is\n%.2000s\nand was\n%.2000s", after, before)
+	}
+
+	// The idempotency keys have survived both the crash and the restore.
 	sum = h.replay(c)
 	if sum.Replayed != h.total() {
 		t.Errorf("a second replay has %d lines replayed, want all %d", sum.Replayed, h.total())
@@ -81,9 +91,7 @@ func TestRealHunt(t *testing.T) {
 
 // TestRealHuntFullSpeed replays the hunt as fast as possible, without faults.
 func TestRealHuntFullSpeed(t *testing.T) {
-	if !longForm {
-		t.Skip("CAIRN_LONG=1 (make sim) runs it; TestRealHunt's short form plays at full speed while nodes die")
-	}
+	onlyLongForm(t, "it is a measurement; TestRealHunt replays the same hunt")
 	h := loadRealHunt(t)
 	c := start(t, 3, smallHunts)
 	h.create(c)
@@ -95,8 +103,8 @@ func TestRealHuntFullSpeed(t *testing.T) {
 }
 
 // killNodes repeatedly kills and restarts a random node, until ctx is done or the maximum is
-// reached. The first victim, and a third of the others, is the controller's leader. It returns the
-// number of kills, and how many hit that leader.
+// reached. The first victim is the controller's leader, and so are at least a third of the later victims.
+// It returns the number of kills, and how many of the kills hit the controller's leader.
 func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, schedule killSchedule) (kills, leaders int) {
 	for kills < schedule.maxKills && delay.Sleep(ctx, between(rng, schedule.apart, 2*schedule.apart)) {
 		i := rng.IntN(c.Nodes())
@@ -121,7 +129,7 @@ func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, schedule killSc
 	return kills, leaders
 }
 
-// controllerLeader is the node that leads the controller's group.
+// controllerLeader returns the index of the node that leads the controller's group.
 func (c *cluster) controllerLeader(ctx context.Context) (int, error) {
 	cl, err := client.Call(ctx, c.admin(), rest.GetCluster, rest.Read{}, nil)
 	if err != nil {

@@ -30,13 +30,10 @@ type toRecover struct {
 	// teams also limits the size of a log entry, because a replay has one line per team in flight.
 	// With more teams, the log would need more rounds to reach its maximum size.
 	teams int
-	// slack is the disk growth allowed in addition to grace, because log files are created and
-	// deleted whole. The plateau rounds must write more than this.
-	slack int64
 }
 
 var (
-	shortRecover = toRecover{partitions: 1, load: 13_500, answer: 1000, tail: 500, teams: 50, slack: 17 << 20}
+	shortRecover = toRecover{partitions: 1, load: 13_500, answer: 1000, tail: 500, teams: 50}
 	longRecover  = toRecover{partitions: 2, load: 120_000, answer: 160, tail: 2_000, teams: 100}
 )
 
@@ -49,9 +46,10 @@ const (
 	grace               = 0.05
 )
 
-// TestRecover restarts a node after many submissions. It then repeats the same submissions, which
-// must not increase memory or disk usage.
+// TestRecover restarts a node after many submissions. It then repeats the same submissions, which must not count
+// again. The long form repeats them many times, which must not increase memory or disk usage.
 func TestRecover(t *testing.T) {
+	parallel(t)
 	size := form(shortRecover, longRecover)
 	load, tail := size.load, size.tail
 	c := start(t, 3, exactly(size.partitions)...)
@@ -67,12 +65,18 @@ func TestRecover(t *testing.T) {
 	c.recovers(1)
 	c.wantCounts(doc.id(), load+tail)
 
+	if !longForm {
+		c.guess(doc.id(), many, load, true)
+		c.wantCounts(doc.id(), load+tail)
+		return
+	}
+
 	used := [][]usage{c.usage()}
 	for round := range maxRepeats {
 		c.guess(doc.id(), many, load, true)
 		used = append(used, c.usage())
 		t.Logf("repeats %d: %v", round+1, used[len(used)-1])
-		if flat(used, size.slack) {
+		if flat(used) {
 			c.wantCounts(doc.id(), load+tail)
 			return
 		}
@@ -80,8 +84,8 @@ func TestRecover(t *testing.T) {
 	t.Errorf("%d rounds of %d repeats, and memory or disk still grow", maxRepeats, load)
 }
 
-// recovers kills a node and restarts it while the others are paused, so that its state comes from
-// its own snapshots. After they resume, it must catch up.
+// recovers kills a node and restarts it while the other nodes are paused, so that its state comes from
+// its own snapshots. After the other nodes resume, the restarted node must catch up.
 func (c *cluster) recovers(victim int) {
 	t := c.t
 	t.Helper()
@@ -261,15 +265,15 @@ func diskUsage(dir string) (total int64, err error) {
 }
 
 // flat reports whether, in the last plateau rounds, no node exceeded its earlier peak by more than
-// grace, plus slack on disk. It compares peaks because disk usage oscillates by one log file.
-func flat(used [][]usage, slack int64) bool {
+// grace. It compares peaks because disk usage oscillates by one log file.
+func flat(used [][]usage) bool {
 	if len(used) <= plateau {
 		return false
 	}
 	before, since := used[:len(used)-plateau], used[len(used)-plateau:]
 	for i := range used[0] {
 		was, now := peak(before, i), peak(since, i)
-		if exceeds(now.memory, was.memory) || exceeds(now.disk-slack, was.disk) {
+		if exceeds(now.memory, was.memory) || exceeds(now.disk, was.disk) {
 			return false
 		}
 	}

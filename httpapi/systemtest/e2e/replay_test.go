@@ -113,7 +113,7 @@ func (h *recordedHunt) checkStats(c *cluster, node int) {
 	}
 }
 
-// checkBoard reads the board in pages of an odd size and in the largest ones.
+// checkBoard reads the board twice: in pages of an odd size, and in pages of the largest size.
 func (h *recordedHunt) checkBoard(c *cluster, node int) {
 	c.t.Helper()
 	for _, size := range []int{oddPage, 1000} {

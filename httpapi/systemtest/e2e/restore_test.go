@@ -32,8 +32,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// startRestored restores a backup, starts its node and joins the others. args are those of
-// "backup restore", and flags those of the nodes.
+// startRestored restores a backup, starts its node and joins further nodes. args are the arguments of
+// "backup restore", and flags are passed to every node.
 func startRestored(t *testing.T, nodes int, args []string, flags ...string) *cluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -78,7 +78,7 @@ const liveHunt fsm.HuntID = "live"
 
 var printedCode = regexp.MustCompile(`[0-9A-Z]{5}-[0-9A-Z]{5}`)
 
-// event is a hunt in progress, with everything that its people hold.
+// event is a hunt in progress, with the tokens, codes and photos of its teams and staff.
 type event struct {
 	teams                   []fsm.TeamID
 	tokens                  map[fsm.TeamID]string
@@ -157,7 +157,8 @@ func (b *ledger) allowLater(final *ledger) {
 	}
 }
 
-// check uses everything that the event's people hold on a restored cluster.
+// check uses each token, code and photo of the event on a restored cluster. The cluster must have the submissions of
+// the ledger before.
 func (e *event) check(c *cluster, before *ledger) {
 	t, ctx, admin := c.t, c.t.Context(), c.any(e.admin)
 	for i := range c.Nodes() {
@@ -210,8 +211,9 @@ func (w *onFirstWrite) Write(p []byte) (int, error) {
 }
 
 // TestRestoreAfterTotalLoss takes a backup under load while a leader is killed, deletes all data, and
-// restores onto one node and onto five.
+// restores onto one node and onto several.
 func TestRestoreAfterTotalLoss(t *testing.T) {
+	parallel(t)
 	flags := append(local.NoRateLimits(), "--partitions", "4")
 	c := start(t, 3, flags...)
 	e := newEvent(c)
@@ -246,7 +248,7 @@ func TestRestoreAfterTotalLoss(t *testing.T) {
 	if err := os.WriteFile(path, archive.buffer.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, nodes := range []int{1, 5} {
+	for _, nodes := range []int{1, form(3, 5)} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
 			r := startRestored(t, nodes, []string{path, "--identity", key}, flags...)
 			if nodes > 1 { // the others must have received everything
@@ -261,25 +263,6 @@ func TestRestoreAfterTotalLoss(t *testing.T) {
 			}
 			e.check(r, before)
 		})
-	}
-}
-
-// TestRealHuntRestored requires the same leaderboard, byte for byte, from a restored cluster.
-func TestRealHuntRestored(t *testing.T) {
-	h := loadRealHunt(t)
-	c := start(t, 1)
-	h.create(c)
-	h.replay(c)
-	before, path := h.check(c), filepath.Join(t.TempDir(), "backup")
-	c.mustCLI("backup", "create", path)
-	c.destroy()
-
-	r := startRestored(t, 3, []string{path})
-	if after := h.check(r); !bytes.Equal(after, before) {
-		t.Errorf("the restored leaderboard is\n%.2000s\nand was\n%.2000s", after, before)
-	}
-	if sum := h.replay(r); sum.Replayed != h.total() {
-		t.Errorf("a replay has %d lines replayed, want all %d", sum.Replayed, h.total())
 	}
 }
 
@@ -305,7 +288,9 @@ func TestRestoreCommands(t *testing.T) {
 			}
 		}
 		intact := noError(os.ReadFile(path))(t)
-		for i := range 200 {
+
+		// Each damaged backup costs a process. Package restore rejects hundreds in TestDamagedArchivesAreRejected.
+		for i := range form(4, 200) {
 			damaged, at := slices.Clone(intact), rng.IntN(len(intact))
 			damaged[at] ^= 1 << rng.IntN(8)
 			if i%2 == 0 {

@@ -17,6 +17,7 @@ import (
 // TestRestoreHunt restores a hunt that has spread from an encrypted backup, after splits and a rotation of the keys.
 // The long form kills every node during the restore.
 func TestRestoreHunt(t *testing.T) {
+	parallel(t)
 	const hunt = "/v1/hunts/live"
 	teams := form(100, 5000)
 	c := start(t, 3, append(append(exactly(2), smallHunts), local.NoRateLimits()...)...)
@@ -112,6 +113,7 @@ func (f *fixture) restoreHunts(t *testing.T, dir string) {
 // TestRestoreHuntFromTrash covers the usual case for a hunt that was deleted in the console, which goes through the
 // trash. The hunt returns there, so the command must name the remaining step.
 func TestRestoreHuntFromTrash(t *testing.T) {
+	parallel(t)
 	c := start(t, 1)
 	c.open(quiz("yard", 1), 1)
 	path := filepath.Join(t.TempDir(), "backup")

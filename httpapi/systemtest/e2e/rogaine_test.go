@@ -22,13 +22,14 @@ const rogaineData = "../../../testdata/events/rogaine2020"
 // TestRealRogaine replays an event with staggered starts, several time limits and a late penalty through the
 // command line. Scores and places by division must equal those of the event's timing program.
 func TestRealRogaine(t *testing.T) {
+	parallel(t)
 	const hunt, teams, punches, lateTeams = "rogaine-2020", 150, 4748, 31
 	expected, err := os.ReadFile(filepath.Join(rogaineData, "expected_ranks.tsv"))
 	want := strings.Split(strings.TrimSpace(string(expected)), "\n")[1:] // division, rank, team, score
 	if err != nil || len(want) != teams {
 		t.Fatalf("%d expected ranks, %v: this is not the whole data", len(want), err)
 	}
-	c := start(t, 3, smallHunts)
+	c := start(t, 1, smallHunts)
 	c.mustCLI("hunt", "create", "-f", filepath.Join(rogaineData, "hunt.json"))
 	c.mustCLI("team", "import", hunt, filepath.Join(rogaineData, "teams.tsv"))
 	if sum := c.replay(hunt, filepath.Join(rogaineData, "submissions.ndjson.gz")); sum.Lines != punches {

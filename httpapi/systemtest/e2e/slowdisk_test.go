@@ -21,9 +21,7 @@ const slowSync = 250 * time.Millisecond
 // must lose its leaderships, must not delay the others as a follower, and must lead again after
 // its disk has recovered.
 func TestSlowDisk(t *testing.T) {
-	if !longForm {
-		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it")
-	}
+	onlyLongForm(t, "it takes a minute")
 	for _, leader := range []bool{false, true} {
 		name := "a follower of the controller"
 		if leader {

@@ -17,9 +17,7 @@ import (
 // TestSlowNode pauses a node again and again, so that it sends heartbeats but serves poorly. It
 // must lose its leaderships, and regain them after it has recovered.
 func TestSlowNode(t *testing.T) {
-	if !longForm {
-		t.Skip("takes two minutes: CAIRN_LONG=1 (make sim) runs it")
-	}
+	onlyLongForm(t, "it takes two minutes")
 	t.Run("long pauses", func(t *testing.T) { testSlowNode(t, 600*time.Millisecond, 600*time.Millisecond) })
 	t.Run("short pauses", func(t *testing.T) { testSlowNode(t, 180*time.Millisecond, 20*time.Millisecond) })
 }

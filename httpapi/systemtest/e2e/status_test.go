@@ -30,8 +30,7 @@ func (c *cluster) awaitStatus(texts ...string) {
 }
 
 func TestRestartWhileS3IsDown(t *testing.T) {
-	t.Setenv("AWS_ACCESS_KEY_ID", s3Key) // or the client would look for an instance's role
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3Secret)
+	parallel(t)
 	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}))

@@ -45,6 +45,7 @@ var nextBinary = sync.OnceValues(func() (string, error) {
 
 // TestUpgrade takes three nodes to the next release, back, and there again, under load.
 func TestUpgrade(t *testing.T) {
+	onlyLongForm(t, "it builds the next release; TestFixtures upgrades the data of each past release")
 	next := noError(nextBinary())(t)
 	c := start(t, 3, exactly(3)...)
 	u := startUpgrade(c)
@@ -142,7 +143,7 @@ func (u *rollingUpgrade) finish() {
 
 // TestUpgradeSingleNode checks that a single node finalizes by itself, and goes back through its backup.
 func TestUpgradeSingleNode(t *testing.T) {
-	parallel(t)
+	onlyLongForm(t, "it builds the next release; package upgrade has tests in virtual time")
 	next := noError(nextBinary())(t)
 	c := start(t, 1)
 	c.open(clocked("before"), 1)
