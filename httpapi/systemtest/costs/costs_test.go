@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -21,8 +22,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// What a request may do for each unit that it is charged. An ordinary read allocates about a quarter of that, and
-// takes a few steps.
+// A request may allocate these bytes and take these steps for each unit that it is charged. An ordinary read allocates
+// about a quarter of the bytes, and takes a few steps.
 const (
 	maxBytesPerUnit = 192 << 10
 	maxStepsPerUnit = 3000
@@ -39,13 +40,16 @@ var (
 	printAll = flag.Bool("measurements", false, "with -v, also print the measurements that are within their limits")
 )
 
-// roles are those of hunt.tokens, and none.
+// longForm selects the longest texts and every role, as "make test-release" does.
+var longForm = os.Getenv("CAIRN_LONG") == "1"
+
+// roles are the keys of hunt.tokens, and "stranger", who has no token.
 var roles = []string{"stranger", "team", "display", "judge", "creator", "organizer", "admin"}
 
 // TestCosts is described in the package's comment.
 func TestCosts(t *testing.T) {
-	// A sync.Pool keeps an item for each CPU. With several, whether a request has to allocate one would depend on
-	// the scheduler.
+	// A sync.Pool keeps an item for each CPU. With several CPUs, the scheduler would decide whether a request has to
+	// allocate an item.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 
 	// The limits cannot all be reached in one hunt. Each state also has a node of its own, to keep the heap small.
@@ -89,12 +93,16 @@ func TestCosts(t *testing.T) {
 	}
 }
 
-// checkOperation calls an operation in every way, and reports whether a call has succeeded.
+// checkOperation calls an operation with each of its URLs and as each role, and reports whether a call has succeeded.
 func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 	body := n.bodyOf(op)
 	unread := map[int64]bool{} // the sizes of the responses whose memory has been checked
 	for i, url := range n.urlsOf(op) {
+		servedOrganizer := false
 		for _, role := range roles {
+			if role == "admin" && servedOrganizer && !longForm { // both roles take the same path through the handler
+				continue
+			}
 			if i > 0 && role == "admin" && op.Access != permission.Admin { // the organizer has tried this variant
 				continue
 			}
@@ -109,6 +117,7 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 			_, uncharged := wholeNode[op]
 			w := n.checkWork(name, h, next, uncharged)
 			succeeded = succeeded || w.status < http.StatusMultipleChoices
+			servedOrganizer = role == "organizer" && w.status < http.StatusMultipleChoices
 			if uncharged && role != "admin" && w.status < http.StatusMultipleChoices {
 				n.t.Errorf("%s: only an operator's requests can be in wholeNode", name)
 			}
@@ -127,10 +136,11 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 
 // work is what requests have done, and what they were charged.
 type work struct {
-	bytes, steps float64 // allocated, and taken in the game's state
-	units        float64 // of the rate limits
-	status       int64   // of the first; 0 if it is still waiting, as a long poll may
-	received     int64   // bytes, by the first
+	bytes    float64 // allocated
+	steps    float64 // taken in the game's state
+	units    float64 // charged to the rate limits
+	status   int64   // of the first response; 0 if the request is still waiting, as a long poll may
+	received int64   // bytes in the body of the first response
 }
 
 func (w work) inProportion() bool {
@@ -201,8 +211,9 @@ func (n *node) checkWork(name string, h *hunt, next func() request, uncharged bo
 	return w
 }
 
-// fillCaches reads what the first reader after a change computes for all others: the standings, and the hunt's list of
-// files. That is expensive, and needless after a request without permission, as most are.
+// fillCaches makes the node compute the standings and the hunt's list of files. The first reader after a change
+// computes these for all later readers, which must not count as the work of a write. Filling the caches is expensive,
+// so it is skipped if nothing can have changed, for example after a request that was denied.
 func (n *node) fillCaches(h *hunt) {
 	if n.cachesFilledAt.Equal(time.Now()) {
 		return
@@ -215,7 +226,7 @@ func (n *node) fillCaches(h *hunt) {
 // checkMemory fails the test if requests whose clients do not read hold memory without a lease.
 func (n *node) checkMemory(name string, next func() request) {
 	r := next()
-	count := 4 // several, so that they outweigh the noise of the heap
+	count := 4 // several requests outweigh the noise of the heap
 	if r.method != "GET" || strings.Contains(r.url, "/export") {
 		count = 1
 	}
@@ -252,7 +263,7 @@ func (n *node) log(measurement any) {
 
 func liveHeap() int {
 	runtime.GC()
-	runtime.GC() // the second empties every sync.Pool
+	runtime.GC() // the second collection empties every sync.Pool
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	return int(stats.HeapAlloc)

@@ -45,7 +45,7 @@ func TestChargesAreEnforced(t *testing.T) {
 	})
 }
 
-// largeHunt is as large as an honest one gets: 250 clues of 3 kB.
+// largeHunt is as large as a real event's hunt gets: 250 clues of 3 kB.
 func (n *node) largeHunt() *hunt {
 	var clues []object
 	for i := range 250 {

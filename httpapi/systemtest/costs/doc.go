@@ -9,6 +9,6 @@
 //   - Memory is the heap that stays in use while the client does not read. The leases of the node's pools must
 //     cover it.
 //
-// Neither depends on a clock. A new endpoint is called without an edit. If it needs a body or a parameter that the
-// test does not know, or if no call of it succeeds, the test fails and says what to add.
+// Neither measurement depends on a clock. The test finds a new endpoint by itself. If the endpoint needs a body or a
+// parameter that the test does not know, or if no call succeeds, the test fails and says what to add.
 package costs

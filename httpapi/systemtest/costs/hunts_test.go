@@ -35,12 +35,12 @@ type hunt struct {
 const (
 	heavyTeam = "heavy" // the team that has made itself expensive
 	manyTeams = 3000
-	// manyHunts and manyTokens leave a little room below the limits, for the requests that create some.
+	// manyHunts and manyTokens leave room below the limits, for the requests that create a hunt or a token.
 	manyHunts  = catalog.MaxHuntsAtLevel2 - 100
 	manyTokens = catalog.MaxTokens / 2
 )
 
-// huntInFullCluster is a small hunt beside all that other organizers can create.
+// huntInFullCluster returns a small hunt, in a cluster that other organizers have filled with hunts and tokens.
 func (n *node) huntInFullCluster() *hunt {
 	for i := range manyHunts {
 		n.must("POST", "/v1/hunts", apitest.Admin, fmt.Sprintf(`{"id":"a%05d","clues":[{"id":"a","answers":["a"]}]}`, i))
@@ -85,22 +85,32 @@ func prose(size int) string {
 	return strings.TrimSpace(b.String())
 }
 
+// longProse returns a text for a hunt's document. Most of the time of TestCosts goes into parsing and rendering these
+// texts, so the short form makes them a quarter as long. Together they still exceed maxBytesPerUnit, so a request that
+// handles them without a charge still fails.
+func longProse(size int) string {
+	if !longForm {
+		size /= 4
+	}
+	return prose(size)
+}
+
 // textsHunt has the most clues, long rounds, prompts that differ by team, and a team with the longest timeline.
 func (n *node) textsHunt() *hunt {
 	clues := onlineClues()
 	var rounds []object
 	for i := range 100 {
-		rounds = append(rounds, object{"id": fmt.Sprint("r", i), "description": prose(60_000)})
+		rounds = append(rounds, object{"id": fmt.Sprint("r", i), "description": longProse(60_000)})
 	}
 	for i := range rules.MaxClues - len(commonClues()) - len(clues) {
 		clue := object{"id": fmt.Sprint("c", i), "round": fmt.Sprint("r", i%100), "answers": []string{"yes"}}
 		if i < 20 {
-			clue["prompt"] = prose(60_000) + " `{{answer}}`"
+			clue["prompt"] = longProse(60_000) + " `{{answer}}`"
 			clue["answers"] = []object{{"kind": "per_team", "template": "flag{%s}"}}
 		}
 		clues = append(clues, clue)
 	}
-	h := n.create("texts", object{"rounds": rounds, "clues": clues, "description": prose(60_000)})
+	h := n.create("texts", object{"rounds": rounds, "clues": clues, "description": longProse(60_000)})
 
 	n.guess(h, object{"clue": "key", "answer": "yes"})
 	for i := range catalog.MaxNotices - 20 {
@@ -119,12 +129,13 @@ func (n *node) textsHunt() *hunt {
 	return h
 }
 
-// playHunt is offline and dynamic. It has many teams, and one with the longest journal that a checkpoint can have.
+// playHunt is offline and dynamic. It has many teams. The team heavyTeam has the longest journal that a checkpoint
+// can have.
 func (n *node) playHunt() *hunt {
 	var clues []object
 	for i := range 200 {
 		clues = append(clues, object{
-			"id": fmt.Sprint("c", i), "prompt": prose(10_000), "answers": []any{"yes", object{"kind": "code"}},
+			"id": fmt.Sprint("c", i), "prompt": longProse(10_000), "answers": []any{"yes", object{"kind": "code"}},
 			"points": 100, "first_solves": []int{3, 2, 1},
 		})
 	}
@@ -154,7 +165,7 @@ func (n *node) playHunt() *hunt {
 	return h
 }
 
-// commonClues are those that the requests of a team need.
+// commonClues returns the clues that the sample requests name, for example a clue with a hint.
 func commonClues() []object {
 	return []object{
 		{
@@ -169,7 +180,7 @@ func commonClues() []object {
 	}
 }
 
-// onlineClues are those that an offline hunt cannot have.
+// onlineClues returns the clues with keys or a page, which an offline hunt cannot have.
 func onlineClues() []object {
 	return []object{
 		{"id": "key", "answers": []string{"yes"}, "gives_keys": 1},
@@ -178,7 +189,8 @@ func onlineClues() []object {
 	}
 }
 
-// create completes a document, and creates its hunt with one of everything that a path can name.
+// create completes a document, and creates its hunt. It also creates a resource of each kind that a path can name,
+// such as a team, a webhook and an inbox item.
 func (n *node) create(id string, doc object) *hunt {
 	doc["id"] = id
 	doc["public"] = true
@@ -251,8 +263,8 @@ func (n *node) guess(h *hunt, guess object) []byte {
 	return n.must("POST", h.path("/teams/heavy/submissions"), h.tokens["team"], encode(guess))
 }
 
-// readVersion stores the version of a phone that has the whole timeline, which the node must verify, but whose
-// other state is outdated, so that a long poll returns at once.
+// readVersion stores two versions that a phone can send with a long poll. The current version makes the poll wait. The
+// outdated version has the whole timeline, which the node must verify, but an old state, so the poll returns at once.
 func (n *node) readVersion(h *hunt) {
 	var changes struct {
 		Version string

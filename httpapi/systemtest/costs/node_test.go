@@ -27,8 +27,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// node is the API on connections in memory. They have no buffers, so a client that does not read blocks the first
-// write, and synctest.Wait returns once that has happened. It must be used in a synctest bubble.
+// node serves the API on connections in memory. The connections have no buffers, so a client that does not read blocks
+// the node's first write, and synctest.Wait then returns. A node must be used in a synctest bubble.
 type node struct {
 	t       *testing.T
 	cluster *apitest.Cluster
@@ -123,7 +123,7 @@ func (n *node) must(method, url, token, body string) []byte {
 	return w.Body.Bytes()
 }
 
-// field returns the first string of that name in a body, at any depth.
+// field returns the value of the first JSON field with the given name, at any depth. The value must be a string.
 func (n *node) field(body []byte, name string) (value string) {
 	n.t.Helper()
 	_, after, found := bytes.Cut(body, []byte(`"`+name+`":`))
@@ -175,7 +175,7 @@ func (c *client) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// openAll sends a request several times at once, and returns when the node can do no more for them.
+// openAll sends a request several times at once, and returns when each request is complete or blocked.
 func (n *node) openAll(r request, count int, reads bool) (clients []*client) {
 	for range count {
 		clients = append(clients, n.open(r, reads))

@@ -30,7 +30,8 @@ type simulator struct {
 
 const pages = "../../web"
 
-// startSimulator must be called outside a bubble. Waiting for the process does not advance a bubble's time.
+// startSimulator returns the simulator that all tests share. It must be called outside a bubble. Waiting for the
+// process does not advance a bubble's time.
 func startSimulator(t *testing.T) *simulator {
 	if _, err := os.Stat(pages + "/src/offline/generated/engine.wasm"); err != nil {
 		t.Skip(`the player app is not built; run "make web"`)
@@ -42,7 +43,7 @@ func startSimulator(t *testing.T) *simulator {
 	return s
 }
 
-// sharedSimulator starts the process, which ends when this one does and so closes its input.
+// sharedSimulator starts the Node.js process. That process ends when the test program exits, which closes its input.
 var sharedSimulator = sync.OnceValues(func() (*simulator, error) {
 	const script = `import('vite').then((v) => v.runnerImport('./simulation/main.ts')).then((r) => r.module.main())`
 	cmd := exec.Command("node", "-e", script)
@@ -67,8 +68,8 @@ type phoneRequest struct {
 }
 
 type phoneState struct {
-	Busy        bool   // with the last command
-	Error       string // of the last command
+	Busy        bool   // the phone is still running the last command
+	Error       string // the error of the last command
 	Session     string
 	Queued      int
 	Resent      int
@@ -86,7 +87,7 @@ type call struct {
 	done     chan struct{}
 }
 
-// phones are those of one world, by name.
+// phones are the simulated phones of one world. The keys of the maps are the phones' names.
 type phones struct {
 	*world
 	simulator *simulator
@@ -150,7 +151,8 @@ func (p *phones) exchange(step object) {
 	}
 }
 
-// serve starts a request. Any but a long poll is complete when it returns, so requests have a fixed order.
+// serve starts a request. Unless the request is a long poll, it is complete when serve returns, so requests have a
+// fixed order.
 func (p *phones) serve(in phoneRequest) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r := httptest.NewRequestWithContext(ctx, in.Method, in.URL, bytes.NewReader(in.Body))
@@ -203,7 +205,7 @@ func (p *phones) responses() []object {
 	return responses
 }
 
-// wait lets time pass. Phones sleep through it, except those that have a signal and something to send.
+// wait lets time pass. A phone's timers fire on the way only if the phone is busy, or has a signal and actions to send.
 func (p *phones) wait(until fsm.Time) {
 	for p.now < until {
 		next := until

@@ -48,7 +48,7 @@ func (a action) file() (content []byte, mediaType string) {
 	return out.Bytes(), "image/png"
 }
 
-// nextTime returns when the next action is made. Thirty of them take about as long as the deadlines of a hunt allow.
+// nextTime returns the time of the next action. Thirty actions take about as long as the deadlines of a hunt allow.
 // The odd milliseconds keep actions off the exact times at which timers run out.
 func (w *world) nextTime() fsm.Time {
 	gap := pick[time.Duration](w.trial, 7013, 7013, 41_017, 41_017, 190_019) * time.Millisecond
@@ -115,7 +115,8 @@ type outcome struct {
 	Clue    fsm.ClueID
 }
 
-// isRecorded reports whether the action has left a record. A guess that has missed its place is rejected, but has.
+// isRecorded reports whether the action has left a record. A guess from the wrong position is rejected, but still
+// leaves a record.
 func (o outcome) isRecorded() bool { return o.Code == "" || o.Code == "not_there" }
 
 // act sends an action at its time, as a client that has a signal.

@@ -12,8 +12,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestPrizes checks that no team holds a prize by a solve that a judge has not accepted. Such a solve is one that the
-// team loses if the judges reject all that still waits.
+// TestPrizes checks that no team holds a prize by a solve that a judge has not accepted. To find such solves, the
+// judges reject every item that still waits, and the test sees which solves a team loses.
 func TestPrizes(t *testing.T) {
 	required := []string{
 		"a prize is won by a judged solve", "a solve with a prize is rejected", "the award waits for a judge",
@@ -46,7 +46,7 @@ func TestPrizes(t *testing.T) {
 		}
 		w.checkPrizes()
 
-		// A rank may rest on any solve, so no prize by rank is awarded while one waits.
+		// A rank may rest on any solve, so no prize by rank is awarded while a solve waits for a judge.
 		w.setTime(w.now + 2*3600_000_000)
 		w.end()
 		award := func() { w.send("POST", huntPath+"/prizes:award", adminToken, object{"while_frozen": true}) }

@@ -15,7 +15,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// drawMode returns the fields of one of the ways in which a hunt treats play without a signal.
+// drawMode returns the fields of a document that choose how the hunt treats play without a signal.
 func drawMode(tr *trial) object {
 	tr.Chances = map[string]float64{"Hunt.offline": 0, "Clock.offline_times": 0, "Clue.unlock": 1, "Round.order": 1}
 	claimed := object{"offline_times": "claimed"}
@@ -32,7 +32,7 @@ func drawMode(tr *trial) object {
 }
 
 // TestSignal plays the same actions on one phone with a signal and without. The lack of a signal must earn no solve and
-// no place. If the hunt counts claimed times, or has neither deadlines nor timers, it must not cost any either.
+// no place. If the hunt counts claimed times, or has neither deadlines nor timers, the lack must not cost either.
 func TestSignal(t *testing.T) {
 	s := startSimulator(t)
 	required := []string{"claimed", "arrival", "the engine has judged", "five actions wait"}
@@ -122,7 +122,7 @@ func TestSignal(t *testing.T) {
 	})
 }
 
-// isCode reports whether a scan is that of one of the hunt's codes.
+// isCode reports whether a scan has one of the hunt's codes.
 func (w *world) isCode(text string) bool { return len(w.cluesWithCode(text)) > 0 }
 
 func (w *world) cluesWithCode(code string) (clues []fsm.ClueID) {
@@ -152,7 +152,8 @@ func (w *world) isEarlyScan(a action) bool {
 }
 
 // TestRestore checks that a restore, followed by the return of all phones, gives the same solves as no restore. One
-// team has two phones. The other has one, which often has no signal, and so may have new actions behind the lost ones.
+// team has two phones. The second team has a single phone, which often has no signal, and so may have queued new
+// actions behind the actions that the restore has lost.
 func TestRestore(t *testing.T) {
 	s := startSimulator(t)
 	required := []string{"a lost solve returns", "new actions wait behind lost ones", "no deadline"}
@@ -257,7 +258,7 @@ func TestRestore(t *testing.T) {
 	})
 }
 
-// These match the JSON of a hunt.
+// These patterns match the JSON of a hunt.
 var (
 	attemptLimit = regexp.MustCompile(`"limit":\d`)
 	timer        = regexp.MustCompile(`"(after|at)":"\d`)

@@ -61,7 +61,8 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	}
 	end := w.now + 1_000_000
 
-	// A rejected guess leaves nothing to judge again. Leaving one out may get others rejected, in either world.
+	// A rejected guess leaves nothing to judge again. Leaving a guess out may get later guesses rejected, in
+	// either world.
 	replay := func(name string, hunt object) (w *world, complete bool) {
 		w = tr.newWorld(name, hunt)
 		w.register(teams)
@@ -241,7 +242,7 @@ func checkMove(tr *trial, hunt object) {
 	native := tr.newWorld("native", hunt)
 	native.register(teams)
 	for _, a := range actions {
-		// A move judges no guess again, so a scan stays with its clue. It is also the arrival at any other.
+		// A move judges no guess again, so a scan stays with its clue. A scan is also the arrival at any other clue.
 		isScan := a.kind == "guess" && a.guess.Clue == ""
 		a.guess.Clue = w.outcomes[a.at].Clue
 		native.act(a)

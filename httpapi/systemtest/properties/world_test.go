@@ -40,8 +40,8 @@ type trial struct {
 	log  []string        // printed if the trial fails
 }
 
-// eachSeed runs a property for some seeds. So that it cannot pass by testing nothing, each of the required situations
-// must have been counted.
+// eachSeed checks a property for the given number of seeds. A property could pass because no hunt has the case that it
+// is about. So each required situation, such as "a solve is revoked", must occur with some seed; see trial.count.
 func eachSeed(t *testing.T, seeds uint64, required []string, property func(*trial)) {
 	first := uint64(0)
 	if os.Getenv("CAIRN_LONG") != "" {
@@ -154,14 +154,14 @@ func (w *world) readDocument() {
 }
 
 func (w *world) setTime(now fsm.Time) {
-	// The server's caches and long polls follow the bubble's time. None of them lasts longer than this.
+	// The server's caches and long polls follow the bubble's time. No cache entry or poll lasts longer than 25 s.
 	time.Sleep(min(time.Duration(now-w.now)*time.Microsecond, 25*time.Second))
 	synctest.Wait()
 	w.now = now
 	w.cluster.Tick()
 }
 
-// send makes a request. A body that is not bytes is sent as JSON. Headers are pairs.
+// send makes a request. A body that is not bytes is sent as JSON. headers are pairs of names and values.
 func (w *world) send(method, path, token string, body any, headers ...string) *httptest.ResponseRecorder {
 	data, isBytes := body.([]byte)
 	if !isBytes && body != nil {
@@ -238,13 +238,13 @@ func (w *world) drawTeams(n int) (teams []rest.NewTeam) {
 func (w *world) register(teams []rest.NewTeam) {
 	for _, team := range teams {
 		w.teams[team.ID] = decode[rest.TeamCreated](w, w.organize("POST", "/teams", team))
-		w.send("POST", huntPath+teamPath(team.ID)+"/start", w.teams[team.ID].Token, object{}) // not every hunt needs it
+		w.send("POST", huntPath+teamPath(team.ID)+"/start", w.teams[team.ID].Token, object{}) // a hunt may reject this
 	}
 }
 
 func (w *world) teamIDs() []fsm.TeamID { return slices.Sorted(maps.Keys(w.teams)) }
 
-// result is what a hunt has decided.
+// result is a hunt's leaderboard, and the time of each solve.
 type result struct {
 	Rows   []rest.Row
 	Solves map[fsm.TeamID]map[fsm.ClueID]fsm.Time
@@ -278,7 +278,8 @@ func (r result) row(team fsm.TeamID) rest.Row {
 
 func (r result) solved(team fsm.TeamID) []fsm.ClueID { return slices.Sorted(maps.Keys(r.Solves[team])) }
 
-// requireNoGain fails if a team has a solve or a place that it lacks in another result.
+// requireNoGain fails if a team has a solve or a place in got that it lacks in without. cause names what differs
+// between the two plays.
 func (tr *trial) requireNoGain(cause string, team fsm.TeamID, got, without result) {
 	tr.Helper()
 	for _, clue := range got.solved(team) {

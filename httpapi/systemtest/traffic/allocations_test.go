@@ -14,8 +14,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// What a wrong guess allocates on three nodes and in its client, if it has a log entry of its own. It may grow by a
-// tenth. TestGuessAllocations in httpapi has the share of each transport.
+// A wrong guess with a log entry of its own allocates this much, on three nodes and in its client. The figures may grow
+// by a tenth. TestGuessAllocations in httpapi has the share of each transport.
 const guessAllocations, guessBytes = 376, 32_300
 
 // TestAllocations guards the cost of routing, replication and the log.
@@ -28,7 +28,7 @@ func TestAllocations(t *testing.T) {
 			s.check(err)
 		}
 
-		// Periodic work may fall into a round, so the cheapest counts. A collection would empty the pools.
+		// Periodic work may fall into a round, so the cheapest round counts. A collection would empty the pools.
 		defer debug.SetGCPercent(debug.SetGCPercent(-1))
 		const rounds, perRound = 5, 30
 		var allocations, bytes []uint64

@@ -28,7 +28,7 @@ import (
 
 const (
 	// A measurement lasts for window. Each node sends perNode requests in it, at even intervals and never
-	// together with another node. The last part has none, so that deferred messages count too.
+	// together with another node. The last tenth of the window has no requests, so that deferred messages count too.
 	window  = time.Second
 	sending = window - 100*time.Millisecond
 	perNode = 3
@@ -41,7 +41,7 @@ type sim struct {
 	http   *http.Client
 	nodes  []*cluster.Node
 	tokens cluster.InitialTokens
-	idle   cost // of a window
+	idle   cost // what a node sends in a window without requests
 }
 
 // cost is what a node sends to other nodes in a window, on average.
@@ -129,7 +129,8 @@ func (s *sim) place() {
 			changes = append(changes, c)
 		}
 		_, err := meta.Propose(s.t.Context(), &table.SetTargets{Changes: changes})
-		if placed = err == nil; !placed && fsm.KindOf(err) != fsm.Conflict { // with a move of the coordinator
+		// A conflict means that the coordinator has moved a replica in the meantime.
+		if placed = err == nil; !placed && fsm.KindOf(err) != fsm.Conflict {
 			s.t.Fatal(err)
 		}
 	}
@@ -147,7 +148,7 @@ func isUnbalanced(n *cluster.Node) bool {
 	return len(replicas) != 3 || !slices.ContainsFunc(replicas, func(r cluster.ReplicaGauges) bool { return r.Leads })
 }
 
-// client returns a client of one node. It does not retry, which would distort the counts.
+// client returns a client of one node. The client never retries, because a retry would distort the counts.
 func (s *sim) client(node int, token string) *client.Client {
 	addr := fmt.Sprintf("http://n%02d:80", node)
 	return &client.Client{Addrs: []string{addr}, Token: token, HTTP: s.http, Attempts: 1}

@@ -20,19 +20,19 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// layout describes the hunts of a crowd. Every second one is private and has dynamic values, and the others are
-// public and have static values.
+// layout describes the hunts of a crowd. Every second hunt is private and has dynamic values. The other hunts
+// are public and have static values.
 type layout struct {
 	name     string
 	teams    int                 // in each hunt
-	hunts    func(nodes int) int // each is played through an equal share of the nodes
+	hunts    func(nodes int) int // each hunt is played through an equal share of the nodes
 	teamName string              // the default is the team's id
 }
 
 var (
 	// A larger cluster has more small hunts.
 	smallHunts = layout{name: "small", teams: 8, hunts: func(nodes int) int { return nodes / 3 }}
-	// The last teams play, which are not in the home partition.
+	// A hunt's first teams stay in its home partition, so the phones belong to its last teams.
 	spreadHunts = layout{name: "spread", teams: fsm.HomeTeams + largeCluster/2, hunts: func(int) int { return 2 }}
 )
 
@@ -40,7 +40,7 @@ var (
 type phone struct {
 	rest.TeamPath
 	player, screen *client.Client
-	logo           string          // the key in its URL
+	logo           string          // the key in the URL of the hunt's logo
 	photos         [perNode]string // ids of uploads
 	pack           *rest.Pack
 	received       atomic.Int32 // changes of the team
@@ -58,7 +58,7 @@ var (
 	clueFileID = fmt.Sprintf("%x", sha256.Sum256(clueFile))
 )
 
-// document returns a hunt with enough clues and hints that no request repeats another.
+// document returns a hunt with enough clues and hints that each request can use a clue of its own.
 func document(id fsm.HuntID, public bool) rest.Document {
 	var doc bytes.Buffer
 	fmt.Fprintf(&doc, "brand: {logo: '%x'}\n", sha256.Sum256(logoFile))

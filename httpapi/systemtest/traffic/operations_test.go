@@ -20,7 +20,7 @@ import (
 
 // exceptions are the endpoints that are not measured, each with the reason. Every node has a copy of the
 // controller, so an entry in its log costs messages to all nodes. So does a read that must be current, which
-// waits for an empty entry; those are limited to 100 per second in the cluster.
+// waits for an empty entry; such reads are limited to 100 per second in the cluster.
 //
 // Negative lookups are an exception on every endpoint: a node consults the controller before it reports that a
 // hunt, token, clue or file does not exist.

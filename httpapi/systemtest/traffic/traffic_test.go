@@ -19,7 +19,7 @@ import (
 
 const (
 	smallCluster = 12
-	// maxGrowth limits the ratio of a node's cost in the large cluster to that in the small one.
+	// maxGrowth limits the ratio of a node's cost in the large cluster to its cost in the small cluster.
 	maxGrowth = 1.5
 	// maxBesideStreams limits the ratio of the messages of a guess with and without streams of other hunts.
 	maxBesideStreams = 1.2
@@ -36,14 +36,14 @@ type result struct {
 	cost
 }
 
-// run is the measurements in one cluster.
+// run is a cluster and the results that have been measured in it.
 type run struct {
 	*sim
 	results []result
 }
 
 // TestTrafficPerNode sends the same requests to each node of a small and of a large cluster, and compares what a
-// node sends to others. With -v it prints the table.
+// node sends to other nodes. With -v it prints the table.
 func TestTrafficPerNode(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	small := measureAll(t, smallCluster)
@@ -113,7 +113,7 @@ func (r *run) record(hunts string, phones crowd, ops []operation) {
 	}
 }
 
-// openStreams opens the stream of each phone and big screen, and returns the cost of that.
+// openStreams opens the stream of each phone and big screen, and returns the cost of opening them.
 func (r *run) openStreams(all *streams, phones crowd) cost {
 	return r.measure("open streams", func(node, n int) error {
 		switch p := phones[node]; n {
@@ -126,7 +126,7 @@ func (r *run) openStreams(all *streams, phones crowd) cost {
 	})
 }
 
-// openSockets opens the socket of each phone, and returns the cost of that.
+// openSockets opens the socket of each phone, and returns the cost of opening them.
 func (r *run) openSockets(all *streams, phones crowd) cost {
 	return r.measure("open sockets", func(node, n int) error {
 		if n > 0 {
@@ -136,7 +136,8 @@ func (r *run) openSockets(all *streams, phones crowd) cost {
 	})
 }
 
-// measureStreams measures one kind of connection, whose name is also that of the group of clues that it solves.
+// measureStreams measures one kind of connection, "streams" or "sockets". The hunt has a group of clues with the same
+// name, which the phones solve while their connections are open.
 func (r *run) measureStreams(hunts, kind string, phones crowd, open func(*streams, crowd) cost) {
 	for _, p := range phones {
 		p.received.Store(0)
@@ -198,7 +199,8 @@ var longNameHunts = layout{
 	name: "long", teams: spreadHunts.teams, hunts: spreadHunts.hunts, teamName: strings.Repeat("\U0001F5FA", 200),
 }
 
-// checkUnchangedLeaderboard requires that the size of its rows adds nothing to the cost of reading a leaderboard again.
+// checkUnchangedLeaderboard requires that reading an unchanged leaderboard again costs the same, however large its rows
+// are.
 func (r *run) checkUnchangedLeaderboard(shortNames, longNames crowd) {
 	row := float64(len(longNameHunts.teamName))
 	if first := r.send(longNames, leaderboard); first.bytes < row*float64(longNameHunts.teams)/2 {
