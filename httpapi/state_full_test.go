@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -64,9 +65,13 @@ func repairs(rng *rand.Rand, now fsm.Time) [][3]string {
 
 // TestCopiesEqualFreshReads plays random histories, and compares the copies of a phone that stays connected, one
 // that comes and goes, and one that polls, with what REST returns. From seed 8 on, the hunt has a clock and
-// prices, and organizers make repairs.
+// prices, and organizers make repairs. Odd seeds have dynamic values.
 func TestCopiesEqualFreshReads(t *testing.T) {
-	for seed := range uint64(16) {
+	seeds := []uint64{0, 1, 8, 9, 10, 11}
+	if os.Getenv("CAIRN_LONG") == "1" {
+		seeds = append(seeds, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) { playTangle(t, s, seed) })
 		})

@@ -221,7 +221,7 @@ func TestBitFlips(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	mutations := 100
+	mutations := 20
 	if *long {
 		mutations = 5_000
 	} else if os.Getenv("CAIRN_LONG") == "1" {
@@ -229,8 +229,9 @@ func TestBitFlips(t *testing.T) {
 	}
 	corruption := func(name string, change mutation) {
 		t.Run(name, func(t *testing.T) {
-			rejected := 0
-			for range mutations {
+			// Most bytes of some files are never read, so a small sample may need more changes to hit one that is.
+			changes, rejected := 0, 0
+			for ; changes < mutations || rejected == 0 && changes < 1_000; changes++ {
 				copied := clone(t, original, filepath.Join(root, "changed"))
 				what := change(t, rng, copied)
 				got := observe(copied)
@@ -241,7 +242,7 @@ func TestBitFlips(t *testing.T) {
 					rejected++
 				}
 			}
-			t.Logf("%d of %d changes were rejected, the others changed nothing that is read", rejected, mutations)
+			t.Logf("%d of %d changes were rejected, the others changed nothing that is read", rejected, changes)
 			if rejected == 0 {
 				t.Error("no mutation was detected: the test is vacuous")
 			}

@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -211,9 +212,12 @@ func randomHunts(n uint64, test func(smallHunt, *document.Document)) {
 	}
 }
 
-func TestKeysAgainstExhaustiveSearch(t *testing.T) { testKeysAgainstExhaustiveSearch(t, 500) }
+func TestKeysAgainstExhaustiveSearch(t *testing.T) {
+	hunts := uint64(500)
+	if os.Getenv("CAIRN_LONG") == "1" {
+		hunts = 2000
+	}
 
-func testKeysAgainstExhaustiveSearch(t *testing.T, hunts uint64) {
 	outcomes := map[string]int{}
 	randomHunts(hunts, func(h smallHunt, doc *document.Document) {
 		c := firstCourse(t, doc)

@@ -27,7 +27,3 @@ func TestCutShortInventsNothing(t *testing.T) {
 		}
 	}
 }
-
-func TestKeysAgainstExhaustiveSearchOfManyHunts(t *testing.T) {
-	testKeysAgainstExhaustiveSearch(t, 2000)
-}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"strings"
 	"testing"
 
@@ -147,6 +148,11 @@ func (w *world) run(wipes bool) error {
 
 // TestOneCluster checks each condition under which docs/operate/membership.md promises a single cluster.
 func TestOneCluster(t *testing.T) {
+	seeds := uint64(60)
+	if os.Getenv("CAIRN_LONG") == "1" {
+		seeds = 300
+	}
+
 	for _, tt := range []struct {
 		hosts, expect  int
 		partial, wipes bool
@@ -155,7 +161,7 @@ func TestOneCluster(t *testing.T) {
 		{3, 2, true, false}, {4, 3, true, false}, {5, 3, true, false}, // fewer than twice as many
 		{6, 3, false, false}, {9, 3, false, false}, // complete views
 	} {
-		for seed := range uint64(300) {
+		for seed := range seeds {
 			if err := newWorld(seed, tt.hosts, tt.expect, tt.partial).run(tt.wipes); err != nil {
 				t.Fatalf("%+v, seed %d: %v", tt, seed, err)
 			}

@@ -3,6 +3,7 @@
 package placement
 
 import (
+	"os"
 	"testing"
 	"time"
 )
@@ -13,23 +14,29 @@ const largePartitions = 4096
 var threeZones = []string{"x", "y", "z"}
 
 // TestPlanLarge takes a large cluster through bootstrap, joins, failures, recoveries,
-// decommissions, zones and a zone failure, and checks convergence after each stage.
+// decommissions, zones and a zone failure, and checks convergence after each stage. The cluster has 250 nodes, and
+// with CAIRN_LONG=1 it has 1,000.
 func TestPlanLarge(t *testing.T) {
 	if raced {
 		t.Skip("takes seconds")
 	}
-	w := newWorld(largePartitions)
+	nodes, partitions := 250, largePartitions/4
+	if os.Getenv("CAIRN_LONG") == "1" {
+		nodes, partitions = 1000, largePartitions
+	}
+
+	w := newWorld(partitions)
 	w.nodes[0].Zone = "x"
 	for _, stage := range []struct {
 		name   string
 		events int
 		do     func(k int) // applies the kth event; one plan follows each
 	}{
-		{"bootstrap with 600 nodes", 1, func(int) { w.join(599, "x") }},
-		{"400 more join", 1, func(int) { w.join(400, "x") }},
-		{"a tenth of the nodes fail in turn", 100, func(k int) { w.nodes[10*k+3].Dead = true }},
-		{"they recover", 100, func(k int) { w.nodes[10*k+3].Dead = false }},
-		{"20 leave", 20, func(k int) { w.nodes[50*k+7].Leaving = true }},
+		{"bootstrap with three fifths of the nodes", 1, func(int) { w.join(nodes*3/5-1, "x") }},
+		{"the other nodes join", 1, func(int) { w.join(nodes*2/5, "x") }},
+		{"a tenth of the nodes fail in turn", nodes / 10, func(k int) { w.nodes[10*k+3].Dead = true }},
+		{"they recover", nodes / 10, func(k int) { w.nodes[10*k+3].Dead = false }},
+		{"every fiftieth node leaves", nodes / 50, func(k int) { w.nodes[50*k+7].Leaving = true }},
 		{"there are three zones", 1, func(int) {
 			for k := range w.nodes {
 				w.nodes[k].Zone = threeZones[k%3]
@@ -54,7 +61,7 @@ func TestPlanLarge(t *testing.T) {
 			longest, total = max(longest, took), total+took
 			w.apply(changes)
 			changed = len(changes) > 0
-			if plans > 3*largePartitions {
+			if plans > 3*partitions {
 				t.Fatalf("%s: no convergence after %d plans", stage.name, plans)
 			}
 		}

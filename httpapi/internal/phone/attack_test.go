@@ -42,7 +42,7 @@ var secretPattern = regexp.MustCompile(`secret-[a-z]+-\d|[0-9a-f]{64}`)
 // codes, every guessable answer, and the keys of another team and of earlier versions. It then sends the codes to
 // the server until nothing changes. It must have recovered exactly the texts and files that the server then shows.
 func TestAttacker(t *testing.T) {
-	hunts := 40
+	hunts := 16
 	if os.Getenv("CAIRN_LONG") != "" {
 		hunts = 400
 	}
