@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 
@@ -29,6 +30,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == worker.Flag { // for the tests with hunt.Config.WorkerProcesses
 		os.Exit(worker.Main(os.Args[2:]))
 	}
+
+	// Each new hunt allocates megabytes for compression, and little of that is retained.
+	debug.SetGCPercent(400)
 	goleak.VerifyTestMain(m)
 }
 

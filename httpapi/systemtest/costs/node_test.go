@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -44,6 +45,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == worker.Flag {
 		os.Exit(worker.Main(os.Args[2:]))
 	}
+
+	// By default, half of the time goes into collections. No measurement depends on how often they run.
+	debug.SetGCPercent(400)
 	m.Run()
 }
 

@@ -1,0 +1,14 @@
+//go:build full
+
+package phone_test
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+// TestMain reduces the frequency of garbage collection, because random hunts allocate much and retain little.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400)
+	m.Run()
+}
