@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"bytes"
-	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -76,19 +75,12 @@ func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 		"-master.volumeSizeLimitMB=64", "-master.raftHashicorp", "-master.electionTimeout=1s",
 	}
 	var address string
-	var reserved []net.Listener
 	for _, flag := range strings.Fields(
 		"master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc s3.port",
 	) {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		reserved, address = append(reserved, l), l.Addr().String()
-		args = append(args, fmt.Sprintf("-%s=%d", flag, l.Addr().(*net.TCPAddr).Port))
-	}
-	for _, l := range reserved {
-		l.Close()
+		address = unusedAddr(t) // the last address is that of S3
+		_, port, _ := net.SplitHostPort(address)
+		args = append(args, "-"+flag+"="+port)
 	}
 	var output bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), weed, args...)
