@@ -11,14 +11,6 @@ results=$(mktemp -d)
 scratch=
 trap 'rm -rf "$results" "$scratch"' EXIT
 
-# Many tests create files and sync them, which is far cheaper in memory. A container's /dev/shm may be too small for
-# that, or may forbid running the programs that the tests build.
-in_memory=${TMPDIR:-/tmp}
-available=$(df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }') || true # KiB
-if ((${available:-0} > 4 << 20)) && ! grep -qs ' /dev/shm .*noexec' /proc/mounts; then
-	in_memory=/dev/shm
-fi
-
 gotestsum() { "$go" tool -modfile=.ci/tools/go.mod gotestsum "$@"; }
 
 # Runs a step under a name. A failure is recorded in a file, because some steps run in the background.
@@ -35,7 +27,7 @@ go_test() {
 
 fast() {
 	step "Checking the pages' types and format" "${npm[@]}" run check & # uses only one CPU
-	TMPDIR=$in_memory step "Running the Go tests; the first run also compiles them" go_test ./...
+	step "Running the Go tests; the first run also compiles them" go_test ./...
 	wait
 	step "Running the pages' unit tests" "${npm[@]}" test -- --maxWorkers=100% # by default, a CPU is left idle
 }
@@ -68,9 +60,15 @@ browser() {
 		return 0
 	fi
 
-	# Browsers leave files behind, so they get a directory that is removed afterwards.
-	scratch=$(mktemp -d "$in_memory/cairn.XXXXXX")
-	"$go" build -ldflags=-w -o bin/cairn . && TMPDIR=$scratch CAIRN_BINARY="$PWD/bin/cairn" "${npm[@]}" run e2e
+	# The browsers' profiles and the nodes' data are created and synced for each test. That is cheaper in
+	# memory. A container's /dev/shm may be too small.
+	local available temporary=${TMPDIR:-/tmp}
+	available=$(df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }') || true # KiB
+	if ((${available:-0} > 4 << 20)) && scratch=$(mktemp -d /dev/shm/cairn.XXXXXX); then
+		temporary=$scratch
+	fi
+
+	"$go" build -ldflags=-w -o bin/cairn . && TMPDIR=$temporary CAIRN_BINARY="$PWD/bin/cairn" "${npm[@]}" run e2e
 }
 
 # This only schedules the packages: every package with a tagged file is in exactly one of the three groups.
@@ -94,13 +92,13 @@ full() {
 	# can use that time at the lowest priority. Their timeout includes the time in which they wait for a CPU.
 	(
 		renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
-		TMPDIR=$in_memory step "Running the simulations in the background" go_test "${tier[@]}" -timeout 60m "${background[@]}"
+		step "Running the simulations in the background" go_test "${tier[@]}" -timeout 60m "${background[@]}"
 	) &
 
 	step "Running the slow tests of single packages" go_test "${tier[@]}" -timeout 30m "${others[@]}"
 
 	# Some process tests need the whole machine, so their packages run one at a time. They are never taken from
-	# the cache, because they also depend on the system packages and on the pages. Their nodes use a real disk.
+	# the cache, because they also depend on the system packages and on the pages.
 	step "Running the process tests" go_test "${tier[@]}" -timeout 40m -count 1 -p 1 "${processes[@]}"
 	step "Running the browser tests" browser
 	wait
