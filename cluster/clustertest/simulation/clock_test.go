@@ -204,7 +204,7 @@ func wrongClockLeads(t *testing.T, nodes int) {
 func TestWrongClockAfterRestart(t *testing.T) {
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		for wrong := range 3 {
-			// The short form has each node once: the clock of the second node is behind, and the other clocks are ahead.
+			// The short form has each node once. The second node's clock is behind, and the other clocks are ahead.
 			if inShortForm := (off < 0) == (wrong == 1); !inShortForm && os.Getenv("CAIRN_LONG") != "1" {
 				continue
 			}
