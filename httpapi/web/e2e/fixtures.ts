@@ -70,8 +70,10 @@ export const test = base.extend<Fixtures, { camera: Camera }>({
 
     for (const { name, page, context, problems } of devices) {
       if (info.errors.length > 0) await page.screenshot({ path: info.outputPath(`${name}.png`) }).catch(() => {});
-      await context.close();
+
+      // The check comes first, because closing a page aborts its IndexedDB transactions, which may raise an error.
       expect.soft(problems, `problems of ${name}`).toEqual([]);
+      await context.close();
     }
   },
 
