@@ -41,11 +41,16 @@ const (
 )
 
 // huntInFullCluster returns a small hunt, in a cluster that other organizers have filled with hunts and tokens.
+// The short form fills the cluster to a quarter.
 func (n *node) huntInFullCluster() *hunt {
-	for i := range manyHunts {
+	hunts, tokens := manyHunts, manyTokens
+	if !longForm {
+		hunts, tokens = hunts/4, tokens/4
+	}
+	for i := range hunts {
 		n.must("POST", "/v1/hunts", apitest.Admin, fmt.Sprintf(`{"id":"a%05d","clues":[{"id":"a","answers":["a"]}]}`, i))
 	}
-	for i := range manyTokens {
+	for i := range tokens {
 		n.must("POST", fmt.Sprintf("/v1/hunts/a%05d/judges", i), apitest.Admin, `{"name":"Judge"}`)
 	}
 
