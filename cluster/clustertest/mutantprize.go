@@ -104,7 +104,7 @@ var prizeMutants = []Mutant{
 		}},
 	},
 	{
-		"prize-no-reconcile", "a restored owner ignores the wins that only teams have recorded",
+		"prize-no-reconcile", "a restored ledger ignores the wins that only teams have recorded",
 		[]Change{{
 			"fsm/game/rule_prize_decide.go", "if merged != old {", `if merged != old && !mutant.On("prize-no-reconcile") {`,
 		}},

@@ -66,11 +66,12 @@ const (
 // if a node reports a fatal error or finds its data damaged.
 type Cluster struct {
 	*monitor
-	conf    Config
-	rng     *rand.Rand
-	root    string  // the parent of all data directories
-	clients *memNet // connects HTTP clients to the nodes; network faults do not affect it
-	logs    nodeLogs
+	conf     Config
+	rng      *rand.Rand
+	root     string  // the parent of all data directories
+	clients  *memNet // connects HTTP clients to the nodes; network faults do not affect it
+	logs     nodeLogs
+	restored bool // the cluster comes from Restore
 
 	elections atomic.Int64
 	snapshots atomic.Int64
@@ -145,9 +146,10 @@ func newMachines(t *testing.T, conf Config, rng *rand.Rand) *Cluster {
 	return c
 }
 
-// Restore restores a backup onto the only node of a new cluster. The caller must close that cluster.
+// Restore restores a backup onto the only node of a new cluster. The caller must close that cluster before c.
 func (c *Cluster) Restore(archive []byte) (*Cluster, error) {
 	restored := newMachines(c.t, Config{Nodes: 1, SpreadHunts: c.conf.SpreadHunts, Handler: c.conf.Handler}, c.rng)
+	restored.restored = true
 	_, err := restoreArchive(c.t, archive, restored.nodes[0].data)
 	if err == nil && !restored.Start(0) {
 		err = errors.New("the restored node does not start")
@@ -443,7 +445,10 @@ func (c *Cluster) Close() {
 	c.clients.close()
 
 	// A bubble must end without goroutines. A read that several requests share outlives them until its own timeout.
-	time.Sleep(time.Minute)
+	// A restored cluster leaves that wait to its original, which would otherwise have to be simulated meanwhile.
+	if !c.restored {
+		time.Sleep(time.Minute)
+	}
 }
 
 // process returns the running process of a node, or nil.

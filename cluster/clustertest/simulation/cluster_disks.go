@@ -14,7 +14,10 @@ import (
 	"cairn/store/storetest/crashfs"
 )
 
-// SlowDisks makes each sync on every disk take the given time, until Heal.
+// SlowDisk makes each sync on the disk of a node take the given time, until Heal.
+func (c *Cluster) SlowDisk(i int, by time.Duration) { c.nodes[i].disk.Slow(by) }
+
+// SlowDisks is SlowDisk for all nodes.
 func (c *Cluster) SlowDisks(by time.Duration) {
 	for _, sn := range c.nodes {
 		sn.disk.Slow(by)

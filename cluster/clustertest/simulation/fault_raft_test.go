@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -49,7 +50,7 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 
 		// The old leader gets a read, and then one of the held responses.
 		type seen struct {
-			*view.Team
+			view.Team
 			err error
 		}
 		read := make(chan seen, 1)
@@ -57,7 +58,7 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
 			st, err := s.readTeam(ctx, lead, team(0))
-			read <- seen{st, err}
+			read <- seen{*cmp.Or(st, new(view.Team)), err}
 		}()
 		time.Sleep(10 * time.Millisecond)
 		s.net.hold(s.nodes[voter].name, old, false)

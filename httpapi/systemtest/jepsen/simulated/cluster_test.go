@@ -6,6 +6,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"runtime/debug"
 	"testing"
 	"testing/synctest"
@@ -24,6 +25,9 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	m.Run()
 }
+
+// long reports whether the tests run in their long form, as in "make test-release".
+func long() bool { return os.Getenv("CAIRN_LONG") == "1" }
 
 const (
 	// callTimeout is how long a client waits for a response. nodeTimeout is the deadline that it sends to the node,

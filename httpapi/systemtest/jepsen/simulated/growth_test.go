@@ -5,7 +5,6 @@ package simulated
 import (
 	"context"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -18,7 +17,7 @@ import (
 // under the workload and the checkers of the random seeds. Nodes retry internally, so no request fails.
 func TestGrowthUnderLoad(t *testing.T) {
 	sizes, rounds := []int{3, 9}, 3
-	if os.Getenv("CAIRN_LONG") == "1" {
+	if long() {
 		sizes, rounds = []int{3, 9, 21}, 4
 	}
 

@@ -183,11 +183,14 @@ func (r *phoneRig) guessWrong(key string) {
 	r.check(err)
 }
 
-// guessBehindReplica makes a guess that the late node's replica receives only two seconds later. The returned function
+// guessBehindReplica makes a guess that the late node's replica applies only two seconds later. The returned function
 // reports whether the replica still lacks the guess.
+//
+// The node's disk is slow, but the node still reaches the leader. If its messages were held instead, the check of the
+// phone's token would wait for them, and the replica would have caught up before the stream reads anything.
 func (r *phoneRig) guessBehindReplica() (behind func() bool) {
-	r.Hold(r.lead, r.late)
-	time.AfterFunc(2*time.Second, r.RepairNetwork)
+	r.SlowDisk(r.late, 2*time.Second)
+	time.AfterFunc(2*time.Second, func() { r.SlowDisk(r.late, 0) })
 	r.guessWrong("k2")
 	applied := r.Replica(r.lead, 0).Applied()
 	return func() bool { return r.Replica(r.late, 0).Applied() < applied }

@@ -164,7 +164,7 @@ func timeLimit(t *testing.T) time.Duration {
 		}
 		return limit
 	}
-	if os.Getenv("CAIRN_LONG") == "1" {
+	if long() {
 		return 10 * time.Minute
 	}
 	return 0

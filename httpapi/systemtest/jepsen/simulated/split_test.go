@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -153,19 +152,22 @@ var splitParties = []struct {
 
 // TestCrashAtEverySplitStep crashes each party after each step of a split. The party then has one of four fates: it
 // restarts after a crash, after a power cut or with an empty disk, or it never returns. The long form runs every
-// combination. The short form runs every second pair of a step and a party, with one fate each.
+// combination. The short form runs a random third of the pairs of a step and a party, with one fate each. That third
+// has every step, every party and every fate.
 func TestCrashAtEverySplitStep(t *testing.T) {
+	third, runs := rand.IntN(3), 0
 	for n, step := range simulation.SplitSteps {
 		for m, party := range splitParties {
 			fates := []string{"crash", "power cut", "empty disk", "permanent"}
 			if party.name == "all nodes" {
 				fates = fates[:2]
 			}
-			if os.Getenv("CAIRN_LONG") != "1" {
-				if (n+m)%2 == 1 {
+			if !long() {
+				if (n+m)%3 != third {
 					continue
 				}
-				fates = fates[(n+m)/2%len(fates):][:1]
+				fates = fates[runs%len(fates):][:1]
+				runs++
 			}
 			for _, fate := range fates {
 				t.Run(fmt.Sprintf("%s/%s/%s", step, party.name, fate), func(t *testing.T) {
@@ -223,7 +225,7 @@ func (s *splitRun) crashAfter(step simulation.SplitStep, fate string, choose fun
 // The short form stops at every third operation, and a random offset decides at which of them.
 func TestSeedingFailsAtEveryOperation(t *testing.T) {
 	stride := int32(3)
-	if os.Getenv("CAIRN_LONG") == "1" {
+	if long() {
 		stride = 1
 	}
 

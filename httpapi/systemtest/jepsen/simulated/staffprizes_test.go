@@ -37,6 +37,7 @@ func runStaffPrizes(t *testing.T, nodes int, fault func(*rig)) {
 
 // checkPrizes runs the checker "prizes" on a history that has its audit.
 func (r *rig) checkPrizes() {
+	r.t.Helper()
 	ops := r.history()
 	if unanswered := jepsen.Unanswered(ops); len(unanswered) > 0 {
 		r.t.Fatalf("%s: the audit got no answer: %s", jepsen.Unverified, unanswered[0].Text)
