@@ -61,6 +61,9 @@ func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 			existing.CellsSize()+rec.cellGrowth(t) > partition.MaxCells {
 			return record{}, fsm.Errorf(fsm.Invalid, "the state of a page of team %s is not valid", cmd.Team)
 		}
+		if c.Name != phonesCell { // any other cell is the state of a page, as SetPageState writes it
+			rec.cellTags = TagPage
+		}
 		return rec, nil
 	case known >= int64(len(cmd.Part.Records)):
 		return record{}, nil

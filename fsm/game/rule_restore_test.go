@@ -3,6 +3,7 @@ package game
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,6 +131,26 @@ func TestRestoreLargeJournals(t *testing.T) {
 	if team.Journal.Len() != 701 || !got.ledgerOf(mugLedger.Team).equal(ledger) {
 		t.Errorf("the journal has %d records, and the ledger %+v",
 			team.Journal.Len(), got.ledgerOf(mugLedger.Team).PrizeStatus)
+	}
+}
+
+// TestRestoredCellsNotify requires that subscribers learn of a page's restored state, but not of the reports of phones.
+func TestRestoredCellsNotify(t *testing.T) {
+	for name, want := range map[string][]partition.Tags{"clue-1": {TagPage}, phonesCell: nil} {
+		m := populated(t, 1, 0)
+		part := JournalPart{Cell: &partition.Cell{Name: name, Data: wire.Marshal([]phoneReport{})}}
+		cmd := &RestoreTeam{Envelope: to(benchTeam(0), ""), IfVersion: 1, Part: part}
+		if err := applyOne(t, m, cmd).Err; err != nil {
+			t.Fatal(err)
+		}
+
+		var got []partition.Tags
+		for _, change := range m.Changes() {
+			got = append(got, change.Tags)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("restoring the cell %s causes changes with the tags %v, want %v", name, got, want)
+		}
 	}
 }
 
