@@ -303,7 +303,9 @@ func TestTranslationsHaveTheirArguments(t *testing.T) {
 				}
 			}
 
-			got := slices.Compact(slices.Sorted(slices.Values(placeholder.FindAllString(translation, -1))))
+			// An argument may not be repeated. A peer could nest that message in itself, and each level would double
+			// the size of the translation.
+			got := slices.Sorted(slices.Values(placeholder.FindAllString(translation, -1)))
 			if !slices.Equal(got, want) {
 				t.Errorf("%s.json: %q has the arguments %v, want %v", language, format, got, want)
 			}
