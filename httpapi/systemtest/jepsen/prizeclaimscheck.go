@@ -232,7 +232,7 @@ func (p *prizeHistory) checkCount() {
 	}
 }
 
-// checkCodes verifies that each code belongs to one team, that each winner has one code, and that other teams have none.
+// checkCodes verifies that each code belongs to one team, and that exactly the winners have a code.
 func (p *prizeHistory) checkCodes() {
 	var awards []Award
 	for _, e := range p.entrants {
