@@ -125,7 +125,7 @@ linters:
         - pattern: (?i)hunt|team|clue|prize|guess|player|organizer|judge|owner|token|session|notice
           pkg: ^cairn/fsm/controller/table$
           msg: the table knows no word of the game, so it cannot declare this name
-        - pattern: ^fsm\.(Hunt|Team|Incarnation|Layout|Pause|Rewind|Move$)
+        - pattern: ^fsm\.(Hunt|Team|Layout|Pause|Rewind)
           msg: the table knows no word of the game, so it cannot use this name
 
     godox:

@@ -40,7 +40,8 @@ func TestListings(t *testing.T) {
 
 	apply(t, m, &catalog.SetListings{
 		Hunts: []catalog.HuntListing{
-			{Hunt: 3, Hash: [32]byte{1}, Listing: private}, {Hunt: 1, Hash: hash, Listing: private},
+			{Hunt: 3, Hash: [32]byte{1}, Listing: private},
+			{Hunt: 1, Hash: hash, Listing: private},
 			{Hunt: 9, Hash: hash, Listing: private},
 		},
 	})

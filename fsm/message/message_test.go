@@ -33,7 +33,8 @@ func TestNew(t *testing.T) {
 		{"%+.1f m in %v", []any{1.25, time.Minute}, "%s m in %s[+1.2][1m0s]"},
 		{"is %d, but %s only %d", []any{3, round, 2}, "is %s, but %s only %s[3][round %s has[park]][2]"},
 		{
-			"%d, %d, %d, %s and %v", []any{uint8(1), int64(-2), time.Second, time.Second, nil},
+			"%d, %d, %d, %s and %v",
+			[]any{uint8(1), int64(-2), time.Second, time.Second, nil},
 			"%s, %s, %s, %s and %s[1][-2][1000000000][1s][<nil>]",
 		},
 		{"%s%s.", []any{"", "a"}, "%s%s.[][a]"},

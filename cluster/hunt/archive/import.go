@@ -130,7 +130,8 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		Opened: want.Opened,
 	}
 	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
-		_, err = s.hunts.SetFreeze(ctx, session, func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
+		archived := func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false }
+		_, err = s.hunts.SetFreeze(ctx, session, archived)
 	}
 	return err
 }

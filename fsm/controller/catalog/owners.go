@@ -34,7 +34,8 @@ func (*Owner) FeatureLevel() feature.Level { return 3 }
 
 func (o *Owner) valid() bool {
 	validAccount := o.Account == "" || valid.Name(o.Account)
-	return valid.Name(o.ID) && o.Name != "" && valid.Text(o.Name, MaxTokenName) && validAccount && o.Quota.check() == nil
+	validName := o.Name != "" && valid.Text(o.Name, MaxTokenName)
+	return valid.Name(o.ID) && validName && validAccount && o.Quota.check() == nil
 }
 
 // OwnerTenant returns the Hunt.Tenant of an owner's hunts. No hunt's id contains a slash.

@@ -57,7 +57,8 @@ func TestDownloadsTakeTurns(t *testing.T) {
 			return &Call{
 				R:     httptest.NewRequestWithContext(context.WithValue(ctx, connKey{}, conn), "GET", "/", nil),
 				W:     &Response{ResponseWriter: blockWriter{httptest.NewRecorder(), sent}},
-				Pools: pools, leases: new(leases), Holder: admission.Holder{Tenant: tenant, Principal: fmt.Sprint(team)},
+				Pools: pools, leases: new(leases),
+				Holder: admission.Holder{Tenant: tenant, Principal: fmt.Sprint(team)},
 			}
 		}
 		const turns, blocksPerTurn = 4, turnBytes / (32 << 10)
