@@ -1,6 +1,6 @@
 /** The pages' IndexedDB database. */
 
-import { openDB, unwrap, type IDBPDatabase } from 'idb';
+import { openDB, unwrap, wrap, type IDBPDatabase } from 'idb';
 
 /** Some versions of Safari never answer a request to open a database. */
 const OPEN_TIMEOUT = 3000;
@@ -15,6 +15,11 @@ function abortingOnLeave(db: IDBPDatabase): IDBPDatabase {
   const native = unwrap(db);
   native.transaction = (...options) => {
     const tx = IDBDatabase.prototype.transaction.apply(native, options);
+
+    // An abort rejects the requests, and also the transaction's `done`. A read awaits only its request, so that second
+    // rejection would be an uncaught error. A write that awaits `done` still gets it.
+    wrap(tx).done.catch(() => {});
+
     const abort = () => {
       try {
         tx.abort();
