@@ -635,7 +635,13 @@ func TestMuseumTemplateIsPlayedByVisitors(t *testing.T) {
 			h.wantVerdict(ann, jar, answer, "correct")
 		}
 		h.wantVerdict(ann, "box", "9274", "correct")
-		h.wantText(seen(ann, "en"), "only a small mirror")
+		h.wantText(seen(ann, "en"), "only a small mirror", `"leaderboard":"none"`)
+
+		// The app would show a place if it got a rank.
+		var visitor rest.Team
+		if h.get(&visitor, "/teams/"+ann+"?rank=true", h.tokens[ann]); visitor.Rank != 0 {
+			t.Errorf("the visitor has rank %d", visitor.Rank)
+		}
 
 		// The second visitor begins at a station, in French, and leaves after its task.
 		bea := h.register("")

@@ -68,9 +68,9 @@ func withStreams(
 }
 
 // request opens the maze's event stream without reading it.
-func (p *pipeServer) request(token, lastID string) *http.Response {
+func (p *pipeServer) request(token, lastID, query string) *http.Response {
 	p.t.Helper()
-	req, _ := http.NewRequest("GET", "http://node/v1/hunts/maze/events", nil)
+	req, _ := http.NewRequest("GET", "http://node/v1/hunts/maze/events?"+query, nil)
 	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -98,7 +98,13 @@ type subscriber struct {
 
 func (p *pipeServer) subscribe(token, lastID string) *subscriber {
 	p.t.Helper()
-	s := &subscriber{t: p.t, resp: p.request(token, lastID)}
+	return p.follow(p.request(token, lastID, ""))
+}
+
+// follow reads the response to a request for a stream.
+func (p *pipeServer) follow(resp *http.Response) *subscriber {
+	p.t.Helper()
+	s := &subscriber{t: p.t, resp: resp}
 	if s.resp.StatusCode != http.StatusOK {
 		p.t.Fatalf("open a stream: %s", s.resp.Status)
 	}

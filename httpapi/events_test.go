@@ -177,7 +177,7 @@ func TestEventStreamsEnd(t *testing.T) {
 				if n := s.metric(t, `cairn_event_streams_closed_total{reason="`+tt.reason+`"}`); n != fmt.Sprint(len(tt.ends)) {
 					t.Errorf("%s streams counted as %s", n, tt.reason)
 				}
-				status := s.request(tokens[tt.ends[0]], "").StatusCode
+				status := s.request(tokens[tt.ends[0]], "", "").StatusCode
 				if status != tt.status && (tt.name != "deleted" || status != 404) {
 					t.Errorf("reconnecting: %d", status)
 				}
@@ -188,7 +188,7 @@ func TestEventStreamsEnd(t *testing.T) {
 
 func TestSlowReaderIsDropped(t *testing.T) {
 	overBothProtocols(t, func(t *testing.T, s *pipeServer, red, _ string) {
-		s.request(red, "")
+		s.request(red, "", "")
 		reader := s.subscribe(red, "")
 		for range 30 { // more than the window of an HTTP/2 stream
 			s.must(t, nil, "POST", noticesPath, apitest.Organizer, `{"text":"`+strings.Repeat("x", 4000)+`"}`)
@@ -278,11 +278,11 @@ func TestEventStreamLimits(t *testing.T) {
 	fill := func(t *testing.T, s *pipeServer, token string, n, status int) (last *http.Response) {
 		t.Helper()
 		for range n {
-			if last = s.request(token, ""); last.StatusCode != http.StatusOK {
+			if last = s.request(token, "", ""); last.StatusCode != http.StatusOK {
 				t.Fatalf("below the limit: %s", last.Status)
 			}
 		}
-		if resp := s.request(token, ""); resp.StatusCode != status || resp.Header.Get("Retry-After") == "" {
+		if resp := s.request(token, "", ""); resp.StatusCode != status || resp.Header.Get("Retry-After") == "" {
 			t.Fatalf("after %d streams: %s, %v", n, resp.Status, resp.Header)
 		}
 		return last

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -296,4 +297,40 @@ func TestAdjustmentDecidesAWaitingPhoto(t *testing.T) {
 		h.wantInbox("state=open", 0)
 	}
 	h.wantBoard("1 red 5")
+}
+
+func TestStaffGiveMoreAttempts(t *testing.T) {
+	withTimedHunt(t, `"clues":[{"id":"a","attempts":{"limit":1},"answers":["x"]}]`, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.guess("red", "a", "wrong")
+		h.wantText(h.play("red", "/submissions", `{"clue":"a","answer":"x"}`), "attempts_exhausted")
+
+		h.adjust("red", `"kind":"attempts","clue":"a","value":3`)
+
+		h.wantText(h.get(nil, "/teams/red/clues", h.tokens["red"]), `"attempts_left":3`)
+		h.wantText(h.play("red", "/submissions", `{"clue":"a","answer":"x"}`), `"verdict":"correct"`)
+	})
+}
+
+// The app tests the location and the camera, checks in by itself, and reads the prizes only if these fields say so.
+func TestPhoneLearnsWhatTheHuntUses(t *testing.T) {
+	const checkIn = `"clues":[{"id":"a","location":{"show":"exact"},"answers":[{"kind":"geo","lat":47,"lon":8}]}]`
+	const word = `"clues":[{"id":"a","answers":["x"]}]`
+	for hunt, want := range map[string][]string{
+		word:                              nil,
+		checkIn:                           {"uses_location"},
+		`"auto_check_in":true,` + checkIn: {"uses_location", "auto_check_in"},
+		`"auto_check_in":true,"finish_clue":"a",` + checkIn:    {"uses_location"},
+		`"clues":[{"id":"a","answers":[{"kind":"code"}]}]`:     {"uses_camera"},
+		`"prizes":[{"id":"mug","clue":"a","count":1}],` + word: {"has_prizes"},
+	} {
+		h := newTestHunt(t, hunt, "red")
+		seen := h.get(nil, "/teams/red/changes", h.tokens["red"]).body
+
+		for _, field := range []string{"uses_location", "uses_camera", "auto_check_in", "has_prizes"} {
+			if got := strings.Contains(seen, `"`+field+`":true`); got != slices.Contains(want, field) {
+				t.Errorf("with %s, %s is %t", hunt, field, got)
+			}
+		}
+	}
 }

@@ -128,6 +128,9 @@ func TestConcurrentDecisions(t *testing.T) {
 	}
 	h.wantBoard("1 red 13")
 	h.wantClues("red", "pose", "word", "locked")
+	if e := h.lastEvent("red"); e.Type != "photo_accepted" || e.Item != item {
+		t.Errorf("the last event is %+v", e)
+	}
 
 	h.post(nil, "/inbox/"+item+"/reopen", apitest.Organizer, "")
 	h.wantBoard()

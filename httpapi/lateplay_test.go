@@ -97,7 +97,11 @@ func TestLatePlayAfterTheGracePeriod(t *testing.T) {
 			if report := h.latePlay(); report.Undecided != 0 || !report.Teams[0].Actions[0].Dismissed {
 				t.Errorf("after a dismissal: %+v", report)
 			}
+
+			// The phones learn of each decision from the team's timeline.
+			h.wantText(h.get(nil, "/teams/red/changes", h.tokens["red"]), `"type":"late_dismissed"`)
 			h.wantText(h.decideLate("red", "accept", ids), `"counted":6,"rejected":2`)
+			h.wantText(h.get(nil, "/teams/red/changes", h.tokens["red"]), `"type":"late_accepted"`)
 			h.wantText(h.decideLate("red", "accept", ids), `"counted":0,"rejected":0`)
 			h.wantLate()
 			h.wantPlaces("1 red 24 9m0s", "2 blue 10")

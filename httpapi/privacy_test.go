@@ -166,6 +166,20 @@ func (h *agingHunt) wantExpired(teams string) {
 
 const tenDays = `"privacy":{"retain":"10d"},`
 
+// A player must be able to read the notice before joining, also where the hunt is otherwise hidden.
+func TestPrivacyNoticeOfAPrivateHunt(t *testing.T) {
+	const hunt = `"public":false,"registration":"open","privacy":{"notice":"Ask Ms. Okafor.","retain":"7d"},
+		"clues":[{"id":"a","answers":["x"]}]`
+	const notice = `"privacy":{"notice":"Ask Ms. Okafor.","retain":"7d"}`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		lookAtCard := `{"dry_run":true,"code":"` + h.joinCode(t, "h", "red") + `"}`
+
+		h.wantText(h.get(nil, "", ""), notice)
+		h.wantText(h.must(t, nil, "POST", "/v1/hunts/h/join", "", lookAtCard), notice)
+	})
+}
+
 func TestRetention(t *testing.T) {
 	withAgingHunt(t, tenDays, func(h *agingHunt) {
 		h.wait(9 * day)
@@ -176,6 +190,17 @@ func TestRetention(t *testing.T) {
 		if r.Scheduled != 1 || r.First.Std().Sub(last.At.Std()) != 10*day {
 			t.Errorf("the retention is %+v after play at %v", r, last.At)
 		}
+
+		// The console's list of hunts asks only for the erasures that are near.
+		h.cluster.Finalize()
+		for margin, want := range map[time.Duration]int{-day: 0, day: 1} {
+			var near rest.Retention
+			h.get(&near, "/retention?until="+fsm.TimeOf(r.First.Std().Add(margin)).String(), apitest.Organizer)
+			if int(near.Scheduled) != want {
+				t.Errorf("until %v after the erasure, the retention is %+v, want %d teams", margin, near, want)
+			}
+		}
+
 		h.wait(9 * day)
 		h.wantExpired("")
 		h.wantErased("red", "none")

@@ -99,6 +99,9 @@ func TestPrizeVouchers(t *testing.T) {
 	h.expect(200, "POST", "/prizes/mug/winners/red/revoke", "")
 	h.solve("red", "missed")
 	h.solve("gray", "missed")
+	if red, gray := h.want("red", "missed")[0], h.want("gray", "missed")[0]; !red.Revoked || gray.Revoked {
+		t.Errorf("the teams see %+v and %+v, want only the first marked as taken back", red, gray)
+	}
 
 	h.edit(withPrize(`"codes":["SECRET-1","SECRET-2","SECRET-3"]`))
 	h.want("green", "missed")

@@ -194,6 +194,11 @@ func TestFreezeAndReveal(t *testing.T) {
 				rowsText(projector.Leaderboard) != want {
 				t.Errorf("got %+v and %+v, want frozen %t and %s", public, projector, frozen, want)
 			}
+
+			graph := h.get(nil, "/leaderboard/history?view=public", apitest.Organizer).body
+			if strings.Contains(graph, `"blue"`) != strings.Contains(want, "blue") {
+				t.Errorf("the projector's graph is %s, want the teams of %s", graph, want)
+			}
 		}
 		h.guess("red", "a", "apple")
 		h.advance(time.Minute)
@@ -330,6 +335,11 @@ func TestFreezeSendsNoEvents(t *testing.T) {
 		s.answer(t, "blue", blue, "core", "heart")
 		s.team(t, "maze", "late")
 		wantLast(organizer, false, "1 blue 30; 2 red 10; ")
+
+		// A big screen asks for the public view, because an organizer may have signed its browser in.
+		projector := s.follow(s.request(apitest.OfMaze, "", "view=public"))
+		wantLast(projector, true, "1 red 10; ")
+
 		spectator.expect()
 		if len(spectator.boards)+len(rival.boards) != sent {
 			t.Errorf("later play sent events: %+v and %+v", spectator.boards, rival.boards)
@@ -339,7 +349,7 @@ func TestFreezeSendsNoEvents(t *testing.T) {
 		wantLast(spectator, true, "1 red 11; ")
 		s.must(t, nil, "POST", "/v1/hunts/maze/reveal", apitest.Organizer, "")
 		wantLast(rival, false, "1 blue 30; 2 red 11; ")
-		for _, sub := range []*subscriber{spectator, rival, organizer} {
+		for _, sub := range []*subscriber{spectator, rival, organizer, projector} {
 			sub.close()
 		}
 	})
