@@ -131,6 +131,7 @@ test('it shows the frozen ranks until the reveal, even if an organizer has signe
   await openScreen();
   expect(pageText()).toContain('Ranks are frozen');
   expect(server.last(LEADERBOARD).query.view).toBe('public');
+  expect(server.last('GET /v1/hunts/{hunt}/leaderboard/history').query.view).toBe('public');
   expect(server.last('GET /v1/hunts/{hunt}/events').query.view).toBe('public');
 
   serveRanks(TEAMS.slice(0, 3));

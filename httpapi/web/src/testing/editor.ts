@@ -88,7 +88,8 @@ interface Options {
   onPhone?: boolean;
 }
 
-function prepare({ onPhone }: Options): void {
+/** Prepares the server and the browser for the editor. A test calls it if it gets there from another page. */
+export function prepareEditor({ onPhone }: Options = {}): void {
   serveEditor();
   vi.stubGlobal('XMLHttpRequest', Upload);
   vi.stubGlobal('isSecureContext', true);
@@ -96,13 +97,13 @@ function prepare({ onPhone }: Options): void {
 }
 
 export function openNewHunt(options: Options = {}) {
-  prepare(options);
+  prepareEditor(options);
   return openConsole('new');
 }
 
 /** Opens the editor of a hunt with a document. The query selects a clue or a view, as in "clue=gate&view=map". */
 export function openEditor(document: HuntDocument, query = '', options: Options = {}) {
-  prepare(options);
+  prepareEditor(options);
   store(document);
   return openConsole(`h/${document.id}/build?${query}`);
 }

@@ -63,6 +63,9 @@ beforeEach(() => {
       'cancelAnimationFrame',
     ],
   });
+  // The waits between retries have a random part, with which a test could pass in one run and fail in the next.
+  vi.spyOn(Math, 'random').mockReturnValue(0.5);
+
   stubBrowser();
   vi.stubGlobal('fetch', server.fetch);
   reported = [];

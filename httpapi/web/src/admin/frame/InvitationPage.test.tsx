@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
-import { at, expectAccessible, problem, server } from '../../testing';
+import { at, example, expectAccessible, problem, screen, server, textOf, user } from '../../testing';
 import { ADMIN, allowHuntsPage, field, JUDGE, openConsole, press, shown } from '../../testing/console';
+import { prepareEditor, store, stored, type } from '../../testing/editor';
 
 /** An invitation names the token that it becomes. */
 const SECRET = `cairn_i_${JUDGE.token_id}.secret`;
@@ -38,6 +39,49 @@ test('opening an invitation does not spend it, and accepting it signs a judge in
 
   await press('Continue');
   expect(location.href).toBe(`${location.origin}/admin/h/old-town/inbox`);
+});
+
+test('an invited creator makes a hunt, which the editor opens under the id that the server has given it', async () => {
+  const { quota, use } = example('GET /v1/owners/{owner}');
+  const creator = { role: 'creator', token_id: 'tk-ada', owner: 'ow-ada', quota, use } as const;
+  server.on('GET /v1/whoami', problem(401, 'unauthenticated'));
+  server.on('POST /v1/invitations:accept', ({ body }) => ({
+    id: 'tk-ada',
+    role: 'creator',
+    title: '',
+    name: 'Ada',
+    created_at: at(0),
+    token: body.dry_run ? undefined : 'cairn_c_ada',
+  }));
+  server.on('POST /v1/session', () => {
+    server.on('GET /v1/whoami', creator);
+    return creator;
+  });
+
+  // The id of a creator's hunt gets a suffix.
+  const id = 'fractions-k7m2x9qa';
+  server.on('POST /v1/hunts', ({ text }) => store({ ...JSON.parse(text), id }, 201));
+  server.on('GET /v1/hunts', { hunts: [] });
+  server.allow('POST /v1/hunts/{hunt}/teams');
+  allowHuntsPage();
+  prepareEditor();
+
+  await openConsole('#invitation=cairn_i_tk-ada.secret');
+  expect(shown()).toContain('You are invited to make your own hunts here.');
+  await press('Accept invitation');
+  expect(field('Your personal link')).toHaveValue(`${location.origin}/admin#token=cairn_c_ada`);
+  await press('Continue');
+
+  await user.click(screen.getByRole('link', { name: 'Create your first hunt' }));
+  await type('Name of the hunt', 'Fractions');
+  await type('Clue 1', 'What is half of 8?');
+  await type('Answer 1', '4');
+  await press('Make my hunt');
+
+  expect(stored()).toMatchObject({ title: 'Fractions', clues: [{ answers: ['4'] }] });
+  expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ params }) => params.hunt)).toEqual([id, id]);
+  expect(location.pathname).toBe(`/admin/h/${id}/build`);
+  expect(textOf(document.querySelector('.console-hunt')!)).toContain('Fractions');
 });
 
 test('the judge who accepted an invitation can return by its link', async () => {

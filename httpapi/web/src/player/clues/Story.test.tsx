@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { at, expectAccessible, screen, textOf, user } from '../../testing';
+import { at, expectAccessible, fireEvent, screen, textOf, user } from '../../testing';
 import { backend, clue, follow, openApp, phone, press, screenText } from '../../testing/player';
 
 const intro = 'The owl has lost her glasses.';
@@ -39,4 +39,14 @@ test('a last step without a task leads to the ending, and the story can be read 
   await user.click(screen.getByText('Read the story again'));
   expect(screenText()).toContain(intro);
   await expectAccessible();
+});
+
+test('a recording in a task keeps the space bar, with which the browser plays it', async () => {
+  await openApp('clues/tree', { clues: [clue('tree', { prompt: `![The owl](media:${'cd'.repeat(32)}#audio)` })] });
+  const recording = screen.getByLabelText('The owl');
+
+  // jsdom plays nothing. A browser does if the element has controls, and the page cancels neither event of the key.
+  expect(recording.matches('audio[controls]:not([tabindex="-1"], [inert] *)')).toBe(true);
+  for (const send of [fireEvent.keyDown, fireEvent.keyUp])
+    expect(send(recording, { key: ' ', code: 'Space' })).toBe(true);
 });

@@ -108,7 +108,7 @@ describe('a photo', () => {
     return backend.change({ timeline, clues: backend.cluesWith('pose', { state }) });
   }
 
-  test('that is declined can be replaced, and the ending waits until a photo is accepted', async () => {
+  test('that is declined can be replaced, and an accepted photo leads to the ending', async () => {
     await openApp('clues/pose', { clues: [pose] });
     backend.willJudge('pending');
     await sendPhoto();

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { advance, example, expectAccessible, screen, SECOND, server } from '../../testing';
+import { advance, example, expectAccessible, MINUTE, screen, server } from '../../testing';
 import { answer, backend, clue, openApp, openTab, press, screenText } from '../../testing/player';
 
 const REGISTER = 'POST /v1/hunts/{hunt}/teams';
@@ -41,7 +41,7 @@ test('one press leads from the sheet of a station to its task', async () => {
   expect(screenText()).toContain('Count the hands.');
 });
 
-test('a visitor who has solved everything gets the ending, and no place', async () => {
+test('a visitor who has solved everything gets the ending', async () => {
   await openApp('', { clues: [kitchen] });
   await press('Start');
 
@@ -50,7 +50,6 @@ test('a visitor who has solved everything gets the ending, and no place', async 
   await openTab('Results');
 
   expect(screenText()).toContain('only a small mirror');
-  expect(screenText()).not.toContain('1st place');
 });
 
 test('a visitor who was deleted starts again', async () => {
@@ -58,7 +57,7 @@ test('a visitor who was deleted starts again', async () => {
   await press('Start');
 
   backend.endSession();
-  await advance(5 * SECOND);
+  await advance(MINUTE);
   expect(screenText()).toContain('Your last visit has ended');
 
   await press('Start');

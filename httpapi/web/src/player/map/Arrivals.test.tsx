@@ -19,7 +19,7 @@ test('a clue points the way to its place, by the compass', async () => {
   expect(document.querySelector<SVGElement>('.place .direction svg')!.style.rotate).toBe('-270deg');
 });
 
-test('on arrival, the phone vibrates and checks in by itself, except at the finish', async () => {
+test('on arrival, the phone vibrates and checks in by itself, at the clues that allow it', async () => {
   const well = clue('well', { ...pier, id: 'well', arrive: { by: 'position', within_m: 30 } });
   const home = clue('home', { kinds: ['geo'], location: place, finish: true });
   await openApp('', { clues: [home, pier, well] });

@@ -1,5 +1,5 @@
 import L from 'leaflet';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { example, fireEvent, screen, server, settle, user } from '../../../testing';
 import { field, press } from '../../../testing/console';
 import {
@@ -12,6 +12,10 @@ import {
   stored,
   type,
 } from '../../../testing/editor';
+
+// Later files of tests get the same instance of Leaflet.
+const { svg } = L.Browser;
+afterAll(() => void Object.assign(L.Browser, { svg }));
 
 // The map is 800 pixels wide and high. Leaflet does not recognize jsdom's SVG, in which it draws circles.
 beforeEach(() => {
