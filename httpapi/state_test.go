@@ -616,3 +616,35 @@ func TestCopyFollowsAChangedLimit(t *testing.T) {
 		s.requireFresh(f, "after the change")
 	})
 }
+
+// Revoking the solve that unlocked a clue changes the points of an entry that the phone already has.
+func TestCopyFollowsPointsThatFallWithTime(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		const red = "/v1/hunts/quiz/teams/red"
+		s.useBubbleTime()
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id": "quiz", "clues": [{"id": "a", "answers": ["a"]},
+			{"id": "b", "points": 10, "time_decay": {"over": "100s", "to": 0}, "unlock": "a", "answers": ["b"]}]}`)
+		token := s.team(t, "quiz", "red")
+		f := s.phone("quiz", "red", token).connect()
+		requireClue := func(when string, value int64, falling bool) {
+			t.Helper()
+			s.requireFresh(f, when)
+			var list rest.Clues
+			s.must(t, &list, "GET", red+"/clues", token, "")
+			if b := list.Clues[1]; b.Value != value || (b.TimeDecay.CountsFrom != nil) != falling {
+				t.Fatalf("%s: %s", when, asJSON(b))
+			}
+		}
+
+		s.elapse(50 * time.Second)
+		s.must(t, nil, "POST", red+"/submissions", token, `{"clue":"a","answer":"a"}`)
+		s.elapse(20 * time.Second)
+		requireClue("after the unlock", 10, true)
+
+		s.must(t, nil, "POST", red+"/submissions", token, `{"clue":"b","answer":"b"}`)
+		requireClue("after the solve", 8, false)
+
+		s.must(t, nil, "POST", red+"/adjustments", apitest.Organizer, `{"kind":"unsolve","clue":"a","reason":"Copied"}`)
+		requireClue("after the revocation", 3, false)
+	})
+}

@@ -27,7 +27,8 @@ var levels = [...]string{
 		"the times of restores, categories, clues that break no tie, the ranking by release time, " +
 		"unloaded hunts, " +
 		"an order without rounds, quiz questions, forgiving answers, the times of joining, and the reset of all play",
-	4: "quarantined hunts, limits on the work of a hunt's rules, and one account for each owner",
+	4: "quarantined hunts, limits on the work of a hunt's rules, one account for each owner, " +
+		"points that fall with time, and a grace period for release times",
 }
 
 // Latest is the highest level that this build supports.

@@ -144,6 +144,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 		}
 
 		h.setScoreAfter(t, &rec)
+		h.correctForMovedUnlocks(c.Kind, t, &rec)
 		if err := f.append(c, &rec); err != nil {
 			return nil, err
 		}

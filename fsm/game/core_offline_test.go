@@ -270,6 +270,13 @@ func TestPhonesMergeOnOneClue(t *testing.T) {
 				Wrong:        rules.WrongAnswer{Cost: 1, IfSolved: g.one(2)},
 			}},
 		}
+
+		// With times of arrival, a solve counts when the first phone that has it reconnects. Points that are still
+		// falling then depend on which phone that is, as intended. Here they have stopped falling by then.
+		if seed%2 == 1 {
+			r.Clues[0].TimeDecay = &rules.TimeDecay{Over: 10 * time.Minute, To: 500}
+		}
+
 		phones := [2]*machine{machineWithTeam(t, r), machineWithTeam(t, r)}
 		var queues [2][]Command
 		var skipped [2]bool

@@ -38,6 +38,7 @@ func withoutSchedule(op operation) operation {
 		}
 		compiled.StartsAt = 0
 		compiled.EndsAt = 0
+		compiled.Opened = 0
 		compiled.Pauses = nil
 		for i := range compiled.Clues {
 			compiled.Clues[i].ClosesAt = 0

@@ -74,8 +74,9 @@ func CheckRankingCost(r *rules.Hunt, teams int) *fsm.Error {
 	if teams*rankingSteps(r) <= rankingLimit(r.Budget) {
 		return nil
 	}
-	return fsm.Errorf(fsm.TooLarge, "the hunt has too many teams to rank them by release_time under these unlock "+
-		"conditions; simplify the conditions, rank by solve_time, or ask an admin to raise the storage budget")
+	return fsm.Errorf(fsm.TooLarge, "the hunt has too many teams for release_time or points that fall with time under "+
+		"these unlock conditions; simplify the conditions, rank by solve_time with fixed points, or ask an admin to "+
+		"raise the storage budget")
 }
 
 // checkInstallation repeats the check that an edit has passed when it was saved, because teams may have registered
@@ -136,8 +137,8 @@ func (h *hunt) checkRoomToRank() *fsm.Error {
 	if max(current, past) <= rankingLimit(h.Rules.Budget) {
 		return nil
 	}
-	return fsm.Errorf(fsm.BudgetExceeded, "the hunt cannot rank more teams by release_time; an organizer can rank by "+
-		"solve_time instead, or an admin can raise the storage budget")
+	return fsm.Errorf(fsm.BudgetExceeded, "the hunt cannot rank more teams by release_time or by points that fall "+
+		"with time; an organizer can rank by solve_time with fixed points, or an admin can raise the storage budget")
 }
 
 // MaxSteps implements partition.Hunt.
@@ -149,6 +150,9 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 		// A solve evaluates the unlocks before and after itself, and once more for the ranking.
 		unlocks = h.unlockSteps(t)
 		steps = 3*unlocks + scoreSteps(t) + j.Len()/marksPerStep
+		if h.HasTimeDecay { // see correctForMovedUnlocks
+			steps += entrySteps*j.Len() + 4*unlocks
+		}
 	}
 	if kind, err := commandByNumber(c.Kind); err != nil || kind.player {
 		return steps

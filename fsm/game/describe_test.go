@@ -98,6 +98,8 @@ func describeTeam(t *view.Team) string {
 		option(b, c.SolvedAt != 0, " solved=%s", since(c.SolvedAt))
 		option(b, c.SolvedAt != 0 && !c.Ranked, " unranked")
 		option(b, c.NextAttemptAt != 0, " next=%s", since(c.NextAttemptAt))
+		option(b, c.DecaysFrom != 0, " decays_from=%s", since(c.DecaysFrom))
+		option(b, c.Decayed != 0, " decayed=%d", c.Decayed)
 		option(b, c.Skipped, " skipped")
 		option(b, c.Spent, " spent")
 		option(b, c.Closed, " closed")

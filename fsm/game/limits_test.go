@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -120,6 +121,9 @@ func TestValidateRules(t *testing.T) {
 		"negative keys":  func(r *rules.Hunt) { r.Clues[0].KeyCost = -1 },
 		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.ByReleaseTime + 1} },
 		"precision":      func(r *rules.Hunt) { r.TimePrecision = -1 },
+		"release grace":  func(r *rules.Hunt) { r.ReleaseGrace = -1 },
+		"decay at once":  func(r *rules.Hunt) { r.Clues[1].TimeDecay = &rules.TimeDecay{} },
+		"rising points":  func(r *rules.Hunt) { r.Clues[1].TimeDecay = &rules.TimeDecay{Over: time.Hour, To: 1e6} },
 		"latest":         func(r *rules.Hunt) { r.Clock.LateMax = -1 },
 		"revoked":        func(r *rules.Hunt) { r.Revoked = make([]fsm.ClueID, rules.MaxClues+1) },
 		"division":       func(r *rules.Hunt) { r.Divisions = []rules.Division{{ID: "No"}} },

@@ -57,6 +57,9 @@ func TestModel(t *testing.T) {
 
 // TestEntriesAreStable checks what lets a phone receive its timeline in parts: a record changes no earlier entry
 // unless it has the type "updated". The last entry has the team's score, and so has the response.
+//
+// If points fall with time, a record can also change the points of earlier entries, and streams read them again. A
+// guess whose result is published must not, because no read follows it.
 func TestEntriesAreStable(t *testing.T) {
 	for seed := range uint64(15) {
 		h := newHistory(seed)
@@ -72,6 +75,13 @@ func TestEntriesAreStable(t *testing.T) {
 			}
 			last := after[len(after)-1]
 			updated := slices.ContainsFunc(after[len(before):], func(e view.Entry) bool { return e.Type == "updated" })
+			published := got.Submission != nil && got.Submission.Effect.Seq != 0
+			if NewReader(h.Machine, h.ref).hunt.HasTimeDecay && !published {
+				for i := range before {
+					e := &before[i]
+					e.Points, e.LatePoints, e.Score = after[i].Points, after[i].LatePoints, after[i].Score
+				}
+			}
 			if !updated && !slices.Equal(after[:len(before)], before) {
 				t.Fatalf("seed %d: %+v changed the entries\n%+v to\n%+v", seed, last, before, after)
 			}

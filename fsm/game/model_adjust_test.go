@@ -98,6 +98,7 @@ func (t *modelTeam) nextAttempt(rule *rules.Clue, pauses fsm.Pauses) fsm.Time {
 
 // record appends to the timeline, and returns the change of the score.
 func (t *modelTeam) record(e view.Entry) (points int64) {
+	t.unlocks, t.sinceUnlock = modelUnlocks{}, modelSinceUnlock{} // the team has changed, but not yet its timeline
 	if n := len(t.accounts); n > 0 {
 		points = t.score() - t.valued(t.accounts[n-1], t.hunt.current()).score()
 		if before := t.accounts[n-1]; len(before.solved) > len(t.solved) || before.points != t.account().points {
@@ -133,6 +134,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
 	}
+	h.viewDecay(t, rule, &c, now)
 	t.viewGuesses(&c, rule)
 	useless := h.viewSkip(t, rule, &c, now)
 	if t.away(rule) {
@@ -352,7 +354,6 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 }
 
 func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adjustment, recorded bool) outcome {
-	a.Score = h.score(t)
 	if recorded {
 		before := t.accounts[len(t.accounts)-1]
 		t.record(view.Entry{
@@ -361,6 +362,7 @@ func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adju
 		})
 		a.Points = t.now().earned() - t.valued(before, h.current()).earned()
 	}
+	a.Score = h.score(t)
 	return outcome{Adjustment: &a}
 }
 

@@ -48,6 +48,8 @@ type modelTeam struct {
 	purchases   []view.Entry
 	unlocks     modelUnlocks
 	release     modelRelease
+	sinceUnlock modelSinceUnlock
+	unvalued    *modelTeam // of a copy under a valuation: the team from whose unlocks its points fall
 	createKey   string
 	rotations   map[string]uint32          // the generation that each key issued
 	codes       map[string]joincode.Sealed // by the command that issued them
@@ -459,6 +461,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 			At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1],
 			afterFinish: t.afterFinish[s.Number-1],
 		}
+		t.unlocks, t.sinceUnlock = modelUnlocks{}, modelSinceUnlock{} // see record
 		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false

@@ -131,7 +131,7 @@ func (h *modelHunt) offers(t *modelTeam, id fsm.ClueID) bool {
 // done returns when the team solved or skipped a clue, or never.
 func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
 	at := fsm.Never
-	if s := t.solve(clue); s != nil {
+	if s := t.solved[clue]; s != nil { // not t.solve, whose points depend on the unlocks
 		at = s.At
 	}
 	if s := t.skips[clue]; s != nil {

@@ -21,7 +21,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 		t = v.Public(t)
 	}
 	l := newScoreLedger(h, t, v)
-	l.t.Clues = actual.Clues // a worth may depend on an unlock by a skip, whose row the public team lacks
+	l.t.Clues = v.PublicProgress(actual)
 	l.cutoff = deref(r.scope.Valuation).Cutoff
 
 	var points []view.ScorePoint

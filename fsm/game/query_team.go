@@ -70,6 +70,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 	}
 
+	scorer := h.Scorer(u.T)
 	var played, remaining, finishSpent bool
 	orders := map[string][]state.Stop{} // what remains of each route
 	for i := range h.Gates.Current.Routes {
@@ -104,6 +105,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 
 		clue := viewClue(h, u.T, i, at, now)
+		scorer.ViewDecay(&clue, h.Numbers[i], now)
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
 		remaining = remaining || !clue.Done() && !clue.Closed

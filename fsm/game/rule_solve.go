@@ -111,6 +111,12 @@ func (h *hunt) restoreSolve(t *state.Team, was state.Progress, now fsm.Time) *so
 
 // apply returns p after the solve, which is part of a record of time at.
 func (e *solved) apply(h *state.Ruleset, t *state.Team, p state.Progress, at fsm.Time) state.Progress {
+	scorer := h.Scorer(t)
+	return e.applyWith(&scorer, p, at)
+}
+
+// applyWith is apply for a caller that values many solves of a team.
+func (e *solved) applyWith(scorer *state.Scorer, p state.Progress, at fsm.Time) state.Progress {
 	p.Solved = true
 	p.Practice = e.practice
 	p.SolvedAt = at - e.age
@@ -120,7 +126,6 @@ func (e *solved) apply(h *state.Ruleset, t *state.Team, p state.Progress, at fsm
 	p.Offline = e.offline
 	p.AfterFinish = e.afterFinish
 
-	scorer := h.Scorer(t)
 	scorer.Score(&p)
 	return p
 }
@@ -197,7 +202,7 @@ func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 func (e *solved) changedClue() uint32 { return e.clue }
 
 func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
-	p := e.apply(l.h, &l.t, state.Progress{Clue: e.clue}, at)
+	p := e.applyWith(&l.scorer, state.Progress{Clue: e.clue}, at)
 	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {
 		p.Award = l.valuer.Award(l.t.ID, &p)
 		l.solves.Set(p)

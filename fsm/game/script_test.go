@@ -367,6 +367,7 @@ func (s *script) duration(v string) time.Duration {
 //	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER[/AT/REQUIRES],…]
 //		[unlock=COND] [parts=NEEDED/ID,…] [costs=KEYS] [gives=KEYS] [then=continue]
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN] [wrong=COST/PENALTY[/solved]] [staff=1]
+//	  [decay=AFTER/OVER/TO]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *rules.Hunt {
 	r := &rules.Hunt{
@@ -377,6 +378,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 	}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
 	r.StartKeys = uint32(s.number("0" + w.opt["keys"]))
+	r.ReleaseGrace = s.duration(cmp.Or(w.opt["release_grace"], "0"))
 	r.OfflineAll = w.opt["offline"] == "all"
 	r.Registration = w.opt["registration"] == "open"
 	r.State = map[string]rules.State{
@@ -433,6 +435,10 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 		}
 		if f := strings.Split(w.opt["wrong"], "/"); len(f) > 1 {
 			c.Wrong = rules.WrongAnswer{Cost: int64(s.number(f[0])), Penalty: s.duration(f[1]), IfSolved: len(f) > 2}
+		}
+		if f := strings.Split(w.opt["decay"], "/"); len(f) == 3 {
+			c.TimeDecay = &rules.TimeDecay{After: s.duration(f[0]), Over: s.duration(f[1]), To: int64(s.number(f[2]))}
+			c.MaxDecay = c.Points - c.TimeDecay.To
 		}
 		c.Continues = w.opt["then"] == "continue"
 		c.Staff = w.opt["staff"] != ""

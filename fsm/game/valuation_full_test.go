@@ -44,6 +44,8 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 	unvalued.charges = t.charges
 	unvalued.unlocks = modelUnlocks{}
 	unvalued.release = modelRelease{}
+	unvalued.sinceUnlock = modelSinceUnlock{}
+	team.unvalued = &unvalued
 	h.releaseTime(&unvalued)
 	team.release = unvalued.release
 	return &hunt, &team

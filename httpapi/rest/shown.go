@@ -26,6 +26,7 @@ type (
 	TeamClue         = show.TeamClue
 	TeamPrize        = show.TeamPrize
 	WrongAnswerPrice = show.WrongAnswerPrice
+	FallingValue     = show.FallingValue
 )
 
 // These bodies are declared in package show too, so that the services can fill them without importing this package.

@@ -23,6 +23,8 @@ type Summary struct {
 	grace         time.Duration // after the end, which delays the reveal
 	brand         document.Brand
 
+	HasTimeDecay bool // the points of some clue fall with time
+
 	variants *variants[*Summary] // see Hunt
 	memory   int                 // the Size of all variants
 }
@@ -36,6 +38,7 @@ func summarize(d *document.Document) *Summary {
 		revealAtEnd:   d.RevealAtEnd,
 		grace:         d.Grace(),
 		brand:         d.Brand,
+		HasTimeDecay:  d.HasTimeDecay(),
 	}
 }
 

@@ -168,6 +168,7 @@ func writeClue(w *writer, c *Clue) node {
 
 func checkClue(v *validator, path string, c *Clue) {
 	v.checkScoring(path, c)
+	v.checkTimeDecay(path, c)
 	v.checkAnswers(path, c)
 	v.checkPerTeam(path, c)
 	v.checkHints(path, c.Hints)

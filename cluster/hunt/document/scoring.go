@@ -45,6 +45,8 @@ func (c *Clue) Value(solves int) int64 {
 // lowestValue returns the least that the clue can be worth.
 func (c *Clue) lowestValue() int64 {
 	switch s := c.Scoring; {
+	case c.TimeDecay != nil:
+		return c.TimeDecay.To
 	case s == nil || s.Linear && s.Decay == 0:
 		return c.Points
 	case len(s.Values) > 0:

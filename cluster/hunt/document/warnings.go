@@ -47,6 +47,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnKeys(&w)
 	d.warnOrder(&w)
 	d.warnQuiz(&w)
+	d.warnTimeDecay(&w)
+	d.warnReleaseGrace(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
 	d.warnPrizes(&w)
@@ -135,6 +137,8 @@ func (d *Document) gainOfFalseTimes() string {
 		return "play beyond its time limit"
 	case hasBonus && slices.Contains(d.Ranking, "points"):
 		return "take the bonus for a first solve"
+	case d.HasTimeDecay() && slices.Contains(d.Ranking, "points"):
+		return "keep points that fall with time"
 	case byTime > 0:
 		return "win a tie"
 	}

@@ -317,6 +317,9 @@ func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete 
 	case d.team.Version != s.state.hunt.Version || s.state.dynamic:
 		// The hub has read under another version of the hunt, or perhaps with other values of clues.
 		return nil, false
+	case s.state.hunt.Summary.HasTimeDecay:
+		// An entry can move the unlock of a solved clue, and so change the points of an earlier entry.
+		return nil, false
 	}
 
 	// The client may have the first entries already, and later ones may be missing if the mailbox was full.

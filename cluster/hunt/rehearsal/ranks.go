@@ -50,6 +50,10 @@ func (r *rehearsal) checkPrices() {
 		check(c.ID, c.path+".attempts", message.New("A wrong answer to %s", title),
 			wrong.Cost > 0 && own.Cost != nil, wrong.Penalty > 0 && own.Penalty != nil)
 
+		if c.TimeDecay != nil && !ranksPoints { // an unlock by score counts the full points
+			r.report(c.finding(NoEffect, "time_decay", "The points of %s fall with time, but points do not count for "+
+				"the rank"), "Add points to the ranking, or keep the clue's points fixed.")
+		}
 		if c.Skip != nil {
 			check(c.ID, c.path+".skip", message.New("Skipping %s", title), c.Skip.Cost > 0, c.Skip.Penalty > 0)
 		}
@@ -327,10 +331,10 @@ func (c *course) checkSkips(fast, slow *team) {
 
 // skipsMustLose reports whether a team that repeats a play with skips is certain to rank below it, which spares a
 // large hunt dozens of plays. That is so if the skips cost what ranks first, and the time that they save earns
-// nothing: no further clue, no smaller late penalty, and no bonus.
+// nothing: no further clue, no smaller late penalty, no bonus, and no points that would have fallen.
 func (c *course) skipsMustLose(t *team, skipped []int) bool {
 	hasBonuses := slices.ContainsFunc(c.clues, func(c *clue) bool { return len(c.FirstSolves) > 0 })
-	if hasBonuses || c.finish != none && !c.completed(t) || t.now >= t.due {
+	if hasBonuses || c.rules.HasTimeDecay() || c.finish != none && !c.completed(t) || t.now >= t.due {
 		return false
 	}
 

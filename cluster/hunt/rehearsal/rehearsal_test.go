@@ -378,6 +378,12 @@ var cases = []struct {
 		[2]string{"last_score", "solve_time"},
 	},
 	{
+		"points that fall with time and do not rank",
+		"FINISH; ranking: [solves]; clues: [{id: z, points: 9, time_decay: {over: 1m}, X}]", nil,
+		"no_effect clues[0].time_decay",
+		[2]string{"[solves]", "[solves, points]"},
+	},
+	{
 		"a late penalty without points",
 		"FINISH; ranking: [solves]; clock: {late_penalty: {points: 1, per: 1m}}; clues: [{id: z, X}]", nil,
 		"no_effect clock.late_penalty",

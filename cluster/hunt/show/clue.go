@@ -34,7 +34,7 @@ type Clue struct {
 	Prompt        string      `json:"prompt,omitempty"`          // Markdown
 	Solution      string      `json:"solution,omitempty"`        // Markdown; present once the hunt is closed, or as its solutions setting says
 	Points        int64       `json:"points"`                    // the clue's initial value
-	Value         int64       `json:"value"`                     // what it is worth now, to every team that has solved it
+	Value         int64       `json:"value"`                     // what it is worth now, to every team that has solved it; but see time_decay
 	Solved        int         `json:"solved"`                    // the number of competing teams with a ranked solve; at most 2 s old, or as of the freeze
 	Bonus         int64       `json:"bonus,omitempty"`           // what this team has earned on top of value, as one of the first to solve it
 	FirstSolves   []int64     `json:"first_solves,omitempty"`    // the bonuses of the first, second and further teams to solve it
@@ -66,6 +66,10 @@ type Clue struct {
 	Skip         *view.SkipOffer   `json:"skip,omitempty"`           // present while the clue can be given up
 	Accepted     []Guess           `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
 
+	// TimeDecay is present if the clue's points fall with the time that the team takes. Its value is then what this
+	// team's solve has earned or would earn, except while counts_from is present.
+	TimeDecay *FallingValue `json:"time_decay,omitempty"`
+
 	// Spent is present if the team has used up its attempts and gone on, as in a quiz: the clue has opened what its
 	// solve would. Its state stays open, and it takes guesses again if an organizer grants attempts.
 	Spent bool `json:"spent,omitempty"`
@@ -82,6 +86,18 @@ type ClueValue struct {
 	ID     fsm.ClueID `json:"id"`     // the clue's id
 	Value  int64      `json:"value"`  // as in Clue
 	Solved int        `json:"solved"` // as in Clue
+}
+
+// FallingValue is how a clue's worth falls with time: in a straight line from its points, rounded to the nearest point.
+type FallingValue struct {
+	After string `json:"after,omitempty"` // the duration for which a solve earns all points
+	Over  string `json:"over"`            // the duration during which they then fall
+	To    int64  `json:"to"`              // the points that remain
+
+	// CountsFrom is present while the time runs. The clue's value is then its initial one, and an app computes the
+	// worth from the time since this instant, rounded down to the hunt's time_precision. It is absent after the solve,
+	// while a photo awaits a judge, and during a pause.
+	CountsFrom *fsm.Time `json:"counts_from,omitempty"`
 }
 
 // Arrival says how a team gets the task of a clue.
@@ -173,7 +189,7 @@ func clue(c *content.Clue, progress *view.UnlockedClue, withSolution bool, now f
 		Prizes:     c.Prizes,
 
 		Points:      c.Points,
-		Value:       c.Value,
+		Value:       c.Value - progress.Decayed,
 		Solved:      c.Solved,
 		FirstSolves: c.FirstSolves,
 		GivesKeys:   uint32(max(c.Settings.GivesKeys, 0)), // the preview of a draft may have any value
@@ -190,6 +206,14 @@ func clue(c *content.Clue, progress *view.UnlockedClue, withSolution bool, now f
 	}
 	if progress.Ranked {
 		out.Bonus = c.Bonus
+	}
+	if decay := c.Settings.TimeDecay; decay != nil {
+		out.TimeDecay = &FallingValue{
+			After:      Duration(decay.After),
+			Over:       Duration(decay.Over),
+			To:         decay.To,
+			CountsFrom: Time(progress.DecaysFrom),
+		}
 	}
 
 	if progress.Away {

@@ -67,6 +67,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
 		return fmt.Errorf("the decay or the number of bonuses is out of range")
+	case c.TimeDecay != nil && !c.TimeDecay.valid(c.Points):
+		return fmt.Errorf("the after, over or to of the time decay is out of range")
 	}
 
 	if err := conds.Validate(&c.Unlock, MaxDepth); err != nil {
@@ -109,6 +111,20 @@ func FindHint(hints []Hint, id string) *Hint {
 }
 
 func (r *Skip) valid() bool { return validPrice(r.Cost, r.Penalty) && validDurations(r.After) }
+
+func (d *TimeDecay) valid(points int64) bool {
+	return validDurations(d.After, d.Over) && d.Over >= time.Millisecond && d.To >= 0 && d.To <= points
+}
+
+// Worth returns what a clue with the given points is worth after elapsed microseconds, which may be negative. It
+// rounds to the nearest point, and a half up. The player app repeats this formula in player/clues/Worth.tsx.
+func (d *TimeDecay) Worth(points int64, elapsed fsm.Time) int64 {
+	over := d.Over.Microseconds()
+	fallen := min(max(int64(elapsed)-d.After.Microseconds(), 0), over)
+
+	// The product is at most 2 * MaxPoints * MaxDuration, about 5.2e18, which fits in an int64.
+	return d.To + (2*(points-d.To)*(over-fallen)+over)/(2*over)
+}
 
 // Parts describes a clue that needs several answers. The zero value is a clue
 // that any answer solves.

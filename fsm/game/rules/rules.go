@@ -74,7 +74,12 @@ func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) 
 
 // UsesUnlockTimes reports whether a team's score or rank depends on when it unlocked its clues. Such a hunt costs more:
 // each record scores all of its team's solves again, the number of teams is limited, and archives state the unlocks.
-func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) }
+func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) || r.HasTimeDecay() }
+
+// HasTimeDecay reports whether the points of some clue fall with time.
+func (r *Hunt) HasTimeDecay() bool {
+	return slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.TimeDecay != nil })
+}
 
 // UsesKeys reports whether teams get or spend keys.
 func (r *Hunt) UsesKeys() bool {
@@ -123,6 +128,8 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a category is out of range")
 	case !validDurations(r.TimePrecision) || len(r.Revoked) > MaxClues:
 		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
+	case !validDurations(r.ReleaseGrace):
+		return fsm.Errorf(fsm.Invalid, "release_grace is out of range")
 	case !r.validPrizes():
 		return fsm.Errorf(fsm.Invalid, "a prize is repeated or out of range")
 	case !r.Rewind.Valid():

@@ -29,14 +29,18 @@ type HuntSettings struct {
 	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked" follows:"time_zone" cbor:"4,keyasint,omitempty"`
 	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
 	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h" follows:"ranking" cbor:"18,keyasint,omitempty"`
+	// This much of each clue's time is left out of the ranking key release_time. It does not affect points.
+	ReleaseGrace time.Duration `field:"release_grace" follows:"time_precision" cbor:"230,keyasint,omitempty" level:"4"`
 	// The clue whose solve is the finish. With a clock, it ends a team's play.
-	FinishClue fsm.ClueID `field:"finish_clue" as:"clue" follows:"time_precision" cbor:"7,keyasint,omitempty"`
+	FinishClue fsm.ClueID `field:"finish_clue" as:"clue" follows:"release_grace" cbor:"7,keyasint,omitempty"`
 }
 
 // ClueSettings are the settings that Clue shares with a clue of the document.
 type ClueSettings struct {
 	// The clue's value, or with scoring its initial value. An edit applies to past solves.
 	Points int64 `field:"points" max:"MaxPoints" cbor:"3,keyasint,omitempty"`
+	// Makes the points fall with the time that a team takes. It cannot be combined with scoring.
+	TimeDecay *TimeDecay `field:"time_decay" follows:"scoring" cbor:"230,keyasint,omitempty" level:"4"`
 	// With false, its points count, but the time of its solve counts for no ranking key, as for a survey. The default
 	// is true.
 	NoTieBreak bool `field:"tie_break" as:"negated" follows:"first_solves" cbor:"120,keyasint,omitempty" level:"3"`
@@ -48,6 +52,17 @@ type ClueSettings struct {
 	ClosesAt fsm.Time `field:"closes_at" follows:"attempts" cbor:"9,keyasint,omitempty"`
 	// Lets a team give up the clue and unlock what its solve would.
 	Skip *Skip `field:"skip" follows:"closes_at" cbor:"10,keyasint,omitempty"`
+}
+
+// TimeDecay is how a clue's points fall, in a straight line, with the time from a team's unlock of the clue to its
+// solve. Pauses do not count. An edit applies to past solves.
+type TimeDecay struct {
+	// Until this time has passed, a solve earns all of the points.
+	After time.Duration `field:"after" cbor:"1,keyasint,omitempty"`
+	// How long the points then take to fall.
+	Over time.Duration `field:"over,required" min:"1ms" cbor:"2,keyasint,omitempty"`
+	// The points that remain in the end, at most the clue's points. The default is 0.
+	To int64 `field:"to" max:"MaxPoints" cbor:"3,keyasint,omitempty"`
 }
 
 // Skip is the terms of giving up a clue. By default that is free and possible at once.

@@ -172,6 +172,12 @@ type UnlockedClue struct {
 
 	// Away means that the team has yet to arrive. It must not see the task, nor anything about it.
 	Away bool `cbor:"20,keyasint,omitempty"`
+
+	// DecaysFrom is set while the points fall with time. It is the unlock, moved forward by the pauses since then.
+	DecaysFrom fsm.Time `cbor:"230,keyasint,omitempty"`
+	// Decayed is set instead while that time stands still: after the solve, while a photo awaits a judge, and during a
+	// pause. It is the points that the clue has lost.
+	Decayed int64 `cbor:"231,keyasint,omitempty"`
 }
 
 // Done reports whether the team has solved or skipped the clue, or has used its attempts.

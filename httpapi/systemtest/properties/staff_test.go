@@ -141,7 +141,7 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	if pricedAlike || !strings.Contains(randomhunt.Encode(right), `"score"`) {
 		tr.requireEqual("the solves after the rejudge", got.Solves, want.Solves)
 	}
-	if pricedAlike && !slices.Contains(original.document.Ranking, "release_time") {
+	if pricedAlike && !original.document.Compile(rules.Open).UsesUnlockTimes() {
 		tr.count("the leaderboards are compared", true)
 		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
 	}

@@ -96,6 +96,7 @@ var samples = map[string][]any{
 	"Condition.score":            {5, 15},
 	"Division.limit":             {"15m", "30m", "3h"},
 	"Hunt.max_teams":             {100},
+	"Hunt.release_grace":         {"1s", "5m"},
 	"Hunt.revoked_clues":         {[]any{"gone"}},
 	"Hunt.starts_at":             {"2020-01-01T00:00:00Z"},
 	"Hunt.time_precision":        {"1s", "1m"},
@@ -125,7 +126,8 @@ var bases = map[string][]Object{
 		{"curve": "parabola", "minimum": 1, "decay": 2},
 		{"values": []int{9, 6, 3}},
 	},
-	"Station": {{}, {}, {"lat": latitude, "lon": longitude}},
+	"TimeDecay": {{"over": "20s"}, {"over": "10m", "to": 2}, {"after": "1m", "over": "1h", "to": 1}},
+	"Station":   {{}, {}, {"lat": latitude, "lon": longitude}},
 }
 
 // drawAnswer returns an answer of any kind but choice, which comes with its clue. Guesses has what matches it.

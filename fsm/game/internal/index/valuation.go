@@ -85,7 +85,7 @@ func (v *Valuer) extra(clue uint32, bonuses map[uint32]int64) int64 {
 func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	solves := v.scratch.Clues.Rows[:0]
 	bonuses := v.bonuses[t.ID]
-	for _, row := range t.Clues.Rows {
+	for _, row := range v.h.WithFrozenAwards(t, cutoff).Clues.Rows {
 		if !row.Counts(cutoff) {
 			continue
 		}
@@ -111,6 +111,18 @@ func (v *Valuer) Public(t *state.Team) *state.Team {
 		t = v.h.WithoutBackdating(t, v.cutoff)
 	}
 	return v.TeamBefore(t, v.cutoff)
+}
+
+// PublicProgress returns the progress from which the awards of Public(t) are derived. Unlike that of Public(t), it has
+// the rows of unsolved clues, because a skip or a pending photo unlocks clues too.
+func (v *Valuer) PublicProgress(t *state.Team) state.ProgressTable {
+	if v == nil || !v.h.HasTimeDecay {
+		return t.Clues
+	}
+	if v.HidesBackdated {
+		t = v.h.WithoutBackdating(t, v.cutoff)
+	}
+	return v.h.WithFrozenAwards(t, v.cutoff).Clues
 }
 
 // ApplyTo changes the view of t to the valuation. The team's own totals include its events

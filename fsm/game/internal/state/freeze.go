@@ -85,6 +85,30 @@ func (h *Ruleset) WithoutBackdating(t *Team, cutoff fsm.Time) *Team {
 	return &frozen
 }
 
+// WithFrozenAwards returns t with the awards that a cutoff shows, or t itself unless points fall with time. What the
+// cutoff hides must not change them. For example, a solve that was played offline before the freeze, and arrives
+// during it, can show that the team had another clue earlier.
+func (h *Ruleset) WithFrozenAwards(t *Team, cutoff fsm.Time) *Team {
+	if !h.HasTimeDecay || cutoff == fsm.Never {
+		return t
+	}
+
+	frozen := *t
+	if t.StartedAt >= cutoff {
+		frozen.StartsAt = 0
+	}
+	frozen.Clues = t.Clues.Clone()
+	for _, row := range t.Clues.Rows {
+		if row.Solved && !row.Counts(cutoff) {
+			p := frozen.Clues.Get(uint32(row.Clue)).Recorded()
+			p.Solved = false
+			frozen.Clues.Set(p)
+		}
+	}
+	h.UpdateAwards(&frozen)
+	return &frozen
+}
+
 // undoBackdatedMoves gives each solve the time that it had at the cutoff, if a teammate's claim has moved it since.
 // t must have its own copy of Clues.
 func (t *Team) undoBackdatedMoves(cutoff fsm.Time) {

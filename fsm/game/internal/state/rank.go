@@ -83,14 +83,18 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 // an import that precedes the start. Teams without a clock or a start of their own share the hunt's, so that
 // registering late gains nothing.
 func (h *Ruleset) sinceStart(t *Team, at fsm.Time) fsm.Time {
+	return h.truncate(h.exactSinceStart(t, at))
+}
+
+func (h *Ruleset) exactSinceStart(t *Team, at fsm.Time) fsm.Time {
 	start := h.timedStart(t)
 	if h.sharesStart(t) {
 		start = cmp.Or(h.Rules.StartsAt, h.Rules.Opened)
 	}
 	if at < start {
-		return h.truncate(at - start)
+		return at - start
 	}
-	return h.truncate(h.Rules.Pauses.Between(start, at))
+	return h.Rules.Pauses.Between(start, at)
 }
 
 func (h *Ruleset) sharesStart(t *Team) bool {
@@ -100,7 +104,11 @@ func (h *Ruleset) sharesStart(t *Team) bool {
 // solveTime returns what a solve adds to BySolveTime. One that precedes the start adds nothing. If there is only
 // the hunt's opening, which follows all play of an import, the negative time keeps the order of the teams.
 func (h *Ruleset) solveTime(t *Team, at fsm.Time) fsm.Time {
-	us := h.sinceStart(t, at)
+	return h.truncate(h.exactSolveTime(t, at))
+}
+
+func (h *Ruleset) exactSolveTime(t *Team, at fsm.Time) fsm.Time {
+	us := h.exactSinceStart(t, at)
 	if h.Rules.StartsAt == 0 && h.sharesStart(t) {
 		return us
 	}

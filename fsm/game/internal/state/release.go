@@ -15,9 +15,16 @@ import "cairn/fsm"
 func (h *Ruleset) releaseTime(t *Team) (sum fsm.Time) {
 	scorer := h.Scorer(t)
 	for _, row := range t.Clues.Rows {
-		if row.Ranked && h.BreaksTies(uint32(row.Clue)) {
-			sum += scorer.timeSinceUnlock(uint32(row.Clue), row.SolvedAt)
+		if !row.Ranked || !h.BreaksTies(uint32(row.Clue)) {
+			continue
 		}
+
+		// Without a grace period, imported play keeps its negative times; see solveTime.
+		us := scorer.timeSinceUnlock(uint32(row.Clue), row.SolvedAt)
+		if grace := Micros(h.Rules.ReleaseGrace); grace != 0 {
+			us = max(us-grace, 0)
+		}
+		sum += h.truncate(us)
 	}
 	return sum
 }

@@ -29,6 +29,7 @@ type Ruleset struct {
 
 	ranksReleaseTime bool
 	UsesUnlockTimes  bool // see rules.Hunt.UsesUnlockTimes
+	HasTimeDecay     bool // see rules.Hunt.HasTimeDecay
 
 	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. It is nil between commands, because queries
 	// run concurrently. A query that needs the count sets it in a copy of the Ruleset.
@@ -68,6 +69,7 @@ func (h *Ruleset) IndexRules() {
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
 	h.ranksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
 	h.UsesUnlockTimes = h.Rules.UsesUnlockTimes()
+	h.HasTimeDecay = h.Rules.HasTimeDecay()
 	h.Durable.NoTieBreak = h.cluesWithoutTieBreak()
 	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()

@@ -36,7 +36,15 @@ export function merge(server: GameState, local: Output): GameState {
   const { clock } = server.team!;
   const stopped = ['paused', 'finished', 'over'].includes(clock?.state ?? '') && team.clock?.state !== 'finished';
   const started = clock?.state === 'running' && ['waiting', 'ready', 'paused'].includes(team.clock?.state ?? '');
-  if (stopped || started) team.clock = clock;
+  if (stopped || started) {
+    team.clock = clock;
+
+    // Points that fall with time stop and go on with the clock.
+    for (const { id, state, value, time_decay } of server.clues) {
+      const own = clues.get(id)!;
+      if (time_decay && own.state === state) clues.set(id, { ...own, value, time_decay });
+    }
+  }
   return {
     ...server,
     team,

@@ -30,6 +30,7 @@ import { usePlay } from '../usePlay';
 import './clues.css';
 import { Direction } from './Direction';
 import { isOpen, isSpent, placeOf, solvers } from './summary';
+import { Worth } from './Worth';
 
 const kindIcons = {
   text: Puzzle,
@@ -88,7 +89,6 @@ export function ClueCards({ clues, position, numbers }: Props) {
     <ul className="plain clue-cards">
       {clues.map((clue) => {
         const { icon: Icon, tone } = clueStyle(clue);
-        const points = clue.value;
         const number = !clue.finish && numbers?.get(clue.id);
         const to = `clues/${clue.id}`;
         return (
@@ -118,11 +118,15 @@ export function ClueCards({ clues, position, numbers }: Props) {
                   <Bonus clue={clue} />
                 </span>
               </span>
-              {points > 0 && (
-                <span className="clue-card-points">
-                  <strong>{format.number(points)}</strong> {t.common.pointsUnit({ n: points })}
-                </span>
-              )}
+              <Worth clue={clue}>
+                {(points) =>
+                  points > 0 && (
+                    <span className="clue-card-points">
+                      <strong>{format.number(points)}</strong> {t.common.pointsUnit({ n: points })}
+                    </span>
+                  )
+                }
+              </Worth>
             </Link>
           </li>
         );

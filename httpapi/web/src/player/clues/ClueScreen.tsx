@@ -20,6 +20,7 @@ import { Hints } from './Hints';
 import { ReadAloud } from './ReadAloud';
 import { VisitorIntro } from './Story';
 import { hasPin, isOpen, placeOf } from './summary';
+import { Worth } from './Worth';
 
 const PhotoFeed = lazy(() => import('./PhotoFeed'));
 const CluePage = lazy(() => import('../page/CluePage'));
@@ -143,7 +144,7 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
       {round && <p className="eyebrow muted">{round.title}</p>}
       <Title>{clue.title}</Title>
       <p className="row wrap">
-        {clue.value > 0 && <Chip tone="accent">{t.common.points({ n: clue.value })}</Chip>}
+        <Worth clue={clue}>{(n) => n > 0 && <Chip tone="accent">{t.common.points({ n })}</Chip>}</Worth>
         {!!clue.gives_keys && <Chip tone="warn">{t.clues.givesKeys({ n: clue.gives_keys })}</Chip>}
         <Bonus clue={clue} />
         {hunt.dynamic && <Chip>{t.clues.solveCount({ n: clue.solved })}</Chip>}
@@ -165,11 +166,19 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
           )}
         </span>
       </p>
-      {clue.value < clue.points && (
-        <p className="muted">{t.clue.decayed({ initial: t.common.points({ n: clue.points }) })}</p>
-      )}
+      <WhyValueFalls clue={clue} />
     </header>
   );
+}
+
+function WhyValueFalls({ clue }: { clue: Clue }) {
+  const initial = t.common.points({ n: clue.points });
+  const decay = clue.time_decay;
+  if (decay && decay.to < clue.points && isOpen(clue)) {
+    return <p className="muted">{t.clue.fallsWithTime({ initial, lowest: t.common.points({ n: decay.to }) })}</p>;
+  }
+  if (clue.value >= clue.points) return null;
+  return <p className="muted">{(decay ? t.clue.fellWithTime : t.clue.decayed)({ initial })}</p>;
 }
 
 function ClosesIn({ at }: { at: string }) {

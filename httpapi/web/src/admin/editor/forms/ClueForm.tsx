@@ -91,7 +91,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       <Advanced of={of('unlock')}>
         <Unlock document={document} at={clue.at('unlock')} always={opening} />
       </Advanced>
-      <Advanced of={of('scoring', 'first_solves', 'tie_break')}>
+      <Advanced of={of('scoring', 'time_decay', 'first_solves', 'tie_break')}>
         <Scoring clue={clue} />
       </Advanced>
       <Advanced of={of('skip', 'closes_at')}>
@@ -240,6 +240,7 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
 
 function Scoring({ clue }: { clue: Cursor }) {
   const scoring = clue.at('scoring');
+  const decay = clue.at('time_decay');
   const points = asNumber(clue.at('points').value) ?? 0;
   const kind = scoring.at('values').value ? 'values' : scoring.at('curve').text;
   function setKind(to: Value) {
@@ -250,8 +251,8 @@ function Scoring({ clue }: { clue: Cursor }) {
   return (
     <f.Section
       title={catalog.scoring.title}
-      of={[scoring, clue.at('first_solves'), clue.at('tie_break')]}
-      summary={kind ? summary : t.common.points({ n: points })}
+      of={[scoring, decay, clue.at('first_solves'), clue.at('tie_break')]}
+      summary={kind ? summary : decay.value ? catalog.scoring.fallsWithTime : t.common.points({ n: points })}
     >
       <f.SelectField
         exact
@@ -279,6 +280,7 @@ function Scoring({ clue }: { clue: Cursor }) {
           />
         </f.Columns>
       )}
+      <TimeDecay at={decay} points={points} />
       <f.ListField
         numbers
         at={clue.at('first_solves')}
@@ -294,6 +296,26 @@ function Scoring({ clue }: { clue: Cursor }) {
         byDefault
       />
     </f.Section>
+  );
+}
+
+function TimeDecay({ at, points }: { at: Cursor; points: number }) {
+  const words = catalog.scoring.timeDecay;
+  return (
+    <>
+      <f.Toggle at={at} label={words.on} on={{ over: '60s', to: Math.ceil(points / 2) }} />
+      <GroupProblems at={at} />
+      {at.value && (
+        <>
+          <p className="muted small">{words.help}</p>
+          <f.Columns>
+            <f.DurationField seconds at={at.at('after')} label={words.after} placeholder="0" />
+            <f.DurationField seconds at={at.at('over')} label={words.over} />
+            <f.NumberField at={at.at('to')} label={words.to} unit={catalog.units.points} placeholder="0" />
+          </f.Columns>
+        </>
+      )}
+    </>
   );
 }
 

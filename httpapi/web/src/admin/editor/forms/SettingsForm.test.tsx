@@ -37,3 +37,13 @@ test('a brand has a color that is typed without its #, and pictures that lose th
   await save();
   expect(stored().brand).toEqual({ color: '#0057b8', logo: 'a1', cover: 'b2' });
 });
+
+test('a ranking by the time from unlock to solve can leave out some of each clue’s time', async () => {
+  await openEditor({ id: 'advent', ranking: ['points', 'release_time'], clues: [{ id: 'door', answers: ['star'] }] });
+  await openSection('Ranking');
+
+  await type('Free time for each clue', '90');
+  await save();
+
+  expect(stored().release_grace).toBe('90m');
+});

@@ -123,8 +123,12 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       <Advanced of={of('brand')}>
         <Brand at={hunt.at('brand').optional} />
       </Advanced>
-      <Advanced of={of('ranking', 'time_precision')}>
-        <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
+      <Advanced of={of('ranking', 'time_precision', 'release_grace')}>
+        <Ranking
+          at={hunt.at('ranking').optional}
+          precision={hunt.at('time_precision')}
+          grace={hunt.at('release_grace')}
+        />
       </Advanced>
       <Advanced of={of('attempts')}>
         <Attempts at={hunt.at('attempts')} />
@@ -260,7 +264,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
   );
 }
 
-function Ranking({ at, precision }: { at: Cursor; precision: Cursor }) {
+function Ranking({ at, precision, grace }: { at: Cursor; precision: Cursor; grace: Cursor }) {
   const sameDuration = (text: string) => parseDuration(text) === parseDuration(precision.text);
   const offered = Object.keys(words.precisions).find(sameDuration) ?? precision.text;
   const names: Record<string, string> = words.criteria;
@@ -268,7 +272,7 @@ function Ranking({ at, precision }: { at: Cursor; precision: Cursor }) {
   const unused = Object.keys(names).filter((key) => !chosen.includes(key));
   const summary = chosen.map((key) => names[key] ?? key).join(' · ') || catalog.form.default;
   return (
-    <f.Section title={words.ranking} of={[at, precision]} summary={summary}>
+    <f.Section title={words.ranking} of={[at, precision, grace]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>
       <f.Items
         at={at}
@@ -277,6 +281,9 @@ function Ranking({ at, precision }: { at: Cursor; precision: Cursor }) {
       >
         {(key) => <f.SelectField bare at={key} label={words.rankBy} options={names} />}
       </f.Items>
+      {(chosen.includes('release_time') || grace.value !== undefined) && (
+        <f.DurationField at={grace} label={words.releaseGrace} hint={words.releaseGraceHelp} placeholder="0" />
+      )}
       <Advanced of={[precision]}>
         <f.SelectField
           at={precision.with(offered, precision.set)}
