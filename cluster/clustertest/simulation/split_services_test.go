@@ -274,11 +274,11 @@ func TestObjectsFollowSplit(t *testing.T) {
 		defer s.close()
 		s.create(8)
 		photos := [][]byte{randomPhoto(), randomPhoto(), randomPhoto()}
-		for i, owner := range []fsm.TeamID{teamIn(false), teamIn(true), teamIn(true)} {
+		for i, team := range []fsm.TeamID{teamIn(false), teamIn(true), teamIn(true)} {
 			if i == 2 {
 				objects.call.Store(new(func() { _ = s.trySplit(0, 0) })) // the number of puts shows a failure
 			}
-			s.do("upload", func(ctx context.Context) error { return s.live(0).uploadPhoto(ctx, "h", owner, photos[i]) })
+			s.do("upload", func(ctx context.Context) error { return s.live(0).uploadPhoto(ctx, "h", team, photos[i]) })
 		}
 		before := len(objects.keys())
 		time.Sleep(collectionTime + time.Minute)

@@ -69,11 +69,13 @@ async function inspect(device: Device, screen: string, { auditOnPhone = false } 
   await page.setViewportSize(DESKTOP);
 }
 
-/** Keeps a hunt busy until the signal is aborted. */
-async function readAgainAndAgain(cluster: Cluster, stopped: AbortSignal): Promise<void> {
-  while (!stopped.aborted) {
-    const reads = Array.from({ length: 4 }, () => cluster.api('GET', '/hunts/harbor/teams/otters'));
-    await Promise.all([...reads, sleep(100)]);
+/** Reads and guesses until the signal is aborted. The seed's guesses may be older than the chart's first point. */
+async function keepBusy(cluster: Cluster, stopped: AbortSignal): Promise<void> {
+  const team = '/hunts/harbor/teams/otters';
+  for (let round = 0; !stopped.aborted; round++) {
+    const reads = Array.from({ length: 4 }, () => cluster.api('GET', team));
+    const guess = cluster.api('POST', `${team}/submissions`, { clue: 'home', answer: `wrong ${round}` });
+    await Promise.all([...reads, guess, sleep(100)]);
   }
 }
 
@@ -116,7 +118,7 @@ test('the pages of a hunt have enough contrast in both themes, and fit on a phon
 test('an admin’s pages show a real node, have enough contrast, and fit on a phone', async ({ cluster, organizer }) => {
   const { owner } = await seed(cluster);
   const stop = new AbortController();
-  const load = readAgainAndAgain(cluster, stop.signal);
+  const load = keepBusy(cluster, stop.signal);
   const desk = await organizer('', { token: cluster.adminToken, viewport: DESKTOP });
   const { page } = desk;
 
