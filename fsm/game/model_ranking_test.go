@@ -66,7 +66,11 @@ func (h *modelHunt) timeSinceUnlock(t *modelTeam, id fsm.ClueID, at fsm.Time) fs
 		us = max(us, 0)
 	}
 
-	released := min(h.gateRelease(t, id, at), t.purchase(id).At)
+	released := h.gateRelease(t, id, at)
+	if wentOn := t.wentOn[released]; h.rules.HasTimeDecay() && wentOn <= at {
+		released = max(released, wentOn)
+	}
+	released = min(released, t.purchase(id).At)
 	for _, a := range t.inEffect(view.AdjustUnlock, id) {
 		released = min(released, cmp.Or(a.PlayedAt, a.At))
 	}

@@ -423,6 +423,10 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if e.guess != 0 {
 		c.PlayAt = t.CountedTime(e.guess)
 	}
+	if e.guess != 0 && e.after == view.CompletionSolved && !e.moved {
+		c.Guess = e.guess
+		c.WentOnAt = t.WentOnBy(e.clue, at) // the events that change the solve are folded next
+	}
 	t.Corrections = append(t.Corrections, c)
 	return nil
 }

@@ -29,8 +29,9 @@ func (h *Ruleset) releaseTime(t *Team) (sum fsm.Time) {
 	return sum
 }
 
-// releasedAt returns when a gate, a purchase or an organizer unlocked a clue, or never.
-func (u *Unlocks) releasedAt(clue uint16) fsm.Time {
+// releasedAt returns when a gate, a purchase or an organizer unlocked a clue, or never. solvedAt is the time of the
+// solve that is being measured.
+func (u *Unlocks) releasedAt(clue uint16, solvedAt fsm.Time) fsm.Time {
 	if at, imported := u.T.importedReleases()[uint32(clue)]; imported {
 		return at
 	}
@@ -44,6 +45,16 @@ func (u *Unlocks) releasedAt(clue uint16) fsm.Time {
 		at = u.opensFrom(g, 0)
 	}
 
+	// A rejudge dates a solve back to its guess, and with it the unlock of the next clue. The team must not lose that
+	// clue's points for the time in which it could not see it. The earlier unlock stays if the solve precedes the later
+	// one, as for a code that was scanned while its clue was locked. It also stays in a hunt with fixed points, which
+	// must rank as at feature level 3; there, the times of the two clues keep their sum.
+	if u.H.HasTimeDecay {
+		if wentOn := u.wentOnAt(at); wentOn <= solvedAt {
+			at = wentOn
+		}
+	}
+
 	if p := u.T.Progress(uint32(clue)); p.Forced {
 		at = min(at, p.ForcedAt)
 	}
@@ -51,6 +62,26 @@ func (u *Unlocks) releasedAt(clue uint16) fsm.Time {
 		at = min(at, purchase.At)
 	}
 	return at
+}
+
+// wentOnAt returns when the team really got what a guess at a time has unlocked. That is the same time, unless only
+// a rejudge has made the guess a solve.
+func (u *Unlocks) wentOnAt(played fsm.Time) fsm.Time {
+	if u.wentOn == nil && len(u.T.Corrections) > 0 {
+		CountSteps(len(u.T.Corrections))
+		u.wentOn = map[fsm.Time]fsm.Time{}
+		for _, c := range u.T.Corrections {
+			if c.Guess != 0 { // the solve that it replaced may itself be due to a rejudge
+				u.wentOn[u.T.PlayTime(c.Guess)] = max(c.WentOnAt, u.wentOn[c.WentOnAt])
+			}
+		}
+	}
+	return max(played, u.wentOn[played])
+}
+
+// WentOnBy returns when t solved, skipped or spent a clue, or now if it has not.
+func (t *Team) WentOnBy(clue uint32, now fsm.Time) fsm.Time {
+	return min(t.Progress(clue).doneAt(t), now)
 }
 
 // ExportedRelease returns the unlock that an archive must state for a solve, or 0 if the installed rules give it.
@@ -65,7 +96,7 @@ func (u *Unlocks) ExportedRelease(clue uint32) fsm.Time {
 	}
 
 	const beforeAnyStart = 1 // such a clue counts from the team's start
-	if at := u.releasedAt(uint16(clue)); at <= p.SolvedAt {
+	if at := u.releasedAt(uint16(clue), p.SolvedAt); at <= p.SolvedAt {
 		return max(at, beforeAnyStart)
 	}
 	return beforeAnyStart

@@ -82,6 +82,11 @@ type Correction struct {
 	// ByClaim means that a queued guess has moved the solve of Clue from PlayAt to an earlier time.
 	ByClaim bool
 	Clue    uint16
+
+	// Guess is the journal position, from 1, of the guess that a rejudge has made a solve, or 0. WentOnAt is then when
+	// the team really got past its clue: at its earlier solve or skip, or else at the rejudge. See release.go.
+	Guess    uint32
+	WentOnAt fsm.Time
 }
 
 // Totals summarize the events of a team that count.

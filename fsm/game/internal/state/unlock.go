@@ -27,7 +27,8 @@ type Unlocks struct {
 	times    []fsm.Time // of the nodes in condGraph.stored
 	released map[*route]map[uint16]fsm.Time
 	scores   map[*Scoring][]ScoreAt
-	solves   []fsm.Time // sorted; includes skips
+	solves   []fsm.Time            // sorted; includes skips
+	wentOn   map[fsm.Time]fsm.Time // see wentOnAt
 }
 
 // At returns when the team unlocks clue i of the rules, or never.

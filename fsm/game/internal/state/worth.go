@@ -89,7 +89,7 @@ func (s *Scorer) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 
 // UnlockedAfter reports whether the team gets a clue only after a time, or never, apart from by solving it.
 func (s *Scorer) UnlockedAfter(clue uint32, at fsm.Time) bool {
-	return s.unlocks.releasedAt(uint16(clue)) > at
+	return s.unlocks.releasedAt(uint16(clue), at) > at
 }
 
 // Score sets Ranked and Award of a solve, which the team need not have yet.
@@ -108,7 +108,7 @@ func (s *Scorer) timeSinceUnlock(clue uint32, at fsm.Time) fsm.Time {
 	// solve, as when staff granted it or revoked the solve that had unlocked it: a time of 0 would be unearned.
 	h := s.rules
 	us := h.exactSolveTime(s.team, at)
-	if released := s.unlocks.releasedAt(uint16(clue)); released <= at {
+	if released := s.unlocks.releasedAt(uint16(clue), at); released <= at {
 		us = min(us, h.Rules.Pauses.Between(released, at))
 	}
 	return us
