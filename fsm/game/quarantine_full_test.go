@@ -69,14 +69,20 @@ func (p *faultyPair) correct(now fsm.Time) {
 
 // TestQuarantineLosesNothing plants panics in random histories with splits, deletions and unloading.
 func TestQuarantineLosesNothing(t *testing.T) {
+	const maxSeeds = 200
 	seeds := uint64(8)
 	if *long {
-		seeds = 200
+		seeds = maxSeeds
 	}
 	sites := append([]planted.Site{planted.Install, planted.Split, planted.Unload}, planted.CommandSites...)
 
 	panics := map[planted.Site]int{}
-	for seed := range seeds {
+	for seed := range uint64(maxSeeds) {
+		// Splits are rare, so further histories are played until each site has had a panic.
+		if seed >= seeds && len(panics) == len(sites) {
+			break
+		}
+
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 0))
 			var site planted.Site
