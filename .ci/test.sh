@@ -25,11 +25,18 @@ go_test() {
 	gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$(mktemp "$results/json.XXXXXX")" -- -vet=off "$@"
 }
 
+pages() {
+	step "Checking the pages' types and format" "${npm[@]}" run check
+	step "Running the pages' unit and component tests" "${npm[@]}" test -- --reporter=dot
+}
+
+# The checks of the pages keep only one CPU busy, so they run beside the Go tests. Their output is held back, so that
+# it is not mixed with that of the Go tests.
 fast() {
-	step "Checking the pages' types and format" "${npm[@]}" run check & # uses only one CPU
-	step "Running the Go tests; the first run also compiles them" go_test ./...
+	pages >"$results/pages" 2>&1 &
+	step "Running the Go tests, and the pages' tests beside them; the first run also compiles them" go_test ./...
 	wait
-	step "Running the pages' unit tests" "${npm[@]}" test -- --maxWorkers=100% # by default, a CPU is left idle
+	cat "$results/pages"
 }
 
 # Prints the packages to which the tag adds a test file.
