@@ -73,7 +73,7 @@ func (s *Scorer) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 		at = s.team.CountedTime(p.Pending)
 	}
 
-	// A test team plays before the hunt's start, when no time passes for the ranking. It should see the points fall too.
+	// A test team plays before the hunt's start, when no time passes for the ranking. Its points must fall too.
 	elapsed := s.timeSinceUnlock(clue, at)
 	if s.team.Kind == view.Test && !p.Ranked {
 		elapsed = h.Rules.Pauses.Between(v.UnlockedAt, at)
