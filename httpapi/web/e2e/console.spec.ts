@@ -69,13 +69,11 @@ async function inspect(device: Device, screen: string, { auditOnPhone = false } 
   await page.setViewportSize(DESKTOP);
 }
 
-/** Reads and guesses until the signal is aborted. The seed's guesses may be older than the chart's first point. */
-async function keepBusy(cluster: Cluster, stopped: AbortSignal): Promise<void> {
-  const team = '/hunts/harbor/teams/otters';
-  for (let round = 0; !stopped.aborted; round++) {
-    const reads = Array.from({ length: 4 }, () => cluster.api('GET', team));
-    const guess = cluster.api('POST', `${team}/submissions`, { clue: 'home', answer: `wrong ${round}` });
-    await Promise.all([...reads, guess, sleep(100)]);
+/** Keeps a hunt busy until the signal is aborted. */
+async function readAgainAndAgain(cluster: Cluster, stopped: AbortSignal): Promise<void> {
+  while (!stopped.aborted) {
+    const reads = Array.from({ length: 4 }, () => cluster.api('GET', '/hunts/harbor/teams/otters'));
+    await Promise.all([...reads, sleep(100)]);
   }
 }
 
@@ -118,7 +116,7 @@ test('the pages of a hunt have enough contrast in both themes, and fit on a phon
 test('an admin’s pages show a real node, have enough contrast, and fit on a phone', async ({ cluster, organizer }) => {
   const { owner } = await seed(cluster);
   const stop = new AbortController();
-  const load = keepBusy(cluster, stop.signal);
+  const load = readAgainAndAgain(cluster, stop.signal);
   const desk = await organizer('', { token: cluster.adminToken, viewport: DESKTOP });
   const { page } = desk;
 
@@ -133,6 +131,8 @@ test('an admin’s pages show a real node, have enough contrast, and fit on a ph
       await inspect(desk, screen);
     }
 
+    // The seed's guesses may be older than the first point of the chart.
+    await cluster.api('POST', '/hunts/harbor/teams/otters/submissions', { clue: 'home', answer: 'ebb' });
     await visit(desk, 'cluster', /Least free space[\d,]+\s[MG]iBObject storeNot used/);
     await expect(page.getByRole('img', { name: /guesses per second. The highest value is [1-9]/ })).toBeVisible();
     await expect(page.getByRole('table', { name: 'Busiest hunts' })).toContainText('harbor');
