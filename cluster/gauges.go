@@ -41,6 +41,7 @@ type Gauges struct {
 	Free              uint64          // bytes available on the data directory's disk; 0 if unknown
 	StoreFailing      map[string]bool // by ExternalStore.Use
 	ForeignPeers      bool            // nodes of another cluster were seen recently
+	LostWrites        int             // groups that have continued without writes which this node keeps in quarantine/
 	// HuntRates and OwnerRates are the operations per second of the busiest hunts and owners in the partitions
 	// that this node leads, by Node.MetricLabel.
 	HuntRates, OwnerRates map[string]float64
@@ -84,6 +85,9 @@ func (n *Node) Gauges() Gauges {
 		g.StoreFailing[s.Use] = s.Error != ""
 	}
 	g.ForeignPeers = len(n.foreign.Warnings()) > 0
+	if groups := n.diverged.Load(); groups != nil {
+		g.LostWrites = len(*groups)
+	}
 
 	for _, id := range n.replicas.QuarantinedHunts() {
 		g.HuntsQuarantined = append(g.HuntsQuarantined, n.MetricLabel(string(id)))

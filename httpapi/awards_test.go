@@ -591,6 +591,22 @@ func TestLimitPerAddressChanges(t *testing.T) {
 	h.solveFrom("192.0.2.7", "gray", "won")
 }
 
+func TestAddressesExpireByAConfirmedClock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := finalized(newTestHunt(t, `"privacy":{"retain":"24h"},`+withPrize(`"count":9,"per_address":1`)))
+		h.solveFrom("192.0.2.7", "red", "won")
+
+		h.advance(48 * time.Hour)
+		for _, want := range []int{0, 1} {
+			h.cluster.Game().Prizes.Maintain(t.Context())
+			if got := h.cluster.Calls("ForgetAddresses"); got != want {
+				t.Errorf("addresses were erased %d times, want %d", got, want)
+			}
+			time.Sleep(time.Hour)
+		}
+	})
+}
+
 func TestCollectionIsUndone(t *testing.T) {
 	h := newPrizeHunt(t, `"count":1`)
 	h.solve("red", "won")

@@ -434,6 +434,23 @@ func TestReceiptsRestoreTheResults(t *testing.T) {
 	}
 }
 
+func TestReceiptsAwaitTheFirstStart(t *testing.T) {
+	withTimedHunt(t, `"clock":{"start":"team"},"clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
+		h.cluster.Finalize()
+		h.add("red")
+		extract := h.at("0m").extract(t, "h")
+		h.at("1m").play("red", "/start", "{}")
+		solve := h.at("9m").playAndKeep("red", "/submissions", `"clue":"a","answer":"x"`)
+		h.at("30m").deleteAndRestore(extract)
+
+		h.post(nil, "/teams/red/start", apitest.Organizer, "{}")
+		h.wantText(h.at("31m").resend("red", solve), `"hunt_not_open"`)
+
+		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, withTimes(`{"starts_at":"@1m"}`))
+		h.wantText(h.resend("red", solve), `"played_at":"@9m"`)
+	})
+}
+
 // TestReceiptsOfTwoPhones lets a solve and a paid hint arrive in the opposite of their true order.
 func TestReceiptsOfTwoPhones(t *testing.T) {
 	const clues = `"clues":[{"id":"a","points":10,"answers":["x"],"hints":[{"id":"h","text":"Up.","cost":3}]}]`

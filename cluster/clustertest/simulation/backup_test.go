@@ -355,10 +355,15 @@ func TestScheduledBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.create(1)
-		time.Sleep(90 * time.Second)
+		for range 2 * time.Minute / time.Second { // an idle scheduler looks for changes once a minute
+			if s.live(0).Meta.State().Backups().Failures > 0 {
+				break
+			}
+			time.Sleep(time.Second)
+		}
+		time.Sleep(20 * time.Second) // the first retry is after 10 s, and the second after 30 s
 		c = s.backupCatalog()
-		if c.Failures < 2 || c.Failures > 8 || len(c.Entries) != taken ||
-			!strings.Contains(c.LastFailure.Cause, string(dir)) {
+		if c.Failures != 2 || len(c.Entries) != taken || !strings.Contains(c.LastFailure.Cause, string(dir)) {
 			t.Errorf("without the directory: %d backups, %d failures, %+v", len(c.Entries), c.Failures, c.LastFailure)
 		}
 		if err := os.Rename(string(dir)+".away", string(dir)); err != nil {

@@ -58,15 +58,19 @@ func backedUpRemovals(b *engine.HuntBackup) []audit.Record {
 // laterRemovals returns the removals that x lacks, oldest first, and whether those are certainly all. h is the hunt
 // that x is restored as.
 func (s *Service) laterRemovals(ctx context.Context, h *compiled.Hunt, x *extract) ([]audit.Record, bool, error) {
-	// Incarnations mean nothing in another cluster, and a hunt with this id may be an unrelated one.
-	if x.Cluster != s.meta.State().Cluster() {
+	// Incarnations mean nothing in another cluster, and a hunt with this id may be an unrelated one. A restored
+	// cluster continues the incarnations and the audit log of its predecessor, but lacks the end of that log.
+	st := s.meta.State()
+	ofThisCluster := x.Cluster == st.Cluster()
+	ofPredecessor := x.Cluster != "" && x.Cluster == st.Backups().Origin.Cluster
+	if !ofThisCluster && !ofPredecessor {
 		return nil, false, nil
 	}
 	records, dropped, err := s.readAudit(ctx, removalQuery(h.ID, x.Began, audit.MaxPage))
 	if err != nil {
 		return nil, false, err
 	}
-	complete := dropped < x.Began
+	complete := ofThisCluster && dropped < x.Began
 
 	// The hunt may have been restored and deleted before, and what was removed then counts too. But once another hunt
 	// was created with its id, it is not known which of the two a restore has brought back.

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
@@ -42,6 +43,7 @@ func (s *Service) Maintain(ctx context.Context) {
 	s.mu.Lock()
 	stalls := s.stalls
 	s.stalls = map[stallKey]stall{}
+	s.clock.Observe(now)
 	s.mu.Unlock()
 
 	for _, r := range s.engine.Replicas() {
@@ -52,10 +54,7 @@ func (s *Service) Maintain(ctx context.Context) {
 		for ref, entry := range compiled.LoadedHunts(r, s.engine.Metadata().State()) {
 			var list []game.PrizeWork
 			if entry.HasPrizes {
-				start := s.engine.Metadata().State().PeriodStart(ref.ID, now)
-				engine.Completes(s.log, ref.ID, func() {
-					r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now, start) })
-				})
+				engine.Completes(s.log, ref.ID, func() { list = s.workOf(r, ref) })
 			}
 
 			for _, work := range list {
@@ -89,6 +88,21 @@ func (s *Service) Maintain(ctx context.Context) {
 	}
 
 	_ = jobs.Wait() // the errors are logged
+}
+
+// workOf returns the unfinished work of a hunt in a replica. That includes erasing the winners' addresses, which cannot
+// be undone, and so must not follow from a clock that is briefly ahead.
+func (s *Service) workOf(r engine.Replica, ref fsm.HuntRef) (list []game.PrizeWork) {
+	var retain time.Duration
+	r.View(func(m *partition.Machine) { retain = game.NewReader(m, ref).Retain() })
+
+	s.mu.Lock()
+	now := s.clock.Now(min(retain, worker.LongestConfirmation))
+	s.mu.Unlock()
+
+	start := s.engine.Metadata().State().PeriodStart(ref.ID, now)
+	r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now, start) })
+	return list
 }
 
 type stallKey struct {

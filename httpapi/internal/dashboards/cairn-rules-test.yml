@@ -604,6 +604,17 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="CairnStoreFailing",severity="warning"}', value: 1}]
 
+  - name: CairnWritesLost
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x10}
+      - {series: 'cairn_groups_with_lost_writes{job="cairn",instance="a"}', values: 0x4 2x5}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="CairnWritesLost",severity="critical"}', value: 1}]
+
   - name: CairnForeignCluster
     interval: 1m
     input_series:

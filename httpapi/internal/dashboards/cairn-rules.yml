@@ -309,6 +309,14 @@ groups:
           description: >-
             Uploads and downloads, or backups, fail. A photo that cannot be uploaded holds back the later guesses of its
             phone. "cairn status" names the nodes and the error. Check the service, the bucket and the credentials.
+      - alert: CairnWritesLost
+        expr: cairn_groups_with_lost_writes > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has acknowledged writes that the cluster has lost"
+          description: >-
+            Another node had forgotten them, as after a start from an old disk image. "cairn status" names the
+            partitions. Tell the organizers of the hunts that were in play.
       - alert: CairnForeignCluster
         expr: cairn_foreign_cluster_seen > 0
         for: 3m # a single contact is reported for two minutes

@@ -182,6 +182,8 @@ var (
 		"1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
 	descForeign = desc("cairn_foreign_cluster_seen",
 		"1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
+	descLostWrites = desc("cairn_groups_with_lost_writes",
+		"Raft groups that have continued without acknowledged writes, which this node keeps in quarantine/.")
 	descAhead = desc("cairn_hunts_time_ahead",
 		"Hunts whose log time is more than a minute ahead of this node's clock.")
 	descLostFiles = desc("cairn_hunt_lost_files",
@@ -238,7 +240,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 		descLostFiles, descQuarantined, descSent, descWrites, descBytes, descHeartbeats,
 		descLimit, descInFlight, descWaiting, descBreakersOpen, descFree, descCertificate,
 		descHuntRate, descOwnerRate,
-		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
+		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign, descLostWrites,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupFailing, descBackupSize, descBackupLost,
 		descBackupWaiting, descBackupVerified, descBackupDamaged,
 	} {
@@ -287,6 +289,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	count(descLoads, g.HuntLoads)
 	gauge(descBreakersOpen, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
+	gauge(descLostWrites, float64(g.LostWrites))
 	gauge(descForeign, boolValue(g.ForeignPeers))
 	for _, use := range []string{cluster.StoreMedia, cluster.StoreBackups} {
 		gauge(descStore, boolValue(g.StoreFailing[use]), use)

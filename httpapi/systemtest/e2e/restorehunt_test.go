@@ -110,6 +110,25 @@ func (f *fixture) restoreHunts(t *testing.T, dir string) {
 	rejoined.playOn(c)
 }
 
+func TestRestoreHuntOfPredecessor(t *testing.T) {
+	parallel(t)
+	old := start(t, 1)
+	old.open(quiz("yard", 1), 2)
+	path := filepath.Join(t.TempDir(), "backup")
+	old.mustCLI("backup", "create", path)
+	old.destroy()
+
+	c := startRestored(t, 1, []string{path})
+	c.mustSend("DELETE", "/v1/hunts/yard/teams/t1", "")
+	c.mustCLI("hunt", "delete", "yard", "--yes")
+
+	var r rest.RestoredHunt
+	failOn(t, json.Unmarshal([]byte(c.mustCLI("backup", "restore-hunt", path, "yard", "-o", "json")), &r))
+	if r.Removals.Complete || r.Removals.DeletedTeams != 1 {
+		t.Errorf("repeated %+v, want the deletion of one team, and a warning", r.Removals)
+	}
+}
+
 // TestRestoreHuntFromTrash covers the usual case for a hunt that was deleted in the console, which goes through the
 // trash. The hunt returns there, so the command must name the remaining step.
 func TestRestoreHuntFromTrash(t *testing.T) {

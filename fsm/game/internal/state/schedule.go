@@ -106,6 +106,10 @@ func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
+	case timing.Proven && timing.Contact < t.StartedAt:
+		// A restore has lost the start, and the team has started again. All its earlier play would be moved to the new
+		// start, and so take no time.
+		return fsm.Errorf(fsm.HuntNotOpen, "the team's first start was lost; ask the organizers to enter it")
 	case h.FinishedPlay(t) && !timing.AfterFinish && (!timing.Accepted || timing.Played() >= h.FinishDeadline(t)):
 		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
 	case h.OutOfTime(t, timing):

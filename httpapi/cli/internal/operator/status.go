@@ -261,7 +261,11 @@ func storageText(p *term.Page, c *rest.Cluster) {
 		p.Printf("media       on the nodes' disks\n")
 	}
 	for _, s := range c.Stores {
-		p.Printf("%-11s %s, %s\n", s.Use, term.Printable(s.URL), s.State)
+		state := s.State
+		if state == "ok" { // the check writes very little, so backups or uploads can still fail
+			state = "reachable"
+		}
+		p.Printf("%-11s %s, %s\n", s.Use, term.Printable(s.URL), state)
 	}
 	p.Printf("last backup %s\n\n", lastBackupText(c))
 }
