@@ -140,7 +140,8 @@ test('a video is recorded offline for 30 s at most, and plays for a judge', asyn
   const video = desk.page.locator('video');
   await expect(video).toHaveJSProperty('videoWidth', 640);
   await button(desk.page, 'Accept').click();
-  await expect(page.getByRole('list', { name: 'Your team’s guesses' })).toContainText(/Video.*Accepted/);
+  await expect(page.locator('.solved')).toContainText('+5');
+  await expect(button(page, 'Play video: Video')).toBeVisible();
 
   await desk.open('/h/clip/board');
   await expect(video).not.toHaveJSProperty('currentTime', 0);

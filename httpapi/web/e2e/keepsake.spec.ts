@@ -5,6 +5,8 @@ test('a certificate is printed on one sheet, and the story on another', async ({
   const clues = [{ id: 'pier', points: 10, after: 'A boat is waiting.', answers: ['kelp'] }];
   const code = await createHunt(cluster, { id: 'way', finish_clue: 'pier', ending: 'All is well.', clues });
   await cluster.api('POST', '/hunts/way/teams/otters/submissions', { clue: 'pier', answer: 'kelp' });
+  await cluster.addTeam('way', { id: 'owls', name: 'Owls' }); // a team that plays alone gets no place
+  await cluster.api('POST', '/hunts/way/teams/owls/submissions', { clue: 'pier', answer: 'kelp' });
   await cluster.api('POST', '/hunts/way/state', { state: 'closed' });
   const phone = await device('way');
   const { page } = phone;

@@ -223,7 +223,7 @@ test.describe('at length', () => {
     await button(page, 'Send photo').click();
     await expect(main).toContainText('Being judged');
     await expect(main).toContainText('Saved on this phone');
-    await expect(main.locator('.guess img')).toHaveJSProperty('naturalWidth', 100);
+    await expect(main.locator('.photos img')).toHaveJSProperty('naturalWidth', 100);
     await phone.audit('offline-photo');
 
     await openClue(page, 'The exit');

@@ -233,7 +233,7 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
     for (const phone of [ann, bob]) {
       await openTab(phone, 'Results');
       await expect(phone.page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
-      await expect(phone.page.getByRole('main')).toContainText(/1st place.*1,269/);
+      await expect(phone.page.getByRole('main')).toContainText(/Otters\s*Score\s*1,269/); // no place, as the only team
       // Each phone lists the guesses that it had saved.
       await button(phone.page, 'Got it').click();
     }

@@ -37,6 +37,7 @@ export function Ranks({ hunt, board, division, category, children }: Props) {
 
   const first = page * PAGE_SIZE;
   const shown = rows.slice(first, first + PAGE_SIZE);
+  const alone = rows.length === 1 && !division && !category;
   const best = Math.max(1, ...rows.map(({ score, status }) => (status ? 0 : score)));
   return (
     <section className="screen-ranks" aria-label={t.bigScreen.ranks}>
@@ -80,7 +81,7 @@ export function Ranks({ hunt, board, division, category, children }: Props) {
       ) : (
         <ol key={`${division} ${category} ${page}`} className="ranks plain">
           {shown.map((row, position) => (
-            <Line key={row.team} {...{ hunt, row, position, best }} showDivision={!division} />
+            <Line key={row.team} {...{ hunt, row, position, best, alone }} showDivision={!division} />
           ))}
         </ol>
       )}
@@ -94,10 +95,12 @@ interface LineProps {
   position: number;
   /** The highest score, which fills the bar. */
   best: number;
+  /** The hunt has no other team, so a rank would mean nothing. */
+  alone: boolean;
   showDivision: boolean;
 }
 
-function Line({ hunt, row, position, best, showDivision }: LineProps) {
+function Line({ hunt, row, position, best, alone, showDivision }: LineProps) {
   const item = useRef<HTMLLIElement>(null);
   const before = useRef<{ top: number; score: number }>(undefined);
   // CSS transitions would not survive Preact moving the element.
@@ -126,9 +129,11 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
   return (
     <li ref={item} className={started ? '' : 'unstarted'}>
       {!row.status && <span className="rank-bar" style={{ inlineSize: `${(100 * Math.max(0, row.score)) / best}%` }} />}
-      <span className={`stone numeric ${rank && rank <= 3 ? `medal-${rank}` : 'tone-neutral'}`}>
-        {rank ? format.number(rank) : '–'}
-      </span>
+      {!alone && (
+        <span className={`stone numeric ${rank && rank <= 3 ? `medal-${rank}` : 'tone-neutral'}`}>
+          {rank ? format.number(rank) : '–'}
+        </span>
+      )}
       <bdi className="rank-name">{row.name}</bdi>
       <span className="rank-details muted numeric">
         <span className="row">

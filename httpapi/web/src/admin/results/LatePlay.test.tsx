@@ -103,7 +103,7 @@ test('play that was dismissed can still be accepted', async () => {
     params: { team: 'otters' },
     body: { decision: 'accept', actions: [1, 2] },
   });
-  expect(rows()).toEqual([expect.stringMatching(/^1 Otters .* 30$/)]);
+  expect(rows()).toEqual([expect.stringMatching(/^Otters .* 30$/)]);
 });
 
 test('reported times are accepted for all teams, and do not select play after the solutions', async () => {

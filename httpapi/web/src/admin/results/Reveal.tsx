@@ -48,6 +48,7 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
   const unplaced = standings.flatMap(({ name, status }) =>
     status ? t.unplaced({ team: name, status: inSentence(results.statuses[status].label) }) : [],
   );
+  const alone = standings.length === 1 && !division; // a place would mean nothing
   const ref = useRef<HTMLDialogElement>(null);
   const [steps] = useState(() => stepsOf(rows));
   const [step, setStep] = useState(0);
@@ -89,7 +90,7 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
       <div className="reveal-stage" onClick={() => go(1)}>
         <div className="reveal-latest" role="status">
           {latest[0] ? (
-            <Spotlight key={step} rows={latest} rules={rules} />
+            <Spotlight key={step} rows={latest} rules={rules} alone={alone} />
           ) : (
             <div>
               <p className="reveal-name">{t.opening}</p>
@@ -109,7 +110,7 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
               <li key={first + i} className="concealed" aria-hidden="true" />
             ) : (
               <li key={first + i} className={latest.includes(row) ? 'latest' : undefined}>
-                <Place rank={row.rank} />
+                {!alone && <Place rank={row.rank} />}
                 <bdi>{row.name}</bdi>
                 <strong className="numeric">{format.number(row.score)}</strong>
               </li>
@@ -164,14 +165,14 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
 /** Names at most this many tied teams. The list has the others. */
 const MAX_NAMES = 3;
 
-function Spotlight({ rows, rules }: { rows: Placed[]; rules: Rules }) {
+function Spotlight({ rows, rules, alone }: { rows: Placed[]; rules: Rules; alone: boolean }) {
   const { rank, score } = rows[0]!;
   const [by] = timeCriteria(rules);
   const time = by && showTime(by, rows[0]!, rules);
   return (
     <div className={rank === 1 ? 'winner' : undefined}>
-      <Place rank={rank} />
-      <p className="eyebrow muted">{t.place({ rank, tied: rows.length > 1 })}</p>
+      {!alone && <Place rank={rank} />}
+      {!alone && <p className="eyebrow muted">{t.place({ rank, tied: rows.length > 1 })}</p>}
       {rows.slice(0, MAX_NAMES).map(({ team, name }) => (
         <p key={team} className={rows.length > 1 ? 'reveal-name tied' : 'reveal-name'} dir="auto">
           {name}

@@ -95,11 +95,13 @@ export function Standings({ division, setDivision, category, setCategory }: Prop
   // Their figures are the real ones, which a freeze must hide.
   const figure = (row: Result, n: number) => (hunt.frozen && !compare && others.includes(row) ? '–' : format.number(n));
 
+  const alone = listed.length === 1 && !division && !category;
+
   // A phone has room only for the figures that decide first.
   const byPoints = hunt.ranking.includes('points');
   const leadsBySolves = !byPoints || hunt.ranking[0] === 'solves';
   const columns: (Column<Result> | false | undefined)[] = [
-    {
+    !alone && {
       header: t.rank,
       cell: ({ team, name, rank }) =>
         rank ? (
@@ -162,7 +164,7 @@ export function Standings({ division, setDivision, category, setCategory }: Prop
   return (
     <Panel
       title={t.title}
-      hint={rows[0]?.rank && t.hint}
+      hint={!alone && rows[0]?.rank && t.hint}
       className="standings"
       flush
       actions={

@@ -4,7 +4,7 @@ import { backend, clue, openApp, press, screenText } from '../../testing/player'
 
 const HINTS = 'POST /v1/hunts/{hunt}/teams/{team}/hints';
 
-test('a hint that requires another hint is offered once the team has that hint', async () => {
+test('a hint is offered once the team has the hint that it requires, and a free hint takes one tap', async () => {
   const first = { id: 'first', cost: 1, taken: false };
   const second = { id: 'second', cost: 0, taken: false };
   server.on(HINTS, () => {
@@ -20,5 +20,16 @@ test('a hint that requires another hint is offered once the team has that hint',
 
   expect(server.bodies(HINTS)).toEqual([{ clue: 'tree', hint: 'first' }]);
   expect(screenText()).toContain('It is a tree.');
-  expect(screen.getByRole('button', { name: 'Reveal hint 2' })).toBeVisible();
+
+  await press('Reveal hint 2');
+  expect(screen.queryByRole('dialog')).toBeNull();
+  expect(server.last(HINTS).body).toEqual({ clue: 'tree', hint: 'second' });
+});
+
+test('a free skip still asks, because it gives up the points', async () => {
+  await openApp('clues/tree', { clues: [clue('tree', { skip: { cost: 0 } })] });
+
+  await press('Skip');
+
+  expect(screen.getByRole('dialog', { name: 'Skip this clue?' })).toBeVisible();
 });

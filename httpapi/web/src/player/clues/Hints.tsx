@@ -43,7 +43,7 @@ export function Hints({ clue }: { clue: Clue }) {
           </div>
         );
       })}
-      {skip && <Offer icon={SkipForward} words={skipWords} price={skip} buy={() => game.skip(clue.id)} />}
+      {skip && <Offer alwaysAsks icon={SkipForward} words={skipWords} price={skip} buy={() => game.skip(clue.id)} />}
     </section>
   );
 }
@@ -61,6 +61,8 @@ interface OfferProps {
     blocked?: string;
   };
   price: Pick<Hint, 'cost' | 'penalty' | 'available_at'>;
+  /** Asks for a second tap even if it is free. A free skip still gives up the clue's points. */
+  alwaysAsks?: boolean;
   buy: () => Promise<unknown>;
 }
 
@@ -72,13 +74,14 @@ const skipWords = {
   confirm: t.hints.skipConfirm,
 };
 
-/** Something that the team can buy after a wait and a second tap. */
-function Offer({ icon: Icon, words, price, buy }: OfferProps) {
+/** Something that the team can buy after a wait. A price needs a second tap. */
+function Offer({ icon: Icon, words, price, alwaysAsks, buy }: OfferProps) {
   const paused = usePlay().phase === 'paused';
   const [asking, setAsking] = useState(false);
   const action = useAction();
   const wait = Date.parse(price.available_at ?? '') - useNow(1000);
   const cost = describePrice(price);
+  const take = () => (cost || alwaysAsks ? setAsking(true) : action.run(buy));
   return (
     <div className="stack tight">
       <div className="offer row">
@@ -94,7 +97,7 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
             <Chip icon={Timer}>{t.hints.availableIn({ time: format.clock(wait) })}</Chip>
           </span>
         ) : (
-          <Button aria-label={words.label} busy={action.busy} disabled={paused} onClick={() => setAsking(true)}>
+          <Button aria-label={words.label} busy={action.busy} disabled={paused} onClick={take}>
             {words.button}
           </Button>
         )}

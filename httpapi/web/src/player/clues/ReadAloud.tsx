@@ -7,7 +7,7 @@ import { usePlay } from '../usePlay';
 /** What is read of a clue's screen: the title, the organizers' texts and the choices. */
 const SPOKEN = 'h1:not(.visually-hidden), .markdown, .choices bdi';
 
-/** Reads the article that contains it with the browser's voice for the hunt's language. */
+/** Reads the clue or the part of the story that contains it with the browser's voice for the hunt's language. */
 export function ReadAloud() {
   const { hunt } = usePlay();
   const [state, setState] = useState<'silent' | 'speaking' | 'failed'>('silent');
@@ -16,12 +16,21 @@ export function ReadAloud() {
   if (!globalThis.speechSynthesis) return null;
 
   function speak({ currentTarget }: MouseEvent<HTMLElement>) {
-    const blocks = [...currentTarget.closest('article')!.querySelectorAll<HTMLElement>(SPOKEN)];
+    const root = currentTarget.closest('.chapter, article')!;
+    const blocks = [...root.querySelectorAll<HTMLElement>(SPOKEN)];
     // Chrome cuts off a long utterance, so each sentence is one. A period after a digit may mark an ordinal.
     const sentences = blocks
       .flatMap((block) => block.innerText.replace(/\D[.!?؟] |[。！？]/g, '$&\n').split('\n'))
       .map((sentence) => sentence.trim())
       .filter(Boolean);
+
+    // A clue may consist of the organizer's own recording.
+    if (sentences.length === 0)
+      return void root
+        .querySelector('audio')
+        ?.play()
+        .catch(() => {});
+
     setState('speaking');
     for (const [i, sentence] of sentences.entries()) {
       const utterance = new SpeechSynthesisUtterance(sentence);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { at, expectAccessible, fireEvent, screen, textOf, user } from '../../testing';
 import { backend, clue, follow, openApp, phone, press, screenText } from '../../testing/player';
 
@@ -49,4 +49,20 @@ test('a recording in a task keeps the space bar, with which the browser plays it
   expect(recording.matches('audio[controls]:not([tabindex="-1"], [inert] *)')).toBe(true);
   for (const send of [fireEvent.keyDown, fireEvent.keyUp])
     expect(send(recording, { key: ' ', code: 'Space' })).toBe(true);
+});
+
+test('the opening story is read aloud, without the clues below it', async () => {
+  const speak = vi.fn();
+  class SpeechSynthesisUtterance {
+    constructor(readonly text: string) {}
+  }
+  Object.assign(globalThis, { SpeechSynthesisUtterance, speechSynthesis: { speak, cancel() {} } });
+  onTestFinished(() => void Object.assign(globalThis, { speechSynthesis: undefined }));
+  await openApp('', { intro, clues: [clue('tree')] });
+  document.querySelector<HTMLElement>('.chapter .markdown')!.innerText = intro; // jsdom has no innerText
+
+  await press('Read aloud');
+
+  expect(speak.mock.calls).toMatchObject([[{ text: intro }]]);
+  await press('Stop reading');
 });

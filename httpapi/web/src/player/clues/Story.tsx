@@ -8,25 +8,39 @@ import { usePlay } from '../usePlay';
 import { useSeenClues } from './ClueCard';
 import './clues.css';
 import { Excerpt } from './Excerpt';
+import { ReadAloud } from './ReadAloud';
 import { isOpen } from './summary';
 
+interface ChapterProps {
+  title?: string;
+  text?: string;
+  brief?: boolean;
+  /** Offers to read it aloud. A clue's screen has its own button for that. */
+  spoken?: boolean;
+}
+
 /** A part of the story, unless its text is empty. A brief one shows its first lines, and the rest on request. */
-export function Chapter({ title, text, brief }: { title?: string; text?: string; brief?: boolean }) {
+export function Chapter({ title, text, brief, spoken }: ChapterProps) {
   if (!text) return null;
+  // A child who cannot read would not find a recording behind "Read on".
+  const shortened = brief && !text.includes('#audio');
   return (
     <section className="card chapter stack tight">
       {title && (
-        <h2 className="eyebrow muted">
-          <bdi>{title}</bdi>
-        </h2>
+        <div className="row wrap">
+          <h2 className="eyebrow muted grow">
+            <bdi>{title}</bdi>
+          </h2>
+          {spoken && <ReadAloud />}
+        </div>
       )}
-      {brief ? <Excerpt text={text} /> : <Markdown text={text} />}
+      {shortened ? <Excerpt text={text} /> : <Markdown text={text} />}
     </section>
   );
 }
 
 export function Intro({ brief = false }) {
-  return <Chapter title={t.story.intro} text={usePlay().intro} brief={brief} />;
+  return <Chapter title={t.story.intro} text={usePlay().intro} brief={brief} spoken={!brief} />;
 }
 
 /** A visitor goes straight to a clue, so the intro is above the first one that the phone opens. */
@@ -62,7 +76,9 @@ export function Story() {
   const earlier = chapters.filter(({ isNew }) => !isNew);
   const hasTask = phase !== 'ended' && clues.some(isOpen);
   const render = (list: typeof chapters) =>
-    list.map(({ id, title, text, isNew }) => <Chapter key={id} title={title} text={text} brief={isNew && hasTask} />);
+    list.map(({ id, title, text, isNew }) => (
+      <Chapter spoken key={id} title={title} text={text} brief={isNew && hasTask} />
+    ));
   if (chapters.length === 0 && !awaitsJudge) return null;
   return (
     <div className="stack">

@@ -12,15 +12,19 @@ const NOTE_S = 0.14;
 const FADE_S = 0.5;
 
 let audio: AudioContext | undefined;
+/** The last note of the latest tune. */
+let lastNote: OscillatorNode | undefined;
 
 /** Browsers play sound only through a context that a tap has started. It is suspended again to save the battery. */
 export function prepareChime(): void {
   if (audio || !window.AudioContext) return;
   const context = new AudioContext();
   audio = context;
+
+  // A station's link opens a new page, whose first tap sends the code. The verdict may come before the context runs.
   context
     .resume()
-    .then(() => context.suspend())
+    .then(() => (lastNote ? undefined : context.suspend()))
     .catch(() => {});
 }
 
@@ -40,6 +44,9 @@ export function chime(signal: keyof typeof SIGNALS): void {
     note.connect(volume).connect(context.destination);
     note.start(start);
     note.stop(start + FADE_S);
-    if (i === notes.length - 1) note.onended = () => context.suspend().catch(() => {});
+
+    // The tune of the finish may begin during that of the last solve, whose end must not cut it off.
+    lastNote = note;
+    note.onended = () => note === lastNote && context.suspend().catch(() => {});
   });
 }

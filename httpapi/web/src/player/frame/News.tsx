@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { Link, usePath } from '../../ui/router';
 import { clearToasts, showToast, Toasts } from '../../ui/Toasts';
-import { describeGuess, rejection, useEntries, verdictStyle } from '../guess/entries';
+import { describeEntry, rejection, useEntries, verdictStyle } from '../guess/entries';
 import { declinedBy } from '../guess/reviews';
 import { useClueTitle, usePlay } from '../usePlay';
 
@@ -40,8 +40,8 @@ export function News() {
     (key) => {
       const entry = entries.find((entry) => entry.key === key && entry.status !== 'queued');
       if (!entry || entry.provisional || entry.result?.verdict === 'correct') return;
-      const subject = describeGuess(
-        entry.guess,
+      const subject = describeEntry(
+        entry,
         clues.find(({ id }) => id === entry.clue),
       );
       const verdict = entry.result?.verdict ?? rejection(entry);

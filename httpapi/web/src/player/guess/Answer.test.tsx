@@ -113,7 +113,8 @@ describe('a photo', () => {
     backend.willJudge('pending');
     await sendPhoto();
     expect(backend.guesses).toMatchObject([{ clue: 'pose', media: PHOTO }]);
-    expect(items('Your team’s guesses')).toEqual([expect.stringContaining('Being judged')]);
+    expect(screenText()).toContain('Being judged');
+    expect(screenText()).not.toContain('guesses');
 
     await openTab('Clues');
     expect(screen.getByRole('link', { name: /^The pose/ })).toHaveTextContent('Being judged');
@@ -130,10 +131,8 @@ describe('a photo', () => {
     expect(screenText()).not.toContain('Somebody is missing');
 
     await review('solve', 'Well done', 'solved');
-    expect(items('Your team’s guesses')).toEqual([
-      expect.stringContaining('Accepted'),
-      expect.stringContaining('Not accepted'),
-    ]);
+    expect(screenText()).toContain('Solved');
+    expect(screen.getAllByRole('button', { name: 'Enlarge picture: Photo' })).toHaveLength(1);
     await backend.change({ ending: 'Dig under the oak.' });
     await openTab('Results');
     expect(screenText()).toContain('Dig under the oak.');

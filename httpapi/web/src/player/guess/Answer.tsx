@@ -12,7 +12,7 @@ import { hasLocation, usePosition } from '../device/position';
 import { isAt } from '../map/pins';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';
-import { describeGuess, isPastArrival, useEntries, type ClueEntry } from './entries';
+import { describeGuess, isCode, isPastArrival, useEntries, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
 import { Spent } from './Spent';
@@ -187,11 +187,13 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
     <div className="stack tight">
       <p className="row wrap">
         <strong>{t.clues.parts({ found: Math.min(found, needed), needed: needed })}</strong>
-        {clue.accepted?.map((guess, i) => (
-          <Chip key={i} tone="good">
-            {describeGuess(guess, clue)}
-          </Chip>
-        ))}
+        {clue.accepted
+          ?.filter(({ answer }) => !isCode(answer, clue))
+          .map((guess, i) => (
+            <Chip key={i} tone="good">
+              {describeGuess(guess, clue)}
+            </Chip>
+          ))}
       </p>
       <Progress value={found} max={needed} />
     </div>

@@ -35,7 +35,7 @@ test('guesses that were made offline get their verdicts in order, and a wrong co
   expect(items(SENT)).toEqual([
     expect.stringMatching(/freind The gate .* Not right/),
     expect.stringMatching(/well-code .* Not right/),
-    expect.stringMatching(/shed-code The shed .* Correct!/),
+    expect.stringMatching(/Station code The shed .* Correct!/),
   ]);
   await expectAccessible();
   await press('Got it');
@@ -85,4 +85,23 @@ test('a guess no longer counts as sent late once the organizers accept it', asyn
 
   expect(screenText()).toContain('The organizers accepted your late play');
   expect(screenText()).not.toContain('Sent late');
+});
+
+test('a scanned clue shows neither its code nor a list of guesses', async () => {
+  const code = 'V9RJR-NA2J1';
+  await openApp('clues/shed', { clues: [station('shed')] });
+
+  const solved = { state: 'solved' as const, accepted: [{ answer: code }] };
+  backend.willJudge('correct', { clue: 'shed' }, () => ({ clues: backend.cluesWith('shed', solved) }));
+  await sendCode(code);
+
+  expect(screenText()).toContain('Correct!');
+  expect(screenText()).not.toMatch(/V9RJR|guesses/);
+});
+
+test('a hunt without stations offers neither a scanner nor a field for codes', async () => {
+  await openApp('', { clues: [clue('gate'), clue('pose', { kinds: ['photo'] }), clue('pond', { kinds: ['geo'] })] });
+
+  expect(screen.queryByRole('button', { name: 'Scan a code' })).toBeNull();
+  expect(screen.queryByLabelText('Station code')).toBeNull();
 });

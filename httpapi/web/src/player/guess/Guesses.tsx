@@ -12,6 +12,7 @@ import {
   isPastArrival,
   isRecordedBy,
   rejection,
+  takesWords,
   useEntries,
   verdictStyle,
 } from './entries';
@@ -27,8 +28,38 @@ function needsAttention(entry: Entry, clue?: Clue): boolean {
   return !isMiss(entry) || clue?.state !== 'solved';
 }
 
-/** The whole team's guesses at a clue, newest first, after those that this phone has not delivered. */
+/** What the team has sent for a clue. A list keeps teammates from trying an answer twice, which no scan or photo needs. */
 export function Guesses({ clue }: { clue: Clue }) {
+  const usesCamera = clue.kinds.some((kind) => ['code', 'photo', 'video'].includes(kind));
+  if (!usesCamera || takesWords(clue)) return <GuessList clue={clue} />;
+  return (
+    <>
+      <SentPhotos clue={clue} />
+      <RejectedGuesses only={clue.id} />
+    </>
+  );
+}
+
+/** The team's latest photo or video, and the earlier photos that have solved a part of the clue. */
+function SentPhotos({ clue }: { clue: Clue }) {
+  const sent = usePlay().timeline.filter(
+    ({ type, clue: id, media }) => type === 'submission' && id === clue.id && media,
+  );
+  const shown = sent.filter(
+    (event) => event === sent.at(-1) || clue.accepted?.some(({ media }) => media === event.media),
+  );
+  if (shown.length === 0) return null;
+  return (
+    <div className="photos">
+      {shown.map(({ seq, media, form }) => (
+        <Thumbnail key={seq} src={mediaUrl(media!)} alt={describeGuess({ media }, clue)} video={form === 'video'} />
+      ))}
+    </div>
+  );
+}
+
+/** The whole team's guesses at a clue, newest first, after those that this phone has not delivered. */
+function GuessList({ clue }: { clue: Clue }) {
   const { timeline } = usePlay();
   const [all, setAll] = useState(false);
   const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
@@ -76,23 +107,23 @@ export function Guesses({ clue }: { clue: Clue }) {
   );
 }
 
-/** The rejected guesses of all clues, so that one that was sent from a pocket does not go unnoticed. */
-export function RejectedGuesses() {
+/** The rejected guesses of all clues or `only` one, so that a guess that was sent from a pocket is noticed. */
+export function RejectedGuesses({ only }: { only?: string }) {
   const { clues } = usePlay();
   const clueOf = (id?: string) => clues.find((clue) => clue.id === id);
   // Offline play has its own explanation for late play, and for a clue that the team has lost again.
   const explained = (entry: Entry) =>
     entry.provisional && (entry.problem?.late || (entry.guess.clue && !clueOf(entry.guess.clue)));
-  const rejected = useEntries().filter(
-    (entry) => entry.status === 'rejected' && !explained(entry) && needsAttention(entry, clueOf(entry.clue)),
-  );
+  const rejected = useEntries()
+    .filter((entry) => !only || entry.clue === only)
+    .filter((entry) => entry.status === 'rejected' && !explained(entry) && needsAttention(entry, clueOf(entry.clue)));
   if (rejected.length === 0) return null;
   return (
     <section className="card stack tight">
       <h2>{t.outbox.rejected}</h2>
       <ul className="plain divided">
         {rejected.map((entry) => (
-          <UnsentRow key={entry.key} entry={entry} showClue />
+          <UnsentRow key={entry.key} entry={entry} showClue={!only} />
         ))}
       </ul>
     </section>
@@ -111,10 +142,11 @@ export function DelayedGuesses() {
       <ul className="plain divided" aria-label={t.outbox.delayed}>
         {sent.map((entry) => {
           const clue = clues.find(({ id }) => id === entry.clue);
+          // A code that fits no clue is shown as it was sent, because it may have a typo.
           return (
             <li key={entry.key} className="guess stack tight">
               <Summary
-                text={describeGuess(entry.guess, clue)}
+                text={clue ? describeEntry(entry, clue) : describeGuess(entry.guess)}
                 by={clue?.title}
                 at={entry.claimedAt}
                 verdict={entry.result?.verdict}

@@ -14,7 +14,7 @@ import { problemMessage, rejectionMessage } from '../errors';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
 import { usePlay } from '../usePlay';
-import { describeGuess, rejection, useBlocker, verdictStyle, type ClueEntry } from './entries';
+import { describeGuess, isCode, rejection, useBlocker, verdictStyle, type ClueEntry } from './entries';
 import './guess.css';
 
 /** A solve is celebrated if it is this recent when it is shown. */
@@ -133,7 +133,9 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
   const points = result?.ranked === false ? 0 : clue.value + (clue.bonus ?? 0);
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
   const step = clue.kinds.includes('continue');
-  const answers = clue.accepted?.filter((guess) => guess.answer && !step).map((guess) => describeGuess(guess, clue));
+  const answers = clue.accepted
+    ?.filter(({ answer }) => answer && !step && !isCode(answer, clue))
+    .map((guess) => describeGuess(guess, clue));
   return (
     <div className="stack form">
       {recent && !step && <Celebration of="solve" silent={!result} />}

@@ -131,6 +131,16 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
   return { ...styles[known], label: t.verdict[known] };
 }
 
+/** Whether players write or choose the answer to a clue. */
+export function takesWords({ kinds }: Pick<Clue, 'kinds'>): boolean {
+  return kinds.some((kind) => ['text', 'number', 'coordinates', 'choice', 'open'].includes(kind));
+}
+
+/** Whether an answer is a station's code. If the clue also takes words, only a generated code is recognized. */
+export function isCode(answer: string | undefined, clue?: Pick<Clue, 'kinds'>): boolean {
+  return !!answer && !!clue?.kinds.includes('code') && (!takesWords(clue) || /^[\dA-Z]{5}-[\dA-Z]{5}$/.test(answer));
+}
+
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
 export function describeGuess(
   { answer, photo, media, hint, skip, buy }: Guess & { media?: string },
@@ -144,11 +154,13 @@ export function describeGuess(
   // An erased photo has neither an answer nor a file.
   if (!answer)
     return clue?.kinds.includes('photo') && !clue.kinds.includes('geo') ? t.guesses.photo : t.guesses.checkIn;
+  if (isCode(answer, clue)) return t.code.label;
   const texts = answer.split(',').map((id) => clue?.choices?.find((choice) => choice.id === id)?.text);
   return texts.includes(undefined) ? answer : texts.join(', ');
 }
 
 /** Returns an entry's guess in words, also if only the phone has unlocked its clue, as after late play. */
 export function describeEntry({ guess, provisional }: Entry, clue?: Clue): string {
+  if (guess.answer && !guess.clue) return t.code.label; // only a code is sent without a clue
   return describeGuess(guess, clue ?? { kinds: [], choices: provisional?.choices });
 }

@@ -4,9 +4,9 @@ import { knownZone } from '../../i18n/zone';
 import { BrandCover } from '../../ui/Brand';
 import { Mark } from '../../ui/Mark';
 import { timesOf } from '../../ui/times';
-import { useStandings } from '../data';
 import { finalStatus } from '../standing';
 import { hasScored, usePlay } from '../usePlay';
+import { useResult } from '../useResult';
 
 /** One sheet of paper. Without a name, a visitor's has a line to write on. */
 export function Certificate({ names }: { names: string }) {
@@ -57,9 +57,8 @@ export function Certificate({ names }: { names: string }) {
 function Place() {
   const { hunt, team } = usePlay();
   const division = divisionOf(hunt, team.division);
-  const { data } = useStandings({ division: division?.id });
-  const rank = division ? data?.division_rank : data?.rank;
-  if (!rank || data?.frozen) return null;
+  const { rank } = useResult();
+  if (!rank) return null;
   return (
     <div>
       <p className="certificate-place">{t.results.rank({ n: rank })}</p>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { at, expectAccessible, MINUTE, screen, textOf } from '../../testing';
-import { backend, clue, follow, openApp, row } from '../../testing/player';
+import { backend, clue, follow, openApp, row, screenText } from '../../testing/player';
 
 test('the keepsake has the story, and its certificate gets the place at the reveal', async () => {
   await openApp('', {
@@ -8,7 +8,10 @@ test('the keepsake has the story, and its certificate gets the place at the reve
     team: { score: 10, solves: 1, finished_at: at(-MINUTE), clock: { state: 'finished' } },
     clues: [clue('pier', { state: 'solved', solved_at: at(-MINUTE), after: 'A boat is waiting.' })],
     ending: 'All is well.',
-    standings: { rank: 1, rows: [row('Otters', { rank: 1, score: 10, solves: 1 })] },
+    standings: {
+      rank: 1,
+      rows: [row('Otters', { rank: 1, score: 10, solves: 1 }), row('Owls', { rank: 2, score: 5, solves: 1 })],
+    },
   });
   const certificate = () => textOf(screen.getByRole('region', { name: 'Certificate' }));
 
@@ -19,4 +22,17 @@ test('the keepsake has the story, and its certificate gets the place at the reve
 
   await backend.change({ hunt: { frozen: false } });
   expect(certificate()).toContain('1st place');
+});
+
+test('the only team that has played gets no place, in its results or on its certificate', async () => {
+  await openApp('', {
+    hunt: { state: 'closed' },
+    team: { score: 10, solves: 1, finished_at: at(-MINUTE), clock: { state: 'finished' } },
+    standings: { rank: 1, rows: [row('Otters', { rank: 1, score: 10, solves: 1 }), row('Owls', { rank: 2 })] },
+  });
+  expect(screenText()).toContain('You made it!');
+  expect(screenText()).not.toContain('1st place');
+
+  await follow('Open your keepsake');
+  expect(screen.getByRole('region', { name: 'Certificate' })).not.toHaveTextContent('1st place');
 });

@@ -21,9 +21,15 @@ function closedRace(): void {
 }
 
 test('a team without a solve has no rank', async () => {
-  await openApp('leaderboard', { standings: { rows: [row('Otters', { rank: 1 })] } });
+  await openApp('leaderboard', { standings: { rows: [row('Otters', { rank: 1 }), row('Owls', { rank: 1 })] } });
 
-  expect(items('Leaderboard')).toEqual([expect.stringMatching(/^Rank – Otters/)]);
+  expect(items('Leaderboard')[0]).toMatch(/^Rank – Otters/);
+});
+
+test('the only team has no rank', async () => {
+  await openApp('leaderboard', { standings: { rows: [row('Otters', { rank: 1, solves: 1 })] } });
+
+  expect(items('Leaderboard')).toEqual([expect.stringMatching(/^Otters/)]);
 });
 
 test('a team that has missed the finish sees its division, and why it has no place', async () => {

@@ -34,6 +34,7 @@ export default function Leaderboard() {
   if (data && data.divisions !== divisions) setDivisions(data.divisions);
   const rows = data?.rows ?? [];
   const ownMissing = !rows.some((row) => row.team === team.id) && (!division || division === team.division);
+  const alone = rows.length === 1 && !ownMissing && (divisions ?? []).length <= 1;
   const ids = hunt.divisions?.map(({ id }) => id) ?? divisions ?? [];
   const options = ['', ...ids].map((value) => ({ value, label: divisionTitle(hunt, value) || t.leaderboard.all }));
   const Filter = ids.length > MAX_SEGMENTS ? DivisionSelect : Segmented;
@@ -69,7 +70,7 @@ export default function Leaderboard() {
       {rows.length > 0 && (
         <ol className="plain ranks" aria-label={t.leaderboard.title}>
           {rows.map((row) => (
-            <RankRow key={row.team} row={row} own={row.team === team.id} showDivision={!division} />
+            <RankRow key={row.team} row={row} own={row.team === team.id} showDivision={!division} alone={alone} />
           ))}
           {ownMissing && <OwnRow rank={division ? data?.division_rank : data?.rank} />}
         </ol>
@@ -90,15 +91,25 @@ function OwnRow({ rank }: { rank?: number }) {
   return <RankRow own row={{ ...team, team: team.id, rank, status: team.place_status, elapsed: clock.elapsed }} />;
 }
 
-function RankRow({ row, own, showDivision }: { row: Row; own: boolean; showDivision?: boolean }) {
+interface RowProps {
+  row: Row;
+  own: boolean;
+  showDivision?: boolean;
+  /** The hunt has no other team, so a rank would mean nothing. */
+  alone?: boolean;
+}
+
+function RankRow({ row, own, showDivision, alone }: RowProps) {
   const { hunt } = usePlay();
   const { value, unit } = standing(hunt, row);
   return (
     <li className="rank-row" aria-current={own || undefined}>
-      <span className="stone tone-neutral numeric" data-rank={row.solves > 0 ? row.rank : undefined}>
-        <span className="visually-hidden">{t.leaderboard.rank} </span>
-        {row.rank && hasScored(row) ? format.number(row.rank) : '–'}
-      </span>
+      {!alone && (
+        <span className="stone tone-neutral numeric" data-rank={row.solves > 0 ? row.rank : undefined}>
+          <span className="visually-hidden">{t.leaderboard.rank} </span>
+          {row.rank && hasScored(row) ? format.number(row.rank) : '–'}
+        </span>
+      )}
       <div className="grow">
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
         <p className="facts">

@@ -44,5 +44,6 @@ test('a judge’s decisions on photos reach the clue', async () => {
     timeline: backend.timelineWith({ type: 'photo_accepted', clue: 'pose', item: 'otters.4' }),
     clues: backend.cluesWith('pose', { state: 'solved' }),
   });
-  expect(screen.getByRole('list', { name: 'Your team’s guesses' })).toHaveTextContent(/Accepted.*Not accepted/);
+  expect(screenText()).toContain('Solved');
+  expect(screenText()).not.toContain(reason);
 });

@@ -10,7 +10,7 @@ import { Link } from '../../ui/router';
 import { timesOf } from '../../ui/times';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
-import { mediaUrl, useStandings, type Row } from '../data';
+import { mediaUrl, type Row } from '../data';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
@@ -18,27 +18,17 @@ import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { finalStatus } from '../standing';
 import { useTeamValue } from '../storage';
 import { hasScored, useClueTitle, usePlay } from '../usePlay';
+import { useResult } from '../useResult';
 import './screens.css';
 import { Timeline } from './Timeline';
 
-/** Only a team's row has its ranked times, so a team with at most this rank reads that many rows. */
-const MAX_ROWS = 100;
-
 export function Results() {
-  const { hunt, team, clues } = usePlay();
-  const division = divisionOf(hunt, team.division);
-  const [size, setSize] = useState(1);
-  const ranks = useStandings({ division: division?.id, size });
-  // The rank of a frozen leaderboard is not the team's result.
-  const held = hunt.frozen || ranks.data?.frozen;
-  const shown = held ? undefined : ranks.data;
-  const rank = division ? shown?.division_rank : shown?.rank;
-  const row = shown?.rows.find((row) => row.team === team.id);
-  if (rank && rank <= MAX_ROWS && !row && size < MAX_ROWS) setSize(MAX_ROWS);
+  const { hunt, clues } = usePlay();
+  const { rank, row, held, asOf } = useResult();
   return (
     <div className="page">
       <Summary rank={rank} row={row} held={held} />
-      <AsOf time={ranks.asOf} />
+      <AsOf time={asOf} />
       <Prizes show="outcomes" />
       <Story />
       <Link to="keepsake" className="button primary">

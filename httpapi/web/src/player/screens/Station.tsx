@@ -1,4 +1,4 @@
-import { QrCode } from 'lucide-preact';
+import { Check, QrCode } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -60,9 +60,8 @@ export function Station() {
       <div>
         {code && (
           <div className="stack">
-            <p className="printed-code">{code}</p>
             {phase !== 'playing' && <Callout tone="info">{t.code.notNow}</Callout>}
-            <Button variant="primary" busy={sender.busy} disabled={phase !== 'playing'} onClick={send}>
+            <Button variant="primary" icon={Check} busy={sender.busy} disabled={phase !== 'playing'} onClick={send}>
               {t.code.send}
             </Button>
             {sender.feedback}

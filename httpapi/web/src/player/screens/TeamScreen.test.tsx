@@ -1,7 +1,7 @@
 import { openDB } from 'idb';
 import { beforeEach, expect, test } from 'vitest';
 import { advance, MINUTE, problem, server } from '../../testing';
-import { backend, clue, items, openApp, openTab, PHOTO, press, screenText, sendPhoto } from '../../testing/player';
+import { backend, clue, openApp, openTab, PHOTO, press, screenText, sendPhoto } from '../../testing/player';
 
 /** Returns the places in which the app still has the team's photo, or its id. */
 async function tracesOfPhoto(): Promise<string[]> {
@@ -39,7 +39,7 @@ test('a phone keeps no photo after the team’s data is erased', async () => {
   await backend.change({ timeline });
 
   expect(await tracesOfPhoto()).toEqual([]);
-  expect(items('Your team’s guesses')).toEqual([expect.stringMatching(/^Photo/)]);
+  expect(document.querySelector('.photos')).toBeNull();
 });
 
 test('a phone keeps no photo after the team’s data has expired, which ends its session', async () => {
