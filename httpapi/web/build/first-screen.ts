@@ -2,20 +2,30 @@
 
 import type { Plugin, Rolldown } from 'vite';
 
-/** Makes room for the line of text that the server writes, which shows until a page's script has run. */
+/**
+ * Makes a page request all of its scripts at once. It also makes room for the line of text that the server writes,
+ * which shows until those scripts have run.
+ */
 export function firstScreen(): Plugin {
   return {
     name: 'first-screen',
     transformIndexHtml: {
       order: 'post',
-      handler(html, { bundle = {}, path }) {
+      handler(html, { chunk, path }) {
         if (path === '/docs.html') return html;
-        const reload = Object.keys(bundle).find((name) => /^assets\/reload-.*\.js$/.test(name));
+
+        // A browser would find the entry's imports only a round trip later. See vite.config.ts for why these elements
+        // are scripts, and not preloads.
+        const script = (name: string, attributes = '') =>
+          `<script type="module"${attributes} crossorigin src="./${name}"></script>`;
+        const first = chunk!.imports.find((name) => name.startsWith('assets/first-'))!;
+        const others = chunk!.imports.filter((name) => name !== first).map((name) => script(name));
+
         // In the head, style sheets would keep the line from being painted. The page's script still waits for them.
         const sheet = / *<link rel="stylesheet".*\n/g;
         return html
           .replace(sheet, '')
-          .replace('<script', `<script type="module" async crossorigin src="./${reload}"></script>\n    <script`)
+          .replace('<script', [script(first, ' async fetchpriority="high"'), ...others, '<script'].join('\n    '))
           .replace('<div id="root"></div>', '<div id="root"><!--placeholder--></div>')
           .replace('  </body>', `${html.match(sheet)!.join('')}  </body>`);
       },
@@ -36,7 +46,8 @@ function startsPlayer(id: string, context: Rolldown.ChunkingContext): boolean {
  * combination of pages that share a module gets a file, and the headers of a request outweigh an icon.
  */
 export const groups: Rolldown.CodeSplittingGroup[] = [
-  { name: 'reload', test: /\/src\/ui\/reload\.ts$/ },
+  // This script is small, and runs without waiting for the others.
+  { name: 'first', test: /\/src\/(ui\/reload|player\/firstRequests)\.ts$/ },
   {
     name: (id, context) => (startsPlayer(id, context) ? 'common' : null),
     test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|map|offline|ui)\/|\/src\/player\/.*\.ts$/,

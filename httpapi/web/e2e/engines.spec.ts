@@ -121,11 +121,12 @@ test.describe('in each engine', { tag: '@engines' }, () => {
   });
 });
 
-// LINK_KBITS=50 slows the link, for the times that this prints.
+// LINK_KBITS=400 and LINK_RTT=2000 (milliseconds) slow the link, for the times that this prints.
 test('a first visit transfers little, and is never blank', async ({ cluster, user }) => {
   const code = await createHunt(cluster, { id: 'first', clues });
   const phone = await user(PHONE);
   phone.link.kilobitsPerSecond = Number(process.env.LINK_KBITS ?? Infinity);
+  phone.link.roundTripMilliseconds = Number(process.env.LINK_RTT ?? 0);
   const began = Date.now();
   const report = (screen: string) => console.log(`${screen}: ${Date.now() - began} ms, ${phone.link.bytes} bytes`);
   await phone.open(`/h/first/join#${code}`);

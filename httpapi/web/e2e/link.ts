@@ -13,6 +13,8 @@ export class Link {
   bytes = 0;
   /** The rate that all connections and both directions share. */
   kilobitsPerSecond = Infinity;
+  /** The delay of a round trip. A new connection needs one for its handshake. */
+  roundTripMilliseconds = 0;
   private readonly server = createServer((phone) => this.relay(phone));
   private readonly sockets = new Set<Socket>();
   private connected = true;
@@ -48,10 +50,11 @@ export class Link {
     this.sockets.add(from);
     from.on('error', () => to.destroy());
     try {
+      await sleep(this.roundTripMilliseconds);
       for await (const chunk of from as AsyncIterable<Buffer>) {
         for (let i = 0; i < chunk.length; i += SEGMENT) await this.send(chunk.subarray(i, i + SEGMENT), to);
       }
-      to.end();
+      this.deliver(() => to.end());
     } catch {
       to.destroy();
     }
@@ -63,6 +66,11 @@ export class Link {
     this.busyUntil = Math.max(this.busyUntil, now) + (segment.length * 8) / this.kilobitsPerSecond;
     if (this.busyUntil > now) await sleep(this.busyUntil - now);
     this.bytes += segment.length;
-    to.write(segment);
+    this.deliver(() => to.write(segment));
+  }
+
+  private deliver(arrive: () => void): void {
+    if (this.roundTripMilliseconds > 0) setTimeout(arrive, this.roundTripMilliseconds / 2);
+    else arrive();
   }
 }

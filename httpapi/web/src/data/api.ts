@@ -1,10 +1,10 @@
 /** The typed client of the REST API. Pages authenticate with their cookie; see also credentials.ts. */
 
 import createClient from 'openapi-fetch';
-import { addCredentials } from './credentials';
 import type { Problem } from './model';
 import { Cell } from './observable';
-import { preferredLanguages, prefix } from './page';
+import { prefix } from './page';
+import { exchange } from './prefetch';
 import type { paths } from './schema';
 import { parseDuration, serverClock } from './time';
 
@@ -50,11 +50,7 @@ export async function send(request: Request, timeout: number): Promise<Response>
   const timer = setTimeout(() => abort.abort(), timeout);
   request.signal.addEventListener('abort', () => abort.abort());
   try {
-    addCredentials(request.headers);
-    request.headers.set('Accept-Language', preferredLanguages.join());
-    const sent = Date.now();
-    const response = await fetch(request, { signal: abort.signal, redirect: 'error', cache: 'no-store' });
-    const received = Date.now();
+    const { response, sent, received } = await exchange(request, abort.signal);
     if (response.status === 204) return response;
     if (response.status === 413 && !response.headers.get('Content-Type')?.includes('problem')) {
       // A proxy's limit would reject every retry.

@@ -1,5 +1,6 @@
 import '../ui/base.css';
 import '../ui/reload';
+import './firstRequests';
 import { createRoot } from 'preact/compat/client';
 import { followLastRun } from '../data/runs';
 import { takeLinkLanguage } from '../i18n/choice';
