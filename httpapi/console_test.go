@@ -78,13 +78,14 @@ func (h *consoleHunt) save() response {
 	return h.organize("PUT", "", h.nextVersion())
 }
 
-// storedDocument has the fields of a document that the server generates.
+// storedDocument has the fields of a document that the server generates, and the solutions.
 type storedDocument struct {
 	RegistrationCode string `json:"registration_code"`
 	Stations         []struct{ ID, Code string }
 	Clues            []struct {
-		ID      string
-		Answers []any
+		ID       string
+		Answers  []any
+		Solution any
 	}
 }
 
@@ -156,6 +157,16 @@ func TestConsoleDocumentsAreAccepted(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Each clue's solution is what a solver read from a generated puzzle, such as KUEHLSCHRANK for "Kühlschrank".
+func TestConsolePuzzles(t *testing.T) {
+	withConsoleHunt(t, "puzzles", func(_ *testing.T, h *consoleHunt) {
+		team := h.register("Owls")
+		for _, clue := range h.stored().Clues {
+			h.wantVerdict(team, clue.ID, clue.Solution.(string), "correct")
+		}
+	})
 }
 
 // The component tests of the page "New hunt" continue with the recorded responses, and write quiz-sheet.json and

@@ -14,9 +14,11 @@ export function Markdown({ text }: { text: string }) {
   useLayoutEffect(() => {
     const fragment = renderMarkdown(text, mediaUrl);
     const formulas = fragment.querySelectorAll<HTMLElement>('[data-math]');
+    const grids = fragment.querySelectorAll<HTMLImageElement>('img[title*="×"]');
     ref.current?.replaceChildren(fragment);
-    // If the module cannot be loaded, formulas stay as they were written.
+    // If its module cannot be loaded, a formula stays as it was written, and a grid stays a picture.
     if (formulas.length > 0) import('./math').then(({ renderMath }) => renderMath(formulas)).catch(() => {});
+    if (grids.length > 0) import('./grid').then(({ addCells }) => grids.forEach(addCells)).catch(() => {});
   }, [text, mediaUrl]);
 
   function enlarge({ target }: MouseEvent) {

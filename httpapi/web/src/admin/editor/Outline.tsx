@@ -24,6 +24,7 @@ import {
   titleOf,
   type List,
 } from './items';
+import { LibraryMenu } from './library/buttons';
 import type { Select, ViewProps } from './view';
 
 /** A longer list can be searched. */
@@ -114,6 +115,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
           </Button>
         )}
       </div>
+      <LibraryMenu {...props} />
       <AdvancedSwitch {...advanced} />
     </nav>
   );

@@ -15,6 +15,7 @@ import { ClueRows, COMMON_KINDS, GrowingText, kindOption } from './ClueRows';
 import { withDefaults, withForgiving } from './defaults';
 import { newId, slug } from './items';
 import { asText, type JsonObject } from './json';
+import { MissionsButton } from './library/buttons';
 import { isEmpty, useClueList, type ClueList, type Import, type Row } from './list';
 import { cluesToReview } from './review';
 import { addTeams, createHunt } from './server';
@@ -164,6 +165,7 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
           </div>
           {hasList && forAll}
         </div>
+        {making === 'photos' && !list.isReadOnly && <MissionsButton list={list} />}
         <SourceSummary list={list} />
         {!list.isReadOnly && (list.intro || list.split?.intro) && (
           <label className="field">

@@ -206,6 +206,10 @@ export function useClueList(chosen: Settings) {
       setSource({ file, text, columns: {}, removed: [] });
     },
 
+    append(added: ImportRow[]) {
+      setRows((all) => withEmptyRow([...all.filter((row) => !isEmpty(row)), ...added.map((fields) => newRow(fields))]));
+    },
+
     addFile: (file: File) => setSource({ file, columns: {}, removed: [] }),
 
     chooseColumns: (columns: ChosenColumns) => setSource({ ...source!, columns }),

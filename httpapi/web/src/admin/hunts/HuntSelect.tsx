@@ -10,6 +10,8 @@ interface Props {
   label: string;
   /** The label of the option that selects no hunt. */
   none: string;
+  /** The id of a hunt that is not offered. */
+  except?: string;
   compact?: boolean;
   required?: boolean;
   value: string;
@@ -17,11 +19,13 @@ interface Props {
 }
 
 /** Offers the newest hunts, and a search if there are more. Titles repeat among owners, so each comes with its id. */
-export function HuntSelect({ none, ...select }: Props) {
+export function HuntSelect({ none, except, ...select }: Props) {
   const [search, setSearch] = useState('');
   const read = () => readHunts({ search: search.trim() }, CHOICES);
   const hunts = useQuery(search.trim(), read, { keep: true, interval: 60_000 }).data ?? [];
-  const options = hunts.map(({ id, title }) => ({ value: id, label: `${title} (${id})` }));
+  const options = hunts
+    .filter(({ id }) => id !== except)
+    .map(({ id, title }) => ({ value: id, label: `${title} (${id})` }));
 
   // The chosen hunt stays an option when a search no longer finds it.
   const { value } = select;

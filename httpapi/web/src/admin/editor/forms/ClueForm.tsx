@@ -8,6 +8,7 @@ import { Advanced } from '../advanced';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newHintId, removeHint, titleOf } from '../items';
 import { DEFAULT_AREA_M, formatPoint, placeClue, planPointOf, pointsOf, withRadius } from '../places';
+import { PuzzleTools } from '../puzzles/PuzzleTools';
 import { placedStation } from '../stations';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
@@ -46,7 +47,12 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       <div className="stack form editor-basics">
         <GroupProblems at={clue} />
         <f.TextField at={clue.at('title')} label={catalog.form.title} placeholder={catalog.clue.titleDefault} />
-        <MarkdownField at={clue.at('prompt')} label={catalog.clue.prompt} placeholder={catalog.clue.promptExample} />
+        <MarkdownField
+          at={clue.at('prompt')}
+          label={catalog.clue.prompt}
+          placeholder={catalog.clue.promptExample}
+          moreTools={<PuzzleTools clue={clue} />}
+        />
         <f.Columns>
           <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />
           {hasRounds && (

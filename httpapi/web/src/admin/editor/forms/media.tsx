@@ -1,7 +1,7 @@
 /** Fields that upload files. */
 
 import { CirclePlay, ImagePlus, Paperclip, X, type LucideIcon } from 'lucide-preact';
-import { use, useRef, useState } from 'preact/compat';
+import { use, useRef, useState, type ReactNode } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
 import { Button, IconButton } from '../../../ui/Button';
@@ -120,7 +120,7 @@ export function AddFiles({ onUploaded }: Pick<Props, 'onUploaded'>) {
 }
 
 /** A text with pictures and recordings. It has a marker for each upload, which is shown below it. */
-export function MarkdownField(props: FieldProps) {
+export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?: ReactNode }) {
   const translation = useTranslation(props.at);
   const { at } = translation;
   // Markers keep their numbers while the user types, so that one can be cut and pasted.
@@ -156,6 +156,7 @@ export function MarkdownField(props: FieldProps) {
         prepare={checkRecording}
         onUploaded={(media, file) => append(`${media}#${recordingKind(file)}`)}
       />
+      {moreTools}
     </>
   );
   return (

@@ -72,8 +72,8 @@ function numbers(alphabet: string): Cipher {
 }
 
 /** From ITU-R M.1677-1, with the customary Ñ. */
-const MORSE = `A.- B-... C-.-. D-.. E. F..-. G--. H.... I.. J.--- K-.- L.-.. M-- N-. Ñ--.-- O--- P.--. Q--.- R.-. S... T-
-  U..- V...- W.-- X-..- Y-.-- Z--.. 0----- 1.---- 2..--- 3...-- 4....- 5..... 6-.... 7--... 8---.. 9----.`;
+const MORSE = `A.- B-... C-.-. D-.. E. F..-. G--. H.... I.. J.--- K-.- L.-.. M-- N-. Ñ--.-- O--- P.--. Q--.- R.-. S...
+  T- U..- V...- W.-- X-..- Y-.-- Z--.. 0----- 1.---- 2..--- 3...-- 4....- 5..... 6-.... 7--... 8---.. 9----.`;
 
 /** Dots and dashes are drawn, because a font would join the dashes, and put the dots below them. */
 function morse(characters: string): Cipher {
