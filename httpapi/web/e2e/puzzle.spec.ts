@@ -22,7 +22,9 @@ test('a word search from the editor is printed, and is solved without a signal',
     .locator('.editor-embed img')
     .evaluate(async ({ src }: HTMLImageElement) => (await fetch(src)).text());
 
+  await editor.evaluate(() => void (window.print = () => (document.body.dataset.printed = 'true')));
   await button(editor, 'Print this task').click();
+  await expect(editor.locator('body')).toHaveAttribute('data-printed');
   await editor.emulateMedia({ media: 'print' });
   await expect(editor.getByRole('img')).toHaveCount(1);
   await expect(editor.getByRole('textbox')).toHaveCount(0); // such as the answer's
