@@ -185,8 +185,9 @@ export async function save(): Promise<void> {
  */
 export async function expectGoldenVersions(name: string): Promise<void> {
   // The console's ids end at random. Here they are numbered in the order of their first use.
+  // The ids of imported rows are those that the server gave.
   const ids: string[] = [];
-  const text = JSON.stringify(versions, null, 2).replace(/"([a-z-]+)-[0-9a-f]{4,8}"/g, (id, word) => {
+  const text = JSON.stringify(versions, null, 2).replace(/"(?!row-)([a-z-]+)-[0-9a-f]{4,8}"/g, (id, word) => {
     if (!ids.includes(id)) ids.push(id);
     return `"${word}-${ids.indexOf(id)}"`;
   });
