@@ -2,6 +2,7 @@ import { defineConfig } from 'vitest/config';
 import { compress } from './build/compress.ts';
 import { firstScreen, groups } from './build/first-screen.ts';
 import { messages } from './build/messages.ts';
+import { placePictures } from './build/place-pictures.ts';
 
 /** A mock of a module outlasts its file in a shared process, so the files that call vi.mock get their own processes. */
 const TESTS_WITH_MOCKS = ['src/admin/data/errors.test.ts', 'src/offline/pack.test.ts'];
@@ -9,7 +10,7 @@ const TESTS_WITH_MOCKS = ['src/admin/data/errors.test.ts', 'src/offline/pack.tes
 export default defineConfig({
   // Relative URLs let one build run under any path prefix. The server completes those in the HTML.
   base: './',
-  plugins: [messages(), firstScreen(), compress()],
+  plugins: [messages(), placePictures(), firstScreen(), compress()],
   build: {
     outDir: 'dist/site',
     target: ['chrome99', 'firefox102', 'safari15.4'],

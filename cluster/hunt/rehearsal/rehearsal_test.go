@@ -564,11 +564,7 @@ func TestShippedHuntsHaveNoFindings(t *testing.T) {
 	}
 	names = append(names, repository+"testdata/hunts/sample.yaml", repository+"testdata/hunts/doubtful.yaml")
 	for _, name := range names {
-		crowd := 40
-		if strings.Contains(name, "birthday") { // forty teams would really have to queue at one fridge
-			crowd = 4
-		}
-		for _, teams := range [][]Team{nil, make([]Team, crowd)} {
+		for _, teams := range [][]Team{nil, make([]Team, 40)} {
 			got := rehearseFully(t, readFile(t, name), teams)
 			if len(got.Findings) > 0 || got.Fast <= 0 || got.Slow < got.Fast {
 				t.Errorf("%s with %d teams: got %+v", name, len(teams), got)

@@ -184,8 +184,9 @@ test('until an upgrade is finalized, the console works or says what to do', asyn
   expect((await created()).clues[1]).toHaveProperty('unlock');
 
   await page.goto(`${cluster.url}/admin/new`);
-  await page.getByRole('button', { name: /birthday/i }).click();
-  await button(page, 'Create hunt').click();
+  await page.getByRole('button', { name: /^A hunt from hiding places/ }).click();
+  for (const name of ['Fridge', 'Bed', 'Write the clues', 'Make my hunt']) await button(page, name).click();
+  await page.getByRole('link', { name: 'Build', exact: true }).click();
   expect((await created()).clues[1]).toHaveProperty('unlock');
 
   const upload = async (name: string, text: string) => {

@@ -106,7 +106,7 @@ const BIRTHDAY = [
 test('a first hunt', async () => {
   const desk = await open(`/admin#token=${server.token}`, DESKTOP);
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
-  await desk.getByRole('button', { name: /^Birthday/ }).waitFor();
+  await desk.getByRole('button', { name: /^School yard/ }).waitFor();
   for (const [i, [task, answer]] of BIRTHDAY.entries()) {
     await desk.getByRole('textbox', { name: `Clue ${i + 1}` }).fill(task);
     await desk.getByRole('textbox', { name: `Answer ${i + 1}` }).fill(answer);

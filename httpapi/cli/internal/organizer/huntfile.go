@@ -400,7 +400,6 @@ func huntInit(a *command.App) *cobra.Command {
 		Short: "Start a hunt from an example",
 		Long: `Copy an example hunt and its pictures into a new directory. No server is needed.
 
-  birthday       six riddles that lead children through a home to a treasure
   school-yard    a detective story for children, at eight stations
   company-rally  photo tasks and puzzles for any town, with a slideshow
   museum         a self-guided trail for visitors

@@ -20,6 +20,7 @@ import { usePlay } from './usePlay';
 
 const Keepsake = lazy(() => import('./keepsake/Keepsake'));
 const Leaderboard = lazy(() => import('./screens/Leaderboard'));
+const SimpleScreen = lazy(() => import('./clues/SimpleScreen'));
 const MapScreen = lazy(() => import('./map/MapScreen'));
 
 export function App() {
@@ -33,7 +34,7 @@ export function App() {
 }
 
 function Session() {
-  const { session, hunt, team } = useGameState();
+  const { session, hunt, team, clues } = useGameState();
   const [joinCode] = useCell(openedCodes.join);
   const path = usePath();
   useAppBrand(hunt);
@@ -41,11 +42,10 @@ function Session() {
   useEffect(() => followHuntLanguages(languages), [languages]);
   if (session === 'loading') return <Connecting />;
   if (session !== 'joined' || !hunt || !team || (path === 'join' && joinCode)) return <Join key={joinCode} />;
-  return (
-    <Frame key={team.id}>
-      <Screen path={path} />
-    </Frame>
-  );
+
+  const screen = <Screen path={path} />;
+  const isSimple = clues.some(({ meta }) => (meta as { screen?: unknown } | undefined)?.screen === 'simple');
+  return <Frame key={team.id}>{isSimple ? <SimpleScreen>{screen}</SimpleScreen> : screen}</Frame>;
 }
 
 function Screen({ path }: { path: string }) {

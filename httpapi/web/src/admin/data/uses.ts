@@ -20,6 +20,12 @@ export const usesOpenAnswers = (document: unknown) => hasAnswerOf(document, 'ope
 export const usesSheets = (document: unknown) =>
   listOf(document, 'stations').length > 0 || hasAnswerOf(document, 'code');
 
+/** The id of a station at one of the console's hiding places is this prefix and the place, as in "hiding-fridge". */
+export const HIDING_PREFIX = 'hiding-';
+
+export const usesHidingPlaces = (document: unknown) =>
+  listOf(document, 'stations').some(({ id }) => String(id).startsWith(HIDING_PREFIX));
+
 export function usesMap(document: unknown): boolean {
   return (
     !!(document as JsonObject | undefined)?.map ||

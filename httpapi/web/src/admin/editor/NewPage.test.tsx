@@ -53,30 +53,16 @@ test('a template becomes a forgiving draft in the chosen languages, and its file
   expect(location.pathname).toBe('/admin/h/class-4b/build');
 });
 
-test('the birthday is for young children, who are not asked to check their spelling', async () => {
-  server.on('GET /v1/templates', {
-    templates: [{ name: 'birthday', files: [], document: { id: 'b', title: 'B', clues: clues('oak') } }],
-  });
-  server.allow('POST /v1/hunts/{hunt}/teams');
-  await openNewHunt();
-
-  await press(/^Birthday/);
-  await press('Create hunt');
-
-  expect(stored().matching).toBe('forgiving');
-  expect(stored()).not.toHaveProperty('on_typo');
-});
-
 test.each([
   { registration: undefined, teams: ['Foxes', 'Owls'] },
   { registration: 'open' as const, teams: [] },
 ])('a template with registration $registration gets the teams $teams', async ({ registration, teams }) => {
   const document = { id: 'b', title: 'B', registration, clues: clues('oak') };
-  server.on('GET /v1/templates', { templates: [{ name: 'birthday', files: [], document }] });
+  server.on('GET /v1/templates', { templates: [{ name: 'school-yard', files: [], document }] });
   server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt();
 
-  await press(/^Birthday/);
+  await press(/^School yard/);
   await press('Create hunt');
 
   expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ body }) => body.name)).toEqual(teams);

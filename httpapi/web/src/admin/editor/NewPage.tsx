@@ -1,4 +1,4 @@
-import { FileUp, Flag, Footprints, Gamepad2, Puzzle, Timer, type LucideIcon } from 'lucide-preact';
+import { FileUp, Flag, Footprints, Gamepad2, Puzzle, Timer, WandSparkles, type LucideIcon } from 'lucide-preact';
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
@@ -68,6 +68,12 @@ export default function NewPage() {
   return (
     <Page title={words.title} back={{ to: '', label: words.back }} actions={actions}>
       {role === 'creator' && <QuotaNotice />}
+      <SourceCard
+        icon={WandSparkles}
+        title={catalog.hiding.title}
+        help={catalog.hiding.help}
+        onClick={() => navigate('new/places')}
+      />
       <Scratch chosenFile={listFile} />
       <h2 id="templates" className="editor-anchor">
         {words.templates}
@@ -85,7 +91,7 @@ export default function NewPage() {
 }
 
 /** The templates that most organizers look for. They come first, with their covers. */
-const FEATURED = ['birthday', 'school-yard', 'company-rally', 'museum'];
+const FEATURED = ['school-yard', 'company-rally', 'museum'];
 
 function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; onSelect: (source: Source) => void }) {
   function card(template: Schemas['Template']) {

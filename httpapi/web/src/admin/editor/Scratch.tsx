@@ -55,7 +55,7 @@ export interface ListFile {
  * Many hunts keep the default title, so the id needs a random part. The server gives a creator's hunt a suffix of its
  * own, which replaces one of the same form: eight characters that change twice between letters and digits.
  */
-function idOf(title: string, isCreator: boolean): string {
+export function newHuntId(title: string, isCreator: boolean): string {
   const name = slug(title) || 'hunt';
   return isCreator ? `${newId(name, 5)}x0x` : newId(name, 4);
 }
@@ -68,7 +68,7 @@ function documentOf(imported: Import, title: string, players: Answer<'players'>,
     ...(isOutdoors && { map: defaultMap, clock: {} }),
     ...document,
     ...PLAYERS[players],
-    id: idOf(title, isCreator),
+    id: newHuntId(title, isCreator),
     title,
   });
 }
@@ -285,7 +285,7 @@ interface ChoiceProps<T extends string> {
 }
 
 /** A question. Only the chosen answer is explained, so that all three questions fit on a phone. */
-function Choice<T extends string>({ label, options, twoRows, value, onChange }: ChoiceProps<T>) {
+export function Choice<T extends string>({ label, options, twoRows, value, onChange }: ChoiceProps<T>) {
   const id = useId();
   return (
     <fieldset className="editor-radios" aria-describedby={id}>

@@ -37,7 +37,7 @@ export function withTemplateSettings(name: string, document: JsonObject): JsonOb
   if (CONTESTS.includes(name)) return { ...document, shuffle: true };
   return {
     ...withForgiving(document, 'en'),
-    on_typo: name === 'birthday' ? undefined : 'ask', // young children are not asked to spell
+    on_typo: 'ask',
     shuffle: name === 'city-trail' ? undefined : true, // its options are times of day, in their order
     show_answers: true,
   };

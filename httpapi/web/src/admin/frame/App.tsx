@@ -21,9 +21,11 @@ import { ProviderCallback } from './ProviderSignIn';
 import { sectionsOf, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
-const pages: Record<Section | 'new' | 'team', ComponentType> = {
+const pages: Record<Section | 'new' | 'places' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
   new: lazy(() => import('../editor/NewPage')),
+  places: lazy(() => import('../hiding/PlacesPage')),
+  hide: lazy(() => import('../hiding/HidePage')),
   online: lazy(() => import('../online/OnlinePage')),
   owners: lazy(() => import('../owners/OwnersPage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
@@ -80,7 +82,7 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): Reac
   const { global, ofHunt } = sectionsOf(staff, hunt.data);
   if (!route.hunt) {
     if (staff.role === 'judge') return <Redirect to={`h/${staff.hunt}`} />;
-    if (route.page === 'new') return <pages.new />;
+    if (route.page === 'new') return route.rest[0] === 'places' ? <pages.places /> : <pages.new />;
     const section = global.find((name) => name === (route.page || 'hunts'));
     const Content = section ? pages[section] : NotFound;
     return <Content />;

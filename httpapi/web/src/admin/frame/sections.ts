@@ -7,6 +7,7 @@ import {
   Inbox,
   PencilRuler,
   Radio,
+  Scissors,
   ScrollText,
   Server,
   Trophy,
@@ -15,7 +16,7 @@ import {
 } from 'lucide-preact';
 import type { Hunt } from '../data';
 import type { Staff } from '../data/session';
-import { usesPhotos } from '../data/uses';
+import { usesHidingPlaces, usesPhotos } from '../data/uses';
 
 export const icons = {
   hunts: Compass,
@@ -24,6 +25,7 @@ export const icons = {
   cluster: Server,
   audit: ScrollText,
   build: PencilRuler,
+  hide: Scissors,
   teams: Users,
   visits: ChartColumn,
   live: Radio,
@@ -40,6 +42,7 @@ export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; o
   const prizes: Section[] = hunt?.has_prizes ? ['prizes'] : [];
   // A judge does not get the document.
   const gallery: Section[] = !hunt?.document || usesPhotos(hunt.document) ? ['gallery'] : [];
+  const hide: Section[] = usesHidingPlaces(hunt?.document) ? ['hide'] : [];
   const teams = hunt?.registration === 'visitors' ? 'visits' : 'teams';
   return {
     global:
@@ -47,6 +50,6 @@ export function sectionsOf({ role }: Staff, hunt?: Hunt): { global: Section[]; o
     ofHunt:
       role === 'judge'
         ? ['inbox', ...gallery, ...prizes]
-        : ['build', teams, 'live', 'inbox', ...gallery, ...prizes, 'results'],
+        : ['build', ...hide, teams, 'live', 'inbox', ...gallery, ...prizes, 'results'],
   };
 }

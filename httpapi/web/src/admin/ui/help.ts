@@ -7,6 +7,7 @@ const topics = {
   hunts: 'organize/organizing.md',
   new: 'organize/organizing.md#build',
   build: 'organize/organizing.md#build',
+  hide: 'organize/organizing.md#a-hunt-from-hiding-places',
   teams: 'organize/organizing.md#add-teams',
   visits: 'organize/organizing.md#a-trail-for-visitors',
   live: 'organize/organizing.md#run-the-hunt',

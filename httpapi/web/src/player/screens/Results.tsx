@@ -103,7 +103,7 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
 }
 
 /** Celebrates the finish the first time that this phone shows it. */
-function FirstCelebration() {
+export function FirstCelebration() {
   const [celebrated, setCelebrated] = useTeamValue('celebrated', false);
   const [first] = useState(!celebrated);
   useEffect(() => setCelebrated(true), []);

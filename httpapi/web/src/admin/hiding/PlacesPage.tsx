@@ -1,0 +1,206 @@
+/** Makes a hunt in two steps: the organizer chooses hiding places, and then reviews the trail. */
+
+import { ArrowDown, ArrowUp, Check } from 'lucide-preact';
+import { useMemo, useRef, useState } from 'preact/compat';
+import pictures from 'virtual:place-pictures';
+import { editor as catalog } from '../../i18n/console';
+import { Button, IconButton } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { Form } from '../../ui/Form';
+import { Markdown } from '../../ui/Markdown';
+import { Progress } from '../../ui/Progress';
+import { navigate, Redirect } from '../../ui/router';
+import { asApiError, useAction, useStaff } from '../data';
+import '../editor/editor.css';
+import { Choice, newHuntId } from '../editor/Scratch';
+import { addTeams, createHunt } from '../editor/server';
+import { uploadMedia } from '../editor/upload';
+import { useRoute } from '../route';
+import { Page, Select } from '../ui';
+import { Credit, Drawing } from './Drawing';
+import { areas, PLACES, placesIn, type Place } from './places';
+import { kindsFor, planTrail, puzzleOf, stopAt, texts, writeHunt, type Age, type Stop } from './trail';
+
+const words = catalog.hiding;
+
+export default function PlacesPage() {
+  const [age, setAge] = useState<Age>('readers');
+  const [trail, setTrail] = useState<Stop[]>([]);
+  const chosen = trail.map(({ place }) => place);
+
+  // The second step has its own address, so that the browser's Back keeps the chosen places.
+  if (useRoute().rest[1] === 'trail') {
+    return trail.length > 0 ? <Review trail={trail} onChange={setTrail} /> : <Redirect to="new/places" />;
+  }
+
+  function chooseAge(to: Age) {
+    setAge(to);
+    setTrail(planTrail(chosen, to));
+  }
+  function toggle(place: Place) {
+    setTrail(planTrail(chosen.includes(place) ? chosen.filter((other) => other !== place) : [...chosen, place], age));
+  }
+  return (
+    <Page title={words.title} subtitle={words.guide} back={{ to: 'new', label: catalog.create.title }}>
+      <div className="hiding-age">
+        <Choice {...words.age} value={age} onChange={chooseAge} />
+      </div>
+      {areas.map((area) => (
+        <fieldset key={area} className="editor-radios">
+          <legend>{words.areas[area]}</legend>
+          <div className="hiding-places">
+            {placesIn(area).map((place) => (
+              <button key={place} type="button" aria-pressed={chosen.includes(place)} onClick={() => toggle(place)}>
+                <Drawing svg={pictures[place]} />
+                {texts[place].name}
+                {chosen.includes(place) && <Check />}
+              </button>
+            ))}
+          </div>
+        </fieldset>
+      ))}
+      <Credit />
+      <div className="hiding-bar card row">
+        <p className="grow" role="status">
+          {words.chosen({ n: chosen.length })}
+        </p>
+        <Button variant="primary" disabled={chosen.length === 0} onClick={() => navigate('new/places/trail')}>
+          {words.write}
+        </Button>
+      </div>
+    </Page>
+  );
+}
+
+interface TrailProps {
+  trail: Stop[];
+  onChange: (trail: Stop[]) => void;
+}
+
+function Review({ trail, onChange }: TrailProps) {
+  const [title, setTitle] = useState<string>(words.defaultTitle);
+  const [progress, setProgress] = useState(0);
+  const isCreator = useStaff().role === 'creator';
+  const { busy, error, run } = useAction();
+
+  // A document has random ids. After a failure the same document is sent again, so that there is only one hunt.
+  const attempt = useRef<ReturnType<typeof writeHunt> & { inputs: string; id: string }>(undefined);
+  async function create() {
+    const inputs = JSON.stringify([trail, title]);
+    if (attempt.current?.inputs !== inputs) {
+      attempt.current = { ...writeHunt(trail, title), inputs, id: newHuntId(title, isCreator) };
+    }
+
+    const { document, files, id } = attempt.current;
+    const { data } = await createHunt({ id, ...document }, { hasConsoleSettings: true }).catch((cause) => {
+      if (!asApiError(cause).transient) attempt.current = undefined;
+      throw cause;
+    });
+
+    const hunt = data!.id; // the server adds a suffix to the id of a creator's hunt
+    for (const [i, svg] of files.entries()) {
+      await uploadMedia(hunt, new Blob([svg]), (sent) => setProgress((i + sent) / files.length));
+    }
+    await addTeams(hunt, words.team);
+    navigate(`h/${hunt}/hide`);
+  }
+
+  return (
+    <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/places', label: words.toPlaces }}>
+      <Form onSubmit={() => busy || run(create)}>
+        <Field required label={catalog.create.name} value={title} onChange={setTitle} />
+        <ol className="plain stack">
+          {trail.map((_, index) => (
+            <StopCard key={index} index={index} trail={trail} onChange={onChange} />
+          ))}
+        </ol>
+        <div className="hiding-bar card stack tight">
+          <Alert>{error}</Alert>
+          {busy && <Progress value={progress} max={1} />}
+          <Button type="submit" variant="primary" busy={busy}>
+            {catalog.create.submitList}
+          </Button>
+        </div>
+      </Form>
+    </Page>
+  );
+}
+
+const kindNames = { ...catalog.puzzles.kinds, ...words.kinds };
+const placeOptions = PLACES.map((value) => ({ value, label: texts[value].name })).sort((a, b) =>
+  a.label.localeCompare(b.label),
+);
+
+function StopCard({ index, trail, onChange }: TrailProps & { index: number }) {
+  const stop = trail[index]!;
+  const n = index + 1;
+  const isLast = n === trail.length;
+  const kinds = useMemo(() => kindsFor(stop.place), [stop.place]);
+
+  const replace = (to: Stop) => onChange(trail.map((each) => (each === stop ? to : each)));
+  const exchange = (other: Stop) =>
+    onChange(trail.map((each) => (each === stop ? other : each === other ? stop : each)));
+  function choosePlace(place: Place) {
+    const other = trail.find((each) => each.place === place);
+    if (other) exchange(other);
+    else replace(stopAt(place, stop.kind));
+  }
+
+  return (
+    <li className="card hiding-stop">
+      <div className="stack tight">
+        <div className="row">
+          <h2 className="grow">{isLast ? words.lastClue({ n }) : words.clue({ n })}</h2>
+          <IconButton
+            variant="quiet"
+            icon={ArrowUp}
+            label={words.earlier({ n })}
+            disabled={index === 0}
+            onClick={() => exchange(trail[index - 1]!)}
+          />
+          <IconButton
+            variant="quiet"
+            icon={ArrowDown}
+            label={words.later({ n })}
+            disabled={isLast}
+            onClick={() => exchange(trail[index + 1]!)}
+          />
+        </div>
+        <div className="hiding-swap">
+          <Select
+            compact
+            label={words.placeOf({ n })}
+            options={placeOptions}
+            value={stop.place}
+            onChange={choosePlace}
+          />
+          <Select
+            compact
+            label={words.kindOf({ n })}
+            options={kinds.map((value) => ({ value, label: kindNames[value] }))}
+            value={stop.kind}
+            onChange={(kind) => replace({ ...stop, kind })}
+          />
+        </div>
+        <p className="muted small">{texts[stop.place].spot}</p>
+      </div>
+      <div className="hiding-preview stack tight">
+        <Preview stop={stop} />
+      </div>
+    </li>
+  );
+}
+
+function Preview({ stop }: { stop: Stop }) {
+  const puzzle = useMemo(() => puzzleOf(stop), [stop]);
+  const { riddle, hint } = texts[stop.place];
+  if (stop.kind === 'picture') return <Drawing svg={pictures[stop.place]} />;
+  return (
+    <>
+      {puzzle ? <Markdown text={puzzle.instruction} /> : <p className="hiding-riddle">{riddle}</p>}
+      {puzzle && <Drawing className="hiding-puzzle" svg={puzzle.svg} />}
+      <p className="muted small">{words.hint({ text: puzzle?.hint ?? hint })}</p>
+    </>
+  );
+}

@@ -1,0 +1,140 @@
+/** Writes a hunt that leads from one hiding place to the next. */
+
+import { sha256 } from '@noble/hashes/sha2.js';
+import { hex } from '@scure/base';
+import pictures from 'virtual:place-pictures';
+import { language } from '../../i18n';
+import { editor as catalog } from '../../i18n/console';
+import { HIDING_PREFIX } from '../data/uses';
+import { DEFAULT_POINTS, withDefaults, withForgiving } from '../editor/defaults';
+import { newHintId, newId } from '../editor/items';
+import type { JsonObject } from '../editor/json';
+import { KINDS, makePuzzle, taskOf, type Kind, type Puzzle } from '../editor/puzzles/puzzle';
+import { areas, CREDIT, PLACES, placesIn, TREASURE_PLACES, type Place } from './places';
+import de from './texts/de.json';
+import en from './texts/en.json';
+import es from './texts/es.json';
+import fr from './texts/fr.json';
+
+const words = catalog.hiding;
+
+interface PlaceTexts {
+  /** Without an article, because it is also the solution of a puzzle. */
+  name: string;
+  /** Where exactly the organizer puts the code, so that a child reaches it safely. */
+  spot: string;
+  /** Two lines that fit no other place. */
+  riddle: string;
+  hint: string;
+}
+
+export const TEXTS: Record<string, Record<Place, PlaceTexts>> = { en, de, es, fr };
+export const texts = TEXTS[language] ?? en;
+
+export type ClueKind = 'picture' | 'riddle' | Kind;
+
+/** A place, and the kind of the clue that leads to it. */
+export interface Stop {
+  place: Place;
+  kind: ClueKind;
+}
+
+/** The kinds that the clues of a trail have in turn. Puzzles get harder, with a riddle between them for a rest. */
+const KINDS_BY_AGE = {
+  small: ['picture'],
+  readers: ['riddle'],
+  older: ['mirror', 'numbers', 'riddle', 'anagram', 'pigpen', 'shift', 'search', 'morse'],
+} satisfies Record<string, ClueKind[]>;
+
+export type Age = keyof typeof KINDS_BY_AGE;
+
+/** Returns a stop's puzzle. The seed depends only on the place, so the hunt gets the puzzle that was previewed. */
+export function puzzleOf({ place, kind }: Stop): Puzzle | undefined {
+  if (kind === 'picture' || kind === 'riddle') return undefined;
+  return makePuzzle(kind, texts[place].name, language, PLACES.indexOf(place));
+}
+
+const isPossible = (stop: Stop) => stop.kind === 'picture' || stop.kind === 'riddle' || !!puzzleOf(stop);
+
+export function kindsFor(place: Place): ClueKind[] {
+  return (['picture', 'riddle', ...KINDS] as const).filter((kind) => isPossible({ place, kind }));
+}
+
+/** Returns a stop, with a riddle if the place's name does not suit that kind of puzzle. */
+export function stopAt(place: Place, kind: ClueKind): Stop {
+  return { place, kind: isPossible({ place, kind }) ? kind : 'riddle' };
+}
+
+/** Alternates between the halves of a list: 1 2 3 4 5 becomes 1 4 2 5 3. */
+function interleave<T>(list: T[]): T[] {
+  const half = Math.ceil(list.length / 2);
+  return list.map((_, i) => list[Math.floor(i / 2) + (i % 2) * half]!);
+}
+
+/**
+ * Orders the chosen places. The trail visits each area once, changes rooms within an area, and ends at a place that
+ * has room for the treasure, if one was chosen.
+ */
+export function planTrail(chosen: Place[], age: Age): Stop[] {
+  const last = TREASURE_PLACES.find((place) => chosen.includes(place));
+  const hasTreasure = (places: Place[]) => Number(places.some((place) => place === last));
+  const ordered = areas
+    .map(placesIn)
+    .sort((a, b) => hasTreasure(a) - hasTreasure(b))
+    .flatMap((places) => interleave(places.filter((place) => chosen.includes(place) && place !== last)));
+  if (last) ordered.push(last);
+
+  const kinds = KINDS_BY_AGE[age];
+  return ordered.map((place, i) => stopAt(place, kinds[i % kinds.length]!));
+}
+
+/**
+ * Returns a hunt's document without an id, and the SVG files that it refers to. Players see the ids of clues and
+ * files, but not stations, so only a station names its place.
+ */
+export function writeHunt(trail: Stop[], title: string): { document: JsonObject; files: string[] } {
+  const files: string[] = [];
+  function addFile(svg: string): string {
+    files.push(svg);
+    return hex.encode(sha256(new TextEncoder().encode(svg)));
+  }
+
+  const clues = trail.map((stop) => {
+    const { prompt, hints } = writeClue(stop, addFile);
+    return {
+      id: newId('clue'),
+      prompt,
+      points: DEFAULT_POINTS,
+      answers: [{ kind: 'code', station: HIDING_PREFIX + stop.place }],
+      hints: hints.map((text) => ({ id: newHintId(), text })),
+      solution: texts[stop.place].name,
+      meta: { screen: 'simple' },
+    };
+  });
+
+  const credit = `${words.credit} [${CREDIT.author}](${CREDIT.source}), [${CREDIT.license}](${CREDIT.terms})`;
+  const treasure = `![${words.treasure}](media:${addFile(pictures.treasure)})`;
+  const hunt = withForgiving({
+    title,
+    ending: `${treasure}\n\n**${words.ending}**\n\n<small>${credit}</small>`,
+    order: 'fixed',
+    leaderboard: 'none',
+    attempts: { cooldown: 'none' }, // children scan every code that they come across
+    stations: trail.map(({ place }) => ({ id: HIDING_PREFIX + place, title: texts[place].spot })),
+    clues,
+  });
+
+  // Only the printed page admits a phone, so the hunt can be open, and a parent need not return to the computer.
+  return { document: { ...withDefaults(hunt), state: 'open' }, files };
+}
+
+/** The last hint gives the place away, because a trail cannot go on without each of its clues. */
+function writeClue(stop: Stop, addFile: (svg: string) => string): { prompt: string; hints: string[] } {
+  const { name, riddle, hint } = texts[stop.place];
+  const picture = `![${words.lookHere}](media:${addFile(pictures[stop.place])})`;
+  if (stop.kind === 'picture') return { prompt: picture, hints: [name] };
+
+  const puzzle = puzzleOf(stop);
+  if (puzzle) return { prompt: taskOf(puzzle, addFile(puzzle.svg)), hints: [puzzle.hint, picture] };
+  return { prompt: riddle.replace('\n', '  \n'), hints: [hint, picture] };
+}
