@@ -99,6 +99,28 @@ func TestFilesFollowTheirText(t *testing.T) {
 	s.wantVisible(t, "a team, in a draft", red, "DESCRIPTION MAP")
 }
 
+func TestPictureOfAChoiceComesWithItsClue(t *testing.T) {
+	s := newServer(t)
+	oak := mediaID(photo(1))
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","order":"fixed","shuffle":true,"clues":[
+		{"id":"one","answers":["x"]},
+		{"id":"leaf","answers":[{"kind":"choice","value":"a"}],
+			"choices":[{"id":"a","text":"Oak","image":"`+oak+`"},{"id":"b","text":"Elm"}]}]}`)
+	s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, photo(1))
+	red, blue := s.team(t, "g", "red"), s.team(t, "g", "blue")
+
+	s.must(t, nil, "POST", "/v1/hunts/g/teams/red/submissions", red, `{"clue":"one","answer":"x"}`)
+
+	if a := s.do(t, "GET", "/v1/hunts/g/teams/red/clues", red, ""); !strings.Contains(a.body, `"image":"`+oak) {
+		t.Errorf("the clues lack the picture: %s", a.body)
+	}
+	for token, want := range map[string]int{red: http.StatusOK, blue: http.StatusNotFound} {
+		if a := s.do(t, "GET", "/v1/hunts/g/media/"+oak, token, ""); a.status != want {
+			t.Errorf("the download has status %d, want %d", a.status, want)
+		}
+	}
+}
+
 func TestFileOfAVersionThatTheNodeLacks(t *testing.T) {
 	s, red, _ := newGallery(t, "")
 	before := s.cluster.Metadata().State()

@@ -92,6 +92,7 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string)
 		sources = strings.TrimSpace("worker-src blob:; media-src 'self' blob:; img-src 'self' blob: data: " +
 			defaultTileOrigin + " " + tileOrigin)
 		camera = "(self)"
+		microphone = "(self)" // for a clue in the organizer's voice
 		geolocation = "(self)"
 	case Player:
 		// Photos are previewed from blob: URLs, and the QR decoder starts its worker from one.

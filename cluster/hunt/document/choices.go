@@ -17,6 +17,9 @@ type Choice struct {
 	ID string `field:"id,required" as:"id"`
 	// What players see.
 	Text string `field:"text,required" as:"label" missing:"is empty"`
+	// A picture that players see in place of the text: a relative path, or the id of an upload. The text then describes
+	// it to screen readers, and names the choice in guesses and results.
+	Image string `field:"image" as:"image" level:"4"`
 	// Set by the server if the choices are shuffled. Teams get it instead of the id, which might give the answer away.
 	Alias string `field:"alias" as:"id" level:"4"`
 }
@@ -33,7 +36,8 @@ func (d *Document) Shuffles(c *Clue) bool {
 // player can read an offline pack, and the document may always list the right choice first.
 func (d *Document) shownChoices(c *Clue) (choices []content.Choice) {
 	for _, choice := range c.Choices {
-		choices = append(choices, content.Choice{ID: cmp.Or(choice.Alias, choice.ID), Text: choice.Text})
+		id := cmp.Or(choice.Alias, choice.ID)
+		choices = append(choices, content.Choice{ID: id, Text: choice.Text, Media: choice.Image})
 	}
 	if d.Shuffles(c) {
 		slices.SortFunc(choices, func(a, b content.Choice) int { return cmp.Compare(a.ID, b.ID) })

@@ -78,7 +78,7 @@ type Use uint8
 
 const (
 	UseDownload  Use = iota // an entry of files, or a Markdown link
-	UseImage                // a Markdown image, or the map's image
+	UseImage                // a Markdown image, or a field such as the map's image
 	UsePMTiles              // the map's archive
 	UsePage                 // an interactive clue's directory; see zipfs.LoadBundle
 	UseRecording            // a Markdown link or image that plays in place

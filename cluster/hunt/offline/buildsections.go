@@ -228,7 +228,7 @@ func (b *sectionBuilder) taskMatch(i int, m *match.Matchable) payload.Match {
 	return out
 }
 
-// mediaID matches a link in Markdown and a content.File, both in JSON.
+// mediaID matches a link in Markdown, a content.File and a content.Choice, all in JSON.
 var mediaID = regexp.MustCompile(`(?:media:|"Media":")([0-9a-f]{64})`)
 
 // add encodes the section of a node. It includes the keys of the files that body links to, so a team can read a

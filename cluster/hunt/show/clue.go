@@ -129,6 +129,8 @@ type Location struct {
 type Choice struct {
 	ID   string `json:"id"`   // send it as the answer
 	Text string `json:"text"` // what players see
+
+	Image string `json:"image,omitempty"` // the id of a picture to show in place of the text, which then describes it
 }
 
 // Parts is a team's progress on a clue that needs several answers.
@@ -286,7 +288,9 @@ func (c *Clue) addForm(form *content.Form, autoCheckIn bool) {
 	for _, kind := range form.Kinds {
 		c.Kinds = append(c.Kinds, kind.String())
 	}
-	c.Choices = List(form.Choices, func(choice *content.Choice) Choice { return Choice(*choice) })
+	c.Choices = List(form.Choices, func(choice *content.Choice) Choice {
+		return Choice{ID: choice.ID, Text: choice.Text, Image: choice.Media}
+	})
 	c.Multiple = form.Multiple
 	c.Location = location(form.Location)
 	c.MaxAccuracyM = form.MaxAccuracyM
@@ -401,6 +405,7 @@ func (s *State) RefersTo(id string) bool {
 func (c *Clue) RefersTo(id string) bool {
 	return links(c.Directions, id) || links(c.Prompt, id) || links(c.After, id) || links(c.Solution, id) ||
 		slices.ContainsFunc(c.Hints, func(h view.Hint) bool { return links(h.Text, id) }) ||
+		slices.ContainsFunc(c.Choices, func(choice Choice) bool { return choice.Image == id }) ||
 		slices.ContainsFunc(c.Files, func(f File) bool { return f.Media == id })
 }
 

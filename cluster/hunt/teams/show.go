@@ -109,7 +109,7 @@ func ShownSize(h *compiled.Hunt, t *view.Team) (bytes int) {
 	const perClue, perHint, perRound = 768, 160, 96
 	for i := range t.Clues {
 		if c := h.Document.Clue(t.Clues[i].ID); c != nil {
-			bytes += perClue + perHint*len(c.Hints) + perHint/4*(len(c.Choices)+len(c.Files)) + c.PersonalizedSize()
+			bytes += perClue + perHint*len(c.Hints) + perHint/3*(len(c.Choices)+len(c.Files)) + c.PersonalizedSize()
 		}
 	}
 	return bytes + perClue/8*len(t.Offers()) + perRound*len(h.Document.Rounds)

@@ -98,7 +98,7 @@ test('a template comes with its files, and is edited by dragging, uploads and YA
 
   await test.step('the map shows the picture of the template', async () => {
     await page.getByRole('button', { name: /^City trail/ }).click();
-    await field(page, 'Name in links').fill('from-template');
+    await field(page, 'Title').fill('From template');
     await button(page, 'Create hunt').click();
     await expect(page.locator('.leaflet-image-layer')).toHaveJSProperty('naturalWidth', 1000);
   });

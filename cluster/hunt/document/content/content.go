@@ -109,7 +109,10 @@ func (t *Task) HintText(id string) string {
 type File struct{ Name, Media string }
 
 // Choice is an option of a multiple-choice clue.
-type Choice struct{ ID, Text string }
+type Choice struct {
+	ID, Text string
+	Media    string `json:",omitempty"` // the id of its picture; an offline pack finds its files by this name
+}
 
 // PlanPoint is a place on a plan, in fractions of its width and height.
 type PlanPoint struct{ X, Y float64 }

@@ -158,6 +158,7 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 	add(!slices.Equal(c.Kinds, []string{"text"}), "takes: %s", strings.Join(c.Kinds, ", "))
 	for _, choice := range c.Choices {
 		add(true, "  %s: %s", choice.ID, choice.Text)
+		add(choice.Image != "", "    picture: media:%s", choice.Image)
 	}
 	add(c.Multiple, "several choices may be selected")
 

@@ -18,6 +18,7 @@ export function mediaOf({ hunt, clues, rounds, intro, ending }: GameState): stri
   ];
   const ids = [
     ...texts.flatMap((text) => text?.match(/media:[0-9a-f]{64}/g) ?? []).map((link) => link.slice('media:'.length)),
+    ...clues.flatMap((clue) => clue.choices?.map((choice) => choice.image) ?? []),
     hunt?.map?.image,
     hunt?.map?.pmtiles,
     ...clues.flatMap((clue) => clue.files?.map((file) => file.media) ?? []),

@@ -15,10 +15,13 @@ export function Markdown({ text }: { text: string }) {
     const fragment = renderMarkdown(text, mediaUrl);
     const formulas = fragment.querySelectorAll<HTMLElement>('[data-math]');
     const grids = fragment.querySelectorAll<HTMLImageElement>('img[title*="×"]');
+    const sounds = fragment.querySelectorAll('audio');
     ref.current?.replaceChildren(fragment);
     // If its module cannot be loaded, a formula stays as it was written, and a grid stays a picture.
     if (formulas.length > 0) import('./math').then(({ renderMath }) => renderMath(formulas)).catch(() => {});
     if (grids.length > 0) import('./grid').then(({ addCells }) => grids.forEach(addCells)).catch(() => {});
+    if (sounds.length > 0)
+      import('./play-button').then(({ addPlayButton }) => sounds.forEach(addPlayButton)).catch(() => {});
   }, [text, mediaUrl]);
 
   function enlarge({ target }: MouseEvent) {

@@ -1,6 +1,6 @@
 import { strToU8, zipSync } from 'fflate';
 import { expect, test } from 'vitest';
-import { dialog, example, screen, server, textOf, user } from '../../testing';
+import { dialog, example, problem, screen, server, textOf, user } from '../../testing';
 import { field, press } from '../../testing/console';
 import {
   expectGoldenVersions,
@@ -66,6 +66,23 @@ test.each([
   await press('Create hunt');
 
   expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ body }) => body.name)).toEqual(teams);
+});
+
+test('a second birthday gets a name in links of its own, without asking', async () => {
+  const document = { id: 'b', title: 'Party', registration: 'open' as const, clues: clues('oak') };
+  server.on('GET /v1/templates', { templates: [{ name: 'birthday', files: [], document }] });
+  await openNewHunt();
+  server.on('POST /v1/hunts', ({ body }) => {
+    if (body.id === 'party') return problem(409, 'conflict');
+    store(body);
+    return example('POST /v1/hunts', { id: body.id });
+  });
+
+  await press(/^Birthday/);
+  expect(screen.queryByLabelText('Name in links')).toBeNull();
+  await press('Create hunt');
+
+  expect(location.pathname).toMatch(/^\/admin\/h\/party-\w{5}\/build$/);
 });
 
 test('an import shows its notes before the hunt is created', async () => {

@@ -14,6 +14,7 @@ import { awaitsUpgrade, UserError } from '../data/errors';
 import { QuotaNotice } from '../hunts/QuotaNotice';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import { Notes } from '../ui/imports';
+import { useAdvanced } from './advanced';
 import { withDefaults, withTemplateSettings } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
@@ -221,6 +222,12 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
   );
 }
 
+/** Whether a request has failed because another hunt has its id. */
+function isTaken(cause: unknown): boolean {
+  const { problem } = asApiError(cause);
+  return problem.code === 'conflict' && !awaitsUpgrade(problem);
+}
+
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
   const [{ heading, document: full = {}, files = [], notes = [], archive, courses, offered = [] }, setSource] =
     useState(source);
@@ -231,7 +238,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   const [typedTitle, setTitle] = useState<string>();
   const title = typedTitle ?? asText(document.title);
   const [typedId, setId] = useState<string>();
-  const [fallbackId] = useState(() => newId('hunt'));
+  // Without Advanced, the field appears only once a conflict has set the id.
+  const asksForId = useAdvanced(false).on || typedId !== undefined;
+  const [suffix] = useState(() => newId(''));
   const [teams, setTeams] = useState<string>(words.defaultTeams);
   const isTemplate = !!source.offered;
   // Under open registration, players make their own teams.
@@ -242,7 +251,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   const created = useRef<{ requested: string; id: string }>(undefined);
   /** The ids of attempts whose outcome is unknown. A hunt that has one may be the result of that attempt. */
   const [interrupted] = useState(() => new Set<string>());
-  const id = typedId ?? (archive ? '' : slug(title) || (title && fallbackId));
+  const id = typedId ?? (archive ? '' : slug(title) || (title && `hunt${suffix}`));
 
   /** The server treats an unchanged export as a repeat of the request that created its hunt. */
   function checkNew(hunt: string, isNew: boolean, name = hunt) {
@@ -251,17 +260,25 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
     setId(next);
     throw new UserError(words.exists({ id: hunt, next }));
   }
+
+  /** Returns the id of the new hunt. If the id is hidden and taken, as at a second birthday, it gets a suffix. */
+  async function post(hunt: JsonObject): Promise<string> {
+    const send = (id: string) => createHunt({ ...hunt, id }, { hasConsoleSettings: isTemplate });
+    const first = await send(id).catch((cause) => (!asksForId && isTaken(cause) ? undefined : Promise.reject(cause)));
+    const isNew = first?.response.status === 201 || interrupted.has(id);
+    if (asksForId) checkNew(id, isNew);
+
+    const { data } = first && isNew ? first : await send(id + suffix);
+    return data!.id;
+  }
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current?.requested !== id) {
       const hunt = {
         ...withDefaults(document),
-        id,
         title: typedTitle ? inEach(languages, typedTitle) : document.title,
       };
-      const { data, response } = await createHunt(hunt, { hasConsoleSettings: isTemplate });
-      checkNew(id, response.status === 201);
-      created.current = { requested: id, id: data!.id };
+      created.current = { requested: id, id: await post(hunt) };
     }
 
     const hunt = created.current.id;
@@ -285,8 +302,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
     } catch (cause) {
       if (cause instanceof UserError) throw cause;
       if (asApiError(cause).transient) interrupted.add(id);
-      const { problem } = asApiError(cause);
-      throw problem.code === 'conflict' && !awaitsUpgrade(problem) ? new UserError(words.taken) : cause;
+      if (!isTaken(cause)) throw cause;
+      setId(id);
+      throw new UserError(words.taken);
     } finally {
       setProgress(undefined);
     }
@@ -313,14 +331,16 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       {!archive && <Field required label={catalog.form.title} value={title} onChange={setTitle} />}
       {hasTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
       {offered.length > 1 && <LanguageChoice offered={offered} value={languages} onChange={setLanguages} />}
-      <Field
-        verbatim
-        required={!archive}
-        label={words.id}
-        hint={archive ? words.archiveIdHelp : isCreator ? words.ownIdHelp : words.idHelp}
-        value={id}
-        onChange={setId}
-      />
+      {asksForId && (
+        <Field
+          verbatim
+          required={!archive}
+          label={words.id}
+          hint={archive ? words.archiveIdHelp : isCreator ? words.ownIdHelp : words.idHelp}
+          value={id}
+          onChange={setId}
+        />
+      )}
       {archive && <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />}
       <Notes notes={notes} />
       {!archive && (

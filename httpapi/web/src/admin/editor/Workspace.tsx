@@ -3,7 +3,7 @@
 import { Maximize2, Minimize2 } from 'lucide-preact';
 import { lazy, Suspense, useCallback, useLayoutEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
 import { editor as catalog } from '../../i18n/console';
-import { IconButton } from '../../ui/Button';
+import { Button, IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
@@ -110,11 +110,13 @@ export function Workspace({ navigation, ...state }: Props) {
     round: asText(clue ? clue.round : item?.id) || undefined,
   };
 
+  // There is one view of the phone. Beside a form it previews the draft, until "Play it yourself" puts the app there.
+  const playing = navigation.view === 'play';
   const applies: Record<View, boolean> = {
     edit: !wide,
     map: advanced.on || outdoors || usesMap(document),
-    preview: true,
-    play: true,
+    preview: wide ? !playing : advanced.on,
+    play: playing || !wide,
     graph: advanced.on || usesUnlocks(document),
     yaml: advanced.on,
   };
@@ -154,7 +156,8 @@ export function Workspace({ navigation, ...state }: Props) {
           <div className="editor-pane editor-viewer">
             {wide && (
               <div className="editor-toolbar row">
-                <div className="grow">{tabs}</div>
+                <div className="grow">{offered.length > 1 ? tabs : <h2>{catalog.views[view]}</h2>}</div>
+                {playing && <Button onClick={() => show('preview')}>{catalog.play.stop}</Button>}
                 <IconButton
                   variant="quiet"
                   icon={expanded ? Minimize2 : Maximize2}

@@ -180,6 +180,7 @@ export function translation(from: Point, to: Point): (point: Point) => Point {
 
 /** The answers of a new station, by the way in which teams solve it. */
 export const stationKinds = {
+  checkIn: (point: Point): Json[] => [{ kind: 'geo', ...point }],
   visit: (point: Point): Json[] => [{ kind: 'geo', ...point }, { kind: 'code' }],
   code: (): Json[] => [{ kind: 'code' }],
   question: (): Json[] => [''],

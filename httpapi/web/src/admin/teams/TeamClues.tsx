@@ -7,6 +7,7 @@ import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
+import { Thumbnail } from '../../ui/Picture';
 import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { Loaded, Panel } from '../ui';
 import { applies, type Kind, type Preset } from './AdjustDialog';
@@ -105,7 +106,12 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
           {clue.choices && (
             <ul>
               {clue.choices.map((choice) => (
-                <li key={choice.id}>{choice.text}</li>
+                <li key={choice.id}>
+                  <div className="row">
+                    {choice.image && <Thumbnail src={mediaUrl(hunt.id, choice.image)} alt={choice.text} />}
+                    {choice.text}
+                  </div>
+                </li>
               ))}
             </ul>
           )}

@@ -143,8 +143,17 @@ export default function TeamPage() {
   );
 }
 
+/** Whether the team is the only one with a rank, which then means nothing. */
+function useIsAlone({ rank }: Team): boolean {
+  const params = { path: { hunt: useHunt().id }, query: { page_size: 1 } };
+  const read = async () =>
+    rank === 1 && !(await body(api.GET('/v1/hunts/{hunt}/leaderboard', { params }))).next_page_token;
+  return !!useQuery(String(rank), read).data;
+}
+
 function Figures({ team }: { team: Team }) {
   const [hunt, now] = [useHunt(), useNow()];
+  const alone = useIsAlone(team);
   const { state: own = 'waiting', deadline, remaining, elapsed } = team.clock ?? {};
   // A hunt that allows unranked play keeps the clock running after its end.
   const state = own === 'running' && !deadline && phaseOf(hunt, now) === 'over' ? 'over' : own;
@@ -163,11 +172,13 @@ function Figures({ team }: { team: Team }) {
   return (
     <Stats>
       <Stat label={text.fields.score}>{format.number(team.score)}</Stat>
-      <Stat label={text.fields.rank}>
-        {team.rank ? format.number(team.rank) : '–'}{' '}
-        {team.place_status && <small>{results.statuses[team.place_status].label}</small>}
-        {team.division_rank && <small>{text.inDivision({ rank: format.number(team.division_rank) })}</small>}
-      </Stat>
+      {!alone && (
+        <Stat label={text.fields.rank}>
+          {team.rank ? format.number(team.rank) : '–'}{' '}
+          {team.place_status && <small>{results.statuses[team.place_status].label}</small>}
+          {team.division_rank && <small>{text.inDivision({ rank: format.number(team.division_rank) })}</small>}
+        </Stat>
+      )}
       <Stat label={text.fields.solved}>
         {format.number(team.solves)} {team.solves <= total && <small>{text.of({ total: format.number(total) })}</small>}
       </Stat>

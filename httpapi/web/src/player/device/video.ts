@@ -24,12 +24,14 @@ export async function openRecordingCamera(front: boolean): Promise<MediaStream> 
     .catch(() => Promise.reject(new UserError(t.video.denied)));
 }
 
-/** Records until stop is called, the stream ends or MAX_SECONDS have passed. The clip rejects with a UserError. */
-export function record(stream: MediaStream): { stop: () => void; clip: Promise<Blob> } {
-  const mimeType = TYPES.find((type) => MediaRecorder.isTypeSupported(type));
+/** Records until stop is called, the stream ends or the seconds have passed. The clip rejects with a UserError. */
+export function record(stream: MediaStream, seconds = MAX_SECONDS): { stop: () => void; clip: Promise<Blob> } {
+  // For sound alone, the browser chooses the format.
+  const types = stream.getVideoTracks().length > 0 ? TYPES : [];
+  const mimeType = types.find((type) => MediaRecorder.isTypeSupported(type));
   const recorder = new MediaRecorder(stream, { mimeType, ...RATES });
   const stop = () => void (recorder.state !== 'inactive' && recorder.stop());
-  const timer = setTimeout(stop, MAX_SECONDS * 1000);
+  const timer = setTimeout(stop, seconds * 1000);
   const parts: Blob[] = [];
   recorder.ondataavailable = ({ data }) => parts.push(data);
   const clip = new Promise<Blob>((resolve, reject) => {

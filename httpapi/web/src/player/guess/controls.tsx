@@ -1,7 +1,7 @@
 /** One control for each kind of guess. */
 
-import { ArrowRight, Camera, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
-import { lazy, useEffect, useId, useState } from 'preact/compat';
+import { ArrowRight, Camera, Check, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
+import { lazy, use, useEffect, useId, useState } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
@@ -9,6 +9,7 @@ import { Field } from '../../ui/Field';
 import { FileButton } from '../../ui/FileButton';
 import { focusOnMount } from '../../ui/focus';
 import { Form } from '../../ui/Form';
+import { MediaUrl } from '../../ui/MediaUrl';
 import { PositionStatus } from '../clues/Direction';
 import { placeOf } from '../clues/summary';
 import { shrinkPhoto } from '../device/photo';
@@ -114,6 +115,7 @@ export function VideoForm(props: ControlProps) {
 
 export function ChoiceForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useTeamValue(`choice/${clue.id}`, '');
+  const mediaUrl = use(MediaUrl);
   const choices = clue.choices ?? [];
   const selected = choices.map(({ id }) => id).filter((id) => draft.split(',').includes(id));
 
@@ -125,7 +127,7 @@ export function ChoiceForm({ clue, sender, disabled }: ControlProps) {
     <Form onSubmit={() => sender.send({ clue: clue.id, answer: selected.join(',') }, () => setDraft(''))}>
       <fieldset className="choices">
         <legend>{clue.multiple ? t.clue.chooseMany : t.clue.chooseOne}</legend>
-        {choices.map(({ id, text }) => (
+        {choices.map(({ id, text, image }) => (
           <label key={id}>
             <input
               type={clue.multiple ? 'checkbox' : 'radio'}
@@ -133,11 +135,12 @@ export function ChoiceForm({ clue, sender, disabled }: ControlProps) {
               checked={selected.includes(id)}
               onChange={() => toggle(id)}
             />
-            <bdi className="grow">{text}</bdi>
+            {/* A caption would answer a question such as "Which leaf is an oak's?" */}
+            {image ? <img src={mediaUrl(image)} alt={text} /> : <bdi className="grow">{text}</bdi>}
           </label>
         ))}
       </fieldset>
-      <Button type="submit" variant="primary" disabled={disabled || selected.length === 0}>
+      <Button type="submit" variant="primary" icon={Check} disabled={disabled || selected.length === 0}>
         {t.clue.submitChoice}
       </Button>
     </Form>

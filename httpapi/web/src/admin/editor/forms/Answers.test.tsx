@@ -13,6 +13,7 @@ import {
   store,
   stored,
   type,
+  upload,
 } from '../../../testing/editor';
 
 test('a pub quiz keeps its typed answers when they become a choice and a number', async () => {
@@ -109,4 +110,27 @@ test('a clue gets a different answer for each team, and shows the secret that th
 
   expect(field('Secret')).toHaveValue(secret);
   await expectGoldenVersions('per-team');
+});
+
+test('a choice gets a picture, and loses it again', async () => {
+  const image = 'cd'.repeat(32);
+  server.on('POST /v1/hunts/{hunt}/media', { id: image, type: 'image/png', size: 4 });
+  const choices = [
+    { id: 'a', text: 'Oak' },
+    { id: 'b', text: 'Elm' },
+  ];
+  await openEditor(
+    { id: 'park', clues: [{ id: 'leaf', choices, answers: [{ kind: 'choice', value: 'a' }] }] },
+    'clue=leaf',
+  );
+
+  const file = new File(['leaf'], 'elm.png', { type: 'image/png' });
+  await upload(screen.getByRole('button', { name: 'Choice 2: add a picture' }), file);
+  await save();
+  expect(server.last('POST /v1/hunts/{hunt}/media').query).toMatchObject({ picture: 'true' });
+  expect(stored().clues![0]!.choices).toEqual([choices[0], { ...choices[1], image }]);
+
+  await press('Choice 2: remove the picture');
+  await save();
+  expect(stored().clues![0]!.choices).toEqual(choices);
 });

@@ -37,6 +37,7 @@ import {
   type Codec,
 } from './fields';
 import { Forgiven } from './Forgiven';
+import { ChoicePicture } from './media';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 import { PlayerText } from './text';
@@ -384,6 +385,18 @@ function Choices({ clue, answer, shuffles }: Props) {
     if (selected.includes(id)) value.set(multiple ? toggled(id) : undefined);
     choice.set(undefined);
   }
+
+  /** An upload may end after an earlier choice was removed, so its choice is looked up by id. */
+  function imageOf(choice: Cursor): Cursor {
+    const id = choice.at('id').text;
+    const set = (image: Value) =>
+      choices.update((list) =>
+        asList(list)
+          .map(asObject)
+          .map((each) => (each.id === id ? { ...each, image } : each)),
+      );
+    return choice.at('image').with(choice.at('image').value, set);
+  }
   return (
     <>
       <p className="muted small">{catalog.answers.choicesHelp}</p>
@@ -398,7 +411,12 @@ function Choices({ clue, answer, shuffles }: Props) {
               checked={selected.includes(id)}
               onChange={() => value.set(multiple ? toggled(id) : id)}
             />
-            <TextField bare at={choice.at('text')} label={name} placeholder={name}>
+            <TextField
+              bare
+              at={choice.at('text')}
+              label={name}
+              placeholder={choice.at('image').text ? catalog.answers.pictureName : name}
+            >
               <IconButton
                 variant="quiet"
                 icon={X}
@@ -406,9 +424,13 @@ function Choices({ clue, answer, shuffles }: Props) {
                 onClick={() => remove(choice, id)}
               />
             </TextField>
+            <ChoicePicture at={imageOf(choice)} name={name} />
           </div>
         );
       })}
+      {choices.items.some((choice) => choice.at('image').text) && (
+        <p className="muted small">{catalog.answers.picturesHelp}</p>
+      )}
       <GroupProblems at={value} />
       <GroupProblems at={choices} />
       <Button className="editor-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>

@@ -17,7 +17,6 @@ test('a task with a recording is hidden behind a sheet, and the preview shows th
 
   await pick('Before teams see the task', 'They must scan a sheet at the place');
   await type('Directions', 'Look behind the gym.');
-  await user.click(screen.getByRole('radio', { name: 'Preview' }));
   await user.click(screen.getByRole('radio', { name: 'On the way' }));
   expect(textOf(screen.getByRole('group', { name: 'What teams see' }))).toContain('Scan the code at the station');
 

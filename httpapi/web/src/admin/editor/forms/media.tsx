@@ -1,6 +1,6 @@
 /** Fields that upload files. */
 
-import { CirclePlay, ImagePlus, Paperclip, X, type LucideIcon } from 'lucide-preact';
+import { Camera, CirclePlay, ImageOff, ImagePlus, Mic, Paperclip, X, type LucideIcon } from 'lucide-preact';
 import { use, useRef, useState, type ReactNode } from 'preact/compat';
 import { editor as catalog, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
@@ -13,12 +13,13 @@ import { useAction, useHunt } from '../../data';
 import { UserError } from '../../data/errors';
 import { Checkbox } from '../../ui';
 import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
-import { asText } from '../json';
+import { asText, type Cursor } from '../json';
 import { uploadMedia } from '../upload';
 import type { FieldProps } from './fields';
 import { GroupProblems } from './problems';
 import { FormattedArea } from './text';
 import { useTranslation } from './translation';
+import { VoiceDialog } from './Voice';
 
 interface Props {
   icon: LucideIcon;
@@ -29,6 +30,10 @@ interface Props {
   accept?: string;
   /** Whether a picture or a recording keeps its metadata. */
   unchanged?: boolean;
+  /** Opens the rear camera of a phone instead of its gallery. */
+  capture?: boolean;
+  /** Shows only the icon. */
+  compact?: boolean;
   multiple?: boolean;
   quiet?: boolean;
   /** Returns what to upload in place of a file. */
@@ -37,7 +42,7 @@ interface Props {
 }
 
 export function UploadButton(props: Props) {
-  const { icon, label, picture, accept, unchanged, multiple, quiet, prepare, onUploaded } = props;
+  const { icon, label, picture, accept, unchanged, capture, compact, multiple, quiet, prepare, onUploaded } = props;
   const hunt = useHunt().id;
   const input = useRef<HTMLInputElement>(null);
   const [progress, setProgress] = useState({ name: '', fraction: 0 });
@@ -55,22 +60,28 @@ export function UploadButton(props: Props) {
       onUploaded(media.id, file);
     }
   }
+
+  const button = {
+    icon,
+    variant: quiet ? 'quiet' : 'secondary',
+    busy: action.busy,
+    onClick: () => input.current?.click(),
+  } as const;
   return (
     <div className="stack tight">
-      <Button
-        className="editor-add"
-        variant={quiet ? 'quiet' : 'secondary'}
-        icon={icon}
-        busy={action.busy}
-        onClick={() => input.current?.click()}
-      >
-        {label}
-      </Button>
+      {compact ? (
+        <IconButton {...button} label={label} />
+      ) : (
+        <Button {...button} className="editor-add">
+          {label}
+        </Button>
+      )}
       <input
         ref={input}
         hidden
         type="file"
         accept={picture ? 'image/*' : accept}
+        capture={capture ? 'environment' : undefined}
         multiple={multiple}
         onChange={({ currentTarget: target }) => {
           const files = [...(target.files ?? [])];
@@ -123,6 +134,7 @@ export function AddFiles({ onUploaded }: Pick<Props, 'onUploaded'>) {
 export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?: ReactNode }) {
   const translation = useTranslation(props.at);
   const { at } = translation;
+  const [speaking, setSpeaking] = useState(false);
   // Markers keep their numbers while the user types, so that one can be cut and pasted.
   const typed = useRef({ text: '', embeds: [] as Embed[] });
   if (typed.current.text !== at.text) typed.current = { text: at.text, embeds: embedsOf(at.text) };
@@ -138,18 +150,41 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
     at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
   const replace = ({ source }: Embed, by: string) =>
     at.type(at.text.replaceAll(source, () => by).trimEnd() || undefined);
+
+  // Only a touch device has a camera app, and on a phone the labels of the buttons would take four lines.
+  const touch = matchMedia('(pointer: coarse)').matches;
+  const speak = { variant: 'quiet', icon: Mic, onClick: () => setSpeaking(true) } as const;
   const tools = (
     <>
       <UploadButton
         quiet
+        compact={touch}
         icon={ImagePlus}
         label={catalog.uploads.picture}
         picture
         prepare={preparePicture}
         onUploaded={append}
       />
+      {touch && (
+        <UploadButton
+          quiet
+          compact
+          capture
+          icon={Camera}
+          label={catalog.uploads.takePhoto}
+          picture
+          prepare={preparePicture}
+          onUploaded={append}
+        />
+      )}
+      {touch ? (
+        <IconButton {...speak} label={catalog.voice.title} />
+      ) : (
+        <Button {...speak}>{catalog.voice.title}</Button>
+      )}
       <UploadButton
         quiet
+        compact={touch}
         icon={CirclePlay}
         label={catalog.uploads.recording}
         accept="audio/*,video/*"
@@ -162,6 +197,13 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
   return (
     <div>
       <FormattedArea {...props} translation={translation} at={marked} tools={tools} />
+      {speaking && (
+        <VoiceDialog
+          script={embeds.reduce((text, { source }) => text.replaceAll(source, ''), at.text).trim()}
+          onUploaded={(media) => append(`${media}#audio`)}
+          onClose={() => setSpeaking(false)}
+        />
+      )}
       {embeds.map(
         (embed, i) =>
           at.text.includes(embed.source) && (
@@ -214,5 +256,38 @@ export function PictureField({ at, label, hint }: FieldProps) {
       <GroupProblems at={at} />
       {hint && <p className="muted small">{hint}</p>}
     </fieldset>
+  );
+}
+
+/** The picture of a choice, or the button that adds it. A phone offers its camera beside its gallery. */
+export function ChoicePicture({ at, name }: { at: Cursor; name: string }) {
+  const url = use(MediaUrl);
+  if (!at.text) {
+    const label = catalog.answers.addPicture({ name });
+    return (
+      <UploadButton
+        quiet
+        compact
+        picture
+        icon={ImagePlus}
+        label={label}
+        prepare={preparePicture}
+        onUploaded={(media) => at.set(media)}
+      />
+    );
+  }
+  return (
+    <>
+      <IconButton
+        variant="quiet"
+        icon={ImageOff}
+        label={catalog.answers.removePicture({ name })}
+        onClick={() => at.set(undefined)}
+      />
+      <div className="editor-choice-picture stack tight">
+        <img className="editor-picture" src={url(at.text)} alt={name} />
+        <GroupProblems at={at} />
+      </div>
+    </>
   );
 }

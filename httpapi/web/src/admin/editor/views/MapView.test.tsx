@@ -103,3 +103,20 @@ test('a shared station is placed on the map, and a second clue uses it', async (
   expect(stored().clues).toMatchObject([{ answers }, { answers }]);
   await expectGoldenVersions('shared-station');
 });
+
+test('the route follows the list through pins and shared stations, and a check-in adds no code', async () => {
+  const stations = [{ id: 'well', lat: 47.21, lon: 8.5 }];
+  const clues = [
+    { id: 'gate', answers: [{ kind: 'geo' as const, lat: 47.2, lon: 8.5 }] },
+    { id: 'riddle', answers: ['echo'] },
+    { id: 'well', location: {}, answers: [{ kind: 'code' as const, station: 'well' }] },
+  ];
+  await openEditor({ id: 'tour', order: 'fixed', stations, clues });
+  expect(screen.getByText(/^Route: 1\.1\skm/)).toBeVisible();
+  expect(document.querySelector('path.editor-route')).toBeInTheDocument();
+
+  await addStation('Check-in', 0); // about halfway back
+  expect(screen.getByText(/^Route: 1\.[67]\skm/)).toBeVisible();
+  await save();
+  expect(stored().clues!.at(-1)!.answers).toMatchObject([{ kind: 'geo' }]);
+});

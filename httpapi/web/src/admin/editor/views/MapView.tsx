@@ -1,7 +1,7 @@
 import L from 'leaflet';
 import { Crosshair, ImageUp, MapPin, MapPinPlus, Move, Pencil, Scaling, Search } from 'lucide-preact';
 import { use, useCallback, useEffect, useState } from 'preact/compat';
-import { t } from '../../../i18n';
+import { format, t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
 import { boundsOf } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
@@ -11,6 +11,7 @@ import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { allowTiles, defaultMap } from '../../data';
+import { usesSheets } from '../../data/uses';
 import { Menu, Select } from '../../ui';
 import { UploadButton } from '../forms/media';
 import { useLocate } from '../forms/place';
@@ -19,17 +20,26 @@ import { DEFAULT_POINTS } from '../defaults';
 import { clueNumbers, groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
 import { isAboutPlace, withoutSettledReview } from '../review';
+import { routeOf } from '../route';
 import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
 import type { ViewProps } from '../view';
 import { AlignView } from './AlignView';
 import { FindPlace } from './FindPlace';
-import { MAX_LABELS, SharedStation, Station, toPoint, useTap } from './layers';
+import { MAX_LABELS, RouteLine, SharedStation, Station, toPoint, useTap } from './layers';
 import { PlanView } from './PlanView';
 
 /** Below this zoom a tap is too coarse for a station, and zooms in instead. */
 const MIN_TAP_ZOOM = 13;
 
 type StationKind = keyof typeof places.stationKinds | 'shared';
+
+/**
+ * A code that is never printed would still give players a scanner and a field for it. A new place therefore gets a code
+ * only if the hunt already has sheets, or if phones cannot check in because the server has no HTTPS.
+ */
+function firstKind(document: JsonObject): StationKind {
+  return usesSheets(document) || location.protocol !== 'https:' ? 'visit' : 'checkIn';
+}
 
 /** The last view of each hunt, which outlasts a visit to another tab. */
 const views = new Map<string, { center: L.LatLng; zoom: number }>();
@@ -75,7 +85,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const [map, setMap] = useState<L.Map>();
   /** Whether a tap is precise enough for a station. */
   const [close, setClose] = useState(true);
-  const [kind, setKind] = useState<StationKind>('visit');
+  const [kind, setKind] = useState(() => firstKind(document));
   const [placing, setPlacing] = useState<string>();
   const [searching, setSearching] = useState(false);
   const here = useLocate();
@@ -91,6 +101,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const backgroundProblem = !allowed || failed ? whyMissing : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
+  const route = routeOf(document);
   const numbers = clueNumbers(document);
   const stations = stationsOf(document);
   const placed = clues.filter((clue) => placesOf(clue).length > 0).length + stations.filter(places.pointOf).length;
@@ -194,6 +205,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
       <Alert>{here.error}</Alert>
       <div className="map editor-map" data-adding={close}>
         <MapCanvas label={catalog.map.title} onCreate={setUp} />
+        {map && route && <RouteLine map={map} points={route.points} />}
         {map &&
           clues.map((clue) => (
             <Station
@@ -230,6 +242,12 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
           <FindPlace onFound={show} onClose={searching ? () => setSearching(false) : undefined} />
         )}
       </div>
+      {route && (
+        <p className="editor-route-length small">
+          <strong>{catalog.map.route({ distance: format.distance(route.meters) })}</strong>{' '}
+          <span className="muted">{catalog.map.routeHelp}</span>
+        </p>
+      )}
       <div className="editor-map-status row wrap small" role="status">
         <span className="grow muted">{backgroundProblem ?? (isGuessed ? catalog.review.dragPin : hint)}</span>
         {!background.image && placed === 0 && (

@@ -11,6 +11,7 @@ test('playing a draft creates a test team, which this browser joins and a phone 
   server.allow('POST /v1/hunts/{hunt}/join');
   await openEditor({ id: 'park', state: 'draft', clues: [{ id: 'dusk', answers: ['owl'] }] });
 
+  expect(screen.queryByRole('radio', { name: 'Play' })).toBeNull();
   await press('Play it yourself');
   expect(server.bodies('POST /v1/hunts/{hunt}/teams')).toEqual([{ id: team.id, name: 'Test team', kind: 'test' }]);
   expect(server.bodies('POST /v1/hunts/{hunt}/join')).toEqual([{ code: team.join_code }]);
@@ -19,4 +20,8 @@ test('playing a draft creates a test team, which this browser joins and a phone 
 
   await choose('More for the test team', 'Play on a phone');
   expect(dialog().getByRole('img', { name: 'Play on a phone' })).toBeVisible();
+
+  await press('Close');
+  await press('Stop playing');
+  expect(screen.getByRole('heading', { name: 'Preview' })).toBeVisible();
 });

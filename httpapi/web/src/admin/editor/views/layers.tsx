@@ -167,6 +167,15 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
   );
 });
 
+/** A dotted line from each point to the next. */
+export function RouteLine({ map, points }: { map: L.Map; points: places.Point[] }) {
+  useEffect(() => {
+    const line = L.polyline(points.map(toLatLng), { className: 'editor-route', interactive: false }).addTo(map);
+    return () => void line.remove();
+  }, [map, JSON.stringify(points)]);
+  return null;
+}
+
 interface SharedProps {
   map: L.Map;
   station: JsonObject;
