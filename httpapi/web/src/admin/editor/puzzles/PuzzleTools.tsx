@@ -1,8 +1,8 @@
 import { Printer, Puzzle } from 'lucide-preact';
-import { createPortal, lazy, Suspense, useEffect, useRef, useState } from 'preact/compat';
+import { createPortal, lazy, Suspense, use, useEffect, useRef, useState } from 'preact/compat';
 import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
-import { Markdown } from '../../../ui/Markdown';
+import { Markdown, MediaUrl } from '../../../ui/Markdown';
 import { embedsOf } from '../embeds';
 import { useTranslation } from '../forms/translation';
 import type { Cursor } from '../json';
@@ -16,7 +16,11 @@ export function PuzzleTools({ clue }: { clue: Cursor }) {
   const [printings, setPrintings] = useState(0);
   const title = useTranslation(clue.at('title')).at.text;
   const task = useTranslation(clue.at('prompt')).at.text;
-  const hasPicture = embedsOf(task).some(({ source }) => source.startsWith('!') && !/#(audio|video)/.test(source));
+  // The server's random aliases shuffle the choices, of which the right one may be listed first.
+  const choices = clue.at('choices').items.sort((a, b) => a.at('alias').text.localeCompare(b.at('alias').text));
+  const hasPicture =
+    choices.some((choice) => choice.at('image').text) ||
+    embedsOf(task).some(({ source }) => source.startsWith('!') && !/#(audio|video)/.test(source));
   return (
     <>
       <Button className="editor-add" variant="quiet" icon={Puzzle} onClick={() => setOpen(true)}>
@@ -28,13 +32,13 @@ export function PuzzleTools({ clue }: { clue: Cursor }) {
         </Button>
       )}
       <Suspense fallback={null}>{open && <PuzzleDialog clue={clue} onClose={() => setOpen(false)} />}</Suspense>
-      {printings > 0 && <Handout key={printings} title={title} task={task} />}
+      {printings > 0 && <Handout key={printings} title={title} task={task} choices={choices} />}
     </>
   );
 }
 
 /** Replaces the page on paper, and prints it. It then stays mounted, because a phone prints after print() returns. */
-function Handout({ title, task }: { title: string; task: string }) {
+function Handout({ title, task, choices }: { title: string; task: string; choices: Cursor[] }) {
   const sheet = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const pictures = [...sheet.current!.querySelectorAll('img')];
@@ -45,7 +49,19 @@ function Handout({ title, task }: { title: string; task: string }) {
     <div ref={sheet} className="puzzle-handout">
       {title && <h1 dir="auto">{title}</h1>}
       <Markdown text={task} />
+      <div className="handout-choices">
+        {choices.map((choice, i) => (
+          <PrintedChoice key={i} choice={choice} />
+        ))}
+      </div>
     </div>,
     document.body,
   );
+}
+
+function PrintedChoice({ choice }: { choice: Cursor }) {
+  const url = use(MediaUrl);
+  const { text } = useTranslation(choice.at('text')).at;
+  const image = choice.at('image').text;
+  return <p dir="auto">{image ? <img src={url(image)} alt={text} /> : text}</p>;
 }
