@@ -52,6 +52,7 @@ func (c *call) serveZip(name string, write func(io.Writer) error) error {
 type attachment struct {
 	call        *call
 	name, media string
+	body        io.Writer // the default is call.W
 
 	// checkAccess is set for a file that may take hours, in which the caller can lose its token or its hunt.
 	checkAccess func(context.Context) error
@@ -76,6 +77,9 @@ func (a *attachment) Write(p []byte) (int, error) {
 	}
 	a.call.Extend(pipeline.TransferIdle)
 	defer a.call.Extend(archiveTimeout)
+	if a.body != nil {
+		return a.body.Write(p)
+	}
 	return a.call.W.Write(p)
 }
 

@@ -20,7 +20,7 @@ import (
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
 	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"],
-	"photos": {"slideshow": true, "feed": true},
+	"photos": {"slideshow": true, "feed": true, "album": true},
 	"prizes": [{"id": "mug", "title": "A mug", "clue": "gate", "count": 10}], "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
 	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}], "gives_keys": 1},
@@ -87,7 +87,7 @@ POST /invitations:accept
 GET H/colleagues
 POST T/requests {"clue": "tower", "text": "Is the tower open today?"} > QUESTION
 POST H/media?team=red > MEDIA
--POST T/submissions {"clue": "statue", "media": "$MEDIA"}
+-POST T/submissions {"clue": "statue", "media": "$MEDIA", "album": true}
 GET H/inbox
 -GET H/inbox?kind=photo > PHOTO
 POST H/inbox/$QUESTION/claim {}
@@ -98,10 +98,13 @@ GET H/inbox/$PHOTO
 POST H/inbox/$PHOTO/reject {"reason": "We cannot see the statue."}
 POST H/inbox/$PHOTO/reopen
 POST H/inbox/$PHOTO/accept {"bonus": 5, "text": "Very lifelike."}
+POST H/inbox/$PHOTO/hide
+POST H/inbox/$PHOTO/unhide
 POST T/adjustments > ADJUSTMENT
 DELETE T/adjustments/$ADJUSTMENT
 POST H/notices
 -GET H/photos.zip
+-GET T/album.zip
 OTHERS
 GET H/teams/blue/changes
 GET H/progress

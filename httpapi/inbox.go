@@ -110,6 +110,8 @@ func (c *call) restItem(v *organize.InboxItem) rest.InboxItem {
 		Text:     v.Text,
 		Media:    v.Media,
 		Form:     show.Form(v.Form),
+		Album:    v.Album,
+		Hidden:   v.Hidden,
 	}
 	if v.Definition != nil {
 		out.ClueTitle = c.clueTitle(string(v.Clue))

@@ -280,7 +280,8 @@ func restOwner(st *controller.State, o *catalog.Owner) rest.Owner {
 			Rate:          nonZero(o.Quota.Rate),
 			DocumentBytes: nonZero(o.Quota.DocumentBytes),
 		},
-		Use: restUse(st.OwnerUse(o.ID)),
+		Use:          restUse(st.OwnerUse(o.ID)),
+		LastActiveAt: nonZero(st.LastActive(o.ID)),
 	}
 }
 
@@ -332,7 +333,7 @@ func setLimit[N int | int64](to, from *N) bool {
 	return from == nil || *from > 0
 }
 
-func nonZero[N int | int64](n N) *N {
+func nonZero[N int | ~int64](n N) *N {
 	if n == 0 {
 		return nil
 	}

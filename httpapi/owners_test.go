@@ -63,6 +63,34 @@ func (s *server) accept(t *testing.T, invitation string) string {
 	return accepted.Secret
 }
 
+func TestLastActivityOfOwner(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	var last fsm.Time
+	wantLater := func(step string, want bool) {
+		t.Helper()
+		var owner rest.Owner
+		s.must(t, &owner, "GET", "/v1/owners/"+ada.Owner, apitest.Admin, "")
+		if later := owner.LastActiveAt != nil && *owner.LastActiveAt > last; later != want {
+			t.Fatalf("after %s, the last activity went from %v to %v", step, last, owner.LastActiveAt)
+		}
+		if want {
+			last = *owner.LastActiveAt
+		}
+	}
+
+	s.ownHunt(t, bo.Secret, maze)
+	wantLater("another owner's hunt", false)
+	first := s.ownHunt(t, ada.Secret, maze)
+	wantLater("a hunt", true)
+	s.ownHunt(t, ada.Secret, photoHunt("g"))
+	wantLater("a second hunt", true)
+	s.must(t, nil, "POST", first+"/state", ada.Secret, `{"state":"closed"}`)
+	wantLater("closing the first", true)
+	s.must(t, nil, "POST", "/v1/session", "", `{"token":"`+ada.Secret+`"}`)
+	wantLater("signing in", true)
+}
+
 func TestCreatorsSeeOnlyTheirOwn(t *testing.T) {
 	s := newRealServer(t)
 	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")

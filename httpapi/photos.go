@@ -17,6 +17,10 @@ var photoRoutes = []route{
 	bindWriter(rest.ExportPhotos, exportPhotos),
 	bind(rest.GetScreen, getScreen),
 	bind(rest.GetPhotoFeed, getPhotoFeed),
+	bind(rest.GetAlbum, getAlbum),
+	bindWriter(rest.DownloadAlbum, downloadAlbum),
+	bind(rest.HidePhoto, hidePhoto),
+	bind(rest.UnhidePhoto, unhidePhoto),
 	bindWriter(rest.DownloadSharedPhoto, downloadSharedPhoto),
 }
 
@@ -82,10 +86,29 @@ func getPhotoFeed(c *call, p rest.PhotoFeedParams, _ rest.None) (*rest.PhotoFeed
 	return &rest.PhotoFeed{Photos: show.List(photos, c.restSharedPhoto)}, nil
 }
 
-func downloadSharedPhoto(c *call, p rest.MediaPath, _ rest.None) error {
+func hidePhoto(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxItem, error) {
+	return hide(c, p, false)
+}
+
+func unhidePhoto(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxItem, error) {
+	return hide(c, p, true)
+}
+
+func hide(c *call, p rest.ItemPath, undo bool) (*rest.InboxItem, error) {
+	item, err := c.game.Inbox.Hide(c.Ctx, c.session, c.key, p.Item, undo)
+	if err != nil {
+		return nil, err
+	}
+	return new(c.restItem(item)), nil
+}
+
+func downloadSharedPhoto(c *call, p rest.SharedPhotoParams, _ rest.None) error {
 	f, err := c.game.Highlights.File(c.Ctx, c.session, p.Media)
 	if err != nil {
 		return err
+	}
+	if p.Thumbnail {
+		return c.serveThumbnail(p.Media, f)
 	}
 	return c.serveFile(p.Media, f)
 }

@@ -26,7 +26,7 @@
 //	play       a team's clues, submissions and other moves
 //	notices    the organizers' messages to teams
 //	live       pushes changes to phones and screens
-//	media      files, photos, interactive clues and the slideshow
+//	media      files, photos, interactive clues, the slideshow and the album
 //	offline    packs for play without a connection
 //	organize   the judges' inbox, rejudging, and the erasure of personal data
 //	archive    export, import and restore of one hunt

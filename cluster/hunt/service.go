@@ -113,7 +113,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
 	s.Privacy = organize.NewPrivacy(e, s.Catalog, s.Access, s.Teams, conf.Logger)
 	s.Guesses = organize.NewGuesses(e, s.Catalog, s.Standings, conf.Rejected)
-	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media, s.notices)
+	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media, s.Highlights, s.notices)
 	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s
 }

@@ -30,6 +30,7 @@ var levels = [...]string{
 	4: "quarantined hunts, limits on the work of a hunt's rules, one account for each owner, " +
 		"documents as files, one clock for late play, " +
 		"notices in a hunt's home partition, " +
+		"the album, hidden photos, " +
 		"imported clues that are marked for review, " +
 		"answers that are matched by their shape, a nudge for a typo, " +
 		"shuffled choices, answers shown as solutions, " +

@@ -101,6 +101,11 @@ var gated = map[string][]string{
 		"catalog.SuspendPeriods", "catalog.RestartPeriods",
 		"catalog.Hunt.PeriodsSuspended", "catalog.Hunt.PeriodsRestarted",
 	},
+	"the album": {
+		"game.Submit.Album", "game.submitted.album", "game.RecordLate.Album", "game.lateRecorded.album",
+		"view.ListAlbum", "view.Item.Album",
+	},
+	"hiding a photo": {"game.HidePhoto", "game.photoHidden", "view.Item.Hidden"},
 	"a notice in a partition": {
 		"partition.NewNotice", "partition.huntHeader.Notices", "view.ListNotices",
 	},

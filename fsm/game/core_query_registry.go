@@ -36,6 +36,7 @@ func init() {
 	registerQuery(Reader.GetItem)
 	registerQuery(Reader.ListGallery)
 	registerQuery(Reader.ListAcceptedPhotos)
+	registerQuery(Reader.ListAlbum)
 	registerQuery(Reader.ListLatestSolves)
 	registerQuery(Reader.ScanProgress)
 	registerQuery(Reader.ListProgress)

@@ -88,6 +88,10 @@ func (h *history) staffCommand(t *state.Team, version uint64) Command {
 			ClaimedAt: t.Created + 1,
 		}
 	}
+	if n := len(t.Items); n > 0 && h.gen.one(6) {
+		it := &t.Items[h.gen.pick(n)]
+		return &HidePhoto{Envelope: e, Item: view.ItemRef{Seq: it.Seq, Epoch: t.Epoch}, Undo: it.Hidden()}
+	}
 	if n := len(t.Items); n > 0 && h.gen.one(2) {
 		return h.gen.inboxCommand(e, t.Items[n-1-h.gen.pick(min(n, 3))].Seq)
 	}

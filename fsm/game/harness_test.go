@@ -113,7 +113,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Hint, err = DecodeResult[view.HintResult](res.Body)
 		case *SkipClue:
 			o.Skip, err = DecodeResult[view.SkipResult](res.Body)
-		case *Ask, *Claim, *Decide:
+		case *Ask, *Claim, *Decide, *HidePhoto:
 			o.Item, err = DecodeResult[view.Item](res.Body)
 		case *Rejudge:
 			o.Change, err = DecodeResult[view.ClueChange](res.Body)

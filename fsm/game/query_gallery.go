@@ -45,11 +45,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	byClue := make([]newest, len(h.Durable.Dict))
 	for t := range h.AllTeams() {
 		for i := range t.Items {
-			it := &t.Items[i]
-			if it.Outcome != view.ItemAccepted || it.At >= cutoff || !t.HasRow() {
-				continue
-			}
-			if p := t.Progress(it.Clue); p.HasAccepted(it.Seq) {
+			if it := &t.Items[i]; isShareable(t, it, cutoff) {
 				byClue[it.Clue].add(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
 			}
 		}
@@ -68,6 +64,48 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 		}
 	}
 	return photos, nil
+}
+
+// isShareable reports whether a photo may be shown outside its team, if the hunt shares photos.
+func isShareable(t *state.Team, it *state.Item, cutoff fsm.Time) bool {
+	if it.Outcome != view.ItemAccepted || it.Hidden() || it.At >= cutoff || !t.HasRow() {
+		return false
+	}
+	p := t.Progress(it.Clue)
+	return p.HasAccepted(it.Seq) // an adjustment may have revoked the solve
+}
+
+func (r Reader) ListAlbum(q view.ListAlbum) (album view.Album, _ error) {
+	h := r.hunt
+	if h == nil {
+		return view.Album{Ended: true}, nil // no team plays in this partition
+	}
+	album.Ended = h.EndedBy(r.now())
+
+	cutoff := cmp.Or(q.Cutoff, fsm.Never)
+	var positions []view.FeedPosition
+	for t := range h.AllTeams() {
+		for i := range t.Items {
+			it := &t.Items[i]
+			position := view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}
+			if it.Album && isShareable(t, it, cutoff) && (q.Before == nil || position.Compare(*q.Before) < 0) {
+				positions = append(positions, position)
+			}
+		}
+	}
+	slices.SortFunc(positions, func(a, b view.FeedPosition) int { return b.Compare(a) })
+
+	// Finding a file decodes a record, so it is left until the page is known.
+	for i := 0; i < len(positions) && len(album.Photos) < q.Limit; i++ {
+		position := positions[i]
+		t, _ := h.Teams.Get(position.Team)
+		if file, ok := r.submittedFile(t, position.Seq); ok {
+			clue := h.ClueID(t.Item(position.Seq).Clue)
+			album.Photos = append(album.Photos,
+				view.Highlight{Position: position, TeamName: t.Name, Clue: clue, File: file})
+		}
+	}
+	return album, nil
 }
 
 // submittedFile returns the file of a submission, unless it has been erased or deleted.

@@ -17,6 +17,8 @@ func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item 
 		Clue:     h.ClueID(it.Clue),
 		At:       it.At,
 		Counted:  it.Counted,
+		Album:    it.Album,
+		Hidden:   it.Hidden(),
 	}
 
 	switch e := recordAt(t, it.Seq).events[0].(type) {

@@ -83,6 +83,7 @@ type RecordLate struct {
 	ClaimedAt          fsm.Time      `cbor:"9,keyasint,omitempty"`
 	Contact            Contact       `cbor:"10,keyasint,omitempty"`
 	Address            uint64        `cbor:"13,keyasint,omitempty"`
+	Album              bool          `cbor:"14,keyasint,omitempty" level:"4"`
 
 	// Locked means that the team lacked the clue or its task. The action is then late only if an earlier one is,
 	// which may have led to that clue.
@@ -102,6 +103,7 @@ func NewRecordLate(rejected Command, reason fsm.Kind) *RecordLate {
 		late = RecordLate{
 			Kind: LateGuess, Clue: cmd.Clue, Player: cmd.Player, ClaimedAt: cmd.ClaimedAt, Contact: cmd.Contact,
 			Answer: cmd.Answer, Position: cmd.Position, Media: cmd.Media, Form: cmd.Form, Address: cmd.Address,
+			Album: cmd.Album,
 		}
 	case *TakeHint:
 		late = RecordLate{
@@ -154,6 +156,7 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		position:       cmd.Position,
 		media:          cmd.Media,
 		form:           cmd.Form,
+		album:          cmd.Album,
 		player:         cmd.Player,
 		claimedAt:      claimed,
 		phone:          cmd.Contact.Phone,
@@ -213,6 +216,7 @@ type lateRecorded struct {
 	position view.Position
 	media    string
 	form     view.Form
+	album    bool `level:"4"`
 	player   string
 
 	claimedAt      fsm.Time // moved forward to the phone's contact
@@ -237,6 +241,7 @@ func (e *lateRecorded) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.phone)
 	wire.Bool(c, &e.afterSolutions)
 	wire.Unsigned(c, &e.address)
+	wire.Added(c, 1, &e.album, wire.Bool)
 }
 
 func (*lateRecorded) points() int64 { return 0 }
@@ -269,6 +274,7 @@ func (e *lateRecorded) fields(f *field.Walker) {
 	f.Require("position", e.position.InRange())
 	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
 	formNames.Field(f, "form", &e.form)
+	f.Visit("album", &e.album)
 	f.Label("player", &e.player, rules.MaxName)
 	f.Time("claimed_at", &e.claimedAt)
 	f.Count("phone", &e.phone)
@@ -317,7 +323,7 @@ func (e *lateRecorded) command(at fsm.Time) Command {
 
 	return &Submit{
 		Clue: e.clue, Answer: e.answer, Position: e.position, Media: e.media, Form: e.form, Player: e.player,
-		ClaimedAt: at, Contact: contact, Address: e.address, Accepted: true,
+		ClaimedAt: at, Contact: contact, Address: e.address, Album: e.album, Accepted: true,
 	}
 }
 

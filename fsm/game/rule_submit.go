@@ -117,6 +117,8 @@ type Submit struct {
 	CountedFor fsm.ClueID `level:"3"`
 	// Address is a keyed hash of the sender's network address, or 0. Only a prize with a limit per address needs it.
 	Address uint64 `level:"3"`
+	// Album means that the player sent Media for the hunt's album; see state.Item.
+	Album bool `level:"4"`
 }
 
 // CountedForNone is the Submit.CountedFor of a code that matched no open clue. It is not a valid id.
@@ -157,6 +159,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.Added(c, 3, &cmd.Accepted, wire.Bool)
 	wire.Added(c, 4, &cmd.CountedFor, wire.String)
 	wire.Added(c, 5, &cmd.Address, wire.Fixed64)
+	wire.Added(c, 6, &cmd.Album, wire.Bool)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -324,6 +327,7 @@ func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing stat
 			graceClaim: timing.GraceClaim,
 		},
 		form:        cmd.Form,
+		album:       cmd.Album,
 		queued:      queued{timing.Queued},
 		afterFinish: afterFinish,
 	}

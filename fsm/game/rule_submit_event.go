@@ -46,6 +46,8 @@ type submitted struct {
 	// withheld means that Submit.CountedFor has kept a code from a clue that needed it. A rejudge must do the same, or
 	// a team could scan the finish, play on, and have the finish moved back later.
 	withheld bool `level:"3"`
+
+	album bool `level:"4"` // see state.Item
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -158,6 +160,7 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			Kind:        view.KindPhoto,
 			Counted:     e.verdict != view.VerdictPending,
 			Provisional: e.provisional,
+			Album:       e.album,
 		})
 	}
 	if e.address != 0 {
@@ -227,6 +230,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 6, &e.address, wire.Fixed64)
 	wire.Added(c, 7, &e.withheld, wire.Bool)
 	wire.Added(c, 8, &e.queued.ArrivedAt, wire.Signed)
+	wire.Added(c, 9, &e.album, wire.Bool)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -278,6 +282,7 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Require("position", e.position.InRange())
 	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
 	formNames.Field(f, "form", &e.form)
+	f.Visit("album", &e.album)
 	f.Label("player", &e.player, rules.MaxName)
 	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.Time("claimed_at", &e.claimedAt)

@@ -159,6 +159,8 @@ type InboxItem struct {
 	Player    string     `json:"player,omitempty"`     // the player who sent it
 	Text      string     `json:"text,omitempty"`       // the question or the open answer, as plain text
 	Media     string     `json:"media,omitempty"`      // the id of the photo or video
+	Album     bool       `json:"album,omitempty"`      // the photo was sent for the album
+	Hidden    bool       `json:"hidden,omitempty"`     // staff keep the photo out of the album, the feed and the slideshow
 	// Form is present if an item of kind photo is a video or an open answer.
 	Form string `json:"form,omitempty" enum:"video,text"`
 	// Review is present for a photo. With before, its points wait for the decision. With after,

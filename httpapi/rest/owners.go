@@ -89,6 +89,9 @@ type Owner struct {
 	Quota       Quota      `json:"quota"`                 // what applies to it
 	Overrides   QuotaPatch `json:"overrides"`             // the parts of quota that do not follow the defaults
 	Use         OwnerUse   `json:"use"`                   // what it has
+	// LastActiveAt is when it last used a session that it still has, to within 12 hours, or when one of its hunts was
+	// last created, opened, paused or closed. It is absent if the owner has done nothing yet.
+	LastActiveAt *fsm.Time `json:"last_active_at,omitempty"`
 }
 
 // OwnerDetails is an owner with its hunts and sign-ins.

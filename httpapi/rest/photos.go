@@ -5,7 +5,7 @@ import (
 	"cairn/fsm"
 )
 
-// Endpoints for the gallery, the feed and the big screen.
+// Endpoints for the gallery, the feed, the album and the big screen.
 var (
 	ListGallery = declare[GalleryParams, None, Gallery](Operation{
 		ID: "listGallery", Method: "GET", Path: huntPath + "/gallery", Access: permission.Judge,
@@ -31,9 +31,33 @@ var (
 		Doc:       "It is empty unless the hunt has `photos.feed`." + highlightDoc,
 		Localized: true,
 	})
-	DownloadSharedPhoto = declare[MediaPath, None, Raw](Operation{
+	GetAlbum = declare[AlbumParams, None, Album](Operation{
+		ID: "getAlbum", Method: "GET", Path: teamPath + "/album", Access: permission.Team,
+		Summary: "List the photos of the album that a team may see, newest first",
+		Doc: "It is empty unless the hunt has `photos.album`, and has the accepted photos and videos that were " +
+			"sent with `album`. Until the end, it has only the clues that the team has solved." + highlightDoc,
+		Localized: true,
+	})
+	DownloadAlbum = declare[PhotoFeedParams, None, Raw](Operation{
+		ID: "downloadAlbum", Method: "GET", Path: teamPath + "/album.zip", Access: permission.Team,
+		Summary: "Download the photos of a team's album as a zip",
+		Doc:     "Each file counts toward the rate limit like a request. At the limit, the download slows down.",
+		Media:   "application/zip", CookieOnly: true, Localized: true,
+	})
+	HidePhoto = declare[ItemPath, None, InboxItem](Operation{
+		ID: "hidePhoto", Method: "POST", Path: itemPath + "/hide", Access: permission.Judge,
+		Summary: "Keep a photo out of the album, the feed and the slideshow",
+		Doc:     "The team keeps its points, and the team and the staff still see the photo.",
+		Errors:  []fsm.Kind{fsm.Conflict}, Keyed: true,
+	})
+	UnhidePhoto = declare[ItemPath, None, InboxItem](Operation{
+		ID: "unhidePhoto", Method: "POST", Path: itemPath + "/unhide", Access: permission.Judge,
+		Summary: "Share a hidden photo again",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge}, Keyed: true,
+	})
+	DownloadSharedPhoto = declare[SharedPhotoParams, None, Raw](Operation{
 		ID: "downloadSharedPhoto", Method: "GET", Path: huntPath + "/photos/{media}", Access: permission.Read,
-		Summary:  "Download a photo or video of the caller's slideshow or feed",
+		Summary:  "Download a photo or video of the caller's slideshow, feed or album",
 		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: anyMedia,
 		CookieOnly: true, BigScreen: true,
 	})
@@ -59,11 +83,29 @@ type PhotoExportParams struct {
 	All  bool       `query:"all"`  // Whether to include those that were rejected or are obsolete.
 }
 
-// PhotoFeedParams are the parameters of GetPhotoFeed.
+// PhotoFeedParams are the parameters of GetPhotoFeed and DownloadAlbum.
 type PhotoFeedParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	Team fsm.TeamID `path:"team"`
 	Clue fsm.ClueID `query:"clue"`
+}
+
+// AlbumParams are the parameters of GetAlbum.
+type AlbumParams struct {
+	Hunt      fsm.HuntID `path:"hunt"`
+	Team      fsm.TeamID `path:"team"`
+	Clue      fsm.ClueID `query:"clue"` // Only photos of this clue.
+	PageSize  int        `query:"page_size"`
+	PageToken string     `query:"page_token"`
+}
+
+// SharedPhotoParams are the parameters of DownloadSharedPhoto.
+type SharedPhotoParams struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Media string     `path:"media"`
+	// Whether to get the photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is a
+	// video or very large, or if the node is busy.
+	Thumbnail bool `query:"thumbnail"`
 }
 
 // Gallery is a page of photos, videos and open answers.
@@ -92,6 +134,24 @@ type SharedPhoto struct {
 // PhotoFeed lists the photos that a team may see.
 type PhotoFeed struct {
 	Photos []SharedPhoto `json:"photos"` // newest first; up to 50 for each clue, or fewer beyond 20 clues
+}
+
+// Album is a page of the photos that a team may see and download.
+type Album struct {
+	Photos        []SharedPhoto `json:"photos"`                    // newest first
+	Clues         []AlbumClue   `json:"clues"`                     // all clues that have photos, in the hunt's order, whatever the page and the filter
+	Ended         bool          `json:"ended"`                     // no play counts any more, so the album also has the clues that the team has not solved
+	Frozen        bool          `json:"frozen,omitempty"`          // photos that are sent during the freeze wait for the reveal
+	Truncated     bool          `json:"truncated,omitempty"`       // the hunt has more than 5,000 photos, and the oldest are left out
+	NextPageToken string        `json:"next_page_token,omitempty"` // present if there are more photos
+}
+
+// AlbumClue sums up the photos of one clue in an album.
+type AlbumClue struct {
+	ID     fsm.ClueID `json:"id"`     // of the clue
+	Title  string     `json:"title"`  // the clue's title, or else the first words of its prompt
+	Photos int        `json:"photos"` // the number of its photos and videos
+	Bytes  int64      `json:"bytes"`  // their total size
 }
 
 // Screen is what the big screen shows beside the leaderboard.

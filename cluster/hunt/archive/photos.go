@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/organize"
+	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -76,18 +77,21 @@ func (s *Service) exportItem(
 	}
 	defer content.Close()
 
-	var title string
-	if clue := session.Hunt().Document.Clue(item.Clue); clue != nil {
-		title = session.Hunt().Document.ClueTitle(clue)
-	}
-	team := cmp.Or(namePart(item.TeamName), string(item.Key.Team))
-	name := names.unique(team + " - " + cmp.Or(namePart(title), string(item.Clue)))
-
+	name := names.unique(photoName(session.Hunt(), item.Key.Team, item.TeamName, item.Clue))
 	file, err := w.CreateHeader(&zip.FileHeader{Name: name + extension, Modified: item.At.Std()})
 	if err == nil {
 		_, err = io.Copy(file, content)
 	}
 	return err
+}
+
+// photoName returns "TEAM - CLUE".
+func photoName(h *compiled.Hunt, team fsm.TeamID, teamName string, id fsm.ClueID) string {
+	var title string
+	if clue := h.Document.Clue(id); clue != nil {
+		title = h.Document.ClueTitle(clue)
+	}
+	return cmp.Or(namePart(teamName), string(team)) + " - " + cmp.Or(namePart(title), string(id))
 }
 
 // openItem returns no content if it has been erased or deleted.

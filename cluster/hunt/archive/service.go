@@ -20,11 +20,14 @@ type Service struct {
 	media   *media.Service
 	notices *notices.Store
 	workers *worker.Pool
+
+	highlights *media.Highlights
 }
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, hunts *hunts.Service, media *media.Service, notices *notices.Store,
+	e engine.Engine, catalog *compiled.Catalog, hunts *hunts.Service, media *media.Service,
+	highlights *media.Highlights, notices *notices.Store,
 ) *Service {
 	return &Service{
 		engine:  e,
@@ -34,6 +37,8 @@ func New(
 		media:   media,
 		notices: notices,
 		workers: catalog.Workers(),
+
+		highlights: highlights,
 	}
 }
 

@@ -144,6 +144,7 @@ func privacyOf(d *document.Document) show.Privacy {
 	p := show.Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
 	p.Slideshow = d.Photos.Slideshow
 	p.Feed = d.Photos.Feed
+	p.Album = d.Photos.Album
 	p.Address = d.LimitsAddresses()
 	if d.Map != nil {
 		if tiles, err := url.Parse(d.Map.Tiles); err == nil {

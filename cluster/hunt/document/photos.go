@@ -13,6 +13,16 @@ type Photos struct {
 	Slideshow bool `field:"slideshow" use:"service"`
 	// Whether the teams that have solved a clue see those of that clue.
 	Feed bool `field:"feed" use:"service"`
+	// Whether every team can browse and download them after the end, and until then sees the photos of the clues that
+	// it has solved. Photos that were sent without this setting are left out.
+	Album bool `field:"album" use:"service" level:"4"`
+}
+
+func (d *Document) warnAlbum(w *Problems) {
+	if d.Photos.Album && d.OpenRegistration() && d.RegistrationCode == "" {
+		w.add(0, "photos.album", "anyone can register, and can then download all photos of the album; "+
+			"set a registration code, or create the teams yourself")
+	}
 }
 
 // TakesUpload reports whether the clue asks for a photo or a video.

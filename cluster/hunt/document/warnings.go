@@ -55,6 +55,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnReleaseGrace(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
+	d.warnAlbum(&w)
 	d.warnPrizes(&w)
 	d.warnLanguages(&w)
 	d.warnUntranslatedAnswers(&w)

@@ -21,6 +21,10 @@ type Guess struct {
 	Media     string    `json:"media,omitempty"`      // the id of an uploaded photo
 	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
 
+	// Album says that the player was told, before sending the photo, that all teams can see and download it. Only such
+	// a photo enters the album. It is ignored unless the hunt has photos.album.
+	Album bool `json:"album,omitempty"`
+
 	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
 	// with would_finish and not recorded, so that the client can ask the player first.
 	NoFinish bool `json:"no_finish,omitempty"`

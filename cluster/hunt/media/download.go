@@ -27,6 +27,7 @@ type File struct {
 	Name string // suggested for saving it; may be empty
 
 	NoStore bool // its content depends on the caller
+	Shared  bool // it is a photo that a judge has accepted, and that many callers see
 }
 
 // ErrNoFile is the error for a file that is missing or hidden from the caller.

@@ -26,17 +26,18 @@ const (
 )
 
 // Highlights shows teams' play to others: the latest solves and the slideshow of the big screen, and
-// the feed of photos for teams. It is safe for concurrent use.
+// the feed and the album of photos for teams. It is safe for concurrent use.
 //
-// The hunt's aggregator reads one list of solves and one of photos at most once in cache.MaxAge, whatever the
-// number of nodes and phones. The list of photos also authorizes their downloads, so a freeze, a rejection, an
-// erasure or the hiding of a team affects both, within that time.
+// The hunt's aggregator reads each list at most once in cache.MaxAge, whatever the number of nodes and phones. A list
+// of photos also authorizes their downloads, so a freeze, a rejection, an erasure or the hiding of a team or a photo
+// affects both, within that time.
 type Highlights struct {
 	engine  engine.Engine
 	teams   *teams.Service
 	notices *notices.Store
 	solves  *aggregate.Shared[fsm.Time, view.LatestSolves] // by cutoff
 	photos  *aggregate.Shared[fsm.Time, []view.Highlight]  // likewise
+	album   *aggregate.Shared[fsm.Time, view.Album]        // likewise
 }
 
 // NewHighlights returns the service of a node.
@@ -46,6 +47,7 @@ func NewHighlights(
 	s := &Highlights{engine: e, teams: teams, notices: notices}
 	s.solves = aggregate.NewShared(aggregates, aggregate.IDLatestSolves, s.readSolves)
 	s.photos = aggregate.NewShared(aggregates, aggregate.IDAcceptedPhotos, s.readPhotos)
+	s.album = aggregate.NewShared(aggregates, aggregate.IDAlbum, s.readAlbum)
 	return s
 }
 
@@ -147,9 +149,17 @@ func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm
 	if err != nil {
 		return nil, err
 	}
+	solved := s.solvedClues(ctx, session, team)
+	return s.selectPhotos(ctx, session, func(p *view.Highlight) bool {
+		return solved[p.Clue] && (only == "" || p.Clue == only)
+	})
+}
+
+// solvedClues returns the clues whose photos a team may see during play.
+func (s *Highlights) solvedClues(ctx context.Context, session *access.Session, team *view.Team) map[fsm.ClueID]bool {
 	solved := map[fsm.ClueID]bool{}
 	for _, clue := range s.teams.Show(ctx, session, team).Team.Clues {
-		solved[clue.ID] = clue.SolvedAt != nil && (only == "" || clue.ID == only)
+		solved[clue.ID] = clue.SolvedAt != nil
 	}
 
 	// Any picture solves a clue that is reviewed afterwards. It must not be enough to see the other teams' photos.
@@ -158,35 +168,51 @@ func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm
 			delete(solved, clue.ID)
 		}
 	}
-	return s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return solved[p.Clue] })
+	return solved
 }
 
-// File returns a photo of the caller's slideshow or feed. Any other id is NotFound. It needs permission.Read.
+// File returns a photo of the caller's slideshow, feed or album. Any other id is NotFound. It needs permission.Read.
 func (s *Highlights) File(ctx context.Context, session *access.Session, id string) (_ *File, err error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
 
 	hash, _ := compiled.ParseMediaID(id)
+	isWanted := func(p *view.Highlight) bool { return p.File.Hash == hash }
 	var visible []view.Highlight
 	if seesSlideshow(session) {
-		visible, err = s.selectPhotos(ctx, session, func(p *view.Highlight) bool { return p.File.Hash == hash })
+		visible, err = s.selectPhotos(ctx, session, isWanted)
 	} else if team := session.OwnTeam(); team != "" {
-		if err := session.CheckToken(ctx, engine.Default); err != nil {
-			return nil, err
-		}
-		visible, err = s.Feed(ctx, session.ForTeam(team), "")
+		visible, err = s.teamPhotos(ctx, session.ForTeam(team), isWanted)
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	for _, p := range visible {
-		if p.File.Hash == hash {
-			return &File{Blob: p.File}, nil
+	for i := range visible {
+		if isWanted(&visible[i]) {
+			return &File{Blob: visible[i].File, Shared: true}, nil
 		}
 	}
 	return nil, ErrNoFile
+}
+
+// teamPhotos returns the wanted photo if it is in the team's album, and otherwise the team's feed.
+func (s *Highlights) teamPhotos(
+	ctx context.Context, session *access.Session, isWanted func(*view.Highlight) bool,
+) ([]view.Highlight, error) {
+	if err := session.CheckToken(ctx, engine.Default); err != nil {
+		return nil, err
+	}
+
+	album, err := s.selectAlbum(ctx, session, isWanted)
+	if err != nil {
+		return nil, err
+	}
+	if len(album.Photos) > 0 {
+		return []view.Highlight{*album.Photos[0]}, nil
+	}
+	return s.Feed(ctx, session, "")
 }
 
 // cutoff returns the time at which the hunt is frozen, or 0. Unlike Session.Visibility, it applies to organizers too.

@@ -1,6 +1,7 @@
 package media
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"time"
@@ -23,6 +24,10 @@ const (
 	thumbnailPeriod = 15 * time.Minute
 	// thumbnailWait is how long a request waits for those of others. It then gets the photo itself.
 	thumbnailWait = 2 * time.Second
+
+	// A tenant's shared photos may take sharedDrawing of a node's CPU time in each thumbnailPeriod. That is enough for
+	// 2,000 photos of the player app.
+	sharedDrawing admission.Work = 90 * time.Second
 )
 
 type thumbnailKey struct {
@@ -32,7 +37,8 @@ type thumbnailKey struct {
 
 type thumbnailCache struct {
 	lru     cache.LRU[thumbnailKey, []byte]
-	drawing chan struct{} // semaphore: a node draws one at a time, so they take at most one core
+	drawing chan struct{}          // semaphore: a node draws one at a time, so they take at most one core
+	tenants *admission.RateLimiter // of sharedDrawing
 }
 
 func newThumbnailCache(memory admission.Memory) thumbnailCache {
@@ -41,6 +47,7 @@ func newThumbnailCache(memory admission.Memory) thumbnailCache {
 	return thumbnailCache{
 		lru:     cache.NewLRU[thumbnailKey](memory.Scale(maxThumbnails), maxBytes, size),
 		drawing: make(chan struct{}, 1),
+		tenants: admission.NewRateLimiter(int(sharedDrawing/admission.RequestWork), thumbnailPeriod),
 	}
 }
 
@@ -49,12 +56,22 @@ func (s *Service) currentThumbnailPeriod() int64 {
 }
 
 // Thumbnail returns picture.Thumbnail of a team's photo that the caller may download, or nil if the caller should get
-// the file itself. Only staff get thumbnails, so that strangers who register teams cannot keep a node drawing.
-// Drawing is charged to the caller, and is left out unless mayDraw is set.
+// the file itself. Teams get thumbnails only of shared photos, so that strangers who register teams cannot keep a node
+// drawing their uploads.
+//
+// The hunt's tenant pays for drawing a shared photo: all teams use the result, and the first team to open an album
+// could not afford it. The caller pays for any other photo, which is not drawn unless mayDraw is set.
 func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
 	isPhoto := f.Team != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
-	if !session.IsStaff() || !isPhoto || f.Size > picture.MaxIconSource {
+	if !session.IsStaff() && !f.Shared || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
+	}
+
+	charge := func(work admission.Work) { admission.Spend(ctx, work) }
+	if f.Shared {
+		quota := s.thumbnails.tenants.Quota(s.catalog.Holder(session.Ref().ID).Tenant)
+		charge = quota.Spend
+		mayDraw = quota.Debt() == 0
 	}
 	key := thumbnailKey{f.Hash, s.currentThumbnailPeriod()}
 	if thumbnail, ok := s.thumbnails.lru.Get(key); ok || !mayDraw {
@@ -84,8 +101,8 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	if err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, picture.ThumbnailWork(photo))
-	thumbnail := picture.Thumbnail(photo)
+	charge(picture.ThumbnailWork(photo))
+	thumbnail := bytes.Clone(picture.Thumbnail(photo)) // without the encoder's spare capacity
 	s.thumbnails.lru.Put(key, thumbnail, func([]byte) bool { return true })
 	return thumbnail, nil
 }

@@ -290,6 +290,25 @@ func (s *Inbox) Decide(
 	return item, err
 }
 
+// Hide hides a photo, or with undo shows it again, once per idempotency key; see game.HidePhoto. It needs
+// permission.Judge.
+func (s *Inbox) Hide(ctx context.Context, session *access.Session, key, id string, undo bool) (*InboxItem, error) {
+	if err := session.Require(permission.Judge); err != nil {
+		return nil, err
+	}
+	team, ref, err := parseItemID(id)
+	if err != nil {
+		return nil, err
+	}
+
+	action := "inbox.hide"
+	if undo {
+		action = "inbox.unhide"
+	}
+	envelope := session.ForTeam(team).Envelope(key, action, "item "+id)
+	return s.propose(ctx, session, &game.HidePhoto{Envelope: envelope, Item: ref, Undo: undo})
+}
+
 // auditActions names the actions in the audit log.
 var auditActions = map[game.Action]string{
 	game.ActionAnswer: "inbox.answer",

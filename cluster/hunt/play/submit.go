@@ -38,6 +38,10 @@ func (s *Service) Submit(
 	if err := session.ResolvePlayer(&g.Player); err != nil {
 		return nil, err
 	}
+	album, err := isForAlbum(ctx, session, &g)
+	if err != nil {
+		return nil, err
+	}
 
 	// A guess that a phone has queued offline comes with a stamp, which proves when the phone was last connected.
 	contact := s.verifyContact(session, g.Claim(), func() string {
@@ -54,6 +58,7 @@ func (s *Service) Submit(
 	cmd.ClaimedAt = capClaim(cmd.ClaimedAt, contact)
 	address := s.prizes.HashAddress(session, g.Address)
 	cmd.Address = address
+	cmd.Album = album
 
 	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
 	if err != nil {
@@ -64,6 +69,20 @@ func (s *Service) Submit(
 	s.translateReply(ctx, session, result)
 	err = s.prizes.Settle(ctx, session, address, result)
 	return result, err
+}
+
+// isForAlbum reports whether a guess is a photo for the hunt's album. The setting alone cannot decide that: a phone
+// without a signal may have queued the photo before the setting existed, and its player was then not told.
+func isForAlbum(ctx context.Context, session *access.Session, g *input.Guess) (bool, error) {
+	if !g.Album || g.Media == "" {
+		return false, nil
+	}
+
+	err := session.Load(ctx)
+	if err == nil && !session.Hunt().Document.Photos.Album {
+		err = session.Refresh(ctx) // the phone may have learned of the setting before this node
+	}
+	return err == nil && session.Hunt().Document.Photos.Album, err
 }
 
 // translateReply puts a reply into the caller's language. The guess is recorded, so if the hunt cannot be loaded,

@@ -112,6 +112,7 @@ type Privacy struct {
 
 	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos are shown on the big screen
 	Feed      bool `json:"feed,omitempty"`      // they are shown to the teams that have solved the same clue
+	Album     bool `json:"album,omitempty"`     // if they are sent with album, all teams can see and download them
 
 	Address bool `json:"address,omitempty"` // a prize has a limit per address, so a keyed hash of the address is stored
 }

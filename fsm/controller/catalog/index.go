@@ -27,6 +27,7 @@ const (
 	huntsByOwner
 	huntsByRequestedID
 	huntsByLatestTime
+	huntsByOwnerAndTime
 	huntsWithSuspendedPeriods
 	huntIndexCount
 )
@@ -57,6 +58,7 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 	},
 
 	huntsByLatestTime:         latestTimeKey,
+	huntsByOwnerAndTime:       func(h *Hunt) string { return sorted.GroupKey(h.Owner, latestTimeKey(h)) },
 	huntsWithSuspendedPeriods: func(h *Hunt) string { return keyIf(h.PeriodsSuspended, string(h.ID)) },
 }
 
@@ -68,6 +70,7 @@ const (
 	tokensByHunt
 	tokensByCreator
 	tokensByOwner
+	signInsByOwner
 	invitationsByAccount
 	accountTokens
 	permanentAdmins
@@ -80,6 +83,7 @@ var tokenKeys = [tokenIndexCount]func(*Token) string{
 	tokensByHunt:    func(k *Token) string { return sorted.GroupKey(k.Hunt, k.ID) },
 	tokensByCreator: func(k *Token) string { return sorted.GroupKey(k.Creator, k.ID) },
 	tokensByOwner:   func(k *Token) string { return sorted.GroupKey(k.Owner, k.ID) },
+	signInsByOwner:  func(k *Token) string { return keyIf(k.Role == RoleCreator, sorted.GroupKey(k.Owner, k.ID)) },
 
 	invitationsByAccount: func(k *Token) string { return keyIf(k.Invited(), sorted.GroupKey(k.Account, k.ID)) },
 	accountTokens:        func(k *Token) string { return keyIf(k.countsAsAccount(), k.ID) },

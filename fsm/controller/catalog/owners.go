@@ -108,6 +108,24 @@ func (cat *Catalog) TokensOwnedBy(owner string) iter.Seq[Token] {
 	return groupCopies(sorted.Group(cat.tokenIndexes[tokensByOwner], owner, ""))
 }
 
+// LastActive returns when an owner last accepted an invitation or renewed a session, or a hunt of the owner was last
+// created, opened, stopped or moved to the trash. It returns 0 if the catalog has no such time. It visits the owner's
+// sign-ins and a single hunt.
+func (cat *Catalog) LastActive(owner string) (last fsm.Time) {
+	for h := range sorted.Group(cat.huntIndexes[huntsByOwnerAndTime], owner, "") {
+		last = h.latestTime()
+		break
+	}
+
+	for k := range sorted.Group(cat.tokenIndexes[signInsByOwner], owner, "") {
+		last = max(last, k.Accepted)
+		if l := sorted.Get(cat.sessions, k.ID); l != nil {
+			last = max(last, l.Sessions[len(l.Sessions)-1].Renewed)
+		}
+	}
+	return last
+}
+
 // HuntTokens yields the tokens whose scope is one hunt, in order of ID.
 func (cat *Catalog) HuntTokens(hunt fsm.HuntID) iter.Seq[Token] {
 	return groupCopies(cat.tokensOf(hunt))

@@ -51,7 +51,7 @@ type Highlight struct {
 }
 
 // ListAcceptedPhotos returns for each clue the latest photos and videos that a judge has accepted and that still
-// count. It leaves out those whose file is gone. It visits every item.
+// count. It leaves out hidden photos, and photos whose file is gone. It visits every item.
 type ListAcceptedPhotos struct {
 	Clues   []fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Cutoff  fsm.Time     `cbor:"2,keyasint,omitempty"` // hides those that were sent from then on; 0 for none
@@ -61,6 +61,24 @@ type ListAcceptedPhotos struct {
 func (ListAcceptedPhotos) Number() Number[[]Highlight] { return 61 }
 func (ListAcceptedPhotos) FeatureLevel() feature.Level { return 2 }
 func (q ListAcceptedPhotos) InRange() bool             { return validLimit(q.PerClue) }
+
+// ListAlbum returns the photos and videos that were sent for the album, with the exclusions of ListAcceptedPhotos. It
+// visits every item.
+type ListAlbum struct {
+	Cutoff fsm.Time      `cbor:"1,keyasint,omitempty"` // hides the photos that were sent from then on; 0 for none
+	Before *FeedPosition `cbor:"2,keyasint,omitempty"` // of the previous page's last photo
+	Limit  int           `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListAlbum) Number() Number[Album]       { return 63 }
+func (ListAlbum) FeatureLevel() feature.Level { return 4 }
+func (q ListAlbum) InRange() bool             { return validLimit(q.Limit) }
+
+// Album is the response to ListAlbum.
+type Album struct {
+	Photos []Highlight `cbor:"1,keyasint,omitempty"` // newest first
+	Ended  bool        `cbor:"2,keyasint,omitempty"` // the hunt is closed, or its end and grace period have passed
+}
 
 // ListLatestSolves returns the latest ranked solves. It visits every team.
 type ListLatestSolves struct {

@@ -32,7 +32,8 @@ type Entry struct {
 	ClaimedAt  fsm.Time `cbor:"15,keyasint,omitempty"` // see Submission
 	// Item is the id of the inbox item that a question or a submission created, or that a decision
 	// concerns. The Type of a decision is question_answered, question_dismissed, question_reopened,
-	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus.
+	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus. Hiding a photo is item_hidden,
+	// and showing it again item_unhidden.
 	Item string `cbor:"16,keyasint,omitempty"`
 	Form Form   `cbor:"40,keyasint,omitempty"` // of that item, if it is of KindPhoto
 
@@ -94,6 +95,8 @@ const (
 	EntryPhotoAccepted     EntryType = "photo_accepted"
 	EntryPhotoRejected     EntryType = "photo_rejected"
 	EntryPhotoReopened     EntryType = "photo_reopened"
+	EntryItemHidden        EntryType = "item_hidden"
+	EntryItemUnhidden      EntryType = "item_unhidden"
 	EntryPrizeWon          EntryType = "prize_won"
 	EntryPrizeMissed       EntryType = "prize_missed"
 	EntryPrizeCollected    EntryType = "prize_collected"

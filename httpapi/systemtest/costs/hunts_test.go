@@ -206,7 +206,7 @@ func (n *node) create(id string, doc object) *hunt {
 	doc["languages"] = []string{"en", "de"}
 	doc["attempts"] = object{"cooldown": "none"}
 	doc["brand"] = object{"logo": mediaID(logo)}
-	doc["photos"] = object{"slideshow": true, "feed": true}
+	doc["photos"] = object{"slideshow": true, "feed": true, "album": true}
 	doc["prizes"] = []object{
 		{"id": "prize", "title": "A prize", "clue": "won", "count": 10, "per_address": 5},
 		{"id": "cup", "rank": []int{1, 500}},
@@ -230,7 +230,7 @@ func (n *node) create(id string, doc object) *hunt {
 
 	photo := n.field(post("/media", h.tokens["team"], logo), "id")
 	sendPhoto := func(clue string) (item string) {
-		n.guess(h, object{"clue": clue, "media": photo})
+		n.guess(h, object{"clue": clue, "media": photo, "album": true})
 		var inbox rest.Inbox
 		if err := json.Unmarshal(n.must("GET", h.path("/inbox"), apitest.Organizer, ""), &inbox); err != nil {
 			n.t.Fatal(err)

@@ -66,7 +66,7 @@ func document(id fsm.HuntID, public bool) rest.Document {
 	fmt.Fprintf(&doc, "brand: {logo: '%x'}\n", sha256.Sum256(logoFile))
 	doc.WriteString("offline: sealed\n")
 	doc.WriteString("prizes: [{id: mug, clue: unsolved, count: 1}]\n")
-	doc.WriteString("photos: {slideshow: true, feed: true}\n")
+	doc.WriteString("photos: {slideshow: true, feed: true, album: true}\n")
 	fmt.Fprintf(&doc, "id: %s\npublic: %t\nclock: {start: team}\nattempts: {cooldown: none}\nclues:\n", id, public)
 	fmt.Fprintf(&doc, "- {id: photo, answers: [{kind: photo}], prompt: '[file](media:%s)'}\n", clueFileID)
 	doc.WriteString("- {id: unsolved, answers: [right, {kind: code}]}\n")

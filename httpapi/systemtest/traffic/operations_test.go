@@ -146,7 +146,7 @@ var writes = []operation{
 		return err
 	}},
 	guess("pending", func(p *phone, n int) rest.NewSubmission {
-		return rest.NewSubmission{Clue: "photo", Media: p.photos[n]}
+		return rest.NewSubmission{Clue: "photo", Media: p.photos[n], Album: true}
 	}),
 }
 
@@ -185,8 +185,8 @@ func pagePath(p *phone, n int) rest.CluePagePath {
 	return rest.CluePagePath{Hunt: p.Hunt, Team: p.Team, Clue: clue("page", n)}
 }
 
-func lastPhoto(p *phone) rest.MediaPath {
-	return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}
+func lastPhoto(p *phone) rest.SharedPhotoParams {
+	return rest.SharedPhotoParams{Hunt: p.Hunt, Media: p.photos[perNode-1]}
 }
 
 // forPlayers reports whether a phone or the big screen can use an endpoint of a hunt. A new level of access counts

@@ -28,6 +28,7 @@ const (
 	IDAcceptedPhotos ID = 10
 	IDLatestSolves   ID = 11
 	IDCodeKeys       ID = 12
+	IDAlbum          ID = 13
 
 	IDPrizeStatus     ID = 80
 	IDSweepPrize      ID = 81

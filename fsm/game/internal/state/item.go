@@ -16,6 +16,8 @@ type Item struct {
 	Kind        view.ItemKind
 	Counted     bool           // a photo that counts before it is reviewed
 	Provisional bool           // see Team.Unjudged; false for a photo from before feature level 3
+	Album       bool           // the player was told, before sending the photo, that all teams will get it
+	HideChanges uint8          // how often staff have hidden the photo or shown it again
 	Decisions   uint8          // including reversals
 	Outcome     view.ItemState // of the decision in effect; ItemOpen if there is none
 	Decision    uint32         // journal position of that decision
@@ -23,6 +25,9 @@ type Item struct {
 
 	Indexed view.ItemKey // the item's entry in the hunt's inbox; zero if it has none
 }
+
+// Hidden reports whether staff keep the photo from other teams and the big screen.
+func (it *Item) Hidden() bool { return it.HideChanges%2 == 1 }
 
 func (t *Team) ItemID(seq uint32) string { return view.ItemRef{Seq: seq, Epoch: t.Epoch}.ID(t.ID) }
 

@@ -42,14 +42,15 @@ func ownerList(a *command.App) *cobra.Command {
 }
 
 func ownerTable(owners ...rest.Owner) *term.Table {
-	t := term.NewTable("=ID", "NAME", ">HUNTS", ">TOKENS", ">STORAGE", ">FILES", "CREATED", "STATE")
+	t := term.NewTable("=ID", "NAME", ">HUNTS", ">TOKENS", ">STORAGE", ">FILES", "CREATED", "LAST ACTIVE", "STATE")
 	for _, o := range owners {
 		state := "active"
 		if o.SuspendedAt != 0 {
 			state = "suspended"
 		}
 		t.Add(o.ID, o.Name, fmt.Sprint(o.Use.Hunts, "/", o.Quota.Hunts), fmt.Sprint(o.Use.Tokens, "/", o.Quota.Tokens),
-			term.ByteSize(o.Use.StateBytes), term.ByteSize(o.Use.FileBytes), term.Time(&o.Created), state)
+			term.ByteSize(o.Use.StateBytes), term.ByteSize(o.Use.FileBytes), term.Time(&o.Created),
+			term.Time(o.LastActiveAt), state)
 	}
 	return t
 }

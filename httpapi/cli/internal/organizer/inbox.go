@@ -15,7 +15,10 @@ import (
 
 func inboxCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("inbox", "Answer questions and judge photos", command.GroupHunt,
-		inboxList(a), inboxShow(a), inboxAnswer(a), inboxAccept(a), inboxReject(a), inboxReopen(a), inboxAsk(a)))
+		inboxList(a), inboxShow(a), inboxAnswer(a), inboxAccept(a), inboxReject(a), inboxAsk(a),
+		itemAction(a, rest.ReopenInboxItem, "reopen", "Reverse a decision and its effect on the score"),
+		itemAction(a, rest.HidePhoto, "hide", "Keep a photo out of the album, the feed and the slideshow"),
+		itemAction(a, rest.UnhidePhoto, "unhide", "Share a hidden photo again")))
 }
 
 func inboxList(a *command.App) *cobra.Command {
@@ -136,10 +139,11 @@ func inboxReject(a *command.App) *cobra.Command {
 	return c.Print(itemText)
 }
 
-func inboxReopen(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ReopenInboxItem, &cobra.Command{
-		Use: "reopen HUNT ITEM", Short: "Reverse a decision and its effect on the score",
-	})
+// itemAction returns a command that needs nothing but an item.
+func itemAction(
+	a *command.App, e rest.Endpoint[rest.ItemPath, rest.None, rest.InboxItem], name, short string,
+) *cobra.Command {
+	c := command.NewCall(a, e, &cobra.Command{Use: name + " HUNT ITEM", Short: short})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Item)
 	c.Cmd.KeyFlag(command.KeyUsage)
 	return c.Print(itemText)

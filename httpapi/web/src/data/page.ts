@@ -38,7 +38,7 @@ export function mediaUrl(id: string, hunt = huntId): string {
   return localMedia.get(id) ?? `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;
 }
 
-/** Returns the URL of a photo or video of the slideshow or the feed. */
+/** Returns the URL of a photo or video of the slideshow, the feed or the album. */
 export function sharedPhotoUrl(id: string): string {
   return `${prefix}/v1/hunts/${huntId}/photos/${id}`;
 }

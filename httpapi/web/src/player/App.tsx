@@ -18,6 +18,7 @@ import { TeamScreen } from './screens/TeamScreen';
 import { useCell } from './storage';
 import { usePlay } from './usePlay';
 
+const Album = lazy(() => import('./album/Album'));
 const Keepsake = lazy(() => import('./keepsake/Keepsake'));
 const Leaderboard = lazy(() => import('./screens/Leaderboard'));
 const SimpleScreen = lazy(() => import('./clues/SimpleScreen'));
@@ -61,6 +62,8 @@ function Screen({ path }: { path: string }) {
       return <MapScreen focus={id} />;
     case 'leaderboard':
       return <Leaderboard />;
+    case 'album':
+      return <Album />;
     case 'messages':
       return <Messages />;
     case 'team':

@@ -8,7 +8,7 @@ interface Props {
   onChange: (value: string) => void;
 }
 
-/** A menu of divisions, of which a race may have dozens. */
+/** A menu of divisions, of which a race may have dozens, or of the album's clues. */
 export function DivisionSelect({ label, options, onChange, ...rest }: Props) {
   const id = useId();
   return (

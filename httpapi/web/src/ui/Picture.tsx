@@ -26,7 +26,7 @@ export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }
 
 interface ThumbnailProps extends Source {
   video?: boolean;
-  /** Whether to ask the server for a small copy, which it makes only for staff. */
+  /** Whether to ask the server for a small copy, which it makes only for staff and of shared photos. */
   small?: boolean;
 }
 

@@ -156,6 +156,38 @@ test('one click turns pasted lines into photo missions, also those that were cor
   expect(field('Any order')).toBeChecked();
 });
 
+test.each([
+  { adults: true, players: 'My group', photos: { slideshow: true, album: true } },
+  { adults: false, players: 'My group' },
+  { adults: true, players: 'Small children' },
+  { adults: true, players: 'Visitors' },
+])('a photo hunt is shared only among adults: $players, $adults', async ({ adults, players, photos }) => {
+  await openNewHunt();
+  await answer('Photos');
+  await paste('The cake\nThe dance');
+
+  if (adults) await user.click(screen.getByLabelText(/^The players are adults/));
+  await answer(players);
+  await press('Make my hunt');
+
+  expect(stored().photos).toEqual(photos);
+});
+
+test('missions for a wedding are for adults, until a school trip is added', async () => {
+  async function addMissions(occasion: string) {
+    await press('Choose ready-made missions');
+    await answer(occasion);
+    await press('Pick 10 for me');
+    await user.click(screen.getByRole('button', { name: /^Add 10/ }));
+    return screen.getByLabelText(/^The players are adults/);
+  }
+  await openNewHunt();
+  await answer('Photos');
+
+  expect(await addMissions('Wedding')).toBeChecked();
+  expect(await addMissions('School trip')).not.toBeChecked();
+});
+
 test('kind and points are set for all rows, and one row can differ afterward', async () => {
   await openNewHunt();
   await paste('The gate\nThe well\nThe oak');

@@ -9,13 +9,14 @@ import { Form } from '../../ui/Form';
 import { navigate } from '../../ui/router';
 import { asApiError, defaultMap, useAction, useStaff } from '../data';
 import { usesMap } from '../data/uses';
-import { Select } from '../ui';
+import { Checkbox, Select } from '../ui';
 import { Columns, Notes, ReadingError } from '../ui/imports';
 import { ClueRows, COMMON_KINDS, GrowingText, kindOption } from './ClueRows';
 import { withDefaults, withForgiving } from './defaults';
 import { newId, slug } from './items';
 import { asText, type JsonObject } from './json';
 import { MissionsButton } from './library/buttons';
+import type { Occasion } from './library/missions';
 import { isEmpty, useClueList, type ClueList, type Import, type Row } from './list';
 import { cluesToReview } from './review';
 import { addTeams, createHunt } from './server';
@@ -39,6 +40,8 @@ interface Choices {
   making?: Answer<'making'>;
   order?: Answer<'order'>;
   players?: Answer<'players'>;
+  /** The players are adults, and share their photos. */
+  adults?: boolean;
   title?: string;
   /** Of all rows. */
   kind?: string;
@@ -90,6 +93,8 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
   });
   const title = choices.title ?? (titleOfSource(list) || words.questions.making.options[making].title);
   const hasTeams = players === 'children' || players === 'group';
+  // A group can be a class, so photos are shared only once the players are known to be adults.
+  const mayShare = making === 'photos' && (players === 'group' || players === 'anyone');
   const count = list.rows.filter((row) => !isEmpty(row)).length;
 
   // A file is chosen at the end of the page. If the first question was passed over, the file's content answers it.
@@ -108,7 +113,9 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     const inputs = JSON.stringify([choices, list.rows, list.intro]);
     if (attempt.current?.inputs !== inputs) {
       const imported = await list.read();
-      attempt.current = { inputs, imported, document: documentOf(imported, title, players, isCreator) };
+      const document = documentOf(imported, title, players, isCreator);
+      if (mayShare && choices.adults) document.photos = { slideshow: true, album: true };
+      attempt.current = { inputs, imported, document };
     }
 
     const { imported, document } = attempt.current;
@@ -131,6 +138,13 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     // As one clue, a list would show all of its answers to the players.
     if (list.isUnsplit) list.failure.retry();
     else void run(create);
+  }
+
+  /** The occasion of missions tells who plays. Children prevail, and so does an organizer's earlier no. */
+  function followOccasions(occasions: Occasion[]) {
+    const has = (...wanted: Occasion[]) => wanted.some((occasion) => occasions.includes(occasion));
+    if (has('school', 'family')) choose({ adults: false });
+    else if (has('wedding', 'office')) choose({ adults: choices.adults ?? true });
   }
 
   /** The kind of all rows would override that of one row, so each row first gets it as its own. */
@@ -165,7 +179,7 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
           </div>
           {hasList && forAll}
         </div>
-        {making === 'photos' && !list.isReadOnly && <MissionsButton list={list} />}
+        {making === 'photos' && !list.isReadOnly && <MissionsButton list={list} onAdded={followOccasions} />}
         <SourceSummary list={list} />
         {!list.isReadOnly && (list.intro || list.split?.intro) && (
           <label className="field">
@@ -185,6 +199,14 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
           <Field required label={words.name} value={title} onChange={(title) => choose({ title })} />
           {hasTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
         </div>
+        {mayShare && (
+          <Checkbox
+            label={words.adults}
+            hint={words.adultsHelp}
+            value={!!choices.adults}
+            onChange={(adults) => choose({ adults })}
+          />
+        )}
         <Alert>{error}</Alert>
         <div className="row wrap">
           <Button type="submit" variant="primary" busy={busy || list.isSplitting}>

@@ -45,7 +45,15 @@ export function withTemplateSettings(name: string, document: JsonObject): JsonOb
 
 /** Returns a document without the settings of a new hunt that need feature level 4. */
 export function withoutLevel4(document: JsonObject): JsonObject {
-  const hunt = { ...document, on_typo: undefined, shuffle: undefined, show_answers: undefined, skip: undefined };
+  const photos = document.photos && { ...asObject(document.photos), album: undefined };
+  const hunt = {
+    ...document,
+    photos,
+    on_typo: undefined,
+    shuffle: undefined,
+    show_answers: undefined,
+    skip: undefined,
+  };
   return mapItems(hunt, 'clues', (clue) => ({ ...clue, shuffle: undefined, review: undefined, time_decay: undefined }));
 }
 

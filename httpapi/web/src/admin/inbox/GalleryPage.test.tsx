@@ -4,8 +4,9 @@ import { field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/
 import type { Item } from './items';
 
 const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
+const PHOTO = { media: 'ab'.repeat(32), album: true };
 
-function item(id: string, team: string, clue: string, fields: Partial<Item> = { media: 'ab'.repeat(32) }): Item {
+function item(id: string, team: string, clue: string, fields: Partial<Item> = PHOTO): Item {
   return { id, kind: 'photo', state: 'open', team, team_name: team, clue, clue_title: clue, at: at(0), ...fields };
 }
 
@@ -54,4 +55,36 @@ test('an empty gallery says what will appear in it', async () => {
   await openGallery();
 
   expect(shown()).toContain('Nothing here yet');
+});
+
+test('a judge hides a photo, and shows it again', async () => {
+  const photo = item('sales.1', 'Sales', 'The cover');
+  server.on('GET /v1/hunts/{hunt}/gallery', () => ({ gallery: [photo] }));
+  server.on(`POST ${ITEM}/hide`, () => Object.assign(photo, { hidden: true }));
+  server.on(`POST ${ITEM}/unhide`, () => Object.assign(photo, { hidden: false }));
+  await openGallery();
+  expect(screen.queryByRole('checkbox', { name: /^Slideshow/ })).toBeNull();
+
+  await user.click(screen.getByRole('button', { name: /^Hide/, pressed: false }));
+  expect(shown()).toContain('Hidden from other teams');
+
+  await user.click(screen.getByRole('button', { name: /^Hide/, pressed: true }));
+  expect(shown()).not.toContain('Hidden from other teams');
+});
+
+test('an organizer turns on the slideshow, and is warned of an album for strangers', async () => {
+  const clues = [{ id: 'cover', answers: [{ kind: 'photo' }] }];
+  const document = { id: 'old-town', registration: 'open', photos: { album: true }, clues };
+  const hunt = oldTown({ document: document as never, privacy: { album: true } });
+  server.on('GET /v1/hunts/{hunt}/gallery', {
+    gallery: [item('sales.1', 'Sales', 'The cover', { media: PHOTO.media })],
+  });
+  await openConsole('h/old-town/gallery', { hunt });
+  server.on('PUT /v1/hunts/{hunt}', hunt);
+  expect(shown()).toMatch(/Anyone can register.*Not sent for the album/);
+
+  await user.click(screen.getByRole('checkbox', { name: /^Slideshow/ }));
+
+  expect(server.bodies('PUT /v1/hunts/{hunt}')).toMatchObject([{ photos: { album: true, slideshow: true } }]);
+  await expectAccessible();
 });

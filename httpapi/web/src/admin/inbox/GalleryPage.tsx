@@ -10,11 +10,13 @@ import { Thumbnail } from '../../ui/Picture';
 import { Progress } from '../../ui/Progress';
 import { Segmented } from '../../ui/Segmented';
 import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff } from '../data';
+import { usesPhotos } from '../data/uses';
 import { Loaded, Page, Panel, Select, toast } from '../ui';
 import { MAX_MESSAGE } from './forms';
 import './gallery.css';
 import { fileUrl, overrule, readGallery, type Decision, type Item } from './items';
 import { describe, subjectOf, tones } from './Queue';
+import { PhotoSharing, SharingSwitches } from './Sharing';
 
 type Grouping = 'clue' | 'team';
 
@@ -38,7 +40,7 @@ function groupsOf(items: Item[], by: Grouping) {
 
 /** All photos, videos and open answers, of which many can be judged at once. */
 export default function GalleryPage() {
-  const { id: hunt, privacy } = useHunt();
+  const { id: hunt, privacy, document } = useHunt();
   const organizer = useStaff().role !== 'judge';
   const [by, setBy] = useState<Grouping>('clue');
   const [state, setState] = useState('');
@@ -75,10 +77,11 @@ export default function GalleryPage() {
   return (
     <Page
       title={frame.sections.gallery}
-      subtitle={(privacy?.slideshow || privacy?.feed) && words.shared}
+      subtitle={(privacy?.slideshow || privacy?.feed || privacy?.album) && words.shared}
       actions={download}
       wide
     >
+      {usesPhotos(document) && <SharingSwitches />}
       <div className="gallery-toolbar row wrap">
         <Segmented label={words.groupBy} options={groupings} value={by} onChange={setBy} />
         <Select compact label={text.view} options={states} value={state} onChange={setState} />
@@ -165,6 +168,7 @@ function Tile({ item, caption, selected, onSelect }: TileProps) {
       <Chip tone={tones[item.state]}>
         {text.states[item.state]} {item.decision?.bonus && format.signed(item.decision.bonus)}
       </Chip>
+      {item.media && <PhotoSharing item={item} />}
     </li>
   );
 }

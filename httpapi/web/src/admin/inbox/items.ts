@@ -63,6 +63,12 @@ export async function overrule(hunt: string, item: Item, decision: Decision): Pr
   await decide(hunt, item.id, decision, newKey());
 }
 
+/** Keeps a photo from other teams and the big screen, or shares it again. */
+export function setHidden(hunt: string, item: string, hidden: boolean, key: string): Promise<Item> {
+  const params = { path: { hunt, item }, header: { 'Idempotency-Key': key } };
+  return body(api.POST(`/v1/hunts/{hunt}/inbox/{item}/${hidden ? 'hide' : 'unhide'}`, { params }));
+}
+
 /** Returns the URL of an item's photo, or of a file that its clue links to. */
 export function fileUrl(hunt: string, item: string, media: string): string {
   return apiUrl(`/v1/hunts/${hunt}/inbox/${item}/media/${media}`);

@@ -357,7 +357,7 @@ export function EndDialog({ totals, onClose }: Props) {
   return (
     <FormDialog title={t.title} action={t.confirm} danger={playing > 0} onSubmit={end} onClose={onClose}>
       <p>
-        {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals}
+        {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals} {document?.photos?.album && t.album}
       </p>
       {playing > 0 && <Callout tone="warn">{t.playing({ n: playing })}</Callout>}
       {offline && <PhonesAway />}

@@ -16,6 +16,16 @@ beforeEach(() => {
   server.on('GET /v1/hunts', { hunts: [oldTown()] });
 });
 
+test('the list shows storage and the last activity', async () => {
+  ada = { ...ada, use: { ...ada.use, file_bytes: 300 << 20 }, last_active_at: '2020-03-15T12:00:00Z' };
+  ben = { ...ben, last_active_at: undefined };
+
+  await openConsole('owners');
+
+  expect(screen.getByRole('row', { name: /Ada/ })).toHaveTextContent(/300 of .*Mar 1\d, 2020/);
+  expect(screen.getByRole('row', { name: /Ben/ })).toHaveTextContent('Not yet');
+});
+
 test('an admin invites an organizer by a link', async () => {
   const url = 'https://hunt.example/admin#invitation=cairn_i_cy';
   server.on('POST /v1/owners:invite', example('POST /v1/owners:invite', { url }));

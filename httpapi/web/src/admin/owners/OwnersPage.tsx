@@ -11,7 +11,7 @@ import { Link } from '../../ui/router';
 import { api, body, useQuery, type Schemas } from '../data';
 import { useRoute } from '../route';
 import { attempt, Loaded, Page, SearchBox, Table, type Column } from '../ui';
-import { InviteDialog, QuotaDialog, readOwners, type Owner } from './dialogs';
+import { InviteDialog, MEGABYTE, QuotaDialog, readOwners, type Owner } from './dialogs';
 import { OwnerPage } from './OwnerPage';
 
 const SHOWN_AT_ONCE = 50;
@@ -39,6 +39,14 @@ const columns: Column<Owner>[] = [
     optional: true,
     cell: ({ use, quota }) => text.used({ n: use.tokens, limit: quota.tokens }),
   },
+  ...(['state_bytes', 'file_bytes'] as const).map((key): Column<Owner> => ({
+    header: text.quota[key],
+    kind: 'number',
+    optional: true,
+    cell: ({ use, quota }) =>
+      text.used({ n: Math.round(use[key] / MEGABYTE), limit: Math.round(quota[key] / MEGABYTE) }),
+  })),
+  { header: text.lastActive, cell: ({ last_active_at: at }) => (at ? format.time(at) : text.neverActive) },
   { header: text.since, optional: true, cell: ({ created_at }) => format.time(created_at) },
 ];
 

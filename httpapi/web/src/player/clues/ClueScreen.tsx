@@ -19,7 +19,7 @@ import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
 import { ReadAloud } from './ReadAloud';
 import { VisitorIntro } from './Story';
-import { hasPin, isOpen, placeOf } from './summary';
+import { hasPin, isOpen, placeOf, takesUpload } from './summary';
 import { Worth } from './Worth';
 
 const PhotoFeed = lazy(() => import('./PhotoFeed'));
@@ -127,7 +127,8 @@ function Directions({ clue, arrived }: { clue: Clue; arrived: boolean }) {
 }
 
 function Feed({ clue }: { clue: Clue }) {
-  const shared = usePlay().hunt.privacy?.feed && clue.kinds.some((kind) => kind === 'photo' || kind === 'video');
+  const { privacy } = usePlay().hunt;
+  const shared = (privacy?.feed || privacy?.album) && takesUpload(clue);
   if (!shared || clue.state !== 'solved') return null;
   return (
     <Boundary>

@@ -79,3 +79,5 @@ export function openedByPhoto(clues: Clue[], timeline: TeamEvent[], clue: string
   const sent = timeline.find((event) => event.clue === clue && event.verdict === 'pending');
   return clues.filter((other) => sent && isOpen(other) && other.unlocked_at === sent.at);
 }
+
+export const takesUpload = ({ kinds }: Clue) => kinds.includes('photo') || kinds.includes('video');

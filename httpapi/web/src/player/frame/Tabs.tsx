@@ -1,4 +1,4 @@
-import { Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-preact';
+import { Camera, Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { Link, usePath } from '../../ui/router';
 import { placeOf } from '../clues/summary';
@@ -9,7 +9,7 @@ export function Tabs() {
   const { phase, hunt, team, clues } = usePlay();
   const { unread } = useUnread();
   const [section = ''] = usePath().split('/');
-  const current = ['map', 'leaderboard', 'messages', 'team'].includes(section) ? section : '';
+  const current = ['map', 'album', 'leaderboard', 'messages', 'team'].includes(section) ? section : '';
 
   const tab = (to: string, Icon: LucideIcon, label: string, badge = 0) => (
     <Link to={to} aria-current={to === current ? 'page' : undefined}>
@@ -31,6 +31,7 @@ export function Tabs() {
       {(phase === 'playing' || phase === 'paused') && tab('', Compass, t.tabs.clues)}
       {phase === 'ended' && tab('', Flag, t.tabs.results)}
       {(hunt.map || clues.some(placeOf)) && tab('map', Map, t.tabs.map)}
+      {hunt.privacy?.album && phase !== 'lobby' && tab('album', Camera, t.tabs.album)}
       {hunt.leaderboard !== 'none' && tab('leaderboard', Trophy, t.tabs.leaderboard)}
       {tab('messages', Megaphone, t.tabs.messages, unread.length)}
       {tab('team', Users, team.visitor ? t.visit.tab : t.tabs.team)}

@@ -6,7 +6,7 @@ import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
 import { NoLocation } from '../clues/Direction';
-import { describePrice, isOpen, isSpent, openedByPhoto, placeOf } from '../clues/summary';
+import { describePrice, isOpen, isSpent, openedByPhoto, placeOf, takesUpload } from '../clues/summary';
 import { useNow, type Clue, type Position, type TeamEvent } from '../data';
 import { hasLocation, usePosition } from '../device/position';
 import { isAt } from '../map/pins';
@@ -121,7 +121,8 @@ function Declined({ clue }: { clue: Clue }) {
 }
 
 function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
-  const paused = usePlay().phase === 'paused';
+  const { phase, hunt } = usePlay();
+  const paused = phase === 'paused';
   const wait = Date.parse(clue.next_attempt_at ?? '') - useNow(1000);
   const usable = clue.kinds.filter((kind) => hasLocation || kind !== 'geo');
   const shown = controls.filter(({ kinds }) => usable.some((kind) => kinds.includes(kind)));
@@ -134,6 +135,11 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       {clue.arrive && <p>{t.arrival.help[clue.arrive.by]}</p>}
       {clue.parts && <Parts clue={clue} {...clue.parts} />}
       <WrongAnswerPrice clue={clue} />
+      {hunt.privacy?.album && takesUpload(clue) && (
+        <p className="muted small">
+          {t.privacy.album} {hunt.privacy.slideshow && t.privacy.slideshow}
+        </p>
+      )}
       {shown.map(({ kinds, Control }, i) => (
         <Fragment key={kinds[0]}>
           {i > 0 && !clue.parts && <Or />}

@@ -29,7 +29,7 @@ export interface ControlProps {
  */
 export function useSender(origin?: string) {
   const game = useGame();
-  const { clues } = usePlay();
+  const { clues, hunt } = usePlay();
   const bases = useLinkBases();
   const action = useAction();
   const [origins, setOrigins] = useScanOrigins();
@@ -59,9 +59,11 @@ export function useSender(origin?: string) {
       const fix = locator.acquire(needs.maxAccuracy).finally(() => setLocating(false));
       return needs.position === 'optional' ? fix.catch(() => undefined) : fix;
     }
+    // The mark is stored with the photo, so a photo that is queued before the hunt has an album never gets it.
+    const album = guess.photo && hunt.privacy?.album;
     const proceed = () =>
       action.run(async () => {
-        const key = await game.submit({ ...guess, position: await locate(), mayFinish: needs.confirmation });
+        const key = await game.submit({ ...guess, album, position: await locate(), mayFinish: needs.confirmation });
         if (origin && !guess.clue) setOrigins({ ...origins, [key]: origin });
         setLastKey(key);
         onStored?.();

@@ -48,6 +48,7 @@ function NoticeText({ privacy = {} }: Props) {
       <Storage privacy={privacy} />
       {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
       {privacy.feed && <p>{t.privacy.feed}</p>}
+      {privacy.album && <p>{t.privacy.album}</p>}
       {privacy.address && <p>{t.privacy.address}</p>}
     </>
   );

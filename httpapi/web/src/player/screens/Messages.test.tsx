@@ -47,3 +47,20 @@ test('a judge’s decisions on photos reach the clue', async () => {
   expect(screenText()).toContain('Solved');
   expect(screenText()).not.toContain(reason);
 });
+
+test('a rejection that arrived while the app was closed is an unread message, until it is reversed', async () => {
+  const photo = { clue: 'pose', item: 'otters.2', media: 'ab'.repeat(32) };
+  const messages = () => within(screen.getByRole('main')).getAllByRole('listitem').map(textOf);
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'submission', verdict: 'pending' }) });
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'photo_rejected', reason: 'Too dark.' }) });
+  await openApp('', { clues: [clue('pose', { kinds: ['photo'] })] });
+
+  await user.click(screen.getByRole('link', { name: /Messages.*1 unread/ }));
+  expect(messages()).toEqual([expect.stringMatching(/^New .*was not accepted Too dark\./)]);
+  expect(screen.queryByRole('link', { name: /unread/ })).toBeNull();
+  await expectAccessible();
+
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'photo_reopened' }) });
+  await backend.change({ timeline: backend.timelineWith({ ...photo, type: 'photo_accepted', points: 10 }) });
+  expect(messages()).toEqual([expect.stringMatching(/was accepted 10 points$/)]);
+});

@@ -1,12 +1,13 @@
 import { Megaphone } from 'lucide-preact';
-import { useEffect, useState, type ReactNode } from 'preact/compat';
+import { useEffect, useMemo, useState, type ReactNode } from 'preact/compat';
 import { format, t } from '../../i18n';
-import { Chip } from '../../ui/Callout';
+import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
-import type { Clue } from '../data';
+import type { Clue, TeamEvent } from '../data';
 import { Title } from '../frame/Title';
+import { reviews, type Review } from '../guess/reviews';
 import { useTeamValue } from '../storage';
 import { useClueTitle, usePlay } from '../usePlay';
 import { AskButton, Exchange } from './Ask';
@@ -18,41 +19,75 @@ const replyIds = (list: Question[]) => list.flatMap(({ reply }) => (reply ? [rep
 /** The time is included, because a cluster that was restored from a backup reuses the numbers of notices. */
 const noticeId = ({ id, at }: { id: string; at: string }) => `${id} ${at}`;
 
+interface Verdict extends Review {
+  id: string;
+  form: string;
+}
+
+/** Returns the judges' verdicts that are in effect. A verdict that replaces an earlier verdict has a new id. */
+function verdictsOf(timeline: TeamEvent[]): Verdict[] {
+  const bySubmission = reviews(timeline);
+  return timeline.flatMap(({ seq, form = 'photo' }) => {
+    const review = bySubmission.get(seq);
+    return review && review.outcome !== 'replaced' ? [{ ...review, form, id: `${review.by.at} ${seq}` }] : [];
+  });
+}
+
 /** Ids are kept, not the time of the last visit, because an old erratum appears when its clue unlocks. */
 export function useUnread() {
   const { notices, timeline } = usePlay();
   const [read, setRead] = useTeamValue<string[]>('read', []);
-  const ids = [...notices.map(noticeId), ...replyIds(questions(timeline))];
+  const verdicts = useMemo(() => verdictsOf(timeline), [timeline]);
+  const ids = [...notices.map(noticeId), ...replyIds(questions(timeline)), ...verdicts.map(({ id }) => id)];
   return { read, unread: ids.filter((id) => !read.includes(id)), setRead };
 }
 
-/** Marks messages as read. It returns a test of whether one was unread when the screen opened. */
-function useReading(ids: string[]): (id?: string) => boolean {
-  const { read, setRead } = useUnread();
+/** Marks all messages as read. It returns a test of whether a message was unread when the screen opened. */
+function useReading(): (id?: string) => boolean {
+  const { read, unread, setRead } = useUnread();
   const [readBefore] = useState(read);
-  const unread = ids.filter((id) => !read.includes(id));
   useEffect(() => void (unread.length > 0 && setRead([...read, ...unread])));
   return (id) => id !== undefined && !readBefore.includes(id);
 }
 
-/** The organizers' notices and the team's questions, by their latest change. */
+/** The organizers' notices, the judges' verdicts and the team's questions, by their latest change. */
 export function Messages() {
   const { notices, timeline } = usePlay();
+  const titleOf = useClueTitle();
   const asked = questions(timeline);
-  const isNew = useReading([...notices.map(noticeId), ...replyIds(asked)]);
+  const isNew = useReading();
+  const heading = (id: string, at: string) => (
+    <p className="facts">
+      {isNew(id) && <Chip tone="accent">{t.clues.states.new}</Chip>}
+      <time dateTime={at}>{format.time(at)}</time>
+    </p>
+  );
+
   const messages = [
     ...notices.map(({ id, at, text, clue }) => ({
       at,
       card: (
         <Message key={id} clue={clue}>
-          <p className="facts">
-            {isNew(noticeId({ id, at })) && <Chip tone="accent">{t.clues.states.new}</Chip>}
-            <time dateTime={at}>{format.time(at)}</time>
-          </p>
+          {heading(noticeId({ id, at }), at)}
           <Markdown text={text} />
         </Message>
       ),
     })),
+    ...verdictsOf(timeline).map(({ id, outcome, form, by: { at, clue, reason, text, points } }) => {
+      const accepted = outcome === 'accepted';
+      const title = (accepted ? t.toast.accepted : t.toast.declined)({ form, clue: titleOf(clue) });
+      // Only a rejection leaves something to do at the clue.
+      const card = (
+        <Message key={id} clue={accepted ? undefined : clue}>
+          {heading(id, at)}
+          <Callout tone={accepted ? 'good' : 'bad'} title={title}>
+            {(reason || text) && <p dir="auto">{reason || text}</p>}
+            {!!points && <p>{t.common.points({ n: points })}</p>}
+          </Callout>
+        </Message>
+      );
+      return { at, card };
+    }),
     ...asked.map(({ asked, reply }) => ({
       at: (reply ?? asked).at,
       card: (

@@ -202,12 +202,12 @@ function Privacy({ hunt }: { hunt: Cursor }) {
   return (
     <f.Section
       title={words.privacy}
-      of={[privacy, hunt.at('public'), hunt.at('leaderboard')]}
+      of={[privacy, photos, hunt.at('public'), hunt.at('leaderboard')]}
       summary={describe(retain.text)}
     >
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
       <Advanced of={[photos]} used={!!photos.value || usesPhotos(hunt.value)}>
-        <f.Toggle at={photos.at('slideshow')} label={words.slideshow} on={true} />
+        <f.Toggle at={photos.at('album')} label={words.album} on={true} />
         <f.Toggle at={photos.at('feed')} label={words.feed} on={true} />
       </Advanced>
       <Advanced of={[hunt.at('public'), hunt.at('leaderboard'), privacy.at('notice')]}>

@@ -19,7 +19,7 @@ interface Props {
   languages: string[];
   /** The tasks that the hunt has. Their missions are not offered again. */
   present: string[];
-  onAdd: (clues: JsonObject[]) => void;
+  onAdd: (clues: JsonObject[], occasions: Occasion[]) => void;
   onClose: () => void;
 }
 
@@ -37,7 +37,9 @@ export default function MissionsDialog({ languages, present, onAdd, onClose }: P
 
   function add() {
     const easiestFirst = [...chosen].sort((a, b) => a.points - b.points);
-    onAdd(easiestFirst.map((mission) => clueOf(mission, languages)));
+    const clues = easiestFirst.map((mission) => clueOf(mission, languages));
+    const occasions = OCCASIONS.filter((of) => chosen.some((mission) => missionsOf(of).includes(mission)));
+    onAdd(clues, occasions);
   }
 
   const items = offered.map((value) => ({ value, label: asText(taskIn(value, languages)), points: value.points }));

@@ -13,6 +13,7 @@ import { languagesOf } from '../languages';
 import type { ClueList } from '../list';
 import type { ViewProps } from '../view';
 import type { Copies } from './copies';
+import type { Occasion } from './missions';
 
 const MissionsDialog = lazy(() => import('./MissionsDialog'));
 const EarlierDialog = lazy(() => import('./EarlierDialog'));
@@ -61,10 +62,11 @@ export function LibraryMenu({ hunt, editor, document, round, select }: ViewProps
 }
 
 /** Adds missions to the list of a new hunt. */
-export function MissionsButton({ list }: { list: ClueList }) {
+export function MissionsButton({ list, onAdded }: { list: ClueList; onAdded: (occasions: Occasion[]) => void }) {
   const [open, setOpen] = useState(false);
-  function add(clues: JsonObject[]) {
+  function add(clues: JsonObject[], occasions: Occasion[]) {
     list.append(clues.map(({ prompt, points }) => ({ task: asText(prompt), kind: 'photo', points: asNumber(points) })));
+    onAdded(occasions);
   }
 
   return (

@@ -1,0 +1,62 @@
+/** Who sees the gallery's photos besides their team and the staff. */
+
+import { Eye, EyeOff } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
+import { inbox as text } from '../../i18n/console';
+import { IconButton } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { editHunt, useHunt } from '../data';
+import { asObject, type JsonObject } from '../editor/json';
+import { attempt, Checkbox } from '../ui';
+import { setHidden, type Item } from './items';
+import { describe } from './Queue';
+
+const words = text.gallery.sharing;
+
+/** The hunt's switches, for organizers. */
+export function SharingSwitches() {
+  const { privacy, document } = useHunt();
+  const { registration = 'closed', registration_code } = document as JsonObject;
+  return (
+    <div className="gallery-sharing panel">
+      <Switch setting="slideshow" label={words.slideshow} hint={words.slideshowHelp} />
+      <Switch setting="album" label={words.album} hint={words.albumHelp} />
+      {privacy?.album && registration !== 'closed' && (
+        <Callout tone="warn">{words.anyone({ hasCode: !!registration_code })}</Callout>
+      )}
+    </div>
+  );
+}
+
+function Switch({ setting, ...labels }: { setting: 'slideshow' | 'album'; label: string; hint: string }) {
+  const { id, privacy } = useHunt();
+  const saved = !!privacy?.[setting];
+  const [shown, setShown] = useState(saved);
+  useEffect(() => setShown(saved), [saved]);
+
+  async function save(on: boolean) {
+    const change = (document: JsonObject) =>
+      (document.photos = { ...asObject(document.photos), [setting]: on || undefined });
+    setShown(on);
+    if (!(await attempt(() => editHunt(id, (document) => change(document as JsonObject))))) setShown(saved);
+  }
+  return <Checkbox {...labels} value={shown} onChange={(on) => void save(on)} />;
+}
+
+/** Hides a photo, and says why it is not shared. A photo can be hidden before a switch would show it. */
+export function PhotoSharing({ item }: { item: Item }) {
+  const { id, privacy } = useHunt();
+  const note = item.hidden ? words.hidden : privacy?.album && !item.album && words.notInAlbum;
+  return (
+    <>
+      <IconButton
+        variant="quiet"
+        icon={item.hidden ? EyeOff : Eye}
+        label={words.hide({ photo: describe(item) })}
+        aria-pressed={!!item.hidden}
+        onClick={() => void attempt((key) => setHidden(id, item.id, !item.hidden, key))}
+      />
+      {note && <p className="muted small">{note}</p>}
+    </>
+  );
+}
