@@ -136,8 +136,11 @@ func TestAlbumIsOnlyForTheHuntsTeams(t *testing.T) {
 			}
 		}
 
+		// A phone loads these URLs with nothing but its cookie.
+		cookie := h.must(t, nil, "POST", "/v1/session", "", `{"token":"`+h.tokens["blue"]+`"}`).cookie(t)
 		for _, path := range []string{"/photos/" + id, "/teams/blue/album.zip"} {
-			if a := h.get(nil, path, h.tokens["blue"]); !strings.Contains(a.header.Get("Cache-Control"), "no-store") {
+			a := h.must(t, nil, "GET", "/v1/hunts/h"+path, "", "", "Cookie", cookie)
+			if !strings.Contains(a.header.Get("Cache-Control"), "no-store") {
 				t.Errorf("%s may be cached: %v", path, a.header)
 			}
 		}

@@ -42,7 +42,7 @@ var (
 		ID: "downloadAlbum", Method: "GET", Path: teamPath + "/album.zip", Access: permission.Team,
 		Summary: "Download the photos of a team's album as a zip",
 		Doc:     "Each file counts toward the rate limit like a request. At the limit, the download slows down.",
-		Media:   "application/zip", CookieOnly: true, Localized: true,
+		Media:   "application/zip", Localized: true,
 	})
 	HidePhoto = declare[ItemPath, None, InboxItem](Operation{
 		ID: "hidePhoto", Method: "POST", Path: itemPath + "/hide", Access: permission.Judge,
