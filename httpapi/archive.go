@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
 	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -23,11 +24,20 @@ var archiveRoutes = []route{
 func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
 	// An archive with personal data must not be mistaken for one that can be passed on.
 	name := string(c.session.Ref().ID)
-	if p.Results {
+	variant := archive.HuntOnly
+	switch {
+	case p.Results && p.Copy:
+		return problem.Invalid("copy", "cannot be combined with results")
+	case p.Results:
 		name += "-results"
+		variant = archive.WithResults
+	case p.Copy:
+		name += "-copy"
+		variant = archive.AsCopy
 	}
+
 	return c.serveZip(name, func(out io.Writer) error {
-		return c.game.Archives.Export(c.whileAllowed(c.R.Context()), c.session, out, p.Results)
+		return c.game.Archives.Export(c.whileAllowed(c.R.Context()), c.session, out, variant)
 	})
 }
 

@@ -136,7 +136,7 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 	read := func() (all string) {
 		for _, path := range []string{
 			red.path + "/submissions", red.path + "/timeline", red.path + "/clues", hunt + "/submissions",
-			hunt + "/inbox?state=closed", hunt + "/progress",
+			hunt + "/inbox?state=closed", hunt + "/progress", hunt + "/report",
 		} {
 			all += red.must(t, nil, "GET", path, apitest.Organizer, "").body
 		}

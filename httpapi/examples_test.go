@@ -108,6 +108,7 @@ POST H/notices
 OTHERS
 GET H/teams/blue/changes
 GET H/progress
+GET H/report
 -POST T/submissions {"clue": "tower", "position": {"lat": 47.3718, "lon": 8.5423, "accuracy_m": 8}}
 GET T?rank=true
 GET H/teams

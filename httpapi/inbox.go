@@ -127,11 +127,13 @@ func (c *call) restItem(v *organize.InboxItem) rest.InboxItem {
 	}
 	if v.DecidedAt != 0 {
 		out.Decision = &rest.InboxDecision{
-			Judge: v.Judge.Name,
-			Mine:  v.Mine,
-			At:    v.DecidedAt,
-			Text:  v.Reply,
-			Bonus: v.Bonus,
+			Judge:  v.Judge.Name,
+			Mine:   v.Mine,
+			At:     v.DecidedAt,
+			Text:   v.Reply,
+			Bonus:  v.Bonus,
+			Points: v.Credit.Points,
+			OutOf:  v.Credit.OutOf,
 		}
 	}
 	return out
@@ -179,7 +181,14 @@ func answerQuestion(c *call, p rest.ItemPath, in rest.NewReply) (*rest.InboxItem
 }
 
 func acceptPhoto(c *call, p rest.ItemPath, in rest.NewAcceptance) (*rest.InboxItem, error) {
-	return decide(c, p, game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus})
+	cmd := game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus}
+	if in.Points != nil {
+		if *in.Points < 1 {
+			return nil, problem.Invalid("points", "must be at least 1; reject an answer that earns nothing")
+		}
+		cmd.Points = *in.Points
+	}
+	return decide(c, p, cmd)
 }
 
 func rejectInboxItem(c *call, p rest.ItemPath, in rest.NewRejection) (*rest.InboxItem, error) {

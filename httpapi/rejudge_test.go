@@ -72,7 +72,7 @@ func TestAccept(t *testing.T) {
 	h.guess("red", "flag", "f{b}")
 	h.guess("blue", "flag", "fb")
 	for body, want := range map[string]int{
-		`{"accept":"x"}`: 400, `{"clue":"flag","accept":" "}`: 400, `{"clue":"parts","accept":"z"}`: 400, `{"clue":"choice","accept":"y"}`: 400,
+		`{"accept":"x"}`: 400, `{"clue":"flag","accept":" "}`: 400, `{"clue":"parts","accept":"z"}`: 400, `{"clue":"choice","accept":"q"}`: 400,
 		`{"clue":"absent"}`: 404, `{"page_token":"x"}`: 400,
 	} {
 		if r := h.do(t, "POST", "/v1/hunts/h/rejudge", apitest.Organizer, body); r.status != want {

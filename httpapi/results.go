@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/results"
 	"cairn/httpapi/rest"
@@ -15,16 +17,17 @@ const csvMedia = "text/csv; charset=utf-8; header=present"
 
 // resultFiles are the media type of each format of results, and the end of its file's name.
 var resultFiles = map[string]attachment{
-	"csv":   {media: csvMedia, name: "-results.csv"},
-	"clues": {media: csvMedia, name: "-clues.csv"},
-	"iof":   {media: "application/xml", name: "-results.xml"},
+	"csv":    {media: csvMedia, name: "-results.csv"},
+	"clues":  {media: csvMedia, name: "-clues.csv"},
+	"report": {media: csvMedia, name: "-report.csv"},
+	"iof":    {media: "application/xml", name: "-results.xml"},
 }
 
 func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	format := cmp.Or(p.Format, "csv")
 	file, known := resultFiles[format]
 	if !known {
-		return problem.Invalid("format", "must be csv, clues or iof")
+		return problem.Invalid("format", "must be csv, report, clues or iof")
 	}
 
 	if err := c.BeginTransfer(); err != nil {
@@ -59,6 +62,11 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	switch format {
 	case "csv":
 		err = results.WriteTeams(out, h.Document, teams)
+	case "report":
+		rows := func(ids []fsm.TeamID, each func(*view.TeamOutcomes) error) error {
+			return c.game.Standings.ReadOutcomes(ctx, c.session, ids, each)
+		}
+		err = results.WriteReport(out, h.Document, teams, rows)
 	case "clues":
 		err = results.WriteClues(out, h.Document, teams, plays)
 	default:

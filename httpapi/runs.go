@@ -24,7 +24,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := compiled.NewRun{ID: in.ID, StartsAt: startsAt, Key: c.key}
+	run := compiled.NewRun{ID: in.ID, Name: in.Name, StartsAt: startsAt, Key: c.key}
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
 		return c.game.Archives.CreateRun(ctx, c.session, run)
 	})

@@ -20,6 +20,7 @@ var standingsRoutes = []route{
 	bindWriter(rest.GetLeaderboard, getLeaderboard),
 	bindWriter(rest.GetCTFtimeFeed, getCTFtimeFeed),
 	bindWriter(rest.GetResults, getResults),
+	bind(rest.GetReport, getReport),
 }
 
 func freezeHunt(c *call, _ rest.HuntPath, in rest.Freeze) (*rest.Hunt, error) {

@@ -31,6 +31,7 @@ var levels = [...]string{
 		"documents as files, one clock for late play, " +
 		"notices in a hunt's home partition, " +
 		"the album, hidden photos, " +
+		"the report, part of the points, the names of runs, " +
 		"imported clues that are marked for review, " +
 		"answers that are matched by their shape, a nudge for a typo, " +
 		"shuffled choices, answers shown as solutions, " +

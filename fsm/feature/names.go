@@ -112,7 +112,9 @@ var gated = map[string][]string{
 	"an incremental backup": {
 		"table.Backup.Sequence", "table.Backups.Verification", "table.RecordBackupVerification",
 	},
-	"a quota of requests": {"catalog.Quota.Rate"},
+	"the report":                {"view.ScanOutcomes", "view.ListOutcomes"},
+	"giving part of the points": {"game.Decide.Points", "game.decided.credit"},
+	"a quota of requests":       {"catalog.Quota.Rate"},
 	"a quota for the size of a hunt file": {
 		"catalog.Quota.DocumentBytes", "catalog.PutChunk.Inflated", "catalog.document.Inflated",
 	},

@@ -40,6 +40,8 @@ func init() {
 	registerQuery(Reader.ListLatestSolves)
 	registerQuery(Reader.ScanProgress)
 	registerQuery(Reader.ListProgress)
+	registerQuery(Reader.ScanOutcomes)
+	registerQuery(Reader.ListOutcomes)
 	registerQuery(Reader.GetSpan)
 	registerQuery(Reader.ScanGuesses)
 	registerQuery(Reader.ListMilestones)

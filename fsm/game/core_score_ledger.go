@@ -276,7 +276,7 @@ func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 	if e == nil {
 		return false
 	}
-	return e.offline || t.HintWhileClosed || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
+	return e.offline || t.ChargeNeedsSolve || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
 }
 
 // ledgerAfter returns a ledger after all records of t and then rec.

@@ -176,6 +176,7 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 			t.Fatalf("starts %+v, want %+v", got, h.starts())
 		}
 		compareInbox(t, m, fsm.HuntRef{ID: id, Incarnation: h.inc}, h)
+		compareOutcomes(t, m.of(id, h.inc), h)
 		var teams []view.Team
 		for _, team := range h.sorted() {
 			teams = append(teams, h.view(team))

@@ -135,6 +135,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
 	}
 	h.viewDecay(t, rule, &c, now)
+	c.Withheld = t.withheld(rule.ID)
 	t.viewGuesses(&c, rule)
 	useless := h.viewSkip(t, rule, &c, now)
 	if t.away(rule) {

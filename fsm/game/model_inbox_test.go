@@ -185,7 +185,8 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 		rule = &h.rules.Clues[i]
 	}
 	switch {
-	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo:
+	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo,
+		c.Points > 0 && (i < 0 || rule.Parts.Needed > 0 || c.Points > h.rules.Clues[i].Points):
 		return nil, fsm.Invalid
 	case !reopens && (v.State != view.ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token),
 		reopens && v.DecidedAt == 0:
@@ -220,11 +221,31 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 		at := cmp.Or(it.guess.solve.claimed, it.At)
 		t.charges = append(t.charges, modelCharge{kind: "bonus", clue: it.Clue, at: at, cost: -entry.Value})
 	}
+	t.setCredit(it, c.Points)
 	if photo && !(it.Counted && (it.State == view.ItemAccepted || v.State == view.ItemAccepted)) {
 		t.review(it, rule)
 	}
 	t.record(entry)
 	return it, 0
+}
+
+// setCredit reverses the part of the points that a photo had, and gives it a new part unless that is 0.
+func (t *modelTeam) setCredit(it *modelItem, points int64) {
+	charge := func(sign int64) {
+		t.charges = append(t.charges, modelCharge{
+			kind: "withheld", clue: it.Clue, at: cmp.Or(it.guess.solve.claimed, it.At),
+			credit: it.Credit, sentAt: it.At, cost: sign,
+		})
+	}
+
+	if it.Credit.Points > 0 {
+		charge(-1)
+		it.Credit = view.Credit{}
+	}
+	if points > 0 {
+		it.Credit = view.Credit{Points: points, OutOf: t.hunt.current().rule(it.Clue).Points}
+		charge(1)
+	}
 }
 
 // review makes the team's guesses and solve agree with the state of a photo.
@@ -314,6 +335,7 @@ func (g *generator) inboxCommand(e partition.Envelope, item uint32) Command {
 	}
 	if c.Action == ActionAccept {
 		c.Bonus = int64(g.pick(3))
+		c.Points = [...]int64{0, 0, 2, 5}[g.pick(4)]
 	}
 	return c
 }

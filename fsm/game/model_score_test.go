@@ -15,13 +15,17 @@ import (
 
 // modelCharge is an event that has a price under some rules.
 type modelCharge struct {
-	kind        string // hint, skip, wrong or bonus
+	kind        string // hint, skip, wrong, bonus or withheld
 	clue        fsm.ClueID
 	hint        string
 	seq         uint32 // of a wrong answer
 	at          fsm.Time
 	inGrace     bool
 	whileClosed bool
+
+	// Of a withheld charge, whose cost is 1 for a decision and -1 for its reversal.
+	credit view.Credit
+	sentAt fsm.Time
 
 	// What was paid at the time; modelTeam.priced replaces it with what is due.
 	cost    int64
@@ -65,6 +69,13 @@ func (t *modelTeam) priced(
 	for _, c := range charges {
 		rule := cmp.Or(v.rule(c.clue), &rules.Clue{})
 		solve := solved[c.clue]
+		if c.kind == "withheld" {
+			if c.cost *= c.withheldFrom(solve); c.cost != 0 {
+				due = append(due, c)
+			}
+			continue
+		}
+
 		var claimed fsm.Time
 		if c.inGrace {
 			claimed = 1
@@ -98,6 +109,27 @@ func (t *modelTeam) priced(
 		}
 	}
 	return due
+}
+
+func (c modelCharge) judges(solve *modelSolve) bool {
+	return c.kind == "withheld" && solve != nil && solve.Ranked && solve.At <= c.sentAt
+}
+
+// withheldFrom returns the points that a judge has not given. The team gets the nearest number, and half a point.
+func (c modelCharge) withheldFrom(solve *modelSolve) int64 {
+	if !c.judges(solve) {
+		return 0
+	}
+	return solve.Points - (2*solve.Points*c.credit.Points+c.credit.OutOf)/(2*c.credit.OutOf)
+}
+
+func (t *modelTeam) withheld(clue fsm.ClueID) (sum view.Fraction) {
+	for _, c := range t.charges {
+		if c.kind == "withheld" && c.clue == clue && c.judges(t.solve(clue)) {
+			sum += view.Fraction(c.cost * (c.credit.OutOf - c.credit.Points) * 1e9 / c.credit.OutOf)
+		}
+	}
+	return sum
 }
 
 // within reports whether an event of t lies within the schedule of r.

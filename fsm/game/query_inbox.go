@@ -38,6 +38,7 @@ func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item 
 		v.DecidedAt = it.DecidedAt
 		v.Reply = e.text
 		v.Bonus = e.bonus
+		v.Credit = e.credit
 	} else if c := h.ClaimOn(t, it, now); c != nil {
 		v.Judge = c.Judge
 		v.ClaimedUntil = c.Expires

@@ -8,8 +8,8 @@ import (
 
 // A query delays Apply while it runs, so these limit the unlocks that it evaluates.
 const (
-	maxScanSteps = 1 << 16 // ScanProgress continues in the next query
-	maxListSteps = 1 << 20 // ListProgress of several teams is TooLarge
+	maxScanSteps = 1 << 16 // a scan continues in the next query
+	maxListSteps = 1 << 20 // a list of several teams is TooLarge
 )
 
 func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error) {
@@ -51,7 +51,7 @@ func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ e
 		}
 	}
 	if steps > maxListSteps && len(q.Teams) > 1 {
-		return nil, fsm.Errorf(fsm.TooLarge, "the progress of so many teams takes too long to read; ask for fewer")
+		return nil, errTooManyRows()
 	}
 	r.count(steps)
 
@@ -66,6 +66,10 @@ func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ e
 		}
 	}
 	return rows, nil
+}
+
+func errTooManyRows() error {
+	return fsm.Errorf(fsm.TooLarge, "the progress of so many teams takes too long to read; ask for fewer")
 }
 
 // UnlockTime is when a team gets a clue if it does nothing more. Either time may be never.

@@ -83,6 +83,7 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 
 		page.Teams = append(page.Teams, view.TeamGuesses{
 			Team: id, Guesses: slices.Clip(all[first:]), Mark: view.Mark{Seq: seq, At: t.RecordTime(seq)},
+			Uncounted: q.Purpose == view.ScanWrong && !t.Competes(),
 		})
 		page.More = full()
 		return !page.More

@@ -71,6 +71,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	}
 
 	scorer := h.Scorer(u.T)
+	withheld := u.T.Withheld()
 	var played, remaining, finishSpent bool
 	orders := map[string][]state.Stop{} // what remains of each route
 	for i := range h.Gates.Current.Routes {
@@ -106,6 +107,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 
 		clue := viewClue(h, u.T, i, at, now)
 		scorer.ViewDecay(&clue, h.Numbers[i], now)
+		clue.Withheld = withheld[h.Numbers[i]]
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
 		remaining = remaining || !clue.Done() && !clue.Closed

@@ -287,7 +287,7 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			t.Charges = c.Replace(t.Charges)
 		}
 		t.Charges = append(t.Charges, c)
-		t.HintWhileClosed = t.HintWhileClosed || c.IfSolved
+		t.ChargeNeedsSolve = t.ChargeNeedsSolve || c.IfSolved
 	}
 	return nil
 }

@@ -51,6 +51,9 @@ type Decide struct {
 	Judge              view.Judge   `cbor:"3,keyasint,omitempty"`
 	Text               string       `cbor:"4,keyasint,omitempty"` // shown to the team; required for ActionAnswer
 	Bonus              int64        `cbor:"5,keyasint,omitempty"` // points, for ActionAccept
+
+	// Points is the part of the clue's points that ActionAccept gives. 0 gives all of them.
+	Points int64 `cbor:"240,keyasint,omitempty" level:"4"`
 }
 
 func (cmd *Decide) validate() *fsm.Error {
@@ -61,6 +64,8 @@ func (cmd *Decide) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "an answer requires a text")
 	case cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
 		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", rules.MaxPoints)
+	case cmd.Points < 0 || cmd.Points != 0 && cmd.Action != ActionAccept:
+		return fsm.Errorf(fsm.Invalid, "only an accepted answer can get part of the points")
 	}
 	if err := validateJudge(&cmd.Judge); err != nil {
 		return err
@@ -104,6 +109,9 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 
 	e := &decided{item: it.Seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
+	if e.credit, err = h.creditFor(it, cmd.Points); err != nil {
+		return record{}, err
+	}
 	if outcome == view.ItemOpen {
 		err = cmd.checkReopen(h, t, it, e)
 	} else {
@@ -119,6 +127,24 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
 }
 
+// creditFor returns the credit of a photo that gets some of its clue's points, or all of them for 0.
+func (h *hunt) creditFor(it *state.Item, points int64) (view.Credit, *fsm.Error) {
+	if points == 0 {
+		return view.Credit{}, nil
+	}
+
+	i, exists := h.Index[h.ClueID(it.Clue)]
+	if !exists || it.Counted && h.Rules.Clues[i].Parts.Needed > 0 {
+		return view.Credit{}, fsm.Errorf(fsm.Invalid,
+			"only an answer that solves a clue by itself can get part of the points")
+	}
+	outOf := h.Rules.Clues[i].Points
+	if points > outOf {
+		return view.Credit{}, fsm.Errorf(fsm.Invalid, "the clue has only %d points; give more as a bonus", outOf)
+	}
+	return view.Credit{Points: points, OutOf: outOf}, nil
+}
+
 // smallBonus is the bonus that a judge can give even if the clue has fewer points.
 const smallBonus = 10
 
@@ -131,14 +157,15 @@ func (h *hunt) maxJudgeBonus(it *state.Item) int64 {
 	return smallBonus
 }
 
-// checkReopen returns an error unless the item's decision can be reversed, and sets e to refund
-// its bonus.
+// checkReopen returns an error unless the item's decision can be reversed, and sets e to take back
+// its bonus and its credit.
 func (cmd *Decide) checkReopen(h *hunt, t *state.Team, it *state.Item, e *decided) *fsm.Error {
 	if it.Outcome == view.ItemOpen {
 		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.Kind)
 	}
 	was := find[*decided](recordAt(t, it.Decision))
 	e.bonus = -was.bonus
+	e.credit = was.credit
 	switch p := t.Progress(it.Clue); {
 	case was.judge.Token != cmd.Judge.Token && !cmd.Judge.Organizer:
 		return fsm.Errorf(fsm.Forbidden, "only %s or an organizer can reverse this decision", was.judge.Name)
@@ -219,7 +246,7 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 		(e.outcome == question || e.outcome == photo)
 	sameText := e.erased || e.text == cmd.Text
 	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText &&
-		max(e.bonus, 0) == cmd.Bonus
+		max(e.bonus, 0) == cmd.Bonus && (e.outcome == view.ItemOpen || e.credit.Points == cmd.Points)
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
@@ -235,6 +262,8 @@ type decided struct {
 	text    string
 	bonus   int64 // negative if a reversal takes it back
 	erased  bool  // Erase has removed the text
+
+	credit view.Credit `level:"4"` // a reversal repeats that of the decision
 }
 
 func (e *decided) code(c *wire.Codec) {
@@ -245,6 +274,13 @@ func (e *decided) code(c *wire.Codec) {
 	wire.String(c, &e.text)
 	wire.Signed(c, &e.bonus)
 	wire.Bool(c, &e.erased)
+	wire.Added(c, 1, &e.credit.Points, wire.Signed)
+	wire.Added(c, 2, &e.credit.OutOf, wire.Signed)
+	c.Require(validCredit(e.credit), "invalid credit")
+}
+
+func validCredit(c view.Credit) bool {
+	return c == view.Credit{} || 0 < c.Points && c.Points <= c.OutOf && c.OutOf <= rules.MaxPoints
 }
 
 func (e *decided) points() int64 { return e.bonus }
@@ -257,16 +293,15 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		(it.Outcome == view.ItemOpen) == (e.outcome == view.ItemOpen):
 		return errors.New("the decision matches no open item, or the reversal no decided one")
 	case e.outcome != view.ItemOpen && (it.Kind == view.KindPhoto) != (e.outcome >= view.ItemAccepted),
-		e.bonus != 0 && it.Kind != view.KindPhoto:
+		(e.bonus != 0 || e.credit.OutOf != 0) && it.Kind != view.KindPhoto:
 		return errors.New("the decision is not one for this kind of item")
 	}
 
 	if it.Kind == view.KindPhoto {
 		h.SetProgress(t, progressAfterDecision(t, t.Progress(it.Clue), it, e.outcome))
 	}
-	if e.bonus != 0 {
-		t.Charges = append(t.Charges, e.charge(t))
-	}
+	t.Charges = append(t.Charges, e.charges(t)...)
+	t.ChargeNeedsSolve = t.ChargeNeedsSolve || e.credit.Withheld() != 0
 
 	it.Outcome = e.outcome
 	it.Decision = uint32(t.Journal.Len())
@@ -279,15 +314,28 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	return t.Advance(at)
 }
 
-// charge returns the photo's bonus. Its time is that of the photo, so that the bonus counts
-// only if the photo was sent during the hunt, and a freeze hides it along with the solve.
-func (e *decided) charge(t *state.Team) state.Charge {
+// charges returns the photo's bonus, and the points that are withheld. Their time is that of the photo, so that they
+// count only if the photo was sent during the hunt, and a freeze hides them along with the solve.
+func (e *decided) charges(t *state.Team) (list []state.Charge) {
+	if e.bonus != 0 {
+		list = append(list, e.charge(t, state.ChargeBonus, -e.bonus))
+	}
+
+	withheld := e.credit.Withheld()
+	if e.outcome == view.ItemOpen {
+		withheld = -withheld
+	}
+	if withheld != 0 {
+		list = append(list, e.charge(t, state.ChargeWithheld, int64(withheld)))
+	}
+	return list
+}
+
+func (e *decided) charge(t *state.Team, kind state.ChargeKind, cost int64) state.Charge {
 	rec := recordAt(t, e.item)
 	photo := find[*submitted](rec)
 	at := cmp.Or(photo.graceClaim, photo.queued.CountedTime(rec.at))
-	return state.Charge{
-		Kind: state.ChargeBonus, At: at, Clue: photo.clue, Source: e.item, Paid: state.Price{Cost: -e.bonus},
-	}
+	return state.Charge{Kind: kind, At: at, Clue: photo.clue, Source: e.item, Paid: state.Price{Cost: cost}}
 }
 
 // describe omits the judge, whom only the staff see.
@@ -328,6 +376,9 @@ func (e *decided) fields(f *field.Walker) {
 	field.Bounded(f, "text", &e.text, rules.MaxMessage)
 	f.Visit("erased", &e.erased)
 	field.Ranged(f, "bonus", &e.bonus, -rules.MaxPoints, rules.MaxPoints)
+	field.Ranged(f, "given", &e.credit.Points, 0, rules.MaxPoints)
+	field.Ranged(f, "out_of", &e.credit.OutOf, 0, rules.MaxPoints)
+	f.Require("given", validCredit(e.credit))
 }
 
 func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
@@ -338,9 +389,15 @@ func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
 	case it.Kind == view.KindQuestion:
 		return c.requireNone()
 	case e.outcome == view.ItemOpen && it.Outcome != view.ItemOpen:
-		if e.bonus != -find[*decided](recordAt(t, it.Decision)).bonus {
+		was := find[*decided](recordAt(t, it.Decision))
+		if e.bonus != -was.bonus {
 			return impossible("a reversal must take back the bonus of the decision")
 		}
+		if e.credit != was.credit {
+			return impossible("a reversal must repeat the points of the decision")
+		}
+	case e.credit.OutOf != 0 && e.outcome != view.ItemAccepted:
+		return impossible("only an accepted answer can get part of the points")
 	case e.bonus < 0 || e.bonus > 0 && e.outcome != view.ItemAccepted:
 		return impossible("only an accepted photo has a bonus")
 	}
@@ -360,7 +417,7 @@ func (e *decided) detach(*hunt, *state.Team) { e.judge.Token = "" }
 func (*decided) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
 func (e *decided) rescore(l *scoreLedger, _ fsm.Time) {
-	if e.bonus != 0 {
-		l.charge(e.charge(&l.t))
+	for _, c := range e.charges(&l.t) {
+		l.charge(c)
 	}
 }

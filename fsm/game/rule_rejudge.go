@@ -419,7 +419,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
 
-	c := state.Correction{At: at, PlayAt: at}
+	c := state.Correction{At: at, PlayAt: at, Clue: uint16(e.clue)}
 	if e.guess != 0 {
 		c.PlayAt = t.CountedTime(e.guess)
 	}

@@ -93,6 +93,9 @@ type RetentionParams struct {
 type ExportParams struct {
 	Hunt    fsm.HuntID `path:"hunt"`
 	Results bool       `query:"results"`
+	// true: a draft for another organizer, without the run's name, the registration code, generated station codes
+	// and the secrets of answers by team. An import generates new codes.
+	Copy bool `query:"copy"`
 }
 
 // ImportArchiveParams are the parameters of ImportArchive.

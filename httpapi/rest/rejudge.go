@@ -85,7 +85,7 @@ type NewRejudge struct {
 	// those that the current version would not have allowed, as at a clue that it would have locked.
 	// Solves that staff granted are never taken away.
 	Revoke bool `json:"revoke,omitempty"`
-	// Accept is a further text answer of the clue. A dry run judges as if the hunt
+	// Accept is a further answer of the clue: a text, or the ids of choices. A dry run judges as if the hunt
 	// listed it; a real run first adds it to the hunt's document.
 	Accept string `json:"accept,omitempty"`
 	// PageToken continues a rejudge. The other fields must be those of the first request.

@@ -44,7 +44,8 @@ var (
 
 // NewRun is a request to run a hunt again.
 type NewRun struct {
-	ID fsm.HuntID `json:"id,omitempty"` // by default the first run's id with a number, as in city-2
+	ID   fsm.HuntID `json:"id,omitempty"`   // by default the first run's id with a number, as in city-2
+	Name string     `json:"name,omitempty"` // what organizers call the run, such as the name of a class
 	// StartsAt is the run's start, with which all other times move. A hunt without a start counts from when it was
 	// opened. By default, a start in the past moves to now.
 	StartsAt *fsm.Time `json:"starts_at,omitempty"`

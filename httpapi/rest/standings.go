@@ -24,7 +24,7 @@ var (
 		Summary: "Download the results of every team, as CSV or IOF XML",
 		Doc: "It includes hidden, disqualified and test teams, and ignores a freeze. Times are in the hunt's " +
 			"`time_zone`, or else in UTC. Teams are read one after another, so pause or close the hunt to get the " +
-			"results of one instant. The hunt may have 200,000 teams, and for `clues` and `iof` 20,000,000 teams " +
+			"results of one instant. The hunt may have 200,000 teams, and except for `csv` 20,000,000 teams " +
 			"times clues.",
 		Errors: []fsm.Kind{fsm.TooLarge},
 		Media:  "text/csv, application/xml", Fresh: true,
@@ -87,8 +87,8 @@ type CTFtimeParams struct {
 type ResultsParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	// csv: each team's rank or status, score and times. clues: the time of each team's solve of each clue, as CSV.
-	// iof: an IOF XML 3.0 ResultList with split times.
-	Format string `query:"format" enum:"csv,clues,iof" default:"csv"`
+	// iof: an IOF XML 3.0 ResultList with split times. report: the rows of getReport for all teams, by name, as CSV.
+	Format string `query:"format" enum:"csv,clues,iof,report" default:"csv"`
 	// Only teams of this category, ranked among themselves. In IOF XML they are one class, whatever their divisions.
 	Category string `query:"category"`
 	// Whether a CSV file begins with a byte order mark, without which some spreadsheets misread accented letters.

@@ -272,7 +272,7 @@ func (c *serialClient) copyHunt(from, to fsm.HuntID) archive.Contents {
 	var zip bytes.Buffer
 	c.must("export", asOrganizer(from, ""), func(ctx context.Context, s *gameSession) error {
 		zip.Reset()
-		return s.game.Archives.Export(ctx, s.Session, &zip, true)
+		return s.game.Archives.Export(ctx, s.Session, &zip, archive.WithResults)
 	})
 
 	var contents archive.Contents

@@ -19,6 +19,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/internal/rpc"
@@ -143,7 +144,7 @@ var readsOfAllPartitions = map[string]func(context.Context, *gameSession) (any, 
 	},
 	"export": func(ctx context.Context, s *gameSession) (any, error) {
 		var out bytes.Buffer
-		if err := s.game.Archives.Export(ctx, s.Session, &out, true); err != nil {
+		if err := s.game.Archives.Export(ctx, s.Session, &out, archive.WithResults); err != nil {
 			return nil, err
 		}
 		files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))

@@ -37,15 +37,24 @@ func retry(ctx context.Context, request func(context.Context) error) error {
 	}
 }
 
+// Variant says what an export has.
+type Variant uint8
+
+const (
+	HuntOnly Variant = iota // with the codes of its printed sheets
+	WithResults
+	AsCopy // for another organizer; see document.Document.PrepareCopy
+)
+
 // Export writes the hunt's archive to out. Each team is read at one instant, but not all at the
 // same. After an error, out has received an incomplete archive. It needs permission.Organize.
-func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, withResults bool) error {
+func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, variant Variant) error {
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
 
 	var schedule *Schedule
-	if withResults {
+	if variant == WithResults {
 		if err := s.auditExport(ctx, session, "with results"); err != nil {
 			return err
 		}
@@ -67,7 +76,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 
-	hunt, err := huntFileTask.Run(ctx, s.workers, &huntFileSource{session.Hunt().JSON, withResults}, worker.Options{})
+	hunt, err := huntFileTask.Run(ctx, s.workers, &huntFileSource{session.Hunt().JSON, variant}, worker.Options{})
 	if err != nil {
 		return err
 	}
@@ -80,7 +89,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 
-	if withResults {
+	if variant == WithResults {
 		photos, err := s.exportTeams(ctx, session, w)
 		if err != nil {
 			return err

@@ -33,8 +33,8 @@ type huntFile struct {
 
 // huntFileSource is the input of huntFileTask.
 type huntFileSource struct {
-	Stored      []byte
-	WithResults bool
+	Stored  []byte
+	Variant Variant
 }
 
 // huntFileTask converts a stored document.
@@ -46,7 +46,14 @@ func newHuntFile(_ context.Context, in *huntFileSource, _ worker.Streams) (*hunt
 		return nil, err
 	}
 	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
-	doc.ClaimsAccepted = doc.ClaimsAccepted && in.WithResults
+	doc.ClaimsAccepted = doc.ClaimsAccepted && in.Variant == WithResults
+	if in.Variant == AsCopy {
+		doc.PrepareCopy()
+
+		// The colleague may use the same server, where the hunt's own id is taken.
+		const suffix = "-copy"
+		doc.ID = doc.ID[:min(len(doc.ID), fsm.MaxID-len(suffix))] + suffix
+	}
 
 	// A larger YAML file would be rejected on import, so a large hunt is written as JSON.
 	if text := doc.YAML(); len(text) <= document.MaxRemoteYAML {

@@ -27,9 +27,7 @@ func (c *Catalog) CreateCopy(
 	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
 		doc.ID = cmp.Or(in.ID, copyID(source, owner, in.Key))
 		doc.Title = cmp.Or(in.Title, doc.Title)
-		doc.State = "draft"
-		doc.ClaimsAccepted = false
-		doc.RemoveCodes()
+		doc.PrepareCopy()
 		if in.StartsAt != 0 {
 			doc.Reschedule(in.StartsAt, source.assumedStart())
 		}

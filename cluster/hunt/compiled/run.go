@@ -17,6 +17,7 @@ import (
 // NewRun describes the next run of a hunt.
 type NewRun struct {
 	ID       fsm.HuntID // by default the id of the series, with the run's number
+	Name     string     // see document.Document.RunName
 	StartsAt fsm.Time   // by default now, unless the hunt's own start is still to come
 	Key      string     // idempotency key
 }
@@ -31,6 +32,7 @@ func (c *Catalog) CreateRun(
 		if source.Owner != "" && run.ID == "" {
 			doc.ID = ownedRunID(c.meta.State(), source.Series())
 		}
+		doc.RunName = run.Name
 		doc.State = "draft"
 		doc.ClaimsAccepted = false
 		doc.RemovePrizeCodes()

@@ -18,6 +18,7 @@ type Summary struct {
 	// These decide what a particular caller sees.
 	InitialRounds []show.Round // those that are unlocked at the start
 	Finish        fsm.ClueID   // the clue whose solve is the finish, which only organizers see
+	NameOfRun     string       // likewise
 	freezeAt      fsm.Time
 	revealAtEnd   bool
 	grace         time.Duration // after the end, which delays the reveal
@@ -34,6 +35,7 @@ func summarize(d *document.Document) *Summary {
 		Overview:      overviewOf(d),
 		InitialRounds: roundsOf(d.InitialRounds()),
 		Finish:        d.FinishClue,
+		NameOfRun:     d.RunName,
 		freezeAt:      d.FreezeAt,
 		revealAtEnd:   d.RevealAtEnd,
 		grace:         d.Grace(),
@@ -127,7 +129,7 @@ func roundsOf(rounds []document.Round) []show.Round {
 
 // Size estimates the bytes that a summary takes, in memory and in a response.
 func (s *Summary) Size() int {
-	n := 256 + len(s.Title) + len(s.Description) + len(s.Privacy.Notice)
+	n := 256 + len(s.Title) + len(s.NameOfRun) + len(s.Description) + len(s.Privacy.Notice)
 	for _, r := range s.Rounds {
 		n += 64 + len(r.ID) + len(r.Title)
 	}

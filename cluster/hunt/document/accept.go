@@ -3,6 +3,7 @@ package document
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
@@ -12,7 +13,8 @@ import (
 
 // Accept returns a copy of a stored document in which a clue also accepts a text, or nil if the
 // clue accepts it already at a feature level. The new answer ignores what the clue ignores among wrong guesses, so it
-// matches all duplicates of the text. Nudges that it makes unreachable are removed.
+// matches all duplicates of the text. Nudges that it makes unreachable are removed. For a clue with choices, the text
+// is a guess that selects some of them.
 //
 // The error is NotFound if there is no such clue, and Invalid if the clue cannot take the answer.
 func Accept(ctx context.Context, stored []byte, level feature.Level, clue fsm.ClueID, text string) (*Document, error) {
@@ -30,7 +32,9 @@ func Accept(ctx context.Context, stored []byte, level feature.Level, clue fsm.Cl
 	if answer.NewMatcher(present).Match(answer.Guess{Text: text}).Match == game.Correct {
 		return nil, nil
 	}
-	if d.Guessable(c).Has(answer.Choice) {
+	selected := c.selected(text)
+	isSelection := len(selected) == 1 || len(selected) > 1 && present.Multiple()
+	if present.Has(answer.Choice) && !isSelection {
 		return nil, fsm.Errorf(fsm.Invalid,
 			"clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)
 	}
@@ -43,12 +47,20 @@ func Accept(ctx context.Context, stored []byte, level feature.Level, clue fsm.Cl
 	if d.Guessable(c).Has(answer.Text) {
 		added.Normalize = answer.DigestNormalization(c.Answers)
 	}
+	if present.Has(answer.Choice) {
+		// The text may have the aliases that teams see, but an answer names choices by their ids.
+		var ids []string
+		for _, choice := range selected {
+			ids = append(ids, choice.ID)
+		}
+		added = answer.Answer{Kind: answer.Choice, Value: strings.Join(ids, ","), Multiple: present.Multiple()}
+	}
 	c.Answers = append(c.Answers, added)
 
 	// Answers are tried before nudges, so a nudge that the new answer matches would be invalid. Translations are
 	// stored by path, and removing a nudge changes the paths of the later ones. The nudges are therefore removed
 	// from the tree, in which each one holds its own translations.
-	accepts := answer.NewMatcher(&answer.Guessable{Answers: []answer.Answer{added}})
+	accepts := answer.NewMatcher(&answer.Guessable{Answers: []answer.Answer{added}, Choices: present.Choices})
 	root := d.tree(writer{})
 	nudges := root.child("clues").elems[d.index[clue]].child("nudges")
 	for i, nudge := range slices.Backward(c.Nudges) {

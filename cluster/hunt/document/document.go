@@ -50,6 +50,8 @@ type Document struct {
 	Languages []string `field:"languages" as:"language" items:"MaxLanguages" use:"matcher" level:"2"`
 	// The default is the id.
 	Title string `field:"title" as:"title" use:"service"`
+	// What organizers call this run, such as the name of a class. Players do not see it.
+	RunName string `field:"run_name" as:"name" use:"service" level:"4"`
 	// Markdown. Players see it before they join.
 	Description string `field:"description" as:"markdown" use:"service"`
 	// Markdown. A team sees it before its first clue.

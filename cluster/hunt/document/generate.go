@@ -68,12 +68,16 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 	return nil
 }
 
-// RemoveCodes prepares an independent copy of a hunt. It removes the vouchers, and has Generate replace the
+// PrepareCopy makes the document an independent draft. It removes the vouchers, and has Generate replace the
 // registration code, the secrets of answers that differ by team, and all generated codes. A code that the author
 // chose remains, because it may be the solution of a puzzle, or be painted on a permanent sign.
 //
 // It must be called before the document is shared between goroutines.
-func (d *Document) RemoveCodes() {
+func (d *Document) PrepareCopy() {
+	d.State = "draft"
+	d.RunName = ""
+	d.ClaimsAccepted = false
+
 	d.RemovePrizeCodes()
 	if d.RegistrationCode != "" {
 		d.RegistrationCode = generateCode

@@ -233,6 +233,7 @@ func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compil
 		v.Owner = entry.Owner
 		v.Reason = entry.Reason
 		v.FinishClue = sum.Finish
+		v.RunName = sum.NameOfRun
 		v.Pauses = show.List(entry.Pauses, showPause)
 		if entry.State == "closed" {
 			v.StoppedAt = max(entry.Transitioned, entry.Opened) // a draft that was closed has never been open

@@ -277,7 +277,7 @@ func (s *Inbox) Decide(
 		return nil, input.Invalid("bonus", "must be from 0 to %d", rules.MaxPoints)
 	}
 
-	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus))
+	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus), audit.Labeled("points", cmd.Points))
 	cmd.Envelope = session.ForTeam(team).Envelope(key, auditActions[cmd.Action], detail)
 	cmd.Item = ref
 	cmd.Judge = judgeOf(session)

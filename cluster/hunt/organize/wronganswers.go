@@ -27,6 +27,7 @@ type WrongAnswer struct {
 	Clue         fsm.ClueID
 	Answer       string // the shortest guess of the group, and the last in byte order among those
 	Teams, Count int
+	Uncounted    int // those of Teams that do not count for statistics, such as test teams
 }
 
 // WrongAnswers are the most common wrong answers, by the number of teams.
@@ -48,6 +49,7 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 		defer mu.Unlock()
 		for _, t := range teams {
 			c.team++
+			c.uncounted = t.Uncounted
 			for _, g := range t.Guesses {
 				if err := ctx.Err(); err != nil { // a regular expression can take long
 					return none, err
@@ -89,8 +91,9 @@ type wrongGroup struct {
 // it drops the rarest groups when it is full, so a group is lost only while it is rare.
 type wrongCounter struct {
 	groups      map[groupKey]*wrongGroup
-	size, limit int // bytes
-	team        int // numbers the current team, from 1; each team's guesses are added together
+	size, limit int  // bytes
+	team        int  // numbers the current team, from 1; each team's guesses are added together
+	uncounted   bool // of the current team
 	dropped     bool
 }
 
@@ -117,6 +120,9 @@ func (c *wrongCounter) add(key groupKey, answer string) {
 	if g.lastTeam != c.team {
 		g.Teams++
 		g.lastTeam = c.team
+		if c.uncounted {
+			g.Uncounted++
+		}
 	}
 }
 

@@ -213,7 +213,10 @@ func clue(c *content.Clue, team fsm.TeamID, progress *view.UnlockedClue, withSol
 		Hints:         []view.Hint{},
 	}
 	if progress.Ranked {
-		out.Bonus = c.Bonus
+		// A judge's part is rounded once, for the value and the bonus together.
+		ofBonus := progress.Withheld.Of(c.Bonus)
+		out.Value -= progress.Withheld.Of(out.Value+c.Bonus) - ofBonus
+		out.Bonus = c.Bonus - ofBonus
 	}
 	if decay := c.Settings.TimeDecay; decay != nil {
 		out.TimeDecay = &FallingValue{

@@ -36,6 +36,7 @@ type Overview struct {
 
 	Series      fsm.HuntID `json:"series,omitempty"`                    // of a later run: the id of the first, to which all sheets link
 	Run         int        `json:"run,omitempty"`                       // of a later run: its number, from 2
+	RunName     string     `json:"run_name,omitempty"`                  // for organizers: what they call this run
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
 	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
 

@@ -2,7 +2,6 @@ package standings
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"cairn/cluster/engine"
@@ -137,32 +136,40 @@ func scanProgress(
 func progressRows(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
 ) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
-	var q view.ListProgress
-	for _, key := range keys {
-		q.Teams = append(q.Teams, key.Team)
+	ids := make([]fsm.TeamID, len(keys))
+	for i, key := range keys {
+		ids[i] = key.Team
 	}
-	lists, oldest, err := call.ReadAll(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
+	list, oldest, err := readTeamRows(ids, func(ids []fsm.TeamID) ([][]view.TeamProgress, engine.Staleness, error) {
+		return call.ReadAll(ctx, e, view.Scope{Hunt: h, Now: now}, c, view.ListProgress{Teams: ids})
+	})
+
 	rows = map[fsm.TeamID]*view.TeamProgress{}
-
-	// Under expensive unlock conditions, a partition evaluates only a few teams in one query.
-	if err != nil && fsm.KindOf(err) == fsm.TooLarge && len(keys) > 1 {
-		for half := range slices.Chunk(keys, (len(keys)+1)/2) {
-			part, age, err := progressRows(ctx, e, h, half, now, c)
-			if err != nil {
-				return nil, age, err
-			}
-			maps.Copy(rows, part)
-			oldest = max(oldest, age)
-		}
-		return rows, oldest, nil
-	}
-
-	for _, list := range lists {
-		for i := range list {
-			rows[list[i].Team.ID] = &list[i]
-		}
+	for i := range list {
+		rows[list[i].Team.ID] = &list[i]
 	}
 	return rows, oldest, err
+}
+
+// readTeamRows returns the rows that read finds in all partitions, in no particular order.
+func readTeamRows[Row any](
+	teams []fsm.TeamID, read func([]fsm.TeamID) ([][]Row, engine.Staleness, error),
+) (rows []Row, _ engine.Staleness, _ error) {
+	lists, oldest, err := read(teams)
+	if fsm.KindOf(err) != fsm.TooLarge || len(teams) <= 1 {
+		return slices.Concat(lists...), oldest, err
+	}
+
+	// Under expensive unlock conditions, a partition evaluates only a few teams in one query.
+	for half := range slices.Chunk(teams, (len(teams)+1)/2) {
+		part, age, err := readTeamRows(half, read)
+		if err != nil {
+			return nil, age, err
+		}
+		rows = append(rows, part...)
+		oldest = max(oldest, age)
+	}
+	return rows, oldest, nil
 }
 
 // lastCheckIn returns the latest of a team's reported position, its arrivals at clues and its solves of stations,

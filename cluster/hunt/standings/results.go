@@ -187,13 +187,11 @@ func (s *Service) ReadPlay(
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
-	clues := max(len(session.Hunt().Document.Clues), 1)
-	if len(teams)*clues > MaxResultCells {
-		return fsm.Errorf(fsm.TooLarge,
-			"results by clue are limited to %d teams times clues; export the archive instead", MaxResultCells)
+	if err := checkResultCells(session, len(teams)); err != nil {
+		return err
 	}
 
-	for chunk := range slices.Chunk(teams, min(MaxProgressTeams, maxQueryCells/clues)) {
+	for chunk := range slices.Chunk(teams, rowsPerQuery(session)) {
 		plays, err := s.readPlays(ctx, session, chunk, scans)
 		if err != nil {
 			return err
@@ -205,6 +203,20 @@ func (s *Service) ReadPlay(
 		}
 	}
 	return nil
+}
+
+// checkResultCells enforces MaxResultCells.
+func checkResultCells(session *access.Session, teams int) error {
+	if teams*len(session.Hunt().Document.Clues) > MaxResultCells {
+		return fsm.Errorf(fsm.TooLarge,
+			"results by clue are limited to %d teams times clues; export the archive instead", MaxResultCells)
+	}
+	return nil
+}
+
+// rowsPerQuery returns for how many teams one query may read all clues.
+func rowsPerQuery(session *access.Session) int {
+	return min(MaxProgressTeams, maxQueryCells/max(len(session.Hunt().Document.Clues), 1))
 }
 
 // readPlays reads one chunk of teams for ReadPlay.

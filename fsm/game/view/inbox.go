@@ -29,6 +29,35 @@ type Item struct {
 	DecidedAt    fsm.Time `cbor:"13,keyasint,omitempty"` // zero if no decision is in effect
 	Reply        string   `cbor:"14,keyasint,omitempty"` // the decision's answer, reason or comment
 	Bonus        int64    `cbor:"15,keyasint,omitempty"`
+	Credit       Credit   `cbor:"230,keyasint,omitempty"`
+}
+
+// Credit is the part of a clue's points that a judge has given, such as 3 out of 5. The zero value means all points.
+type Credit struct {
+	Points int64 `cbor:"1,keyasint,omitempty"`
+	OutOf  int64 `cbor:"2,keyasint,omitempty"` // the clue's points at the time of the decision
+}
+
+// Withheld returns the fraction of the points that was not given.
+func (c Credit) Withheld() Fraction {
+	if c.OutOf == 0 {
+		return 0
+	}
+	return Fraction((c.OutOf - c.Points) * wholeFraction / c.OutOf)
+}
+
+// Fraction is a number of billionths, which is precise to a point for any clue.
+type Fraction int64
+
+const wholeFraction = 1_000_000_000
+
+// Of returns the fraction of some points. It rounds to the nearest point, and a half toward zero, so that a negative
+// fraction cancels its positive counterpart.
+func (f Fraction) Of(points int64) int64 {
+	if f < 0 {
+		return -(-f).Of(points)
+	}
+	return (points*int64(f) + wholeFraction/2 - 1) / wholeFraction
 }
 
 // ID returns the id of the item in the API.

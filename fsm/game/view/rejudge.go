@@ -46,6 +46,8 @@ type TeamGuesses struct {
 	Team    fsm.TeamID      `cbor:"1,keyasint,omitempty"`
 	Guesses []RecordedGuess `cbor:"2,keyasint,omitempty"`
 	Mark    Mark            `cbor:"3,keyasint,omitempty"`
+
+	Uncounted bool `cbor:"240,keyasint,omitempty"` // for ScanWrong: the team does not count for statistics
 }
 
 // Mark identifies the last record of a journal that a scan has read. A reset makes the journal start again, so the

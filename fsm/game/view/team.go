@@ -178,6 +178,9 @@ type UnlockedClue struct {
 	// Decayed is set instead while that time stands still: after the solve, while a photo awaits a judge, and during a
 	// pause. It is the points that the clue has lost.
 	Decayed int64 `cbor:"231,keyasint,omitempty"`
+
+	// Withheld is the part of the solve's points that a judge has not given.
+	Withheld Fraction `cbor:"240,keyasint,omitempty"`
 }
 
 // Done reports whether the team has solved or skipped the clue, or has used its attempts.

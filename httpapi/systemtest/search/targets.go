@@ -151,6 +151,7 @@ var readRoutes = []string{
 	"/h/{hunt}", "/h/{hunt}/board", "/h/{hunt}/manifest.webmanifest",
 	"/v1/hunts/{hunt}/export?results=true",
 	"/v1/hunts/{hunt}/results?format=clues", "/v1/hunts/{hunt}/results?format=iof",
+	"/v1/hunts/{hunt}/results?format=report",
 }
 
 // addReadRoutes adds each read of a hunt or a team in the node's OpenAPI document, except for the streams.

@@ -95,6 +95,7 @@ var lagCases = []struct {
 		"stranger createTeam":                            "",
 		"admin listHunts search=$hunt":                   "New title",
 		"admin getStats":                                 "tower",
+		"admin getReport":                                "tower",
 		"admin getProgress":                              "tower",
 		"admin getLeaderboard category=new":              "",
 		"admin listHuntSubmissions clue=tower":           "",

@@ -9,6 +9,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // Prices are derived, as points are. A journal records which hints, skips and wrong answers a team had and
@@ -38,6 +39,10 @@ const (
 	ChargeSkip
 	ChargeWrong
 	ChargeBonus // of a photo; its cost is negative
+
+	// ChargeWithheld is what a judge has not given of a clue's points. Its cost is a view.Fraction of the solve's
+	// award, so that half of the points remain half when the clue's value changes.
+	ChargeWithheld
 )
 
 // Charge is an event of a team that has a price under some rules.
@@ -46,9 +51,9 @@ type Charge struct {
 	Paid Price  // at that time; it applies if the installed rules have no price
 	Hint string // of a ChargeHint
 	Clue uint32
-	Seq  uint32 // journal position, from 1; 0 for a ChargeBonus
+	Seq  uint32 // journal position, from 1; 0 for a judge's decision
 	// Source is the position of the record whose arrival a freeze compares, if that is not Seq: the photo of a
-	// ChargeBonus, or the first purchase of a hint that another phone's has replaced.
+	// decision, or the first purchase of a hint that another phone's has replaced.
 	Source uint32
 	Kind   ChargeKind
 
@@ -157,6 +162,10 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 		solve = solves.Rows[i]
 	}
 
+	if c.Kind == ChargeWithheld {
+		return Price{Cost: c.withheldFrom(t, &solve).Of(int64(solve.Award))}
+	}
+
 	prices := s.prices(c.Clue)
 	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus &&
 		!t.keepsCharges(solves, &solve)
@@ -178,9 +187,35 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 		}
 	case ChargeWrong:
 		return prices.Wrong
-	case ChargeBonus:
+	case ChargeBonus, ChargeWithheld:
 	}
 	return c.Paid
+}
+
+// withheldFrom returns the fraction that a ChargeWithheld takes from a solve of its clue. The decision stands if a
+// rejudge or late play moves the solve to an earlier time. A later solve is not the judged one: staff have revoked
+// that solve, and the team has answered again.
+func (c *Charge) withheldFrom(t *Team, solve *ProgressRow) view.Fraction {
+	if !solve.Ranked || solve.SolvedAt > t.CountedTime(c.Source) {
+		return 0
+	}
+	return view.Fraction(c.Paid.Cost)
+}
+
+// Withheld returns the fraction of each solve's award that judges have not given, by clue number.
+func (t *Team) Withheld() map[uint32]view.Fraction {
+	if !t.ChargeNeedsSolve {
+		return nil
+	}
+
+	CountSteps(len(t.Charges))
+	withheld := map[uint32]view.Fraction{}
+	for _, c := range t.Charges {
+		if i, played := t.Clues.Search(c.Clue); played && c.Kind == ChargeWithheld {
+			withheld[c.Clue] += c.withheldFrom(t, &t.Clues.Rows[i])
+		}
+	}
+	return withheld
 }
 
 // keepsCharges reports whether a solve was moved by an adjustment that leaves all charges of its clue due.

@@ -20,16 +20,16 @@ type Team struct {
 	Journal *partition.Journal
 	Clues   ProgressTable
 
-	Totals          // under the installed rules
-	LastEvent       fsm.Time
-	LastMilestone   fsm.Time
-	Retention       retention
-	Verdicts        [view.Verdicts]int32
-	Stored          int32 // bytes of the records that count against the quota
-	work            int32 // see MaxWork
-	Retained        int32 // bytes that events have added outside the lists that EstimateMemory counts
-	HintWhileClosed bool  // a charge has IfSolved
-	LostSolve       bool  // one of its solves was revoked
+	Totals           // under the installed rules
+	LastEvent        fsm.Time
+	LastMilestone    fsm.Time
+	Retention        retention
+	Verdicts         [view.Verdicts]int32
+	Stored           int32 // bytes of the records that count against the quota
+	work             int32 // see MaxWork
+	Retained         int32 // bytes that events have added outside the lists that EstimateMemory counts
+	ChargeNeedsSolve bool  // a charge has IfSolved, or is a ChargeWithheld
+	LostSolve        bool  // one of its solves was revoked
 	// DivisionOnly means that only the clues of its division count. It is false for a team that got its division
 	// before feature level 3, whose result an upgrade must not change.
 	DivisionOnly bool

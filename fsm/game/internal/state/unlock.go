@@ -246,6 +246,7 @@ func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		row.Ranked = row.Solved
+		row.Award = 0 // so that nothing is withheld: part of the points is a matter of the solve's worth
 		if points := s.basePoints(uint32(row.Clue)); row.Solved && points > 0 && t.Counts(uint32(row.Clue)) {
 			changes = append(changes, ScoreAt{solves.playedAt(row), points})
 		}

@@ -9,10 +9,11 @@ import (
 // What a solve is worth is decided in one place, Scorer.worth. Its result is kept in Progress.Award, from which
 // totals, leaderboards, timelines, responses, rejudges and offline phones all take it.
 //
-// Two things build on it, and need no change when the formula changes:
+// Three things build on it, and need no change when the formula changes:
 //
 //   - What depends on other teams, such as a bonus for the first solve, is added to the award by index.Valuer when
 //     a query is evaluated.
+//   - If a judge gives part of the points, the rest of the award is taken back as a ChargeWithheld.
 //   - An unlock by score counts each solve at its clue's base points; see Scoring.scoreChanges.
 
 // Scorer values the solves of one team under the installed rules. It memoizes the team's unlocks, so it must not be

@@ -28,21 +28,22 @@ func huntResults(a *command.App) *cobra.Command {
 		Long: `Print the results of every team, with hidden, disqualified and test teams, and without a
 freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
 
-  csv    each team's rank or status, score and times
-  clues  the time of each team's solve of each clue, as CSV
-  iof    an IOF XML 3.0 ResultList with split times, for orienteering software`,
+  csv     each team's rank or status, score and times
+  report  each team's percentage, and its points and outcome at each clue, without test teams
+  clues   the time of each team's solve of each clue, as CSV
+  iof     an IOF XML 3.0 ResultList with split times, for orienteering software`,
 		Example: `  cairn hunt results spring > results.csv
   cairn hunt results spring --format iof > results.xml`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			if format != "csv" && format != "clues" && format != "iof" {
-				return command.Usagef("--format must be csv, clues or iof")
+			if format != "csv" && format != "report" && format != "clues" && format != "iof" {
+				return command.Usagef("--format must be csv, report, clues or iof")
 			}
 			return client.Download(ctx, c, rest.GetResults,
 				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format, Category: category}, a.Stdout)
 		}),
 	}
 
-	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, clues or iof")
+	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, report, clues or iof")
 	cmd.Flags().StringVar(&category, "category", "", categoryUsage+"; in IOF XML they are one class")
 	return cmd
 }
@@ -78,7 +79,7 @@ func saveZip(a *command.App, file, fallback string, download func(io.Writer) err
 
 func huntExport(a *command.App) *cobra.Command {
 	var file string
-	var results bool
+	var results, asCopy bool
 	cmd := &cobra.Command{
 		Use:   "export HUNT [--results] [-f FILE]",
 		Short: "Write a hunt, its files and optionally its results to a zip archive",
@@ -90,7 +91,7 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 		Example: `  cairn hunt export spring --results -f spring.zip
   cairn hunt create -f spring.zip && cairn replay spring spring.zip`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			params := rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results}
+			params := rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results, Copy: asCopy}
 			return saveZip(a, file, args[0]+".zip", func(w io.Writer) error {
 				return client.Download(ctx, c, rest.ExportHunt, params, w)
 			})
@@ -99,6 +100,7 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
 	cmd.Flags().BoolVar(&results, "results", false, "include the teams, their events and photos, and the pauses")
+	cmd.Flags().BoolVar(&asCopy, "copy", false, "leave out generated codes and secrets, to give the hunt away")
 	return cmd
 }
 

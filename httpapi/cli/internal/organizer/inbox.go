@@ -127,6 +127,15 @@ func inboxAccept(a *command.App) *cobra.Command {
 	})
 	c.Cmd.Flags().Int64Var(&c.Body.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
 	c.Cmd.Flags().StringVar(&c.Body.Text, "text", "", "a comment, which the team sees")
+
+	points := c.Cmd.Flags().Int64("points", 0, "give only this many of the clue's `POINTS`")
+	takeOver := c.Cmd.Before
+	c.Cmd.Before = func(args []string) error {
+		if c.Cmd.Flags().Changed("points") {
+			c.Body.Points = points
+		}
+		return takeOver(args)
+	}
 	return c.Print(itemText)
 }
 

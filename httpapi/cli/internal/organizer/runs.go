@@ -23,6 +23,7 @@ newest open one. Only the team cards must be printed again.`,
 
 	c.Cmd.Bind(&c.Params.Hunt)
 	c.Cmd.Flags().StringVar((*string)(&c.Body.ID), "id", "", "`ID` of the run (default: the first run's, with a number)")
+	c.Cmd.Flags().StringVar(&c.Body.Name, "name", "", "`NAME` of the run, such as the class")
 	c.Cmd.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the run starts (default now)")
 	c.Cmd.KeyFlag("idempotency `KEY`; repeating the command with it creates no second run")
 

@@ -332,7 +332,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Prizes", `.*/prizes.*`, "List winners, hand prizes over and take them back."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
-	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|rejudge|results/preview|time.*)|.*/adjustments.*|.*/(late_play|claimed_times)`, "Watch all teams, and repair mistakes."},
+	{"Oversight", `.*/\{hunt\}/(submissions|.*_answers|progress|report|rejudge|results/preview|time.*)|.*/adjustments.*|.*/(late_play|claimed_times)`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/(brand/.*|media.*|gallery|photos.*|feed)`, "A hunt's files and the teams' photos."},
 	{"Import and export", `.*/((team-)?imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
 	{"Owners", `/v1/(owners.*|cluster/quota|hunts/\{hunt\}/transfer)`, "Creators, their hunts and their quotas."},

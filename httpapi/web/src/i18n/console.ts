@@ -12,6 +12,7 @@ export const {
   online,
   owners,
   prizes,
+  report,
   results,
   storage,
   teams,

@@ -16,6 +16,7 @@ function split(seconds: number) {
 export function formats(locale: string) {
   const number = new Intl.NumberFormat(locale);
   const signed = new Intl.NumberFormat(locale, { signDisplay: 'exceptZero' });
+  const percent = new Intl.NumberFormat(locale, { style: 'percent' });
   const padded = new Intl.NumberFormat(locale, { minimumIntegerDigits: 2 });
   const units = new Map<string, Intl.NumberFormat>();
   const dates = new Map<string, Intl.DateTimeFormat>();
@@ -63,6 +64,7 @@ export function formats(locale: string) {
 
   return {
     number: (n: number) => number.format(n).replace('-', '−'),
+    percent: (fraction: number) => percent.format(fraction),
     signed: (n: number) => signed.format(n).replace('-', '−'),
     list: (items: string[], type?: Intl.ListFormatType) => new Intl.ListFormat(locale, { type }).format(items),
     duration,

@@ -5,6 +5,7 @@ import { ApiError, asApiError, body } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Connection, Hunt, Live } from '../../data/model';
 import { EventStream } from '../../data/stream';
+import { hunts as text } from '../../i18n/console';
 import { api, LONG_TIMEOUT, withTimeout } from './api';
 import { refresh, updates, useQuery } from './query';
 import { checkSession, session, type Staff } from './session';
@@ -92,6 +93,10 @@ export async function editHunt(id: string, change: (document: HuntDocument) => u
     }
   }
 }
+
+/** Returns what organizers call a run: its name, or else its number. */
+export const nameOfRun = ({ run = 1, run_name }: { run?: number; run_name?: string }) =>
+  run_name ?? text.runs.number({ n: run });
 
 /** Reads a hunt and opens its event stream. Only the frame calls it, so that a tab has one stream. */
 export function useHuntSource(id: string): Live<Hunt | undefined> & { connection?: Connection } {

@@ -16,6 +16,12 @@ export const usesPhotos = (document: unknown) => hasAnswerOf(document, 'photo', 
 /** Reports whether teams write answers that staff judge. The API lists those with the photos. */
 export const usesOpenAnswers = (document: unknown) => hasAnswerOf(document, 'open');
 
+const NOT_COMPARED = ['photo', 'video', 'open', 'staff', 'continue'];
+
+/** Reports whether the server compares any guesses with answers, so that a rejudge could change a verdict. */
+export const usesMatching = (document: unknown) =>
+  cluesOf(document).some((clue) => listOf(clue, 'answers').some(({ kind }) => !NOT_COMPARED.includes(kind as string)));
+
 /** Reports whether there are station sheets to print. */
 export const usesSheets = (document: unknown) =>
   listOf(document, 'stations').length > 0 || hasAnswerOf(document, 'code');

@@ -43,6 +43,7 @@ test('a template becomes a forgiving draft in the chosen languages, and its file
     on_typo: 'ask',
     shuffle: true,
     show_answers: true,
+    leaderboard: 'none',
     time_zone: 'UTC',
     privacy: { retain: '90d' },
     clues: [{ id: 'oak', answers: [{ value: { en: 'oak', es: 'roble' } }] }],

@@ -31,6 +31,7 @@ type Answer<Q extends Question> = keyof (typeof words.questions)[Q]['options'];
 const PLAYERS: Record<Answer<'players'>, JsonObject> = {
   children: {},
   group: {},
+  class: { leaderboard: 'none' },
   anyone: { registration: 'open', registration_code: 'generate' },
   visitors: { registration: 'visitors', leaderboard: 'none', public: true },
 };
@@ -92,9 +93,9 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     points: Number(choices.points) || undefined,
   });
   const title = choices.title ?? (titleOfSource(list) || words.questions.making.options[making].title);
-  const hasTeams = players === 'children' || players === 'group';
-  // A group can be a class, so photos are shared only once the players are known to be adults.
+  // A group can be children, so photos are shared only once the players are known to be adults.
   const mayShare = making === 'photos' && (players === 'group' || players === 'anyone');
+  const hasTeams = !PLAYERS[players].registration;
   const count = list.rows.filter((row) => !isEmpty(row)).length;
 
   // A file is chosen at the end of the page. If the first question was passed over, the file's content answers it.

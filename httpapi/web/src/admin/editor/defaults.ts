@@ -40,6 +40,7 @@ export function withTemplateSettings(name: string, document: JsonObject): JsonOb
     on_typo: 'ask',
     shuffle: name === 'city-trail' ? undefined : true, // its options are times of day, in their order
     show_answers: true,
+    ...(name === 'school-yard' && { leaderboard: 'none' }), // pupils do not see each other's scores
   };
 }
 

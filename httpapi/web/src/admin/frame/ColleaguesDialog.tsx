@@ -1,10 +1,11 @@
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { frame } from '../../i18n/console';
+import { frame, hunts } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useStaff, type Schemas } from '../data';
+import { copyUrl } from '../results/downloads';
 import { AccessDialog } from '../ui/AccessDialog';
 
 const text = frame.colleagues;
@@ -51,7 +52,17 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
         value={role}
         onChange={setRole}
       />
-      <p className="muted">{text.roles[role]}</p>
+      <p className="muted">
+        {text.roles[role]} {text.sees[role]}
+      </p>
+      {role === 'organizer' && (
+        <p className="muted">
+          {text.onlyClues}{' '}
+          <a href={copyUrl(path.hunt)} download={`${path.hunt}-copy.zip`}>
+            {hunts.give.action}
+          </a>
+        </p>
+      )}
       {sharesCodes && <Callout tone="warn">{text.sharesCodes}</Callout>}
     </AccessDialog>
   );

@@ -15,7 +15,7 @@ import { useObservable } from '../../data/live';
 import type { Connection } from '../../data/model';
 import { huntPath, prefix } from '../../data/page';
 import { format } from '../../i18n';
-import { frame as text, hunts } from '../../i18n/console';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -25,6 +25,7 @@ import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
 import { useAction, useStaff, type Hunt } from '../data';
+import { nameOfRun } from '../data/hunt';
 import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
@@ -86,7 +87,7 @@ export function Frame({ hunt, connection, children }: Props) {
         {hunt && (
           <div className="console-hunt">
             <strong dir="auto">{hunt.title}</strong>
-            {hunt.run && <span className="small">{hunts.runs.number({ n: hunt.run })}</span>}
+            {(hunt.run || hunt.run_name) && <span className="small">{nameOfRun(hunt)}</span>}
             <PhaseChip hunt={hunt} />
           </div>
         )}

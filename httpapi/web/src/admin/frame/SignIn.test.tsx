@@ -82,6 +82,7 @@ test('a session that ends loses no input', async () => {
     return { team: team('Owls'), token: 'cairn_t_owls' };
   });
   await openConsole('h/old-town/teams');
+  server.allow('GET /v1/hunts/{hunt}/leaderboard');
   await press('Add a team');
   await fill(field('Name'), 'Owls');
 

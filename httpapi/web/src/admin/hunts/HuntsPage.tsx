@@ -1,5 +1,18 @@
-import { Copy, Lock, MapPinned, Plus, Printer, Radio, Repeat, SearchX, Trash2, UserRound } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import {
+  Copy,
+  Lock,
+  MapPinned,
+  Package,
+  Pencil,
+  Plus,
+  Printer,
+  Radio,
+  Repeat,
+  SearchX,
+  Trash2,
+  UserRound,
+} from 'lucide-preact';
+import { useState, type ComponentType } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
 import { frame, hunts as text } from '../../i18n/console';
@@ -10,14 +23,15 @@ import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { BackupReminder } from '../cluster/BackupWarnings';
 import { useNow, useQuery, useStaff, type Hunt } from '../data';
-import { MAX_HUNTS, readHunts } from '../data/hunt';
+import { MAX_HUNTS, nameOfRun, readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
 import { AddressWarning, Loaded, Menu, Page, PhaseChip, SearchBox } from '../ui';
 import { DuplicateDialog } from './Duplicate';
+import { GiveCopyDialog } from './GiveCopy';
 import './hunts.css';
 import { QuotaNotice } from './QuotaNotice';
-import { RunAgainDialog } from './RunAgain';
+import { NameRunDialog, RunAgainDialog } from './RunAgain';
 import { DeleteHunt, Trash } from './Trash';
 
 const order: Phase[] = ['running', 'paused', 'upcoming', 'draft', 'over'];
@@ -82,9 +96,7 @@ function List({ hunts }: { hunts: Hunt[] }) {
   const now = useNow(10_000);
   const [search, setSearch] = useState('');
   const [limit, setLimit] = useState(SHOWN_AT_ONCE);
-  const [deleting, setDeleting] = useState<Hunt>();
-  const [repeating, setRepeating] = useState<Hunt>();
-  const [copying, setCopying] = useState<Hunt>();
+  const [open, setOpen] = useState<OpenDialog>();
   const rank = (hunt: Hunt) => order.indexOf(phaseOf(hunt, now));
 
   // A list that is cut short lacks the older hunts, so the server must search. Its last result shows meanwhile.
@@ -108,20 +120,11 @@ function List({ hunts }: { hunts: Hunt[] }) {
       {found.length === 0 && <Empty icon={SearchX} title={text.noMatch} />}
       <ul className="plain hunt-cards">
         {found.slice(0, limit).map((runs) => (
-          <Card
-            key={runs[0]!.id}
-            runs={runs}
-            now={now}
-            onRunAgain={setRepeating}
-            onDuplicate={setCopying}
-            onDelete={setDeleting}
-          />
+          <Card key={runs[0]!.id} runs={runs} now={now} onOpen={setOpen} />
         ))}
       </ul>
       {found.length > limit && <Button onClick={() => setLimit(limit + SHOWN_AT_ONCE)}>{text.more}</Button>}
-      {repeating && <RunAgainDialog hunt={repeating} onClose={() => setRepeating(undefined)} />}
-      {copying && <DuplicateDialog hunt={copying} onClose={() => setCopying(undefined)} />}
-      {deleting && <DeleteHunt hunt={deleting} onClose={() => setDeleting(undefined)} />}
+      {open && <open.Dialog hunt={open.hunt} onClose={() => setOpen(undefined)} />}
     </>
   );
 }
@@ -145,16 +148,20 @@ function groupRuns(hunts: Hunt[]): Hunt[][] {
   return [...groups.values()].map((runs) => runs.sort((a, b) => (b.run ?? 1) - (a.run ?? 1)));
 }
 
-interface Actions {
-  onRunAgain: (hunt: Hunt) => void;
-  onDuplicate: (hunt: Hunt) => void;
-  onDelete: (hunt: Hunt) => void;
+interface OpenDialog {
+  Dialog: ComponentType<{ hunt: Hunt; onClose: () => void }>;
+  hunt: Hunt;
 }
 
-function HuntMenu({ hunt, name, onRunAgain, onDuplicate, onDelete }: Actions & { hunt: Hunt; name: string }) {
+interface Actions {
+  onOpen: (dialog: OpenDialog) => void;
+}
+
+function HuntMenu({ hunt, name, onOpen }: Actions & { hunt: Hunt; name: string }) {
   const staff = useStaff();
   const label = text.actions({ hunt: name });
-  const duplicate = { label: text.duplicate.action, icon: Copy, onSelect: () => onDuplicate(hunt) };
+  const opens = (Dialog: OpenDialog['Dialog']) => () => onOpen({ Dialog, hunt });
+  const duplicate = { label: text.duplicate.action, icon: Copy, onSelect: opens(DuplicateDialog) };
 
   // The list does not say whether a creator is an organizer or a judge of a hunt to which it was invited. The server
   // rejects a judge's copy.
@@ -166,12 +173,17 @@ function HuntMenu({ hunt, name, onRunAgain, onDuplicate, onDelete }: Actions & {
     onSelect: () => navigate(`h/${hunt.id}/${section}`),
   }));
   if (!staff.hunt) {
-    items.push({ label: text.runs.action, icon: Repeat, onSelect: () => onRunAgain(hunt) }, duplicate);
+    items.push({ label: text.runs.action, icon: Repeat, onSelect: opens(RunAgainDialog) }, duplicate);
   }
   return (
     <Menu
       label={label}
-      items={[...items, { label: text.delete.action, icon: Trash2, danger: true, onSelect: () => onDelete(hunt) }]}
+      items={[
+        ...items,
+        { label: text.give.action, icon: Package, onSelect: opens(GiveCopyDialog) },
+        { label: text.runs.rename, icon: Pencil, onSelect: opens(NameRunDialog) },
+        { label: text.delete.action, icon: Trash2, danger: true, onSelect: opens(DeleteHunt) },
+      ]}
     />
   );
 }
@@ -182,13 +194,12 @@ function Card({ runs, now, ...actions }: Actions & { runs: Hunt[]; now: number }
   const isInvited = staff.role === 'creator' && hunt.owner !== staff.owner;
   // A judge may not read the retention, and is not told the owner either.
   const showsRetention = (run: Hunt) => staff.role !== 'creator' || !!run.owner;
-  const numberOf = ({ run = 1 }: Hunt) => text.runs.number({ n: run });
   return (
     <li className="panel">
       <div className="row">
         <div className="row wrap">
           <PhaseChip hunt={hunt} />
-          {hunt.run && <Chip>{numberOf(hunt)}</Chip>}
+          {(hunt.run || hunt.run_name) && <Chip>{nameOfRun(hunt)}</Chip>}
           {!hunt.public && <Chip icon={Lock}>{text.private}</Chip>}
         </div>
         <HuntMenu hunt={hunt} name={hunt.title} {...actions} />
@@ -220,12 +231,12 @@ function Card({ runs, now, ...actions }: Actions & { runs: Hunt[]; now: number }
           {runs.slice(1).map((run) => (
             <li key={run.id}>
               <div className="row">
-                <Link to={`h/${run.id}`}>{numberOf(run)}</Link>
+                <Link to={`h/${run.id}`}>{nameOfRun(run)}</Link>
                 <PhaseChip hunt={run} />
                 <span className="muted small grow" dir="auto">
                   {run.title === hunt.title ? schedule(run, now) : run.title}
                 </span>
-                <HuntMenu hunt={run} name={numberOf(run)} {...actions} />
+                <HuntMenu hunt={run} name={nameOfRun(run)} {...actions} />
               </div>
               {showsRetention(run) && <RetentionChip hunt={run} />}
             </li>

@@ -2,8 +2,9 @@ import { Repeat } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { hunts } from '../../i18n/console';
 import { Button } from '../../ui/Button';
+import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
-import { api, body, LONG_TIMEOUT, useStaff, withTimeout, type Hunt } from '../data';
+import { api, body, editHunt, LONG_TIMEOUT, useStaff, withTimeout, type Hunt } from '../data';
 import { FormDialog, toast } from '../ui';
 import { useNewStart } from './NewStart';
 
@@ -11,11 +12,12 @@ const text = hunts.runs;
 
 export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
   const start = useNewStart(hunt);
+  const [name, setName] = useState('');
   async function create(key: string) {
     const run = await body(
       api.POST('/v1/hunts/{hunt}/runs', {
         params: { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } },
-        body: { starts_at: start.startsAt },
+        body: { starts_at: start.startsAt, name: name.trim() || undefined },
         ...withTimeout(LONG_TIMEOUT),
       }),
     );
@@ -25,7 +27,18 @@ export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => v
   return (
     <FormDialog title={text.title({ hunt: hunt.title })} action={text.create} onSubmit={create} onClose={onClose}>
       <p>{text.help}</p>
+      <Field label={text.name} hint={text.nameHelp} value={name} onChange={setName} />
       {start.field}
+    </FormDialog>
+  );
+}
+
+export function NameRunDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
+  const [name, setName] = useState(hunt.run_name ?? '');
+  const save = () => editHunt(hunt.id, (document) => (document.run_name = name.trim() || undefined));
+  return (
+    <FormDialog title={text.rename} action={text.save} onSubmit={save} onClose={onClose}>
+      <Field label={text.name} hint={text.nameHelp} value={name} onChange={setName} />
     </FormDialog>
   );
 }

@@ -135,6 +135,20 @@ test('a judge claims the next photo, and accepts it with a bonus', async () => {
   expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ bonus: 2 }]);
 });
 
+test('a judge gives part of the points, but not zero', async () => {
+  sendPhoto({ reference: { points: 5, hints: [] } });
+  await openConsole('h/old-town/inbox');
+  await showPhoto();
+  const points = screen.getByLabelText(/^Points, of/);
+
+  await fill(points, '0');
+  expect(textOf(document.body)).toContain('For no points, reject the answer.');
+  await fill(points, '2');
+  await press('Accept');
+
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 2 }]);
+});
+
 test('an item that another judge has claimed cannot be decided, and follows what happens to it', async () => {
   const { id } = sendPhoto({ claim: { judge: 'Ada', mine: false, expires_at: at(2 * MINUTE) } });
   await openConsole('h/old-town/inbox');

@@ -117,7 +117,12 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
         )}
         <Alert>{action.error}</Alert>
         {open && item.kind === 'photo' && (
-          <PhotoForm reasons={!item.form} disabled={(!!item.media && !item.form && !seen) || !!taken} onSend={send} />
+          <PhotoForm
+            reasons={!item.form}
+            outOf={detail.data?.reference?.points}
+            disabled={(!!item.media && !item.form && !seen) || !!taken}
+            onSend={send}
+          />
         )}
         {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
       </div>
@@ -175,6 +180,7 @@ function Outcome({ item: { state, decision }, onReopen }: { item: Item; onReopen
           {decision.text}
         </p>
       )}
+      {decision.points && <p>{text.pointsGiven({ points: decision.points, outOf: decision.out_of! })}</p>}
       {decision.bonus && <p>{text.bonusGiven({ points: t.common.points({ n: decision.bonus }) })}</p>}
       {onReopen && (
         <Button icon={RotateCcw} onClick={onReopen}>

@@ -2,6 +2,7 @@ import { Check, Send, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
 import { TextArea } from '../ui';
@@ -16,12 +17,15 @@ interface Props {
   onSend: (decision: Decision) => void;
 }
 
-/** The prepared reasons for a rejection suit only photos. */
-export function PhotoForm({ reasons, disabled, onSend }: Props & { reasons: boolean }) {
+/** The prepared reasons for a rejection suit only photos. `outOf` is the clue's points, once they are known. */
+export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { reasons: boolean; outOf?: number }) {
   const [note, setNote] = useState('');
   const [bonus, setBonus] = useState('');
+  const [typedPoints, setPoints] = useState('');
+  const points = typedPoints === '' || Number(typedPoints) === outOf ? undefined : Number(typedPoints);
+  const validPoints = points === undefined || (Number.isInteger(points) && points >= 1 && points < outOf);
   const message = note.trim() || undefined;
-  const accept = () => onSend({ action: 'accept', text: message, bonus: Number(bonus) || undefined });
+  const accept = () => onSend({ action: 'accept', text: message, bonus: Number(bonus) || undefined, points });
   const reject = (reason?: string) => onSend({ action: 'reject', reason });
   return (
     <>
@@ -29,7 +33,7 @@ export function PhotoForm({ reasons, disabled, onSend }: Props & { reasons: bool
         <KeyButton shortcut="r" variant="danger" icon={X} disabled={disabled} onClick={() => reject(message)}>
           {text.reject}
         </KeyButton>
-        <KeyButton shortcut="a" variant="primary" icon={Check} disabled={disabled} onClick={accept}>
+        <KeyButton shortcut="a" variant="primary" icon={Check} disabled={disabled || !validPoints} onClick={accept}>
           {text.accept}
         </KeyButton>
       </div>
@@ -51,6 +55,18 @@ export function PhotoForm({ reasons, disabled, onSend }: Props & { reasons: bool
       )}
       <div className="inbox-extras">
         <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
+        {outOf > 1 && (
+          <Field
+            label={text.points({ outOf })}
+            type="number"
+            inputMode="numeric"
+            min={1}
+            max={outOf}
+            placeholder={String(outOf)}
+            value={typedPoints}
+            onChange={setPoints}
+          />
+        )}
         <Field
           label={text.bonus}
           type="number"
@@ -61,6 +77,7 @@ export function PhotoForm({ reasons, disabled, onSend }: Props & { reasons: bool
           onChange={setBonus}
         />
       </div>
+      <Alert>{validPoints ? undefined : text.pointsRange({ outOf })}</Alert>
     </>
   );
 }

@@ -8,7 +8,7 @@ export type View = 'open' | 'closed';
 export type Kind = Item['kind'] | 'all';
 
 export type Decision =
-  | { action: 'accept'; bonus?: number; text?: string }
+  | { action: 'accept'; bonus?: number; points?: number; text?: string }
   | { action: 'reject'; reason?: string }
   | { action: 'answer'; text: string }
   | { action: 'reopen' };
@@ -60,7 +60,10 @@ export async function overrule(hunt: string, item: Item, decision: Decision): Pr
       : item.state === 'rejected';
   if (same) return;
   if (item.decision) await decide(hunt, item.id, { action: 'reopen' }, newKey());
-  await decide(hunt, item.id, decision, newKey());
+
+  // A new bonus leaves a judge's part of the points as it is.
+  const kept = decision.action === 'accept' ? { points: item.decision?.points, ...decision } : decision;
+  await decide(hunt, item.id, kept, newKey());
 }
 
 /** Keeps a photo from other teams and the big screen, or shares it again. */

@@ -1,6 +1,7 @@
 import {
   ArrowLeftRight,
   CalendarClock,
+  ChartBar,
   Eye,
   Flag,
   History,
@@ -15,10 +16,11 @@ import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
-import { live, teams } from '../../i18n/console';
+import { live, report as reportText, teams } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
+import { GradesLink } from '../results/downloads';
 import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
 import { BackToDraftDialog } from './BackToDraft';
@@ -61,6 +63,8 @@ export function Controls({ report }: { report?: Progress }) {
   const phase = phaseOf(hunt, now);
   const started = phase !== 'draft' && phase !== 'upcoming';
   const unscheduled = phase === 'draft' && Date.parse(hunt.starts_at ?? '') > now;
+  const hasRanks = hunt.leaderboard !== 'none';
+  const isLesson = !hasRanks && hunt.registration !== 'visitors';
   const Open = open && dialogs[open];
 
   async function resume() {
@@ -116,7 +120,7 @@ export function Controls({ report }: { report?: Progress }) {
             {hunt.ends_at || hunt.clock?.limit ? live.extend.action : live.extend.setEnd}
           </Button>
         )}
-        {started && phase !== 'over' && !hunt.frozen && (
+        {started && phase !== 'over' && !hunt.frozen && hasRanks && (
           <Button icon={Snowflake} onClick={() => setOpen('freeze')}>
             {live.freeze.action}
           </Button>
@@ -127,7 +131,13 @@ export function Controls({ report }: { report?: Progress }) {
             {phase === 'over' ? live.end.showSolutions : live.end.action}
           </Button>
         )}
-        {phase === 'over' && results}
+        {phase === 'over' && (!isLesson || hunt.frozen) && results}
+        {phase === 'over' && (
+          <Link to={`h/${hunt.id}/results/report`} className={isLesson ? 'button primary' : 'button secondary'}>
+            <ChartBar /> {reportText.title}
+          </Link>
+        )}
+        {phase === 'over' && isLesson && <GradesLink />}
         <Menu
           label={t.more}
           items={[

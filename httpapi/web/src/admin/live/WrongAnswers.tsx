@@ -4,6 +4,7 @@ import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { api, body, useHunt, useQuery } from '../data';
+import { usesMatching } from '../data/uses';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Panel, Select } from '../ui';
 import { useClues } from './clues';
@@ -14,7 +15,7 @@ const t = live.wrong;
 const ROWS = 10;
 
 export function WrongAnswers() {
-  const { id: hunt } = useHunt();
+  const { id: hunt, document } = useHunt();
   const { byId, options, titleOf } = useClues();
   const [selected, select] = useState('');
   const [rejudging, setRejudging] = useState(false);
@@ -37,9 +38,11 @@ export function WrongAnswers() {
           value={selected}
           onChange={select}
         />
-        <Button icon={Scale} onClick={() => setRejudging(true)}>
-          {live.rejudge.action}
-        </Button>
+        {usesMatching(document) && (
+          <Button icon={Scale} onClick={() => setRejudging(true)}>
+            {live.rejudge.action}
+          </Button>
+        )}
       </div>
       <Loaded query={answers}>
         {({ wrong_answers: rows }) =>

@@ -8,6 +8,7 @@ export interface ClueSummary {
   title: string;
   /** Whether players type its answer, so that a wrong one can be nudged. */
   typed: boolean;
+  hasChoices: boolean;
   /** Whether any one answer solves it, so that a typed one can be accepted. */
   single: boolean;
   /** Whether its answer differs by team. */
@@ -32,10 +33,11 @@ export function useClues() {
       return [location, ...named].find((place) => place?.lat !== undefined) as ClueSummary['location'];
     }
     const clues = (document?.clues ?? []).map(
-      ({ id, title, prompt, answers = [], require = 'any', location, arrive }, index): ClueSummary => ({
+      ({ id, title, prompt, answers = [], choices, require = 'any', location, arrive }, index): ClueSummary => ({
         id,
         title: nameClue(id, textOf(title), textOf(prompt), () => index),
         typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
+        hasChoices: !!choices?.length,
         single: require === 'any' || require === 1,
         perTeam: answers.some((answer) => typeof answer === 'object' && answer.kind === 'per_team'),
         location: location && placeOf(location, [{ station: arrive?.station }, ...answers]),

@@ -333,7 +333,7 @@ function PhonesAway() {
 
 export function EndDialog({ totals, onClose }: Props) {
   const t = live.end;
-  const { id, frozen, document, place_requires, offline } = useHunt();
+  const { id, frozen, document, place_requires, offline, leaderboard } = useHunt();
   const count = async (kind: 'photo' | 'question') => (await listItems(id, 'open', kind, 1)).open;
   const inbox = useQuery(id, () => Promise.all([count('photo'), count('question')]), { on: ['inbox'] });
   const [choice, setChoice] = useState<boolean>();
@@ -347,7 +347,8 @@ export function EndDialog({ totals, onClose }: Props) {
   const playing = totals ? totals.playing + totals.late : 0;
   const revealsAtEnd = document?.reveal === 'at_end';
   const held = frozen && !revealsAtEnd;
-  const hold = !held && (choice ?? (photos > 0 || staffClues > 0));
+  const canHold = !held && leaderboard !== 'none';
+  const hold = canHold && (choice ?? (photos > 0 || staffClues > 0));
 
   async function end() {
     if (hold) await freeze(id, document, 'manual');
@@ -373,7 +374,7 @@ export function EndDialog({ totals, onClose }: Props) {
       )}
       {!inbox.data && <Callout tone="warn">{t.inboxUnread}</Callout>}
       {staffClues > 0 && <Callout tone="info">{t.staffClues({ n: staffClues })}</Callout>}
-      {!held && <Checkbox label={t.hold} hint={t.holdHelp} value={hold} onChange={setChoice} />}
+      {canHold && <Checkbox label={t.hold} hint={t.holdHelp} value={hold} onChange={setChoice} />}
     </FormDialog>
   );
 }

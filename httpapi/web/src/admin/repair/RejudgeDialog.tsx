@@ -19,13 +19,15 @@ interface Props {
   clue?: string;
   /** A text answer to add to the clue. */
   accept?: string;
+  /** The texts of the choices that `accept` selects, if it does. */
+  acceptText?: string;
   /** The only team to rejudge. The default is all teams. */
   team?: string;
   onClose: () => void;
 }
 
 /** Shows what a rejudge of the saved hunt would change, and then applies it. */
-export function RejudgeDialog({ clue: initial = '', accept, team, onClose }: Props) {
+export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, onClose }: Props) {
   const { id: hunt } = useHunt();
   const { options, titleOf } = useClues();
   const [clue, setClue] = useState(initial);
@@ -74,7 +76,7 @@ export function RejudgeDialog({ clue: initial = '', accept, team, onClose }: Pro
       onSubmit={apply}
       onClose={onClose}
     >
-      {accept !== undefined && <Quoted answer={accept} clue={titleOf(clue)} />}
+      {accept !== undefined && <Quoted answer={acceptText ?? accept} clue={titleOf(clue)} />}
       <p className="muted">{accept === undefined ? t.help : t.acceptHelp}</p>
       {accept === undefined && !applied && (
         <div className="stack tight">

@@ -10,5 +10,6 @@ test('each download leads to its export, with the proof that the console has mad
 
   expect(target(/^Photos/)).toBe('photos.zip?proof=p&session=staff');
   expect(target(/^The hunt with its results/)).toBe('export?results=true&proof=p&session=staff');
+  expect(target(/^Give a copy/)).toBe('export?copy=true&proof=p&session=staff');
   expect(target(/^CTFtime feed/)).toBe('leaderboard?format=ctftime&proof=p&session=staff');
 });

@@ -10,10 +10,11 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { categoryTitle, divisionTitle } from '../../data/divisions';
-import { results } from '../../i18n/console';
+import { hunts, report, results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 import { usesOpenAnswers, usesPhotos } from '../data/uses';
 import { Panel } from '../ui';
+import { copyUrl } from './downloads';
 
 const t = results.exports;
 
@@ -36,7 +37,13 @@ export function Exports({ category }: { category: string }) {
   const archive = `/v1/hunts/${id}/export`;
   const files = [
     { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + note, name: `${stem}-results.csv`, url: csv('csv') },
-    { icon: Grid3x3, title: t.clues, help: t.cluesHelp + note, name: `${stem}-clues.csv`, url: csv('clues') },
+    {
+      icon: Grid3x3,
+      title: report.grades,
+      help: report.gradesHelp + note,
+      name: `${stem}-report.csv`,
+      url: csv('report'),
+    },
     {
       icon: Images,
       title: t.photos({ photos: usesPhotos(document), open: usesOpenAnswers(document) }),
@@ -44,7 +51,7 @@ export function Exports({ category }: { category: string }) {
       name: `${id}-photos.zip`,
       url: downloadUrl(`/v1/hunts/${id}/photos.zip`),
     },
-    { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: downloadUrl(archive) },
+    { icon: Package, title: hunts.give.action, help: hunts.give.contents, name: `${id}-copy.zip`, url: copyUrl(id) },
     {
       icon: Archive,
       title: t.results,

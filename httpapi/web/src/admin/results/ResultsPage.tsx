@@ -4,19 +4,24 @@ import { categoryTitle, divisionTitle } from '../../data/divisions';
 import type { Row } from '../../data/model';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
-import { live, results as t } from '../../i18n/console';
+import { live, report, results as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { Link } from '../../ui/router';
+import { Link, navigate } from '../../ui/router';
+import { Segmented } from '../../ui/Segmented';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError, useStaff } from '../data';
+import { usesMatching } from '../data/uses';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { Awarding } from '../prizes/Awarding';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { useRoute } from '../route';
 import { FormDialog, Page, toast } from '../ui';
+import { GradesLink } from './downloads';
 import { Erasure } from './Erasure';
 import { Exports, Feeds } from './Exports';
 import { ImplausibleTimes, LatePlayNotice, SilentPhones, useLatePlay } from './LatePlay';
+import { Report } from './Report';
 import './results.css';
 import { Reveal } from './Reveal';
 import { readBoard, Standings } from './Standings';
@@ -28,6 +33,7 @@ const MAX_PLACES = 200;
 export default function ResultsPage() {
   const hunt = useHunt();
   const over = phaseOf(hunt, useNow(10_000)) === 'over';
+  const tab = useRoute().rest[0] === 'report' ? 'report' : 'standings';
   const [division, setDivision] = useState('');
   const [chosen, setCategory] = useState('');
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
@@ -63,17 +69,23 @@ export default function ResultsPage() {
       actions={
         <>
           <RunAgainButton hunt={hunt} />
-          <Button icon={Scale} onClick={() => setRejudging(true)}>
-            {live.rejudge.action}
-          </Button>
+          {tab === 'standings' && usesMatching(hunt.document) && (
+            <Button icon={Scale} onClick={() => setRejudging(true)}>
+              {live.rejudge.action}
+            </Button>
+          )}
           {hunt.frozen && (
             <Button icon={Megaphone} onClick={() => setConfirming(true)}>
               {t.publish.action}
             </Button>
           )}
-          <Button variant="primary" icon={Presentation} busy={opening.busy} onClick={() => void opening.run(present)}>
-            {t.reveal.action}
-          </Button>
+          {tab === 'report' ? (
+            <GradesLink />
+          ) : (
+            <Button variant="primary" icon={Presentation} busy={opening.busy} onClick={() => void opening.run(present)}>
+              {t.reveal.action}
+            </Button>
+          )}
         </>
       }
     >
@@ -88,21 +100,36 @@ export default function ResultsPage() {
           {over ? t.heldHelp : t.frozenHelp}
         </Callout>
       )}
-      <div className="results-layout">
-        <Standings {...{ division, setDivision, category, setCategory }} />
-        <div className="stack">
-          <Exports category={category} />
-          <Erasure running={!over} />
-          <details className="disclosure">
-            <summary>{t.technical}</summary>
-            <div className="stack">
-              <Feeds {...{ division, category }} />
-              {mayUseWebhooks && <Webhooks />}
-              <StoragePanel hunt={hunt.id} />
-            </div>
-          </details>
-        </div>
+      <div className="results-tabs">
+        <Segmented
+          label={t.title}
+          options={[
+            { value: 'standings', label: t.standings.title },
+            { value: 'report', label: report.title },
+          ]}
+          value={tab}
+          onChange={(next) => navigate(`h/${hunt.id}/results/${next}`, { replace: true })}
+        />
       </div>
+      {tab === 'report' ? (
+        <Report />
+      ) : (
+        <div className="results-layout">
+          <Standings {...{ division, setDivision, category, setCategory }} />
+          <div className="stack">
+            <Exports category={category} />
+            <Erasure running={!over} />
+            <details className="disclosure">
+              <summary>{t.technical}</summary>
+              <div className="stack">
+                <Feeds {...{ division, category }} />
+                {mayUseWebhooks && <Webhooks />}
+                <StoragePanel hunt={hunt.id} />
+              </div>
+            </details>
+          </div>
+        </div>
+      )}
       {rejudging && <RejudgeDialog onClose={() => setRejudging(false)} />}
       {confirming && (
         <FormDialog

@@ -22,6 +22,7 @@ beforeEach(() => {
   server.on(TEAM, () => kim);
   server.on(EDIT, ({ body }) => (kim = { ...kim, ...body } as Team));
   server.on('GET /v1/hunts/{hunt}/teams/{team}/timeline', () => ({ events }));
+  server.allow('GET /v1/hunts/{hunt}/leaderboard');
   server.on('GET /v1/hunts/{hunt}/notices', { notices: [] });
   server.allow(ADJUST, UNDO);
 });

@@ -5,7 +5,7 @@ import { parseDuration } from '../../data/time';
 import { teams as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
-import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';
+import { api, asApiError, body, useHunt, useQuery, type Schemas, type Team } from '../data';
 import { Changes } from '../repair/RejudgeDialog';
 import { ChangedPlaces, usePreview } from '../results/Preview';
 import { Checkbox, FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
@@ -26,10 +26,20 @@ function KindSelect({ value, onChange }: { value: Kind; onChange: (kind: Kind) =
   return <Select label={text.fields.kind} hint={text.edit.kindHints[value]} {...{ options, value, onChange }} />;
 }
 
+/** A list of teams can bring divisions that the hunt does not declare. Without any, there is no field. */
+function UndeclaredDivision(props: { value: string; onChange: (division: string) => void }) {
+  const { id } = useHunt();
+  const [hadDivision] = useState(!!props.value);
+  const params = { path: { hunt: id }, query: { page_size: 1 } };
+  const board = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params }))).data;
+  if (!hadDivision && !board?.divisions?.length) return null;
+  return <Field label={text.fields.division} hint={text.edit.divisionHint} {...props} />;
+}
+
 /** A list of the hunt's divisions, or a text field if it declares none. */
 function DivisionInput(props: { value: string; onChange: (division: string) => void }) {
   const hunt = useHunt();
-  if (!hunt.divisions?.length) return <Field label={text.fields.division} hint={text.edit.divisionHint} {...props} />;
+  if (!hunt.divisions?.length) return <UndeclaredDivision {...props} />;
   const required = needsDivision(hunt);
   const options = [
     { value: '', label: required ? text.edit.chooseDivision : text.edit.noDivision },

@@ -52,7 +52,7 @@ export function followTeam(id: string) {
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 /** Sorts "Team 2" before "Team 10". */
-export const byDivisionAndName = (a: Team, b: Team) =>
+export const byDivisionAndName = (a: Pick<Team, 'division' | 'name'>, b: typeof a) =>
   collator.compare(a.division ?? '', b.division ?? '') || collator.compare(a.name, b.name);
 
 /** Reads pages of teams until it has all, or at least `most`. */

@@ -15,16 +15,17 @@ const topics = {
   gallery: 'organize/organizing.md#judge-photos-and-answer-questions',
   prizes: 'organize/prizes.md',
   results: 'organize/organizing.md#present-the-results',
+  report: 'organize/results.md#the-report',
   online: 'organize/online.md',
   owners: 'operate/many-organizers.md',
   cluster: 'operate/operations.md#the-cluster-page',
   backups: 'operate/backup.md',
   audit: 'operate/security.md#audit-log',
-} satisfies Record<Section | 'new' | 'backups', string>;
+} satisfies Record<Section | 'new' | 'backups' | 'report', string>;
 
 /** Returns the URL of the help for a page of the console, given as Route.page and Route.rest. */
 export function helpUrl(page: string, rest: string[] = []): string {
-  const topic = page === 'cluster' && rest[0] === 'backups' ? 'backups' : page;
+  const topic = ['cluster/backups', 'results/report'].includes(`${page}/${rest[0]}`) ? rest[0] : page;
   return `${prefix}/docs/${topics[topic as keyof typeof topics] ?? topics.hunts}`;
 }
 

@@ -174,12 +174,15 @@ function Heading({ clue, arrived }: { clue: Clue; arrived: boolean }) {
 }
 
 function WhyValueFalls({ clue }: { clue: Clue }) {
+  const { dynamic } = usePlay().hunt;
   const initial = t.common.points({ n: clue.points });
   const decay = clue.time_decay;
   if (decay && decay.to < clue.points && isOpen(clue)) {
     return <p className="muted">{t.clue.fallsWithTime({ initial, lowest: t.common.points({ n: decay.to }) })}</p>;
   }
-  if (clue.value >= clue.points) return null;
+
+  // A value is also lower if a judge has given part of the points.
+  if (clue.value >= clue.points || !(decay || dynamic)) return null;
   return <p className="muted">{(decay ? t.clue.fellWithTime : t.clue.decayed)({ initial })}</p>;
 }
 

@@ -1,9 +1,11 @@
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { fill, screen, user, within } from '../../../testing';
 import { button, press, shown } from '../../../testing/console';
 import { openEditor, save, stored, upload } from '../../../testing/editor';
 
 const clues = [{ id: 'gate', title: 'The gate', answers: ['iron'] }];
+
+beforeEach(() => localStorage.setItem('cairn.advanced', 'true'));
 
 /** Adds a prize, and returns the queries for its form. */
 async function addPrize(title: string) {

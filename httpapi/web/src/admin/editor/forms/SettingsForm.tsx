@@ -137,7 +137,9 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           </f.Columns>
         )}
       </f.Section>
-      <Prizes hunt={hunt} />
+      <Advanced of={of('prizes', 'one_prize_per_team')}>
+        <Prizes hunt={hunt} />
+      </Advanced>
       <Languages hunt={hunt} saved={saved} />
       <Privacy hunt={hunt} />
       <Background at={hunt.at('map')} autoCheckIn={hunt.at('auto_check_in')} />

@@ -1,0 +1,101 @@
+package state
+
+import (
+	"cmp"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// PointsByClue returns what each clue adds to t's score, by clue number. The rest of the score is the late penalty,
+// and the adjustments that name no clue.
+func (h *Ruleset) PointsByClue(t *Team) map[uint32]int64 {
+	points := make(map[uint32]int64, t.Clues.Len())
+	for _, row := range t.Clues.Rows {
+		points[uint32(row.Clue)] = int64(row.Award)
+	}
+	for c := range h.Scoring.Charges(t) {
+		points[c.Clue] -= h.Scoring.Due(t, &c, &t.Clues).Cost
+	}
+	for _, a := range t.Adjustments {
+		if a.HasClue && !a.Undone {
+			points[a.Clue] += a.ValueIf(view.AdjustPoints)
+		}
+	}
+	return points
+}
+
+// ClueOutcomes finds how one team has done at each clue. Its maps are by clue number.
+type ClueOutcomes struct {
+	unlocks   Unlocks
+	firstMiss map[uint32]uint32 // the journal position of the first wrong answer or rejected photo
+	corrected map[uint32]bool   // a solve was revoked, or the clue was rejudged
+	withheld  map[uint32]view.Fraction
+}
+
+// ClueOutcomes returns the ClueOutcomes of t, which are valid until t or the rules change.
+func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
+	o := &ClueOutcomes{
+		unlocks:   Unlocks{H: h, T: t},
+		firstMiss: map[uint32]uint32{},
+		corrected: map[uint32]bool{},
+		withheld:  t.Withheld(),
+	}
+
+	// Progress.Attempts will not do, because it still counts the answers that a rejudge has accepted.
+	miss := func(clue, seq uint32) { o.firstMiss[clue] = min(cmp.Or(o.firstMiss[clue], seq), seq) }
+	for _, w := range t.Wrong {
+		if !w.Excused {
+			miss(uint32(w.Clue), w.Seq)
+		}
+	}
+	for i := range t.Items {
+		if it := &t.Items[i]; it.Outcome == view.ItemRejected {
+			miss(it.Clue, it.Seq)
+		}
+	}
+
+	for _, c := range t.Corrections {
+		o.corrected[uint32(c.Clue)] = true
+	}
+	return o
+}
+
+// Of returns the outcome of clue i of the rules. A solve that does not count, as after the hunt's end, is ignored.
+func (o *ClueOutcomes) Of(i int, now fsm.Time) view.ClueOutcome {
+	h, t := o.unlocks.H, o.unlocks.T
+	rule := &h.Rules.Clues[i]
+	p := t.Progress(h.Numbers[i])
+
+	switch {
+	case p.Ranked:
+		return o.ofSolve(&p)
+	case !h.DivisionHas(t, uint16(p.Clue)):
+		return view.OutcomeUnassigned
+	case p.Pending != 0 && !p.Solved:
+		return view.OutcomePending
+	case Completion(rule, p) == view.CompletionPartial:
+		return view.OutcomePartial
+	case o.firstMiss[p.Clue] != 0 || o.corrected[p.Clue]:
+		return view.OutcomeWrong
+	case p.Skipped:
+		return view.OutcomeSkipped
+	case o.unlocks.At(i) > now || t.Away(rule, &p):
+		return view.OutcomeUnreached
+	}
+	return view.OutcomeUnanswered
+}
+
+func (o *ClueOutcomes) ofSolve(p *Progress) view.ClueOutcome {
+	// If a rejudge has accepted the first answer, the wrong answers that followed it were not the team's fault.
+	miss := o.firstMiss[p.Clue]
+	missedBefore := miss != 0 && (p.SolvedBy != 0 || miss < p.Accepted.Last())
+
+	switch {
+	case o.withheld[p.Clue] > 0:
+		return view.OutcomePartial
+	case missedBefore:
+		return view.OutcomeLater
+	}
+	return view.OutcomeFirst
+}

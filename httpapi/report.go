@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"slices"
+
+	"cairn/cluster/hunt/organize"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+	"cairn/httpapi/rest"
+)
+
+// reportAnswers is the number of wrong answers that the report has for each clue.
+const reportAnswers = 5
+
+func getReport(c *call, p rest.ReportParams, _ rest.None) (*rest.Report, error) {
+	report, err := c.game.Standings.Report(c.Ctx, c.session, p.Limit)
+	if err != nil {
+		return nil, err
+	}
+	wrong, err := c.game.Guesses.WrongAnswers(c.Ctx, c.session, "", false)
+	if err != nil {
+		return nil, err
+	}
+
+	h := c.session.Hunt()
+	out := &rest.Report{
+		Run:       h.RunNumber(),
+		RunName:   h.Document.RunName,
+		OtherRuns: report.OtherRuns,
+		Counted:   report.Counted,
+		Clues:     []rest.ReportClue{},
+		Teams:     show.List(report.Teams, restReportTeam),
+		More:      report.More,
+	}
+	if n := int64(report.Counted); n > 0 {
+		out.Percent = (report.PercentSum + n/2) / n
+	}
+
+	answers := c.answersByClue(wrong.List)
+	for i := range h.Document.Clues {
+		id := h.Document.Clues[i].ID
+		out.Clues = append(out.Clues, restReportClue(id, report.Clues[id], answers[id]))
+	}
+	return out, nil
+}
+
+// answersByClue returns the wrong answers that counted teams have sent.
+func (c *call) answersByClue(list []organize.WrongAnswer) map[fsm.ClueID][]rest.ReportAnswer {
+	answers := map[fsm.ClueID][]rest.ReportAnswer{}
+	for _, w := range list {
+		if teams := w.Teams - w.Uncounted; teams > 0 {
+			answer := rest.ReportAnswer{Answer: w.Answer, AnswerText: c.answerText(w.Clue, w.Answer), Teams: teams}
+			answers[w.Clue] = append(answers[w.Clue], answer)
+		}
+	}
+	return answers
+}
+
+func restReportClue(id fsm.ClueID, counts view.OutcomeCounts, answers []rest.ReportAnswer) rest.ReportClue {
+	slices.SortStableFunc(answers, func(a, b rest.ReportAnswer) int { return b.Teams - a.Teams })
+	out := rest.ReportClue{
+		Clue:         id,
+		First:        counts[view.OutcomeFirst],
+		Later:        counts[view.OutcomeLater],
+		Partial:      counts[view.OutcomePartial],
+		Wrong:        counts[view.OutcomeWrong],
+		Skipped:      counts[view.OutcomeSkipped],
+		Pending:      counts[view.OutcomePending],
+		Unanswered:   counts[view.OutcomeUnanswered],
+		Unreached:    counts[view.OutcomeUnreached],
+		WrongAnswers: append([]rest.ReportAnswer{}, answers[:min(len(answers), reportAnswers)]...),
+	}
+	for _, n := range counts {
+		out.Teams += n
+	}
+	return out
+}
+
+func restReportTeam(t *view.TeamOutcomes) rest.ReportTeam {
+	return rest.ReportTeam{
+		Team:     t.Team,
+		Name:     t.Name,
+		Division: t.Division,
+		Status:   t.Uncounted,
+		Score:    t.Score,
+		Possible: t.Possible,
+		Percent:  t.Percent,
+		Clues: show.List(t.Cells, func(c *view.OutcomeCell) rest.ReportCell {
+			return rest.ReportCell{Clue: c.Clue, Outcome: c.Outcome.String(), Points: c.Points}
+		}),
+	}
+}

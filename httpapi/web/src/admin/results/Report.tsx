@@ -1,0 +1,308 @@
+/** The report: how the teams have done at each clue. */
+
+import { ChartBar, Check, Pencil } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { divisionTitle } from '../../data/divisions';
+import { format } from '../../i18n';
+import { hunts, live, report as t, results } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Chip } from '../../ui/Callout';
+import { Empty } from '../../ui/Empty';
+import { Link } from '../../ui/router';
+import { api, body, useHunt, useQuery, type Schemas } from '../data';
+import { nameOfRun } from '../data/hunt';
+import { NameRunDialog } from '../hunts/RunAgain';
+import { useClues } from '../live/clues';
+import { GuessText } from '../live/GuessText';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { byDivisionAndName } from '../teams/shared';
+import { Loaded, Panel } from '../ui';
+import { hardestFirst, icons, OUTCOMES, rightAtFirst, type Outcome } from './outcomes';
+import './report.css';
+
+interface Props {
+  report: Schemas['Report'];
+}
+
+/** The API's limit. */
+const MAX_TEAMS = 500;
+/** The clues that are shown at first, so that the teams are not far below. */
+const FIRST_CLUES = 5;
+/** A report scans all teams, so it follows the clock and not each guess. */
+const POLL_MS = 30_000;
+
+const readReport = (hunt: string, limit: number) =>
+  body(api.GET('/v1/hunts/{hunt}/report', { params: { path: { hunt }, query: { limit } } }));
+
+const showShare = (share?: number) => (share === undefined ? '–' : format.percent(share));
+
+export function Report() {
+  const { id, frozen } = useHunt();
+  // The page may be on a projector, so the results behind a freeze are shown only on request.
+  const [uncovered, setUncovered] = useState(false);
+  const query = useQuery(id, () => readReport(id, MAX_TEAMS), { on: ['hunt'], interval: POLL_MS });
+  return (
+    <Loaded query={query}>
+      {(report) => (
+        <>
+          {report.counted > 0 ? (
+            <Clues report={report} />
+          ) : (
+            <Empty icon={ChartBar} title={t.none}>
+              {t.noneHelp}
+            </Empty>
+          )}
+          {frozen && !uncovered ? (
+            <Button onClick={() => setUncovered(true)}>{t.uncover}</Button>
+          ) : (
+            report.teams.length > 0 && <Teams report={report} />
+          )}
+          {report.other_runs && <Runs report={report} />}
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Clues({ report }: Props) {
+  const { byId, titleOf } = useClues();
+  const [all, setAll] = useState(false);
+  const [accepting, setAccepting] = useState<{ clue: string; accept: string; acceptText?: string }>();
+  const shown = hardestFirst(report.clues).slice(0, all ? undefined : FIRST_CLUES);
+  const canAccept = (clue: string) => (byId.get(clue)?.typed || byId.get(clue)?.hasChoices) && byId.get(clue)?.single;
+
+  return (
+    <Panel title={t.clues} flush>
+      <ol className="report-clues plain">
+        {shown.map((clue) => (
+          <li key={clue.clue}>
+            <div className="stack tight">
+              <h3>
+                <span className="muted">{format.number(report.clues.indexOf(clue) + 1)}.</span>{' '}
+                <bdi>{titleOf(clue.clue)}</bdi>
+              </h3>
+              <Shares clue={clue} />
+            </div>
+            {clue.wrong_answers.length > 0 && (
+              <div className="report-answers">
+                <p className="muted small">{live.wrong.title}</p>
+                {clue.wrong_answers.map((wrong) => (
+                  <div key={wrong.answer} className="row">
+                    <GuessText of={wrong} className="grow" />
+                    <span className="muted small">{live.wrong.teams({ n: wrong.teams })}</span>
+                    {canAccept(clue.clue) && (
+                      <Button
+                        icon={Check}
+                        aria-label={live.wrong.acceptLabel({ answer: wrong.answer_text ?? wrong.answer })}
+                        onClick={() =>
+                          setAccepting({ clue: clue.clue, accept: wrong.answer, acceptText: wrong.answer_text })
+                        }
+                      >
+                        {live.wrong.accept}
+                      </Button>
+                    )}
+                  </div>
+                ))}
+              </div>
+            )}
+          </li>
+        ))}
+      </ol>
+      {shown.length < report.clues.length && (
+        <div className="standings-more">
+          <Button onClick={() => setAll(true)}>{t.allClues({ n: report.clues.length })}</Button>
+        </div>
+      )}
+      {accepting && <RejudgeDialog {...accepting} onClose={() => setAccepting(undefined)} />}
+    </Panel>
+  );
+}
+
+/** A clue's outcomes, as a bar and in words. */
+function Shares({ clue }: { clue: Schemas['ReportClue'] }) {
+  const outcomes = OUTCOMES.filter((outcome) => clue[outcome] > 0);
+  return (
+    <>
+      <div className="report-bar">
+        {outcomes.map((outcome) => (
+          <span key={outcome} data-outcome={outcome} style={{ flexGrow: clue[outcome] }} />
+        ))}
+      </div>
+      <Legend outcomes={outcomes} shareOf={(outcome) => clue[outcome] / clue.teams} />
+    </>
+  );
+}
+
+function Legend({ outcomes, shareOf }: { outcomes: Outcome[]; shareOf?: (outcome: Outcome) => number }) {
+  return (
+    <p className="report-legend small">
+      {outcomes.map((outcome) => (
+        <span key={outcome}>
+          <Mark outcome={outcome} /> {shareOf && <strong>{format.percent(shareOf(outcome))}</strong>}{' '}
+          {t.outcomes[outcome]}
+        </span>
+      ))}
+    </p>
+  );
+}
+
+function Mark({ outcome, points }: { outcome: Outcome; points?: number }) {
+  const Icon = icons[outcome];
+  return (
+    <span className="report-mark" data-outcome={outcome}>
+      <Icon />
+      {!!points && format.number(points)}
+    </span>
+  );
+}
+
+function Teams({ report }: Props) {
+  const { titleOf } = useClues();
+  const occurs = (outcome: Outcome) =>
+    report.teams.some(({ status, clues }) => status !== 'absent' && clues.some((cell) => cell.outcome === outcome));
+  const mean = t.mean({ percent: format.percent(report.percent / 100), n: report.counted });
+  return (
+    <Panel title={t.teams} hint={report.counted > 0 && mean} flush>
+      <div className="data-table report-teams" role="group" aria-label={t.teams} tabIndex={0}>
+        <table aria-label={t.teams}>
+          <thead>
+            <tr>
+              <th scope="col">{results.standings.team}</th>
+              <th scope="col">{t.result}</th>
+              {report.clues.map(({ clue }, i) => (
+                <th key={clue} scope="col" title={titleOf(clue)}>
+                  <bdi>
+                    {format.number(i + 1)}. {titleOf(clue)}
+                  </bdi>
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {[...report.teams].sort(byDivisionAndName).map((team) => (
+              <TeamRow key={team.team} {...{ report, team }} />
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <div className="report-footer stack tight">
+        <Legend outcomes={OUTCOMES.filter(occurs)} />
+        {report.more && <p className="muted">{t.more({ n: report.teams.length })}</p>}
+      </div>
+    </Panel>
+  );
+}
+
+function TeamRow({ report, team }: Props & { team: Schemas['ReportTeam'] }) {
+  const hunt = useHunt();
+  const { status, score, possible } = team;
+  const cells = new Map(status === 'absent' ? [] : team.clues.map((cell) => [cell.clue, cell]));
+  return (
+    <tr>
+      <th scope="row">
+        <Link to={`h/${hunt.id}/teams/${team.team}`}>
+          <bdi>{team.name}</bdi>
+        </Link>{' '}
+        <bdi className="muted small">{divisionTitle(hunt, team.division)}</bdi>{' '}
+        {status && status !== 'absent' && <Chip>{results.statuses[status].label}</Chip>}
+      </th>
+      <td className="numeric">
+        {status === 'absent' ? (
+          <span className="muted">{t.absent}</span>
+        ) : (
+          <>
+            <strong>{format.percent(team.percent / 100)}</strong>
+            {possible > 0 && <div className="muted small">{t.score({ score, possible })}</div>}
+          </>
+        )}
+      </td>
+      {report.clues.map(({ clue }) => {
+        const cell = cells.get(clue);
+        return (
+          <td key={clue}>
+            {cell && (
+              <>
+                <Mark outcome={cell.outcome} points={cell.points} />
+                <span className="visually-hidden">{t.outcomes[cell.outcome]}</span>
+              </>
+            )}
+          </td>
+        );
+      })}
+    </tr>
+  );
+}
+
+/** The runs side by side. Their clues are matched by id, which an edit keeps. */
+function Runs({ report }: Props) {
+  const hunt = useHunt();
+  const { titleOf } = useClues();
+  const [naming, setNaming] = useState(false);
+
+  // One at a time, because a node runs only a few scans at once.
+  async function readOthers() {
+    const runs = [];
+    for (const id of report.other_runs!) runs.push({ id, ...(await readReport(id, 1)) });
+    return runs;
+  }
+  const others = useQuery(report.other_runs!.join(), readOthers, { interval: 10 * POLL_MS });
+  const runs = [{ id: hunt.id, ...report }, ...(others.data ?? [])].sort((a, b) => a.run - b.run);
+
+  const row = (key: string, title: string, cell: (run: Props['report']) => string) => (
+    <tr key={key}>
+      <th scope="row">
+        <bdi>{title}</bdi>
+      </th>
+      {runs.map((run) => (
+        <td key={run.id} className="number">
+          {cell(run)}
+        </td>
+      ))}
+    </tr>
+  );
+  const shareAt = (id: string) => (run: Props['report']) => {
+    const clue = run.clues.find(({ clue }) => clue === id);
+    return showShare(clue && rightAtFirst(clue));
+  };
+  return (
+    <Panel
+      title={t.runs}
+      hint={t.runsHelp}
+      flush
+      actions={
+        <Button icon={Pencil} onClick={() => setNaming(true)}>
+          {hunts.runs.rename}
+        </Button>
+      }
+    >
+      <Loaded query={others}>
+        {() => (
+          <div className="data-table report-runs" role="group" aria-label={t.runs} tabIndex={0}>
+            <table aria-label={t.runs}>
+              <thead>
+                <tr>
+                  <th scope="col">{live.feed.clue}</th>
+                  {runs.map((run) => (
+                    <th key={run.id} scope="col" className="number">
+                      {run.id === hunt.id ? (
+                        nameOfRun(run)
+                      ) : (
+                        <Link to={`h/${run.id}/results/report`}>{nameOfRun(run)}</Link>
+                      )}
+                    </th>
+                  ))}
+                </tr>
+              </thead>
+              <tbody>{report.clues.map(({ clue }) => row(clue, titleOf(clue), shareAt(clue)))}</tbody>
+              <tfoot>
+                {row('mean', t.meanResult, (run) => showShare(run.counted > 0 ? run.percent / 100 : undefined))}
+                {row('teams', t.teams, (run) => format.number(run.counted))}
+              </tfoot>
+            </table>
+          </div>
+        )}
+      </Loaded>
+      {naming && <NameRunDialog hunt={hunt} onClose={() => setNaming(false)} />}
+    </Panel>
+  );
+}

@@ -1,0 +1,17 @@
+/** The downloads that several pages offer. */
+
+import { Download } from 'lucide-preact';
+import { report } from '../../i18n/console';
+import { downloadUrl, useHunt } from '../data';
+
+export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`, { copy: true });
+
+export function GradesLink() {
+  const { id } = useHunt();
+  const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true });
+  return (
+    <a className="button secondary" href={url} download={`${id}-report.csv`}>
+      <Download /> {report.grades}
+    </a>
+  );
+}
