@@ -35,6 +35,7 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 	}
 	erase := &Erase{Envelope: e, Photos: g.one(2), Positions: g.one(2), Typed: []fsm.ClueID{g.clue()}}
 	if !erase.Photos && !erase.Positions {
+		e.Key = "" // as in the service; an import would take it for the key of a RotateToken, which has the same event
 		return now, &Expire{Envelope: e, Now: now, Typed: erase.Typed}
 	}
 	erase.Nicknames = erase.Photos
