@@ -69,9 +69,9 @@ test.each([
   expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ body }) => body.name)).toEqual(teams);
 });
 
-test('a second birthday gets a name in links of its own, without asking', async () => {
+test('a second hunt from a template gets a name in links of its own, without asking', async () => {
   const document = { id: 'b', title: 'Party', registration: 'open' as const, clues: clues('oak') };
-  server.on('GET /v1/templates', { templates: [{ name: 'birthday', files: [], document }] });
+  server.on('GET /v1/templates', { templates: [{ name: 'school-yard', files: [], document }] });
   await openNewHunt();
   server.on('POST /v1/hunts', ({ body }) => {
     if (body.id === 'party') return problem(409, 'conflict');
@@ -79,7 +79,7 @@ test('a second birthday gets a name in links of its own, without asking', async 
     return example('POST /v1/hunts', { id: body.id });
   });
 
-  await press(/^Birthday/);
+  await press(/^School yard/);
   expect(screen.queryByLabelText('Name in links')).toBeNull();
   await press('Create hunt');
 

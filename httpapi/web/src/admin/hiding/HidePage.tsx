@@ -66,6 +66,8 @@ export default function HidePage() {
 
 function Sheet({ hunt, teams }: { hunt: Hunt; teams: Team[] }) {
   const cards = cardsOf(hunt);
+  // Codes link to the first run, whose address works in every later run.
+  const app = shareUrl(hunt).replace(/[^/]+$/, hunt.series ?? hunt.id);
   return (
     <article className="hiding-sheet">
       <header>
@@ -111,7 +113,7 @@ function Sheet({ hunt, teams }: { hunt: Hunt; teams: Team[] }) {
               <strong>{i + 1}</strong>
               {picture && <Drawing svg={picture} />}
             </div>
-            <QrCode text={`${shareUrl(hunt)}/c#${encodeURIComponent(code)}`} label={words.code({ n: i + 1 })} />
+            <QrCode text={`${app}/c#${encodeURIComponent(code)}`} label={words.code({ n: i + 1 })} />
             <code>{code}</code>
           </figure>
         ))}

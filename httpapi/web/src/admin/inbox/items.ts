@@ -59,10 +59,10 @@ export async function overrule(hunt: string, item: Item, decision: Decision): Pr
       ? item.state === 'accepted' && (decision.bonus === undefined || decision.bonus === (item.decision?.bonus ?? 0))
       : item.state === 'rejected';
   if (same) return;
-  if (item.decision) await decide(hunt, item.id, { action: 'reopen' }, newKey());
 
   // A new bonus leaves a judge's part of the points as it is.
-  const kept = decision.action === 'accept' ? { points: item.decision?.points, ...decision } : decision;
+  const kept = decision.action === 'accept' ? { points: await givenPoints(hunt, item), ...decision } : decision;
+  if (item.decision) await decide(hunt, item.id, { action: 'reopen' }, newKey());
   await decide(hunt, item.id, kept, newKey());
 }
 
@@ -70,6 +70,13 @@ export async function overrule(hunt: string, item: Item, decision: Decision): Pr
 export function setHidden(hunt: string, item: string, hidden: boolean, key: string): Promise<Item> {
   const params = { path: { hunt, item }, header: { 'Idempotency-Key': key } };
   return body(api.POST(`/v1/hunts/{hunt}/inbox/{item}/${hidden ? 'hide' : 'unhide'}`, { params }));
+}
+
+/** Returns the part of the points that a judge has given, scaled to the clue's current points, or else undefined. */
+async function givenPoints(hunt: string, { id, decision }: Item): Promise<number | undefined> {
+  if (!decision?.points) return undefined;
+  const current = (await readItem(hunt, id)).reference?.points;
+  return current ? Math.max(1, Math.round((current * decision.points) / decision.out_of!)) : undefined;
 }
 
 /** Returns the URL of an item's photo, or of a file that its clue links to. */

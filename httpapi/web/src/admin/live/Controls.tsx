@@ -20,6 +20,7 @@ import { live, report as reportText, teams } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
+import { usesHidingPlaces } from '../data/uses';
 import { GradesLink } from '../results/downloads';
 import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
@@ -64,7 +65,7 @@ export function Controls({ report }: { report?: Progress }) {
   const started = phase !== 'draft' && phase !== 'upcoming';
   const unscheduled = phase === 'draft' && Date.parse(hunt.starts_at ?? '') > now;
   const hasRanks = hunt.leaderboard !== 'none';
-  const isLesson = !hasRanks && hunt.registration !== 'visitors';
+  const isLesson = !hasRanks && hunt.registration !== 'visitors' && !usesHidingPlaces(hunt.document);
   const Open = open && dialogs[open];
 
   async function resume() {

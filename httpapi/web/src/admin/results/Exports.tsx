@@ -63,7 +63,7 @@ export function Exports({ category }: { category: string }) {
   return <Downloads title={t.title} files={files} />;
 }
 
-/** The results for orienteering software and CTFtime. */
+/** The results for other programs, such as orienteering software and CTFtime. */
 export function Feeds({ division, category }: { division: string; category: string }) {
   const hunt = useHunt();
   const { url, stem, note } = useResults(category);
@@ -73,10 +73,12 @@ export function Feeds({ division, category }: { division: string; category: stri
     category: category || undefined,
   });
   const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
+  const times = url({ format: 'clues', bom: true });
   const feedName = division ? `${stem}-${division}.json` : `${stem}.json`;
   const files = [
     { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${stem}-results.xml`, url: url({ format: 'iof' }) },
     { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only + note, name: feedName, url: feed },
+    { icon: Grid3x3, title: t.clues, help: t.cluesHelp + note, name: `${stem}-clues.csv`, url: times },
   ];
   return <Downloads title={t.feeds} files={files} />;
 }

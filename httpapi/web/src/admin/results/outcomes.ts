@@ -23,10 +23,14 @@ const decided = (clue: Clue) => clue.teams - clue.unreached - clue.pending;
 /** Returns the share of the teams that were right at first, or undefined if no team has had the chance. */
 export const rightAtFirst = (clue: Clue) => (decided(clue) > 0 ? clue.first / decided(clue) : undefined);
 
-/** Sorts by the share that was right at first, and then by the share that was right in the end. */
+/**
+ * Sorts by the number of teams that tried a clue and were not right at first. A share would mislead when the bell ends
+ * a quiz: the last question, which one pupil had just opened, would precede the question that most of the class failed.
+ */
 export function hardestFirst(clues: Clue[]): Clue[] {
-  const rightLater = (clue: Clue) => (clue.later + clue.partial / 2) / decided(clue);
+  const failed = (clue: Clue) => clue.wrong + clue.skipped;
+  const missed = (clue: Clue) => failed(clue) + clue.later + clue.partial;
   const played = clues.filter((clue) => decided(clue) > 0);
-  played.sort((a, b) => rightAtFirst(a)! - rightAtFirst(b)! || rightLater(a) - rightLater(b) || b.wrong - a.wrong);
+  played.sort((a, b) => missed(b) - missed(a) || failed(b) - failed(a) || rightAtFirst(a)! - rightAtFirst(b)!);
   return [...played, ...clues.filter((clue) => decided(clue) === 0)];
 }

@@ -51,7 +51,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           at={clue.at('prompt')}
           label={catalog.clue.prompt}
           placeholder={catalog.clue.promptExample}
-          moreTools={<PuzzleTools clue={clue} />}
+          moreTools={<PuzzleTools clue={clue} shuffles={(clue.at('shuffle').value ?? document.shuffle) === true} />}
         />
         <f.Columns>
           <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />

@@ -35,6 +35,14 @@ export function copyClues(source: JsonObject, ids: string[], target: JsonObject)
     return fields.kind === 'code' ? { ...fields, value: unlessGenerated(fields.value) } : fields;
   }
 
+  /** A flag that had to be exact by its hunt's setting must stay exact. */
+  function keepStrictness(answer: Json): Json {
+    const { normalize = 'loose' } = source;
+    if (normalize === (target.normalize ?? 'loose')) return answer;
+    const fields = isObject(answer) && ('value' in answer || 'kind' in answer) ? answer : { value: answer };
+    return (asObject(fields).kind ?? 'text') === 'text' ? { normalize, ...fields } : answer;
+  }
+
   function copy(clue: JsonObject): JsonObject {
     const { round, secret, closes_at, key_cost, gives_keys, teaser, ...kept } = clue;
     return {
@@ -42,7 +50,8 @@ export function copyClues(source: JsonObject, ids: string[], target: JsonObject)
       ...(clue.choices ? choiceFields(clue, source) : {}),
       id: clueIds.get(idOf(clue)),
       title: clue.title ?? (titleOf(clue, translated) === clue.id ? clue.id : undefined), // such as the control "31"
-      answers: asList(clue.answers).map(copyAnswer),
+      meta: asObject(clue.meta).screen ? undefined : clue.meta, // the children's screen affects the whole hunt
+      answers: asList(clue.answers).map(copyAnswer).map(keepStrictness),
       nudges: clue.nudges && asList(clue.nudges).map(copyAnswer),
       arrive: clue.arrive && withNewStation(asObject(clue.arrive)),
       hints: clue.hints && asList(clue.hints).map((hint) => ({ ...asObject(hint), at: undefined })),

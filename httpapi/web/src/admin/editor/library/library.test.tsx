@@ -115,6 +115,15 @@ test('copies keep what they need, and lose what belongs to the earlier hunt', ()
   expect(mediaOf(clues)).toEqual([PICTURE, FILE]);
 });
 
+test('a copy stays as strict as its hunt was, and brings no children’s screen', () => {
+  const answers = ['Fe', { value: 'iron', normalize: 'loose' }, { kind: 'number', value: 26 }];
+  const source = { normalize: 'exact', clues: [{ id: 'a', answers, meta: { screen: 'simple' } }] };
+  expect(copyClues(source, ['a'], {}).clues[0]).toMatchObject({
+    answers: [{ value: 'Fe', normalize: 'exact' }, answers[1], answers[2]],
+    meta: undefined,
+  });
+});
+
 test('a condition is dropped without its clue, and in a fixed order', () => {
   expect(copyClues(earlier, ['tree'], {}).clues[0]!.unlock).toBeUndefined();
   expect(copyClues(earlier, ['gate', 'tree'], { order: 'fixed' }).clues[1]!.unlock).toBeUndefined();

@@ -13,10 +13,9 @@ import { asObject, type Cursor } from '../json';
 import { uploadMedia } from '../upload';
 import { firstAnswer, isTyped, withPuzzle } from './clue';
 import { answersOf, KINDS, makePuzzle, MAX_LETTERS, taskOf, type Kind, type Puzzle } from './puzzle';
+import { newSeed } from './random';
 
 const words = catalog.puzzles;
-
-const newSeed = () => Math.floor(Math.random() * 2 ** 31);
 
 /** Shows a text as each kind of puzzle that suits it. Pressing a puzzle adds it to the clue. */
 export default function PuzzleDialog({ clue, onClose }: { clue: Cursor; onClose: () => void }) {

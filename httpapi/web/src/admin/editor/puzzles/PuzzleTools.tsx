@@ -7,17 +7,19 @@ import { embedsOf } from '../embeds';
 import { useTranslation } from '../forms/translation';
 import type { Cursor } from '../json';
 import './puzzles.css';
+import { newSeed, seeded, shuffled } from './random';
 
 const PuzzleDialog = lazy(() => import('./PuzzleDialog'));
 
 /** The buttons below a clue's task that make a puzzle, and that print a task with a picture. */
-export function PuzzleTools({ clue }: { clue: Cursor }) {
+export function PuzzleTools({ clue, shuffles }: { clue: Cursor; shuffles: boolean }) {
   const [open, setOpen] = useState(false);
   const [printings, setPrintings] = useState(0);
   const title = useTranslation(clue.at('title')).at.text;
   const task = useTranslation(clue.at('prompt')).at.text;
-  // The server's random aliases shuffle the choices, of which the right one may be listed first.
-  const choices = clue.at('choices').items.sort((a, b) => a.at('alias').text.localeCompare(b.at('alias').text));
+  const [seed] = useState(newSeed);
+  const listed = clue.at('choices').items;
+  const choices = shuffles ? shuffled(listed, seeded(seed)) : listed; // the right choice may be listed first
   const hasPicture =
     choices.some((choice) => choice.at('image').text) ||
     embedsOf(task).some(({ source }) => source.startsWith('!') && !/#(audio|video)/.test(source));

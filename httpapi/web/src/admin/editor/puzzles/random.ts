@@ -15,3 +15,5 @@ export function shuffled<T>(items: readonly T[], random: Random): T[] {
   for (const item of items) result.splice(random(result.length + 1), 0, item);
   return result;
 }
+
+export const newSeed = () => Math.floor(Math.random() * 2 ** 31);
