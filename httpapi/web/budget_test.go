@@ -105,6 +105,9 @@ func TestBuild(t *testing.T) {
 	if math := s.chunks[mathModule].File; math == "" || slices.Contains(s.assets(Player, true), math) {
 		t.Errorf("formulas must have a chunk that is loaded only on demand: %q", math)
 	}
+	if first := strings.Join(s.assets(Player, false), " "); strings.Contains(first, "/icons-") {
+		t.Error("the player app starts with the icons of all pages; see build/first-screen.ts")
+	}
 	if worker := s.chunks["src/worker/sw.ts"]; worker.File != "sw.js" || len(worker.Imports) > 0 {
 		t.Errorf("the service worker is not one classic script: %+v", worker)
 	}

@@ -1,5 +1,7 @@
 /** Makes a first visit on a slow link short, and never blank. */
 
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import type { Plugin, Rolldown } from 'vite';
 
 /**
@@ -33,9 +35,32 @@ export function firstScreen(): Plugin {
   };
 }
 
+const ICON = /\/lucide-preact\/.*\/icons\/(?!index\.)/;
+
+const sources = new Map<string, string>();
+function sourceOf(id: string): string {
+  if (!sources.has(id)) sources.set(id, readFileSync(id, 'utf8'));
+  return sources.get(id)!;
+}
+
+/**
+ * Returns the modules that import an icon by one of its names. All icons come from one index, so in the graph of
+ * modules a screen with one icon depends on every icon, including those of the console.
+ */
+function importersOfIcon(id: string, context: Rolldown.ChunkingContext): string[] {
+  const index = id.replace(/icons\/[^/]+$/, 'lucide-preact.mjs');
+  const line = sourceOf(index)
+    .split('\n')
+    .find((line) => line.includes(`/icons/${basename(id)}`))!;
+  const names = [...line.matchAll(/default as (\w+)/g)].map(([, name]) => name);
+
+  const statement = new RegExp(`import {[^}]*\\b(${names.join('|')})\\b[^}]*} from 'lucide-preact'`);
+  return context.getModuleInfo(index)!.importers.filter((module) => statement.test(sourceOf(module)));
+}
+
 /** Reports whether the player app loads a module at once. */
 function startsPlayer(id: string, context: Rolldown.ChunkingContext): boolean {
-  const importers = new Set([id]);
+  const importers = new Set(ICON.test(id) ? importersOfIcon(id, context) : [id]);
   for (const module of importers)
     for (const next of context.getModuleInfo(module)?.importers ?? []) importers.add(next);
   return [...importers].some((module) => module.endsWith('/player.html'));
@@ -52,4 +77,5 @@ export const groups: Rolldown.CodeSplittingGroup[] = [
     name: (id, context) => (startsPlayer(id, context) ? 'common' : null),
     test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|map|offline|ui)\/|\/src\/player\/.*\.ts$/,
   },
+  { name: 'icons', test: ICON }, // those that remain
 ];
