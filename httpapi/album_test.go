@@ -110,6 +110,27 @@ func TestAlbumOpensAtTheEnd(t *testing.T) {
 	})
 }
 
+func TestAlbumStaysClosedInAPause(t *testing.T) {
+	withAlbum(t, func(_ *testing.T, h *testHunt, _ string) {
+		end := h.cluster.Now().Std().Add(time.Hour).Format(time.RFC3339)
+		h.edit(`"ends_at":"` + end + `",` + albumRally)
+		h.enterState("paused")
+		h.advance(2 * time.Hour)
+		h.wantAlbum("gray", "")
+	})
+}
+
+func TestAlbumDownloadSkipsPhotoThatWasJustErased(t *testing.T) {
+	withAlbum(t, func(t *testing.T, h *testHunt, _ string) {
+		h.wantAlbum("blue", "12") // the list is now cached
+		h.post(nil, "/erase", apitest.Organizer, `{"teams":["red"],"photos":true}`)
+
+		if files := unzip(t, h.get(nil, "/teams/blue/album.zip", h.tokens["blue"]).body); len(files) != 1 {
+			t.Errorf("the zip has %q", slices.Sorted(maps.Keys(files)))
+		}
+	})
+}
+
 func TestAlbumIsOnlyForTheHuntsTeams(t *testing.T) {
 	withAlbum(t, func(t *testing.T, h *testHunt, _ string) {
 		h.edit(`"photos":{"album":true},` + rallyClues)

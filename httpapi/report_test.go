@@ -70,7 +70,7 @@ func TestReport(t *testing.T) {
 		h.wantText(h.organize("GET", "/results?format=report", ""),
 			"name,percent,score,possible,status,division,team,Legs,Why,Legs (outcome),Why (outcome)\r\n",
 			",60,6,10,,,ben,6,0,first,unanswered\r\n", ",60,6,10,,,cem,6,0,first,unanswered\r\n",
-			",,,,absent,,eve,,,,\r\n")
+			",60,6,10,pending,,ada,6,,first,pending\r\n", ",,,,absent,,eve,,,,\r\n")
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"time"
 	"unsafe"
 
 	"cairn/fsm"
@@ -119,6 +120,10 @@ func TestExportAndImport(t *testing.T) {
 			applyAt(t, h.machine, h.LogTime(), &RecordPrize{
 				Envelope: partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: team.ID},
 				Prize:    "mug", DecidedUnder: 1, Winner: view.Winner{Claimant: team.Claimant(), Number: 1},
+			})
+			applyAt(t, h.machine, h.LogTime(), &ShiftStart{ // a generated shift rarely finds a team that it can move
+				Envelope: partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: team.ID, Key: "s"},
+				By:       -time.Second,
 			})
 		}
 		m, cmds := h.emptyCopy(t), exportAll(t, h.machine, h.ref, 40)

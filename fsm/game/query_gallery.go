@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -80,7 +81,9 @@ func (r Reader) ListAlbum(q view.ListAlbum) (album view.Album, _ error) {
 	if h == nil {
 		return view.Album{Ended: true}, nil // no team plays in this partition
 	}
-	album.Ended = h.EndedBy(r.now())
+
+	// If the end passes during a pause, the organizers may still extend the hunt and resume it.
+	album.Ended = h.EndedBy(r.now()) && h.Rules.State != rules.Paused
 
 	cutoff := cmp.Or(q.Cutoff, fsm.Never)
 	var positions []view.FeedPosition

@@ -116,8 +116,8 @@ func (s *Service) visiblePhotos(
 
 func (s *Service) exportAlbumFile(ctx context.Context, hunt fsm.HuntRef, w *zip.Writer, f *albumFile) error {
 	admission.Spend(ctx, admission.RequestWork)
-	content, err := s.openFile(ctx, hunt, f.File)
-	if err != nil {
+	content, _, err := s.openUpload(ctx, hunt, f.Position.Team, f.File.Hash)
+	if err != nil || content == nil {
 		return err
 	}
 	defer content.Close()

@@ -106,16 +106,23 @@ func (s *Service) openItem(
 	if !ok {
 		return nil, "", nil
 	}
+	return s.openUpload(ctx, session.Ref(), item.Key.Team, hash)
+}
+
+// openUpload returns no content if the team no longer has the file. Opening such a file would wait for a copy in vain.
+func (s *Service) openUpload(
+	ctx context.Context, hunt fsm.HuntRef, team fsm.TeamID, hash [32]byte,
+) (content io.ReadCloser, extension string, _ error) {
 	var found []partition.Blob
 	err := retry(ctx, func(ctx context.Context) (err error) {
-		found, err = call.ReadBlob(ctx, s.engine, session.Ref(), item.Key.Team, hash)
+		found, err = call.ReadBlob(ctx, s.engine, hunt, team, hash)
 		return err
 	})
 	if err != nil || len(found) == 0 {
 		return nil, "", err
 	}
 
-	content, err = s.openFile(ctx, session.Ref(), found[0])
+	content, err = s.openFile(ctx, hunt, found[0])
 	return content, extensions[found[0].Type], err
 }
 

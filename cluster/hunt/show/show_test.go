@@ -98,10 +98,10 @@ func TestWhatIsShown(t *testing.T) {
 			" team.Prizes.Code team.Prizes.Ticket team.Prizes.List"
 		heading = profile + " NextChange hunt.Intro hunt.Rounds.Title hunt.Rounds.Description team.Clues.ID" +
 			" clue.Round clue.Directions clue.Prizes team.Keys.Offers.Clue offer.Title offer.Teaser"
-		arrival = heading + " clue.Title" +
+		arrival = heading + " clue.Title clue.ArrivalForm.Choices.Media" +
 			" clue.ArrivalForm.Choices.ID clue.ArrivalForm.Choices.Text clue.ArrivalForm.Location.Show"
 		task = heading + " clue.FirstWords clue.Prompt clue.Form.Choices.ID clue.Form.Choices.Text" +
-			" clue.Form.Location.Show" +
+			" clue.Form.Choices.Media clue.Form.Location.Show" +
 			" clue.Files.Name clue.Files.Media clue.Page clue.Tags clue.Meta team.Clues.Hints.ID" +
 			" team.Clues.Hints.Requires team.Clues.Accepted.Answer team.Clues.Accepted.Media team.Clues.Accepted.Player"
 		staff = " team.Meta team.Route"

@@ -57,18 +57,23 @@ func reportLine(doc *document.Document, row *view.TeamOutcomes) []string {
 	for _, cell := range row.Cells {
 		cells[cell.Clue] = cell
 	}
+	status := row.Uncounted
 	points := make([]string, len(doc.Clues))
 	outcomes := make([]string, len(doc.Clues))
 	for i := range doc.Clues {
 		if cell, assigned := cells[doc.Clues[i].ID]; assigned && present {
 			points[i] = number(cell.Points)
 			outcomes[i] = cell.Outcome.String()
+			if cell.Outcome == view.OutcomePending { // the percentage is not final
+				points[i] = ""
+				status = cmp.Or(status, outcomes[i])
+			}
 		}
 	}
 
 	team := []string{
 		textCell(row.Name), number(row.Percent), number(row.Score), number(row.Possible),
-		row.Uncounted, textCell(row.Division), string(row.Team),
+		status, textCell(row.Division), string(row.Team),
 	}
 	return slices.Concat(team, points, outcomes)
 }

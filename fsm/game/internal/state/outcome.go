@@ -56,7 +56,9 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 	}
 
 	for _, c := range t.Corrections {
-		o.corrected[uint32(c.Clue)] = true
+		if c.PlayAt != 0 { // otherwise staff have undone their own grant, and the team may never have answered
+			o.corrected[uint32(c.Clue)] = true
+		}
 	}
 	return o
 }

@@ -31,6 +31,9 @@ interface PlaceTexts {
 export const TEXTS: Record<string, Record<Place, PlaceTexts>> = { en, de, es, fr };
 export const texts = TEXTS[language] ?? en;
 
+/** The second hint shows the place. If it were there at once, one tap would skip each riddle. */
+const LAST_HINT_DELAY = '2m';
+
 export type ClueKind = 'picture' | 'riddle' | Kind;
 
 /** A place, and the kind of the clue that leads to it. */
@@ -106,7 +109,7 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
       prompt,
       points: DEFAULT_POINTS,
       answers: [{ kind: 'code', station: HIDING_PREFIX + stop.place }],
-      hints: hints.map((text) => ({ id: newHintId(), text })),
+      hints: hints.map((text, i) => ({ id: newHintId(), text, after: i > 0 ? LAST_HINT_DELAY : undefined })),
       solution: texts[stop.place].name,
       meta: { screen: 'simple' },
     };
@@ -135,6 +138,7 @@ function writeClue(stop: Stop, addFile: (svg: string) => string): { prompt: stri
   if (stop.kind === 'picture') return { prompt: picture, hints: [name] };
 
   const puzzle = puzzleOf(stop);
-  if (puzzle) return { prompt: taskOf(puzzle, addFile(puzzle.svg)), hints: [puzzle.hint, picture] };
+  if (puzzle)
+    return { prompt: `${taskOf(puzzle, addFile(puzzle.svg))}\n\n${words.goThere}`, hints: [puzzle.hint, picture] };
   return { prompt: riddle.replace('\n', '  \n'), hints: [hint, picture] };
 }

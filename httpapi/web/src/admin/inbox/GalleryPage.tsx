@@ -16,7 +16,7 @@ import { MAX_MESSAGE } from './forms';
 import './gallery.css';
 import { fileUrl, overrule, readGallery, type Decision, type Item } from './items';
 import { describe, subjectOf, tones } from './Queue';
-import { PhotoSharing, SharingSwitches } from './Sharing';
+import { PhotoSharing, sharesPhotos, SharingSwitches } from './Sharing';
 
 type Grouping = 'clue' | 'team';
 
@@ -75,12 +75,7 @@ export default function GalleryPage() {
     </a>
   );
   return (
-    <Page
-      title={frame.sections.gallery}
-      subtitle={(privacy?.slideshow || privacy?.feed || privacy?.album) && words.shared}
-      actions={download}
-      wide
-    >
+    <Page title={frame.sections.gallery} subtitle={sharesPhotos(privacy) && words.shared} actions={download} wide>
       {usesPhotos(document) && <SharingSwitches />}
       <div className="gallery-toolbar row wrap">
         <Segmented label={words.groupBy} options={groupings} value={by} onChange={setBy} />

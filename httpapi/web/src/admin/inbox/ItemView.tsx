@@ -17,6 +17,7 @@ import { claim, decide, fileUrl, foreignClaim, readItem, type Decision, type Ite
 import { KeyButton } from './KeyButton';
 import { Age, describe, subjectOf, tones } from './Queue';
 import { Reference } from './Reference';
+import { PhotoSharing, sharesPhotos } from './Sharing';
 
 interface Props {
   /** The item as the list had it. It is shown until its details arrive. */
@@ -28,7 +29,7 @@ interface Props {
 
 /** One item with its clue and controls. It holds the item's claim while the judge is present. */
 export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
-  const hunt = useHunt().id;
+  const { id: hunt, privacy } = useHunt();
   const organizer = useStaff().role !== 'judge';
   const { id, team } = listed;
   const detail = useQuery(id, () => readItem(hunt, id), {
@@ -123,6 +124,12 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
             disabled={(!!item.media && !item.form && !seen) || !!taken}
             onSend={send}
           />
+        )}
+        {item.media && sharesPhotos(privacy) && (
+          <div className="row">
+            {!item.hidden && <p className="grow muted small">{text.gallery.shared}</p>}
+            <PhotoSharing item={item} />
+          </div>
         )}
         {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
       </div>

@@ -73,7 +73,7 @@ export function Messages() {
         </Message>
       ),
     })),
-    ...verdictsOf(timeline).map(({ id, outcome, form, by: { at, clue, reason, text, points } }) => {
+    ...verdictsOf(timeline).map(({ id, outcome, form, by: { at, clue, reason, text, points = 0 } }) => {
       const accepted = outcome === 'accepted';
       const title = (accepted ? t.toast.accepted : t.toast.declined)({ form, clue: titleOf(clue) });
       // Only a rejection leaves something to do at the clue.
@@ -82,7 +82,7 @@ export function Messages() {
           {heading(id, at)}
           <Callout tone={accepted ? 'good' : 'bad'} title={title}>
             {(reason || text) && <p dir="auto">{reason || text}</p>}
-            {!!points && <p>{t.common.points({ n: points })}</p>}
+            {(accepted ? points > 0 : points < 0) && <p>{t.common.points({ n: points })}</p>}
           </Callout>
         </Message>
       );
