@@ -54,4 +54,11 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
     await phone.goto(station);
   }
   await expect(phone.getByRole('img', { name: 'Treasure' })).toBeInViewport({ ratio: 1 });
+
+  // The next party's run has no team yet.
+  const hunt = desk.url().split('/').at(-2);
+  await cluster.api('POST', `/hunts/${hunt}/runs`, {});
+  await desk.goto(`${cluster.publicUrl}/admin/h/${hunt}-2/hide`);
+  await button(desk, 'Make a start code').click();
+  await expect(desk.getByRole('code')).toHaveCount(1 + PLACES.length);
 });

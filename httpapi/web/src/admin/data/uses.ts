@@ -56,3 +56,7 @@ export function usesAdvanced(document: JsonObject): boolean {
     hasAnswerOf(document, 'regex', 'per_team')
   );
 }
+
+/** Reports whether accepted photos are shown to other teams. */
+export const sharesPhotos = (privacy?: { slideshow?: boolean; feed?: boolean; album?: boolean }) =>
+  !!(privacy?.slideshow || privacy?.feed || privacy?.album);

@@ -6,13 +6,14 @@ import { QrCode } from '../../charts/QrCode';
 import { shareUrl } from '../../data/page';
 import { editor as catalog, teams as teamWords } from '../../i18n/console';
 import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { textOf, useHunt, useQuery, type Hunt, type Team } from '../data';
 import { HIDING_PREFIX } from '../data/uses';
 import { asList, asObject, asText, type JsonObject } from '../editor/json';
-import { readTeams } from '../editor/server';
+import { addTeams, readTeams } from '../editor/server';
 import { clueTitle, joinLink } from '../teams/shared';
-import { AddressWarning, Loaded, Page } from '../ui';
+import { AddressWarning, attempt, Loaded, Page } from '../ui';
 import { Credit, Drawing } from './Drawing';
 import { PLACES } from './places';
 
@@ -43,13 +44,15 @@ function cardsOf(hunt: Hunt): Card[] {
 
 export default function HidePage() {
   const hunt = useHunt();
-  const teams = useQuery(hunt.id, () => readTeams(hunt.id));
+  const teams = useQuery(hunt.id, async () =>
+    (await readTeams(hunt.id)).filter((team) => team.kind !== 'test' && team.join_code),
+  );
   const actions = (
     <>
       <Link className="button secondary" to={`h/${hunt.id}/build?view=play`}>
         {catalog.play.title}
       </Link>
-      <Button variant="primary" icon={Printer} disabled={!teams.data} onClick={() => print()}>
+      <Button variant="primary" icon={Printer} disabled={!teams.data?.length} onClick={() => print()}>
         {teamWords.print.open}
       </Button>
     </>
@@ -58,9 +61,20 @@ export default function HidePage() {
     <Page title={words.title} subtitle={words.guide} actions={actions}>
       <AddressWarning hunt={hunt} />
       <Loaded query={teams}>
-        {(all) => <Sheet hunt={hunt} teams={all.filter((team) => team.kind !== 'test' && team.join_code)} />}
+        {(all) => (all.length > 0 ? <Sheet hunt={hunt} teams={all} /> : <NoStartCode hunt={hunt.id} />)}
       </Loaded>
     </Page>
+  );
+}
+
+/** A new run or a copy has no team, and the start code is a team's join code. */
+function NoStartCode({ hunt }: { hunt: string }) {
+  return (
+    <Callout tone="info" title={words.noStartCode}>
+      <Button variant="primary" onClick={() => void attempt(() => addTeams(hunt, catalog.hiding.team))}>
+        {words.makeStartCode}
+      </Button>
+    </Callout>
   );
 }
 

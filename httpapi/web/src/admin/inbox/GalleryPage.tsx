@@ -10,13 +10,13 @@ import { Thumbnail } from '../../ui/Picture';
 import { Progress } from '../../ui/Progress';
 import { Segmented } from '../../ui/Segmented';
 import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff } from '../data';
-import { usesPhotos } from '../data/uses';
+import { usesPhotos, sharesPhotos } from '../data/uses';
 import { Loaded, Page, Panel, Select, toast } from '../ui';
 import { MAX_MESSAGE } from './forms';
 import './gallery.css';
 import { fileUrl, overrule, readGallery, type Decision, type Item } from './items';
 import { describe, subjectOf, tones } from './Queue';
-import { PhotoSharing, sharesPhotos, SharingSwitches } from './Sharing';
+import { PhotoSharing, SharingSwitches } from './Sharing';
 
 type Grouping = 'clue' | 'team';
 

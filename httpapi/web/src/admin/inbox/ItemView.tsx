@@ -9,6 +9,7 @@ import { MediaUrl } from '../../ui/MediaUrl';
 import { Lightbox } from '../../ui/Picture';
 import { Link } from '../../ui/router';
 import { refresh, useAction, useHunt, useNow, useQuery, useStaff } from '../data';
+import { sharesPhotos } from '../data/uses';
 import { firstWords } from '../data/title';
 import { attempt } from '../ui';
 import { PhotoForm, ReplyForm } from './forms';
@@ -17,7 +18,7 @@ import { claim, decide, fileUrl, foreignClaim, readItem, type Decision, type Ite
 import { KeyButton } from './KeyButton';
 import { Age, describe, subjectOf, tones } from './Queue';
 import { Reference } from './Reference';
-import { PhotoSharing, sharesPhotos } from './Sharing';
+import { PhotoSharing } from './Sharing';
 
 interface Props {
   /** The item as the list had it. It is shown until its details arrive. */

@@ -5,15 +5,13 @@ import { useEffect, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { editHunt, useHunt, type Hunt } from '../data';
+import { editHunt, useHunt } from '../data';
 import { asObject, type JsonObject } from '../editor/json';
 import { attempt, Checkbox } from '../ui';
 import { setHidden, type Item } from './items';
 import { describe } from './Queue';
 
 const words = text.gallery.sharing;
-
-export const sharesPhotos = (privacy: Hunt['privacy']) => !!(privacy?.slideshow || privacy?.feed || privacy?.album);
 
 /** The hunt's switches, for organizers. */
 export function SharingSwitches() {

@@ -19,7 +19,7 @@ import {
   type Schemas,
   type Team,
 } from '../data';
-import { usesOpenAnswers } from '../data/uses';
+import { usesOpenAnswers, sharesPhotos } from '../data/uses';
 import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
 import { cluesToReview } from '../editor/review';
@@ -307,7 +307,7 @@ async function freeze(hunt: string, document: HuntDocument | undefined, reveal: 
 
 export function FreezeDialog({ onClose }: Props) {
   const t = live.freeze;
-  const { id: hunt, document } = useHunt();
+  const { id: hunt, document, privacy } = useHunt();
   const [manual, setManual] = useState(true);
   async function submit() {
     await freeze(hunt, document, manual ? 'manual' : 'at_end');
@@ -316,6 +316,7 @@ export function FreezeDialog({ onClose }: Props) {
   return (
     <FormDialog title={t.title} action={t.confirm} onSubmit={submit} onClose={onClose}>
       <p>{t.help}</p>
+      {sharesPhotos(privacy) && <p>{t.photos}</p>}
       <Checkbox label={t.manual} value={manual} onChange={setManual} />
     </FormDialog>
   );

@@ -7,10 +7,10 @@ import { downloadUrl, useHunt } from '../data';
 export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`, { copy: true });
 
 export function GradesLink() {
-  const { id } = useHunt();
+  const { id, run_name } = useHunt();
   const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true });
   return (
-    <a className="button secondary" href={url} download={`${id}-report.csv`}>
+    <a className="button secondary" href={url} download={`${run_name ?? id}-report.csv`}>
       <Download /> {report.grades}
     </a>
   );

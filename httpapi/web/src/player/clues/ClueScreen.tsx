@@ -181,9 +181,10 @@ function WhyValueFalls({ clue }: { clue: Clue }) {
     return <p className="muted">{t.clue.fallsWithTime({ initial, lowest: t.common.points({ n: decay.to }) })}</p>;
   }
 
-  // A value is also lower if a judge has given part of the points.
-  if (clue.value >= clue.points || !(decay || dynamic)) return null;
-  return <p className="muted">{(decay ? t.clue.fellWithTime : t.clue.decayed)({ initial })}</p>;
+  // Without a rule that lowers the value, a judge has given part of the points.
+  if (clue.value >= clue.points) return null;
+  const explain = decay ? t.clue.fellWithTime : dynamic ? t.clue.decayed : t.clue.partial;
+  return <p className="muted">{explain({ initial })}</p>;
 }
 
 function ClosesIn({ at }: { at: string }) {

@@ -5,6 +5,7 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
+import { isOpen } from '../clues/summary';
 import type { Clue, TeamEvent } from '../data';
 import { Title } from '../frame/Title';
 import { reviews, type Review } from '../guess/reviews';
@@ -52,7 +53,7 @@ function useReading(): (id?: string) => boolean {
 
 /** The organizers' notices, the judges' verdicts and the team's questions, by their latest change. */
 export function Messages() {
-  const { notices, timeline } = usePlay();
+  const { notices, timeline, clues, phase } = usePlay();
   const titleOf = useClueTitle();
   const asked = questions(timeline);
   const isNew = useReading();
@@ -77,12 +78,14 @@ export function Messages() {
       const accepted = outcome === 'accepted';
       const title = (accepted ? t.toast.accepted : t.toast.declined)({ form, clue: titleOf(clue) });
       // Only a rejection leaves something to do at the clue.
+      const mayRetry = !accepted && phase === 'playing' && clues.some((each) => each.id === clue && isOpen(each));
       const card = (
         <Message key={id} clue={accepted ? undefined : clue}>
           {heading(id, at)}
           <Callout tone={accepted ? 'good' : 'bad'} title={title}>
             {(reason || text) && <p dir="auto">{reason || text}</p>}
             {(accepted ? points > 0 : points < 0) && <p>{t.common.points({ n: points })}</p>}
+            {mayRetry && <p>{t.photo.declinedHelp}</p>}
           </Callout>
         </Message>
       );
