@@ -65,7 +65,8 @@ func TestModelRewind(t *testing.T) {
 		ahead := year
 		for n := 1; n <= 900; n++ {
 			now, op := right.next()
-			if _, rewrites := op.(interface{ rewrites() }); rewrites {
+			switch op.(type) {
+			case interface{ rewrites() }, *HidePhoto: // the model has neither
 				continue
 			}
 			applyAt(t, right.machine, now, withoutSchedule(op))

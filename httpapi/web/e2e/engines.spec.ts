@@ -29,12 +29,12 @@ test.describe('in each engine', { tag: '@engines' }, () => {
   test('a team joins despite a failed script, and plays on offline', async ({ cluster, user }) => {
     const code = await createHunt(cluster, { id: 'walk', clues, clock: { limit: '10h' } });
     const phone = await user(PHONE);
-    const lost = cluster.proxy.loseResponse(/assets\/common-.*\.js/);
+    cluster.proxy.failing = /assets\/common-.*\.js/; // a browser may request it twice: as a script, and as an import
     await phone.open(`/h/walk/join#${code}`);
-    await lost;
     await phone.expect('document.readyState', 'complete');
     await phone.expect('innerWidth', PHONE.width);
     await phone.fits('loading');
+    cluster.proxy.failing = undefined;
     await phone.leavePage(() => phone.click('reload this page'));
     await phone.click('Join team');
 

@@ -25,6 +25,8 @@ export class Proxy {
   readonly withoutSockets = new Set<string>();
   /** By User-Agent, the requests whose connections are dropped. */
   readonly dropped = new Map<string, RegExp>();
+  /** The requests of any User-Agent that get an error page. */
+  failing?: RegExp;
   private trap?: { pattern: RegExp; sprung(upstream: string): void };
 
   /** Returns the port. */
@@ -122,7 +124,7 @@ export class Proxy {
         out.on('response', resolve).on('error', resolve),
       );
       if (reply instanceof Error && reply.code === 'ECONNREFUSED') continue;
-      if (reply instanceof Error) break;
+      if (reply instanceof Error || this.failing?.test(line)) break;
 
       this.log.push({ agent, request: line });
       if (reply.statusCode === 200 && this.trap?.pattern.test(line)) {

@@ -8,6 +8,7 @@ import "strings"
 var excluded = map[string]string{
 	"Brand.cover":                needsUpload,
 	"Brand.logo":                 needsUpload,
+	"Clue.choices.image":         needsUpload,
 	"Clue.files":                 needsUpload,
 	"Clue.page":                  needsUpload,
 	"Map.image":                  needsUpload,
