@@ -13,7 +13,7 @@ const (
 	OutcomeFirst                         // solved without a wrong answer
 	OutcomeLater                         // solved after a wrong answer
 	OutcomePartial                       // solved for part of the points, or unsolved with some of its parts found
-	OutcomeWrong                         // unsolved after a wrong answer or a revoked solve, even if it was then skipped
+	OutcomeWrong                         // unsolved after a wrong answer or a revoked solve, even if then skipped
 	OutcomeSkipped
 	OutcomePending    // an answer awaits a judge
 	OutcomeUnanswered // the team has the task
