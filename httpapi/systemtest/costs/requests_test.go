@@ -154,6 +154,9 @@ func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 			continue
 		case p.Name == "number": // it selects a winner, and is no size
 			continue
+		case p.Name == "copy": // it cannot be combined with results
+			variants = append(variants, url.Values{"copy": {"true"}, "results": {"false"}})
+			continue
 		case kind == reflect.Int:
 			base.Set(p.Name, strconv.Itoa(p.Max))
 			continue
