@@ -125,6 +125,14 @@ func TestAlbumDownloadSkipsPhotoThatWasJustErased(t *testing.T) {
 		h.wantAlbum("blue", "12") // the list is now cached
 		h.post(nil, "/erase", apitest.Organizer, `{"teams":["red"],"photos":true}`)
 
+		// Red's photo is the first. Unlike a real cluster, this one still has its content.
+		h.cluster.Fault = func(op string) error {
+			if op != "OpenBlob" {
+				return nil
+			}
+			h.cluster.Fault = nil
+			return fsm.Errorf(fsm.Unavailable, "no node has a copy")
+		}
 		if files := unzip(t, h.get(nil, "/teams/blue/album.zip", h.tokens["blue"]).body); len(files) != 1 {
 			t.Errorf("the zip has %q", slices.Sorted(maps.Keys(files)))
 		}

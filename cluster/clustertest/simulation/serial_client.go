@@ -241,7 +241,7 @@ func (c *serialClient) upload(as access.Request, content []byte) (b partition.Bl
 	return b
 }
 
-// judge claims and decides the newest item of a hunt's inbox.
+// judge claims, decides and hides the newest photo of a hunt's inbox. Hiding must not change a score.
 func (c *serialClient) judge(huntID fsm.HuntID, d game.Decide) {
 	var item string
 	c.must("list the inbox", asOrganizer(huntID, ""), func(ctx context.Context, s *gameSession) error {
@@ -253,6 +253,9 @@ func (c *serialClient) judge(huntID fsm.HuntID, d game.Decide) {
 	})
 	c.claim(huntID, item)
 	c.decide(huntID, item, d)
+	c.keyed("hide", asOrganizer(huntID, ""), func(ctx context.Context, s *gameSession, key string) error {
+		return onlyErr(s.game.Inbox.Hide(ctx, s.Session, key, item, false))
+	})
 }
 
 func (c *serialClient) claim(huntID fsm.HuntID, item string) {

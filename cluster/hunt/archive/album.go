@@ -116,7 +116,13 @@ func (s *Service) visiblePhotos(
 
 func (s *Service) exportAlbumFile(ctx context.Context, hunt fsm.HuntRef, w *zip.Writer, f *albumFile) error {
 	admission.Spend(ctx, admission.RequestWork)
-	content, _, err := s.openUpload(ctx, hunt, f.Position.Team, f.File.Hash)
+
+	// The photo may have been erased since the album was read. Its partition is asked only if no copy is found.
+	var content io.ReadCloser
+	content, err := s.engine.Blobs().Open(ctx, hunt, f.File)
+	if err != nil {
+		content, _, err = s.openUpload(ctx, hunt, f.Position.Team, f.File.Hash)
+	}
 	if err != nil || content == nil {
 		return err
 	}
