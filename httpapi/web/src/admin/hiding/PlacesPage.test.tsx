@@ -55,9 +55,11 @@ test('the page to print follows the clues, including those that were added in th
       { id: 'last', answers: [{ kind: 'code', station: 'hiding-bed' }] },
     ],
   });
+  const [team] = example('GET /v1/hunts/{hunt}/teams').teams;
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [{ ...team!, join_code: 'START' }] });
   await openConsole('h/party/hide');
 
   const list = screen.getByRole('list', { name: 'What to hide where' });
   expect(textOf(list)).toMatch(/^1\s*The swing\s*2\s*Under the pillow\s*\+\sTreasure$/);
-  expect(screen.getAllByRole('code').map((code) => code.textContent)).toEqual(['CCCCC-CCCCC', 'BBBBB-BBBBB']);
+  expect(screen.getAllByRole('code').map((code) => code.textContent)).toEqual(['START', 'CCCCC-CCCCC', 'BBBBB-BBBBB']);
 });

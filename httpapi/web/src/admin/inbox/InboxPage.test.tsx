@@ -67,7 +67,7 @@ const question = () => screen.getByRole('blockquote').textContent;
 
 /** jsdom loads no pictures. */
 async function showPhoto() {
-  fireEvent.load(screen.getByRole('button', { name: /Photo from Otters/ }).querySelector('img')!);
+  fireEvent.load(screen.getByRole('button', { name: /^Enlarge.*Photo from Otters/ }).querySelector('img')!);
   await settle();
 }
 
