@@ -33,6 +33,7 @@ var crowdFigures = []figure{
 	// The number of guesses and of solves in a measurement is random, so these bytes vary as CPU time does.
 	{subject: "steady", name: "kB/phone-minute", tolerance: speedTolerance},
 	{subject: "steady", name: "memory_kB/phone", tolerance: sizeTolerance},
+	{subject: "steady", name: "resident_MB", tolerance: sizeTolerance},
 	{subject: "steady", name: "verdict_p99_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "all_back_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "others_verdict_p99_ms", tolerance: latencyTolerance},
@@ -59,7 +60,8 @@ sockets:      a closed loop of 512 sockets
 crowd:        the phases of "crowd", without the idle one
 
 The columns are the median of each build, and the median, the lowest and the highest of the rounds' ratios of
-this build to the baseline. CPU is that of all nodes. A dash means that a result never arrived.
+this build to the baseline. CPU and memory are those of all nodes. Resident memory is read at the end of a
+measurement, and counts the pages that the nodes share once. A dash means that a result never arrived.
 
 A figure is better or worse if, in each of at least %d rounds, the builds differ in that direction by more than
 a factor of %g for sizes, %g for throughput, CPU and the traffic of play, or %g for latencies. The command fails
@@ -186,7 +188,7 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 	}
 
 	for _, loop := range loops {
-		var rates, cpus [2]float64
+		var rates, cpus, resident [2]float64
 		for _, i := range r.order {
 			result, err := loop.run(ctx, beds[i], workloads[i], r.profileDir(i, loop.name))
 			if err == nil {
@@ -197,9 +199,11 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 			}
 			rates[i] = result.PerSecond()
 			cpus[i] = result.CPUPerThousand().Seconds() * 1e3
+			resident[i] = beds[i].residentMB()
 		}
 		p.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
 		p.record(figure{subject: loop.name, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
+		p.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance}, resident)
 	}
 	return nil
 }

@@ -275,6 +275,7 @@ func (p *crowdBench) playSteadily(ctx context.Context) error {
 		return p.bed.profile(ctx, p.profiles, p.steady)
 	})
 	if err == nil {
+		p.results.add("steady", "resident_MB", p.bed.residentMB())
 		p.reportGuesses(ctx, "steady", phase)
 	}
 	return err

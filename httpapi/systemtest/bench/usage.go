@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -161,6 +163,21 @@ func (b *testbed) liveMemory(ctx context.Context) (float64, error) {
 		}
 	}
 	return sums["go_memstats_heap_alloc_bytes"] + sums["go_memstats_stack_inuse_bytes"], nil
+}
+
+// residentMB returns the resident memory of all nodes in MB, or NaN if it is unknown. Unlike liveMemory, it includes
+// garbage and the program. It adds up proportional set sizes, so the pages of the program count once for all nodes.
+func (b *testbed) residentMB() (total float64) {
+	for _, pid := range b.PIDs() {
+		rollup, _ := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid)) // without the file, the scan fails
+		_, size, _ := strings.Cut(string(rollup), "\nPss:")
+		var kiB float64
+		if _, err := fmt.Sscan(size, &kiB); err != nil {
+			return math.NaN()
+		}
+		total += kiB * 1024 / 1e6
+	}
+	return total
 }
 
 // profile waits for d. Unless dir is empty, it saves a CPU profile of each node there, of d in whole seconds.
