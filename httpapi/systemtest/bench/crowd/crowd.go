@@ -13,6 +13,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -137,6 +138,9 @@ func rightAnswer(i int) string { return fmt.Sprint("right ", i) }
 
 // Crowd runs phones until it is closed. Its methods must not be called concurrently.
 type Crowd struct {
+	// Dial opens the phones' connections. It may be replaced until the first phone arrives.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
 	ctx     context.Context
 	cancel  func()
 	running sync.WaitGroup
@@ -176,7 +180,7 @@ type guess struct {
 // connection besides its socket, and accepts any certificate. Otherwise the phones share connections for their
 // requests, as behind a reverse proxy.
 func New(ctx context.Context, urls []string) *Crowd {
-	c := &Crowd{urls: urls}
+	c := &Crowd{Dial: new(net.Dialer).DialContext, urls: urls}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	c.proxy = c.proxyTransport()
 	c.sockets = &http.Client{Transport: c.socketTransport()}

@@ -96,11 +96,10 @@ func (c *handshakeConn) Read(b []byte) (int, error) {
 
 // dial connects to a node or, if that is down, to a random other one, as a load balancer does.
 func (c *Crowd) dial(ctx context.Context, addr string) (net.Conn, error) {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	conn, err := c.Dial(ctx, "tcp", addr)
 	for _, i := range rand.Perm(len(c.urls)) {
 		if _, other, _ := strings.Cut(c.urls[i], "://"); err != nil && other != addr {
-			conn, err = dialer.DialContext(ctx, "tcp", other)
+			conn, err = c.Dial(ctx, "tcp", other)
 		}
 	}
 	return conn, err

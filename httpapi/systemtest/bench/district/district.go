@@ -12,6 +12,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -44,12 +46,26 @@ const (
 // openAtOnce bounds the hunts that are being set up at the start of the day.
 const openAtOnce = 4
 
-// Config describes a day. All fields are required.
+// Config describes a day.
 type Config struct {
 	URLs          []string // of all nodes, without TLS
 	AdminToken    string
 	Units         int           // the load of the whole cluster
 	GuessInterval time.Duration // of each team; at 20 s, a team solves about half of its clues
+
+	// Dial opens all connections. The default is the dialer of package net.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Audit compares the guesses of each hunt with what its phones were told, at the end of its lesson.
+	Audit bool
+}
+
+// newClient returns a client that prefers the first of the given nodes.
+func (c Config) newClient(urls []string, token string) (*client.Client, error) {
+	cl, err := client.New(urls, token)
+	if err == nil {
+		cl.HTTP.Transport.(*http.Transport).DialContext = c.Dial
+	}
+	return cl, err
 }
 
 // Report counts what has happened since Start was called.
@@ -58,6 +74,8 @@ type Report struct {
 	Done map[string]int64
 	// Failed counts the failed requests by reason, also if a retry has succeeded.
 	Failed map[string]int64
+	// Findings describes the guesses that the audits found lost or duplicated.
+	Findings []string
 }
 
 // Day is a running workload. Call Stop, and then optionally DeleteHunts.
@@ -73,7 +91,10 @@ type Day struct {
 
 // Start creates the hunts, and returns once all phones have joined and play has begun.
 func Start(ctx context.Context, conf Config) (*Day, error) {
-	admin, err := client.New(conf.URLs, conf.AdminToken)
+	if conf.Dial == nil {
+		conf.Dial = new(net.Dialer).DialContext
+	}
+	admin, err := conf.newClient(conf.URLs, conf.AdminToken)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +149,7 @@ func (d *Day) Stop() Report {
 		o.countPhones()
 	}
 	d.mu.Lock()
-	report := Report{Done: maps.Clone(d.report.Done), Failed: maps.Clone(d.report.Failed)}
+	report := Report{Done: maps.Clone(d.report.Done), Failed: maps.Clone(d.report.Failed), Findings: d.report.Findings}
 	d.mu.Unlock()
 
 	d.cancel()

@@ -34,7 +34,7 @@ func (o *owner) signUp(ctx context.Context, admin *client.Client, name string) e
 	if err != nil {
 		return fmt.Errorf("create an owner: %w", err)
 	}
-	if o.client, err = client.New(o.urls, token.Secret); err != nil {
+	if o.client, err = o.day.conf.newClient(o.urls, token.Secret); err != nil {
 		return err
 	}
 	o.client.Retrying = func(err error) { o.day.count(ctx, "attempt of an owner", err) }
@@ -52,6 +52,7 @@ func (o *owner) openHunt(ctx context.Context) error {
 	}
 
 	o.phones = crowd.New(ctx, o.urls)
+	o.phones.Dial = o.day.conf.Dial
 	o.phase.Store(o.phones.Begin())
 
 	// Hundreds of joins at once would saturate a shared machine, and the cluster would take leaders from slow nodes.
@@ -69,6 +70,9 @@ func (o *owner) run(ctx context.Context, ahead float64) {
 	o.play(ctx, remainder(lesson, ahead), ahead)
 
 	for ctx.Err() == nil {
+		if o.day.conf.Audit && o.phones != nil {
+			o.day.count(ctx, "audit", o.audit(ctx))
+		}
 		o.closePhones()
 		o.day.count(ctx, "deletion", o.deleteHunt(ctx))
 
@@ -138,6 +142,15 @@ func (o *owner) edit(ctx context.Context) error {
 	}
 
 	_, err = client.Call(ctx, o.client, rest.ReplaceHunt, path, edited, client.IfMatch(etag))
+	return err
+}
+
+func (o *owner) audit(ctx context.Context) error {
+	findings, err := o.phones.Audit(ctx, o.client)
+
+	o.day.mu.Lock()
+	defer o.day.mu.Unlock()
+	o.day.report.Findings = append(o.day.report.Findings, findings...)
 	return err
 }
 

@@ -95,6 +95,16 @@ func (p *programs) program(t *testing.T, needs need) string {
 	return p.current
 }
 
+// unchanged builds the program as users get it, without frequent snapshots or planted bugs.
+func (p *programs) unchanged(t *testing.T) string {
+	t.Helper()
+	to := filepath.Join(p.dir, "cairn-unchanged")
+	if err := build(t.Context(), root, to, nil); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
 // clockBinary returns the program with an adjustable clock. The first call builds it, which takes minutes, because the
 // clock is part of the standard library.
 func (p *programs) clockBinary(t *testing.T) string {

@@ -31,6 +31,8 @@
 //	MUTANT=every       each mutant that a minute can expose, under the nemesis that exposes it
 //	RELAYS=1           do not use network namespaces
 //
+// NEMESIS=soak is one long run, which also looks for resources that grow; see soakNemesis. It runs only on request.
+//
 // Root is not required, because the test executes itself again in a user namespace. Without user namespaces or
 // /dev/net/tun, the nodes run on loopback behind relays (package relay). Without /dev/fuse there are no disk faults.
 // The output reports each missing capability.

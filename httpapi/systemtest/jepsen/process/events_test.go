@@ -35,7 +35,8 @@ const (
 
 // streams follows event streams and sends notices during a run.
 type streams struct {
-	r *rig
+	r    *rig
+	stay time.Duration
 
 	subscribers []*subscriber
 	recipients  []fsm.TeamID       // the teams that get notices of their own: those that exist from the start
@@ -55,9 +56,9 @@ type subscriber struct {
 	problems []string
 }
 
-// subscribe starts the subscribers and the sender.
-func (r *rig) subscribe(w jepsen.Workload) *streams {
-	s := &streams{r: r}
+// subscribe starts the subscribers and the sender. A roaming subscriber leaves each node within stay.
+func (r *rig) subscribe(w jepsen.Workload, stay time.Duration) *streams {
+	s := &streams{r: r, stay: stay}
 	ctx, stop := context.WithCancel(r.ctx)
 	sending, stopNotices := context.WithCancel(r.ctx)
 	s.stop, s.stopNotices = stop, stopNotices
@@ -88,12 +89,12 @@ func (s *streams) anyNode(token string) *client.Client {
 }
 
 // follow connects a subscriber to one random node after another, until ctx ends. A subscriber that roams leaves each
-// node within maxConnection, which tests the resumption of a stream. Any other subscriber keeps its connection, so its
+// node within s.stay, which tests the resumption of a stream. Any other subscriber keeps its connection, so its
 // node must either deliver across changes of leader or end the stream.
 func (s *streams) follow(ctx context.Context, sub *subscriber, token string, roams bool) {
 	for id := client.FromStart; delay.Sleep(ctx, movePause); {
 		connection, cancel := context.WithCancel(ctx)
-		timer := time.AfterFunc(rand.N(maxConnection), func() {
+		timer := time.AfterFunc(rand.N(s.stay), func() {
 			if roams {
 				cancel()
 			}

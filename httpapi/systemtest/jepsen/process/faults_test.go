@@ -139,13 +139,13 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 		if asked := os.Getenv("NEMESIS"); asked != "" && asked != "every" {
 			t.Fatal("this machine cannot run the requested nemesis: " + strings.Join(machine.without, "; "))
 		}
-		t.Skip("UNSUPPORTED ON THIS MACHINE: " + strings.Join(machine.without, "; "))
+		t.Skip("SKIPPED: unsupported on this machine: " + strings.Join(machine.without, "; "))
 	}
 
 	dir := results.dir(t, p)
 	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s REPLICAS=%d, files in %s",
 		p.name, p.seed, p.duration, p.layout, p.replicas(), dir)
-	w := workloadOf(p.seed, p.duration, p.layout)
+	w := p.workload()
 	begun, begin := time.Now(), monotonic()
 	file, err := os.Create(filepath.Join(dir, "history-rig.ndjson"))
 	if err != nil {
@@ -162,6 +162,9 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.readFirstLevel()
 	r.openScripts(w)
 	r.idle = r.startIdleHunts(p)
+	if p.soak {
+		r.soak = r.startSoak(p)
+	}
 
 	// Play under faults.
 	r.logf("starting %s", w)
@@ -169,7 +172,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.loads.begin()
 	until := r.log.Now() + w.Duration()
 	played := r.play(w, begin)
-	r.streams = r.subscribe(w)
+	r.streams = r.subscribe(w, p.slowed(maxConnection))
 	r.scripts.Start(r.ctx, w.Duration()*3/4, w.Duration()-coolDown)
 	r.startPhones(p)
 	r.runNemesis(p, until)
@@ -263,7 +266,7 @@ func (r *rig) startPhones(p *plan) {
 	model := &jepsen.Phone{
 		Client: r.client, Live: r.scripts.Live, Skewed: p.needs&clocks != 0, MixedWithLevel2: r.staysAtLevel2(p),
 	}
-	r.phones = jepsen.StartPhones(r.ctx, model, teams, movePause, maxConnection)
+	r.phones = jepsen.StartPhones(r.ctx, model, teams, p.slowed(movePause), p.slowed(maxConnection))
 	r.t.Cleanup(func() { r.phones.Stop() })
 }
 
@@ -291,7 +294,7 @@ func (r *rig) check(p *plan, w jepsen.Workload) *row {
 	}
 
 	// Liveness: the cluster must recover, and the background work must finish.
-	begun, timeout := time.Now(), auditWithin
+	begun, timeout := time.Now(), p.slowed(auditWithin)
 	if err := r.poll(healWithin, r.healthy); err != nil {
 		timeout = 10 * callTimeout // the run has already failed
 		report("heals", "the cluster is not healthy %v after the last fault: %v", healWithin, err)
@@ -302,6 +305,9 @@ func (r *rig) check(p *plan, w jepsen.Workload) *row {
 	r.logf("healthy after %s", row.Healed)
 	if err := r.awaitKeys(); err != nil {
 		report("keys", "%v", err)
+	}
+	if p.soak {
+		r.soak.finish(p, report)
 	}
 	r.idle.finish(p, timeout, report)
 	scriptErr := r.scripts.Await(timeout)
@@ -394,7 +400,7 @@ func (r *rig) audit(w jepsen.Workload, within time.Duration) {
 
 // minimums returns the counts that a run must reach.
 func (r *rig) minimums(p *plan, w jepsen.Workload) jepsen.Minimums {
-	seconds := int(w.Duration().Seconds())
+	seconds := int(w.Duration() / p.slowed(time.Second))
 	f := jepsen.Minimums{
 		Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4,
 		Boards: seconds / 6, RanOut: 1,

@@ -27,8 +27,9 @@ const (
 	// stays unloaded until the audit. There are enough hunts that almost every partition has an unloaded hunt.
 	idleHuntCount = 20
 	busyHunts     = 3
-	// backupPause is the time between two backups of the workload.
+	// backupPause is the time between two backups of the workload, unless a run would then exceed maxBackups.
 	backupPause = 4 * time.Second
+	maxBackups  = 75
 
 	idleTeam fsm.TeamID = "solo"
 )
@@ -37,6 +38,7 @@ const (
 // and upgrade. It erases nicknames and takes backups meanwhile. No guess may be lost, and no nickname may return.
 type idleHunts struct {
 	rig   *rig
+	plan  *plan
 	hunts []*idleHunt
 	stops []func()
 
@@ -58,7 +60,7 @@ func (r *rig) startIdleHunts(p *plan) *idleHunts {
 		return nil
 	}
 
-	w := &idleHunts{rig: r}
+	w := &idleHunts{rig: r, plan: p}
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
 	rng := rand.New(rand.NewPCG(p.seed, 3))
@@ -166,7 +168,7 @@ func (w *idleHunts) erase(ctx context.Context, rng *rand.Rand, h *idleHunt) bool
 // play guesses in a hunt, and erases its nicknames at every fourth step. It pauses for about as long as it takes to
 // unload the hunt, so that some requests race with the unloading.
 func (w *idleHunts) play(ctx context.Context, rng *rand.Rand, h *idleHunt) {
-	for step := 1; delay.Sleep(ctx, between(rng, unloadAfter, 3*unloadAfter)); step++ {
+	for step := 1; delay.Sleep(ctx, w.plan.slowed(between(rng, unloadAfter, 3*unloadAfter))); step++ {
 		send := w.guess
 		if step%4 == 0 {
 			send = w.erase
@@ -179,7 +181,7 @@ func (w *idleHunts) play(ctx context.Context, rng *rand.Rand, h *idleHunt) {
 
 // backUp takes backups until ctx ends. Each backup must have the guesses that were acknowledged before it began.
 func (w *idleHunts) backUp(ctx context.Context, rng *rand.Rand) {
-	for delay.Sleep(ctx, backupPause) {
+	for delay.Sleep(ctx, max(w.plan.slowed(backupPause), w.plan.duration/maxBackups)) {
 		var want []string
 		w.mu.Lock()
 		for _, h := range w.hunts {

@@ -185,7 +185,8 @@ func replaceDisk(r *rig, rng *rand.Rand) (string, func(), error) {
 	}
 
 	r.renewJoinToken()
-	victim := up[1+rng.IntN(len(up)-1)]
+	up = up[max(1, r.longLived):]
+	victim := up[rng.IntN(len(up))]
 	r.down(victim)
 	r.corrupted = &corruptNode{node: victim} // no other node may lose data meanwhile
 	err := r.wipe(victim)

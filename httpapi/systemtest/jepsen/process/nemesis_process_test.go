@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -33,7 +34,7 @@ var processNemeses = []nemesis{
 // kill sends SIGKILL to nodes. They restart when the fault ends. In a third of the cases, some restart at once.
 func kill(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 	return func(r *rig, rng *rand.Rand) (string, func(), error) {
-		list := target(r, rng)
+		list := r.spareLongLived(target(r, rng), rng)
 		r.down(list...)
 		if rng.IntN(3) > 0 || len(list) == 0 { // the minority of two running nodes is empty
 			return "kill " + r.name(list), func() { r.up(list...) }, nil
@@ -42,6 +43,22 @@ func kill(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 		r.up(early...)
 		return fmt.Sprintf("kill %s, start %s at once", r.name(list), r.name(early)), func() { r.up(list...) }, nil
 	}
+}
+
+// spareLongLived replaces the long-lived nodes in a list with other running nodes, as far as there are any.
+func (r *rig) spareLongLived(list []int, rng *rand.Rand) []int {
+	size := len(list)
+	list = slices.DeleteFunc(list, func(i int) bool { return i < r.longLived })
+	if len(list) == size {
+		return list
+	}
+
+	for _, i := range r.some(rng, len(r.nodes)) {
+		if len(list) < size && i >= r.longLived && !slices.Contains(list, i) {
+			list = append(list, i)
+		}
+	}
+	return list
 }
 
 // killTwo kills two nodes at once. They restart only after the controller and every partition have
@@ -112,7 +129,7 @@ func (r *rig) during(f func(ctx context.Context)) (end func()) {
 // rollingRestart restarts the nodes in turn with SIGTERM. In half of the cases it waits until a node is ready before it
 // restarts the next node.
 func rollingRestart(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, awaitReady := r.some(rng, len(r.nodes)), rng.IntN(2) == 0
+	list, awaitReady := r.spareLongLived(r.some(rng, len(r.nodes)), rng), rng.IntN(2) == 0
 	heal := r.during(func(ctx context.Context) {
 		for _, i := range list {
 			if ctx.Err() != nil {

@@ -31,10 +31,16 @@ var restoreNemeses = []nemesis{
 	{name: "restore", counter: "restores", inject: backUpAround(kill(fewOrLeader))},
 }
 
-// archives holds the complete backups of a run. Each archive is a file named after Op.Backup.
+// archives holds the complete backups of a run.
 type archives struct {
 	mu    sync.Mutex
-	taken []jepsen.Op
+	taken []takenBackup
+}
+
+// takenBackup is the operation that took a backup, and the path from which to restore it.
+type takenBackup struct {
+	jepsen.Op
+	path string
 }
 
 // backUpAround returns a nemesis that takes backups continuously from just before another fault. The first backup that
@@ -79,12 +85,13 @@ func (r *rig) backUpUntil(ctx context.Context, injected <-chan struct{}) {
 		}
 
 		op.Backup, op.Return = entry.ID, r.log.Now()
-		if err := os.WriteFile(filepath.Join(r.dir, op.Backup+".backup"), archive.Bytes(), 0o600); err != nil {
+		path := filepath.Join(r.dir, op.Backup+".backup")
+		if err := os.WriteFile(path, archive.Bytes(), 0o600); err != nil {
 			r.t.Error(err)
 		}
 		r.archives.mu.Lock()
 		defer r.archives.mu.Unlock()
-		r.archives.taken = append(r.archives.taken, op)
+		r.archives.taken = append(r.archives.taken, takenBackup{op, path})
 		return
 	}
 }
@@ -106,10 +113,10 @@ func (r *rig) auditRestores(ctx context.Context, w jepsen.Workload, ops []jepsen
 }
 
 func (r *rig) auditRestore(
-	ctx context.Context, w jepsen.Workload, backup jepsen.Op, ops []jepsen.Op,
+	ctx context.Context, w jepsen.Workload, backup takenBackup, ops []jepsen.Op,
 ) error {
 	dir := filepath.Join(r.dir, backup.Backup)
-	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", dir+".backup",
+	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", backup.path,
 		"--data", filepath.Join(dir, "n1")).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
@@ -122,7 +129,7 @@ func (r *rig) auditRestore(
 	c := r.clusterInfo.newClient(&http.Client{Transport: &http.Transport{}}, auditTimeout/2)
 	defer c.HTTP.CloseIdleConnections()
 	c.URLs = restored.URLs()
-	w.AuditRestored(ctx, c, r.log, backup, ops)
+	w.AuditRestored(ctx, c, r.log, backup.Op, ops)
 	r.scripts.Claims.AuditRestored(ctx, c, backup.Backup)
 	r.count.add("restores", 1)
 	return nil

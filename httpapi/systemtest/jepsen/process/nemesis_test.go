@@ -31,6 +31,7 @@ type nemesis struct {
 	defaults     bool // the nodes have the default number of partitions, so partitions split as nodes join
 	five         bool // the partitions must have five replicas
 	mix          bool // each fault is that of another nemesis, and two faults may overlap
+	soak         bool // the run is the soak test; see soakNemesis
 	// noQuorum means that the fault stops all progress, and that recovery takes longer.
 	noQuorum bool
 	// alongside, if set, runs during the faults, and must return before the run's end. A run with it lasts
@@ -88,6 +89,7 @@ func nemeses() []nemesis {
 		upgradeNemesis(list),
 		oldImageNemesis, // not in list, because it must not overlap with other faults
 		anyOf("all", list),
+		soakNemesis(list),
 	)
 }
 

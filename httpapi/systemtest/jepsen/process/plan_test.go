@@ -51,6 +51,14 @@ func (p *plan) replicas() int {
 	return 3
 }
 
+// slowed returns the length that a pause has in this run.
+func (p *plan) slowed(pause time.Duration) time.Duration {
+	if p.soak {
+		return soakSlowdown * pause
+	}
+	return pause
+}
+
 // trials lists the mutants that real processes expose within a minute, each with its nemesis.
 // TestMutants covers all mutants in virtual time.
 var trials = []struct{ mutant, nemesis string }{
@@ -88,7 +96,7 @@ func plansOf(names, mutant string) (plans []*plan, err error) {
 		}
 	case names == "every":
 		for _, n := range nemeses() {
-			if n.name != "short" {
+			if n.name != "short" && !n.soak {
 				add(n.name, mutant)
 			}
 		}
@@ -110,7 +118,7 @@ func (p *plan) staysMixed() bool { return p.needs&older != 0 && p.name != "upgra
 //   - A run that must unload hunts has Spreading, because Spread would spread all hunts, and only small hunts are
 //     unloaded. Such runs are those with a mutant of unloading, and those with the older program.
 //   - A run with any other mutant has Spread.
-//   - The short run has Spreading.
+//   - The short run and the soak test have Spreading.
 //   - In all other runs the seed decides. If the run has too many teams for a small hunt, it has Spreading instead.
 func (p *plan) chooseLayout(name string) (err error) {
 	switch {
@@ -118,13 +126,13 @@ func (p *plan) chooseLayout(name string) (err error) {
 		p.layout = jepsen.Spreading
 	case name == "" && p.mutant != "":
 		p.layout = jepsen.Spread
-	case name == "" && p.name == "short":
+	case name == "" && (p.name == "short" || p.soak):
 		p.layout = jepsen.Spreading
 	default:
 		p.layout, err = jepsen.ChooseLayout(name, p.seed)
 	}
 
-	if p.layout == jepsen.Small && workloadOf(p.seed, p.duration, p.layout).Teams() >= fsm.HomeTeams {
+	if p.layout == jepsen.Small && p.workload().Teams() >= fsm.HomeTeams {
 		if name != "" {
 			return fmt.Errorf("a run of %v has too many teams for a small hunt", p.duration)
 		}
@@ -226,7 +234,7 @@ func (r *rig) runNemesis(p *plan, end time.Duration) {
 	}
 
 	rng := rand.New(rand.NewPCG(p.seed, 1))
-	for pause := warmUp; ; pause = between(rng, minPause, maxPause) {
+	for pause := warmUp; ; pause = p.slowed(between(rng, minPause, maxPause)) {
 		duration := between(rng, minFault, maxFault)
 		if r.log.Now()+pause+minFault+coolDown > end || !delay.Sleep(r.ctx, pause) {
 			return

@@ -45,22 +45,22 @@ const (
 	playVariable = "FAULTS_PLAY"
 )
 
-// workloadOf returns a workload of the given duration. A hunt that spreads does so in the first half of the run.
-func workloadOf(seed uint64, duration time.Duration, layout jepsen.Layout) jepsen.Workload {
+// workload returns the run's workload. A hunt that spreads does so in the first half of the run.
+func (p *plan) workload() jepsen.Workload {
 	w := jepsen.Workload{
-		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: minRound, Rounds: 1,
-		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
-		BoardPoll: time.Second / 4, Layout: layout,
+		Seed: p.seed, Layout: p.layout, Clients: clients, PerTeam: clientsOfTeam, Rounds: 1, Timeout: callTimeout,
+		Pause: p.slowed(movePause), Editors: 2, Edits: p.slowed(4 * time.Second),
+		TablePoll: p.slowed(time.Second / 2), BoardPoll: p.slowed(time.Second / 4),
 	}
 
 	// A long run has longer rounds, so that it stays within maxTeams.
 	active := w.Teams()
-	w.Round = max(minRound, duration*time.Duration(active)/maxTeams)
-	w.Rounds = max(1, int((duration+w.Round-1)/w.Round))
+	w.Round = max(p.slowed(minRound), p.duration*time.Duration(active)/maxTeams)
+	w.Rounds = max(1, int((p.duration+w.Round-1)/w.Round))
 
 	w.SpreadRound = 1 // during the first fault, unless the rounds are longer than minRound
-	if duration > shortTime {
-		w.SpreadRound += int(seed / 4 % uint64(min(w.Rounds/2, maxSpreadRound)))
+	if p.duration > shortTime {
+		w.SpreadRound += int(p.seed / 4 % uint64(min(w.Rounds/2, maxSpreadRound)))
 	}
 	return w
 }
@@ -215,7 +215,7 @@ func (r *rig) histories() ([]jepsen.Op, error) {
 
 func TestWorkloadsFitTheirTime(t *testing.T) {
 	for _, duration := range []time.Duration{time.Second, 30 * time.Second, 5 * time.Minute, 3 * time.Hour} {
-		w := workloadOf(1, duration, jepsen.Spread)
+		w := (&plan{seed: 1, duration: duration}).workload()
 		if w.Duration() < duration || w.Duration() > duration+w.Round || w.Teams() > maxTeams+w.Teams()/w.Rounds {
 			t.Errorf("%v: %v of rounds of %v", duration, w, w.Round)
 		}

@@ -98,6 +98,8 @@ type rig struct {
 	elections   counterSum // of the nodes' counts of leader changes
 	loads       counterSum // of the nodes' counts of loaded hunts
 	idle        *idleHunts // nil if all hunts are spread
+	soak        *soak      // nil in other runs
+	longLived   int        // the number of nodes, from the first on, that no fault restarts
 	links       links
 	streams     *streams
 	client      *jepsen.Client // of the scripts, the phones and the streams; the players have their own clients
@@ -153,7 +155,10 @@ func newRig(t *testing.T, p *plan, dir string, log *jepsen.Log) *rig {
 	if r.has&disks != 0 {
 		r.mountDisks(most, p.seed)
 	}
-	binary := builds.program(t, r.has&p.needs)
+	binary, flags := builds.program(t, r.has&p.needs), p.flags()
+	if p.soak {
+		binary, flags = builds.unchanged(t), append(flags, soakFlags(dir)...)
+	}
 	for i := range most {
 		r.nodes = append(r.nodes, &member{want: i < nodes, out: i >= nodes})
 		r.setClock(i, 0)
@@ -167,7 +172,7 @@ func newRig(t *testing.T, p *plan, dir string, log *jepsen.Log) *rig {
 	defer cancel()
 	var err error
 	r.Cluster, err = local.Start(ctx, local.Config{
-		Binary: binary, Dir: filepath.Join(dir, "nodes"), Nodes: nodes, Flags: p.flags(), HTTP: r.http,
+		Binary: binary, Dir: filepath.Join(dir, "nodes"), Nodes: nodes, Flags: flags, HTTP: r.http,
 		Place: func(i int) local.Place { return r.places[i] },
 	})
 	if err != nil {
@@ -201,7 +206,7 @@ func (r *rig) setUpNetwork(most int, p *plan) {
 	for i := range r.places {
 		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), bugVariable+"="+r.bugFile(i),
 			clustertest.MutantVariable+"="+p.mutant, "CAIRN_SECRET="+secret,
-			"CAIRN_UNLOAD_AFTER="+unloadAfter.String())
+			"CAIRN_UNLOAD_AFTER="+p.slowed(unloadAfter).String())
 		if i > 0 { // these nodes join by the secret, which outlasts a rotation of keys
 			r.places[i].Env = append(r.places[i].Env, "CAIRN_BOOTSTRAP_EXPECT=3")
 		}

@@ -36,7 +36,7 @@ func newNetwork(t *testing.T, hosts int) *Network {
 	t.Helper()
 	w, err := New(hosts, 1)
 	if err != nil {
-		t.Skipf("NO NETWORK: %v", err)
+		t.Skipf("SKIPPED: no network namespaces: %v", err)
 	}
 	t.Cleanup(w.Close)
 	return w

@@ -1,0 +1,137 @@
+//go:build full && linux
+
+package process
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/district"
+	"cairn/httpapi/systemtest/jepsen"
+)
+
+const (
+	// soakSlowdown lengthens the pauses of the workloads and those between faults. At the usual pace, the history of
+	// two hours would not fit into memory, and the cluster would never reach a steady state.
+	soakSlowdown = 10
+	// soakLongLived nodes are paused and cut off, but never restarted, because a restart would hide a leak.
+	soakLongLived = 2
+)
+
+// soakNemesis is the soak test: one cluster that lives for hours, to show what a short run cannot.
+//
+// Beside the workloads of every run, it has the district's day of the scale benchmark, a hostile creator and scheduled
+// backups. The nodes run the unchanged program on the real file system, so there are no faults of disks or clocks.
+// In addition to the usual checks, the last scheduled backup is restored and audited, and no resource may keep growing.
+func soakNemesis(list []nemesis) nemesis {
+	n := anyOf("soak", list, "kill-one", "kill-leader", "kill-controller", "kill-minority", "kill-majority",
+		"rolling-restart", "pause-leader", "pause-controller", "pause-minority", "starve", "halves", "isolate-leader",
+		"isolate-controller", "block-outbound", "bridge", "flap", "loss", "delay", "lost-responses", "drain", "replace",
+		"rotate-keys")
+	n.soak = true
+	n.defaults = true
+	n.minTime = 4 * time.Minute // until the first lesson has ended
+	return n
+}
+
+// soakFlags returns the nodes' additional flags. Backups are kept for only an hour, so that they expire during the run.
+func soakFlags(dir string) []string {
+	return []string{"--backup-to", backupDir(dir), "--backup-keep", "1", "--debug", "127.0.0.1:0"}
+}
+
+func backupDir(dir string) string { return filepath.Join(dir, "backups") }
+
+// soak holds what the soak test adds to a run.
+type soak struct {
+	rig     *rig
+	day     *district.Day
+	hostile *hostileCreator
+	usage   *usage
+	stops   []func()
+}
+
+func (r *rig) startSoak(p *plan) *soak {
+	r.longLived = soakLongLived
+	day, err := district.Start(r.ctx, district.Config{
+		URLs: r.clusterInfo.URLs, AdminToken: r.clusterInfo.Admin, Units: nodes, GuessInterval: 20 * time.Second,
+		Dial: r.http.Transport.(*http.Transport).DialContext, Audit: true,
+	})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	s := &soak{rig: r, day: day, usage: &usage{rig: r}}
+	r.t.Cleanup(func() { s.stop() })
+	s.hostile = r.newHostileCreator(p.seed)
+	s.stops = []func(){r.during(s.usage.record), r.during(s.hostile.run)}
+	return s
+}
+
+func (s *soak) stop() district.Report {
+	for _, stop := range s.stops {
+		stop()
+	}
+	return s.day.Stop()
+}
+
+// finish ends the additional workloads and reports their findings. It must precede the audit.
+func (s *soak) finish(p *plan, report reportFunc) {
+	r := s.rig
+	day := s.stop()
+	r.logf("the district has done %v; failed attempts: %v", day.Done, day.Failed)
+	for _, finding := range day.Findings {
+		report("district", "%s", finding)
+	}
+	for _, what := range []string{"guess", "edit", "audit", "deletion"} {
+		r.count.add("district: "+what, int(day.Done[what]))
+		if day.Done[what] == 0 {
+			report("minimums", "the district has no %s", what)
+		}
+	}
+	s.hostile.check(report)
+
+	// The picture is beside the run's directory, which is deleted if the run passes.
+	picture := filepath.Join(filepath.Dir(r.dir), "soak.svg")
+	r.logf("the use of resources is drawn in %s", picture)
+	s.usage.check(report)
+	err := os.WriteFile(picture, s.usage.draw(p.duration), 0o644)
+
+	// The teams of the remaining hunts would mislead checkPlacement.
+	err = errors.Join(err, r.poll(auditTimeout, s.chooseLastBackup), s.day.DeleteHunts(r.ctx))
+	s.hostile.deleteHunts(r.ctx, 0)
+	if err != nil {
+		report("run", "%v", err)
+	}
+}
+
+// chooseLastBackup makes the audit restore the newest scheduled backup.
+func (s *soak) chooseLastBackup() error {
+	r := s.rig
+	list, err := client.Call(r.ctx, r.admin(1, r.wanted()...), rest.ListBackups, nil, nil)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(list.Backups, func(b rest.Backup) bool { return b.Location != "" })
+	if i < 0 {
+		return errors.New("there is no scheduled backup")
+	}
+
+	last := list.Backups[i]
+	age := time.Since(last.Started.Std())
+	r.logf("the last scheduled backup began %v ago; %d backups have failed", age.Round(time.Second), list.Failures)
+	if age > maxBackupAge {
+		return errors.New("the scheduled backups have stopped")
+	}
+	op := jepsen.Op{Backup: last.ID, Call: r.log.Now() - age, Return: r.log.Now()}
+	r.archives.taken = append(r.archives.taken, takenBackup{op, last.Location})
+	return nil
+}
+
+// maxBackupAge allows for a few of the backups, one of which is due every minute, to have met a fault.
+const maxBackupAge = 10 * time.Minute
