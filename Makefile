@@ -17,12 +17,12 @@ export GO
 TEST = $(GO) test -tags full
 
 .DEFAULT_GOAL := help
-.PHONY: fixtures docs screenshots wasm FORCE
-.PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz search clean
+.PHONY: test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
+.PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz search clean
 .PHONY: dependencies lower-layers test-inputs lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # The pages are built when their sources change, and embedded by "go build". Their API types are
 # generated from the OpenAPI document.
@@ -99,12 +99,14 @@ test: test-inputs ## the fast tier: "go test ./..." and the checks and unit test
 test-full: web ## the full tier: simulations, long histories, and process, fault and browser tests
 	@.ci/test.sh full
 
-# The shorter steps come first. The last step, "sim", includes the mutants of TestCosts and the next release.
-test-release: build ## before a release: Firefox and WebKit, all mutants, and the long form of every test (make deps ARGS=engines)
+test-release: ## run every check for a release, resume where it stopped, and print a table (ARGS="seeds soak", or table)
+	@.ci/release-checks.sh $(ARGS)
+
+test-engines: build ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
 	CAIRN_BINARY="$(CURDIR)/cairn" $(NPM) run e2e:engines
-	MUTANT=every CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
-	$(MAKE) jepsen MUTANT=every TIME=1m
-	$(MAKE) sim
+
+mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack)
+	MUTANT=$(or $(MUTANT),every) CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
 
 test-upgrade: web ## upgrade from the last release, roll back and finalize, with open pages and under faults (needs a full clone)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^Test(Baseline|Upgrade|Fixtures)' ./httpapi/systemtest/e2e
@@ -145,19 +147,23 @@ lint-api: ## check with oasdiff that the API is compatible with that of each rel
 release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
 	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
 
-deps: ## install the system packages that some tests need (as root; ARGS=engines or interop adds those of make test-release or test-interop)
+deps: ## install the system packages that some tests need (as root; ARGS=engines or interop adds those of make test-engines or test-interop)
 	.ci/deps.sh $(ARGS)
 
 bench: build ## run a benchmark (ARGS=crowd, the default; compare, service, backup, scale, throughput, overload, failure or help)
 	@.ci/build.sh -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 
-sim: build ## run the long form of every test, verbosely
-	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h $(OTHERS)
-	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 $(PROCESSES)
+# Go's cache keeps the packages that have passed, so a second run repeats only the others.
+test-long: web ## run the long form of every test that needs no processes
+	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(OTHERS)
+
+# The skipped tests are those of test-upgrade and test-interop.
+test-long-processes: build ## run the long form of the process and browser tests
+	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 -skip '^Test(Baseline|Upgrade|Fixtures|Interop)' $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
-seeds: ## run the Jepsen-style tests in virtual time, on random schedules of faults (TIME=10m NEMESIS=power,clock QUIET=1 REPLICAS=5)
+seeds: ## run the Jepsen-style tests in virtual time, on random schedules of faults (TIME=10m or SEEDS=200, NEMESIS=power,clock QUIET=1 REPLICAS=5)
 	TIME=$(or $(TIME),10m) $(TEST) ./httpapi/systemtest/jepsen/simulated -count 1 -run TestFaultSeeds -v -timeout 0
 
 jepsen: ## run the Jepsen-style tests on real processes, with each fault in turn (TIME=5m NEMESIS=halves SEED=7 REPLICAS=5 RACE=1 MUTANT=every)

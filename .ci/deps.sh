@@ -5,7 +5,7 @@
 # jq for the API guide, openssl for a certificate, and SeaweedFS as an S3 server.
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
 # Tests whose package is missing are skipped.
-# "deps.sh engines" also installs Firefox and WebKitGTK for "make test-release", which the merge gate does not run.
+# "deps.sh engines" also installs Firefox and WebKitGTK for "make test-engines", which the merge gate does not run.
 # "deps.sh interop" also installs the programs of "make test-interop".
 # "deps.sh check" prints what the full tier will skip, and installs nothing.
 set -euo pipefail

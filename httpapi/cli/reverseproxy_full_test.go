@@ -70,7 +70,7 @@ func startNginx(t *testing.T, node, settings string) string {
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because nginx is not installed. To install it: make deps\n\n",
 			t.Name())
-		t.Skip("nginx is not installed")
+		t.Skip("SKIPPED: nginx is not installed")
 	}
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

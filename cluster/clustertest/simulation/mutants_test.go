@@ -172,7 +172,7 @@ var (
 )
 
 // TestMutants requires that every mutant is killed by its directed test. That needs a second build of the whole
-// module, so it runs only with MUTANT=every, as in "make test-release", or with a list of names.
+// module, so it runs only with MUTANT=every, as in "make mutants", or with a list of names.
 //
 // With CAIRN_LONG=1 or TIME (per mutant), it also runs random seeds against the mutants in seeded. The seeds must kill
 // more than half of those mutants, which shows that the history checkers are effective.
@@ -230,7 +230,7 @@ func chosenMutants(t *testing.T) (chosen []clustertest.Mutant) {
 	names := os.Getenv("MUTANT")
 	switch names {
 	case "":
-		t.Skip("MUTANT=every (make test-release) runs this test")
+		t.Skip("MUTANT=every (make mutants) runs this test")
 	case "every":
 		return clustertest.Mutants
 	}

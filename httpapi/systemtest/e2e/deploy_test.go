@@ -280,7 +280,7 @@ func needProgram(t *testing.T, name string) string {
 	}
 	fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because %s is not installed. To install it: %s\n\n",
 		t.Name(), name, install)
-	t.Skip(name + " is not installed")
+	t.Skip("SKIPPED: " + name + " is not installed")
 	return ""
 }
 

@@ -48,7 +48,7 @@ func onlyLongForm(t *testing.T, reason string) {
 func interop(t *testing.T) {
 	t.Helper()
 	if !longForm {
-		t.Skip("SKIPPED: this test runs in: make test-interop")
+		t.Skip("runs in make test-interop")
 	}
 }
 

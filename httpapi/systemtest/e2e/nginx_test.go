@@ -196,7 +196,7 @@ func loadPages(v *visitor) {
 	if err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNotImplemented {
 		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because the pages are not built. To build them: make build\n\n",
 			v.t.Name())
-		v.t.Skip("the pages are not built")
+		v.t.Skip("SKIPPED: the pages are not built")
 	}
 	for _, path := range []string{"/cairn", "/cairn/h/park/join"} {
 		links := regexp.MustCompile(`(?:src|href)="(/[^"]*)"`).FindAllStringSubmatch(v.read("GET", path, "", 200), -1)

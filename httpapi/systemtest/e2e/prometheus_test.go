@@ -37,7 +37,7 @@ func need(t *testing.T, program string) string {
 	t.Helper()
 	path, err := exec.LookPath(program)
 	if err != nil {
-		t.Skipf("NO REAL PROMETHEUS: it needs %s of the package prometheus (make deps): %v", program, err)
+		t.Skipf("SKIPPED: a real Prometheus needs %s of the package prometheus (make deps): %v", program, err)
 	}
 	return path
 }

@@ -92,7 +92,7 @@ func (c *cluster) diskOf(i int) *lazyfs.FS {
 	}
 	disk, err := lazyfs.Mount(backing, data, 1)
 	if err != nil {
-		c.t.Skipf("NO SLOW DISK: it needs /dev/fuse and the right to mount: %v", err)
+		c.t.Skipf("SKIPPED: a slow disk needs /dev/fuse and the right to mount: %v", err)
 	}
 	c.t.Cleanup(func() {
 		c.Kill(i)

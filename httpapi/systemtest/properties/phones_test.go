@@ -34,7 +34,7 @@ const pages = "../../web"
 // process does not advance a bubble's time.
 func startSimulator(t *testing.T) *simulator {
 	if _, err := os.Stat(pages + "/src/offline/generated/engine.wasm"); err != nil {
-		t.Skip(`the player app is not built; run "make web"`)
+		t.Skip(`SKIPPED: the player app is not built; run "make web"`)
 	}
 	s, err := sharedSimulator()
 	if err != nil {

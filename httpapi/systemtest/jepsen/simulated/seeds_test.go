@@ -114,8 +114,8 @@ func (p *plan) fitToKinds(rng *rand.Rand) {
 // on the faults; see simulation.CommandSet.
 const seedsForAllCommands = 200
 
-// TestFaultSeeds runs random faults. Without settings it runs the four shortPlans. With TIME or CAIRN_LONG=1 it runs
-// consecutive seeds for that long, and with CAIRN_SEED it runs one seed.
+// TestFaultSeeds runs random faults. Without settings it runs the four shortPlans. With TIME it runs consecutive
+// seeds for that long, or until it has run SEEDS of them if that is set too. With CAIRN_SEED it runs one seed.
 func TestFaultSeeds(t *testing.T) {
 	results := openSeedResults(t)
 	earlier := len(results.rows)
@@ -164,9 +164,6 @@ func timeLimit(t *testing.T) time.Duration {
 		}
 		return limit
 	}
-	if long() {
-		return 10 * time.Minute
-	}
 	return 0
 }
 
@@ -196,14 +193,22 @@ func plans(t *testing.T, limit time.Duration, narrowed bool) iter.Seq[plan] {
 	if limit == 0 && !narrowed && os.Getenv("QUIET")+os.Getenv("REPLICAS") == "" {
 		return slices.Values(shortPlans(first, kinds))
 	}
+
+	count, err := strconv.Atoi(cmp.Or(os.Getenv("SEEDS"), "0"))
+	if err != nil {
+		t.Fatalf("SEEDS: %v", err)
+	}
 	return func(yield func(plan) bool) {
 		end := time.Now().Add(cmp.Or(limit, 25*time.Second))
-		for seed := first; time.Now().Before(end); seed++ {
+		for seed, done := first, 0; done < count || count == 0 && time.Now().Before(end); seed++ {
 			p := planOfSeed(seed)
-			wanted := os.Getenv("REPLICAS") != "5" || p.cluster.Replicas == 5
-			if wanted && !yield(p) {
+			if os.Getenv("REPLICAS") == "5" && p.cluster.Replicas != 5 {
+				continue
+			}
+			if !yield(p) {
 				return
 			}
+			done++
 		}
 	}
 }
