@@ -105,13 +105,17 @@ func (s *scheduledSim) source(stored backup.Stored) restore.Source {
 	return restore.Source{Incremental: b, Game: game.NewHunt}
 }
 
+func (s *scheduledSim) restoreOne(stored backup.Stored) (*restore.Result, error) {
+	options := store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf}
+	target := restore.Target{Path: s.t.TempDir(), Now: time.Now(), Store: options}
+	return restore.Restore(s.t.Context(), s.source(stored), target)
+}
+
 // restoreAll restores every listed backup, and returns the number of guesses in the newest.
 func (s *scheduledSim) restoreAll() (guesses int) {
 	s.t.Helper()
 	for _, stored := range s.storedBackups(s.dir) {
-		options := store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf}
-		target := restore.Target{Path: s.t.TempDir(), Now: time.Now(), Store: options}
-		r, err := restore.Restore(s.t.Context(), s.source(stored), target)
+		r, err := s.restoreOne(stored)
 		if err != nil || !r.Backup.Complete() || len(r.Backup.MissingFiles) > 0 {
 			s.t.Fatalf("restore %s: %+v, %v", stored.Name, r, err)
 		}
@@ -208,6 +212,10 @@ func TestRottenBackupsAreRepaired(t *testing.T) {
 		summary, err := restore.Verify(t.Context(), s.source(s.storedBackups(s.dir).Newest()))
 		if err != nil || summary.Complete() {
 			t.Errorf("the damaged backup: %+v, %v", summary, err)
+		}
+		r, err := s.restoreOne(s.storedBackups(s.dir).Newest())
+		if err != nil || r.Backup.DamagedFiles != 1 || len(r.Backup.MissingFiles) != 1 || len(r.Backup.Hunts) != 1 {
+			t.Errorf("its restore must have the hunt, and report the photo as missing: %+v, %v", r, err)
 		}
 
 		// Nothing changes in the cluster, so only the verification can cause the repair.
