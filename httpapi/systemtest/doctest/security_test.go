@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestThreatModel checks that the tests that docs/operate/security.md names exist. "make security" runs
-// those of its tables, so renaming one must not drop it silently.
-func TestThreatModel(t *testing.T) {
+// TestNamedTestsExist checks the evidence of the threat model and of the guarantees. "make security" runs the tests
+// that the threat model names, so renaming a test must not drop it silently.
+func TestNamedTestsExist(t *testing.T) {
 	declared, declaration := map[string]bool{}, regexp.MustCompile(`\nfunc (Test\w+)\(`)
 	err := filepath.WalkDir(Root, func(path string, e fs.DirEntry, err error) error {
 		switch {
@@ -31,13 +31,16 @@ func TestThreatModel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, "docs/operate/security.md"), -1)
-	if len(named) == 0 {
-		t.Error("the threat model names no test")
-	}
-	for _, m := range named {
-		if !declared[m[1]] {
-			t.Errorf("docs/operate/security.md names %s, which does not exist", m[1])
+
+	for _, document := range []string{"docs/operate/security.md", "docs/operate/guarantees.md"} {
+		named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, document), -1)
+		if len(named) == 0 {
+			t.Errorf("%s names no test", document)
+		}
+		for _, m := range named {
+			if !declared[m[1]] {
+				t.Errorf("%s names %s, which does not exist", document, m[1])
+			}
 		}
 	}
 }
