@@ -3,10 +3,12 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"math"
 	"sync/atomic"
 	"time"
+
+	jsonv2 "github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
@@ -235,10 +237,14 @@ func (s *socket) Outdated(since fsm.Time) error {
 	return s.send(&rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
 }
 
+// messageOptions accept the same messages as encoding/json, but in one pass. That package first checks the syntax of
+// the whole message, which only affects which error is reported.
+var messageOptions = jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
+
 // handle serves a client's message. An error closes the socket.
 func (s *socket) handle(message []byte) error {
 	var m rest.ClientMessage
-	if err := json.Unmarshal(message, &m); err != nil || (m.Submit == nil) == (m.Watch == nil) {
+	if err := jsonv2.Unmarshal(message, &m, messageOptions); err != nil || (m.Submit == nil) == (m.Watch == nil) {
 		return problem.Invalid("", "a message must be a JSON object with either submit or watch")
 	}
 	if m.Submit != nil {

@@ -8,6 +8,13 @@ import (
 	"cairn/fsm"
 )
 
+// AppendVerdictMessage is AppendSubmission for the ServerMessage that has only a result, with this key and s.
+func AppendVerdictMessage(b []byte, key string, s *Submission) []byte {
+	b = appendField(b, `{"result":{"key":`, key)
+	b = AppendSubmission(append(b, `,"submission":`...), s)
+	return append(b, "}}"...)
+}
+
 // AppendSubmission appends s as JSON, exactly as encoding/json would without HTML escaping. It is for the
 // results of guesses, where reflection would add about 5 % to the cost of a line of a batch.
 func AppendSubmission(b []byte, s *Submission) []byte {

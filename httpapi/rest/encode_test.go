@@ -66,5 +66,10 @@ func TestAppendSubmission(t *testing.T) {
 		if got, want := AppendSubmission(nil, &s), reflected(t, &s); !bytes.Equal(got, want) {
 			t.Fatalf("got\n%s\nwant\n%s", got, want)
 		}
+
+		message := ServerMessage{Result: &SubmitResult{Key: s.Key, Submission: &s}}
+		if got, want := AppendVerdictMessage(nil, s.Key, &s), reflected(t, &message); !bytes.Equal(got, want) {
+			t.Fatalf("got\n%s\nwant\n%s", got, want)
+		}
 	})
 }

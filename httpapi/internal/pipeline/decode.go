@@ -55,7 +55,7 @@ func (c *Call) readBody() ([]byte, error) {
 	if limit == rest.MaxHuntBody {
 		in = heldReader{in, c.Ctx}
 	}
-	body, err := io.ReadAll(in)
+	body, err := readAll(in, c.R.ContentLength)
 	defer c.Account().Spend(decodeWork * admission.Work(len(body)))
 	if err != nil {
 		c.unreadable = true
@@ -72,6 +72,28 @@ func (c *Call) readBody() ([]byte, error) {
 		return nil, err
 	}
 	return body, nil
+}
+
+// readAll is io.ReadAll for a reader that probably has at most size bytes. A negative size is unknown. io.ReadAll
+// allocates at least 512 bytes, which is ten times the size of a usual guess.
+func readAll(r io.Reader, size int64) ([]byte, error) {
+	if size < 0 || size >= bytes.MinRead {
+		return io.ReadAll(r)
+	}
+
+	// With room for one more byte, the last read finds either the end or an excess.
+	data := make([]byte, 0, size+1)
+	for len(data) < cap(data) {
+		n, err := r.Read(data[len(data):cap(data)])
+		data = data[:len(data)+n]
+		if err == io.EOF { //nolint:errorlint // an error that wraps io.EOF reports a truncation
+			return data, nil
+		}
+		if err != nil {
+			return data, err
+		}
+	}
+	return io.ReadAll(io.MultiReader(bytes.NewReader(data), r))
 }
 
 // heldReader reserves the memory of a large body as it arrives, so that a slow client occupies only what it has sent.

@@ -25,6 +25,8 @@ const (
 	// Most sockets are idle, so their buffers are small. One holds a usual message of a client, and the other a control
 	// frame; see coalescer.
 	socketReadBuffer, socketWriteBuffer = 512, 128
+	// usualMessage is the size in bytes that most messages with a guess stay within.
+	usualMessage = 200
 	// minDeflate is the size of the smallest message that is compressed. Compressing the clues of a usual
 	// hunt would delay its start by more than it saves.
 	minDeflate = 16 << 10
@@ -204,6 +206,14 @@ func (s *Socket) Send(messages ...any) error {
 }
 
 func (s *Socket) write(v any) error {
+	// As in Call.writeSubmission, a verdict needs neither reflection nor measuring.
+	if m, ok := v.(*rest.ServerMessage); ok && m.Result != nil && m.Result.Submission != nil {
+		var scratch [512]byte // holds most verdicts
+		var message bytes.Buffer
+		json.HTMLEscape(&message, rest.AppendVerdictMessage(scratch[:0], m.Result.Key, m.Result.Submission))
+		return s.writeEncoded(message.Bytes())
+	}
+
 	if f := measure(v, s.account); f.bytes > maxWhole {
 		return s.reserving(f.whileStreamed(), func() error { return s.stream(v) })
 	}
@@ -212,6 +222,10 @@ func (s *Socket) write(v any) error {
 	if err != nil {
 		return err
 	}
+	return s.writeEncoded(message)
+}
+
+func (s *Socket) writeEncoded(message []byte) error {
 	s.account.Spend(encodeWork * admission.Work(len(message)))
 
 	write := func() error { return s.ws.Write(context.Background(), websocket.MessageText, message) }
@@ -257,10 +271,15 @@ func (s *Socket) stream(v any) error {
 // Receive passes one message at a time to handle, and returns the first error.
 func (s *Socket) Receive(handle func([]byte) error) error {
 	for {
-		_, message, err := s.ws.Read(context.Background())
+		_, in, err := s.ws.Reader(context.Background())
 		if err != nil {
 			return err
 		}
+		message, err := readAll(in, usualMessage)
+		if err != nil {
+			return err
+		}
+
 		s.frames.countMessage()
 		if err := handle(message); err != nil {
 			return err
