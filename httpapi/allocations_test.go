@@ -24,10 +24,10 @@ type guessCost struct{ allocations, bytes float64 }
 // guessCosts are the measured costs by transport. A change that raises one must say why it is worth that, and one that
 // lowers it must lower it here. "make bench ARGS=compare" shows the effect on speed.
 var guessCosts = map[string]guessCost{
-	"request":                {104, 10_400},
-	"batch":                  {60, 6_300},
-	"socket":                 {115, 11_200},
-	"socket with a teammate": {161, 16_100},
+	"request":                {103, 10_200},
+	"batch":                  {59, 6_300},
+	"socket":                 {109, 11_000},
+	"socket with a teammate": {155, 16_000},
 }
 
 // headroom is the share by which a cost may differ from guessCosts.

@@ -107,7 +107,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 	}
 	if t != nil {
 		h.setScoreAfter(t, rec)
-		h.correctForMovedUnlocks(kindOf(cmd).number, t, rec)
+		h.correctForMovedUnlocks(cmd, t, rec)
 		tags |= inboxTag(t, rec, tags)
 	}
 

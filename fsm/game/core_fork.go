@@ -147,7 +147,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 		}
 
 		h.setScoreAfter(t, &rec)
-		h.correctForMovedUnlocks(c.Kind, t, &rec)
+		h.correctForMovedUnlocks(cmd, t, &rec)
 		if err := f.append(c, &rec); err != nil {
 			return nil, err
 		}

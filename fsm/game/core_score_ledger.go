@@ -8,7 +8,6 @@ import (
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
 )
 
 // scoreLedger replays a team's events to find its score after each one, for timelines, graphs and responses. The points
@@ -224,14 +223,14 @@ func (h *hunt) setScoreAfter(t *state.Team, rec *record) {
 // If points fall with time, a record can change the worth of other clues. For example, staff revoke the solve that had
 // unlocked a clue, which then counts from the team's start. Nearly any event can move an unlock, so the outcome is
 // found by folding the record into a copy of the team. That takes time in proportion to the journal.
-func (h *hunt) correctForMovedUnlocks(kind partition.Kind, t *state.Team, rec *record) {
+func (h *hunt) correctForMovedUnlocks(cmd Command, t *state.Team, rec *record) {
 	if !h.HasTimeDecay || len(rec.events) == 0 || !h.mayMoveUnlocks(t, rec) {
 		return
 	}
 
 	h.scratch.records += t.Journal.Len()
 	copied, after := h.copyJournal(t.ID, t.Journal, fsm.Never)
-	if after.Journal.AppendReserved(kind, "", marshal(rec)) != nil {
+	if after.Journal.AppendReserved(kindOf(cmd).number, "", marshal(rec)) != nil {
 		return // the journal is full, so the command is about to be rejected
 	}
 	if err := copied.Fold(fsm.Never, t.ID, after.Journal); err != nil {

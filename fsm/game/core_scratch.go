@@ -21,6 +21,7 @@ type scratch struct {
 	level   feature.Level
 	command Submit
 	record  record
+	events  [1]event // of a record that has only decided
 	decided submitted
 	guesses guessDecoder
 	result  view.Submission

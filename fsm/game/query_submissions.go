@@ -107,8 +107,9 @@ func (r Reader) WasSubmitted(q view.WasSubmitted) (bool, error) {
 // NearQuota reports whether a command's team has used three quarters of its storage. If it has not,
 // CheckRepeat returns nil.
 func (r Reader) NearQuota(e *partition.Envelope) bool {
-	_, t, err := r.lookup(e.Team, e.Generation)
-	return err == nil && t.NearQuota(e.Generation)
+	// A leader calls this for every guess, and the partition's map of teams is faster than the hunt's ordered index.
+	t, exists := r.m.Derived(r.scope.Hunt, e.Team).(*state.Team)
+	return exists && t.NearQuota(e.Generation)
 }
 
 // CheckRepeat returns AttemptsExhausted if a team that has used three quarters of

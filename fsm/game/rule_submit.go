@@ -283,7 +283,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return cmd.withArrivals(h, t, rec, timing, now), nil
 	}
 
-	rec := newRecord(at, e)
+	rec := newRecord(at, append(h.scratch.events[:0], e)...)
 	if p.Solved {
 		// A teammate's solve was received first, but this guess may have been played before it.
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)

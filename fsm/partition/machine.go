@@ -110,6 +110,7 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 	}
 	defer clear(cmds) // they refer to the entry
 	m.cmds = cmds[:0]
+	clear(m.changes) // they refer to the previous entry
 	m.changes = m.changes[:0]
 	m.released = nil
 	m.discarded = false
@@ -564,6 +565,16 @@ func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
 		return wrapper.Unwrap()
 	}
 	return h.state
+}
+
+// Derived returns the Journal.Derived of a team, under the terms of Hunt. It is nil if the team has no journal here.
+func (m *Machine) Derived(ref fsm.HuntRef, team fsm.TeamID) any {
+	if h, ok := m.hunts.Get(ref.ID); ok && h.incarnation == ref.Incarnation {
+		if j, exists := h.teams[team]; exists {
+			return j.Derived
+		}
+	}
+	return nil
 }
 
 // Level returns the partition's feature level.
