@@ -119,7 +119,8 @@ func locateYAMLError(ctx context.Context, text string, err error) *YAMLSyntaxErr
 	case e.Msg == "mapping values are not allowed in this context":
 		e.advice = "%s; put a text that contains a colon in quotes, or check the indentation of this line"
 	case strings.HasPrefix(e.Msg, "unknown anchor"): // the message quotes the value
-		e.Msg = "unknown alias; put a text that starts with * in quotes"
+		e.Msg = "unknown alias"
+		e.advice = "%s; put a text that starts with * in quotes"
 	}
 	return e
 }
