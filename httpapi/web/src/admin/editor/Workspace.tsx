@@ -156,7 +156,11 @@ export function Workspace({ navigation, ...state }: Props) {
           <div className="editor-pane editor-viewer">
             {wide && (
               <div className="editor-toolbar row">
-                <div className="grow">{offered.length > 1 ? tabs : <h2>{catalog.views[view]}</h2>}</div>
+                {offered.length > 1 ? (
+                  <div className="grow">{tabs}</div>
+                ) : (
+                  <h2 className="grow">{catalog.views[view]}</h2>
+                )}
                 {playing && <Button onClick={() => show('preview')}>{catalog.play.stop}</Button>}
                 <IconButton
                   variant="quiet"

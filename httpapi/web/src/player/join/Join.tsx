@@ -105,7 +105,7 @@ function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNod
       <BrandCover />
       <div className="cover-head brand">
         <Mark size={76} className="stacking" />
-        {title && <p className="eyebrow">{t.common.tagline}</p>}
+        {title && title !== t.common.tagline && <p className="eyebrow">{t.common.tagline}</p>}
         <Title>{title ?? t.common.tagline}</Title>
       </div>
       <div className="page">{children}</div>
