@@ -104,7 +104,7 @@ const BIRTHDAY = [
 ] as const;
 
 test('a first hunt', async () => {
-  const desk = await open(`/admin#token=${server.token}`, DESKTOP);
+  const desk = await open(`/admin#token=${server.token}`, { viewport: { width: 1280, height: 860 } });
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
   await desk.getByRole('button', { name: /^School yard/ }).waitFor();
   for (const [i, [task, answer]] of BIRTHDAY.entries()) {
