@@ -64,7 +64,7 @@ func goldenCommands() []Command {
 		},
 		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 300}},
 		&catalog.PutChunk{Hash: hash, Total: 1 << 20, Off: 200 << 10, Data: []byte("part")},
-		&catalog.PutChunk{Hash: hash, Total: 4, Data: []byte("part"), Owner: "o1", Inflated: 4000},
+		&catalog.PutChunk{Hash: hash, Total: 4, Data: []byte("part"), Owner: "o1"},
 		&catalog.PutHunt{
 			Now: 1, Hunt: "h", IfVersion: 1, Hash: hash, File: catalog.FileSize{Stored: 4, Inflated: 4000},
 		},

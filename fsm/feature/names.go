@@ -116,7 +116,7 @@ var gated = map[string][]string{
 	"giving part of the points": {"game.Decide.Points", "game.decided.credit"},
 	"a quota of requests":       {"catalog.Quota.Rate"},
 	"a quota for the size of a hunt file": {
-		"catalog.Quota.DocumentBytes", "catalog.PutChunk.Inflated", "catalog.document.Inflated",
+		"catalog.Quota.DocumentBytes", "catalog.document.Inflated",
 	},
 	"the first partition of a hunt": {"catalog.Hunt.FirstSlots"},
 	"a document as a file": {

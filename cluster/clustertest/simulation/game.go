@@ -148,9 +148,7 @@ type Submission struct {
 	Answer     string
 	Player     string
 	Position   view.Position
-	Media      string
 	At         fsm.Time
-	Import     bool
 }
 
 func (n *Node) Submit(ctx context.Context, in Submission) (*view.Submission, error) {
@@ -158,8 +156,7 @@ func (n *Node) Submit(ctx context.Context, in Submission) (*view.Submission, err
 		Envelope: partition.Envelope{
 			Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key,
 		},
-		Clue: in.Clue, Answer: in.Answer, Player: in.Player, Position: in.Position, Media: in.Media,
-		At: in.At, Import: in.Import,
+		Clue: in.Clue, Answer: in.Answer, Player: in.Player, Position: in.Position, At: in.At,
 	})
 }
 

@@ -139,8 +139,6 @@ type PutChunk struct {
 	Off   int      `cbor:"3,keyasint,omitempty"`
 	Data  []byte   `cbor:"4,keyasint,omitempty"`
 	Owner string   `cbor:"150,keyasint,omitempty" level:"3"` // of the hunt that the document is for
-	// Inflated is as in FileSize. Only the logs of builds between two releases have it.
-	Inflated uint32 `cbor:"151,keyasint,omitempty" level:"4"`
 }
 
 // Kind allows a retry, because a stored chunk changes no hunt.
@@ -170,12 +168,11 @@ func (c *PutChunk) apply(t *Tx) Result {
 		return rejected(errUploadAgain("the upload was evicted by newer ones: upload the document again"))
 	case old == nil:
 		d = document{
-			Hash:     c.Hash,
-			Total:    c.Total,
-			Data:     make([]byte, 0, c.Total),
-			Idle:     t.table.Version(),
-			Owner:    c.Owner,
-			Inflated: c.Inflated,
+			Hash:  c.Hash,
+			Total: c.Total,
+			Data:  make([]byte, 0, c.Total),
+			Idle:  t.table.Version(),
+			Owner: c.Owner,
 		}
 	case old.Total != c.Total:
 		return reject(fsm.Invalid, "the document's declared size is %d bytes, not %d", old.Total, c.Total)
