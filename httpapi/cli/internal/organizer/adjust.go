@@ -113,7 +113,10 @@ identifies the team.`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt)
 	c.Cmd.BindTeam(&c.Params.Team)
-	return c.Print(func(p *term.Page, all *rest.Timeline) { p.Table(timelineTable(all.Events)) })
+	return c.Print(func(p *term.Page, all *rest.Timeline) {
+		titles := readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt)
+		p.Table(titles.addTo(timelineTable(all.Events)))
+	})
 }
 
 func timelineTable(events []rest.Event) *term.Table {

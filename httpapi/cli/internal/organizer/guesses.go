@@ -48,7 +48,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 				return err
 			}
 			return errors.Join(err, a.Print(all, func(p *term.Page) {
-				rejudgeReport(p, all, in.DryRun)
+				rejudgeReport(p, all, in.DryRun, readTitles(ctx, c, fsm.HuntID(args[0])))
 				if in.DryRun && len(all.Changes) > 0 {
 					printRejudgedPlaces(ctx, c, p, fsm.HuntID(args[0]), in)
 				}
@@ -65,7 +65,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 	return cmd
 }
 
-func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool) {
+func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool, titles clueTitles) {
 	teams := map[fsm.TeamID]bool{}
 	t := term.NewTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
 	for _, c := range r.Changes {
@@ -74,7 +74,7 @@ func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool) {
 		t.Add(c.Team, c.Name, c.Clue, rejudgeText(c.Before, c.After), c.At, answer, c.Points)
 	}
 	if len(teams) > 0 {
-		p.Table(t)
+		p.Table(titles.addTo(t))
 	}
 	verb := "Changed"
 	if dryRun {

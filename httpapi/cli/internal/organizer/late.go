@@ -25,10 +25,12 @@ func huntLatePlay(a *command.App) *cobra.Command {
 It has no verdict and earns nothing until you accept it with "cairn hunt accept-late".`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt)
-	return c.Print(latePlayText)
+	return c.Print(func(p *term.Page, report *rest.LatePlay) {
+		latePlayText(p, report, readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
+	})
 }
 
-func latePlayText(p *term.Page, report *rest.LatePlay) {
+func latePlayText(p *term.Page, report *rest.LatePlay, titles clueTitles) {
 	actions := term.NewTable("=TEAM", "NAME", "=TYPE", "=CLUE", "ANSWER", "@CLAIMED", "@ARRIVED", "NOTE")
 	for _, t := range report.Teams {
 		for _, action := range t.Actions {
@@ -47,7 +49,7 @@ func latePlayText(p *term.Page, report *rest.LatePlay) {
 		}
 	}
 	if len(report.Teams) > 0 {
-		p.Table(actions.WithoutEmpty("NOTE"))
+		p.Table(titles.addTo(actions).WithoutEmpty("NOTE"))
 	}
 	p.Printf("Teams with undecided late play: %s.\n", term.Thousands(report.Undecided))
 
@@ -67,7 +69,7 @@ func latePlayText(p *term.Page, report *rest.LatePlay) {
 		for _, s := range report.Implausible {
 			solves.Add(s.Team, s.Name, s.Clue, &s.UnlockedAt, &s.PlayedAt, &s.At)
 		}
-		p.Table(solves)
+		p.Table(titles.addTo(solves))
 	}
 }
 
