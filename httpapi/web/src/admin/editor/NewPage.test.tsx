@@ -141,6 +141,17 @@ test('a quiz sheet continues in the form, and says itself what is being made', a
   await expectGoldenVersions('quiz-sheet');
 });
 
+const zipOf = (...names: string[]) =>
+  zipSync(Object.fromEntries(names.map((name) => [name, strToU8('{}')]))) as Uint8Array<ArrayBuffer>;
+
+test('a copy has no teams and results to include', async () => {
+  await openNewHunt();
+  await importFile('quiz-copy.zip', zipOf('hunt.yaml', 'manifest.json'));
+
+  expect(dialog().getByRole('button', { name: 'Create hunt' })).toBeEnabled();
+  expect(screen.queryByLabelText(/^Include teams and results/)).toBeNull();
+});
+
 test('an unchanged export does not open the hunt that it came from', async () => {
   server.on('POST /v1/archives', ({ query: { id = 'last-year' } }) =>
     example('POST /v1/archives', { hunt: id, created: id !== 'last-year' }),
@@ -148,7 +159,7 @@ test('an unchanged export does not open the hunt that it came from', async () =>
   await openNewHunt();
   store({ id: 'last-year-2' });
 
-  await importFile('last-year.zip', zipSync({ 'manifest.json': strToU8('{}') }) as Uint8Array<ArrayBuffer>);
+  await importFile('last-year.zip', zipOf('hunt.yaml', 'events.ndjson', 'manifest.json'));
   await user.click(screen.getByLabelText(/^Include teams and results/));
   await press('Create hunt');
   expect(dialog().getByRole('alert')).toHaveTextContent('This hunt already exists as “last-year”');

@@ -25,7 +25,7 @@ import { addTeams, createHunt, validate } from './server';
 import { forgetDraft } from './storage';
 import { languagesOf } from './languages';
 import { coverOf, inEach, inLanguages } from './templates';
-import { isExport, postFile, uploadFiles } from './upload';
+import { inspectExport, postFile, uploadFiles } from './upload';
 
 const words = catalog.create;
 
@@ -36,6 +36,8 @@ interface Source {
   files?: Schemas['ImportFile'][];
   notes?: Schemas['ImportNote'][];
   archive?: File;
+  /** Whether the archive has teams and their play. */
+  hasResults?: boolean;
   /** The languages of a template. */
   offered?: string[];
   /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
@@ -151,7 +153,8 @@ function SourceCard({
 
 async function readSource(file: File, onProgress: (fraction: number) => void): Promise<Source> {
   const heading = words.importing({ name: file.name });
-  if (await isExport(file)) return { heading, archive: file };
+  const exported = await inspectExport(file);
+  if (exported) return { heading, archive: file, ...exported };
   if (/\.(ya?ml|json)$/i.test(file.name)) {
     // GeoJSON and a ctfcli challenge have the same extensions as a hunt file, but no clues.
     const { document, errors } = await validate(await file.text());
@@ -341,7 +344,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
           onChange={setId}
         />
       )}
-      {archive && <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />}
+      {source.hasResults && (
+        <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />
+      )}
       <Notes notes={notes} />
       {!archive && (
         <p className="muted">

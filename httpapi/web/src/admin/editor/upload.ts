@@ -55,12 +55,19 @@ export async function uploadFiles(
 /** The end of a zip file that is searched for its directory, which takes about 120 bytes for each file. */
 const DIRECTORY_BYTES = 4 << 20;
 
-/**
- * Whether a file is an archive that Cairn exported: a zip file whose central directory lists manifest.json. An entry
- * is a signature, 42 bytes with the length of the name at offset 28, and the name (APPNOTE.TXT, section 4.3.12).
- */
-export async function isExport(file: Blob): Promise<boolean> {
+/** Describes an archive that Cairn exported, which is a zip file with manifest.json. Other files give undefined. */
+export async function inspectExport(file: Blob): Promise<{ hasResults: boolean } | undefined> {
   const tail = new TextDecoder('latin1').decode(await file.slice(-DIRECTORY_BYTES).arrayBuffer());
-  // oxlint-disable-next-line no-control-regex -- the text is binary data
-  return /PK\x01\x02.{24}\x0d\x00.{16}manifest\.json/s.test(tail);
+
+  // An entry of the central directory is a signature, 42 bytes with the length of the name at offset 28, and the name
+  // (APPNOTE.TXT, section 4.3.12).
+  function lists(name: string): boolean {
+    const length = String.fromCharCode(name.length, 0);
+    return new RegExp(`PK\x01\x02.{24}${length}.{16}${name.replace('.', '\\.')}`, 's').test(tail);
+  }
+  if (!lists('manifest.json')) return undefined;
+
+  // The hunt file and the events are the first entries. With very many photos, they precede the part that was read.
+  const isWholeDirectory = lists('hunt.yaml') || lists('hunt.json');
+  return { hasResults: lists('events.ndjson') || !isWholeDirectory };
 }

@@ -15,7 +15,7 @@ import {
   within,
 } from '../../testing';
 import { button, field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
-import type { Detail, Item } from './items';
+import { overrule, type Detail, type Item } from './items';
 
 const LIST = 'GET /v1/hunts/{hunt}/inbox';
 const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
@@ -147,6 +147,19 @@ test('a judge gives part of the points, but not zero', async () => {
   await press('Accept');
 
   expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 2 }]);
+});
+
+test.each([
+  { current: 30, points: 10 },
+  { current: 1, points: 1 },
+  { current: 0, points: undefined },
+])('a new bonus keeps a third of the points after the clue was edited to $current', async ({ current, points }) => {
+  const decision = { judge: 'Ada', at: at(0), mine: false, points: 1, out_of: 3 };
+  const item = sendPhoto({ state: 'accepted', decision, reference: { points: current, hints: [] } });
+  await openConsole('h/old-town/inbox');
+
+  await Promise.all([overrule('old-town', { ...item }, { action: 'accept', bonus: 5 }), settle()]);
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points, bonus: 5 }]);
 });
 
 test('an item that another judge has claimed cannot be decided, and follows what happens to it', async () => {

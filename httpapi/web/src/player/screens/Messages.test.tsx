@@ -64,3 +64,17 @@ test('a rejection that arrived while the app was closed is an unread message, un
   await backend.change({ timeline: backend.timelineWith({ ...photo, type: 'photo_accepted', points: 10 }) });
   expect(messages()).toEqual([expect.stringMatching(/was accepted 10 points$/)]);
 });
+
+test('a rejudge is an unread message if it gives or takes a solve', async () => {
+  const rejudged = { type: 'rejudged', clue: 'word' } as const;
+  backend.set({ timeline: backend.timelineWith({ ...rejudged, before: 'unsolved', after: 'solved', points: 10 }) });
+  backend.set({ timeline: backend.timelineWith({ ...rejudged, before: 'solved', after: 'solved' }) });
+  backend.set({ timeline: backend.timelineWith({ ...rejudged, before: 'solved', after: 'unsolved', points: -10 }) });
+  await openApp('', { clues: [clue('word')] });
+
+  await user.click(screen.getByRole('link', { name: /Messages.*2 unread/ }));
+  expect(within(screen.getByRole('main')).getAllByRole('listitem').map(textOf)).toEqual([
+    expect.stringMatching(/^New .*no longer solves “The word”/),
+    expect.stringMatching(/^New .*now solves “The word” 10 points$/),
+  ]);
+});

@@ -12,6 +12,7 @@ import { reviews, type Review } from '../guess/reviews';
 import { useTeamValue } from '../storage';
 import { useClueTitle, usePlay } from '../usePlay';
 import { AskButton, Exchange } from './Ask';
+import { describeEvent } from './events';
 import { questions, type Question } from './questions';
 
 /** The time identifies a reply, because a reset of the team reuses positions in the timeline. */
@@ -34,11 +35,18 @@ function verdictsOf(timeline: TeamEvent[]): Verdict[] {
   });
 }
 
+/** Returns the events in which a rejudge has given or taken a solve. */
+function rejudgesOf(timeline: TeamEvent[]) {
+  return timeline
+    .filter(({ type, before, after }) => type === 'rejudged' && (before === 'solved') !== (after === 'solved'))
+    .map((event) => ({ id: `${event.at} ${event.seq}`, event }));
+}
+
 /** Ids are kept, not the time of the last visit, because an old erratum appears when its clue unlocks. */
 export function useUnread() {
   const { notices, timeline } = usePlay();
   const [read, setRead] = useTeamValue<string[]>('read', []);
-  const verdicts = useMemo(() => verdictsOf(timeline), [timeline]);
+  const verdicts = useMemo(() => [...verdictsOf(timeline), ...rejudgesOf(timeline)], [timeline]);
   const ids = [...notices.map(noticeId), ...replyIds(questions(timeline)), ...verdicts.map(({ id }) => id)];
   return { read, unread: ids.filter((id) => !read.includes(id)), setRead };
 }
@@ -91,6 +99,17 @@ export function Messages() {
       );
       return { at, card };
     }),
+    ...rejudgesOf(timeline).map(({ id, event }) => ({
+      at: event.at,
+      card: (
+        <Message key={id}>
+          {heading(id, event.at)}
+          <Callout tone={event.after === 'solved' ? 'good' : 'bad'} title={describeEvent(event, titleOf(event.clue))}>
+            {!!event.points && <p>{t.common.points({ n: event.points })}</p>}
+          </Callout>
+        </Message>
+      ),
+    })),
     ...asked.map(({ asked, reply }) => ({
       at: (reply ?? asked).at,
       card: (

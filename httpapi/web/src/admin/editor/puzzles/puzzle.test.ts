@@ -60,6 +60,11 @@ test('mirror writing has no text that could be read backwards', () => {
   expect(makePuzzle('mirror', 'Tür 12', 'de', 1)!.svg).not.toContain('<text');
 });
 
+test('a hint does not end in the middle of an umlaut', () => {
+  expect(makePuzzle('morse', 'Tür', 'de', 1)).toMatchObject({ hint: expect.stringMatching(/ T…$/), solution: 'TUER' });
+  expect(makePuzzle('morse', 'Küche', 'de', 1)!.hint).toMatch(/ KÜ…$/);
+});
+
 test('the hint of an anagram tells it from other words', () => {
   const { svg, hint } = makePuzzle('anagram', 'melon', 'en', 1)!;
 

@@ -52,7 +52,9 @@ export function makePuzzle(kind: Kind, text: string, language: string, seed: num
 
   const { svg, grid, solution, spoken, wordsToFind } = encoding;
   const sentences = sentencesIn(base);
-  const characters = solution.flatMap((word) => [' ', ...word]).slice(1);
+
+  // The hint spells the text as it was written. The solution for "Tür" is TUER, and "TU…" would suggest other words.
+  const characters = words.flatMap((word) => [' ', ...word]).slice(1);
   const beginning = characters.slice(0, Math.ceil(characters.length / 3) + (kind === 'anagram' ? 1 : 0));
   return {
     svg,
@@ -60,7 +62,7 @@ export function makePuzzle(kind: Kind, text: string, language: string, seed: num
     instruction: wordsToFind ? `${sentences[kind]}\n\n**${wordsToFind.join(', ')}**` : sentences[kind],
     description: spoken ?? sentences.picture,
     hint: `${sentences.hint} ${beginning.join('').trim()}…`,
-    solution: characters.join(''),
+    solution: solution.map((word) => word.join('')).join(' '),
   };
 }
 
