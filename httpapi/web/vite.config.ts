@@ -13,7 +13,7 @@ export default defineConfig({
   plugins: [messages(), placePictures(), firstScreen(), compress()],
   build: {
     outDir: 'dist/site',
-    target: ['chrome99', 'firefox102', 'safari15.4'],
+    target: ['chrome99', 'firefox104', 'safari15.4'],
     manifest: 'manifest.json',
     // WebKit remembers a modulepreload that failed, even after a reload: https://bugs.webkit.org/270357.
     modulePreload: false,

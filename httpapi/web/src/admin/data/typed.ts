@@ -15,8 +15,11 @@ const STARS = { b: '**', i: '*' };
 const STYLED = /\[([bi])\](.+?)\[\/\1\]/g;
 /** What Markdown must get unchanged: a web address, which becomes a link, and the marker of an upload. */
 const VERBATIM = /((?:https?:\/\/|www\.)[^\s<]+?(?=\[▣|[\s<]|$)|\[▣\d+\])/;
-/** An underscore within a word and an ampersand that starts no entity have no meaning, and stay readable in the file. */
-const SPECIAL = /[\\*`[<~$]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])|&(?=#?\w+;)/gu;
+/**
+ * An underscore within a word and an ampersand that starts no entity have no meaning, and stay readable in the file.
+ * The group matches such an underscore, because Safari has no lookbehind before 16.4.
+ */
+const SPECIAL = /([\p{L}\p{N}]_(?=[\p{L}\p{N}]))|[\\*`[<~$_]|&(?=#?\w+;)/gu;
 const NO_BREAK_SPACE = '\u00a0';
 
 /** Returns the Markdown that renders as a typed text. Several spaces or empty lines in a row render as one. */
@@ -58,7 +61,7 @@ function emphasized(style: Style, text: string, followsAnother: boolean): string
 function escaped(text: string): string {
   return text
     .split(VERBATIM)
-    .map((part, i) => (i % 2 === 1 ? part : part.replace(SPECIAL, '\\$&')))
+    .map((part, i) => (i % 2 === 1 ? part : part.replace(SPECIAL, (found, inWord?: string) => inWord ?? `\\${found}`)))
     .join('');
 }
 

@@ -36,7 +36,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
   const { editor, document, check, problems, selection, round, select, advanced } = props;
   const [query, setQuery] = useState('');
   const tones = new Map<string, Problem['tone']>();
-  for (const { path, tone } of problems.toReversed()) {
+  for (const { path, tone } of [...problems].reverse()) {
     const { list, id } = subjectOf(check?.document ?? document, path);
     tones.set(`${list} ${id}`, tone);
   }

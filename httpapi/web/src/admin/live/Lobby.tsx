@@ -29,7 +29,7 @@ export function Lobby({ report }: { report: Progress }) {
     <Panel title={t.title({ n: joined, total: totals.teams })} hint={t.help}>
       <Bar value={joined} max={totals.teams} />
       <ul className="live-lobby plain">
-        {teams.toSorted(byArrival).map(({ team, name, absent }) => (
+        {[...teams].sort(byArrival).map(({ team, name, absent }) => (
           <li key={team} data-joined={!absent}>
             {absent ? <Smartphone /> : <Check />}
             <div>

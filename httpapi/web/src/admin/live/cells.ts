@@ -74,5 +74,5 @@ export function presentTotals({ totals, test, absent, done }: Schemas['Progress'
 /** By its clock, a team that has never come is stuck longest, and so is a test team. Neither needs help. */
 export function presentFirst(teams: TeamProgress[]): TeamProgress[] {
   const isAway = ({ absent, kind }: TeamProgress) => Number(absent || kind === 'test');
-  return teams.toSorted((a, b) => isAway(a) - isAway(b));
+  return [...teams].sort((a, b) => isAway(a) - isAway(b));
 }

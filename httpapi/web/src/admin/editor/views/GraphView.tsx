@@ -26,7 +26,7 @@ function arrange(nodes: GraphNode[], edges: GraphEdge[], tall: boolean) {
   const graph = new graphlib.Graph().setGraph({ rankdir: 'LR', nodesep: 8, ranksep: 40, marginx: 12, marginy: 12 });
   for (const { key } of nodes) graph.setNode(key, { ...box });
   // dagre places siblings in the reverse order of their edges.
-  for (const { from, to } of edges.toReversed()) graph.setEdge(from, to, {});
+  for (const { from, to } of [...edges].reverse()) graph.setEdge(from, to, {});
   layout(graph);
 
   const onScreen = ({ x, y }: Position) => (tall ? { x: y, y: x } : { x, y });
