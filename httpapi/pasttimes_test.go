@@ -175,6 +175,21 @@ func TestPostponedHuntWarnsOfItsStartList(t *testing.T) {
 	})
 }
 
+func TestPostponedHuntWarnsOfEarlierSolves(t *testing.T) {
+	withTimedHunt(t, startList, func(t *testing.T, h *timedHunt) {
+		h.add("one")
+		h.at("1m").solve("a", "one")
+
+		postponed := strings.Replace(startList, "@0m", "@30m", 1)
+		if w := startWarning(h.update(postponed)); !strings.Contains(w, "no longer counts") {
+			t.Errorf("the warning is %q", w)
+		}
+		if w := startWarning(h.update(startList)); w != "" {
+			t.Errorf("an earlier start warns: %s", w)
+		}
+	})
+}
+
 func TestWarningSuggestsNoShiftBeyondTheLimit(t *testing.T) {
 	withTimedHunt(t, startList, func(t *testing.T, h *timedHunt) {
 		h.add(`one,"starts_at":"@0m"`)

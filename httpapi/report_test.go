@@ -71,7 +71,27 @@ func TestReport(t *testing.T) {
 			"name,percent,score,possible,status,division,team,Legs,Why,Legs (outcome),Why (outcome)\r\n",
 			",60,6,10,,,ben,6,0,first,unanswered\r\n", ",60,6,10,,,cem,6,0,first,unanswered\r\n",
 			",60,6,10,pending,,ada,6,,first,pending\r\n", ",,,,absent,,eve,,,,\r\n")
+
+		h.wantText(h.organize("GET", "/results?format=report&labels=de", ""),
+			"Name,Prozent,Punkte,Mögliche Punkte,Status,Kategorie,Team-ID,Legs,Why,Legs (Ergebnis),Why (Ergebnis)\r\n",
+			",Noch nicht bewertet,,ada,6,,Sofort richtig,Noch nicht bewertet\r\n", ",Abwesend,,eve,")
+		h.wantText(h.organize("GET", "/results?format=report&labels=en", ""), "Team name,", ",Right at first,")
+		h.wantText(h.try("GET", "/results?format=report&labels=tlh", ""), "must be a language")
+		h.wantText(h.try("GET", "/results?labels=de", ""), "needs format=report")
 	})
+}
+
+func TestUndoneGrantIsNoWrongAnswer(t *testing.T) {
+	withTimedHunt(t, `"clues":[{"id":"a","points":1,"answers":["x"]},{"id":"b","points":1,"answers":["x"]}]`,
+		func(t *testing.T, h *timedHunt) {
+			h.add("ada")
+			h.solve("a", "ada")
+			h.adjust("ada", `"kind":"solve","clue":"b"`)
+			h.wantReport("ada 100%: first 1, first 1")
+
+			h.organize("DELETE", "/teams/ada/adjustments/1", "")
+			h.wantReport("ada 50%: first 1, unanswered 0")
+		})
 }
 
 func TestAcceptAChoiceFromTheReport(t *testing.T) {

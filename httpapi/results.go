@@ -29,6 +29,10 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	if !known {
 		return problem.Invalid("format", "must be csv, report, clues or iof")
 	}
+	labels := results.LabelsIn(p.Labels)
+	if p.Labels != "" && (labels == nil || format != "report") {
+		return problem.Invalid("labels", "must be a language of the console, such as de, and needs format=report")
+	}
 
 	if err := c.BeginTransfer(); err != nil {
 		return err
@@ -66,7 +70,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 		rows := func(ids []fsm.TeamID, each func(*view.TeamOutcomes) error) error {
 			return c.game.Standings.ReadOutcomes(ctx, c.session, ids, each)
 		}
-		err = results.WriteReport(out, h.Document, teams, rows)
+		err = results.WriteReport(out, h.Document, teams, rows, labels)
 	case "clues":
 		err = results.WriteClues(out, h.Document, teams, plays)
 	default:

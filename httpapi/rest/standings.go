@@ -93,6 +93,9 @@ type ResultsParams struct {
 	Category string `query:"category"`
 	// Whether a CSV file begins with a byte order mark, without which some spreadsheets misread accented letters.
 	BOM bool `query:"bom"`
+	// Only for report: a language of the console, such as de. The headers, statuses and outcomes are then words of
+	// that language, which may change between versions, instead of the API's names.
+	Labels string `query:"labels"`
 }
 
 // HistoryParams are the parameters of GetLeaderboardHistory.

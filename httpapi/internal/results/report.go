@@ -11,19 +11,73 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
+	"cairn/httpapi/internal/translate"
 )
 
 // Outcomes calls each with the rows of the given teams, in their order; see standings.Service.ReadOutcomes.
 type Outcomes func(teams []fsm.TeamID, each func(*view.TeamOutcomes) error) error
 
+// englishLabels are the words that people read in place of the API's names.
+var englishLabels = map[string]string{
+	// Columns.
+	"name":     "Team name",
+	"percent":  "Percentage",
+	"score":    "Total points",
+	"possible": "Possible points",
+	"status":   "Team status",
+	"division": "Division",
+	"team":     "Team ID",
+	"outcome":  "Outcome",
+
+	// Statuses of a team.
+	"absent":       "Absent",
+	"guest":        "Guest team",
+	"hidden":       "Hidden team",
+	"disqualified": "Disqualified",
+
+	// Outcomes of a clue.
+	"first":      "Right at first",
+	"later":      "Right later",
+	"partial":    "Partly right",
+	"wrong":      "Wrong answer",
+	"skipped":    "Skipped",
+	"pending":    "Not judged yet",
+	"unanswered": "No answer",
+	"unreached":  "Never got there",
+}
+
+// Labels are the words for a report's columns, statuses and outcomes, by their names in the API. Nil keeps those names.
+type Labels map[string]string
+
+// LabelsIn returns the Labels in a language such as "de", or nil if the server has no translations for it.
+func LabelsIn(language string) Labels {
+	translator := translate.New(language, nil) // no label names a clue
+	if translator == nil {
+		return nil
+	}
+
+	labels := Labels{}
+	for name, english := range englishLabels {
+		labels[name], _ = translator.Text(message.Plain(english))
+	}
+	return labels
+}
+
+func (l Labels) of(name string) string { return cmp.Or(l[name], name) }
+
 // WriteReport writes a line for each team, by name. The points of all clues are adjacent, so that a spreadsheet can sum
 // them, and the outcomes follow. It reorders teams.
-func WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, rows Outcomes) error {
+func WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, rows Outcomes, labels Labels) error {
 	t := newTable(w, doc)
+	var header []string
+	for _, column := range []string{"name", "percent", "score", "possible", "status", "division", "team"} {
+		header = append(header, labels.of(column))
+	}
 	titles := clueHeaders(doc)
-	header := append([]string{"name", "percent", "score", "possible", "status", "division", "team"}, titles...)
+	header = append(header, titles...)
 	for _, title := range titles {
-		header = append(header, title+" (outcome)")
+		header = append(header, title+" ("+labels.of("outcome")+")")
 	}
 	if err := t.Write(header); err != nil {
 		return err
@@ -37,13 +91,14 @@ func WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, 
 		ids[i] = teams[i].Team
 	}
 
-	if err := rows(ids, func(row *view.TeamOutcomes) error { return t.Write(reportLine(doc, row)) }); err != nil {
+	writeLine := func(row *view.TeamOutcomes) error { return t.Write(reportLine(doc, row, labels)) }
+	if err := rows(ids, writeLine); err != nil {
 		return err
 	}
 	return t.close()
 }
 
-func reportLine(doc *document.Document, row *view.TeamOutcomes) []string {
+func reportLine(doc *document.Document, row *view.TeamOutcomes, labels Labels) []string {
 	// An absent team gets empty cells, because a zero would be taken for a grade.
 	present := row.Uncounted != view.TeamAbsent
 	number := func(n int64) string {
@@ -57,13 +112,13 @@ func reportLine(doc *document.Document, row *view.TeamOutcomes) []string {
 	for _, cell := range row.Cells {
 		cells[cell.Clue] = cell
 	}
-	status := row.Uncounted
+	status := labels.of(row.Uncounted)
 	points := make([]string, len(doc.Clues))
 	outcomes := make([]string, len(doc.Clues))
 	for i := range doc.Clues {
 		if cell, assigned := cells[doc.Clues[i].ID]; assigned && present {
 			points[i] = number(cell.Points)
-			outcomes[i] = cell.Outcome.String()
+			outcomes[i] = labels.of(cell.Outcome.String())
 			if cell.Outcome == view.OutcomePending { // the percentage is not final
 				points[i] = ""
 				status = cmp.Or(status, outcomes[i])

@@ -58,6 +58,7 @@ var sourceFiles = []string{
 	"httpapi/sheets.go",
 	"httpapi/internal/geocoder/*.go",
 	"httpapi/internal/rehearse/*.go",
+	"httpapi/internal/results/report.go",
 }
 
 // skippedFile matches the files among them that are tests, or lists of words.

@@ -8,6 +8,7 @@ test('each download leads to its export, with the proof that the console has mad
   await openConsole('h/old-town/results', { staff: { ...ADMIN, proof: 'p' } });
   await user.click(screen.getByText('Other systems and storage'));
 
+  expect(target(/^Grades.*percentage/)).toBe('results?format=report&bom=true&labels=en&proof=p&session=staff');
   expect(target(/^Photos/)).toBe('photos.zip?proof=p&session=staff');
   expect(target(/^The hunt with its results/)).toBe('export?results=true&proof=p&session=staff');
   expect(target(/^Give a copy/)).toBe('export?copy=true&proof=p&session=staff');

@@ -10,6 +10,7 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { categoryTitle, divisionTitle } from '../../data/divisions';
+import { language } from '../../i18n';
 import { hunts, report, results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 import { usesOpenAnswers, usesPhotos } from '../data/uses';
@@ -22,7 +23,7 @@ const t = results.exports;
 function useResults(category: string) {
   const hunt = useHunt();
   return {
-    url: (query: { format: string; bom?: boolean }) =>
+    url: (query: { format: string; bom?: boolean; labels?: string }) =>
       downloadUrl(`/v1/hunts/${hunt.id}/results`, { ...query, category: category || undefined }),
     stem: category ? `${hunt.id}-${category}` : hunt.id,
     note: category && ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}`,
@@ -33,16 +34,16 @@ export function Exports({ category }: { category: string }) {
   const { id, document } = useHunt();
   const { url, stem, note } = useResults(category);
   // Without a byte order mark, some spreadsheets read UTF-8 in a legacy code page.
-  const csv = (format: string) => url({ format, bom: true });
+  const csv = url({ format: 'csv', bom: true });
   const archive = `/v1/hunts/${id}/export`;
   const files = [
-    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + note, name: `${stem}-results.csv`, url: csv('csv') },
+    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + note, name: `${stem}-results.csv`, url: csv },
     {
       icon: Grid3x3,
       title: report.grades,
       help: report.gradesHelp + note,
       name: `${stem}-report.csv`,
-      url: csv('report'),
+      url: url({ format: 'report', bom: true, labels: language }),
     },
     {
       icon: Images,

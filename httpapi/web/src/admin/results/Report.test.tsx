@@ -50,7 +50,9 @@ function openLesson(page: string, changes: Partial<Hunt>) {
 test('after a lesson, one click leads to the grades, and one to the hardest clue, whose answer can be accepted', async () => {
   server.on(REJUDGE, example(REJUDGE, { changes: [], done: true }));
   await openLesson('live', { state: 'closed' });
-  expect(screen.getByRole<HTMLAnchorElement>('link', { name: 'Grades (CSV)' }).href).toContain('format=report');
+  expect(screen.getByRole<HTMLAnchorElement>('link', { name: 'Grades (CSV)' }).href).toMatch(
+    /format=report.*labels=en/,
+  );
 
   await user.click(screen.getByRole('link', { name: 'Report' }));
   expect(screen.getAllByRole('heading', { level: 3 }).map(textOf)).toEqual(['3. hard', '2. easy', '1. unseen']);

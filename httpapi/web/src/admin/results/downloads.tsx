@@ -1,6 +1,7 @@
 /** The downloads that several pages offer. */
 
 import { Download } from 'lucide-preact';
+import { language } from '../../i18n';
 import { report } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 
@@ -8,7 +9,7 @@ export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`,
 
 export function GradesLink() {
   const { id, run_name } = useHunt();
-  const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true });
+  const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true, labels: language });
   return (
     <a className="button secondary" href={url} download={`${run_name ?? id}-report.csv`}>
       <Download /> {report.grades}
