@@ -255,6 +255,21 @@ func TestHiddenPhoto(t *testing.T) {
 	})
 }
 
+func TestPhotoStaysHiddenAfterRestore(t *testing.T) {
+	withAlbum(t, func(t *testing.T, h *testHunt, first string) {
+		extract := h.extract(t, "h")
+		h.decide(first, "hide")
+		h.decide(h.sendForAlbum("green", "pose", photo(4)), "hide") // the backup lacks this photo
+		h.must(t, nil, "DELETE", "/v1/hunts/h", apitest.Organizer, "")
+		h.must(t, nil, "POST", restores, apitest.Admin, extract)
+
+		var blue rest.TeamCreated
+		h.post(&blue, "/teams/blue/token", apitest.Organizer, "")
+		h.tokens["blue"] = blue.Token
+		h.wantAlbum("blue", "2")
+	})
+}
+
 func TestAlbumFollowsRetention(t *testing.T) {
 	withAlbum(t, func(t *testing.T, h *testHunt, _ string) {
 		began, start := h.cluster.Now().Std(), time.Now()

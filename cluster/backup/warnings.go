@@ -36,8 +36,8 @@ var (
 	}
 	warnSlow = heartbeat.Warning{
 		Code: "store_slow",
-		Message: "The store for backups is slow: the latest backup took longer than --backup-every. " +
-			"Check the link to the store, or choose a longer interval.",
+		Message: "The store for backups is slow: the latest backup took too long for the schedule. " +
+			"Check the link to the store, or set a longer --backup-every.",
 	}
 	warnDamaged = heartbeat.Warning{
 		Code: "backup_damaged",

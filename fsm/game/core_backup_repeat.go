@@ -16,7 +16,8 @@ import (
 
 // Repetition is a command that was applied after a backup was taken.
 type Repetition struct {
-	// Command is an Erase, an Expire, a ResetTeam, a DeleteTeam or a ReplaceJoinCode. Its envelope is ignored.
+	// Command is an Erase, an Expire, a ResetTeam, a DeleteTeam, a ReplaceJoinCode or a HidePhoto. Its envelope is
+	// ignored.
 	Command Command
 	Team    fsm.TeamID // empty for every team
 	At      fsm.Time   // when it was applied
@@ -34,7 +35,7 @@ type Repeated struct {
 }
 
 // Repeat applies commands to the journals, in the order of the list. installed are the hunt's encoded rules in the
-// backup. A command for a team that the backup lacks has no effect.
+// backup. A command for a team or a photo that the backup lacks has no effect.
 func (b *Backup) Repeat(installed []byte, list []Repetition) (effects []Repeated, _ error) {
 	if len(list) == 0 || b.Teams == 0 {
 		return nil, nil
@@ -140,6 +141,9 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 		h.Rules.Retain = max(rep.Retain, time.Microsecond)
 	}
 	rec, err := rep.Command.decide(h, journal.Derived.(*state.Team), at)
+	if _, hides := rep.Command.(*HidePhoto); hides && err != nil {
+		return nil, nil // the photo was sent after the backup
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ import (
 // removalActions are the actions of removals in the audit log.
 var removalActions = []string{
 	"hunt.erase", "hunt.expire", "hunt.reset", "team.reset", "team.delete", "team.replace_join_code",
-	"team.rotate_token", "media.delete",
+	"team.rotate_token", "media.delete", "inbox.hide",
 }
 
 // auditMargin is how long before a backup the comparison begins. It covers requests that were in progress, and clocks
@@ -213,6 +213,9 @@ func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetitio
 		rep.Command = new(game.ResetTeam)
 	case "team.delete":
 		rep.Command = new(game.DeleteTeam)
+	case "inbox.hide":
+		_, item, _ := view.ParseItemID(strings.TrimPrefix(r.Detail, "item ")) // the original request has parsed it
+		rep.Command = &game.HidePhoto{Item: item}
 	default:
 		// The code that replaced the backup's was deleted with the hunt. A restore revokes all tokens anyway.
 		envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rep.Team}

@@ -3,7 +3,6 @@ package organize
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -42,17 +41,6 @@ func NewInbox(e engine.Engine, teams *teams.Service, prizes *prizes.Service) *In
 
 // MaxMessage is the number of characters in a question, or in the text of a decision.
 const MaxMessage = rules.MaxMessage / utf8.UTFMax
-
-// parseItemID returns the team and the reference of an item, or NotFound. An id is TEAM.SEQ or TEAM.SEQ-EPOCH.
-func parseItemID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
-	team = fsm.TeamID(id[:max(strings.LastIndexByte(id, '.'), 0)])
-	// The epoch is optional, so the scan may stop early. Formatting the id again detects anything malformed.
-	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
-	if !fsm.ValidID(string(team)) || ref.ID(team) != id {
-		return "", ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
-	}
-	return team, ref, nil
-}
 
 // cleanMessage validates a plain text of several lines, and replaces it with its stored form.
 func cleanMessage(path string, text *string, required bool) error {
@@ -174,7 +162,7 @@ func (s *Inbox) Get(ctx context.Context, session *access.Session, id string) (*I
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseItemID(id)
+	team, ref, err := view.ParseItemID(id)
 	if err != nil {
 		return nil, err
 	}
@@ -240,7 +228,7 @@ func (s *Inbox) Claim(ctx context.Context, session *access.Session, id string, c
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseItemID(id)
+	team, ref, err := view.ParseItemID(id)
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +249,7 @@ func (s *Inbox) Decide(
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseItemID(id)
+	team, ref, err := view.ParseItemID(id)
 	if err != nil {
 		return nil, err
 	}
@@ -296,7 +284,7 @@ func (s *Inbox) Hide(ctx context.Context, session *access.Session, key, id strin
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := parseItemID(id)
+	team, ref, err := view.ParseItemID(id)
 	if err != nil {
 		return nil, err
 	}

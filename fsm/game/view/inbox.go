@@ -3,6 +3,7 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"cairn/fsm"
 )
@@ -108,6 +109,17 @@ func (r ItemRef) ID(team fsm.TeamID) string {
 		return fmt.Sprintf("%s.%d", team, r.Seq)
 	}
 	return fmt.Sprintf("%s.%d-%d", team, r.Seq, r.Epoch)
+}
+
+// ParseItemID is the inverse of ItemRef.ID. It returns NotFound for a malformed id.
+func ParseItemID(id string) (team fsm.TeamID, ref ItemRef, err error) {
+	team = fsm.TeamID(id[:max(strings.LastIndexByte(id, '.'), 0)])
+	// The epoch is optional, so the scan may stop early. Formatting the id again detects anything malformed.
+	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
+	if !fsm.ValidID(string(team)) || ref.ID(team) != id {
+		return "", ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
+	}
+	return team, ref, nil
 }
 
 // ItemKey is an item's position in a list of the inbox. It is comparable across partitions.
