@@ -27,7 +27,8 @@ func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 // encodedBoard holds the JSON of a leaderboard's rows, so that a page costs little
 // more than copying bytes.
 type encodedBoard struct {
-	rows [][]byte // each row's object without its opening brace and its rank
+	rows     [][]byte // each row's object without its opening brace and its rank
+	rowBytes int      // their sum
 
 	eventOnce sync.Once
 	event     []byte // the server-sent event
@@ -50,18 +51,44 @@ type pageKey struct {
 // rowPrefix begins the JSON of a rest.Row with a rank.
 const rowPrefix = `{"rank":`
 
-func encodeBoard(b *standings.Leaderboard) *encodedBoard {
-	return &encodedBoard{
-		pages: map[pageKey]*boardPage{},
-		rows: show.List(b.Rows(), func(r *standings.RankedRow) []byte {
-			return appendJSON(nil, restRow(r.Row, 0))[len("{"):]
-		}),
-	}
+func encodeBoard(board *standings.Leaderboard) *encodedBoard {
+	b := &encodedBoard{pages: map[pageKey]*boardPage{}}
+	b.rows = show.List(board.Rows(), func(r *standings.RankedRow) []byte {
+		row := appendJSON(nil, restRow(r.Row, 0))[len("{"):]
+		b.rowBytes += len(row)
+		return row
+	})
+	board.Count(b.rowBytes)
+	return b
 }
 
-// maxPageBytes bounds the pages that one board compresses and keeps, apart from
-// whole divisions. Further pages are encoded per request and sent uncompressed.
-const maxPageBytes = 1 << 20
+// The pages that one board compresses and keeps are bounded. Further pages are encoded per request and sent
+// uncompressed.
+const (
+	maxPageBytes = 1 << 20
+	// wholeCopies is the additional room for whole selections, as a multiple of the size of the rows. It suffices for
+	// the overall ranking and every division in every format.
+	wholeCopies = 8
+)
+
+// keep caches a page, if that is worthwhile and there is room. It requires b.mu.
+//
+// The caller of a request chooses the division, and even a page without rows lists all real divisions. So such a page
+// must not be passed, or made-up names would take the room.
+func (b *encodedBoard) keep(board *standings.Leaderboard, key pageKey, p *boardPage, whole bool) {
+	room := maxPageBytes
+	if whole {
+		room += wholeCopies * b.rowBytes
+	}
+	if b.size >= room || len(p.plain) < pipeline.MinGzip {
+		return
+	}
+
+	p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
+	b.pages[key] = p
+	b.size += len(p.plain)
+	board.Count(cap(p.plain))
+}
 
 // page returns the response body for a page of this board.
 func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boardPage {
@@ -73,11 +100,8 @@ func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boar
 	}
 
 	p := newBoardPage(b.encode(page, list))
-	isKept := page.Cache != standings.CacheBypassed && (b.size < maxPageBytes || page.Whole)
-	if isKept && len(p.plain) >= pipeline.MinGzip {
-		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
-		b.pages[key] = p
-		b.size += len(p.plain)
+	if page.Cache != standings.CacheBypassed && len(page.Rows) > 0 {
+		b.keep(page.Board, key, p, page.Whole)
 	}
 	return p
 }

@@ -70,6 +70,28 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 	})
 }
 
+// Only a page that the node keeps is compressed, so a response shows whether it takes memory.
+func TestMadeUpDivisionIsNotCached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := withSlowBoard(t, func() error { return nil })
+		division := func(i int) string { return fmt.Sprintf("d%049d", i) }
+		for i := range 30 {
+			id := fmt.Sprint("team-", i)
+			team := fmt.Sprintf(`{"id":%q,"name":"Team","division":%q}`, id, division(i))
+			s.must(t, nil, "POST", "/v1/hunts/maze/teams", apitest.Organizer, team)
+			s.must(t, nil, "POST", "/v1/hunts/maze/teams/"+id+"/submissions", apitest.Organizer,
+				`{"clue":"gate","answer":"friend"}`)
+		}
+
+		for name, want := range map[string]string{division(0): "gzip", "made-up": ""} {
+			page := s.must(t, nil, "GET", boardPath+"?division="+name, "", "", "Accept-Encoding", "gzip")
+			if got := page.header.Get("Content-Encoding"); got != want {
+				t.Errorf("the page of %s has the encoding %q, want %q", name, got, want)
+			}
+		}
+	})
+}
+
 // TestBoardUnchanged checks conditional requests and compression.
 func TestBoardUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

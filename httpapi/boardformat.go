@@ -3,12 +3,10 @@ package httpapi
 import (
 	"bytes"
 	"slices"
-	"sync"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
-	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/results"
 	"cairn/httpapi/rest"
@@ -52,11 +50,11 @@ func (b *encodedBoard) formatted(
 		return p
 	}
 
-	p := newBoardPage(f.encode(doc, board.Results(of)))
+	rows := board.Results(of)
+	p := newBoardPage(f.encode(doc, rows))
 	p.mediaType = f.mediaType
-	if len(p.plain) >= pipeline.MinGzip { // which also keeps made-up divisions out of the cache
-		p.gzipped = sync.OnceValue(func() []byte { return pipeline.Gzip(p.plain) })
-		b.pages[key] = p
+	if len(rows) > 0 {
+		b.keep(board, key, p, true)
 	}
 	return p
 }

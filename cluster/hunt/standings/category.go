@@ -9,6 +9,9 @@ import (
 // An empty field admits all teams.
 type Selection struct{ Division, Category string }
 
+// The estimated memory of an entry in a map by Selection, of a RankedRow, and of a view.ScorePoint.
+const selectionBytes, rankedRowBytes, scorePointBytes = 256, 24, 16
+
 func (q BoardQuery) selection() Selection { return Selection{q.Division, q.Category} }
 
 // checkCategory returns Invalid unless id is empty or a category of the hunt.
@@ -39,5 +42,6 @@ func (b *Leaderboard) selected(s Selection) []RankedRow {
 		}
 	}
 	b.categories.Store(s, rows)
+	b.Count(selectionBytes + cap(rows)*rankedRowBytes)
 	return rows
 }

@@ -88,6 +88,9 @@ func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args histor
 	}
 
 	board.histories.Store(of, out)
+	for _, team := range out.Teams {
+		board.Count(selectionBytes + len(team.Points)*scorePointBytes)
+	}
 	return out, nil
 }
 

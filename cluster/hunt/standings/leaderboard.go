@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/engine"
@@ -45,7 +46,16 @@ type Leaderboard struct {
 	more         bool                      // there are further rows
 	histories    sync.Map                  // a *History by Selection, on the aggregator
 	categories   sync.Map                  // a []RankedRow by Selection; see selected
+	derived      *atomic.Int64             // of its snapshot; nil if it is not cached
 	rendered
+}
+
+// Count charges the cache of leaderboards for bytes that live as long as b, such as an encoded page. A team can be in
+// a division and in ten categories, so what readers derive from a leaderboard can be many times larger than its rows.
+func (b *Leaderboard) Count(bytes int) {
+	if b.derived != nil {
+		b.derived.Add(int64(bytes))
+	}
 }
 
 // rendered lets the HTTP layer keep the encoded form of a cached value inside it, so that both expire together.
@@ -264,6 +274,7 @@ func (f *fetched) board(key boardKey, cutoff fsm.Time) *Leaderboard {
 	// The map holds functions, so that concurrent requests wait for one build instead of each making its own.
 	build, _ := f.boards.LoadOrStore(key, sync.OnceValue(func() *Leaderboard {
 		b := newLeaderboard(f.summary, compiled.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
+		b.derived = &f.derived
 		f.rows.Scan(func(row *view.Row) bool {
 			if row.Unlisted && !key.unlisted {
 				return true

@@ -100,7 +100,8 @@ type snapshot struct {
 	summary summary
 	rows    ordered.Set[*view.Row] // of all competing teams, in the order of the leaderboard
 
-	boards sync.Map // a func() *Leaderboard by boardKey
+	boards  sync.Map     // a func() *Leaderboard by boardKey
+	derived atomic.Int64 // bytes; see Leaderboard.Count
 }
 
 // fetched is a snapshot that was current when its fetch began.
@@ -172,7 +173,9 @@ func (s *Snapshots) fetch(
 			mark:      resp.Mark,
 			staleness: resp.staleness,
 		}
-		return c.size(), nil
+
+		// Readers add to a snapshot after its fetch, so their bytes are counted with the next fetch.
+		return c.size() + int(c.last.derived.Load()), nil
 	})
 	return f, resp.Age, err
 }
