@@ -15,7 +15,8 @@ cd "$dir/work/cairn"
 as=(env -u GOFLAGS)
 if [ "${1:-}" = new-user ]; then
 	mkdir "$dir/home"
-	as+=(-u GOCACHE -u GOMODCACHE -u GOPATH -u XDG_CACHE_HOME -u XDG_CONFIG_HOME HOME="$dir/home")
+	as+=(-u GOENV -u GOCACHE -u GOMODCACHE -u GOPATH -u npm_config_cache -u XDG_CACHE_HOME -u XDG_CONFIG_HOME)
+	as+=(HOME="$dir/home")
 	if [ "$(id -u)" -eq 0 ]; then
 		chown -R nobody "$dir"
 		as+=(setpriv --reuid nobody --regid "$(id -g nobody)" --clear-groups)

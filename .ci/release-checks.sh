@@ -10,6 +10,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 results=bin/checks
 
+# These variables would narrow a check, whose result would still count for all of it.
+unset MAKEFLAGS MAKELEVEL ARGS NEMESIS MUTANT SEED SEEDS TIME LAYOUT REPLICAS RELAYS QUIET CAIRN_SEED CAIRN_BASELINE
+
 # Each line has a name and a command. The checks that fail most often for their time come first.
 checks='
 fast            make test
@@ -55,8 +58,7 @@ run() {
 	local name=$1 log=$results/$1.log began=$SECONDS outcome=passed
 	echo "==> $(date +%R) $name: $(command_of "$name") (output in $log)"
 
-	# The variables of the calling make, such as ARGS, are not meant for the check.
-	if ! env -u MAKEFLAGS -u MAKELEVEL -u ARGS bash -c "$(command_of "$name")" </dev/null >"$log" 2>&1; then
+	if ! bash -c "$(command_of "$name")" </dev/null >"$log" 2>&1; then
 		outcome=FAILED
 		tail -n 20 "$log"
 	elif grep SKIPPED "$log"; then # a test lacks a program or a privilege

@@ -87,7 +87,7 @@ func run(m *testing.M) int {
 // other variables.
 func TestFaults(t *testing.T) {
 	for _, line := range machine.without {
-		t.Log(line)
+		t.Log("SKIPPED IN PART:", line)
 	}
 
 	duration := shortTime

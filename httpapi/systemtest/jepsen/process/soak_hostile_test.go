@@ -3,6 +3,7 @@
 package process
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -36,25 +38,24 @@ type hostileCreator struct {
 	rng   *rand.Rand
 	token string
 
-	attack   string                 // the name of the current attack
-	statuses map[string]map[int]int // the number of responses by attack and status, which is 0 without a response
+	statuses map[string]map[int]int // the number of responses by route and status, which is 0 without a response
 	findings []string
 }
 
 // attacks are made in turn, each on a new hunt with the given path.
-var attacks = []struct {
-	name string
-	run  func(h *hostileCreator, ctx context.Context, hunt string)
-}{
-	{"edits", (*hostileCreator).editOften},
-	{"teams", (*hostileCreator).addTeams},
-	{"files", (*hostileCreator).uploadFiles},
-	{"abandoned requests", (*hostileCreator).abandonRequests},
-	{"hunts", (*hostileCreator).exceedHunts},
-	{"tokens and notices", (*hostileCreator).exceedTokens},
-	{"unknown names", (*hostileCreator).useUnknownNames},
-	{"drafts", (*hostileCreator).checkDrafts},
+var attacks = []func(h *hostileCreator, ctx context.Context, hunt string){
+	(*hostileCreator).editOften,
+	(*hostileCreator).addTeams,
+	(*hostileCreator).uploadFiles,
+	(*hostileCreator).abandonRequests,
+	(*hostileCreator).exceedHunts,
+	(*hostileCreator).exceedTokens,
+	(*hostileCreator).useUnknownNames,
+	(*hostileCreator).checkDrafts,
 }
+
+// generatedID matches the ids in a route.
+var generatedID = regexp.MustCompile(`[^/=]*[0-9a-f]{16}[^/]*`)
 
 func (r *rig) newHostileCreator(seed uint64) *hostileCreator {
 	admin := r.admin(1, r.wanted()...)
@@ -70,31 +71,29 @@ func (r *rig) newHostileCreator(seed uint64) *hostileCreator {
 
 func (h *hostileCreator) run(ctx context.Context) {
 	for turn := 0; delay.Sleep(ctx, attackPause); {
-		h.attack = "preparation"
 		h.deleteHunts(ctx, keptHunts)
 		created := h.send(ctx, "POST /v1/hunts", h.document(h.name(), 50))
 		if created.ID == "" {
 			continue
 		}
 
-		attack := attacks[turn%len(attacks)]
-		turn++
-		h.attack = attack.name
 		bounded, cancel := context.WithTimeout(ctx, attackWithin)
-		attack.run(h, bounded, "/v1/hunts/"+created.ID)
+		attacks[turn%len(attacks)](h, bounded, "/v1/hunts/"+created.ID)
 		cancel()
+		turn++
 	}
 }
 
-// check reports internal errors, and attacks that never had an effect. The creator must have stopped.
+// check reports internal errors, and writes that were never accepted. The creator must have stopped.
 func (h *hostileCreator) check(report reportFunc) {
 	h.rig.logf("the hostile creator's responses: %v", h.statuses)
 	for _, finding := range h.findings {
 		report("hostile", "%s", finding)
 	}
-	for _, attack := range attacks {
-		if by := h.statuses[attack.name]; by[http.StatusOK]+by[http.StatusCreated] == 0 {
-			report("minimums", "no request of the attack %q was accepted", attack.name)
+	for route, by := range h.statuses {
+		accepted := by[http.StatusOK] + by[http.StatusCreated] + by[http.StatusNoContent]
+		if accepted == 0 && !strings.HasPrefix(route, http.MethodGet) {
+			report("minimums", "the hostile creator's %s was never accepted: %v", route, by)
 		}
 	}
 }
@@ -118,17 +117,20 @@ func (h *hostileCreator) send(ctx context.Context, route, body string) (r reply)
 		defer resp.Body.Close()
 		content, _ := io.ReadAll(resp.Body) // a fault may cut it short
 		status = resp.StatusCode
-		if status < http.StatusMultipleChoices {
+		if strings.HasSuffix(route, ":batch") && bytes.Contains(content, []byte(`"error":`)) {
+			status = http.StatusMultiStatus // a line was rejected
+		} else if status < http.StatusMultipleChoices {
 			_ = json.Unmarshal(content, &r) // not every response is JSON
 		} else if status == http.StatusInternalServerError {
 			h.findings = append(h.findings, fmt.Sprintf("%s at %v: %s", route, h.rig.log.Now(), content))
 		}
 	}
 
-	if h.statuses[h.attack] == nil {
-		h.statuses[h.attack] = map[int]int{}
+	route = generatedID.ReplaceAllString(route, "ID")
+	if h.statuses[route] == nil {
+		h.statuses[route] = map[int]int{}
 	}
-	h.statuses[h.attack][status]++
+	h.statuses[route][status]++
 	return r
 }
 
@@ -231,7 +233,7 @@ func (h *hostileCreator) uploadFiles(ctx context.Context, hunt string) {
 		file := h.send(ctx, "POST "+hunt+"/media", string(clustertest.Photo(h.rng, 200)))
 		h.send(ctx, "GET "+hunt+"/media/"+url.PathEscape(file.ID), "")
 	}
-	h.send(ctx, "POST "+hunt+"/copies", "{}")
+	h.send(ctx, "POST "+hunt+"/copies", fmt.Sprintf(`{"id":%q}`, h.name()))
 }
 
 // abandonRequests sends reads whose responses it never reads, and uploads that it never completes.
@@ -275,12 +277,18 @@ func (h *hostileCreator) exceedTokens(ctx context.Context, hunt string) {
 
 // useUnknownNames looks for caches, limiters and metrics that keep an entry for each name.
 func (h *hostileCreator) useUnknownNames(ctx context.Context, hunt string) {
+	var teams strings.Builder
+	for range 40 {
+		fmt.Fprintf(&teams, `{"name":"Team","division":%q}`+"\n", h.text(60))
+	}
+	h.send(ctx, "POST "+hunt+"/teams:batch", teams.String())
+
 	for range 50 {
 		h.send(ctx, "GET /v1/hunts/"+h.name(), "")
 		h.send(ctx, "GET /v1/hunts?search="+h.name(), "")
 		h.send(ctx, "GET "+hunt+"/teams/"+h.name(), "")
 		h.send(ctx, "GET "+hunt+"/leaderboard?division="+h.name(), "")
-		h.send(ctx, "POST "+hunt+"/join", fmt.Sprintf(`{"code":%q}`, h.name()[:9]))
+		h.send(ctx, "GET "+hunt+"/media/"+clustertest.MediaID([]byte(h.name())), "")
 	}
 }
 

@@ -95,6 +95,7 @@ func (s *soak) finish(p *plan, report reportFunc) {
 		}
 	}
 	s.hostile.check(report)
+	s.checkRetention(report)
 
 	// The picture is beside the run's directory, which is deleted if the run passes.
 	picture := filepath.Join(filepath.Dir(r.dir), "soak.svg")
@@ -107,6 +108,19 @@ func (s *soak) finish(p *plan, report reportFunc) {
 	s.hostile.deleteHunts(r.ctx, 0)
 	if err != nil {
 		report("run", "%v", err)
+	}
+}
+
+// checkRetention requires that the backups from before the last hour are gone.
+func (s *soak) checkRetention(report reportFunc) {
+	manifests, _ := filepath.Glob(filepath.Join(backupDir(s.rig.dir), "*.manifest")) // the pattern is valid
+	if len(manifests) == 0 {
+		report("retention", "the destination has no manifest")
+	}
+	for _, path := range manifests {
+		if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > time.Hour+maxBackupAge {
+			report("retention", "%s has not been deleted", info.Name())
+		}
 	}
 }
 

@@ -179,7 +179,7 @@ func (u *usage) check(report reportFunc) {
 		return
 	}
 	if u.samples[len(u.samples)-1].At < steadyAfter+minSteady {
-		u.rig.logf("GROWTH IS NOT JUDGED, because the run is shorter than %v", steadyAfter+minSteady)
+		u.rig.logf("SKIPPED: growth is not judged, because the run is shorter than %v", steadyAfter+minSteady)
 		return
 	}
 
