@@ -180,9 +180,11 @@ test('the cluster during the demo', async () => {
   let output = '';
   demo.stderr.on('data', (text) => (output += text));
   try {
-    await expect.poll(() => output, { timeout: 200_000 }).toContain('had moved to');
-    const desk = await open(/Watch here +(\S+)/.exec(output)![1]!, { viewport: { width: 1280, height: 1090 } });
+    // The demo ends a few seconds after the join, so the page must be open before that.
+    await expect.poll(() => output, { timeout: 200_000 }).toContain('Watch here');
+    const desk = await open(/Watch here +(\S+)/.exec(output)![1]!, { viewport: { width: 1280, height: 1125 } });
     await desk.getByRole('heading', { level: 1 }).waitFor();
+    await expect.poll(() => output, { timeout: 200_000 }).toContain('had moved to');
     await save('cluster', await capture(desk));
   } finally {
     if (demo.kill('SIGINT')) await once(demo, 'exit');
