@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 )
 
 // BaselineCommit is the commit of the baseline, which is the last release, version 1.1.0. The upgrade tests start from
@@ -13,37 +14,43 @@ import (
 // can also start from an earlier release.
 const BaselineCommit = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
 
-// BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute. It
-// builds the program there, and returns its path.
+// BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute, and
+// returns the path of its program. The program has the web pages, so building it needs Node.js and takes minutes. It
+// is therefore kept in bin/baselines, until "make clean".
 //
 // CAIRN_OLD_COMMIT selects another commit. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
 // the commit, such as that of a published release, and saves the build.
-func BuildBaseline(root, dir string) (string, error) { return buildBaseline(root, dir, false) }
-
-// BuildBaselineWithPages is like BuildBaseline, but the program also has the web pages, which needs Node.js.
-func BuildBaselineWithPages(root, dir string) (string, error) { return buildBaseline(root, dir, true) }
-
-func buildBaseline(root, dir string, pages bool) (string, error) {
+func BuildBaseline(root, dir string) (string, error) {
 	commit := cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit)
+	hash, err := exec.Command("git", "-C", root, "rev-parse", "--verify", "--short=12", commit+"^{commit}").Output()
+	if err != nil {
+		return "", fmt.Errorf("find the baseline %s, which needs a full clone: %w", commit, err)
+	}
+	program, err := filepath.Abs(filepath.Join(root, "bin/baselines", "cairn-"+strings.TrimSpace(string(hash))))
+	if err != nil {
+		return "", err
+	}
+
 	archive := filepath.Join(dir, "source.tar")
 	steps := [][]string{
 		{"mkdir", "-p", dir},
 		{"git", "-C", root, "archive", "--output", archive, commit},
 		{"tar", "-x", "-C", dir, "-f", archive},
 	}
-
-	program := os.Getenv("CAIRN_OLD_PROGRAM")
-	if program == "" {
-		if pages {
-			steps = append(steps, []string{"make", "-C", dir, "web"})
-		}
-		program = filepath.Join(dir, "cairn")
-		steps = append(steps, []string{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", program, "."})
+	if given := os.Getenv("CAIRN_OLD_PROGRAM"); given != "" {
+		program = given
+	} else if _, err := os.Stat(program); err != nil {
+		partial := program + ".partial" // an interrupted build must not be found by the next run
+		steps = append(steps,
+			[]string{"make", "-C", dir, "web"},
+			[]string{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", partial, "."},
+			[]string{"mv", partial, program},
+		)
 	}
 
 	for _, args := range steps {
 		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			return "", fmt.Errorf("build the baseline %s, which needs a full clone: %w\n%s", commit, err, out)
+			return "", fmt.Errorf("build the baseline %s: %w\n%s", commit, err, out)
 		}
 	}
 	return program, nil

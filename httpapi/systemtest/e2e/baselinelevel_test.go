@@ -22,7 +22,7 @@ func TestBaselinePages(t *testing.T) {
 	if !longForm {
 		t.Skip("builds the baseline; runs in make test-upgrade")
 	}
-	old := noError(clustertest.BuildBaselineWithPages(moduleRoot, t.TempDir()))(t)
+	old := noError(clustertest.BuildBaseline(moduleRoot, t.TempDir()))(t)
 
 	cmd := exec.CommandContext(t.Context(), "npm", "--silent", "run", "e2e", "--", "upgrade.spec.ts")
 	cmd.Dir = filepath.Join(moduleRoot, "httpapi/web")
