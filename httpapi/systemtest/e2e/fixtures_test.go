@@ -43,7 +43,10 @@ func openFixture(t *testing.T, dir string) {
 
 	for when, conf := range programs {
 		t.Run(when+"/directory", func(t *testing.T) { f.serveDirectory(t, dir, conf) })
-		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, dir, conf) })
+		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, conf, filepath.Join(dir, "cluster.backup")) })
+		if f.BackupKey != "" {
+			t.Run(when+"/incremental", func(t *testing.T) { f.restoreIncremental(t, dir, conf) })
+		}
 		t.Run(when+"/archive", func(t *testing.T) { f.importArchive(t, dir, conf) })
 	}
 	t.Run("now/hunts", func(t *testing.T) { f.restoreHunts(t, dir) })
@@ -53,9 +56,7 @@ func openFixture(t *testing.T, dir string) {
 func (f *fixture) serveDirectory(t *testing.T, dir string, conf local.Config) {
 	conf.Dir = t.TempDir()
 	conf.Flags = []string{f.keyFlag(t)}
-	data := noError(zip.OpenReader(filepath.Join(dir, "data.zip")))(t)
-	defer data.Close()
-	failOn(t, os.CopyFS(filepath.Join(conf.Dir, "n1"), data))
+	unzipDirectory(t, filepath.Join(dir, "data.zip"), filepath.Join(conf.Dir, "n1"))
 	for _, name := range []string{"admin-token", "join-token"} { // where package local expects them
 		failOn(t, os.WriteFile(filepath.Join(conf.Dir, name), []byte(f.AdminToken), 0o600))
 	}
@@ -77,10 +78,25 @@ func (f *fixture) serveDirectory(t *testing.T, dir string, conf local.Config) {
 	f.compare(c, isLeaderboard, "version")
 }
 
-func (f *fixture) restoreBackup(t *testing.T, dir string, conf local.Config) {
+func unzipDirectory(t *testing.T, archive, to string) {
+	files := noError(zip.OpenReader(archive))(t)
+	defer files.Close()
+	failOn(t, os.CopyFS(to, files))
+}
+
+// restoreIncremental restores the newest of the scheduled backups.
+func (f *fixture) restoreIncremental(t *testing.T, dir string, conf local.Config) {
+	destination, identity := t.TempDir(), filepath.Join(t.TempDir(), "identity")
+	unzipDirectory(t, filepath.Join(dir, "backups.zip"), destination)
+	failOn(t, os.WriteFile(identity, []byte(f.BackupKey), 0o600))
+	f.restoreBackup(t, conf, destination, "--identity", identity)
+}
+
+// restoreBackup takes the arguments of "cairn backup restore" that select the backup.
+func (f *fixture) restoreBackup(t *testing.T, conf local.Config, source ...string) {
 	conf.Dir = t.TempDir()
-	out, err := runBinary(t, conf.Binary,
-		"backup", "restore", "--data", filepath.Join(conf.Dir, "n1"), filepath.Join(dir, "cluster.backup"))
+	args := append([]string{"backup", "restore", "--data", filepath.Join(conf.Dir, "n1")}, source...)
+	out, err := runBinary(t, conf.Binary, args...)
 	if err != nil {
 		t.Fatalf("restore: %v: %s", err, out)
 	}

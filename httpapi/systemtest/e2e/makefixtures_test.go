@@ -42,6 +42,7 @@ type fixture struct {
 	TeamToken  string         `json:"team_token"` // of team red in the hunt log-open
 	JoinCode   string         `json:"join_code"`  // likewise
 	Responses  map[string]any `json:"responses"`  // by path
+	BackupKey  string         `json:"backup_key"` // the age identity of backups.zip, which exists from 1.2.0 on
 }
 
 // TestMakeFixtures is "make fixtures".
@@ -76,7 +77,11 @@ func makeFixture(t *testing.T) string {
 	c.KillAll()
 
 	keyFlag := f.keyFlag(t)
-	flags = append(flags, keyFlag, smallHunts, "--replicas=3", "--unload-after=1s")
+	destination := t.TempDir()
+	identity, recipient := ageKey(t)
+	f.BackupKey = string(noError(os.ReadFile(identity))(t))
+	flags = append(flags, keyFlag, smallHunts, "--replicas=3", "--unload-after=1s",
+		"--backup-to", destination, "--backup-every=1s", "--backup-keep=3", "--backup-recipient", recipient)
 	c = startRestored(t, 1, []string{first, keyFlag}, flags...)
 	reads = append(reads, c.playScript(moduleRoot, "log")...)
 	c.signInStaff(provider, "log")
@@ -94,19 +99,17 @@ func makeFixture(t *testing.T) string {
 		}
 	}
 	c.download("GET", "/v1/hunts/log/export?results=true", "", filepath.Join(dir, "hunt.zip"))
-	c.awaitUnloading()
+	c.awaitUnloading(c.createIdleHunt("log-idle"))
 	c.mustSend("GET", "/v1/hunts/log-open/teams/red", "") // loads it again
 	c.download("POST", "/v1/cluster/backups", "{}", filepath.Join(dir, "cluster.backup"))
+	c.awaitBackup("token", "create", "--role", "organizer")
 	c.KillAll()
 
-	var data bytes.Buffer
-	z := zip.NewWriter(&data)
 	failOn(t, os.RemoveAll(filepath.Join(c.Data(0), "ballast"))) // it only reserves space
 	failOn(t, os.RemoveAll(filepath.Join(c.Data(0), "inodes")))  // likewise
-	failOn(t, z.AddFS(os.DirFS(c.Data(0))))
-	failOn(t, z.Close())
 	for name, content := range map[string][]byte{
-		"data.zip":     data.Bytes(),
+		"data.zip":     zipDirectory(t, c.Data(0)),
+		"backups.zip":  zipDirectory(t, destination),
 		"fixture.json": noError(json.MarshalIndent(f, "", " "))(t),
 		"formats.txt":  noError(os.ReadFile(moduleRoot + "/testdata/golden/formats.txt"))(t),
 	} {
@@ -116,15 +119,29 @@ func makeFixture(t *testing.T) string {
 	return dir
 }
 
-// awaitUnloading plays one more hunt, and waits for its state file. The hunts that were used before it have been idle
+func zipDirectory(t *testing.T, dir string) []byte {
+	var data bytes.Buffer
+	z := zip.NewWriter(&data)
+	failOn(t, z.AddFS(os.DirFS(dir)))
+	failOn(t, z.Close())
+	return data.Bytes()
+}
+
+// createIdleHunt creates a hunt with the team red, and returns that team's name, which no other team has.
+func (c *cluster) createIdleHunt(id string) (teamName string) {
+	teamName = "The team of " + id
+	c.mustSend("POST", "/v1/hunts", `{"id": "`+id+`", "clues": [{"id": "gate", "answers": ["iron"]}]}`)
+	c.mustSend("POST", "/v1/hunts/"+id+"/teams", `{"id": "red", "name": "`+teamName+`"}`)
+	return teamName
+}
+
+// awaitUnloading waits for the state file of a team's hunt. The hunts that were used before that hunt have been idle
 // for even longer.
-func (c *cluster) awaitUnloading() {
-	c.mustSend("POST", "/v1/hunts", `{"id": "log-idle", "clues": [{"id": "gate", "answers": ["iron"]}]}`)
-	c.mustSend("POST", "/v1/hunts/log-idle/teams", `{"id": "red", "name": "The last team"}`)
+func (c *cluster) awaitUnloading(teamName string) {
 	eventually(c.t, settleWithin, "an idle hunt has a state file", func() error {
 		files, _ := filepath.Glob(filepath.Join(c.Data(0), "blobs", "*"))
 		for _, path := range files {
-			if content, _ := os.ReadFile(path); bytes.Contains(content, []byte("The last team")) {
+			if content, _ := os.ReadFile(path); bytes.Contains(content, []byte(teamName)) {
 				return nil
 			}
 		}
