@@ -40,12 +40,8 @@ func TestBaseline(t *testing.T) {
 	oldTree := t.TempDir()
 	old := noError(clustertest.BuildBaseline(moduleRoot, oldTree))(t)
 	flags := append(exactly(3), "--spread-hunts", "--staff-rate=0", "--address-rate=0")
-	c := launchWith(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
-	b := &baselineRun{cluster: c, old: old, files: map[string]string{}}
-	b.level = int(b.object(0, "GET", "/v1/cluster", "")["feature_level"].(float64))
-	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
-		b.files[file.Name] = strings.TrimSpace(string(file.Data))
-	}
+	b := startBaseline(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
+	c := b.cluster
 	reads := c.playScript(oldTree, "before")
 	b.mustSend("POST", "/v1/hunts", b.files["answers"])
 	printed := b.generatedCodes("answers")
@@ -59,7 +55,11 @@ func TestBaseline(t *testing.T) {
 	u.replace(binary, 0)
 	b.record(1, c.playScript(oldTree, "up")).compare(c, everyPath)
 	b.compareDocuments(printed)
-	b.compareVerdicts(printed)
+	b.compareVerdicts("answers", printed)
+	if b.level >= 3 {
+		b.mustSend("POST", "/v1/hunts", b.files["forgiving"])
+		b.compareVerdicts("forgiving", nil)
+	}
 	b.guessAfterFinish("mixed")
 	b.wantPagesServed()
 	erased.restore("among-old")
@@ -98,6 +98,16 @@ func TestBaseline(t *testing.T) {
 	}
 	u.replace(binary, 2)
 	u.finish()
+}
+
+// startBaseline starts a cluster whose program is the baseline's.
+func startBaseline(t *testing.T, conf local.Config) *baselineRun {
+	b := &baselineRun{cluster: launchWith(t, conf), old: conf.Binary, files: map[string]string{}}
+	b.level = int(b.object(0, "GET", "/v1/cluster", "")["feature_level"].(float64))
+	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
+		b.files[file.Name] = strings.TrimSpace(string(file.Data))
+	}
+	return b
 }
 
 // record returns a node's responses that are JSON.
@@ -149,13 +159,13 @@ func (b *baselineRun) compareDocuments(printed []string) {
 	}
 }
 
-// compareVerdicts sends every guess for every clue, for one team through a new node and for another through an
-// old one. The node that receives a guess matches it.
-func (b *baselineRun) compareVerdicts(printed []string) {
+// compareVerdicts sends every guess for every clue of a hunt, for one team through a new node and for another through
+// an old one. The node that receives a guess matches it.
+func (b *baselineRun) compareVerdicts(hunt string, printed []string) {
 	var doc struct{ Clues []struct{ ID string } }
 	var guesses []any
-	failOn(b.t, json.Unmarshal([]byte(b.files["answers"]), &doc))
-	failOn(b.t, json.Unmarshal([]byte(b.files["guesses"]), &guesses))
+	failOn(b.t, json.Unmarshal([]byte(b.files[hunt]), &doc))
+	failOn(b.t, json.Unmarshal([]byte(b.files[hunt+" guesses"]), &guesses))
 	for _, code := range printed {
 		guesses = append(guesses, code, strings.ToLower(code), code+"00", "https://example.org/h/answers/c#"+code)
 	}
@@ -173,8 +183,8 @@ func (b *baselineRun) compareVerdicts(printed []string) {
 		var paths [2]string
 		for node := range paths {
 			team := fmt.Sprintf("t%d-%d", i, node)
-			b.wantResponse(node, "POST", "/v1/hunts/answers/teams", `{"name": "T", "id": "`+team+`"}`, 201, team)
-			paths[node] = "/v1/hunts/answers/teams/" + team + "/submissions"
+			b.wantResponse(node, "POST", "/v1/hunts/"+hunt+"/teams", `{"name": "T", "id": "`+team+`"}`, 201, team)
+			paths[node] = "/v1/hunts/" + hunt + "/teams/" + team + "/submissions"
 		}
 		for _, clue := range clues {
 			fields["clue"] = clue

@@ -130,7 +130,8 @@ func (u *rollingUpgrade) replace(program string, nodes ...int) {
 	}
 }
 
-// finish checks that no guess has failed, and that each counts once.
+// finish checks that no guess has failed, that each counts once, and that no node has mistaken a change of its program
+// for a loss of data.
 func (u *rollingUpgrade) finish() {
 	t := u.c.t
 	u.stop()
@@ -139,6 +140,13 @@ func (u *rollingUpgrade) finish() {
 	}
 	t.Logf("%d guesses", u.done.Load())
 	u.ledger.audit(t, u.c.admin(), rest.Default)
+
+	status := u.c.mustSend("GET", "/v1/cluster", "")
+	for _, warning := range []string{"old_image", "writes_lost", "hunt_document_lost", "backup_damaged"} {
+		if strings.Contains(status, warning) {
+			t.Errorf("the status warns of %s: %s", warning, status)
+		}
+	}
 }
 
 // TestUpgradeSingleNode checks that a single node finalizes by itself, and goes back through its backup.

@@ -22,7 +22,9 @@ const clues = Array.from({ length: CLUES }, (_, i) => ({
   title: `Station ${i + 1}`,
   points: 10,
   unlock: i > 0 ? `c${i}` : undefined,
-  answers: [`word${i + 1}`],
+  // Only from 1.2 on does a pack have the unit, so old and new nodes build different packs for this hunt.
+  prompt: 'Find the word, or how many meters away it is.',
+  answers: [`word${i + 1}`, { kind: 'number', value: 500 }] as const,
   hints: [{ id: 'h', text: 'Look up.', cost: HINT_COST }],
 }));
 
@@ -67,7 +69,7 @@ class Player {
 
     await this.guess(`not ${answers[0]}`, 'incorrect');
     await expect(page.locator('.verdict')).toContainText('Not right');
-    await this.guess(answers[0]!, 'correct');
+    await this.guess(answers[0], 'correct');
     await expect(page.locator('.verdict')).toContainText('Correct!');
     this.score += 10;
     await this.showClues();
@@ -161,11 +163,13 @@ async function expectTeamsPage(desk: Device, page: Page): Promise<void> {
   desk.problems.splice(0, Infinity, ...desk.problems.filter((problem) => !missingFile.test(problem)));
 }
 
-// This test comes first, because the other one finalizes the cluster.
+const featureLevel = async (cluster: Cluster) =>
+  (await cluster.api<Schemas['Cluster']>('GET', '/cluster')).feature_level;
+
 test('until an upgrade is finalized, the console works or says what to do', async ({ cluster, organizer }) => {
   test.slow();
-  const { feature_level } = await cluster.api<Schemas['Cluster']>('GET', '/cluster');
-  test.skip(feature_level >= 3, 'the baseline has all settings that these pages use');
+  const level = await featureLevel(cluster);
+  const inOrder = level >= 3 ? 'order' : 'clues.1.unlock';
   await cluster.replace(binary, 0, 1, 2);
   const { page } = await organizer();
   const notice = page.getByText('saved without the newest settings');
@@ -181,13 +185,13 @@ test('until an upgrade is finalized, the console works or says what to do', asyn
   await expect(page.getByText('The text became 2 clues.')).toBeVisible();
   await button(page, 'Make my hunt').click();
   await expect(notice).toBeVisible();
-  expect((await created()).clues[1]).toHaveProperty('unlock');
+  expect(await created()).toHaveProperty(inOrder);
 
   await page.goto(`${cluster.url}/admin/new`);
   await page.getByRole('button', { name: /^A hunt from hiding places/ }).click();
   for (const name of ['Fridge', 'Bed', 'Write the clues', 'Make my hunt']) await button(page, name).click();
   await page.getByRole('link', { name: 'Build', exact: true }).click();
-  expect((await created()).clues[1]).toHaveProperty('unlock');
+  expect(await created()).toHaveProperty(inOrder);
 
   const upload = async (name: string, text: string) => {
     await page.goto(`${cluster.url}/admin/new`);
@@ -202,25 +206,28 @@ test('until an upgrade is finalized, the console works or says what to do', asyn
   expect((await created()).clues).toHaveLength(1);
 
   // The author of a file has asked for its settings, so none is dropped.
-  await upload('own.yaml', 'id: own\norder: fixed\nclues: [{id: a, answers: [x]}]\n');
+  await upload('own.yaml', 'id: own\nshow_answers: true\nclues: [{id: a, answers: [x]}]\n');
   await page.getByRole('dialog').getByRole('textbox', { name: 'Title', exact: true }).fill('Own');
   await button(page, 'Create hunt').click();
-  await expect(page.getByRole('alert')).toContainText(/new feature \(\W?the field order\W?\)/);
+  await expect(page.getByRole('alert')).toContainText(/new feature[^]*The field show_answers needs/);
 
-  await page.goto(`${cluster.url}/admin`);
-  await button(page, 'Actions for table.csv').click();
-  await page.getByRole('menuitem', { name: 'Delete hunt' }).click();
-  await button(page, 'Move to trash').click();
-  await expect(page.getByRole('alert')).toContainText('keep the hunt, or choose “Delete now”');
-  await button(page, 'Delete now').click();
-  await page.getByRole('dialog').getByRole('textbox').fill(tableHunt);
-  await button(page.getByRole('dialog'), 'Delete hunt').click();
-  await expect(button(page, 'Actions for table.csv')).toBeHidden();
+  const hasTrash = level >= 3;
+  if (!hasTrash) {
+    await page.goto(`${cluster.url}/admin`);
+    await button(page, 'Actions for table.csv').click();
+    await page.getByRole('menuitem', { name: 'Delete hunt' }).click();
+    await button(page, 'Move to trash').click();
+    await expect(page.getByRole('alert')).toContainText('keep the hunt, or choose “Delete now”');
+    await button(page, 'Delete now').click();
+    await page.getByRole('dialog').getByRole('textbox').fill(tableHunt);
+    await button(page.getByRole('dialog'), 'Delete hunt').click();
+    await expect(button(page, 'Actions for table.csv')).toBeHidden();
+  }
 
   // The baseline can read the hunts that were made.
   await cluster.replace(baseline, 0, 1, 2);
   const { hunts } = await cluster.api<Schemas['Hunts']>('GET', '/hunts');
-  expect(hunts).toHaveLength(2);
+  expect(hunts).toHaveLength(hasTrash ? 3 : 2);
   for (const { id } of hunts) expect(await cluster.api('GET', `/hunts/${id}`)).toHaveProperty('document.clues');
 });
 
@@ -231,7 +238,9 @@ test('open pages and offline packs outlast an upgrade, a rollback and finalizing
 }) => {
   test.setTimeout(1_800_000);
   const attempts = { cooldown: 'none' };
-  await cluster.api('POST', '/hunts', { id: 'walk', title: 'The Walk', public: true, offline: 'all', attempts, clues });
+  const matching = (await featureLevel(cluster)) >= 3 ? 'forgiving' : undefined; // its rules change at level 4
+  const settings = { public: true, offline: 'all', attempts, matching };
+  await cluster.api('POST', '/hunts', { id: 'walk', title: 'The Walk', ...settings, clues });
 
   // The herons never reload, so they keep the app of the baseline. The otters lose their signal again and again.
   const herons = new Player(cluster, await device('herons'), 'herons');
