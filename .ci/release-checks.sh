@@ -11,7 +11,8 @@ cd "$(dirname "$0")/.."
 results=bin/checks
 
 # These variables would narrow a check, whose result would still count for all of it.
-unset MAKEFLAGS MAKELEVEL ARGS NEMESIS MUTANT SEED SEEDS TIME LAYOUT REPLICAS RELAYS QUIET CAIRN_SEED CAIRN_BASELINE
+unset MAKEFLAGS MAKELEVEL ARGS NEMESIS MUTANT SEED SEEDS TIME LAYOUT REPLICAS RELAYS QUIET CAIRN_SEED
+unset CAIRN_OLD_COMMIT CAIRN_OLD_PROGRAM
 
 # Each line has a name and a command. The checks that fail most often for their time come first.
 checks='

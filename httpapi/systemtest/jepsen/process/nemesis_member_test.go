@@ -38,10 +38,17 @@ func drain(r *rig, rng *rand.Rand) (string, func(), error) {
 		nil); err == nil {
 		r.count.add("drained", 1)
 	}
+
+	undrain := func() error {
+		_, err := client.Call(r.ctx, r.admin(50, r.others()...), rest.UndrainNode, rest.NodePath{Node: name}, nil)
+		return err
+	}
 	return "drain " + name, func() {
-		if _, err := client.Call(r.ctx, r.admin(50, r.wanted()...), rest.UndrainNode,
-			rest.NodePath{Node: name}, nil); err != nil {
-			r.logf("undrain %s: %v", name, err)
+		// A node that stayed drained would refuse phones for the rest of the run. The retries are in the background,
+		// because a second fault may be in their way, which is healed only after this one.
+		if err := undrain(); err != nil {
+			r.logf("undrain %s: %v; retrying", name, err)
+			r.all.Go(func() { _ = r.poll(healWithin, undrain) })
 		}
 	}, nil
 }
