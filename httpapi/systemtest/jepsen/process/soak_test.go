@@ -94,6 +94,9 @@ func (s *soak) finish(p *plan, report reportFunc) {
 			report("minimums", "the district has no %s", what)
 		}
 	}
+	if failed := day.Done["deletion"] - day.Done["creation with its joins"]; failed > nodes {
+		report("minimums", "%d of the district's hunts did not open, so its load was not level", failed)
+	}
 	s.hostile.check(report)
 	s.checkRetention(report)
 

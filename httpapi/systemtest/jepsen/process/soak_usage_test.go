@@ -47,23 +47,32 @@ type resource struct {
 	// maxGrowth limits the ratio of the last third of the steady period to its first third. After two hours, something
 	// that has grown evenly from zero has 1.4. The quiz does, and takes a part of the memory and the disk.
 	maxGrowth float64
-	shared    bool // all nodes report the same value
 }
 
 func metric(name string, unit float64) func(map[string]float64) float64 {
 	return func(m map[string]float64) float64 { return m[name] / unit }
 }
 
+// beyondClients subtracts one for each client connection, because faults move the phones between the nodes.
+func beyondClients(name string) func(map[string]float64) float64 {
+	return func(m map[string]float64) float64 { return m[name] - m[clientConnections] }
+}
+
+const clientConnections = "cairn_http_connections"
+
 var resources = []resource{
 	{title: "Resident memory, MB", value: metric("process_resident_memory_bytes", 1e6), maxGrowth: 1.25},
 	{title: "Live heap, MB", maxGrowth: 1.25, value: func(m map[string]float64) float64 {
 		return m["go_memstats_next_gc_bytes"] / (1 + m["go_gc_gogc_percent"]/100) / 1e6
 	}},
-	{title: "Goroutines", value: metric("go_goroutines", 1), maxGrowth: 1.15},
-	{title: "Open files and sockets", value: metric("process_open_fds", 1), maxGrowth: 1.15},
-	{title: "Data directory, MB", value: metric(dataBytes, 1e6), maxGrowth: 1.25},
-	{title: "Backups, MB", value: metric(backupBytes, 1e6), maxGrowth: 1.35, shared: true},
+	{title: "Goroutines, less one for each client", value: beyondClients("go_goroutines"), maxGrowth: 1.15},
+	{title: "Open files and sockets to other nodes", value: beyondClients("process_open_fds"), maxGrowth: 1.15},
+	{title: "Client connections", value: metric(clientConnections, 1), maxGrowth: 1.5},
+	{title: "Data directory, MB", value: metric(dataBytes, 1e6), maxGrowth: 1.12},
 }
+
+// backupSpace is the same for all nodes. It falls when an hour's backups expire, so its growth says nothing.
+var backupSpace = resource{title: "Backups, MB", value: metric(backupBytes, 1e6)}
 
 // usage is the nodes' use of resources over time.
 type usage struct {
@@ -190,6 +199,15 @@ func (u *usage) check(report reportFunc) {
 			report("growth", "%s: from %.0f to %.0f", res.title, early, late)
 		}
 	}
+
+	var peak float64
+	halved := slices.ContainsFunc(u.samples, func(s sample) bool {
+		peak = max(peak, s.Metrics[backupBytes])
+		return s.Metrics[backupBytes] < peak/2
+	})
+	if !halved {
+		report("growth", "expired backups have not freed their space")
+	}
 }
 
 // draw plots each resource against time. A point is the median of a sixtieth of the run.
@@ -209,7 +227,7 @@ func (u *usage) draw(duration time.Duration) []byte {
 	}
 
 	step, minutes := duration/60, int(duration.Minutes())
-	for _, res := range resources {
+	for _, res := range append(slices.Clone(resources), backupSpace) {
 		var curves []chart.Curve
 		for _, g := range groups {
 			c := g.style
@@ -218,7 +236,7 @@ func (u *usage) draw(duration time.Duration) []byte {
 					c.X, c.Y = append(c.X, at.Minutes()), append(c.Y, value)
 				}
 			}
-			if len(c.X) > 0 && (!res.shared || len(curves) == 0) {
+			if len(c.X) > 0 && (res.title != backupSpace.title || len(curves) == 0) {
 				curves = append(curves, c)
 			}
 		}
