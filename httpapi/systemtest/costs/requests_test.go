@@ -157,6 +157,9 @@ func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 		case p.Name == "copy": // it cannot be combined with results
 			variants = append(variants, url.Values{"copy": {"true"}, "results": {"false"}})
 			continue
+		case p.Name == "labels": // only the report has them
+			variants = append(variants, url.Values{"labels": {"de"}, "format": {"report"}})
+			continue
 		case kind == reflect.Int:
 			base.Set(p.Name, strconv.Itoa(p.Max))
 			continue
