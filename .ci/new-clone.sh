@@ -9,8 +9,8 @@ cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'cd /; chmod -R u+w "$dir"; rm -rf "$dir"' EXIT # Go's module cache is read-only
 
-git -c advice.detachedHead=false clone --quiet --no-hardlinks . "$dir/work/cairn"
-cd "$dir/work/cairn"
+git -c advice.detachedHead=false clone --quiet --no-hardlinks . "$dir/src/cairn"
+cd "$dir/src/cairn"
 
 as=(env -u GOFLAGS)
 if [ "${1:-}" = new-user ]; then
