@@ -179,6 +179,6 @@ func compiledMemory(h *Hunt) int {
 		entries += len(doc.Clues[i].Files)
 	}
 
-	derived := perIndexEntry*entries + variantsMemory(doc)
+	derived := perIndexEntry*entries + variantsMemory(doc) + doc.DerivedMemory()
 	return perHunt + heapSize(h.JSON, doc, h.Matcher, h.Rules) + h.Summary.memory + derived
 }

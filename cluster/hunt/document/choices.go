@@ -75,8 +75,13 @@ func (c *Clue) TeamGuess(a *answer.Answer) string {
 	return strings.Join(ids, ",")
 }
 
-// ChoiceTexts returns the texts of the choices that a guess selects, separated by commas. It returns "" for any other
-// guess, and if the hunt no longer has the clue or one of the choices.
+// maxChoiceTexts limits the result of ChoiceTexts, in bytes. A guess of 300 bytes can select 80 kB of texts, and a
+// response can have 1,000 guesses.
+const maxChoiceTexts = 1 << 10
+
+// ChoiceTexts returns the texts of the choices that a guess selects, separated by commas. An ellipsis replaces the
+// choices beyond maxChoiceTexts. It returns "" for any other guess, and if the hunt no longer has the clue or one of
+// the choices.
 func (d *Document) ChoiceTexts(clue fsm.ClueID, guess string) string {
 	c := d.Clue(clue)
 	if c == nil {
@@ -84,7 +89,12 @@ func (d *Document) ChoiceTexts(clue fsm.ClueID, guess string) string {
 	}
 
 	var texts []string
+	size := 0
 	for _, choice := range c.selected(guess) {
+		if size += len(choice.Text); size > maxChoiceTexts {
+			texts = append(texts, "…")
+			break
+		}
 		texts = append(texts, choice.Text)
 	}
 	return strings.Join(texts, ", ")
@@ -94,11 +104,11 @@ func (d *Document) ChoiceTexts(clue fsm.ClueID, guess string) string {
 // guess, and there are more aliases than a document can have choices.
 const aliasDigits = 5
 
-// fillAliases gives an alias to each choice of a clue that is shuffled, or once was: journals hold guesses as they were
+// fillAliases gives an alias to each choice of a clue that needs them, or once did: journals hold guesses as they were
 // sent, so a clue keeps its aliases. earlier is the clue's previous version.
-func (g *generator) fillAliases(c, earlier *Clue, shuffled bool) {
+func (g *generator) fillAliases(c, earlier *Clue, needed bool) {
 	hasAlias := func(choice Choice) bool { return choice.Alias != "" }
-	if !shuffled && !slices.ContainsFunc(c.Choices, hasAlias) && !slices.ContainsFunc(earlier.Choices, hasAlias) {
+	if !needed && !slices.ContainsFunc(c.Choices, hasAlias) && !slices.ContainsFunc(earlier.Choices, hasAlias) {
 		return
 	}
 

@@ -77,6 +77,26 @@ type derivedTexts struct {
 	solution   string
 }
 
+// DerivedMemory returns the most bytes that ClueContent will cache, in all languages together.
+func (d *Document) DerivedMemory() int {
+	bytes := d.derivedMemory()
+	for _, code := range d.Languages[min(1, len(d.Languages)):] {
+		bytes += d.In(code).derivedMemory()
+	}
+	return bytes
+}
+
+func (d *Document) derivedMemory() (bytes int) {
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		bytes += d.derivedSolutionSize(c)
+		if c.Title == "" {
+			bytes += min(len(c.Prompt), firstWordsBytes)
+		}
+	}
+	return bytes
+}
+
 // derivedTexts computes those of a clue on first use.
 func (d *Document) derivedTexts(c *Clue) derivedTexts {
 	needsWords := c.Title == "" && c.Prompt != ""

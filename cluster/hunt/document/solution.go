@@ -8,6 +8,10 @@ import (
 	"cairn/cluster/hunt/document/answer"
 )
 
+// maxShownAnswers is the length, in bytes, after which an ellipsis replaces the answers of a clue's further parts.
+// The size of the file does not bound that length, because every part may repeat the texts of the same choices.
+const maxShownAnswers = 4 << 10
+
 // solution returns the Markdown that teams see as the solution of a clue: the written one, or with show_answers the
 // first accepted answer that can be shown. A clue that needs several parts has an answer for each.
 func (d *Document) solution(c *Clue) string {
@@ -24,15 +28,48 @@ func (d *Document) solution(c *Clue) string {
 	}
 
 	var lines []string
+	size := 0
 	for _, part := range parts {
+		if size > maxShownAnswers {
+			lines = append(lines, "…")
+			break
+		}
 		for _, i := range part.Answers {
 			if text := d.shownAnswer(c, i); text != "" {
 				lines = append(lines, escapeMarkdown(text))
+				size += len(text)
 				break
 			}
 		}
 	}
 	return strings.Join(lines, "  \n") // two spaces are a line break
+}
+
+// derivedSolutionSize returns at least the length of a solution that show_answers derives, and is quicker than that.
+func (d *Document) derivedSolutionSize(c *Clue) int {
+	if c.Solution != "" || !d.ShowAnswers {
+		return 0
+	}
+
+	const separator = 3
+	choices := 0
+	for _, choice := range c.Choices {
+		choices += len(choice.Text)
+	}
+	choices = min(choices, maxChoiceTexts) + separator*len(c.Choices)
+
+	total, longest := 0, 0
+	for i := range c.Answers {
+		size := choices
+		if c.Answers[i].Kind != answer.Choice {
+			size = len(d.shownAnswer(c, i))
+		}
+		total += size
+		longest = max(longest, size)
+	}
+
+	// Escaping can double a text.
+	return 2*min(total, maxShownAnswers+longest) + separator*len(c.Answers)
 }
 
 // shownAnswer returns answer i of a clue as plain text in the document's language, or "" if it must not be shown.

@@ -1,6 +1,10 @@
 package document
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
 func TestShownAnswers(t *testing.T) {
 	const choices = "choices: [{id: a, text: {en: Tin, de: Zinn}}, {id: b, text: Wax}, {id: c, text: Lead}], "
@@ -26,6 +30,33 @@ func TestShownAnswers(t *testing.T) {
 				t.Errorf("%s: the solution in %s is %q, want %q", c.clue, language, got, want)
 			}
 		}
+	}
+}
+
+func TestRepeatedChoicesAreBounded(t *testing.T) {
+	// Part n selects the first n choices, whose texts are longer in the second language.
+	long := strings.Repeat("*", 190)
+	var choices, ids, parts []string
+	for i := range 50 {
+		ids = append(ids, fmt.Sprint("c", i))
+		choices = append(choices, fmt.Sprintf("{id: c%d, text: {en: t%[1]d, de: '%[1]d%s'}}", i, long))
+		parts = append(parts, "{kind: choice, value: ["+strings.Join(ids, ",")+"]}")
+	}
+	d := parseValid(t, "{id: h, languages: [en, de], show_answers: true, clues: [{id: q, require: all, "+
+		"choices: ["+strings.Join(choices, ",")+"], answers: ["+strings.Join(parts, ",")+"]}]}")
+
+	guess := d.In("de").ChoiceTexts("q", strings.Join(ids, ","))
+	if len(guess) > maxChoiceTexts || !strings.HasSuffix(guess, "*, …") {
+		t.Errorf("the texts of a guess have %d bytes", len(guess))
+	}
+
+	cached := 0
+	for _, language := range d.Languages {
+		in := d.In(language)
+		cached += len(in.ClueContent(&in.Clues[0]).Solution)
+	}
+	if counted := d.DerivedMemory(); cached > counted || counted > 6*maxShownAnswers {
+		t.Errorf("the solutions have %d bytes, and %d are counted", cached, counted)
 	}
 }
 
