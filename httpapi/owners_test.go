@@ -278,6 +278,23 @@ func TestHuntsShareTheirOwnersQuota(t *testing.T) {
 	}
 }
 
+func TestCopyBeyondTheQuotaLeavesNoHunt(t *testing.T) {
+	s := newServer(t)
+	ada := s.creator(t, "Ada")
+	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"file_bytes":3145728}`)
+	file := strings.Repeat("a file. ", 2<<20/8)
+	hunt := s.ownHunt(t, ada.Secret, strings.Replace(maze, "Who goes there?", "[Read](media:"+mediaID(file)+")", 1))
+	s.must(t, nil, "POST", hunt+"/media", ada.Secret, file)
+	s.cluster.Game().Hooks().Maintain(t.Context())
+
+	for _, path := range []string{"/copies", "/runs"} {
+		s.do(t, "POST", hunt+path, ada.Secret, "{}").is(t, 413, path)
+		if got := s.listed(t, ada.Secret); !slices.Equal(got, []string{hunt}) {
+			t.Errorf("after %s, the owner has %v", path, got)
+		}
+	}
+}
+
 // TestUploadsInProgressShareTheQuota starts one upload while another has not ended.
 func TestUploadsInProgressShareTheQuota(t *testing.T) {
 	s := newServer(t)

@@ -81,9 +81,18 @@ func (s *Service) createFrom(
 	}
 
 	for _, b := range files {
-		if err := s.copyFile(ctx, session, source.Ref(), b); err != nil {
-			return false, fmt.Errorf("copy the files to %s: %w", session.Ref().ID, err)
+		err := s.copyFile(ctx, session, source.Ref(), b)
+		if err == nil {
+			continue
 		}
+
+		// After most failures, a retry completes the hunt. But if the files exceed a quota, the caller gives up, and
+		// would be left with a draft whose pictures are missing.
+		if created && fsm.KindOf(err) == fsm.TooLarge {
+			discard := func(ctx context.Context) error { return s.catalog.Delete(ctx, session.Act(), session.Ref().ID) }
+			err = cmp.Or(retry(ctx, discard), err)
+		}
+		return false, fmt.Errorf("copy the files to %s: %w", session.Ref().ID, err)
 	}
 	return created, nil
 }
