@@ -63,6 +63,21 @@ func TestTeamsCannotUseTheIDsOfShuffledChoices(t *testing.T) {
 	}
 }
 
+func TestShufflingKeepsTheGuessesOfOfflinePhones(t *testing.T) {
+	for _, settings := range []string{"offline: all", "offline: all, shuffle: true"} {
+		d := storeQuiz(t, nil, settings, "Oslo", "Bergen")
+		queued := game.Submit{Envelope: partition.Envelope{Generation: 1}, Clue: "q", Answer: shownID(d, "Oslo")}
+
+		for range 2 {
+			d = storeQuiz(t, d, "offline: all, shuffle: true", "Oslo", "Bergen")
+		}
+
+		if NewMatcher(d).Match(&queued); queued.Match != game.Correct {
+			t.Errorf("%s: the guess %q has the match %d", settings, queued.Answer, queued.Match)
+		}
+	}
+}
+
 // TestContentHidesTheListedOrder matters for offline packs, which hold the content as it is.
 func TestContentHidesTheListedOrder(t *testing.T) {
 	d := storeQuiz(t, nil, "shuffle: true", "Oslo", "Bergen", "Bodø")

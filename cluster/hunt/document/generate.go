@@ -51,7 +51,12 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		}
 		g.fillCodes(c, earlier)
 		g.fillArea(c, earlier.Location)
-		g.fillAliases(c, earlier, d.Shuffles(c))
+
+		// A phone without a signal goes on sending the ids in its pack. Aliases would make those guesses invalid, and
+		// could no longer hide the ids.
+		inPacks := len(earlier.Choices) > 0 && before.Offline != ""
+		g.fillAliases(c, earlier, d.Shuffles(c) && !inPacks)
+
 		if c.Require != 0 && earlier.Require != 0 {
 			answer.KeepParts(c.Answers, earlier.Answers)
 		}
