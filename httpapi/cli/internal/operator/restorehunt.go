@@ -144,6 +144,7 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string, inTrash b
 		p.Printf("  - The cards of these teams were revoked after the backup. Print their new ones: %s.\n",
 			strings.Trim(fmt.Sprint(teams), "[]"))
 	}
+	p.Printf("  - Decisions after the backup are undone, such as the rejection of a photo or a disqualification.\n")
 	p.Printf("  - Players join again with their team cards. Invite the hunt's staff, and add its webhooks, again.\n")
 	if r.HasPrizes {
 		p.Printf("  - Prizes are suspended until \"cairn prize resume\". Use --skip for those won since the backup.\n")

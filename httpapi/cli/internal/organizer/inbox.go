@@ -51,6 +51,9 @@ func itemTable(items ...rest.InboxItem) *term.Table {
 			judge = item.Decision.Judge
 			reply = item.Decision.Text
 		}
+		if item.Hidden {
+			state += ", hidden"
+		}
 		t.Add(item.ID, &item.At, cmp.Or(item.Form, item.Kind), term.OrDash(item.Clue), state, term.OrDash(judge),
 			oneLine(item.Text), oneLine(reply))
 	}

@@ -1,6 +1,7 @@
 package organizer
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -108,8 +109,16 @@ func awardingText(p *term.Page, awarding *rest.Awarding) {
 		}
 	}
 	if awarding.Obstacle != "" {
-		p.Printf("the prizes cannot be awarded now: %s\n", strings.ReplaceAll(awarding.Obstacle, "_", " "))
+		p.Printf("the prizes cannot be awarded now: %s\n", cmp.Or(obstacles[awarding.Obstacle], awarding.Obstacle))
 	}
+}
+
+// obstacles says what to do about each obstacle to awarding.
+var obstacles = map[string]string{
+	"not_over":  "end the hunt, or wait for its end and its grace period",
+	"late_play": "accept or dismiss the play that arrived late, or pass --despite-late-play",
+	"unjudged":  "decide the photos, videos and open answers in the inbox",
+	"frozen":    "reveal the leaderboard, or pass --while-frozen",
 }
 
 // listOf returns the division or category of ranks, if their prize is awarded in each.
