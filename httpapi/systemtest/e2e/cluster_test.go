@@ -180,6 +180,17 @@ func (c *cluster) logSince(i, size int) string {
 	return string(log[size:])
 }
 
+// awaitLog waits until a node has logged a text. The line may reach the file after the response that it concerns.
+func (c *cluster) awaitLog(i int, text string) {
+	c.t.Helper()
+	eventually(c.t, startWithin, "the node logs", func() error {
+		if !strings.Contains(c.logSince(i, 0), text) {
+			return fmt.Errorf("the log of %s lacks %q", c.Name(i), text)
+		}
+		return nil
+	})
+}
+
 // pid returns a node's process ID, or 0 if it is not running.
 func (c *cluster) pid(i int) int {
 	want := []byte("\x00--name\x00" + c.Name(i) + "\x00")

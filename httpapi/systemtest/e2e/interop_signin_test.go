@@ -102,9 +102,7 @@ func TestInteropSignInGlewlwyd(t *testing.T) {
 	c := startWithIssuer(t, g.api+"/oidc", "--oidc-admins=email=ada@example.org")
 	b := &staffBrowser{cluster: c, key: rand.Text()}
 	b.wantDoubt(b.authorize(ada, proceed), "email_verified")
-	if log := c.logSince(0, 0); !strings.Contains(log, "set --oidc-trust-email") {
-		t.Error("the log does not name the setting")
-	}
+	c.awaitLog(0, "set --oidc-trust-email")
 
 	c = startWithIssuer(t, g.api+"/oidc", "--oidc-admins=email=ada@example.org", "--oidc-trust-email")
 	b = &staffBrowser{cluster: c, key: rand.Text()}
