@@ -48,6 +48,7 @@ type FS struct {
 
 	syncErrno, writeErrno atomic.Int32
 	syncDelay             atomic.Int64
+	failedSyncs           atomic.Int64
 }
 
 // Mount mounts the directory backing at mnt. It needs /dev/fuse and permission to mount.
@@ -95,6 +96,9 @@ func mount(mnt string, root fs.InodeEmbedder, options *fs.Options) (*fuse.Server
 // FailSyncs makes every file and directory sync fail with errno and drop the dirty pages. Zero
 // clears the fault.
 func (l *FS) FailSyncs(errno syscall.Errno) { l.syncErrno.Store(int32(errno)) }
+
+// FailedSyncs returns how many syncs FailSyncs has made fail.
+func (l *FS) FailedSyncs() int64 { return l.failedSyncs.Load() }
 
 // FailWrites makes every write fail with errno. Zero clears the fault.
 func (l *FS) FailWrites(errno syscall.Errno) { l.writeErrno.Store(int32(errno)) }
@@ -401,7 +405,11 @@ func (h *handle) Write(_ context.Context, b []byte, off int64) (uint32, syscall.
 // sync applies the injected sync delay and error.
 func (l *FS) sync() syscall.Errno {
 	time.Sleep(time.Duration(l.syncDelay.Load()))
-	return syscall.Errno(l.syncErrno.Load())
+	errno := syscall.Errno(l.syncErrno.Load())
+	if errno != 0 {
+		l.failedSyncs.Add(1)
+	}
+	return errno
 }
 
 func (h *handle) Fsync(context.Context, uint32) syscall.Errno {

@@ -56,7 +56,7 @@ func failSyncs(r *rig, rng *rand.Rand) (string, func(), error) {
 	}, nil
 }
 
-// exitWithin is how long a node may keep running after its disk fails.
+// exitWithin is how long a node may keep running after a sync has failed.
 const exitWithin = 3 * time.Second
 
 // failThenCut tests the hardest case of a failed fsync. After the failure, the page cache shows data that will never be
@@ -67,17 +67,9 @@ func failThenCut(r *rig, rng *rand.Rand) (string, func(), error) {
 		r.lossyDisk = fewOrLeader(r, rng)
 	}
 
-	i, before := r.lossyDisk[0], len(r.deaths())
-	r.disks[i].fs.FailSyncs(syscall.EIO)
-	err := r.poll(exitWithin, func() error {
-		if len(r.deaths()) == before {
-			return errors.New("the node is still running")
-		}
-		return nil
-	})
-	r.disks[i].fs.FailSyncs(0)
-	if err != nil {
-		r.t.Errorf("syncs fail on %s for %v: %v", r.name(r.lossyDisk), exitWithin, err)
+	i := r.lossyDisk[0]
+	if err := r.failSyncsUntilExit(i); err != nil {
+		r.t.Errorf("syncs fail on %s: %v", r.name(r.lossyDisk), err)
 	}
 
 	return "a sync failed on " + r.name(r.lossyDisk) + ", then a power cut", func() {
@@ -86,6 +78,31 @@ func failThenCut(r *rig, rng *rand.Rand) (string, func(), error) {
 		}
 		r.up(i)
 	}, nil
+}
+
+// failSyncsUntilExit makes a node's syncs fail, and returns an error unless the node exits because of that.
+func (r *rig) failSyncsUntilExit(node int) error {
+	disk := r.disks[node].fs
+	deaths, failures := len(r.deaths()), disk.FailedSyncs()
+	disk.FailSyncs(syscall.EIO)
+	defer disk.FailSyncs(0)
+
+	// After the previous fault, the node may still be starting, and only read for a while.
+	if err := r.poll(startWithin, func() error {
+		if disk.FailedSyncs() == failures {
+			return errors.New("the node does not sync")
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+
+	return r.poll(exitWithin, func() error {
+		if len(r.deaths()) == deaths {
+			return fmt.Errorf("the node is still running after %v", exitWithin)
+		}
+		return nil
+	})
 }
 
 // failWrites simulates a full disk.
