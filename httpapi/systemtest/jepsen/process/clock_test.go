@@ -53,6 +53,9 @@ import (
 // Apply the offset before main starts, then poll the file for changes.
 func init() {
 	file := os.Getenv("` + clockVariable + `")
+	if file == "" {
+		return // a worker does not inherit its node's environment
+	}
 	move := func() {
 		text, err := os.ReadFile(file)
 		if err != nil {
