@@ -24,7 +24,7 @@ func (n *Node) checkDirectory() error {
 		return err
 	}
 	if err := n.images.Check(<-asked); err != nil {
-		return fmt.Errorf("record that the data directory is an old image: %w", err)
+		return fmt.Errorf("check whether the data directory is an old image: %w", err)
 	}
 
 	if n.id.OldImage {

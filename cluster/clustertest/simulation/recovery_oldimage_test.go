@@ -3,10 +3,13 @@
 package simulation
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,6 +19,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/store"
 )
 
 // The roles of the three nodes in these tests.
@@ -121,6 +125,40 @@ func TestOldImageDoesNotVote(t *testing.T) {
 			t.Errorf("the warnings are %v", s.view().Warnings)
 		}
 	})
+}
+
+// TestDiskErrorDoesNotSkipTheImageCheck lets one sync fail while a starting node opens its log for the check.
+func TestDiskErrorDoesNotSkipTheImageCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 2)
+		defer s.close()
+		s.create(imageTeams)
+		time.Sleep(3 * time.Second) // until the peers have watermarks
+		s.crash(imagedNode)
+
+		disk := new(firstLogSyncFails)
+		s.stored = func(*simNode) store.Options {
+			return store.Options{FS: disk, Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf}
+		}
+
+		if err := s.tryStart(imagedNode); !errors.Is(err, syscall.EIO) {
+			t.Fatalf("the start with a failed sync: %v", err)
+		}
+		s.start(imagedNode)
+	})
+}
+
+// firstLogSyncFails is a disk on which the first sync of the partition log's directory fails.
+type firstLogSyncFails struct {
+	store.OS
+	failed atomic.Bool
+}
+
+func (f *firstLogSyncFails) SyncDir(name string) error {
+	if filepath.Base(name) == "logs" && !f.failed.Swap(true) {
+		return syscall.EIO
+	}
+	return f.OS.SyncDir(name)
 }
 
 // TestOldImageWithoutWitness lets an old image form a majority while the only node that knows better is away. When

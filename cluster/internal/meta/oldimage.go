@@ -11,19 +11,25 @@ import (
 // This file is the controller's part of package oldimage.
 
 // IsBehind reports whether the stored replica lacks what a peer has seen on this node's disk. It must precede Open.
-func (g *Group) IsBehind(w raftgroup.Watermark) bool {
+func (g *Group) IsBehind(w raftgroup.Watermark) (bool, error) {
 	// A node saves a new incarnation before it uses it, so only an old identity can lack it.
 	id := g.conf.Identity
 	if w.Replica != id.Replica() {
-		return w.Replica.Incarnation > id.Incarnation
+		return w.Replica.Incarnation > id.Incarnation, nil
 	}
 
 	log, err := g.conf.Dir.OpenController(w.Replica.String())
+	if err != nil && (id.Renewing || id.Resuming > 0) {
+		return false, nil // the log may still be that of the previous replica, which Open does not start
+	}
 	if err != nil {
-		return false
+		return false, err
 	}
 	snaps, err := g.conf.Dir.Snapshots(Name)
-	return err == nil && w.Exceeds(log, snaps)
+	if err != nil {
+		return false, err
+	}
+	return w.Exceeds(log, snaps)
 }
 
 // restartDiverged restarts the node because the controller has continued without entries that this replica committed.

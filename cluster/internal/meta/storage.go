@@ -14,7 +14,7 @@ import (
 func OpenStorage(dir *store.Dir, replica fsm.Replica) (*store.ControllerStore, *store.Snapshots, error) {
 	log, err := dir.OpenController(replica.String())
 	if err != nil {
-		return nil, nil, fmt.Errorf("open the controller's log: %w", err)
+		return nil, nil, err
 	}
 	snaps, err := dir.Snapshots(Name)
 	if err != nil {

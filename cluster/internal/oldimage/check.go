@@ -5,6 +5,7 @@ package oldimage
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -79,7 +80,10 @@ func (c *Checker) Ask(ctx context.Context) []raftgroup.Watermark {
 // partitions then replaces all replicas, because each of them may have forgotten what only a stopped peer has seen.
 func (c *Checker) Check(watermarks []raftgroup.Watermark) error {
 	id := c.conf.Identity
-	i := slices.IndexFunc(watermarks, c.isBehind)
+	i, err := c.firstBehind(watermarks)
+	if err != nil {
+		return err
+	}
 	if i < 0 {
 		return nil
 	}
@@ -91,7 +95,23 @@ func (c *Checker) Check(watermarks []raftgroup.Watermark) error {
 	return id.Save(c.conf.Dir)
 }
 
-func (c *Checker) isBehind(w raftgroup.Watermark) bool {
+// firstBehind returns the index of the first watermark that the disk is behind, or -1.
+func (c *Checker) firstBehind(watermarks []raftgroup.Watermark) (int, error) {
+	for i, w := range watermarks {
+		// A corrupt replica does not vote. Any other error must end the start: it may have passed by the time that the
+		// replica is opened, which would then vote unchecked.
+		behind, err := c.isBehind(w)
+		if err != nil && !errors.Is(err, store.ErrCorrupt) {
+			return -1, err
+		}
+		if behind {
+			return i, nil
+		}
+	}
+	return -1, nil
+}
+
+func (c *Checker) isBehind(w raftgroup.Watermark) (bool, error) {
 	if w.Group == rpc.ControllerGroup {
 		return c.conf.Meta.IsBehind(w)
 	}

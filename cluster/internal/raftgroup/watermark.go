@@ -26,22 +26,24 @@ type Storage interface {
 	raft.StableStore
 }
 
-// Exceeds reports whether the storage of the stopped replica is behind the watermark. It returns false if the storage
-// cannot be read, which opening the replica reports.
-func (w Watermark) Exceeds(log Storage, snaps raft.SnapshotStore) bool {
+// Exceeds reports whether the storage of the stopped replica is behind the watermark.
+func (w Watermark) Exceeds(log Storage, snaps raft.SnapshotStore) (bool, error) {
 	term, err := log.GetUint64([]byte("CurrentTerm")) // the library's key
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return false
+		return false, err
 	}
 	if term != w.Term {
-		return term < w.Term
+		return term < w.Term, nil
 	}
 
 	if last, err := log.LastIndex(); err != nil || last >= w.Index {
-		return false
+		return false, err
 	}
 	list, err := snaps.List()
-	return err == nil && (len(list) == 0 || list[0].Index < w.Index)
+	if err != nil {
+		return false, err
+	}
+	return len(list) == 0 || list[0].Index < w.Index, nil
 }
 
 // WatermarkOf returns the highest watermark that a node's replica has shown to this replica since Open.

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"errors"
+	"io/fs"
 	"maps"
 
 	"cairn/cluster/internal/raftgroup"
@@ -14,21 +15,28 @@ import (
 var errOldImage = errors.New("the data directory is an old image, so the replica may have forgotten votes and entries")
 
 // IsBehind reports whether a stored replica lacks what a peer has seen on its disk. It must precede Open. A replica
-// that is absent or corrupt is not behind, because it does not vote anyway.
-func (s *Set) IsBehind(w raftgroup.Watermark) bool {
-	if s.cleanUp() != nil {
-		return false
+// that is absent is not behind, because it does not vote anyway.
+func (s *Set) IsBehind(w raftgroup.Watermark) (bool, error) {
+	if err := s.cleanUp(); err != nil {
+		return false, err
 	}
 	logs, err := s.conf.Dir.Logs()
 	if err != nil {
-		return false
+		return false, err
 	}
+
 	log, err := logs.Open(w.Group, w.Replica.String())
-	if err != nil || s.conf.Identity.Forgot(w.Replica) {
-		return false
+	if errors.Is(err, fs.ErrNotExist) || s.conf.Identity.Forgot(w.Replica) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
 	}
 	snaps, err := s.conf.Dir.Snapshots(Name(rpc.PartitionOf(w.Group)))
-	return err == nil && w.Exceeds(log, snaps)
+	if err != nil {
+		return false, err
+	}
+	return w.Exceeds(log, snaps)
 }
 
 // markDiverged has the Manager quarantine a replica whose partition has continued without entries that it committed.

@@ -47,7 +47,7 @@ func (s *Set) openAll() error {
 		return s.quarantineAll(err)
 	}
 	if err != nil {
-		return fmt.Errorf("open the partitions' log: %w", err)
+		return err
 	}
 
 	for _, info := range logs.Groups() {
