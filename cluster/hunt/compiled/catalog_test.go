@@ -235,3 +235,23 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 		runtime.KeepAlive(c)
 	}
 }
+
+// TestCacheCountsDerivedSolutions checks the texts that a hunt keeps only after a team has seen them.
+func TestCacheCountsDerivedSolutions(t *testing.T) {
+	create := func(showAnswers bool) *Hunt {
+		source := fmt.Sprintf(`{id: h, show_answers: %t, clues: [{id: c, answers: [%s]}]}`,
+			showAnswers, strings.Repeat("a", 200))
+		h, _, err := NewForTest(hunttest.NewBareEngine()).Create(t.Context(), audit.Act{}, []byte(source))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
+
+	shown := create(true)
+	counted := shown.memory - create(false).memory
+	solution := shown.Document.ClueContent(&shown.Document.Clues[0]).Solution
+	if solution == "" || counted < len(solution) {
+		t.Errorf("the solution has %d bytes, and the cache counted %d", len(solution), counted)
+	}
+}
