@@ -239,7 +239,7 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 // TestCacheCountsDerivedSolutions checks the texts that a hunt keeps only after a team has seen them.
 func TestCacheCountsDerivedSolutions(t *testing.T) {
 	create := func(showAnswers bool) *Hunt {
-		source := fmt.Sprintf(`{id: h, show_answers: %t, clues: [{id: c, answers: [%s]}]}`,
+		source := fmt.Sprintf(`{"id":"h","show_answers":%t,"clues":[{"id":"c","answers":[%q]}]}`,
 			showAnswers, strings.Repeat("a", 200))
 		h, _, err := NewForTest(hunttest.NewBareEngine()).Create(t.Context(), audit.Act{}, []byte(source))
 		if err != nil {
