@@ -236,22 +236,26 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 	}
 }
 
-// TestCacheCountsDerivedSolutions checks the texts that a hunt keeps only after a team has seen them.
+// TestCacheCountsDerivedSolutions checks the texts that a hunt keeps only after a team has seen them in its language.
 func TestCacheCountsDerivedSolutions(t *testing.T) {
 	create := func(showAnswers bool) *Hunt {
-		source := fmt.Sprintf(`{"id":"h","show_answers":%t,"clues":[{"id":"c","answers":[%q]}]}`,
-			showAnswers, strings.Repeat("a", 200))
+		const format = `{"id": "h", "languages": ["en", "de", "es", "fr", "it", "nl"], "show_answers": %t,
+			"clues": [{"id": "c", "title": "Gate", "answers": [%q]}]}`
+		source := fmt.Sprintf(format, showAnswers, strings.Repeat("a", 200))
 		h, _, err := NewForTest(hunttest.NewBareEngine()).Create(t.Context(), audit.Act{}, []byte(source))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return h
 	}
-
 	shown := create(true)
-	counted := shown.memory - create(false).memory
-	solution := shown.Document.ClueContent(&shown.Document.Clues[0]).Solution
-	if solution == "" || counted < len(solution) {
-		t.Errorf("the solution has %d bytes, and the cache counted %d", len(solution), counted)
+
+	kept := 0
+	for _, language := range shown.Document.Languages {
+		doc := shown.Document.In(language)
+		kept += len(doc.ClueContent(&doc.Clues[0]).Solution)
+	}
+	if counted := shown.memory - create(false).memory; kept == 0 || counted < kept {
+		t.Errorf("the solutions have %d bytes, and the cache counted %d", kept, counted)
 	}
 }
