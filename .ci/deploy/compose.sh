@@ -2,7 +2,7 @@
 # Builds the Dockerfile with Podman and runs compose.yaml on it, in a network namespace of its own.
 # No registry is used: the images of Node.js, Go and Caddy are replaced by this machine's programs.
 . "$(dirname "$0")/common.sh"
-need podman crun docker-compose caddy /usr/lib/podman/netavark /usr/lib/podman/aardvark-dns ip curl
+need podman conmon crun docker-compose caddy /usr/lib/podman/netavark /usr/lib/podman/aardvark-dns ip curl
 if [ $$ -ne 1 ]; then
 	diagnose() { :; }
 	go mod download && make -s web >/dev/null # the build uses their caches
