@@ -16,7 +16,8 @@ import (
 var updateFormats = flag.Bool("update", false, "rewrite testdata/golden/formats.txt")
 
 // renamed maps the Go names in the lists of released versions to today's. Names are not encoded, so a
-// rename is compatible, but the test cannot tell it from the reuse of a key.
+// rename is compatible, but the test cannot tell it from the reuse of a key. An old name that is a prefix of its new
+// name ends with a space, because later versions' lists already have the new name.
 var renamed = strings.NewReplacer(
 	// A document stores the words, whatever their Go type.
 	"registration OpenRegistration bool", "registration Registration string",
@@ -26,9 +27,9 @@ var renamed = strings.NewReplacer(
 	"Purchase 2 Cost", "Purchase 2 KeyCost", "Purchase 3 Balance", "Purchase 3 Keys",
 	// The rules took the declarations of the settings that they share with the document. CBOR has one encoding for a
 	// number that is not negative, whatever its Go type.
-	"rules.Hunt 2 Starts", "rules.Hunt 2 StartsAt", "rules.Hunt 3 Ends", "rules.Hunt 3 EndsAt",
-	"rules.Hunt 4 Unranked", "rules.Hunt 4 UnrankedAfterEnd", "rules.Hunt 7 Finish", "rules.Hunt 7 FinishClue",
-	"rules.Hunt 18 Precision", "rules.Hunt 18 TimePrecision", "rules.Clue 9 Closes", "rules.Clue 9 ClosesAt",
+	"rules.Hunt 2 Starts ", "rules.Hunt 2 StartsAt ", "rules.Hunt 3 Ends ", "rules.Hunt 3 EndsAt ",
+	"rules.Hunt 4 Unranked ", "rules.Hunt 4 UnrankedAfterEnd ", "rules.Hunt 7 Finish ", "rules.Hunt 7 FinishClue ",
+	"rules.Hunt 18 Precision", "rules.Hunt 18 TimePrecision", "rules.Clue 9 Closes ", "rules.Clue 9 ClosesAt ",
 	"rules.Clue 95 KeyCost uint32", "rules.Clue 95 KeyCost int",
 	"rules.Clue 96 GivesKeys uint32", "rules.Clue 96 GivesKeys int",
 	"cluster/hunt/document.Skip", "fsm/game/rules.Skip", "view.Clue ", "view.UnlockedClue ",
