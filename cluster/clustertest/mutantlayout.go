@@ -12,13 +12,9 @@ var layoutMutants = []Mutant{
 	{
 		"spread-home-write", "the home partition accepts any new team after the hunt has spread",
 		[]Change{{
-			"fsm/partition/layout.go",
-			"	return len(team) <= fsm.MaxID && m.info.Range.Contains(h.slotOf(id, team))\n",
-			`	if mutant.On("spread-home-write") && m.info.Range.Contains(h.layout.Home) {
-		return true
-	}
-	return len(team) <= fsm.MaxID && m.info.Range.Contains(h.slotOf(id, team))
-`,
+			"fsm/partition/machine.go", "	case len(c.Team) > fsm.MaxID || ",
+			`	case len(c.Team) > fsm.MaxID ||
+		!(mutant.On("spread-home-write") && m.info.Range.Contains(h.layout.Home)) && `,
 		}, {
 			"fsm/partition/machine.go", "	case h.awaitsSpread(c):\n",
 			"	case h.awaitsSpread(c) && !mutant.On(\"spread-home-write\"):\n",

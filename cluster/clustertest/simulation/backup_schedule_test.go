@@ -316,6 +316,7 @@ func TestBackupFaultAtEachStep(t *testing.T) {
 
 			s.net.silence(s.nodes[leader].name, false)
 			resume(nil)
+			s.restoreAll() // before the next pruning can remove a late manifest
 			time.Sleep(time.Second)
 		},
 	} {

@@ -224,14 +224,25 @@ func spliceBackups(early, late *format.Reader) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := early.Next(); err != nil {
-		return nil, err
+
+	// The hunts' documents precede the partitions.
+	var first format.Section
+	for first.Kind != format.Partition {
+		if first, err = early.Next(); err != nil {
+			return nil, err
+		}
 	}
-	for from := early; ; from = late {
+
+	for {
 		section, err := late.Next()
 		if err == io.EOF {
 			err = w.Close()
 			return out.Bytes(), err
+		}
+
+		from := late
+		if section == first {
+			from = early
 		}
 		if err == nil {
 			err = w.Add(section, func(to io.Writer) error {
