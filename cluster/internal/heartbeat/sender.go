@@ -59,7 +59,9 @@ type Sender struct {
 	heartbeatTrip atomic.Int64 // duration of the last heartbeat; 0 if it failed or was local
 	roundTrip     atomic.Int64 // see Message.RoundTrip
 
-	sendMu     sync.Mutex // serializes Send and guards the following
+	// sending is a lock that serializes Send and guards the following. It is held during a call, and waiting for a
+	// sync.Mutex would stop the virtual clock of simulations.
+	sending    chan struct{}
 	recentCPU  recentMeter
 	load       loadMeter
 	commits    int64 // the store's counters at the last heartbeat
@@ -74,7 +76,7 @@ type Sender struct {
 
 // NewSender returns a Sender. It sends nothing until Run or Send is called.
 func NewSender(conf Config) *Sender {
-	s := &Sender{conf: conf}
+	s := &Sender{conf: conf, sending: make(chan struct{}, 1)}
 	s.updateFull(conf.Dir.Space())
 	return s
 }
@@ -103,8 +105,8 @@ func (s *Sender) wait(ctx context.Context) bool {
 
 // Send sends one heartbeat, and waits up to one interval for the response.
 func (s *Sender) Send(ctx context.Context) {
-	s.sendMu.Lock()
-	defer s.sendMu.Unlock()
+	s.sending <- struct{}{}
+	defer func() { <-s.sending }()
 
 	m := s.measure()
 	s.last.Store(m)
@@ -133,7 +135,7 @@ func (s *Sender) Send(ctx context.Context) {
 }
 
 // measure builds a heartbeat. As a side effect it reads the clock, which must be read
-// regularly to tell steps from drift. The caller holds sendMu.
+// regularly to tell steps from drift. The caller holds s.sending.
 func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
 	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time()}
