@@ -3,7 +3,6 @@ package phone
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/match"
@@ -104,7 +103,7 @@ func (r *replay) canJudge(s *game.Submit) bool {
 	}
 
 	// Only the server knows the hunt's languages, which decide whether an O in coordinates is east or west.
-	if c.task.Match.Clue.Has(answer.Coordinates) && s.Match != game.Correct && strings.ContainsAny(s.Answer, "Oo") {
+	if c.task.Match.Clue.Has(answer.Coordinates) && s.Match != game.Correct && answer.NeedsLanguage(s.Answer) {
 		return false
 	}
 	if c.task.Match.Complete {

@@ -220,3 +220,21 @@ func TestCodeBehindWaitingAnswer(t *testing.T) {
 		w.requireEqual("the state", got.State, step.want)
 	}
 }
+
+// TestOnlyAHemisphereWaits checks that the letter O makes a guess wait only if the hunt's languages could matter.
+func TestOnlyAHemisphereWaits(t *testing.T) {
+	w := newWorld(t)
+	hunt, clues := chain("all", object{"kind": "coordinates", "lat": 50, "lon": 8})
+	hunt["stations"] = []object{{"id": "tree", "code": "old oak"}}
+	clues[0]["arrive"] = object{"station": "tree"}
+	decode[object](w, w.put(hunt))
+	w.join(object{})
+	w.download()
+
+	if _, got := w.queue(scan("old oak")); got.State != phone.Judged {
+		t.Errorf("the arrival: %s", encode(got))
+	}
+	if _, got := w.queue(guess(0, "N 50 O 8")); got.State != phone.Waits {
+		t.Errorf("the position: %s", encode(got))
+	}
+}

@@ -294,6 +294,20 @@ func takesAnyText(c *rest.Clue) bool {
 	return slices.Contains(c.Kinds, "open") || slices.Contains(c.Kinds, "continue")
 }
 
+func needsHiddenPlace(c *rest.Clue) bool {
+	return c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
+}
+
+// mayCountAtHiddenPlace reports whether a code is a part of an unfinished clue with a hidden place. A sealed pack lacks
+// that clue's answers, so the phone cannot tell whether the clue still needs the code, or the scan goes to another.
+func (r *run) mayCountAtHiddenPlace(out *phone.Output, code string) bool {
+	hasCode := func(a phone.Action) bool { return strings.HasSuffix(a.Guess.Answer, code) }
+	return slices.ContainsFunc(out.Clues.Clues, func(c rest.Clue) bool {
+		unfinished := c.Parts != nil && c.Parts.Found < c.Parts.Needed
+		return unfinished && needsHiddenPlace(&c) && slices.ContainsFunc(r.g.guesses[c.ID], hasCode)
+	})
+}
+
 // checkWait fails if the phone has left progress to the server that its mode promises offline.
 func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome) {
 	s := server.Submission
@@ -303,7 +317,7 @@ func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome)
 	if s != nil && r.mode == "sealed" {
 		code, _, _ := answer.ReadCode("walk", "", a.Guess.Answer)
 		c := shownClue(out, s.Clue)
-		hidden := c == nil || c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
+		hidden := c == nil || needsHiddenPlace(c) || a.Guess.Clue == "" && r.mayCountAtHiddenPlace(out, code)
 		advances := slices.Contains([]string{"correct", "partial", "arrived"}, s.Verdict)
 		if hidden || !advances || !answer.IsGenerated(code) || takesAnyText(c) {
 			return

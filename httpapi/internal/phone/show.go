@@ -44,7 +44,7 @@ func (h *hunt) shown(fork *game.Fork, t *view.Team) *show.Hunt {
 
 	return &show.Hunt{
 		// A checkpoint opens no clue before the hunt has begun for the team.
-		Begun:  len(h.byID) > 0 || t.Clock.State == view.ClockRunning,
+		Begun:  len(h.byID) > 0 || t.Clock.State == view.ClockRunning || t.Clock.State == view.ClockLate,
 		Open:   true,
 		Closed: h.checkpoint.Closed,
 		Texts:  texts,

@@ -21,3 +21,10 @@ func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
 	}
 	return m.locate(p)
 }
+
+// NeedsLanguage reports whether a guess is a position only if its O stands for a hemisphere, as in "N 47 O 8".
+func NeedsLanguage(guess string) bool {
+	_, without := geo.Parser{}.Parse(trim(guess))
+	_, with := geo.Parser{Languages: []string{"de"}}.Parse(trim(guess))
+	return without != nil && with == nil
+}
