@@ -69,6 +69,7 @@ func TestSplitBySize(t *testing.T) {
 // must be cut among them, and not in the middle of its range.
 func TestSplitByLoad(t *testing.T) {
 	onlyLongForm(t, "it takes 600,000 submissions")
+	t.Setenv("GOMAXPROCS", "1") // a split needs a leader that uses a quarter of its cores, and the nodes share them
 	const hotSlots = fsm.Slots / 10
 	c := start(t, 3, local.NoRateLimits()...)
 	hunt, err := load.CreateHunt(t.Context(), c.admin(), "hot", 10_000)
