@@ -29,8 +29,8 @@ const (
 	// flipTeams teams submit flipGuesses answers of flipAnswer characters per partition, which is
 	// enough for every group to take a snapshot.
 	flipTeams, flipGuesses, flipAnswer = 100, 14_000, 1000
-	// ballast is the number of hunts that makes the controller take a snapshot.
-	ballast = 8
+	// purgeWithin exceeds the delay between a deletion and the snapshot that removes its data.
+	purgeWithin = 7 * time.Minute
 	// reportLag exceeds the time for which the cluster still shows a stopped node's last
 	// heartbeat.
 	reportLag = 2500 * time.Millisecond
@@ -48,7 +48,7 @@ var corruption = regexp.MustCompile(`damaged|corrupt`)
 // returns a wrong response. The node must work normally, be repaired by its peers, or exit with
 // advice, in which case the bit is restored.
 func TestBitFlips(t *testing.T) {
-	onlyLongForm(t, "it first writes 50 MB; package store has a TestBitFlips for each kind of file")
+	onlyLongForm(t, "it first writes 30 MB; package store has a TestBitFlips for each kind of file")
 	c := start(t, 3, exactly(flipPartitions)...)
 	rng := random(t)
 	f := newFlipped(t, c, rng)
@@ -80,6 +80,11 @@ type flipped struct {
 func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 	t.Helper()
 	f := &flipped{t: t, c: c, rng: rng, expected: map[string][]byte{}, ledger: newLedger("live")}
+
+	// The controller's log grows too slowly to cause a snapshot, but the erasure of a hunt causes one.
+	c.open(quiz("erased", 1), 1)
+	c.mustSend("DELETE", "/v1/hunts/erased", "")
+
 	still := quiz("still", 5)
 	teams, _ := c.open(still, flipTeams)
 	f.live, _ = c.open(quiz("live", 1), 8)
@@ -95,30 +100,12 @@ func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 	}
 	n := flipPartitions * flipGuesses
 	c.guess(still.id(), guesses(t, teams, 0, n, flipAnswer), n, false)
-	for n := range ballast {
-		if _, err := client.Call(t.Context(), c.admin(), rest.CreateHunt, nil, heavy(n, rng).json()); err != nil {
-			t.Fatal(err)
-		}
-	}
 	c.awaitSnapshots(flipPartitions)
-	eventually(t, recoverWithin, "every node has a snapshot of the controller", func() error {
+	eventually(t, purgeWithin, "every node has a snapshot of the controller", func() error {
 		return c.haveSnapshots("controller")
 	})
 	f.learn(still.id(), teams)
 	return f
-}
-
-// heavy is a hunt of a few MiB that do not compress.
-func heavy(n int, rng *rand.Rand) source {
-	doc := quiz(fsm.HuntID(fmt.Sprintf("ballast%d", n)), 40)
-	for _, clue := range doc["clues"].([]map[string]any) {
-		prompt := make([]byte, 60<<10)
-		for i := range prompt {
-			prompt[i] = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"[rng.IntN(62)]
-		}
-		clue["prompt"] = string(prompt)
-	}
-	return doc
 }
 
 // learn records the expected responses, before any corruption.
