@@ -181,6 +181,10 @@ func TestMove(t *testing.T) {
 			"Hunt.divisions": 1, "Hunt.registration": 0, "Hunt.finish_clue": 1, "Clue.unlock": 1, "Clue.skip": 0.4,
 		}
 		hunt := tr.Hunt(nil)
+		for hunt["divisions"] == nil { // a chance of 1 does not guarantee the field
+			hunt = tr.Hunt(nil)
+		}
+
 		for range 3 {
 			tr.log = nil
 			checkMove(tr, hunt)
