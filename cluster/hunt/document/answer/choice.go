@@ -81,3 +81,10 @@ func (m *choiceMatcher) match(g Guess) (int, uint64, error) {
 
 	return m.first(func(want []string) bool { return slices.Equal(want, ids) }), digestf("choice %v", ids), nil
 }
+
+// parsesWithIDs reports whether a guess would be a selection without Guess.NeedsAliases.
+func (m *choiceMatcher) parsesWithIDs(g Guess) bool {
+	g.NeedsAliases = false
+	_, _, err := m.match(g)
+	return err == nil
+}

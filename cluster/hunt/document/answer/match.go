@@ -159,7 +159,7 @@ func (c *Guessable) entry(index int) *Answer {
 // is Malformed or a PoorFix. Those spend no attempt, and neither does a NearMiss.
 func (m *Matcher) Match(g Guess) Result {
 	var r Result
-	var problem error
+	var problem, hiddenID error
 	best := noMatch
 	parsed := false
 
@@ -176,6 +176,9 @@ func (m *Matcher) Match(g Guess) Result {
 			parsed = true
 		case err != nil && k.accepts && problem == nil:
 			problem = err
+		}
+		if choices, ok := k.matcher.(*choiceMatcher); ok && err != nil && choices.parsesWithIDs(g) {
+			hiddenID = err
 		}
 		best = min(best, index)
 	}
@@ -197,6 +200,10 @@ func (m *Matcher) Match(g Guess) Result {
 		if a.Kind.Judged() && !a.ReviewAfter {
 			r.Match = game.Pending
 		}
+	case hiddenID != nil:
+		// The guess must not be recorded, not even as nudged or wrong, because a rejudge would take it for that choice.
+		r.Match = game.Malformed
+		r.Reply = message.Of(hiddenID)
 	case best != noMatch:
 		r.Match = game.Nudged
 		r.Reply = message.Plain(m.clue.entry(best).Reply)
