@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/httpapi/internal/apitest"
@@ -265,11 +264,6 @@ func (r *run) act(a phone.Action) *phone.Output {
 		s.Unlocked = slices.DeleteFunc(s.Unlocked, func(id fsm.ClueID) bool { return shownClue(out, id) == nil })
 	}
 	r.requireEqual("the outcome", got, want)
-	if r.mode == "all" && out.Withheld > 0 {
-		r.requireUnscannedStations(out)
-		r.compare(out, false)
-		return r.reconnect()
-	}
 	r.compare(out, r.mode == "all")
 	switch {
 	case got.Problem != nil:
@@ -289,32 +283,6 @@ func (r *run) act(a phone.Action) *phone.Output {
 	return out
 }
 
-// requireUnscannedStations allows the one reason to withhold a clue in the mode "all". After an adjustment or an edit,
-// a team can count as arrived at a clue that is still locked. The checkpoint must not reveal that clue's task, and the
-// pack reveals it only for the station's code.
-func (r *run) requireUnscannedStations(out *phone.Output) {
-	doc, err := document.Parse(encode(r.document))
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	for _, c := range read[rest.Clues](r.world, "/clues").Clues {
-		if shownClue(out, c.ID) != nil {
-			continue
-		}
-		station := doc.Station(doc.Clue(c.ID).ArrivalStation())
-		sealed := station != nil && answer.IsGenerated(station.Code)
-		if arrived := c.Prompt != ""; !sealed || !arrived || hasCode(r.input.Actions, station.Code) {
-			r.t.Fatalf("%s is withheld needlessly", c.ID)
-		}
-	}
-}
-
-func hasCode(actions []phone.Action, code string) bool {
-	return slices.ContainsFunc(actions, func(a phone.Action) bool {
-		return a.Guess != nil && strings.HasSuffix(a.Guess.Answer, code)
-	})
-}
-
 func shownClue(out *phone.Output, id fsm.ClueID) *rest.Clue {
 	if i := slices.IndexFunc(out.Clues.Clues, func(c rest.Clue) bool { return c.ID == id }); i >= 0 {
 		return &out.Clues.Clues[i]
@@ -326,19 +294,6 @@ func takesAnyText(c *rest.Clue) bool {
 	return slices.Contains(c.Kinds, "open") || slices.Contains(c.Kinds, "continue")
 }
 
-func needsHiddenPlace(c *rest.Clue) bool {
-	return c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
-}
-
-// mayCountAtHiddenPlace reports whether a code is a part of an unfinished clue with a hidden place. A sealed pack lacks
-// that clue's answers, so the phone cannot tell whether the clue still needs the code, or the scan goes to another.
-func (r *run) mayCountAtHiddenPlace(out *phone.Output, code string) bool {
-	return slices.ContainsFunc(out.Clues.Clues, func(c rest.Clue) bool {
-		unfinished := c.Parts != nil && c.Parts.Found < c.Parts.Needed
-		return unfinished && needsHiddenPlace(&c) && hasCode(r.g.guesses[c.ID], code)
-	})
-}
-
 // checkWait fails if the phone has left progress to the server that its mode promises offline.
 func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome) {
 	s := server.Submission
@@ -348,7 +303,7 @@ func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome)
 	if s != nil && r.mode == "sealed" {
 		code, _, _ := answer.ReadCode("walk", "", a.Guess.Answer)
 		c := shownClue(out, s.Clue)
-		hidden := c == nil || needsHiddenPlace(c) || a.Guess.Clue == "" && r.mayCountAtHiddenPlace(out, code)
+		hidden := c == nil || c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
 		advances := slices.Contains([]string{"correct", "partial", "arrived"}, s.Verdict)
 		if hidden || !advances || !answer.IsGenerated(code) || takesAnyText(c) {
 			return
@@ -374,9 +329,6 @@ func (r *run) compare(out *phone.Output, complete bool) {
 	if !complete && out.Withheld > 0 {
 		want.Rounds = out.Clues.Rounds
 		want.Clues = slices.DeleteFunc(want.Clues, func(c rest.Clue) bool { return shownClue(out, c.ID) == nil })
-		if len(want.Clues) == 0 && out.Clues.Intro == "" { // the intro comes with the first clue
-			want.Intro = ""
-		}
 	}
 	r.requireEqual("the number of shown clues", len(out.Clues.Clues), len(want.Clues))
 	for i, got := range out.Clues.Clues {
