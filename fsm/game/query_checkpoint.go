@@ -36,7 +36,8 @@ type Checkpoint struct {
 	// State is the input of NewFork, and may be given to the team. Of locked clues it has the numbers of the rules,
 	// such as points, times and conditions, but no ids.
 	State []byte `cbor:"2,keyasint,omitempty"`
-	// Parts has the ids of the parts that the team has found. They must not be given to the team.
+	// Parts has the ids of the parts that the team has found. They must not be given to the team. It has an entry,
+	// which may be empty, for each clue at which the team has arrived, even if that clue is locked.
 	Parts map[fsm.ClueID][]uint32 `cbor:"3,keyasint,omitempty"`
 }
 
@@ -116,6 +117,9 @@ func foundParts(h *hunt, t *state.Team) map[fsm.ClueID][]uint32 {
 	for i := range h.Rules.Clues {
 		c := &h.Rules.Clues[i]
 		p := t.Progress(h.Numbers[i])
+		if c.Arrive != rules.NoArrival && !t.Away(c, &p) {
+			found[c.ID] = nil
+		}
 		for _, id := range c.Parts.IDs {
 			if p.HasPart(id) {
 				found[c.ID] = append(found[c.ID], id)

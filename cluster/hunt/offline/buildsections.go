@@ -119,8 +119,12 @@ func (b *sectionBuilder) addUses(i int, m *match.Matchable) {
 		if m.Answers[j].Kind != answer.Code {
 			continue
 		}
+		use := payload.Use{Clue: i}
+		if m.Parts != nil {
+			use.Part = m.Parts[j]
+		}
 		key := answer.CodeKey(m.Answers[j].Value)
-		b.uses[key] = append(b.uses[key], payload.Use{Clue: i})
+		b.uses[key] = append(b.uses[key], use)
 	}
 }
 

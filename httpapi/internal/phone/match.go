@@ -54,7 +54,7 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 				m.Arrival.Code = key
 			} else { // if the answer is open, it precedes this one
 				m.Answers = append(m.Answers, answer.Answer{Kind: answer.Code, Value: key})
-				m.Parts = append(m.Parts, 0)
+				m.Parts = append(m.Parts, use.Part)
 			}
 		}
 	}

@@ -136,6 +136,7 @@ type run struct {
 	mode     string
 	document object
 	seen     map[string]int
+	intro    string // as the server showed it at the last checkpoint
 }
 
 func newRun(t *testing.T, mode string, seed int) *run {
@@ -215,6 +216,7 @@ func (r *run) intervene() {
 // reconnect takes a new checkpoint. The recorded guesses stay in the queue, as if their responses had been lost.
 func (r *run) reconnect() *phone.Output {
 	r.download()
+	r.intro = read[rest.Clues](r.world, "/clues").Intro
 	recorded := read[rest.Submissions](r.world, "/submissions").Submissions
 	r.input.Actions = slices.DeleteFunc(r.input.Actions, func(a phone.Action) bool {
 		return !slices.ContainsFunc(recorded, func(s rest.Submission) bool { return s.Key == a.Key })
@@ -329,6 +331,11 @@ func (r *run) compare(out *phone.Output, complete bool) {
 	if !complete && out.Withheld > 0 {
 		want.Rounds = out.Clues.Rounds
 		want.Clues = slices.DeleteFunc(want.Clues, func(c rest.Clue) bool { return shownClue(out, c.ID) == nil })
+
+		// The intro comes with the first clue. If time unlocks that, a sealed pack must reveal neither.
+		if len(want.Clues) == 0 {
+			want.Intro = r.intro
+		}
 	}
 	r.requireEqual("the number of shown clues", len(out.Clues.Clues), len(want.Clues))
 	for i, got := range out.Clues.Clues {

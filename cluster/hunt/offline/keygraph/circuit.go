@@ -54,6 +54,11 @@ func (c *circuit) connect(input, output seal.Node) {
 	}
 }
 
+// connectBoth makes two inputs, which are not constants, together sufficient for output.
+func (c *circuit) connectBoth(first, second, output seal.Node) {
+	c.edges = append(c.edges, edge{output: output, first: first, second: second})
+}
+
 // connectWithCode makes input and a code together sufficient for output.
 func (c *circuit) connectWithCode(input seal.Node, code string, output seal.Node) {
 	c.edges = append(c.edges, edge{output: output, first: input, code: code})
@@ -86,7 +91,7 @@ func (c *circuit) gate(g gate) seal.Node {
 	output := seal.Gate(len(c.gates))
 	c.gates[g] = output
 	if g.and {
-		c.edges = append(c.edges, edge{output: output, first: g.a, second: g.b})
+		c.connectBoth(g.a, g.b, output)
 	} else {
 		c.connect(g.a, output)
 		c.connect(g.b, output)

@@ -293,6 +293,9 @@ func (b *builder) addTask(i int) {
 	case obstacle == None:
 		b.connectWithCode(seal.Unlocked(i), code, seal.Arrival(i))
 		b.connect(seal.Arrival(i), seal.Task(i))
+
+		// A team may have arrived before an edit or an adjustment locked the clue again. It needs no second scan.
+		b.connectBoth(seal.Unlocked(i), seal.Visited(i), seal.Task(i))
 	default:
 		b.connect(b.unprotected(seal.Unlocked(i)), seal.Task(i))
 	}

@@ -79,7 +79,7 @@ func (s *Sealer) Pack(t *view.Team, codeKeys map[string]seal.Key) (*seal.Pack, e
 	return p, nil
 }
 
-// Earned returns the keys of what is true of a team on the server. found has the ids of the parts that it has found.
+// Earned returns the keys of what is true of a team on the server. found is game.Checkpoint.Parts.
 func (s *Sealer) Earned(t *view.Team, found map[fsm.ClueID][]uint32) map[seal.Node]seal.Key {
 	secret := s.packSecret(t)
 	keys := map[seal.Node]seal.Key{}
@@ -106,6 +106,14 @@ func (s *Sealer) Earned(t *view.Team, found map[fsm.ClueID][]uint32) map[seal.No
 		release(seal.Passed(i), c.Pending || c.Closed)
 		for p, id := range s.graph.rules.Clues[i].Parts.IDs {
 			release(seal.Part(i, p), !c.Away && slices.Contains(found[c.ID], id))
+		}
+	}
+
+	// For an unlocked clue, the key of its task has been released instead.
+	for id := range found {
+		if i, ok := s.graph.index[id]; ok {
+			_, unlocked := keys[seal.Unlocked(i)]
+			release(seal.Visited(i), !unlocked)
 		}
 	}
 	return keys

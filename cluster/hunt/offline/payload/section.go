@@ -85,4 +85,5 @@ type Code struct {
 type Use struct {
 	Clue    int // its index in the document
 	Arrives bool
+	Part    uint32 `json:",omitempty"` // the part that it answers, numbered as in Match; 0 if the clue has none
 }

@@ -67,6 +67,7 @@ const (
 	done
 	passed
 	gate
+	visited
 )
 
 // Unlocked means that the team has unlocked a clue.
@@ -74,6 +75,9 @@ func Unlocked(clue int) Node { return unlocked.of(clue, 0) }
 
 // Arrival means that the team has unlocked a clue and has the code with which it arrives.
 func Arrival(clue int) Node { return arrival.of(clue, 0) }
+
+// Visited means that the server counts the team as arrived at a clue, which may be locked.
+func Visited(clue int) Node { return visited.of(clue, 0) }
 
 // Task means that the team may see a clue's task.
 func Task(clue int) Node { return task.of(clue, 0) }
