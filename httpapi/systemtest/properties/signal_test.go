@@ -68,13 +68,14 @@ func TestSignal(t *testing.T) {
 		offline.withPhones(s, func(p *phones) {
 			p.join("phone", "red")
 			connected := p.now
+			noClaimRanks := claimed && (grace == 0 || p.hasLongPassedLimit("red"))
 			for _, a := range actions {
 				// Claimed times count only if the phone is back within the grace period.
 				if claimed && a.at-connected >= grace-10_000_000 {
 					p.setSignal("phone", true)
 				}
 				p.wait(a.at)
-				p.setSignal("phone", needsSignal[a.at] || tr.oneIn(10) || claimed && grace == 0)
+				p.setSignal("phone", needsSignal[a.at] || tr.oneIn(10) || noClaimRanks)
 				if p.states["phone"].Queued == 0 {
 					connected = p.now
 				}
@@ -122,6 +123,13 @@ func TestSignal(t *testing.T) {
 	})
 }
 
+// hasLongPassedLimit reports whether the grace period after a team's time limit is over. The team can play on under a
+// late penalty, but counts at its arrival; see "Times of offline play" in docs/organize/hunt-file.md.
+func (w *world) hasLongPassedLimit(team fsm.TeamID) bool {
+	clock := read[rest.Team](w, teamPath(team)).Clock
+	return clock != nil && clock.State == "late" && w.now.Std().Sub(clock.Deadline.Std()) >= w.document.Grace()
+}
+
 // isCode reports whether a scan has one of the hunt's codes.
 func (w *world) isCode(text string) bool { return len(w.cluesWithCode(text)) > 0 }
 
@@ -135,19 +143,22 @@ func (w *world) cluesWithCode(code string) (clues []fsm.ClueID) {
 	return clues
 }
 
-// isEarlyScan reports whether an action scans the code of a clue that a timer may be about to unlock. Such a scan
-// counts if it arrives after that; see cluster/hunt/offline/DESIGN.md.
+// isEarlyScan reports whether an action scans the code of a clue that time may be about to unlock: by a timer, or by
+// closing a stop of the team's route. Such a scan counts if it arrives after that; see cluster/hunt/offline/DESIGN.md.
 func (w *world) isEarlyScan(a action) bool {
 	type withUnlock []struct{ Unlock any }
 	type conditions struct{ Clues, Rounds withUnlock }
 	text := randomhunt.Encode(read[struct{ Document conditions }](w, ""))
-	if a.guess.Clue != "" || !strings.Contains(text, `"after"`) && !strings.Contains(text, `"at"`) {
+	hasTimer := strings.Contains(text, `"after"`) || strings.Contains(text, `"at"`)
+
+	team := read[rest.Team](w, teamPath(a.team))
+	willClose := func(id fsm.ClueID) bool { return w.document.Clue(id).ClosesAt > a.at }
+	if a.guess.Clue != "" || !hasTimer && !slices.ContainsFunc(team.Route, willClose) {
 		return false
 	}
 
-	unlocked := read[rest.Team](w, teamPath(a.team)).Clues
 	return slices.ContainsFunc(w.cluesWithCode(a.guess.Answer), func(id fsm.ClueID) bool {
-		return !slices.ContainsFunc(unlocked, func(c rest.TeamClue) bool { return c.ID == id })
+		return !slices.ContainsFunc(team.Clues, func(c rest.TeamClue) bool { return c.ID == id })
 	})
 }
 
