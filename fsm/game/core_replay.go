@@ -94,6 +94,12 @@ func (r *replay) wasReached(i int, played fsm.Time) bool {
 	return r.current.ReachedBy(i, played) || r.historical.ReachedBy(i, played)
 }
 
+// couldBuy reports whether the team's purchase of clue i of the rules would have been possible under any rules.
+func (r *replay) couldBuy(i int) bool {
+	r.evaluate()
+	return r.current.CouldBuy(i) || r.historical.CouldBuy(i)
+}
+
 // evaluate prepares the unlocks for one question, and counts the work.
 func (r *replay) evaluate() {
 	if !r.evaluated {

@@ -151,8 +151,8 @@ func (h *modelHunt) wasOnCourse(t *modelTeam, seq uint32) bool {
 	return then.Limit == own.Limit && slices.Equal(then.Rounds, own.Rounds)
 }
 
-// hasUnreachableSkip reports whether a team has skipped a clue that it could not have reached in another division.
-func (h *modelHunt) hasUnreachableSkip(before *modelTeam, c *PatchTeam) bool {
+// hasImpossibleAction reports whether a team has a skip or a purchase that it could not have made in another division.
+func (h *modelHunt) hasImpossibleAction(before *modelTeam, c *PatchTeam) bool {
 	t := *before
 	t.Division, t.divisionOnly = *c.Division, true
 	t.Kind = *cmp.Or(c.Kind, &t.Kind)
@@ -160,15 +160,39 @@ func (h *modelHunt) hasUnreachableSkip(before *modelTeam, c *PatchTeam) bool {
 	_, past := h.replayMove(&t)
 
 	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
-		if e.Type != "skip" || h.clueIndex(e.Clue) < 0 || !t.inDivision(e.Clue) || h.wasOnCourse(&t, e.Seq) {
+		irrevocable := e.Type == "skip" || e.Type == view.EntryPurchase
+		if !irrevocable || h.clueIndex(e.Clue) < 0 || !t.inDivision(e.Clue) || h.wasOnCourse(&t, e.Seq) {
 			return false
 		}
 		without := past
 		without.skips, without.solved = maps.Clone(past.skips), maps.Clone(past.solved)
 		delete(without.skips, e.Clue)
 		delete(without.solved, e.Clue)
+		if e.Type == view.EntryPurchase {
+			return !h.couldBuy(&past, without, e)
+		}
 		return !h.wasUnlocked(&without, e.Clue, t.skips[e.Clue].at)
 	})
+}
+
+// couldBuy reports whether past could have made a purchase. without is past with neither solve nor skip of that clue.
+func (h *modelHunt) couldBuy(past *modelTeam, without modelTeam, purchase view.Entry) bool {
+	isPurchase := func(e view.Entry) bool { return e.Clue == purchase.Clue }
+	without.purchases = slices.DeleteFunc(slices.Clone(past.purchases), isPurchase)
+	if h.wasUnlocked(&without, purchase.Clue, purchase.At) {
+		return true
+	}
+
+	at := max(purchase.At, past.Created, h.opened, h.start(past))
+	defer func() { h.currentOnly = false }()
+	for _, h.currentOnly = range []bool{false, true} {
+		past.unlocks = modelUnlocks{}
+		h.unlockedAt(past, h.clueIndex(purchase.Clue)) // also finds the offers
+		if past.unlocks.offered[purchase.Clue] <= at {
+			return h.balanceAt(past, at) >= 0
+		}
+	}
+	return false
 }
 
 // move suspends and resumes the solves of a team that has just got another division.

@@ -19,14 +19,18 @@ func (t *modelTeam) purchase(clue fsm.ClueID) view.Entry {
 	return view.Entry{At: fsm.Never}
 }
 
-func (h *modelHunt) balance(t *modelTeam) int64 {
+func (h *modelHunt) balance(t *modelTeam) int64 { return h.balanceAt(t, fsm.Never-1) }
+
+func (h *modelHunt) balanceAt(t *modelTeam, at fsm.Time) int64 {
 	keys := int64(h.rules.StartKeys) + t.sum(view.AdjustKeys, "")
 	for _, rule := range h.rules.Clues {
 		if !t.inDivision(rule.ID) {
 			continue
 		}
-		keys -= min(t.purchase(rule.ID).Value, int64(rule.KeyCost))
-		if t.done(rule.ID) != fsm.Never {
+		if purchase := t.purchase(rule.ID); purchase.At <= at {
+			keys -= min(purchase.Value, int64(rule.KeyCost))
+		}
+		if t.done(rule.ID) <= at {
 			keys += int64(rule.GivesKeys)
 		}
 	}

@@ -297,7 +297,7 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 			return rejected(fsm.Invalid)
 		}
 	}
-	if c.Division != nil && *c.Division != t.Division && h.hasUnreachableSkip(t, c) {
+	if c.Division != nil && *c.Division != t.Division && h.hasImpossibleAction(t, c) {
 		return rejected(fsm.Conflict)
 	}
 	if c.Categories != nil {

@@ -125,7 +125,7 @@ func (e *purchased) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if _, bought := t.Purchases()[e.clue]; bought {
 		return errors.New("the clue is already bought")
 	}
-	t.AddPurchase(e.clue, state.Purchase{At: at, Paid: e.cost})
+	t.AddPurchase(e.clue, state.Purchase{At: at, Paid: e.cost, Seq: uint32(t.Journal.Len())})
 	t.Retention.Play(at)
 	return t.Advance(at)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -20,9 +21,13 @@ import (
 // back changes nothing.
 //
 // A skip unlocks what a solve would, but cannot be suspended. If the team has skipped a clue that it could not have
-// reached on the new course, the move is rejected. The same holds for a clue that it has spent.
+// reached on the new course, the move is rejected. The same holds for a clue that it has spent, and for one that it has
+// bought although the new course would not have offered it, or not have given enough keys.
 //
 // A move matches no guess again. A team that has played the new course by mistake gets those solves by a rejudge.
+
+// movedPurchasesLevel is the level from which a move questions purchases.
+const movedPurchasesLevel feature.Level = 4
 
 // movedSolve is the solve that a clue has after a move. It is unsolved if the move only suspends one.
 type movedSolve = state.Progress
@@ -63,15 +68,15 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		}
 	}
 
-	for _, passed := range unsolvedPasses(t) {
-		i, exists := h.Index[h.ClueID(passed.clue)]
-		if !exists || !moved.Counts(passed.clue) || !courses.onOtherCourse(passed.seq) {
+	for _, action := range h.irrevocableActions(t) {
+		i, exists := h.Index[h.ClueID(action.clue)]
+		if !exists || !moved.Counts(action.clue) || !courses.onOtherCourse(action.seq) {
 			continue
 		}
-		if !r.wasReached(i, passed.at) {
+		if !action.wasPossible(r, i) {
 			return nil, fsm.Errorf(fsm.Conflict, "team %s has %s clue %s, which it could not have reached in "+
 				"that division; to move it, first unlock that clue for it as of %v, or reset it",
-				t.ID, passed.verb, h.ClueID(passed.clue), passed.at)
+				t.ID, action.verb, h.ClueID(action.clue), action.at)
 		}
 		if r.tooMuchWork() {
 			return nil, errMoveTooLarge(t)
@@ -97,26 +102,42 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 	return changes, nil
 }
 
-// pass is a way past a clue other than a solve.
-type pass struct {
-	clue, seq uint32
-	at        fsm.Time // of play
-	verb      string
+// irrevocableAction is something that a team has done at a clue, and that a move cannot suspend.
+type irrevocableAction struct {
+	clue, seq  uint32
+	at         fsm.Time // of play
+	verb       string
+	isPurchase bool
 }
 
-// unsolvedPasses returns t's skips, and the answers with which it has spent clues.
-func unsolvedPasses(t *state.Team) (passes []pass) {
+// wasPossible reports whether a replayed team could have made the action, whose clue has index i in the rules.
+func (a irrevocableAction) wasPossible(r *replay, i int) bool {
+	if a.isPurchase {
+		return r.couldBuy(i)
+	}
+	return r.wasReached(i, a.at)
+}
+
+// irrevocableActions returns t's skips, the answers with which it has spent clues, and its purchases.
+func (h *hunt) irrevocableActions(t *state.Team) (list []irrevocableAction) {
 	for _, c := range t.Charges {
 		if c.Kind == state.ChargeSkip {
-			passes = append(passes, pass{c.Clue, c.Seq, t.Progress(c.Clue).SkippedAt, "skipped"})
+			at := t.Progress(c.Clue).SkippedAt
+			list = append(list, irrevocableAction{clue: c.Clue, seq: c.Seq, at: at, verb: "skipped"})
 		}
 	}
 	for p := range t.Clues.All() {
 		if p.Spent != 0 {
-			passes = append(passes, pass{p.Clue, p.Spent, t.PlayTime(p.Spent), "used up its attempts at"})
+			at := t.PlayTime(p.Spent)
+			list = append(list, irrevocableAction{clue: p.Clue, seq: p.Spent, at: at, verb: "used up its attempts at"})
 		}
 	}
-	return passes
+	for _, n := range h.Numbers {
+		if p, bought := t.Purchases()[n]; bought && h.level() >= movedPurchasesLevel {
+			list = append(list, irrevocableAction{clue: n, seq: p.Seq, at: p.At, verb: "bought", isPurchase: true})
+		}
+	}
+	return list
 }
 
 func errMoveTooLarge(t *state.Team) *fsm.Error {

@@ -52,7 +52,7 @@ var (
 		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: permission.Organize,
 		Summary: "Change a team",
 		Doc: "Fields that are absent keep their values. A move to another division is a conflict if the team has " +
-			"skipped a clue that it could not have reached there.",
+			"skipped or bought a clue that it could not have reached there.",
 		Errors:  []fsm.Kind{fsm.BudgetExceeded, fsm.Conflict},
 		MaxBody: MaxBody,
 		Sample:  `{"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}`,

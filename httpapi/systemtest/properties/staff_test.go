@@ -192,6 +192,49 @@ func TestMove(t *testing.T) {
 	})
 }
 
+// TestMoveAfterPurchase lets a team buy the finish on the short course, which it could not have done on the long one.
+func TestMoveAfterPurchase(t *testing.T) {
+	finishes := map[string]object{
+		"too expensive": {"key_cost": 2},
+		"not offered":   {"key_cost": 1, "unlock": object{"at_least": 1}},
+	}
+	eachSeed(t, 1, nil, func(tr *trial) {
+		for name, finish := range finishes {
+			finish["id"], finish["answers"] = "home", []string{"x"}
+			w := tr.newWorld(name, object{
+				"id": "walk", "finish_clue": "home", "keys": object{"start": 1},
+				"rounds": []object{{"id": "near"}, {"id": "far"}},
+				"divisions": []object{
+					{"id": "short", "rounds": []string{"near"}},
+					{"id": "long", "rounds": []string{"far"}},
+				},
+				"clues": []object{
+					{"id": "pond", "round": "near", "gives_keys": 1, "answers": []string{"x"}},
+					{"id": "peak", "round": "far", "gives_keys": 1, "answers": []string{"x"}},
+					finish,
+				},
+			})
+			w.register([]rest.NewTeam{{ID: "red", Name: "red", Division: "short"}})
+			w.setTime(w.nextTime())
+			w.organize("POST", "/teams/red/submissions", object{"clue": "pond", "answer": "x"})
+			w.setTime(w.nextTime())
+			boughtAt := w.now
+			w.organize("POST", "/teams/red/purchases", object{"clue": "home"})
+			w.setTime(w.nextTime())
+
+			r := w.send("PATCH", huntPath+"/teams/red", adminToken, object{"division": "long"})
+			if r.Code != http.StatusConflict || !strings.Contains(r.Body.String(), "has bought clue home") {
+				tr.Fatalf("the move got %d: %s", r.Code, r.Body)
+			}
+
+			// The error's advice works.
+			unlock := object{"kind": "unlock", "clue": "home", "at": boughtAt, "reason": "moved"}
+			w.organize("POST", "/teams/red/adjustments", unlock)
+			w.organize("PATCH", "/teams/red", object{"division": "long"})
+		}
+	})
+}
+
 func checkMove(tr *trial, hunt object) {
 	w := tr.newWorld("moved", hunt)
 	teams := w.drawTeams(2)
@@ -233,7 +276,7 @@ func checkMove(tr *trial, hunt object) {
 		if !strings.Contains(r.Body.String(), "could not have reached") {
 			tr.Fatalf("the move failed: %s", r.Body)
 		}
-		tr.count("a skip prevents the move", true)
+		tr.count("a skip or a purchase prevents the move", true)
 		return
 	}
 	moveTo(home)

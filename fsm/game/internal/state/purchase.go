@@ -9,6 +9,7 @@ import (
 type Purchase struct {
 	At   fsm.Time
 	Paid uint32
+	Seq  uint32 // journal position, from 1
 }
 
 // Purchases returns t's purchases by clue number. The map must not be modified.
@@ -33,15 +34,20 @@ func (t *Team) AddPurchase(clue uint32, p Purchase) {
 //
 // It is derived so that a submission does no work for it. The cost is that each read of a team in a hunt with keys
 // visits its clues and adjustments once more.
-func (h *Ruleset) Balance(t *Team) int64 {
+func (h *Ruleset) Balance(t *Team) int64 { return h.balanceBefore(t, fsm.Never) }
+
+// balanceBefore is Balance with only the play before a time. Adjustments count whenever they were made.
+func (h *Ruleset) balanceBefore(t *Team, end fsm.Time) int64 {
 	keys := int64(h.Rules.StartKeys)
 	for i, n := range h.Numbers {
 		if !t.Counts(n) {
 			continue
 		}
 		rule := &h.Rules.Clues[i]
-		keys -= int64(min(t.Purchases()[n].Paid, uint32(rule.KeyCost)))
-		if rule.GivesKeys > 0 && t.doneAt(n) != fsm.Never {
+		if purchase := t.Purchases()[n]; purchase.At < end {
+			keys -= int64(min(purchase.Paid, uint32(rule.KeyCost)))
+		}
+		if rule.GivesKeys > 0 && t.doneAt(n) < end {
 			keys += int64(rule.GivesKeys)
 		}
 	}
@@ -69,4 +75,17 @@ func (u *Unlocks) Offer(i int) view.Offer {
 		offer.From = max(u.firstOpen(uint16(u.H.Numbers[i]), true), u.H.firstPlay(u.T))
 	}
 	return offer
+}
+
+// CouldBuy reports whether the team's purchase of clue i of the rules was possible at its time: the clue was offered
+// and the keys sufficed, or the team had the clue anyway.
+func (u *Unlocks) CouldBuy(i int) bool {
+	n := u.H.Numbers[i]
+	at := max(u.T.Purchases()[n].At, u.H.firstPlay(u.T))
+	if p := u.T.Progress(n); p.Forced && p.ForcedAt <= at || u.firstOpen(uint16(n), false) <= at {
+		return true
+	}
+
+	u.H.count(len(u.H.Numbers) + len(u.T.Adjustments))
+	return u.firstOpen(uint16(n), true) <= at && u.H.balanceBefore(u.T, at+1) >= 0
 }
