@@ -55,6 +55,16 @@ load() {
 	fi
 }
 
+# Prints the tests in a check's output that lacked a program or a privilege, and fails if there are none. The new user
+# is meant to lack privileges. The tests that mount a file system must run in the other clones.
+skipped() {
+	if [ "$1" = clone-new-user ]; then
+		grep SKIPPED | grep -v 'permission to mount'
+	else
+		grep SKIPPED
+	fi
+}
+
 run() {
 	local name=$1 log=$results/$1.log began=$SECONDS outcome=passed
 	echo "==> $(date +%R) $name: $(command_of "$name") (output in $log)"
@@ -62,7 +72,7 @@ run() {
 	if ! bash -c "$(command_of "$name")" </dev/null >"$log" 2>&1; then
 		outcome=FAILED
 		tail -n 20 "$log"
-	elif grep SKIPPED "$log"; then # a test lacks a program or a privilege
+	elif skipped "$name" <"$log"; then
 		outcome=INCOMPLETE
 	fi
 
