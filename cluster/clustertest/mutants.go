@@ -158,6 +158,7 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 	f := g.raft.ApplyLog(g.newEntry(entry), enqueueTimeout)
 	if guess != nil && mutant.On("early-ack") {
 		go f.Error()
+		time.Sleep(time.Millisecond) // or a caller that retries until it sees the effect would stop virtual time
 		return 0, guess, nil
 	}
 	err = g.await(f)
