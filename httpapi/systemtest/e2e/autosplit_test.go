@@ -68,7 +68,7 @@ func TestSplitBySize(t *testing.T) {
 // TestSplitByLoad sends all submissions to teams in the lowest tenth of the slots. Their partition
 // must be cut among them, and not in the middle of its range.
 func TestSplitByLoad(t *testing.T) {
-	onlyLongForm(t, "it takes 600,000 submissions")
+	onlyLongForm(t, "it needs most of the machine")
 	t.Setenv("GOMAXPROCS", "1") // a split needs a leader that uses a quarter of its cores, and the nodes share them
 	const hotSlots = fsm.Slots / 10
 	c := start(t, 3, local.NoRateLimits()...)
@@ -80,9 +80,13 @@ func TestSplitByLoad(t *testing.T) {
 	runs := 0
 	c.awaitSplit("load", 10*time.Minute, func() {
 		runs++
-		r, err := load.Batch(t.Context(), load.Config{
-			Addrs: c.URLs(), Token: c.AdminToken(), Hunt: hunt.ID, Clue: load.Clue, Teams: hot,
-			Concurrency: len(hot), Streams: 1, For: 2 * time.Second, Run: fmt.Sprint("run", runs),
+
+		// The leader must be clearly busier than another node. With batches it is not, because most of their cost is
+		// that of applying them on all replicas. The partition would then split for its size instead.
+		leader := c.URLs()[c.leader(hunt.ID, hot[0].ID)]
+		r, err := load.Single(t.Context(), load.Config{
+			Addrs: []string{leader}, Hunt: hunt.ID, Clue: load.Clue, Teams: hot,
+			Concurrency: 64, For: 2 * time.Second, Run: fmt.Sprint("run", runs),
 		})
 		if err != nil || len(r.Errors) > 0 {
 			t.Fatalf("%v, %+v", err, r)
