@@ -341,6 +341,36 @@ func runBootstrapSchedule(t *testing.T, rng *rand.Rand) {
 	f.solve()()
 }
 
+// TestOnlyVoterLosesPowerTwice cuts the power of the initial node while it is the only voter, and again while it
+// restarts. No quorum could replace its replica, so the cluster is lost if the node takes its disk for an old image.
+func TestOnlyVoterLosesPowerTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rng := rand.New(rand.NewPCG(0, 0))
+		f := newFleet(t, 3)
+		defer f.close(1)
+		f.launch(0, 1, 2)
+		for !f.started(0) || !f.started(1) || !f.started(2) {
+			time.Sleep(time.Millisecond)
+		}
+		voter := slices.IndexFunc(f.nodes, func(sn *simNode) bool { return sn.node.Meta.Raft().Leads() })
+		if hasThreeVoters(f.nodes[voter].node) {
+			t.Fatal("the other nodes already vote")
+		}
+		f.kill(rng, voter)
+
+		// A silent peer keeps the restarting node waiting for watermarks.
+		silent := f.nodes[(voter+1)%3].name
+		f.net.silence(silent, true)
+		f.launch(voter)
+		time.Sleep(100 * time.Millisecond)
+		f.kill(rng, voter)
+
+		f.net.silence(silent, false)
+		f.launch(voter)
+		f.converge(0, 1, 2)
+	})
+}
+
 func TestWrongSecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(t, 4)

@@ -26,6 +26,7 @@ type memNet struct {
 	nodeDelay  map[string]time.Duration // added to all messages from and to the node
 	silenced   map[string]bool          // the node's traffic is held
 	poweredOff map[string]bool          // likewise, until the node listens again
+	killed     map[string]bool          // the node's dials fail until it listens again
 
 	// Faults of a link, by the names of its sender and its receiver.
 	cut        map[[2]string]bool // new connections fail
@@ -45,6 +46,7 @@ func newMemNet() *memNet {
 		nodeDelay:  map[string]time.Duration{},
 		silenced:   map[string]bool{},
 		poweredOff: map[string]bool{},
+		killed:     map[string]bool{},
 		cut:        map[[2]string]bool{},
 		held:       map[[2]string]bool{},
 		linkDelay:  map[[2]string]time.Duration{},
@@ -89,6 +91,7 @@ func (m *memNet) listen(name string) net.Listener {
 	l := &memListener{name: name, in: make(chan net.Conn, 16), done: make(chan struct{})}
 	m.listeners[name] = l
 
+	delete(m.killed, name)
 	if m.poweredOff[name] {
 		delete(m.poweredOff, name)
 		m.wake()
@@ -123,11 +126,20 @@ func (m *memNet) dialer(from string) func(context.Context, string) (net.Conn, er
 		if !m.pass(from, to, time.Now(), ctx.Done(), nil) || !m.pass(to, from, time.Now(), ctx.Done(), nil) {
 			return nil, ctx.Err()
 		}
+		near, far := m.pipe(from, to)
 		m.mu.Lock()
 		l = m.listeners[to]
+		killed := m.killed[from]
 		m.mu.Unlock()
 
-		near, far := m.pipe(from, to)
+		// The goroutines of a killed process run on for a moment. On a new connection, they could acknowledge writes
+		// that a power cut is about to undo. The pipe is already registered, so a later kill ends it.
+		if killed {
+			near.Close()
+			far.Close()
+			return nil, errors.New("the process has been killed")
+		}
+
 		select {
 		case l.in <- far:
 		case <-l.done:

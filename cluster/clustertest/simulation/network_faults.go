@@ -20,6 +20,7 @@ func (c *Cluster) RepairNetwork() { c.net.repair() }
 func (m *memNet) kill(name string, power bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.killed[name] = true
 	if power {
 		m.poweredOff[name] = true
 	} else if l := m.listeners[name]; l != nil {
