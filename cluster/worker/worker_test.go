@@ -139,7 +139,9 @@ func TestFaultyTasksAreEndedAndCharged(t *testing.T) {
 	}
 
 	expect(t.Context(), "panic", nil, fsm.Internal, "a planted bug")
-	expect(t.Context(), "allocate", nil, fsm.TooLarge, "96 MiB of memory")
+	if !raceEnabled { // the detector's own memory reaches the kernel's limit first, and it then ends the worker
+		expect(t.Context(), "allocate", nil, fsm.TooLarge, "96 MiB of memory")
+	}
 	expect(t.Context(), "flood", NewBuffer(t.Context(), 2<<20), fsm.TooLarge, "exceed 2 MiB")
 
 	request, disconnect := context.WithCancel(t.Context())
