@@ -356,7 +356,9 @@ func TestFollowerMissesTheSplit(t *testing.T) {
 				}
 
 				// The follower misses the split, and the parent's log no longer has the split's entry when it returns.
+				// The leader retries its first unanswered append until then, so that append must precede the split.
 				s.Kill([]int{late}, true)
+				time.Sleep(time.Second)
 				s.request(s.leader)
 				if when == "after" {
 					s.awaitFinished()
