@@ -102,6 +102,12 @@ func TestKeepsPace(t *testing.T) {
 		h := s.create(1)
 		lead, _ := s.leading(0)
 		late := s.nodes[(lead+1)%3]
+
+		// An idle leader sends few appends, so its evidence of the pace could expire during the first slow round trip.
+		s.until("the replica has just caught up", func() bool {
+			peer := s.nodes[lead].node.Replicas.Get(0).Raft().Peer(late.node.Replicas.Get(0).Raft().Replica())
+			return time.Since(peer.CaughtUpAt) <= 100*time.Millisecond
+		})
 		s.net.slow(late.name, 100*time.Millisecond)
 		behind := false
 		for i := range 2000 {
