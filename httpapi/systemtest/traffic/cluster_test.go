@@ -3,7 +3,6 @@
 package traffic
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -180,16 +179,13 @@ func (s *sim) wait(windows int) cost {
 	return s.sent().minus(before).over(windows).minus(s.idle)
 }
 
-// measureIdle returns the median cost of some periods without requests. The set-up has after-effects in the first
-// seconds. In a mean, they would make every later measurement of that cluster too low.
+// measureIdle returns the cost of a window without requests.
+//
+// It first waits for an after-effect of place. Raft sends a last append to each replica that it removes. If that
+// replica has already closed, the transport retries for 30 s, which would make every later measurement too low.
 func (s *sim) measureIdle() cost {
-	periods := make([]cost, 5)
-	for i := range periods {
-		periods[i] = s.wait(4)
-	}
-	s.t.Log("idle periods: ", periods)
-	slices.SortFunc(periods, func(a, b cost) int { return cmp.Compare(a.messages, b.messages) })
-	return periods[len(periods)/2]
+	time.Sleep(30 * time.Second)
+	return s.wait(8)
 }
 
 // measure calls send perNode times for each node, with n counting from 0. It returns the cost net of idle.

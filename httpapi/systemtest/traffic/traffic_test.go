@@ -81,7 +81,6 @@ func measureAll(t *testing.T, nodes int) run {
 			small := r.newCrowd(smallHunts)
 			spread := r.newCrowd(spreadHunts)
 			longNames := r.newCrowd(longNameHunts)
-			time.Sleep(3 * time.Second) // until the hunts are installed everywhere
 			r.idle = r.measureIdle()
 			t.Logf("an idle node sends %v per second", r.idle)
 
