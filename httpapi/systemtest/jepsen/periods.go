@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/client"
@@ -78,7 +79,7 @@ func (p *Periods) Check(ctx context.Context, c *Client, timeout time.Duration) e
 	var steps script
 	for _, begun := range p.begun {
 		check := func(ctx context.Context, node int, _ string) error {
-			end, err := begun.end(ctx, c.asAdmin(node))
+			end, err := begun.fixedEnd(ctx, c.asAdmin(node))
 			if err == nil && end.Std().Sub(begun.after) < catalog.TrashPeriod-periodTolerance {
 				return fmt.Errorf("it began after %v, and ends at %v", fsm.TimeOf(begun.after), end)
 			}
@@ -87,6 +88,22 @@ func (p *Periods) Check(ctx context.Context, c *Client, timeout time.Duration) e
 		steps = append(steps, scriptStep{"the period of " + string(begun.hunt), nil, check})
 	}
 	return steps.play(ctx, c.Nodes, timeout, func(string) {})
+}
+
+// fixedEnd returns the end of the period, or an error if the period is still suspended. A suspended period always has
+// its full length ahead of it, because its end moves with the clock. Only the end after its restart can be too early.
+func (p period) fixedEnd(ctx context.Context, admin *client.Client) (fsm.Time, error) {
+	first, err := p.end(ctx, admin)
+	if err != nil {
+		return 0, err
+	}
+
+	delay.Sleep(ctx, 10*time.Millisecond)
+	second, err := p.end(ctx, admin)
+	if err == nil && second != first {
+		return 0, fmt.Errorf("it is still suspended: its end has moved from %v to %v", first, second)
+	}
+	return second, err
 }
 
 // end returns the announced end of the period. Once the data is deleted, it returns 0 or NotFound.
