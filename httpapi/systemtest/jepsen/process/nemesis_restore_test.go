@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/rest"
@@ -116,10 +117,13 @@ func (r *rig) auditRestore(
 	ctx context.Context, w jepsen.Workload, backup takenBackup, ops []jepsen.Op,
 ) error {
 	dir := filepath.Join(r.dir, backup.Backup)
-	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", backup.path,
-		"--data", filepath.Join(dir, "n1")).CombinedOutput(); err != nil {
+	restore := exec.CommandContext(ctx, builds.current, "backup", "restore", backup.path,
+		"--data", filepath.Join(dir, "n1"))
+	restore.Env = append(os.Environ(), clustertest.MutantVariable+"="+r.mutant)
+	if out, err := restore.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
+
 	restored, err := local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits})
 	if err != nil {
 		return err

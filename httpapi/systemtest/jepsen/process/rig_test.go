@@ -91,6 +91,7 @@ type rig struct {
 	dir         string
 	log         *jepsen.Log
 	has         need
+	mutant      string    // the deliberate bug of this run, if any
 	replicas    int       // per partition
 	nodes       []*member // including spares
 	http        *http.Client
@@ -139,7 +140,7 @@ func newRig(t *testing.T, p *plan, dir string, log *jepsen.Log) *rig {
 	t.Helper()
 	r := &rig{
 		t: t, dir: dir, log: log, has: available(p), clusterInfo: clusterInfo{Lives: filepath.Join(dir, "lives")},
-		newer: map[int]bool{}, replicas: p.replicas(),
+		newer: map[int]bool{}, replicas: p.replicas(), mutant: p.mutant,
 	}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	for _, d := range []string{r.clusterInfo.Lives, filepath.Join(dir, "nodes")} {
