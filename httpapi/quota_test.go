@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -68,7 +69,10 @@ func TestQuotaCountsInflatedDocuments(t *testing.T) {
 	s.ownHunt(t, ada.Secret, repetitiveHunt("c", 8))
 }
 
-func TestLimitOfOneDocument(t *testing.T) {
+// In real time, checking megabytes of text could exceed a request's timeout on a busy machine.
+func TestLimitOfOneDocument(t *testing.T) { synctest.Test(t, testLimitOfOneDocument) }
+
+func testLimitOfOneDocument(t *testing.T) {
 	s := newServer(t)
 	ada := s.creator(t, "Ada")
 	old := s.ownHunt(t, ada.Secret, repetitiveHunt("old", 22))
