@@ -313,7 +313,7 @@ func (r *rig) check(p *plan, w jepsen.Workload) *row {
 	scriptErr := r.scripts.Await(timeout)
 
 	begun = time.Now()
-	r.audit(w, timeout)
+	r.audit(w, timeout, report)
 	row.Audited = time.Since(begun).Round(100 * time.Millisecond).String()
 
 	// The checks of the clients also need responses. If the audit got none, they would only report that again.
@@ -384,7 +384,7 @@ func (r *rig) checkClients(w jepsen.Workload, timeout time.Duration, report repo
 type reportFunc func(checker, format string, args ...any)
 
 // audit reads the final state through every node that should be running.
-func (r *rig) audit(w jepsen.Workload, within time.Duration) {
+func (r *rig) audit(w jepsen.Workload, within time.Duration, report reportFunc) {
 	ctx, cancel := context.WithTimeout(r.ctx, within)
 	defer cancel()
 	w.Timeout = auditTimeout
@@ -394,7 +394,7 @@ func (r *rig) audit(w jepsen.Workload, within time.Duration) {
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
 	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
-	r.auditRestores(ctx, w, played)
+	r.auditRestores(ctx, w, played, report)
 	r.logf("audit complete")
 }
 

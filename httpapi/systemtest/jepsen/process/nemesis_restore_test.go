@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/jepsen"
 )
@@ -99,9 +100,9 @@ func (r *rig) backUpUntil(ctx context.Context, injected <-chan struct{}) {
 
 // auditRestores restores the latest backups, each onto a node of its own, and audits them with the
 // old cluster's tokens.
-func (r *rig) auditRestores(ctx context.Context, w jepsen.Workload, ops []jepsen.Op) {
+func (r *rig) auditRestores(ctx context.Context, w jepsen.Workload, ops []jepsen.Op, report reportFunc) {
 	for _, op := range r.archives.taken[max(0, len(r.archives.taken)-maxRestores):] {
-		err := r.auditRestore(ctx, w, op, ops)
+		err := r.auditRestore(ctx, w, op, ops, report)
 		if err != nil && ctx.Err() != nil { // the audit is out of time, which says nothing about the backup
 			r.log.Add(jepsen.Op{
 				Kind: jepsen.RestoredHunt, Backup: op.Backup, Call: r.log.Now(), Return: r.log.Now(),
@@ -114,7 +115,7 @@ func (r *rig) auditRestores(ctx context.Context, w jepsen.Workload, ops []jepsen
 }
 
 func (r *rig) auditRestore(
-	ctx context.Context, w jepsen.Workload, backup takenBackup, ops []jepsen.Op,
+	ctx context.Context, w jepsen.Workload, backup takenBackup, ops []jepsen.Op, report reportFunc,
 ) error {
 	dir := filepath.Join(r.dir, backup.Backup)
 	restore := exec.CommandContext(ctx, builds.current, "backup", "restore", backup.path,
@@ -135,6 +136,18 @@ func (r *rig) auditRestore(
 	c.URLs = restored.URLs()
 	w.AuditRestored(ctx, c, r.log, backup.Op, ops)
 	r.scripts.Claims.AuditRestored(ctx, c, backup.Backup)
+
+	// A hunt that has lost a file is unavailable, which the audit cannot tell from a slow node. In that case the audit
+	// has retried until the end of ctx.
+	admin := &client.Client{Addrs: c.URLs, Token: r.clusterInfo.Admin, HTTP: c.HTTP}
+	lost, err := client.Call(r.ctx, admin, rest.ListLostFiles, rest.Page{}, nil)
+	if err != nil {
+		return err
+	}
+	for _, file := range lost.Files {
+		report("restores", "backup %s: the %s of hunt %s is lost", backup.Backup, file.Kind, file.Hunt)
+	}
+
 	r.count.add("restores", 1)
 	return nil
 }
