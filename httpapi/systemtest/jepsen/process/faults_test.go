@@ -394,8 +394,25 @@ func (r *rig) audit(w jepsen.Workload, within time.Duration, report reportFunc) 
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
 	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
+	if ctx.Err() != nil {
+		r.reportLostFiles(r.admin(3, r.wanted()...), "the cluster", report)
+	}
 	r.auditRestores(ctx, w, played, report)
 	r.logf("audit complete")
+}
+
+// reportLostFiles looks for the reason why an audit ran out of time. A hunt that has lost a file is unavailable, which
+// the audit cannot tell from a slow node.
+func (r *rig) reportLostFiles(admin *client.Client, where string, report reportFunc) {
+	admin.Timeout = auditTimeout
+	lost, err := client.Call(r.ctx, admin, rest.ListLostFiles, rest.Page{}, nil)
+	if err != nil {
+		report(jepsen.Unverified, "the lost files of %s: %v", where, err)
+		return
+	}
+	for _, file := range lost.Files {
+		report("files", "%s has lost the %s of hunt %s", where, file.Kind, file.Hunt)
+	}
 }
 
 // minimums returns the counts that a run must reach.

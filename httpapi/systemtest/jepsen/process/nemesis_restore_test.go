@@ -136,18 +136,10 @@ func (r *rig) auditRestore(
 	c.URLs = restored.URLs()
 	w.AuditRestored(ctx, c, r.log, backup.Op, ops)
 	r.scripts.Claims.AuditRestored(ctx, c, backup.Backup)
-
-	// A hunt that has lost a file is unavailable, which the audit cannot tell from a slow node. In that case the audit
-	// has retried until the end of ctx.
-	admin := &client.Client{Addrs: c.URLs, Token: r.clusterInfo.Admin, HTTP: c.HTTP}
-	lost, err := client.Call(r.ctx, admin, rest.ListLostFiles, rest.Page{}, nil)
-	if err != nil {
-		return err
+	if ctx.Err() != nil {
+		admin := &client.Client{Addrs: c.URLs, Token: r.clusterInfo.Admin, HTTP: c.HTTP}
+		r.reportLostFiles(admin, "the restore of "+backup.Backup, report)
 	}
-	for _, file := range lost.Files {
-		report("restores", "backup %s: the %s of hunt %s is lost", backup.Backup, file.Kind, file.Hunt)
-	}
-
 	r.count.add("restores", 1)
 	return nil
 }
