@@ -215,7 +215,7 @@ func (s *splitRun) crashAfter(step simulation.SplitStep, fate string, choose fun
 	s.Await("the lost node is decommissioned", func() bool {
 		ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
 		defer cancel()
-		return s.NodeAt(s.Running()[0]).Admin().Leave(ctx, audit.Act{}, ids[victims[0]]) == nil
+		return s.NodeAt(s.Running()[0]).Admin().Remove(ctx, audit.Act{}, ids[victims[0]]) == nil
 	})
 }
 
