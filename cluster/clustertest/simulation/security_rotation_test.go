@@ -346,6 +346,11 @@ func TestRecoveryKeepsRotation(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		s.start(0)
 		s.start(1)
+
+		// Their old controller has generation 2 as well, so the keys do not show whether they have abandoned it.
+		s.until("both nodes ask for a restart", func() bool {
+			return s.nodes[0].restartAsked.Load() && s.nodes[1].restartAsked.Load()
+		})
 		s.awaitGeneration(2)
 		s.healthy()
 		if _, err := s.live(0).Auth().Lookup(t.Context(), s.tokens.JoinToken); fsm.KindOf(err) != fsm.Unauthenticated {
