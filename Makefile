@@ -18,7 +18,7 @@ TEST = $(GO) test -tags full
 
 .DEFAULT_GOAL := help
 .PHONY: test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
-.PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz search clean
+.PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz clean
 .PHONY: dependencies lower-layers test-inputs lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
 
 help: ## list the targets
@@ -194,10 +194,6 @@ screenshots: build ## retake the pictures in docs/images (needs Chromium, openss
 
 fuzz: ## fuzz every decoder (FUZZTIME=10s each)
 	.ci/fuzz.sh $(FUZZTIME)
-
-search: build ## search for the inputs that cost a node the most CPU time and memory (ARGS="-time 1h", or -help)
-	@.ci/build.sh -o bin/search ./httpapi/systemtest/search
-	bin/search $(ARGS)
 
 clean: ## remove build outputs
 	rm -rf cairn bin data $(WASM) *.svg $(addprefix $(WEB)/,node_modules dist/site src/data/schema.d.ts test-results)
