@@ -183,7 +183,7 @@ docs: ## regenerate the schema, OpenAPI, formats and docs/reference, and check t
 	$(GO) generate ./cluster/hunt/document
 	$(GO) test ./cluster/hunt/document -run '^TestBadHunts$$' -update
 	$(GO) generate ./httpapi/internal/openapi
-	$(GO) test ./httpapi -run '^TestExamples$$' -update
+	$(GO) test ./httpapi/systemtest/handlers -run '^TestExamples$$' -update
 	$(GO) generate ./httpapi/internal/openapi
 	$(GO) test ./httpapi/systemtest/conventions -run '^TestFormats$$' -update
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update

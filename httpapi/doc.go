@@ -33,10 +33,27 @@
 // The player app keeps a WebSocket open, on which it receives the changes of its team's state (socket.go). A guess
 // that arrives on the socket has the limits and metrics of the request above. The handshake has authenticated it.
 //
+// # Files
+//
+// Most files have the handlers of the subject that they are named after. For example, hints.go binds the endpoints of
+// rest/hints.go. These files are what the handlers share:
+//
+//	server.go, routes.go    the configuration, [New], and the table of routes
+//	call.go                 one request: parsing it, and responding
+//	auth.go, cookies.go     authentication and authorization
+//	cursor.go, etag.go      paging, and conditional requests
+//	translate.go            messages in the caller's language
+//	convert.go, metrics.go  conversions for several subjects, and the counters of guesses
+//	workers.go              waiting for an upload or a worker process
+//	cluster.go, node.go     what the handlers need from a cluster, and its implementation by a real node
+//	startup.go              the responses of a node that is still starting
+//
+// The tests of the handlers send HTTP requests, and are in systemtest/handlers.
+//
 // # Adding an endpoint
 //
-// Declare it in package rest, with a Sample if it requires a body, and say in roles_test.go who may call it. Then bind
-// a handler to it in the file of its subject here:
+// Declare it in package rest, with a Sample if it requires a body, and say in systemtest/handlers/roles_test.go who may
+// call it. Then bind a handler to it in the file of its subject here:
 //
 //	bind(rest.SendNotice, sendNotice)
 //
@@ -56,7 +73,7 @@
 //	web                the console, the player app, the big screen and the API viewer
 //	internal/pipeline  what surrounds a handler: connections, routing, rate limits, pools, decoding and batches
 //	internal/openapi   the OpenAPI document, which is generated from package rest and committed
-//	systemtest         tests of whole clusters and real processes
+//	systemtest         tests from outside: of these handlers, of whole clusters and of real processes
 //
 // The other packages in internal each serve one feature, such as sheets to print or the client port's certificate.
 package httpapi

@@ -159,6 +159,12 @@ type Handler struct {
 	Admin http.Handler
 
 	pipeline *pipeline.Pipeline
+	routes   []route
+}
+
+// Operations returns everything that Admin serves: the endpoints of package rest, and the pages.
+func (h *Handler) Operations() []*rest.Operation {
+	return show.List(h.routes, func(rt *route) *rest.Operation { return rt.Operation })
 }
 
 // SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
@@ -208,7 +214,7 @@ func New(cfg Config) *Handler {
 	// All routes share the pipeline, and with it the limits and metrics.
 	a.guesses = p.MessageRoute(rest.SubmitGuess.Operation)
 	all := a.serve(p, table)
-	h := &Handler{Handler: all, Admin: all, pipeline: p}
+	h := &Handler{Handler: all, Admin: all, pipeline: p, routes: table}
 	h.SetLimits(cfg.Limits)
 	if cfg.SeparateAdmin {
 		h.Handler = a.serve(p, withoutAdmin(table))

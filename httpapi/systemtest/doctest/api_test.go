@@ -12,7 +12,7 @@ import (
 var update = flag.Bool("update", false, "rewrite docs/reference/api.md")
 
 // TestAPIReference generates the list of routes and errors from the golden OpenAPI document, which
-// a test of package httpapi keeps equal to the served one.
+// is also the one that a node serves.
 func TestAPIReference(t *testing.T) {
 	var api struct {
 		Info  struct{ Description string }

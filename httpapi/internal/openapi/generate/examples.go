@@ -7,7 +7,7 @@ import (
 	"cairn/httpapi/internal/openapi"
 )
 
-// examples is recorded by TestExamples of package httpapi, which fails if the API behaves otherwise.
+// examples is recorded by TestExamples in systemtest/handlers, which fails if the API behaves otherwise.
 //
 //go:embed examples.json
 var examples []byte

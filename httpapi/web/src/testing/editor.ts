@@ -85,7 +85,7 @@ export function simpleImport(request: { text: string; query: Record<string, stri
  * test also shows that the rows, if they are sent back unchanged, become the same hunt.
  */
 export function serveRecordedImport(name: string): void {
-  const file = join(import.meta.dirname, '../../../testdata/golden', `api_import_${name}.json`);
+  const file = join(import.meta.dirname, '../../../systemtest/handlers/testdata/golden', `api_import_${name}.json`);
   const recorded: Schemas['Import'] = JSON.parse(readFileSync(file, 'utf8'));
   const numbered = recorded.rows!.map((row, i) => ({ ...row, line: i + 1 }));
   server.on('POST /v1/imports', (request) => (rowsOf(request) ? { ...recorded, rows: numbered } : recorded));
@@ -180,8 +180,8 @@ export async function save(): Promise<void> {
 }
 
 /**
- * Compares the stored versions with httpapi/testdata/console/NAME.json. The Go tests in httpapi/console_test.go send
- * those versions to a real server, and play them. "npm test -- --update" rewrites the files.
+ * Compares the stored versions with httpapi/systemtest/handlers/testdata/console/NAME.json. The Go tests in that
+ * package send those versions to a real server, and play them. "npm test -- --update" rewrites the files.
  */
 export async function expectGoldenVersions(name: string): Promise<void> {
   // The console's ids end at random. Here they are numbered in the order of their first use.
@@ -192,6 +192,6 @@ export async function expectGoldenVersions(name: string): Promise<void> {
     return `"${word}-${ids.indexOf(id)}"`;
   });
 
-  const file = join(import.meta.dirname, '../../../testdata/console', `${name}.json`);
+  const file = join(import.meta.dirname, '../../../systemtest/handlers/testdata/console', `${name}.json`);
   await expect(`${text}\n`).toMatchFileSnapshot(file);
 }

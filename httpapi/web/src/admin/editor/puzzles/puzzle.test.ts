@@ -114,7 +114,7 @@ test.each(TEXTS)('in %s, "%s" suits the kinds: %s', (language, text, kinds) => {
   expect(KINDS.filter((kind) => makePuzzle(kind, text, language, 1)).join(' ')).toBe(kinds);
 });
 
-// TestConsolePuzzles in httpapi/console_test.go sends each clue's solution to the real server.
+// TestConsolePuzzles in httpapi/systemtest/handlers/console_test.go sends each clue's solution to the real server.
 test('records what players decode, with the answers that their clues get in the strictest hunt', async () => {
   const hunt = { id: 'puzzles', normalize: 'exact', registration: 'open' };
   const cases = new Set<string>();
@@ -130,7 +130,7 @@ test('records what players decode, with the answers that their clues get in the 
 
   const clues = [...cases].map((each, i) => JSON.stringify({ id: `clue-${i}`, ...JSON.parse(each) }));
   const file = `[${JSON.stringify(hunt).slice(0, -1)},"clues":[\n${clues.join(',\n')}\n]}]\n`;
-  await expect(file).toMatchFileSnapshot('../../../../../testdata/console/puzzles.json');
+  await expect(file).toMatchFileSnapshot('../../../../../systemtest/handlers/testdata/console/puzzles.json');
 });
 
 test('a puzzle in a second language leaves the first alone, and translates its hint', () => {

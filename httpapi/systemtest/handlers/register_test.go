@@ -1,0 +1,277 @@
+package handlers
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/rest"
+)
+
+const teamsPath = "/v1/hunts/maze/teams"
+
+// longKey pads a key to the length that a self-registration needs.
+func longKey(key string) string { return fmt.Sprintf("%022s", key) }
+
+// edit replaces the maze's document by one with other registration settings.
+func (s *server) edit(t *testing.T, settings string) {
+	t.Helper()
+	s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, strings.Replace(maze, `"registration": "open"`, settings, 1), "If-Match", "*")
+}
+
+func TestRegistrationKey(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	for _, tt := range []struct {
+		token, key string
+		want       int
+	}{
+		{"", "1", 400},
+		{"", strings.Repeat("k", 21), 400},
+		{red, "1", 400},
+		{"", strings.Repeat("k", 22), 201},
+		{"", "", 201},
+		{apitest.Organizer, "1", 201},
+	} {
+		if a := s.do(t, "POST", teamsPath, tt.token, `{"name":"T"}`, "Idempotency-Key", tt.key); a.status != tt.want {
+			t.Errorf("token %q, key %q: %d %s, want %d", tt.token, tt.key, a.status, a.body, tt.want)
+		}
+	}
+}
+
+func TestSelfRegistrationCannotChooseItsID(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	for _, token := range []string{"", red} {
+		if a := s.do(t, "POST", teamsPath, token, `{"id":"mine","name":"T"}`); a.status != 403 {
+			t.Errorf("%d %s", a.status, a.body)
+		}
+	}
+}
+
+// TestGeneratedIDIsKeyed checks that a team's id cannot be computed from its
+// registration without the cluster's secret.
+func TestGeneratedIDIsKeyed(t *testing.T) {
+	id := func(secret string) fsm.TeamID {
+		s := newServer(t)
+		s.cluster.Secret = secret
+		s.withMaze(t)
+		var out rest.TeamCreated
+		s.must(t, &out, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("k"))
+		return out.Team.ID
+	}
+	if a, again, b := id("a"), id("a"), id("b"); a != again || a == b {
+		t.Errorf("ids with the same secret: %s and %s; with another: %s", a, again, b)
+	}
+}
+
+func TestRegistrationReplayWindow(t *testing.T) {
+	s := newServer(t)
+	now := s.cluster.Now()
+	s.cluster.Clock = func() fsm.Time { return now }
+	s.withMaze(t)
+	register := func(token string) (out rest.TeamCreated) {
+		s.must(t, &out, "POST", teamsPath, token, `{"name":"T"}`, "Idempotency-Key", longKey("k"))
+		return out
+	}
+	first, organizers := register(""), register(apitest.Organizer)
+	s.must(t, nil, "PATCH", teamsPath+"/"+string(first.Team.ID), apitest.Organizer, `{"meta":{"note":"suspect"}}`)
+	now += fsm.Time((10 * time.Minute).Microseconds())
+	if got := register(""); got.Token != first.Token || got.Team.JoinCode == "" || got.Team.Meta != nil {
+		t.Errorf("after 10 minutes: %+v", got)
+	}
+	now++
+	if got := register(""); got.Token != "" || got.Team.JoinCode != "" || got.Team.ID != first.Team.ID {
+		t.Errorf("after more than 10 minutes: %+v", got)
+	}
+	if got := register(apitest.Organizer); got.Token != organizers.Token {
+		t.Errorf("an organizer's replay: %+v", got)
+	}
+}
+
+func TestMaxTeams(t *testing.T) {
+	for settings, want := range map[string]int64{
+		`"registration": "open", "max_teams": 10`: 10,
+		`"registration": "open"`:                  500,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newServer(t)
+			s.withMaze(t)
+			s.edit(t, settings)
+			s.must(t, nil, "PATCH", teamsPath+"/red", apitest.Organizer, `{"status":"disqualified"}`) // it still takes memory
+			s.must(t, nil, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("first"))
+			var teams atomic.Int64
+			teams.Store(3)
+			for range 2 { // with a cached count, and with a new one
+				var wg sync.WaitGroup
+				for range want {
+					wg.Go(func() {
+						if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.status == 201 {
+							teams.Add(1)
+						} else if a.status != 409 {
+							t.Errorf("%d %s", a.status, a.body)
+						}
+					})
+				}
+				wg.Wait()
+				time.Sleep(2 * time.Second)
+			}
+			if teams.Load() != want {
+				t.Errorf("%s: %d teams", settings, teams.Load())
+			}
+			s.must(t, nil, "POST", teamsPath, "", `{"name":"T"}`, "Idempotency-Key", longKey("first"))
+			s.must(t, nil, "POST", teamsPath, apitest.Organizer, `{"name":"T"}`)
+		})
+	}
+}
+
+func TestRegistrationCode(t *testing.T) {
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 1} }) // a burst of 2
+	s.withMaze(t)
+	s.edit(t, `"registration": "open", "registration_code": "Class 7b"`)
+	for _, step := range []struct {
+		body string
+		want int
+	}{
+		{`{"name":"T"}`, 403},
+		{`{"name":"T","registration_code":"Class 7"}`, 403},
+		{`{"name":"T","registration_code":"Class 7b"}`, 201},
+		{`{"name":"T","registration_code":"class 7B "}`, 201},
+		{`{"name":"T","registration_code":"guess"}`, 403},
+		{`{"name":"T","registration_code":"Class 7b"}`, 429},
+	} {
+		if a := s.do(t, "POST", teamsPath, "", step.body); a.status != step.want {
+			t.Errorf("%s: %d %s, want %d", step.body, a.status, a.body, step.want)
+		}
+	}
+	if body := s.must(t, nil, "GET", "/v1/hunts/maze", "", "").body; strings.Contains(body, "7b") {
+		t.Errorf("the public view has the code: %s", body)
+	}
+}
+
+func TestRegistrationAfterTheEnd(t *testing.T) {
+	for settings, want := range map[string]int{
+		`"registration": "open", "ends_at": "2021-01-01T00:00:00Z"`:                          409,
+		`"registration": "open", "ends_at": "2021-01-01T00:00:00Z", "after_end": "unranked"`: 201,
+	} {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, settings)
+		if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.status != want {
+			t.Errorf("%s: %d %s", settings, a.status, a.body)
+		}
+		s.must(t, nil, "POST", "/v1/hunts/maze/state", apitest.Organizer, `{"state":"closed"}`)
+		if a := s.do(t, "POST", teamsPath, "", `{"name":"T"}`); a.code(t) != "hunt_over" {
+			t.Errorf("closed: %d %s", a.status, a.body)
+		}
+		s.must(t, nil, "POST", teamsPath, apitest.Organizer, `{"name":"T"}`) // to import a past hunt
+	}
+}
+
+// TestPrivateCodeIsRateLimited checks that no response depends on a guessed code
+// unless the guess was charged to the limit of wrong codes.
+func TestPrivateCodeIsRateLimited(t *testing.T) {
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 1} }) // a burst of 2
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(maze, `"public": true`, `"registration_code": "4711"`, 1))
+	status := func(name, code string) int {
+		return s.do(t, "POST", teamsPath, "", fmt.Sprintf(`{"name":%q,"registration_code":%q}`, name, code)).status
+	}
+	got := fmt.Sprint(status("", "1"), status("", "4711"), status("T", "4711"), status("T", "1"))
+	for range 50 {
+		status("T", "2")
+	}
+	got += fmt.Sprint(" ", status("T", "4711"))
+	if want := "400 400 201 403 429"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// registerFrom returns the status of a registration in the maze.
+func (s *server) registerFrom(address, code string) int {
+	r := httptest.NewRequest("POST", teamsPath, strings.NewReader(`{"name":"T","registration_code":"`+code+`"}`))
+	r.RemoteAddr = address + ":1"
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, r)
+	return w.Code
+}
+
+func TestShortRegistrationCode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, `"registration": "open", "registration_code": "0711"`)
+		statuses := map[int]int{}
+		for i := range 24 * 60 {
+			statuses[s.registerFrom(elsewhere, fmt.Sprintf("%04d", i))]++
+			time.Sleep(time.Minute)
+		}
+		if statuses[403] > 100 || statuses[403]+statuses[429] != 24*60 {
+			t.Errorf("a day of guesses got the statuses %v", statuses)
+		}
+		for i := range 100 {
+			if status := s.registerFrom(school, "0711"); status != 201 {
+				t.Fatalf("team %d at another address: %d", i, status)
+			}
+		}
+		s.edit(t, `"registration": "open", "registration_code": "0712"`)
+		if status := s.registerFrom(elsewhere, "0712"); status != 201 {
+			t.Errorf("after a change of the code: %d", status)
+		}
+	})
+}
+
+func TestGeneratedRegistrationCode(t *testing.T) {
+	s := newServer(t, func(c *httpapi.Config) { c.Limits.Register = 1 })
+	s.withMaze(t)
+	set := func(code string) string {
+		s.edit(t, `"registration": "open", "registration_code": "`+code+`"`)
+		var out struct{ Document map[string]any }
+		s.must(t, &out, "GET", "/v1/hunts/maze", apitest.Organizer, "")
+		return out.Document["registration_code"].(string)
+	}
+	code := set("generate")
+	if again := set("generate"); len(code) != 14 || again != code {
+		t.Fatalf("the code is %s, and %s after an edit", code, again)
+	}
+	for range 200 {
+		if status := s.registerFrom(school, "generate"); status != 403 {
+			t.Fatalf("a wrong code: %d", status)
+		}
+	}
+	if status := s.registerFrom(school, strings.ToLower(strings.ReplaceAll(code, "-", " "))); status != 201 {
+		t.Errorf("the correct code from the same address: %d", status)
+	}
+	set("revoked")
+	if set("generate") == code {
+		t.Error("a revoked code has returned")
+	}
+}
+
+func TestRegistrationChecksTheName(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	for _, tt := range []struct {
+		key, body string
+		want      int
+	}{
+		{"1", `{"name":"Night Owls","check_name":true}`, 201},
+		{"1", `{"name":"Night Owls","check_name":true}`, 200}, // a retry finds its own team
+		{"2", `{"name":"night owls","check_name":true}`, 409},
+		{"3", `{"name":"Owls","check_name":true}`, 201},
+		{"4", `{"name":"Night Owls"}`, 201},
+	} {
+		a := s.do(t, "POST", teamsPath, "", tt.body, rest.KeyHeader, longKey(tt.key))
+		if a.status != tt.want || strings.Contains(a.body, `"name_taken"`) != (tt.want == 409) {
+			t.Errorf("%s: %d %s, want %d", tt.body, a.status, a.body, tt.want)
+		}
+	}
+}

@@ -1,0 +1,247 @@
+package handlers
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm/controller/catalog"
+	"cairn/httpapi"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+const schoolYard = `{"id":"yard","stations":[{"id":"oak","code":"7KQ4-M9XD"},{"id":"gate","code":"the-old-gate"}],
+	"clues":[{"id":"oak","points":1,"answers":[{"kind":"code","station":"oak"}]}]}`
+
+func (s *server) runAgain(t *testing.T, hunt, body string, headers ...string) (run rest.Hunt) {
+	t.Helper()
+	s.must(t, &run, "POST", "/v1/hunts/"+hunt+"/runs", apitest.Organizer, body, headers...)
+	return run
+}
+
+func TestRunShiftsTimesAndKeepsFiles(t *testing.T) {
+	s := newServer(t)
+	var first rest.Hunt
+	s.must(t, &first, "POST", "/v1/hunts", apitest.Organizer, strings.ReplaceAll(`{"id":"yard","state":"draft",
+		"description":"![](media:`+mediaID("plan")+`)","registration":"open","registration_code":"generate",
+		"starts_at":"DAY10:00:00Z","ends_at":"DAY18:00:00Z","freeze_at":"DAY17:00:00Z",
+		"rounds":[{"id":"r","unlock":{"at":"DAY11:00:00Z"}}],
+		"clues":[{"id":"a","round":"r","answers":[{"kind":"code"}],"closes_at":"DAY16:00:00Z",
+		"unlock":{"all":[{"after":"1m"},{"at":"DAY12:00:00Z"}]},"hints":[{"id":"h","text":"?","at":"DAY13:00:00Z"}]}]}`,
+		"DAY", "2020-01-01T"))
+	s.must(t, nil, "POST", "/v1/hunts/yard/media", apitest.Organizer, "plan")
+
+	run := s.runAgain(t, "yard", `{"starts_at":"2031-02-03T10:00:00Z"}`)
+	want := strings.NewReplacer("2020-01-01", "2031-02-03", `"yard"`, `"yard-2"`).Replace(string(first.Document))
+	if string(run.Document) != want || run.Series != "yard" || run.Run != 2 {
+		t.Errorf("run %d of %s is\n%s, want\n%s", run.Run, run.Series, run.Document, want)
+	}
+
+	// A draft and a copy move in the same way.
+	var draft rest.Rescheduled
+	s.must(t, &draft, "POST", "/v1/hunts:reschedule", apitest.Organizer,
+		`{"starts_at":"2031-02-03T10:00:00Z","document":`+string(first.Document)+`}`)
+	if string(draft.Document) != strings.Replace(want, `"yard-2"`, `"yard"`, 1) || draft.OtherTimes != 6 {
+		t.Errorf("the rescheduled draft has %d other times in\n%s", draft.OtherTimes, draft.Document)
+	}
+	var copied rest.Hunt
+	s.must(t, &copied, "POST", "/v1/hunts/yard/copies", apitest.Organizer, `{"starts_at":"2031-02-03T10:00:00Z"}`)
+	if strings.Count(string(copied.Document), "2031-02-03T") != 7 {
+		t.Errorf("the copy is\n%s", copied.Document)
+	}
+
+	for range 2 {
+		run = s.runAgain(t, "yard", "", rest.KeyHeader, "k")
+		if age := s.cluster.Now() - run.StartsAt; run.ID != "yard-3" || age < 0 || age > 120e6 {
+			t.Errorf("the third run is %s, and starts at %v", run.ID, run.StartsAt)
+		}
+	}
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	if a := s.must(t, nil, "GET", "/v1/hunts/yard-3/media/"+mediaID("plan"), apitest.Organizer, ""); a.body != "plan" {
+		t.Errorf("the file is %q", a.body)
+	}
+}
+
+func TestSheetsLeadToTheNewestOpenRun(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, schoolYard)
+	wantRun := func(code, want string) {
+		t.Helper()
+		field := "station_code"
+		if len(code) == len("7KQ2-M9XD-40TB") {
+			field = "join_code"
+		}
+		var found rest.FoundRun
+		s.must(t, &found, "POST", "/v1/hunts/yard/runs:find", "", `{"`+field+`":"`+code+`"}`)
+		if string(found.Hunt) != want {
+			t.Errorf("the code %q leads to %s, want %s", code, found.Hunt, want)
+		}
+	}
+	openRun := func(id string) {
+		s.must(t, nil, "POST", "/v1/hunts/"+id+"/state", apitest.Organizer, `{"state":"open"}`)
+	}
+	s.runAgain(t, "yard", "")
+	wantRun("7KQ4-M9XD", "yard") // the new run is a draft
+	openRun("yard-2")
+	s.runAgain(t, "yard-2", `{"id":"later","starts_at":"2090-01-01T00:00:00Z"}`)
+	openRun("later")
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	wantRun("7KQ4-M9XD", "yard-2")
+
+	var team rest.TeamCreated
+	s.must(t, &team, "POST", "/v1/hunts/later/teams", apitest.Organizer, `{"name":"Owls"}`)
+	wantRun(team.Team.JoinCode, "later")
+	for _, guess := range []string{"", "7KQ4-M9XE", "the-old-gate", "7KQ2-M9XD-40TB"} {
+		wantRun(guess, "yard") // as for a hunt that does not exist
+	}
+
+	sheets := s.must(t, nil, "GET", "/v1/hunts/yard-2/sheets/stations", apitest.Organizer, "").body
+	if !regexp.MustCompile(`/h/yard[^-]`).MatchString(sheets) {
+		t.Error("the sheets do not link to the series")
+	}
+	scan := s.must(t, nil, "POST", "/v1/hunts/yard-2/teams/red/submissions", s.team(t, "yard-2", "red"),
+		`{"answer":"https://example.org/h/yard/c#7KQ4-M9XD"}`)
+	if !strings.Contains(scan.body, `"verdict":"correct"`) {
+		t.Errorf("a scan of the first run's sheet: %s", scan.body)
+	}
+}
+
+func TestFindRunChargesWrongJoinCodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t, func(c *httpapi.Config) { c.Limits.Join = 1 })
+		s.withMaze(t)
+		find := func(hunt, code string) response {
+			return s.do(t, "POST", "/v1/hunts/"+hunt+"/runs:find", "", `{"join_code":"`+code+`"}`)
+		}
+		const wrong = "7KQ2-M9XD-40TB"
+		find("maze", wrong).is(t, 200, "the first wrong code")
+		find("none", wrong).is(t, 200, "the second, for a missing hunt")
+		find("maze", wrong).is(t, 429, "the third")
+		s.join(t, "maze", wrong).is(t, 429, "joining with it")
+		find("maze", s.joinCode(t, "maze", "red")).is(t, 200, "a correct code")
+	})
+}
+
+func TestSeriesCannotBeCaptured(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, schoolYard)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, secret)
+	run := s.runAgain(t, "yard", "")
+	s.must(t, nil, "DELETE", "/v1/hunts/yard", apitest.Organizer, "")
+	var copied rest.Hunt
+	s.must(t, &copied, "POST", "/v1/hunts", apitest.Organizer,
+		strings.Replace(string(run.Document), "yard-2", "copy", 1))
+	for path, body := range map[string]string{
+		"": schoolYard, "/secret/runs": `{"id":"yard"}`, "/yard-2/runs": `{"id":"copy"}`,
+	} {
+		if a := s.do(t, "POST", "/v1/hunts"+path, apitest.Organizer, body); a.status != 409 {
+			t.Errorf("POST %s %s: %d %s", path, body, a.status, a.body)
+		}
+	}
+	if copied.Series != "" {
+		t.Error("a copy of the document has joined the series")
+	}
+	for range catalog.MaxCreatedHunts - 3 {
+		s.runAgain(t, "secret", "")
+	}
+	if a := s.do(t, "POST", "/v1/hunts/secret/runs", apitest.Organizer, ""); a.code(t) != "budget_exceeded" {
+		t.Errorf("a run beyond the quota: %s", a.body)
+	}
+}
+
+// setCodes gives a hunt one prize with the given codes.
+func (s *server) setCodes(t *testing.T, hunt, codes string) response {
+	t.Helper()
+	body := `{"id":"` + hunt + `",` + withPrize(`"codes":[`+codes+`]`) + `}`
+	return s.do(t, "PUT", "/v1/hunts/"+hunt, apitest.Organizer, body, "If-Match", "*")
+}
+
+func TestRunsShareNoVoucher(t *testing.T) {
+	h := newPrizeHunt(t, twoVouchers)
+	h.solve("red", "won SECRET-1")
+	h.runAgain(t, "h", "")
+	h.runAgain(t, "h", "")
+	h.setCodes(t, "h-3", `"SECRET-1"`).is(t, 200, "a shared code before the upgrade is finalized")
+	h.cluster.Finalize()
+
+	for _, code := range []string{"SECRET-1", "SECRET-2", "secret-1 "} {
+		a := h.setCodes(t, "h-2", `"NEW","`+code+`"`)
+		a.is(t, 400, "the first run's code "+code)
+		if !strings.Contains(a.body, "prizes[0].codes[1]") || strings.Contains(a.body, "SECRET") {
+			t.Errorf("the error should have the code's position, and no code: %s", a.body)
+		}
+	}
+	h.setCodes(t, "h-3", `"SECRET-1","THIRD"`).is(t, 200, "an edit that keeps a shared code")
+	h.setCodes(t, "h", `"SECRET-1","THIRD"`).is(t, 400, "a later run's code")
+
+	h.setCodes(t, "h", `"SECRET-2"`).is(t, 409, "giving up a code that was issued")
+	h.setCodes(t, "h", `"SECRET-1"`).is(t, 200, "giving up an unused code")
+	h.setCodes(t, "h-2", `"SECRET-2"`).is(t, 200, "taking over that code")
+}
+
+func TestConcurrentEditsShareNoVoucher(t *testing.T) {
+	h := newPrizeHunt(t, twoVouchers)
+	h.cluster.Finalize()
+	h.runAgain(t, "h", "")
+	h.runAgain(t, "h", "")
+
+	// The second edit commits after the first has compared its codes.
+	h.cluster.Fault = func(op string) error {
+		if op == "PutHunt" {
+			h.cluster.Fault = nil
+			h.setCodes(t, "h-3", `"NEW"`).is(t, 200, "the edit that commits first")
+		}
+		return nil
+	}
+	h.setCodes(t, "h-2", `"NEW"`).is(t, 503, "the edit that was overtaken")
+	h.setCodes(t, "h-2", `"NEW"`).is(t, 400, "its retry")
+}
+
+func TestJoinCodeFindsItsHunt(t *testing.T) {
+	s := newServer(t)
+	create := func(id string) {
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, `{"id":"`+id+`","clues":[{"id":"a","answers":["x"]}]}`)
+	}
+	setState := func(id, state string) {
+		s.must(t, nil, "POST", "/v1/hunts/"+id+"/state", apitest.Organizer, `{"state":"`+state+`"}`)
+	}
+	want := func(code string, status int) {
+		t.Helper()
+		a := s.do(t, "POST", "/v1/hunts:find", "", `{"code":"`+code+`"}`)
+		if a.status != status || strings.Contains(a.body, "secret") != (status == 200) {
+			t.Errorf("%s: %d %s, want %d", code, a.status, a.body, status)
+		}
+	}
+	want("7KQ2-M9XD-40TB", 404)
+
+	create("secret")
+	var created rest.TeamCreated
+	s.must(t, &created, "POST", "/v1/hunts/secret/teams", apitest.Organizer, `{"name":"Owls"}`)
+	code := created.Team.JoinCode
+	for i := range teams.MaxSearchedHunts - 1 {
+		create(fmt.Sprint("later-", i))
+	}
+	want(strings.ToLower(code), 200)
+	want("7KQ2-M9XD-40TB", 404)
+	want("owls", 400)
+
+	// One more hunt displaces the oldest, until a hunt is closed.
+	create("last")
+	want(code, 404)
+	setState("last", "closed")
+	want(code, 200)
+
+	// From level 3, a hunt is found however many are newer.
+	create("newest")
+	want(code, 404)
+	s.cluster.Finalize()
+	want(code, 200)
+	want("7KQ2-M9XD-40TB", 404)
+
+	setState("secret", "closed")
+	want(code, 404)
+}
