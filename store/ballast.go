@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"sync"
 
-	"cairn/store/internal/journal"
 	"cairn/store/internal/osfs"
+	"cairn/store/internal/wal"
 )
 
 // Another program can fill the disk at any time, and even elections, deletions and restarts write to the
@@ -18,7 +18,7 @@ import (
 
 const (
 	// DefaultBallast is the Options.Ballast of a server: two log segments, and as much for snapshots.
-	DefaultBallast = 4 * journal.DefaultSize
+	DefaultBallast = 4 * wal.DefaultSize
 
 	ballastFile = "ballast"
 	// ballastSlack is released with each write, for partial blocks and the file system's metadata.
@@ -121,8 +121,8 @@ type ballastFS struct {
 	ballast *ballast
 }
 
-func (b ballastFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
-	var f journal.File
+func (b ballastFS) OpenFile(name string, flag int, perm fs.FileMode) (wal.File, error) {
+	var f wal.File
 	err := b.ballast.retry(0, func() (err error) {
 		f, err = b.FS.OpenFile(name, flag, perm)
 		return err
@@ -134,7 +134,7 @@ func (b ballastFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.Fi
 }
 
 type retryingFile struct {
-	journal.File
+	wal.File
 	ballast *ballast
 }
 

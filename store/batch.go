@@ -4,10 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
-// A journal batch holds the changes of one commit, by group:
+// A WAL batch holds the changes of one commit, by group:
 //
 //	n uint32, then n times: group uint32, part size uint32
 //	n parts, each:
@@ -79,7 +79,7 @@ type part struct {
 }
 
 // decodeParts returns the locations of a batch's parts, or false if the header is lost or malformed.
-func decodeParts(b *journal.Batch) ([]part, bool) {
+func decodeParts(b *wal.Batch) ([]part, bool) {
 	if !b.Intact(0, batchFixed) {
 		return nil, false
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // TestParts checks that a batch round-trips and that malformed batches are rejected.
@@ -18,7 +18,7 @@ func TestParts(t *testing.T) {
 		{group: &GroupLog{group: 7}, state: s, entries: []batchEntry{{index: 1, value: []byte("entry")}}},
 		{group: &GroupLog{group: 8}},
 	})
-	if found, ok := decodeParts(&journal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 ||
+	if found, ok := decodeParts(&wal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 ||
 		found[1].group != 8 {
 		t.Fatalf("parts %+v, %v", found, ok)
 	}
@@ -26,20 +26,20 @@ func TestParts(t *testing.T) {
 	binary.BigEndian.PutUint32(many, 3)
 	long := bytes.Clone(whole)
 	binary.BigEndian.PutUint32(long[batchFixed+4:], 1<<31)
-	for name, b := range map[string]*journal.Batch{
+	for name, b := range map[string]*wal.Batch{
 		"lost":            {},
 		"empty":           {Data: []byte{}},
 		"cut":             {Data: whole[:len(whole)-1]},
 		"with a rest":     {Data: append(bytes.Clone(whole), 0)},
 		"more parts":      {Data: many},
 		"a long part":     {Data: long},
-		"a hole in front": {Data: whole, Holes: []journal.Hole{{From: 6, To: 7}}},
+		"a hole in front": {Data: whole, Holes: []wal.Hole{{From: 6, To: 7}}},
 	} {
 		if found, ok := decodeParts(b); ok {
 			t.Errorf("%s: parts %+v", name, found)
 		}
 	}
-	found, ok := decodeParts(&journal.Batch{Data: whole, Holes: []journal.Hole{{From: 30, To: 31}}})
+	found, ok := decodeParts(&wal.Batch{Data: whole, Holes: []wal.Hole{{From: 30, To: 31}}})
 	if !ok || len(found) != 2 {
 		t.Errorf("a hole in a part hides the other: %+v", found)
 	}
@@ -105,7 +105,7 @@ func drawRequest(rt *rapid.T, t testing.TB, txn *txn, w *model) {
 		must(t, txn.truncateBack(w.log, w.last()-uint64(n)+1))
 		w.terms = w.terms[:len(w.terms)-n]
 	case "move": // entries read from a segment before the commit began
-		segment := rapid.SampledFrom(w.log.logs.journal.Segments()).Draw(rt, "segment").Number
+		segment := rapid.SampledFrom(w.log.logs.wal.Segments()).Draw(rt, "segment").Number
 		found, _ := w.log.index.inSegment(segment, 1, 1<<20)
 		var entries []batchEntry
 		for _, i := range found {
@@ -128,7 +128,7 @@ func TestStaleMove(t *testing.T) {
 	must(t, err)
 	must(t, g.StoreLogs(logEntries(1, 9, 2)))
 	must(t, gone.StoreLogs(logEntries(1, 9, 2)))
-	segment := l.journal.Newest().Number
+	segment := l.wal.Newest().Number
 	var step []relocation
 	for _, g := range []*GroupLog{g, gone} {
 		m := relocation{group: g}

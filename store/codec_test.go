@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -43,7 +43,7 @@ func TestGolden(t *testing.T) {
 			{group: &GroupLog{group: 7}, state: s, entries: []batchEntry{{index: 5, value: entry}}},
 			{group: &GroupLog{group: 3}}, // dropped
 		}),
-		"segments":          encodeSegments([]journal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
+		"segments":          encodeSegments([]wal.Segment{{Number: 7, Size: 16 << 20}, {Number: 9, Size: 512}}),
 		"controller_record": encodeRecord(s).Data,
 		"snapshot":          snapshot,
 		"file":              seal("name", []byte("content\n")),
@@ -132,9 +132,9 @@ func FuzzBatch(f *testing.F) {
 	f.Add(whole, 30, 40)
 	f.Add([]byte{}, 0, 0)
 	f.Fuzz(func(t *testing.T, b []byte, from, to int) {
-		batch := &journal.Batch{Data: b}
+		batch := &wal.Batch{Data: b}
 		if 0 <= from && from < to && to <= len(b) {
-			batch.Holes = []journal.Hole{{From: from, To: to}}
+			batch.Holes = []wal.Hole{{From: from, To: to}}
 		}
 		found, ok := decodeParts(batch)
 		if !ok {
@@ -160,7 +160,7 @@ func FuzzBatch(f *testing.F) {
 			changes = append(changes, &change{group: &GroupLog{group: p.group}, state: s, entries: entries})
 		}
 		retryRead := appendBatch(nil, changes)
-		found, ok = decodeParts(&journal.Batch{Data: retryRead})
+		found, ok = decodeParts(&wal.Batch{Data: retryRead})
 		if !ok || len(found) != len(changes) {
 			t.Fatalf("%x was written as %x, which is rejected", b, retryRead)
 		}
@@ -194,7 +194,7 @@ func FuzzSegments(f *testing.F) {
 			t.Fatalf("%v became %v, %v", list, retryRead, err)
 		}
 		for i, s := range list {
-			if s.Number == 0 || i > 0 && s.Number <= list[i-1].Number || s.Size <= 0 || s.Size%journal.SectorSize != 0 {
+			if s.Number == 0 || i > 0 && s.Number <= list[i-1].Number || s.Size <= 0 || s.Size%wal.SectorSize != 0 {
 				t.Fatalf("%v was accepted", list)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Group commit. All pending writes of all groups go into one journal batch, because a sync costs
+// Group commit. All pending writes of all groups go into one WAL batch, because a sync costs
 // the same for one entry as for a hundred. There is no writer goroutine. The first caller writes
 // its own request. Callers that arrive meanwhile queue, and the first of them writes the next
 // batch. An uncontended caller therefore pays for one write and no goroutine hand-off.
@@ -178,19 +178,19 @@ func (l *Logs) transact(requests []*request) (time.Duration, error) {
 	// Write. A batch never spans segments, so one that does not fit starts a new segment.
 	l.payload = appendBatch(l.payload[:0], t.changes)
 	start := time.Now()
-	if !l.journal.Fits(len(l.payload)) {
+	if !l.wal.Fits(len(l.payload)) {
 		if err := l.roll(len(l.payload)); err != nil {
 			return 0, err
 		}
 	}
-	addr, err := l.journal.Append(l.payload)
+	addr, err := l.wal.Append(l.payload)
 	if err != nil {
 		return 0, err
 	}
 	took := time.Since(start)
 
 	// Publish. Raft acts on whatever it can read, so the changes become visible only now that they are durable.
-	segment := l.journal.Newest().Number
+	segment := l.wal.Newest().Number
 	for _, c := range t.changes {
 		c.group.publish(c, segment, addr, l.liveBytes)
 		if c.state == nil {

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // A segment is deleted when it holds no live entry. A mostly idle group could pin one segment per
@@ -27,13 +27,13 @@ const (
 // entries and starts compaction. The caller must be the writer.
 func (l *Logs) roll(room int) error {
 	var drop []uint32
-	for _, s := range l.journal.Segments() {
+	for _, s := range l.wal.Segments() {
 		if l.liveBytes[s.Number] == 0 {
 			drop = append(drop, s.Number)
 		}
 	}
 
-	if err := l.journal.Roll(l.checkpoint(), room, drop); err != nil {
+	if err := l.wal.Roll(l.checkpoint(), room, drop); err != nil {
 		return err
 	}
 	for _, number := range drop {
@@ -41,7 +41,7 @@ func (l *Logs) roll(room int) error {
 	}
 
 	// Compaction writes through the commit queue, which this writer is holding up, so it runs in a goroutine.
-	victims := l.chooseVictims(l.journal.Segments(), l.dir.Space())
+	victims := l.chooseVictims(l.wal.Segments(), l.dir.Space())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.compacting && !l.closed {
@@ -53,7 +53,7 @@ func (l *Logs) roll(room int) error {
 
 // chooseVictims returns the segments to compact if there are too many: those with the fewest live bytes,
 // excluding the newest.
-func (l *Logs) chooseVictims(segments []journal.Segment, space Space) []uint32 {
+func (l *Logs) chooseVictims(segments []wal.Segment, space Space) []uint32 {
 	var live, size int64
 	for _, s := range segments {
 		live += l.liveBytes[s.Number]
@@ -69,7 +69,7 @@ func (l *Logs) chooseVictims(segments []journal.Segment, space Space) []uint32 {
 		return nil
 	}
 
-	byUse := slices.SortedStableFunc(slices.Values(old), func(a, b journal.Segment) int {
+	byUse := slices.SortedStableFunc(slices.Values(old), func(a, b wal.Segment) int {
 		return int(l.liveBytes[a.Number] - l.liveBytes[b.Number])
 	})
 	var victims []uint32
@@ -90,7 +90,7 @@ func (l *Logs) compact(victims []uint32) {
 	l.evacuating <- struct{}{}
 	defer func() { <-l.evacuating }()
 	l.dir.ensureReserve()
-	if err := l.journal.Prepare(); err != nil {
+	if err := l.wal.Prepare(); err != nil {
 		l.dir.opts.Logger.Warn("failed to preallocate a log segment; it will be allocated on demand", "error", err)
 	}
 

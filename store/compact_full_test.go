@@ -69,15 +69,15 @@ func TestFileStopsGrowing(t *testing.T) {
 				// Allow for the newest segment, the victims not yet dropped, and one filled during
 				// compaction.
 				most := spareSegments + 2*live/size + 1 + compactVictims + 1
-				n := int64(len(l.journal.Segments()))
+				n := int64(len(l.wal.Segments()))
 				segments = append(segments, int(n))
 				if bytes := dirSize(t, filepath.Join(path, logsDir)); n > most || bytes > (n+1)*size+1000 {
 					t.Fatalf("after %d rounds: %d segments and %d bytes, at most %d expected", r, n, bytes, most)
 				}
 			}
-			first := l.journal.Segments()[0].Number
-			t.Logf("segments %v of %d", segments, l.journal.Newest().Number)
-			if turned := l.journal.Newest().Number; int(first) < int(turned)/2 || turned < 30 {
+			first := l.wal.Segments()[0].Number
+			t.Logf("segments %v of %d", segments, l.wal.Newest().Number)
+			if turned := l.wal.Newest().Number; int(first) < int(turned)/2 || turned < 30 {
 				t.Fatalf("segment %d is still there, and the newest is %d", first, turned)
 			}
 			for _, g := range groups {

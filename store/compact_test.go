@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // compact deletes all but the newest entries.
@@ -69,9 +69,9 @@ func TestVictims(t *testing.T) {
 		{"nothing in use", []int64{0, 0, 0, 0}, []uint32{1, 2}},
 	} {
 		l := &Logs{liveBytes: usage{}}
-		var segments []journal.Segment
+		var segments []wal.Segment
 		for i, n := range test.used {
-			segments = append(segments, journal.Segment{Number: uint32(i + 1), Size: 1000})
+			segments = append(segments, wal.Segment{Number: uint32(i + 1), Size: 1000})
 			l.liveBytes[uint32(i+1)] = n
 		}
 		if got := l.chooseVictims(segments, SpaceOK); !slices.Equal(got, test.want) {
@@ -122,7 +122,7 @@ func TestMoved(t *testing.T) {
 			moved++
 		}
 	}
-	if segments := l.journal.Segments(); moved < 15 || len(segments) > 7 {
+	if segments := l.wal.Segments(); moved < 15 || len(segments) > 7 {
 		t.Fatalf("%d entries were moved, segments %v", moved, segments)
 	}
 	for range 3 {
@@ -282,7 +282,7 @@ func TestCompactionModel(t *testing.T) {
 		for _, w := range twins {
 			w.check(t)
 		}
-		t.Logf("segments %v", l.journal.Segments())
+		t.Logf("segments %v", l.wal.Segments())
 		must(t, d.Close())
 	}
 }

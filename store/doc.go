@@ -39,9 +39,9 @@
 //
 //	GroupLog.StoreLogs   encodes one group's entries                          group.go
 //	Logs.commit          combines the requests of all groups into one batch   commit.go
-//	Journal.Append       writes the batch as checksummed sectors, and syncs   internal/journal
+//	wal.Log.Append       writes the batch as checksummed sectors, and syncs   internal/wal
 //
-// Recovery takes the same way back. The journal finds the batches and drops a torn last one, and Logs.load
+// Recovery takes the same way back. The WAL finds the batches and drops a torn last one, and Logs.load
 // (load.go) replays them to rebuild and verify the index of each group.
 //
 // DESIGN.md describes the formats, crash recovery and the limits of corruption detection.

@@ -7,25 +7,25 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cairn/store/internal/journal"
 	"cairn/store/internal/osfs"
+	"cairn/store/internal/wal"
 )
 
-// FS is the file system through which a data directory is modified; see journal.FS. Only LOCK and the
+// FS is the file system through which a data directory is modified; see wal.FS. Only LOCK and the
 // ballast, which do not matter after a crash, the links of KeepBlobs, and bbolt's access to the controller's log
 // bypass it.
 type FS interface {
-	journal.FS
+	wal.FS
 	Mkdir(name string, perm fs.FileMode) error
 	MkdirAll(name string, perm fs.FileMode) error
 	RemoveAll(name string) error
 }
 
 // File is a file that an FS has opened.
-type File = journal.File
+type File = wal.File
 
 // OS is the operating system's file system.
-type OS struct{ journal.OS }
+type OS struct{ wal.OS }
 
 var _ FS = OS{}
 

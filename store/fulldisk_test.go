@@ -119,7 +119,7 @@ func TestRollsOnFullDisk(t *testing.T) {
 		for i := range uint64(20) {
 			must(t, g.StoreLog(&raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 1<<20)}))
 		}
-		if n := len(l.journal.Segments()); n < 2 {
+		if n := len(l.wal.Segments()); n < 2 {
 			t.Errorf("only %d segments: the test is vacuous", n)
 		}
 		must(t, l.Drop(1))

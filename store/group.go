@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // GroupLog is one group's Raft log and stable store.
@@ -146,11 +146,11 @@ func (g *GroupLog) find(index uint64) ([]byte, location, error) {
 	return nil, location{}, raft.ErrLogNotFound
 }
 
-// read reads an entry from the journal.
+// read reads an entry from the WAL.
 func (g *GroupLog) read(index uint64, at location) ([]byte, error) {
 	defer g.logs.dir.watch.end(g.logs.dir.watch.begin(opLogRead))
-	v, err := g.logs.journal.Read(at.segment, at.addr, int(at.size))
-	if errors.Is(err, journal.ErrCorrupt) {
+	v, err := g.logs.wal.Read(at.segment, at.addr, int(at.size))
+	if errors.Is(err, wal.ErrCorrupt) {
 		err = corruptf(logsDir, "%v", err)
 	}
 	if err != nil {

@@ -1,6 +1,6 @@
 package store
 
-// location is the position of an entry in the journal.
+// location is the position of an entry in the WAL.
 type location struct {
 	segment, addr uint32
 	size          uint32 // bytes of the stored entry

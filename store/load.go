@@ -11,23 +11,23 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
-// openJournal opens the journal at path with the given segment list.
-func (d *Dir) openJournal(path string, list []journal.Segment, visit func(*journal.Batch)) (*journal.Journal, error) {
-	return journal.Open(path, list, journal.Options{
+// openWAL opens the WAL at path with the given segment list.
+func (d *Dir) openWAL(path string, list []wal.Segment, visit func(*wal.Batch)) (*wal.Log, error) {
+	return wal.Open(path, list, wal.Options{
 		Size:   d.opts.Segment,
 		NoSync: d.opts.NoSync,
 		FS:     d.disk,
-		Save: func(list []journal.Segment) error {
+		Save: func(list []wal.Segment) error {
 			return d.writeCritical(filepath.Join(path, segmentsFile), encodeSegments(list))
 		},
 	}, visit)
 }
 
 // encodeSegments writes a line "number size" for each segment.
-func encodeSegments(list []journal.Segment) []byte {
+func encodeSegments(list []wal.Segment) []byte {
 	var b []byte
 	for _, s := range list {
 		b = fmt.Appendf(b, "%d %d\n", s.Number, s.Size)
@@ -35,8 +35,8 @@ func encodeSegments(list []journal.Segment) []byte {
 	return b
 }
 
-func decodeSegments(b []byte) ([]journal.Segment, error) {
-	var list []journal.Segment
+func decodeSegments(b []byte) ([]wal.Segment, error) {
+	var list []wal.Segment
 	for line := range strings.Lines(string(b)) {
 		number, size, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		n, numberErr := strconv.ParseUint(number, 10, 32)
@@ -46,11 +46,11 @@ func decodeSegments(b []byte) ([]journal.Segment, error) {
 		}
 
 		ascending := len(list) == 0 || uint32(n) > list[len(list)-1].Number
-		validSize := bytes > 0 && bytes <= journal.MaxSegment && bytes%journal.SectorSize == 0
+		validSize := bytes > 0 && bytes <= wal.MaxSegment && bytes%wal.SectorSize == 0
 		if n == 0 || !ascending || !validSize {
 			return nil, fmt.Errorf("invalid segment %d of %d bytes in the segment list", n, bytes)
 		}
-		list = append(list, journal.Segment{Number: uint32(n), Size: bytes})
+		list = append(list, wal.Segment{Number: uint32(n), Size: bytes})
 	}
 
 	if len(list) == 0 {
@@ -77,11 +77,11 @@ func (l *Logs) load(path string) error {
 
 	// Replay every batch, to find each group's latest record and the last copy of each entry.
 	r := replay{newest: list[len(list)-1].Number, groups: map[uint32]*replayed{}}
-	if l.journal, err = l.dir.openJournal(path, list, r.visit); err != nil {
+	if l.wal, err = l.dir.openWAL(path, list, r.visit); err != nil {
 		return err
 	}
 
-	// Verify the groups, and start a new segment, because the journal never appends to one of an earlier run. The
+	// Verify the groups, and start a new segment, because the WAL never appends to one of an earlier run. The
 	// roll drops the segments that no intact group needs, so what is readable of the others is saved before it.
 	err = l.openGroups(&r)
 	if err == nil {
@@ -91,7 +91,7 @@ func (l *Logs) load(path string) error {
 		err = l.roll(0)
 	}
 	if err != nil {
-		return errors.Join(err, l.journal.Close())
+		return errors.Join(err, l.wal.Close())
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ type link struct {
 }
 
 // visit replays one batch.
-func (r *replay) visit(b *journal.Batch) {
+func (r *replay) visit(b *wal.Batch) {
 	found, ok := decodeParts(b)
 	if !ok {
 		// Without the header, it is unknown which groups wrote to this batch. Any of them may have lost a write.
@@ -173,7 +173,7 @@ func (r *replay) dropAbsent(named []part) {
 
 // replayPart replays one group's part of a batch. Entries outside first..last are not removed here; the
 // checksum chain later determines which entries are live.
-func (r *replay) replayPart(b *journal.Batch, p part) {
+func (r *replay) replayPart(b *wal.Batch, p part) {
 	g := r.group(p.group)
 	s, entries, err := decodePart(b.Data[p.from:p.to])
 	if err != nil {
@@ -202,7 +202,7 @@ func (r *replay) replayPart(b *journal.Batch, p part) {
 // replayCorruptPart recovers the record and entries from the intact ranges of a corrupt part. Lost
 // ranges read as zeros, which might pass a checksum by chance but could not be read again, so they
 // are skipped.
-func (r *replay) replayCorruptPart(b *journal.Batch, p part) {
+func (r *replay) replayCorruptPart(b *wal.Batch, p part) {
 	s, entries, _ := decodePart(b.Data[p.from:p.to]) // on error, data after a hole is lost
 	if s == nil {
 		return

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
-// Logs holds the Raft logs of all partition groups on a node in one journal, with group commit. It
+// Logs holds the Raft logs of all partition groups on a node in one WAL, with group commit. It
 // is safe for concurrent use.
 //
 // Invariants:
@@ -26,8 +26,8 @@ import (
 //     entry is chained to its predecessor, and the last matches the record's tail.
 //  4. A segment is kept while any index refers to it.
 type Logs struct {
-	dir     *Dir
-	journal *journal.Journal
+	dir *Dir
+	wal *wal.Log
 
 	admin    sync.Mutex // serializes Create, Drop, Rename and Quarantine
 	registry registry   // guarded by admin
@@ -94,8 +94,8 @@ func (d *Dir) openLogs() (*Logs, error) {
 	return l, nil
 }
 
-// prepareLogs returns the registry and ensures that the journal exists. The first open writes an
-// empty registry and then an empty journal, so live replicas without a journal, or a journal
+// prepareLogs returns the registry and ensures that the WAL exists. The first open writes an
+// empty registry and then an empty WAL, so live replicas without a WAL, or a WAL
 // without a registry, mean data loss.
 func (d *Dir) prepareLogs(path string) (registry, error) {
 	_, statErr := os.Stat(path)
@@ -120,14 +120,14 @@ func (d *Dir) prepareLogs(path string) (registry, error) {
 	}
 
 	if missing {
-		return r, d.createJournal(path)
+		return r, d.createWAL(path)
 	}
 	return r, nil
 }
 
-// createJournal builds an empty journal under a temporary name and renames it, so a directory with
+// createWAL builds an empty WAL under a temporary name and renames it, so a directory with
 // the final name is never incomplete.
-func (d *Dir) createJournal(path string) error {
+func (d *Dir) createWAL(path string) error {
 	temp := path + tempSuffix
 	if err := d.disk.RemoveAll(temp); err != nil {
 		return err
@@ -136,11 +136,11 @@ func (d *Dir) createJournal(path string) error {
 		return err
 	}
 
-	j, err := d.openJournal(temp, nil, func(*journal.Batch) {})
+	log, err := d.openWAL(temp, nil, func(*wal.Batch) {})
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(j.Roll(appendBatch(nil, nil), 0, nil), j.Close()); err != nil {
+	if err := errors.Join(log.Roll(appendBatch(nil, nil), 0, nil), log.Close()); err != nil {
 		return err
 	}
 	return d.disk.renameSynced(temp, path)
@@ -344,5 +344,5 @@ func (l *Logs) close() error {
 	l.closed = true
 	l.mu.Unlock()
 	l.compaction.Wait()
-	return l.journal.Close()
+	return l.wal.Close()
 }

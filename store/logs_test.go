@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 func openLogs(t testing.TB, path string) (*Dir, *Logs) {
@@ -87,10 +87,10 @@ func TestDropped(t *testing.T) {
 	if len(l.live) > 0 || len(g.index.locations) > 0 {
 		t.Error("the dropped group is still known")
 	}
-	before := l.journal.Newest().Number
+	before := l.wal.Newest().Number
 	must(t, d.Close())
 	_, l = openLogs(t, path)
-	if all := l.journal.Segments(); len(all) != 1 || all[0].Number <= before {
+	if all := l.wal.Segments(); len(all) != 1 || all[0].Number <= before {
 		t.Errorf("data of the dropped group is still there: segments %v", all)
 	}
 	if len(l.live) > 0 {
@@ -283,7 +283,7 @@ func TestLostSegment(t *testing.T) {
 			must(t, os.Truncate(file, 3*pageSize+100))
 		},
 		"cut after one sector": func(t *testing.T, file string, _ int64) {
-			must(t, os.Truncate(file, journal.SectorSize))
+			must(t, os.Truncate(file, wal.SectorSize))
 		},
 		"full of zeros": func(t *testing.T, file string, size int64) {
 			must(t, os.Truncate(file, 0))
@@ -309,9 +309,9 @@ func TestLostSegment(t *testing.T) {
 					must(t, g.StoreLogs(logEntries(i, i+9, 1)))
 				}
 			}
-			newest, size := l.journal.Newest(), o.Segment
-			if newest.Number < 3 || len(l.journal.Segments()) < 2 {
-				t.Fatalf("there are segments %v only", l.journal.Segments())
+			newest, size := l.wal.Newest(), o.Segment
+			if newest.Number < 3 || len(l.wal.Segments()) < 2 {
+				t.Fatalf("there are segments %v only", l.wal.Segments())
 			}
 			must(t, d.Close())
 			corruption(t, filepath.Join(path, logsDir, fmt.Sprintf("%08d.log", newest.Number)), size)
@@ -425,7 +425,7 @@ func flipAt(t testing.TB, path string, at location) {
 	f, err := os.OpenFile(filepath.Join(path, logsDir, fmt.Sprintf("%08d.log", at.segment)), os.O_RDWR, 0)
 	must(t, err)
 	addr := int64(at.addr) + int64(at.size) - 1
-	offset := addr/journal.Content*journal.SectorSize + journal.SectorSize - journal.Content + addr%journal.Content
+	offset := addr/wal.Content*wal.SectorSize + wal.SectorSize - wal.Content + addr%wal.Content
 	b := make([]byte, 1)
 	_, err = f.ReadAt(b, offset)
 	must(t, err)

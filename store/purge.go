@@ -38,8 +38,8 @@ func (l *Logs) purge() error {
 	}
 
 	// A recycled file keeps its old sectors, which may hold the very bytes that are to be removed.
-	defer l.journal.ResumeRecycling()
-	if err := l.journal.SuspendRecycling(); err != nil {
+	defer l.wal.ResumeRecycling()
+	if err := l.wal.SuspendRecycling(); err != nil {
 		return err
 	}
 
@@ -47,14 +47,14 @@ func (l *Logs) purge() error {
 	var firstClean uint32
 	err := l.asWriter(func() error {
 		err := l.roll(0)
-		firstClean = l.journal.Newest().Number
+		firstClean = l.wal.Newest().Number
 		return err
 	})
 	if err != nil {
 		return err
 	}
 
-	for _, s := range l.journal.Segments() {
+	for _, s := range l.wal.Segments() {
 		if s.Number >= firstClean {
 			break
 		}
@@ -71,11 +71,11 @@ func (l *Logs) purgeSegment(segment uint32) error {
 	// therefore allocated here, where a full disk is only an error.
 	var fits bool
 	err := l.asWriter(func() error {
-		fits = l.journal.Fits(2 * int(l.liveBytes[segment])) // the factor covers the framing
+		fits = l.wal.Fits(2 * int(l.liveBytes[segment])) // the factor covers the framing
 		return nil
 	})
 	if err == nil && !fits {
-		err = l.journal.Prepare()
+		err = l.wal.Prepare()
 	}
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (l *Logs) purgeSegment(segment uint32) error {
 			return nil
 		}
 		delete(l.liveBytes, segment)
-		return l.journal.Drop(segment)
+		return l.wal.Drop(segment)
 	})
 	if err == nil && !emptied {
 		return fmt.Errorf("segment %d has an unreadable entry; restart the node to replace its replica", segment)

@@ -119,7 +119,7 @@ func (l *Logs) salvageEntry(group uint32, log *replayed, index uint64) []byte {
 		return nil
 	}
 
-	v, err := l.journal.Read(at.segment, at.addr, int(at.size))
+	v, err := l.wal.Read(at.segment, at.addr, int(at.size))
 	if err != nil {
 		return nil
 	}

@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
-// Whole-sector mutations, the journal's equivalent of misdirected page references. By design, one
+// Whole-sector mutations, the WAL's equivalent of misdirected page references. By design, one
 // is undetectable: a sector of the very last batch that reverts to zeros or older content looks
 // like a torn write.
 
@@ -25,7 +25,7 @@ type segmentFile struct {
 	bytes  []byte
 }
 
-func segmentList(t testing.TB, dir string) []journal.Segment {
+func segmentList(t testing.TB, dir string) []wal.Segment {
 	t.Helper()
 	data, err := readSealed(filepath.Join(dir, logsDir, segmentsFile))
 	must(t, err)
@@ -47,10 +47,10 @@ func segmentFiles(t testing.TB, dir string) (files []segmentFile) {
 	return files
 }
 
-func (f *segmentFile) count() int { return len(f.bytes) / journal.SectorSize }
+func (f *segmentFile) count() int { return len(f.bytes) / wal.SectorSize }
 
 func (f *segmentFile) sector(at int) []byte {
-	return f.bytes[at*journal.SectorSize:][:journal.SectorSize]
+	return f.bytes[at*wal.SectorSize:][:wal.SectorSize]
 }
 
 // lastBatch returns the start and end of the last batch.

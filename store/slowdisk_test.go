@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // steady is a disk with a fixed write rate that does all its work during sync, like a kernel that
@@ -20,11 +20,11 @@ type steady struct {
 }
 
 type steadyFile struct {
-	journal.File
+	wal.File
 	rate, dirty int
 }
 
-func (s steady) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (s steady) OpenFile(name string, flag int, perm fs.FileMode) (wal.File, error) {
 	f, err := s.OS.OpenFile(name, flag, perm)
 	return &steadyFile{File: f, rate: s.rate}, err
 }

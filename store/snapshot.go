@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 const (
@@ -273,7 +273,7 @@ type sink struct {
 	store *Snapshots
 	id    string
 	path  string // final path
-	f     journal.File
+	f     wal.File
 	w     *bufio.Writer
 	size  uint64
 	since uint64 // bytes since the last sync

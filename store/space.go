@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"cairn/store/internal/journal"
 	"cairn/store/internal/osfs"
+	"cairn/store/internal/wal"
 )
 
 // A full disk is not fatal in itself: the write is abandoned and existing data is intact. Only a
@@ -119,7 +119,7 @@ func (d *Dir) Space() Space {
 }
 
 // headroom returns the size of two log segments.
-func (d *Dir) headroom() uint64 { return 2 * uint64(cmp.Or(d.opts.Segment, journal.DefaultSize)) }
+func (d *Dir) headroom() uint64 { return 2 * uint64(cmp.Or(d.opts.Segment, wal.DefaultSize)) }
 
 // checkHeadroom returns a disk-full error if free space is below the logs' headroom. written is
 // the size of the snapshot so far.

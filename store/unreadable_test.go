@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // worn is a disk that cannot read the 4 KiB page containing a given text.
@@ -23,11 +23,11 @@ type worn struct {
 }
 
 type wornFile struct {
-	journal.File
+	wal.File
 	bad int64 // offset of the bad page; -1 if not in this file
 }
 
-func (w worn) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (w worn) OpenFile(name string, flag int, perm fs.FileMode) (wal.File, error) {
 	f, err := w.OS.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err
@@ -79,11 +79,11 @@ type flakyFS struct {
 }
 
 type awayFile struct {
-	journal.File
+	wal.File
 	reads *int
 }
 
-func (a flakyFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (a flakyFS) OpenFile(name string, flag int, perm fs.FileMode) (wal.File, error) {
 	f, err := a.OS.OpenFile(name, flag, perm)
 	return awayFile{f, a.reads}, err
 }

@@ -81,8 +81,8 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 		"no-fsync", "the partitions' log is written without fsync",
 		[]Change{
 			{
-				"store/internal/journal/files.go", "	if !j.o.NoSync {\n		flags |= writeThrough",
-				"	if !j.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough",
+				"store/internal/wal/files.go", "	if !l.o.NoSync {\n		flags |= writeThrough",
+				"	if !l.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough",
 			},
 		},
 	},

@@ -14,8 +14,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"cairn/store/internal/journal"
 	"cairn/store/internal/osfs"
+	"cairn/store/internal/wal"
 )
 
 const (
@@ -40,7 +40,7 @@ func contentSize(length int64) int64 {
 // Writer writes a new file. It must be closed.
 type Writer struct {
 	store  *Store
-	file   journal.File
+	file   wal.File
 	temp   string // empty once the file is committed
 	sum    hash.Hash
 	size   int64

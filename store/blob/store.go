@@ -30,7 +30,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 // Hash is the SHA-256 of a file's content.
@@ -41,7 +41,7 @@ var ErrCorrupt = errors.New("the stored file is corrupt")
 
 // FS is the file system through which a store writes.
 type FS interface {
-	journal.FS
+	wal.FS
 	MkdirAll(name string, perm fs.FileMode) error
 }
 

@@ -7,7 +7,7 @@
 //     uses F_FULLFSYNC on macOS and FlushFileBuffers on Windows.
 //   - A [Lock] is released when the process exits, however that happens.
 //
-// On Windows this requires NTFS. FAT and exFAT have no journal and no access control, and cannot
+// On Windows this requires NTFS. FAT and exFAT have no crash recovery and no access control, and cannot
 // replace an open file.
 package osfs
 

@@ -33,7 +33,7 @@ import (
 	"time"
 
 	"cairn/store"
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 const (
@@ -337,7 +337,7 @@ func (f *FS) SyncDir(name string) error {
 }
 
 // OpenFile opens a file for writing.
-func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (wal.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	name = filepath.Clean(name)

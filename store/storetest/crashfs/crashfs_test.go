@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"cairn/store"
-	"cairn/store/internal/journal"
+	"cairn/store/internal/wal"
 )
 
 func must(t *testing.T, err error) {
@@ -30,7 +30,7 @@ func machine(t *testing.T) (f *FS, path string) {
 	return New(trash), t.TempDir()
 }
 
-func open(t *testing.T, f *FS, name string, flag int) journal.File {
+func open(t *testing.T, f *FS, name string, flag int) wal.File {
 	t.Helper()
 	o, err := f.OpenFile(name, flag, 0o600)
 	must(t, err)
@@ -40,7 +40,7 @@ func open(t *testing.T, f *FS, name string, flag int) journal.File {
 
 const create = os.O_RDWR | os.O_CREATE
 
-func write(t *testing.T, o journal.File, s string, at int64) {
+func write(t *testing.T, o wal.File, s string, at int64) {
 	t.Helper()
 	_, err := o.WriteAt([]byte(s), at)
 	must(t, err)

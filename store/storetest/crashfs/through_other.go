@@ -2,5 +2,5 @@
 
 package crashfs
 
-// throughOf returns 0, because package journal uses synchronous writes only on Linux.
+// throughOf returns 0, because package wal uses synchronous writes only on Linux.
 func throughOf(int) int { return 0 }

@@ -1,4 +1,4 @@
-// Package journal is a write-ahead log of opaque batches, stored in fixed-size segment files. A
+// Package wal is a write-ahead log of opaque batches, stored in fixed-size segment files. A
 // segment is preallocated with zeros or recycled from an older one, so appending a batch takes one
 // write and one data sync, and changes no file metadata.
 //
@@ -19,4 +19,4 @@
 //
 // The first batch of a segment must hold all state that is not in the retained segments. The
 // caller chooses the segments to retain at each Roll.
-package journal
+package wal

@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"io/fs"
@@ -40,17 +40,17 @@ func (f smallFile) WriteAt(b []byte, at int64) (int, error) {
 // TestPrepareLeavesNothing checks that a failed Prepare frees the space it used.
 func TestPrepareLeavesNothing(t *testing.T) {
 	dir, left := t.TempDir(), DefaultSize+10<<20
-	j, err := Open(dir, nil, Options{
+	l, err := Open(dir, nil, Options{
 		FS: small{left: &left}, Save: func([]Segment) error { return nil },
 	}, func(*Batch) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer j.Close()
-	if err := j.Roll([]byte("first"), 0, nil); err != nil {
+	defer l.Close()
+	if err := l.Roll([]byte("first"), 0, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.Prepare(); err == nil {
+	if err := l.Prepare(); err == nil {
 		t.Fatal("there was room")
 	}
 	if info, err := os.Stat(filepath.Join(dir, spareFile+temporary)); err == nil {

@@ -1,11 +1,11 @@
-package journal
+package wal
 
 import "encoding/binary"
 
 // Batch is a batch read from a segment.
 type Batch struct {
 	// Segment is the segment's number, and Addr the address of the data's first
-	// byte in it (see Journal.Read).
+	// byte in it (see Log.Read).
 	Segment, Addr uint32
 	// First is set for the first batch of a segment.
 	First bool

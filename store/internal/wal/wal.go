@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"errors"
@@ -16,16 +16,16 @@ const DefaultSize = 16 << 20
 // ErrCorrupt reports that a segment's content differs from what was written.
 var ErrCorrupt = errors.New("corrupt")
 
-// ErrGone reports that a segment is not, or is no longer, in the journal.
+// ErrGone reports that a segment is not, or is no longer, in the log.
 var ErrGone = errors.New("the segment is gone")
 
-// Segment describes a journal file.
+// Segment describes a log file.
 type Segment struct {
 	Number uint32 // starts at 1 and is never reused
 	Size   int64  // in bytes, a multiple of SectorSize
 }
 
-// Options configure a journal.
+// Options configure a log.
 type Options struct {
 	// Size is the segment size in bytes, at most MaxSegment. The default is DefaultSize. A batch
 	// that does not fit gets a larger segment.
@@ -38,10 +38,10 @@ type Options struct {
 	FS FS
 }
 
-// Journal is an open journal. Calls to Append and Roll must be serialized; the other methods may
+// Log is an open log. Calls to Append and Roll must be serialized; the other methods may
 // be called from any goroutine. After Append or Roll fails, the state on disk is unknown and the
-// journal must not be used.
-type Journal struct {
+// log must not be used.
+type Log struct {
 	dir string
 	o   Options
 
@@ -61,11 +61,11 @@ type Journal struct {
 	noRecycle   bool // see SuspendRecycling
 }
 
-// Open opens the journal in an existing directory with the list last passed to Save, which is
-// empty for a new journal. It visits the batches of all segments in order and removes unlisted
+// Open opens the log in an existing directory with the list last passed to Save, which is
+// empty for a new log. It visits the batches of all segments in order and removes unlisted
 // files. A missing or short segment is visited as a lost batch. The caller must call Roll before
 // the first Append.
-func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, error) {
+func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Log, error) {
 	if o.FS == nil {
 		o.FS = OS{}
 	}
@@ -74,28 +74,28 @@ func Open(dir string, list []Segment, o Options, visit func(*Batch)) (*Journal, 
 	}
 	o.Size = min((o.Size+SectorSize-1)/SectorSize*SectorSize, MaxSegment)
 
-	j := &Journal{dir: dir, o: o, list: slices.Clone(list), files: map[uint32]File{}}
-	err := j.load(visit)
+	l := &Log{dir: dir, o: o, list: slices.Clone(list), files: map[uint32]File{}}
+	err := l.load(visit)
 
 	// A killed process may have saved a new list without syncing the directory. If the files that it omits were
 	// removed now, a power loss could bring back the old list without them.
 	if err == nil {
-		err = j.syncDir()
+		err = l.syncDir()
 	}
 	if err == nil {
-		err = j.removeLeftovers()
+		err = l.removeLeftovers()
 	}
 	if err != nil {
-		return nil, errors.Join(err, j.Close())
+		return nil, errors.Join(err, l.Close())
 	}
-	return j, nil
+	return l, nil
 }
 
 // load opens the listed segments and visits their batches.
-func (j *Journal) load(visit func(*Batch)) error {
+func (l *Log) load(visit func(*Batch)) error {
 	var gaps []gap
-	for i, s := range j.list {
-		f, err := j.o.FS.OpenFile(j.path(s.Number), os.O_RDWR, 0)
+	for i, s := range l.list {
+		f, err := l.o.FS.OpenFile(l.path(s.Number), os.O_RDWR, 0)
 		if errors.Is(err, fs.ErrNotExist) {
 			visit(lostBatch(s.Number))
 			continue
@@ -103,11 +103,11 @@ func (j *Journal) load(visit func(*Batch)) error {
 		if err != nil {
 			return err
 		}
-		j.files[s.Number] = f
+		l.files[s.Number] = f
 
 		// A killed process may have left unsynced data in the page cache. It must be durable before the caller
 		// relies on it. Only the newest segment was being written.
-		mustSync := i == len(j.list)-1 && !j.o.NoSync
+		mustSync := i == len(l.list)-1 && !l.o.NoSync
 		if mustSync {
 			if err := f.Sync(); err != nil {
 				return err
@@ -156,78 +156,78 @@ func rewriteLast(f File, segment []byte, last *Batch) error {
 
 // Append durably writes a batch of at most MaxBatch bytes and returns the address of its first
 // byte in the newest segment. The caller must check Fits first.
-func (j *Journal) Append(data []byte) (addr uint32, err error) {
+func (l *Log) Append(data []byte) (addr uint32, err error) {
 	if len(data) > MaxBatch {
 		return 0, fmt.Errorf("a batch of %d bytes is larger than %d", len(data), MaxBatch)
 	}
 
 	// The file already has its full size, so the write changes no metadata. On Linux it is also the sync, because
 	// the file was opened with O_DSYNC, and syncData does nothing.
-	j.buf = appendBatch(j.buf[:0], j.current.Number, j.batch+1, j.end, data)
-	if _, err := j.newest.WriteAt(j.buf, int64(j.end)*SectorSize); err != nil {
+	l.buf = appendBatch(l.buf[:0], l.current.Number, l.batch+1, l.end, data)
+	if _, err := l.newest.WriteAt(l.buf, int64(l.end)*SectorSize); err != nil {
 		return 0, err
 	}
-	if !j.o.NoSync {
-		if err := syncData(j.newest); err != nil {
+	if !l.o.NoSync {
+		if err := syncData(l.newest); err != nil {
 			return 0, err
 		}
 	}
 
-	addr = address(j.end)
-	j.end += len(j.buf) / SectorSize
-	j.batch++
+	addr = address(l.end)
+	l.end += len(l.buf) / SectorSize
+	l.batch++
 	return addr, nil
 }
 
 // Fits reports whether a batch of n bytes fits in the rest of the newest segment.
-func (j *Journal) Fits(n int) bool {
-	return int64(j.end+sectors(n))*SectorSize <= j.current.Size
+func (l *Log) Fits(n int) bool {
+	return int64(l.end+sectors(n))*SectorSize <= l.current.Size
 }
 
 // Newest returns the segment that Append writes to.
-func (j *Journal) Newest() Segment { return j.current }
+func (l *Log) Newest() Segment { return l.current }
 
 // Segments returns all segments, oldest first.
-func (j *Journal) Segments() []Segment {
-	j.mu.RLock()
-	defer j.mu.RUnlock()
-	return slices.Clone(j.list)
+func (l *Log) Segments() []Segment {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return slices.Clone(l.list)
 }
 
 // Roll starts a new segment with the batch first and removes the segments in drop. first must hold
 // all state that is not in the retained segments. The new segment has space for another batch of
 // at least room bytes. Roll is atomic across a crash.
-func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
-	next := Segment{Number: 1, Size: max(j.o.Size, int64(sectors(len(first))+sectors(room))*SectorSize)}
-	if n := len(j.list); n > 0 {
-		next.Number = j.list[n-1].Number + 1
+func (l *Log) Roll(first []byte, room int, drop []uint32) error {
+	next := Segment{Number: 1, Size: max(l.o.Size, int64(sectors(len(first))+sectors(room))*SectorSize)}
+	if n := len(l.list); n > 0 {
+		next.Number = l.list[n-1].Number + 1
 	}
-	f, err := j.newFile(next)
+	f, err := l.newFile(next)
 	if err != nil {
 		return fmt.Errorf("create segment %d: %w", next.Number, err)
 	}
 
-	j.mu.Lock()
-	j.files[next.Number] = f
-	j.mu.Unlock()
-	j.newest = f
-	j.current = next
-	j.end = 0
-	j.batch = 0
+	l.mu.Lock()
+	l.files[next.Number] = f
+	l.mu.Unlock()
+	l.newest = f
+	l.current = next
+	l.end = 0
+	l.batch = 0
 
 	// Saving the list is the commit point. After a crash before it, the new file is unlisted and Open removes it.
 	// After it, the first batch is durable, so the dropped segments are no longer needed.
-	if _, err := j.Append(first); err != nil {
+	if _, err := l.Append(first); err != nil {
 		return err
 	}
-	return j.setList(append(j.Segments(), next), drop)
+	return l.setList(append(l.Segments(), next), drop)
 }
 
 // Drop removes a segment other than the newest, if it is still listed. It has the requirements of Roll.
-func (j *Journal) Drop(segment uint32) error { return j.setList(j.Segments(), []uint32{segment}) }
+func (l *Log) Drop(segment uint32) error { return l.setList(l.Segments(), []uint32{segment}) }
 
 // setList saves list without the segments in drop, and then discards their files.
-func (j *Journal) setList(list []Segment, drop []uint32) error {
+func (l *Log) setList(list []Segment, drop []uint32) error {
 	var dropped []Segment
 	list = slices.DeleteFunc(list, func(s Segment) bool {
 		if slices.Contains(drop, s.Number) {
@@ -237,15 +237,15 @@ func (j *Journal) setList(list []Segment, drop []uint32) error {
 		return false
 	})
 
-	if err := j.o.Save(list); err != nil {
+	if err := l.o.Save(list); err != nil {
 		return fmt.Errorf("save the segment list: %w", err)
 	}
 
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.list = list
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.list = list
 	for _, s := range dropped {
-		if err := j.discard(s); err != nil {
+		if err := l.discard(s); err != nil {
 			return err
 		}
 	}
@@ -254,22 +254,22 @@ func (j *Journal) setList(list []Segment, drop []uint32) error {
 
 // Read returns the n bytes at addr. It returns ErrGone if the segment was dropped, and ErrCorrupt
 // if a sector fails verification.
-func (j *Journal) Read(segment, addr uint32, n int) ([]byte, error) {
-	f := j.file(segment)
+func (l *Log) Read(segment, addr uint32, n int) ([]byte, error) {
+	f := l.file(segment)
 	if f == nil {
 		return nil, ErrGone
 	}
 	b, err := read(f, segment, addr, n)
-	if err != nil && j.file(segment) != f {
+	if err != nil && l.file(segment) != f {
 		return nil, ErrGone // dropped concurrently; its file may have been recycled
 	}
 	return b, err
 }
 
-func (j *Journal) file(segment uint32) File {
-	j.mu.RLock()
-	defer j.mu.RUnlock()
-	return j.files[segment]
+func (l *Log) file(segment uint32) File {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.files[segment]
 }
 
 // read returns the n bytes at addr. An address counts only the content of sectors, without their headers.
@@ -299,13 +299,13 @@ func read(f File, segment, addr uint32, n int) ([]byte, error) {
 }
 
 // Close closes the files. No calls may be in progress.
-func (j *Journal) Close() error {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (l *Log) Close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	var errs []error
-	for n, f := range j.files {
+	for n, f := range l.files {
 		errs = append(errs, f.Close())
-		delete(j.files, n)
+		delete(l.files, n)
 	}
 	return errors.Join(errs...)
 }

@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"io"
@@ -7,7 +7,7 @@ import (
 	"cairn/store/internal/osfs"
 )
 
-// FS is the file system through which the journal writes. Some reads go directly to the operating
+// FS is the file system through which the log writes. Some reads go directly to the operating
 // system, so an FS may fail, delay or lose writes, but must keep files at their real paths.
 type FS interface {
 	// OpenFile is os.OpenFile for writable files.

@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 // ramDir returns a temporary directory, in memory if possible.
 func ramDir(t testing.TB) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "cairn-journal-")
+	dir, err := os.MkdirTemp("/dev/shm", "cairn-wal-")
 	if err != nil {
 		return t.TempDir()
 	}
@@ -24,7 +24,7 @@ func ramDir(t testing.TB) string {
 	return dir
 }
 
-// disk is a journal directory with its saved segment list.
+// disk is a log directory with its saved segment list.
 type disk struct {
 	dir     string
 	size    int64
@@ -42,11 +42,11 @@ type visited struct {
 	data          string
 }
 
-// open opens the journal that is on the disk.
-func (d *disk) open(t testing.TB) (*Journal, []visited) {
+// open opens the log that is on the disk.
+func (d *disk) open(t testing.TB) (*Log, []visited) {
 	t.Helper()
 	var all []visited
-	j, err := Open(d.dir, d.list, Options{Size: d.size, NoSync: d.noSync, Save: func(list []Segment) error {
+	l, err := Open(d.dir, d.list, Options{Size: d.size, NoSync: d.noSync, Save: func(list []Segment) error {
 		if d.saveErr == nil {
 			d.list = slices.Clone(list)
 		}
@@ -55,7 +55,7 @@ func (d *disk) open(t testing.TB) (*Journal, []visited) {
 		all = append(all, visited{b.Segment, b.Addr, b.First, b.Data != nil && len(b.Holes) == 0, string(b.Data)})
 	})
 	must(t, err)
-	return j, all
+	return l, all
 }
 
 func (d *disk) path(segment uint32) string {
@@ -72,7 +72,7 @@ func (d *disk) names(t testing.TB) (names []string) {
 	return names
 }
 
-// model is the expected content of a journal.
+// model is the expected content of a log.
 type model struct {
 	segments []uint32
 	batches  map[uint32][]visited
@@ -96,24 +96,24 @@ func (m *model) all() (all []visited) {
 	return all
 }
 
-func (m *model) roll(t testing.TB, j *Journal, first []byte, room int, drop []uint32) {
+func (m *model) roll(t testing.TB, l *Log, first []byte, room int, drop []uint32) {
 	t.Helper()
-	must(t, j.Roll(first, room, drop))
-	if !j.Fits(room) {
+	must(t, l.Roll(first, room, drop))
+	if !l.Fits(room) {
 		t.Fatalf("%d bytes do not fit into a segment with room for them", room)
 	}
 	m.segments = slices.DeleteFunc(m.segments, func(s uint32) bool { return slices.Contains(drop, s) })
-	m.segments = append(m.segments, j.Newest().Number)
-	m.add(j.Newest().Number, address(0), first)
+	m.segments = append(m.segments, l.Newest().Number)
+	m.add(l.Newest().Number, address(0), first)
 }
 
-// TestJournal checks that after random appends, rolls, drops and reopens, exactly the batches of
+// TestLog checks that after random appends, rolls, drops and reopens, exactly the batches of
 // the retained segments are visited and readable.
-func TestJournal(t *testing.T) {
+func TestLog(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDisk(t, 16*SectorSize)
-		j, _ := d.open(t)
-		defer func() { must(t, j.Close()) }()
+		l, _ := d.open(t)
+		defer func() { must(t, l.Close()) }()
 		m := &model{batches: map[uint32][]visited{}}
 		size := rapid.OneOf(rapid.IntRange(0, 1500), rapid.IntRange(0, 12000))
 		roll := func(rt *rapid.T) {
@@ -123,42 +123,42 @@ func TestJournal(t *testing.T) {
 					drop = append(drop, s)
 				}
 			}
-			m.roll(t, j, m.data(size.Draw(rt, "first")), size.Draw(rt, "room"), drop)
+			m.roll(t, l, m.data(size.Draw(rt, "first")), size.Draw(rt, "room"), drop)
 		}
 		roll(rt)
 		rt.Repeat(map[string]func(*rapid.T){
 			"append": func(rt *rapid.T) {
 				data := m.data(size.Draw(rt, "bytes"))
-				if !j.Fits(len(data)) {
-					m.roll(t, j, m.data(10), len(data), nil)
+				if !l.Fits(len(data)) {
+					m.roll(t, l, m.data(10), len(data), nil)
 				}
-				addr, err := j.Append(data)
+				addr, err := l.Append(data)
 				must(t, err)
-				m.add(j.Newest().Number, addr, data)
+				m.add(l.Newest().Number, addr, data)
 			},
 			"roll":    roll,
-			"prepare": func(*rapid.T) { must(t, j.Prepare()) },
+			"prepare": func(*rapid.T) { must(t, l.Prepare()) },
 			"open again": func(rt *rapid.T) {
-				must(t, j.Close())
+				must(t, l.Close())
 				var got []visited
-				j, got = d.open(t)
+				l, got = d.open(t)
 				if !slices.Equal(got, m.all()) {
 					rt.Fatalf("an opening visits %d batches, want %d", len(got), len(m.all()))
 				}
 				roll(rt)
 			},
-			"": func(rt *rapid.T) { compare(rt, d, j, m) },
+			"": func(rt *rapid.T) { compare(rt, d, l, m) },
 		})
 	})
 }
 
 // compare reads all batches, and some dropped ones.
-func compare(t *rapid.T, d *disk, j *Journal, m *model) {
+func compare(t *rapid.T, d *disk, l *Log, m *model) {
 	var numbers []uint32
-	for _, s := range j.Segments() {
+	for _, s := range l.Segments() {
 		numbers = append(numbers, s.Number)
 	}
-	if !slices.Equal(numbers, m.segments) || !slices.Equal(j.Segments(), d.list) {
+	if !slices.Equal(numbers, m.segments) || !slices.Equal(l.Segments(), d.list) {
 		t.Fatalf("segments %v, saved %v, want %v", numbers, d.list, m.segments)
 	}
 	for _, b := range m.all() {
@@ -167,14 +167,14 @@ func compare(t *rapid.T, d *disk, j *Journal, m *model) {
 		}
 		from := rapid.IntRange(0, len(b.data)-1).Draw(t, "from")
 		to := rapid.IntRange(from+1, len(b.data)).Draw(t, "to")
-		got, err := j.Read(b.segment, b.addr+uint32(from), to-from)
+		got, err := l.Read(b.segment, b.addr+uint32(from), to-from)
 		if err != nil || string(got) != b.data[from:to] {
 			t.Fatalf("bytes %d..%d at %d of segment %d: %v", from, to, b.addr, b.segment, err)
 		}
 	}
 	for s := range m.batches {
 		if !slices.Contains(m.segments, s) {
-			if _, err := j.Read(s, address(0), 1); !errors.Is(err, ErrGone) {
+			if _, err := l.Read(s, address(0), 1); !errors.Is(err, ErrGone) {
 				t.Fatalf("a dropped segment: %v, want ErrGone", err)
 			}
 		}
@@ -188,51 +188,51 @@ func compare(t *rapid.T, d *disk, j *Journal, m *model) {
 // TestRecycle checks that a dropped segment's file is reused unless it has another size.
 func TestRecycle(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
-	j, _ := d.open(t)
-	must(t, j.Roll([]byte("1"), 0, nil))
-	must(t, j.Roll([]byte("2"), 20*SectorSize, nil))
-	if s := j.Newest(); s.Number != 2 || s.Size <= d.size || !j.Fits(20*SectorSize) || j.Fits(int(s.Size)) {
+	l, _ := d.open(t)
+	must(t, l.Roll([]byte("1"), 0, nil))
+	must(t, l.Roll([]byte("2"), 20*SectorSize, nil))
+	if s := l.Newest(); s.Number != 2 || s.Size <= d.size || !l.Fits(20*SectorSize) || l.Fits(int(s.Size)) {
 		t.Fatalf("a large segment is %+v", s)
 	}
-	must(t, j.Roll([]byte("3"), 0, []uint32{2}))
+	must(t, l.Roll([]byte("3"), 0, []uint32{2}))
 	if got := d.names(t); !slices.Equal(got, []string{"00000001.log", "00000003.log"}) {
 		t.Fatalf("a large segment became a spare file: %v", got)
 	}
 	before, err := os.Stat(d.path(1))
 	must(t, err)
-	must(t, j.Roll([]byte("4"), 0, []uint32{1}))
+	must(t, l.Roll([]byte("4"), 0, []uint32{1}))
 	if got := d.names(t); !slices.Equal(got, []string{"00000003.log", "00000004.log", "spare"}) {
 		t.Fatalf("files %v", got)
 	}
-	must(t, j.Prepare()) // a spare file already exists
-	must(t, j.Roll([]byte("5"), 0, nil))
+	must(t, l.Prepare()) // a spare file already exists
+	must(t, l.Roll([]byte("5"), 0, nil))
 	after, err := os.Stat(d.path(5))
 	must(t, err)
 	if !os.SameFile(before, after) {
 		t.Fatal("segment 5 is not the file of segment 1")
 	}
-	must(t, j.Roll([]byte("6"), 0, []uint32{3}))
-	must(t, j.Roll([]byte("7"), 0, []uint32{4, 5})) // one spare file is enough
+	must(t, l.Roll([]byte("6"), 0, []uint32{3}))
+	must(t, l.Roll([]byte("7"), 0, []uint32{4, 5})) // one spare file is enough
 	if got := d.names(t); !slices.Equal(got, []string{"00000006.log", "00000007.log", "spare"}) {
 		t.Fatalf("files %v", got)
 	}
-	must(t, j.Close())
-	j, got := d.open(t) // with the spare file
+	must(t, l.Close())
+	l, got := d.open(t) // with the spare file
 	if len(got) != 2 || got[0].data != "6" || got[1].data != "7" {
 		t.Fatalf("visited %+v", got)
 	}
-	must(t, j.Roll([]byte("8"), 0, nil))
+	must(t, l.Roll([]byte("8"), 0, nil))
 	if got := d.names(t); !slices.Equal(got, []string{"00000006.log", "00000007.log", "00000008.log"}) {
 		t.Fatalf("files %v", got)
 	}
-	must(t, j.Close())
+	must(t, l.Close())
 }
 
 // TestPrepareBesideRolls creates, consumes and recycles spare files concurrently.
 func TestPrepareBesideRolls(t *testing.T) {
 	d := newDisk(t, 4*SectorSize)
-	j, _ := d.open(t)
-	must(t, j.Roll([]byte("first"), 0, nil))
+	l, _ := d.open(t)
+	must(t, l.Roll([]byte("first"), 0, nil))
 	done := make(chan bool)
 	var preparing sync.WaitGroup
 	for range 2 {
@@ -243,7 +243,7 @@ func TestPrepareBesideRolls(t *testing.T) {
 					return
 				default:
 				}
-				if err := j.Prepare(); err != nil {
+				if err := l.Prepare(); err != nil {
 					t.Error(err)
 					return
 				}
@@ -254,31 +254,31 @@ func TestPrepareBesideRolls(t *testing.T) {
 	for i := range 3000 {
 		var drop []uint32
 		if i%3 > 0 { // occasionally retain a segment
-			drop = []uint32{j.Newest().Number}
+			drop = []uint32{l.Newest().Number}
 			want = nil
 		}
 		data := fmt.Sprint("batch ", i)
-		if err := j.Roll([]byte(data), 0, drop); err != nil {
+		if err := l.Roll([]byte(data), 0, drop); err != nil {
 			t.Errorf("roll %d: %v", i, err)
 			break
 		}
-		want = append(want, visited{j.Newest().Number, address(0), true, true, data})
+		want = append(want, visited{l.Newest().Number, address(0), true, true, data})
 	}
 	close(done)
 	preparing.Wait()
-	must(t, j.Close())
-	j, got := d.open(t)
+	must(t, l.Close())
+	l, got := d.open(t)
 	if len(want) > len(got) || !slices.Equal(got[len(got)-len(want):], want) {
 		t.Fatalf("visited %d batches, want %v at the end", len(got), want)
 	}
-	must(t, j.Close())
+	must(t, l.Close())
 }
 
-// TestReadCorruption checks that data modified while the journal is open is never returned.
+// TestReadCorruption checks that data modified while the log is open is never returned.
 func TestReadCorruption(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
-	j, _ := d.open(t)
-	must(t, j.Roll(content(3*Content, 0), 0, nil))
+	l, _ := d.open(t)
+	must(t, l.Roll(content(3*Content, 0), 0, nil))
 	f, err := os.OpenFile(d.path(1), os.O_RDWR, 0)
 	must(t, err)
 	_, err = f.WriteAt([]byte{0}, SectorSize+200)
@@ -296,16 +296,16 @@ func TestReadCorruption(t *testing.T) {
 		{7 * Content, 2 * Content, ErrCorrupt},
 		{100 * Content, 10, ErrCorrupt},
 	} {
-		if _, err := j.Read(1, uint32(test.addr), test.n); !errors.Is(err, test.want) {
+		if _, err := l.Read(1, uint32(test.addr), test.n); !errors.Is(err, test.want) {
 			t.Errorf("%d bytes at %d: %v, want %v", test.n, test.addr, err, test.want)
 		}
 	}
-	if _, err := j.Read(2, 4, 1); !errors.Is(err, ErrGone) {
+	if _, err := l.Read(2, 4, 1); !errors.Is(err, ErrGone) {
 		t.Errorf("a segment that is not there: %v", err)
 	}
-	must(t, j.Close())
-	if _, err := j.Read(1, 4, 1); !errors.Is(err, ErrGone) {
-		t.Errorf("a closed journal: %v", err)
+	must(t, l.Close())
+	if _, err := l.Read(1, 4, 1); !errors.Is(err, ErrGone) {
+		t.Errorf("a closed log: %v", err)
 	}
 }
 
@@ -313,24 +313,24 @@ func TestReadCorruption(t *testing.T) {
 func TestLimits(t *testing.T) {
 	d := newDisk(t, 1<<40)
 	d.noSync = true // use sparse files
-	j, _ := d.open(t)
-	must(t, j.Roll(nil, MaxBatch, nil))
-	if s := j.Newest(); s.Size != MaxSegment {
+	l, _ := d.open(t)
+	must(t, l.Roll(nil, MaxBatch, nil))
+	if s := l.Newest(); s.Size != MaxSegment {
 		t.Fatalf("a segment has %d bytes, want %d", s.Size, MaxSegment)
 	}
-	if _, err := j.Append(make([]byte, MaxBatch+1)); err == nil {
+	if _, err := l.Append(make([]byte, MaxBatch+1)); err == nil {
 		t.Fatal("a batch beyond the limit was written")
 	}
 	data := content(MaxBatch, 3)
-	addr, err := j.Append(data)
+	addr, err := l.Append(data)
 	must(t, err)
-	if got, err := j.Read(1, addr, MaxBatch); err != nil || !bytes.Equal(got, data) {
+	if got, err := l.Read(1, addr, MaxBatch); err != nil || !bytes.Equal(got, data) {
 		t.Fatalf("the largest batch: %v", err)
 	}
-	must(t, j.Close())
-	j, got := d.open(t)
+	must(t, l.Close())
+	l, got := d.open(t)
 	if len(got) != 2 || !got[1].whole || got[1].data != string(data) {
 		t.Fatalf("%d batches", len(got))
 	}
-	must(t, j.Close())
+	must(t, l.Close())
 }

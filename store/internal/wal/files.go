@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"bytes"
@@ -19,52 +19,52 @@ const (
 	temporary = ".tmp"
 )
 
-func (j *Journal) path(segment uint32) string {
-	return filepath.Join(j.dir, fmt.Sprintf("%08d%s", segment, suffix))
+func (l *Log) path(segment uint32) string {
+	return filepath.Join(l.dir, fmt.Sprintf("%08d%s", segment, suffix))
 }
 
 // newFile creates a segment's file, from the spare file if there is one. The name is synced before
 // the first write. Otherwise a crash could undo the rename and leave a spare file containing
 // sectors with a segment number that will be reused.
-func (j *Journal) newFile(s Segment) (File, error) {
-	path := j.path(s.Number)
-	taken, err := j.takeSpare(path, s.Size)
+func (l *Log) newFile(s Segment) (File, error) {
+	path := l.path(s.Number)
+	taken, err := l.takeSpare(path, s.Size)
 	if err == nil && !taken {
-		err = j.fill(path, s.Size)
+		err = l.fill(path, s.Size)
 	}
 	if err == nil {
-		err = j.syncDir()
+		err = l.syncDir()
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	flags := os.O_RDWR
-	if !j.o.NoSync {
+	if !l.o.NoSync {
 		flags |= writeThrough
 	}
-	return j.o.FS.OpenFile(path, flags, 0)
+	return l.o.FS.OpenFile(path, flags, 0)
 }
 
 // takeSpare renames the spare file to path if there is one of the right size. It holds mu during
 // the rename, so that a concurrent Prepare cannot replace the file.
-func (j *Journal) takeSpare(path string, size int64) (bool, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if !j.spare || size != j.o.Size {
+func (l *Log) takeSpare(path string, size int64) (bool, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.spare || size != l.o.Size {
 		return false, nil
 	}
-	j.spare = false
-	return true, j.o.FS.Rename(filepath.Join(j.dir, spareFile), path)
+	l.spare = false
+	return true, l.o.FS.Rename(filepath.Join(l.dir, spareFile), path)
 }
 
 // fill creates or overwrites a file with zeros and syncs it, so that later writes need only a data sync.
-func (j *Journal) fill(path string, size int64) error {
-	f, err := j.o.FS.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+func (l *Log) fill(path string, size int64) error {
+	f, err := l.o.FS.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
-	if j.o.NoSync {
+	if l.o.NoSync {
 		return errors.Join(f.Truncate(0), f.Truncate(size), f.Close())
 	}
 	chunk := make([]byte, min(size, 1<<20))
@@ -78,102 +78,102 @@ func (j *Journal) fill(path string, size int64) error {
 }
 
 // Prepare creates a spare file, if there is none, to speed up the next Roll. An error leaves the
-// journal usable.
-func (j *Journal) Prepare() error {
-	j.mu.Lock()
-	if j.spare || j.preparing {
-		j.mu.Unlock()
+// log usable.
+func (l *Log) Prepare() error {
+	l.mu.Lock()
+	if l.spare || l.preparing {
+		l.mu.Unlock()
 		return nil
 	}
-	j.preparing = true
-	j.mu.Unlock()
+	l.preparing = true
+	l.mu.Unlock()
 
 	// Filling the file is slow, so it happens without the lock, and under a name that Roll does not take.
-	path := filepath.Join(j.dir, spareFile)
-	err := j.fill(path+temporary, j.o.Size)
+	path := filepath.Join(l.dir, spareFile)
+	err := l.fill(path+temporary, l.o.Size)
 	if err == nil {
-		err = j.o.FS.Rename(path+temporary, path)
+		err = l.o.FS.Rename(path+temporary, path)
 	}
 	if err != nil { // a partial file would use up the remaining space
-		err = errors.Join(err, j.o.FS.Remove(path+temporary))
+		err = errors.Join(err, l.o.FS.Remove(path+temporary))
 	}
 
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.preparing = false
-	j.spare = err == nil
-	j.spareZeroed = true
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.preparing = false
+	l.spare = err == nil
+	l.spareZeroed = true
 	return err
 }
 
 // SuspendRecycling makes new segments start as zeros until ResumeRecycling: a recycled file keeps its
-// old sectors until they are overwritten. It leaves a spare file, or fails and leaves the journal
+// old sectors until they are overwritten. It leaves a spare file, or fails and leaves the log
 // usable. It must not run concurrently with Prepare.
-func (j *Journal) SuspendRecycling() error {
-	j.mu.Lock()
-	j.noRecycle = true
-	mayHaveData := j.spare && !j.spareZeroed
+func (l *Log) SuspendRecycling() error {
+	l.mu.Lock()
+	l.noRecycle = true
+	mayHaveData := l.spare && !l.spareZeroed
 	if mayHaveData {
-		j.spare = false
+		l.spare = false
 	}
-	j.mu.Unlock()
+	l.mu.Unlock()
 
 	if mayHaveData { // Prepare overwrites it, which needs no free space
-		path := filepath.Join(j.dir, spareFile)
-		if err := j.o.FS.Rename(path, path+temporary); err != nil {
+		path := filepath.Join(l.dir, spareFile)
+		if err := l.o.FS.Rename(path, path+temporary); err != nil {
 			return err
 		}
 	}
-	return j.Prepare()
+	return l.Prepare()
 }
 
 // ResumeRecycling undoes SuspendRecycling.
-func (j *Journal) ResumeRecycling() {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.noRecycle = false
+func (l *Log) ResumeRecycling() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.noRecycle = false
 }
 
 // discard closes a segment that was removed from the list, and recycles its file as the spare or
 // deletes it. Recycling is safe because its sectors have a lower number than any future segment.
 // The caller holds mu.
-func (j *Journal) discard(s Segment) error {
-	f := j.files[s.Number]
+func (l *Log) discard(s Segment) error {
+	f := l.files[s.Number]
 	if f == nil {
 		return nil
 	}
-	delete(j.files, s.Number)
+	delete(l.files, s.Number)
 	if err := f.Close(); err != nil {
 		return err
 	}
 
-	needsSpare := !j.spare && !j.preparing && !j.noRecycle
-	if !needsSpare || s.Size != j.o.Size {
-		return j.o.FS.Remove(j.path(s.Number))
+	needsSpare := !l.spare && !l.preparing && !l.noRecycle
+	if !needsSpare || s.Size != l.o.Size {
+		return l.o.FS.Remove(l.path(s.Number))
 	}
-	j.spare = true
-	j.spareZeroed = false
-	return j.o.FS.Rename(j.path(s.Number), filepath.Join(j.dir, spareFile))
+	l.spare = true
+	l.spareZeroed = false
+	return l.o.FS.Rename(l.path(s.Number), filepath.Join(l.dir, spareFile))
 }
 
 // removeLeftovers removes temporary files and unlisted segments left by a crash. An unlisted
 // segment may have the next segment's number.
-func (j *Journal) removeLeftovers() error {
-	entries, err := os.ReadDir(j.dir)
+func (l *Log) removeLeftovers() error {
+	entries, err := os.ReadDir(l.dir)
 	if err != nil {
 		return err
 	}
 
 	listed := map[string]bool{}
-	for _, s := range j.list {
-		listed[filepath.Base(j.path(s.Number))] = true
+	for _, s := range l.list {
+		listed[filepath.Base(l.path(s.Number))] = true
 	}
 
 	for _, e := range entries {
 		name := e.Name()
 		if name == spareFile {
-			if info, err := e.Info(); err == nil && info.Size() == j.o.Size {
-				j.spare = true
+			if info, err := e.Info(); err == nil && info.Size() == l.o.Size {
+				l.spare = true
 				continue
 			}
 		}
@@ -183,7 +183,7 @@ func (j *Journal) removeLeftovers() error {
 		if !ours || listed[name] {
 			continue
 		}
-		if err := j.o.FS.Remove(filepath.Join(j.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := l.o.FS.Remove(filepath.Join(l.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -266,9 +266,9 @@ func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
 }
 
 // syncDir makes the directory's entries durable.
-func (j *Journal) syncDir() error {
-	if j.o.NoSync {
+func (l *Log) syncDir() error {
+	if l.o.NoSync {
 		return nil
 	}
-	return j.o.FS.SyncDir(j.dir)
+	return l.o.FS.SyncDir(l.dir)
 }

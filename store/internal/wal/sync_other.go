@@ -1,6 +1,6 @@
 //go:build !linux
 
-package journal
+package wal
 
 // writeThrough is unused outside Linux, where O_DSYNC may not flush the drive's cache.
 const writeThrough = 0

@@ -1,4 +1,4 @@
-package journal
+package wal
 
 import (
 	"errors"
@@ -14,22 +14,22 @@ import (
 // TestStrays checks that crash leftovers are removed and unrelated files are kept.
 func TestStrays(t *testing.T) {
 	d := newDisk(t, 8*SectorSize)
-	j, _ := d.open(t)
-	must(t, j.Roll([]byte("first"), 0, nil))
-	must(t, j.Close())
+	l, _ := d.open(t)
+	must(t, l.Roll([]byte("first"), 0, nil))
+	must(t, l.Close())
 	for _, name := range []string{
 		"00000002.log", "00000099.log", "spare", "spare.tmp", "segments.tmp", "segments", "notes",
 	} {
 		must(t, os.WriteFile(filepath.Join(d.dir, name), content(100, 1), 0o600))
 	}
-	j, got := d.open(t)
+	l, got := d.open(t)
 	if len(got) != 1 || got[0].data != "first" {
 		t.Fatalf("visited %+v", got)
 	}
 	if got := d.names(t); !slices.Equal(got, []string{"00000001.log", "notes", "segments"}) {
 		t.Fatalf("files %v", got)
 	}
-	must(t, j.Close())
+	must(t, l.Close())
 }
 
 // TestCrashWithinRoll checks that a crash before Roll saves its list leaves the old segments
@@ -55,26 +55,26 @@ func TestCrashWithinRoll(t *testing.T) {
 			must(t, os.WriteFile(d.path(3), b, 0o600))
 		},
 		"all but the list": func(t *testing.T, d *disk) {
-			j, _ := d.open(t)
+			l, _ := d.open(t)
 			d.saveErr = errors.New("power cut")
-			if err := j.Roll(large, 0, []uint32{1}); !errors.Is(err, d.saveErr) {
+			if err := l.Roll(large, 0, []uint32{1}); !errors.Is(err, d.saveErr) {
 				t.Fatalf("Roll: %v, want the error of Save", err)
 			}
 			d.saveErr = nil
-			must(t, j.Close())
+			must(t, l.Close())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDisk(t, 8*SectorSize)
-			j, _ := d.open(t)
-			must(t, j.Roll([]byte("one"), 0, nil))
-			must(t, j.Roll([]byte("two"), 0, nil))
-			_, err := j.Append([]byte("more"))
+			l, _ := d.open(t)
+			must(t, l.Roll([]byte("one"), 0, nil))
+			must(t, l.Roll([]byte("two"), 0, nil))
+			_, err := l.Append([]byte("more"))
 			must(t, err)
-			must(t, j.Close())
+			must(t, l.Close())
 			left(t, d)
 
-			j, got := d.open(t)
+			l, got := d.open(t)
 			want := []visited{
 				{1, address(0), true, true, "one"},
 				{2, address(0), true, true, "two"},
@@ -83,16 +83,16 @@ func TestCrashWithinRoll(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("visited %+v", got)
 			}
-			must(t, j.Roll([]byte("three"), 0, []uint32{1}))
-			if j.Newest().Number != 3 {
-				t.Fatalf("the next segment is %d", j.Newest().Number)
+			must(t, l.Roll([]byte("three"), 0, []uint32{1}))
+			if l.Newest().Number != 3 {
+				t.Fatalf("the next segment is %d", l.Newest().Number)
 			}
-			must(t, j.Close())
-			j, got = d.open(t)
+			must(t, l.Close())
+			l, got = d.open(t)
 			if want := append(want[1:], visited{3, address(0), true, true, "three"}); !slices.Equal(got, want) {
 				t.Fatalf("visited %+v", got)
 			}
-			must(t, j.Close())
+			must(t, l.Close())
 		})
 	}
 }
@@ -126,15 +126,15 @@ func TestLostSegments(t *testing.T) {
 		for lost := uint32(1); lost <= 3; lost++ {
 			t.Run(fmt.Sprintf("%s %d", name, lost), func(t *testing.T) {
 				d := newDisk(t, 8*SectorSize)
-				j, _ := d.open(t)
+				l, _ := d.open(t)
 				for s := range 3 {
-					must(t, j.Roll(fmt.Appendf(nil, "first %d", s+1), 0, nil))
-					_, err := j.Append(fmt.Appendf(nil, "second %d", s+1))
+					must(t, l.Roll(fmt.Appendf(nil, "first %d", s+1), 0, nil))
+					_, err := l.Append(fmt.Appendf(nil, "second %d", s+1))
 					must(t, err)
 				}
-				must(t, j.Close())
+				must(t, l.Close())
 				corruption(t, d, lost)
-				j, got := d.open(t)
+				l, got := d.open(t)
 				reported := false
 				read := map[string]bool{}
 				for _, b := range got {
@@ -153,8 +153,8 @@ func TestLostSegments(t *testing.T) {
 						t.Errorf("segment %d is not read", s)
 					}
 				}
-				must(t, j.Roll([]byte("goes on"), 0, []uint32{lost}))
-				must(t, j.Close())
+				must(t, l.Roll([]byte("goes on"), 0, []uint32{lost}))
+				must(t, l.Close())
 			})
 		}
 	}
