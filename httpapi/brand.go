@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"cairn/cluster/hunt/hunts"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -37,7 +37,7 @@ func getBrandPicture(c *call, p rest.BrandPictureParams, _ rest.None) error {
 	}
 
 	h := c.W.Header()
-	h.Set("Content-Type", picture.PNG)
+	h.Set("Content-Type", mediafile.PNG)
 	h.Set("Content-Length", strconv.Itoa(len(icon)))
 	h.Set("Cache-Control", immutableFile)
 	_, err = c.W.Write(icon)

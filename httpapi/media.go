@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/worker"
 	"cairn/fsm"
@@ -166,7 +166,7 @@ func (c *call) serveThumbnail(id string, f *media.File) error {
 		return c.serveContent(id, f, func() (io.ReadSeekCloser, error) { return c.game.Media.Open(ctx, c.session, f) })
 	}
 
-	small := media.File{Blob: partition.Blob{Team: f.Team, Type: picture.JPEG, Size: int64(len(thumbnail))}}
+	small := media.File{Blob: partition.Blob{Team: f.Team, Type: mediafile.JPEG, Size: int64(len(thumbnail))}}
 	return c.serveContent(id+"-thumbnail", &small, func() (io.ReadSeekCloser, error) {
 		return struct {
 			io.ReadSeeker

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/worker"
 )
 
@@ -23,13 +23,13 @@ var cleanDrawingTask = worker.Define("clean-drawing", cleanDrawing)
 func cleanDrawing(ctx context.Context, svg *[]byte, _ worker.Streams) (*[]byte, error) {
 	admission.Spend(ctx, drawingWork*admission.Work(len(*svg)))
 	var cleaned bytes.Buffer
-	err := Upload{Picture: true}.copyFile(&cleaned, bytes.NewReader(*svg), picture.SVG)
+	err := Upload{Picture: true}.copyFile(&cleaned, bytes.NewReader(*svg), mediafile.SVG)
 	return new(cleaned.Bytes()), err
 }
 
 // receiveDrawing reads all of body, and returns the SVG file without its metadata. Other files are cleaned as a stream.
 func (s *Service) receiveDrawing(ctx context.Context, body io.Reader) ([]byte, error) {
-	svg, err := io.ReadAll(&drawingReader{ctx: ctx, r: io.LimitReader(body, picture.MaxSVG+1)})
+	svg, err := io.ReadAll(&drawingReader{ctx: ctx, r: io.LimitReader(body, mediafile.MaxSVG+1)})
 	if err == nil {
 		_, err = io.Copy(io.Discard, body) // a client may not read a rejection before it has sent everything
 	}

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/fsm"
 )
 
@@ -22,7 +22,7 @@ const MaxPersonalized = 1 << 20
 
 // VariesByTeam reports whether a result of Find is a text file of a clue whose answer differs by team.
 func VariesByTeam(session *access.Session, id string, f *File) bool {
-	isText := strings.HasPrefix(f.Type, "text/") || f.Type == picture.SVG
+	isText := strings.HasPrefix(f.Type, "text/") || f.Type == mediafile.SVG
 	return isText && f.Size <= MaxPersonalized && session.Hunt().Media()[id].Personalized
 }
 

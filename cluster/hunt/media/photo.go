@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -58,13 +58,13 @@ func (s *Service) uploadPhoto(
 	switch {
 	case err != nil:
 		return b, err
-	case mediaType == picture.HEIC:
+	case mediaType == mediafile.HEIC:
 		return b, fsm.Errorf(fsm.Invalid,
 			"HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
-	case !picture.CanStrip(mediaType):
+	case !mediafile.CanStrip(mediaType):
 		return b, fsm.Errorf(fsm.Invalid,
 			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4, MOV or WebM video")
-	case picture.IsVideo(mediaType): // an older node would take it for a photo
+	case mediafile.IsVideo(mediaType): // an older node would take it for a photo
 		if err := s.engine.Metadata().CheckLevel(ctx, view.FormVideo); err != nil {
 			return b, err
 		}
@@ -83,13 +83,13 @@ func (s *Service) uploadPhoto(
 	switch {
 	case closedErr != nil && fsm.KindOf(err) == fsm.TooLarge:
 		err = closedErr // the file is new, so the empty quota has rejected it
-	case errors.Is(err, picture.ErrMalformed) && picture.IsVideo(mediaType):
+	case errors.Is(err, mediafile.ErrMalformed) && mediafile.IsVideo(mediaType):
 		err = fsm.Errorf(fsm.Invalid, "the video is damaged, or has more than picture and sound; record it again")
-	case errors.Is(err, picture.ErrMalformed):
+	case errors.Is(err, mediafile.ErrMalformed):
 		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
-	case errors.Is(err, picture.ErrTooLong):
+	case errors.Is(err, mediafile.ErrTooLong):
 		err = fsm.Errorf(fsm.TooLarge, "%v; record a shorter one", err)
-	case errors.Is(err, picture.ErrTooManyPixels):
+	case errors.Is(err, mediafile.ErrTooManyPixels):
 		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
 	case err == nil:
 		used.add(b)
@@ -100,12 +100,12 @@ func (s *Service) uploadPhoto(
 // storePhoto stores body without its metadata, as an upload that lacks only Write.
 func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Upload) (partition.Blob, error) {
 	mediaType := u.Type
-	if mediaType == picture.QuickTime {
-		u.Type = picture.MP4 // browsers play it under that type, and older nodes know it as a video
+	if mediaType == mediafile.QuickTime {
+		u.Type = mediafile.MP4 // browsers play it under that type, and older nodes know it as a video
 	}
 
 	content := func() io.Reader { return body }
-	if picture.IsVideo(mediaType) {
+	if mediafile.IsVideo(mediaType) {
 		video, err := s.receiveRecording(body, mediaType)
 		if err != nil {
 			return partition.Blob{}, err
@@ -117,7 +117,7 @@ func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Uploa
 	var stored byteCounter
 	u.Write = func(w io.Writer) error {
 		stored = 0
-		err := picture.Strip(io.MultiWriter(w, &stored), content(), mediaType)
+		err := mediafile.Strip(io.MultiWriter(w, &stored), content(), mediaType)
 		if err == nil {
 			_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
 		}
@@ -128,7 +128,7 @@ func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Uploa
 	// A clip that no guess names would block the team's next one until it expires. A photo cannot be read again, so
 	// it is stored when its phone retries.
 	blocked := fsm.KindOf(err) == fsm.RateLimited
-	if blocked && s.replaceAbandoned(ctx, u.Hunt, u.Team, int64(stored)) && picture.IsVideo(mediaType) {
+	if blocked && s.replaceAbandoned(ctx, u.Hunt, u.Team, int64(stored)) && mediafile.IsVideo(mediaType) {
 		return s.engine.Blobs().Put(context.WithoutCancel(ctx), u)
 	}
 	return b, err

@@ -13,13 +13,13 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
 
-// PositionWarning is the detail of a warning about a setting whose file has picture.HasPosition.
+// PositionWarning is the detail of a warning about a setting whose file has mediafile.HasPosition.
 const PositionWarning = "has a file that tells teams where it was made; unless that is the puzzle, upload it again " +
 	"in the console or with cairn media upload, which remove its metadata"
 
@@ -88,7 +88,7 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 	}
 	b := found[0]
 	isArchive := b.Type == "application/zip"
-	if !picture.IsPicture(b.Type) && !picture.IsRecording(b.Type) && !(isArchive && b.Size <= zipfs.MaxBundleBytes) {
+	if !mediafile.IsPicture(b.Type) && !mediafile.IsRecording(b.Type) && !(isArchive && b.Size <= zipfs.MaxBundleBytes) {
 		return false, nil
 	}
 
@@ -105,10 +105,10 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 	return searchFile(ctx, file)
 }
 
-// searchFile is picture.HasPosition, and charges for it.
+// searchFile is mediafile.HasPosition, and charges for it.
 func searchFile(ctx context.Context, file *io.SectionReader) (bool, error) {
-	admission.Spend(ctx, searchWork*admission.Work(min(file.Size(), 2*picture.SearchedBytes)))
-	return picture.HasPosition(file)
+	admission.Spend(ctx, searchWork*admission.Work(min(file.Size(), 2*mediafile.SearchedBytes)))
+	return mediafile.HasPosition(file)
 }
 
 // pageHasPosition searches the files of an interactive page. Any other archive is a download that hides its content on

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -18,7 +18,7 @@ import (
 type recording struct {
 	file  *os.File
 	size  int64
-	movie *picture.Movie // nil unless picture.IsMovie
+	movie *mediafile.Movie // nil unless mediafile.IsMovie
 }
 
 // receiveRecording reads all of body. The caller must close the result, unless there is an error.
@@ -33,8 +33,8 @@ func receiveRecording(scratch func() (*os.File, error), body io.Reader, mediaTyp
 	}
 
 	r.size, err = io.Copy(r.file, body)
-	if err == nil && picture.IsMovie(mediaType) {
-		r.movie, err = picture.Inspect(io.NewSectionReader(r.file, 0, r.size))
+	if err == nil && mediafile.IsMovie(mediaType) {
+		r.movie, err = mediafile.Inspect(io.NewSectionReader(r.file, 0, r.size))
 	}
 	if err != nil {
 		r.close()
@@ -43,7 +43,7 @@ func receiveRecording(scratch func() (*os.File, error), body io.Reader, mediaTyp
 	return r, nil
 }
 
-// reader returns the recording from its start, for picture.Strip or picture.Clean.
+// reader returns the recording from its start, for mediafile.Strip or mediafile.Clean.
 func (r *recording) reader() io.Reader {
 	if r.movie != nil {
 		return r.movie.Reader()
@@ -56,14 +56,14 @@ func (r *recording) close() {
 	_ = os.Remove(r.file.Name()) // only some systems still have its name
 }
 
-// cleanRecording is picture.CleanFile for a recording that can be read only once. It reads all of body.
+// cleanRecording is mediafile.CleanFile for a recording that can be read only once. It reads all of body.
 func cleanRecording(w io.Writer, body io.Reader, mediaType string) error {
 	r, err := receiveRecording(worker.Scratch, body, mediaType)
 	if err != nil {
 		return err
 	}
 	defer r.close()
-	return picture.Clean(w, r.reader(), mediaType)
+	return mediafile.Clean(w, r.reader(), mediaType)
 }
 
 // replaceTimeout bounds the removal of abandoned uploads.

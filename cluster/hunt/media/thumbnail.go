@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/picture"
 )
 
@@ -62,7 +63,7 @@ func (s *Service) currentThumbnailPeriod() int64 {
 // The hunt's tenant pays for drawing a shared photo: all teams use the result, and the first team to open an album
 // could not afford it. The caller pays for any other photo, which is not drawn unless mayDraw is set.
 func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
-	isPhoto := f.Team != "" && (f.Type == picture.JPEG || f.Type == picture.PNG)
+	isPhoto := f.Team != "" && (f.Type == mediafile.JPEG || f.Type == mediafile.PNG)
 	if !session.IsStaff() && !f.Shared || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
 	}

@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -48,7 +48,7 @@ type Upload struct {
 	Picture bool
 	// Clean does the same if the file is a picture or a recording, and keeps any other.
 	Clean bool
-	// FoundHEVC, if not nil, is called if a video that was cleaned has picture.Movie.HEVC.
+	// FoundHEVC, if not nil, is called if a video that was cleaned has mediafile.Movie.HEVC.
 	FoundHEVC func()
 	// ClaimedAt is when a phone took a photo that it has queued, or 0; see view.CheckAnyClueOpen.
 	ClaimedAt fsm.Time
@@ -96,9 +96,9 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		return partition.Blob{}, err
 	}
 
-	u.Picture = u.Picture || u.Clean && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType))
+	u.Picture = u.Picture || u.Clean && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType))
 	write := func(w io.Writer) error { return u.copyFile(w, body, mediaType) }
-	if u.Picture && mediaType == picture.SVG {
+	if u.Picture && mediaType == mediafile.SVG {
 		cleaned, err := s.receiveDrawing(ctx, body)
 		if err != nil {
 			return partition.Blob{}, err
@@ -108,10 +108,10 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 			return err
 		}
 	}
-	if u.Picture && picture.IsMovie(mediaType) {
+	if u.Picture && mediafile.IsMovie(mediaType) {
 		r, err := s.receiveRecording(body, mediaType)
-		if errors.Is(err, picture.ErrMalformed) {
-			err = fsm.Errorf(fsm.Invalid, "the file cannot be used: %v", picture.ErrCannotClean)
+		if errors.Is(err, mediafile.ErrMalformed) {
+			err = fsm.Errorf(fsm.Invalid, "the file cannot be used: %v", mediafile.ErrCannotClean)
 		}
 		if err != nil {
 			return partition.Blob{}, err
@@ -148,14 +148,14 @@ func sniff(u Upload, limit int64, tooLarge error) (body io.Reader, mediaType str
 		return nil, "", tooLarge
 	}
 	buffered := bufio.NewReader(&limitedReader{u.Body, limit, tooLarge})
-	head, err := buffered.Peek(picture.SniffLen)
+	head, err := buffered.Peek(mediafile.SniffLen)
 	switch {
 	case err != nil && err != io.EOF: //nolint:errorlint // io.Reader returns it unwrapped
 		return nil, "", err
 	case len(head) == 0:
 		return nil, "", fsm.Errorf(fsm.Invalid, "the request's body is empty; it must be the file")
 	}
-	return buffered, picture.Type(head), nil
+	return buffered, mediafile.Type(head), nil
 }
 
 // limitedReader fails beyond its limit, where an io.LimitedReader would silently truncate the file.
@@ -182,11 +182,11 @@ type drawingReader struct {
 }
 
 func (d *drawingReader) Read(p []byte) (int, error) {
-	const copies = 6 // that picture.Clean holds at most
+	const copies = 6 // that mediafile.Clean holds at most
 
 	n, err := d.r.Read(p)
 	d.read += n
-	return n, cmp.Or(admission.Reserve(d.ctx, copies*min(d.read, picture.MaxSVG)), err)
+	return n, cmp.Or(admission.Reserve(d.ctx, copies*min(d.read, mediafile.MaxSVG)), err)
 }
 
 var errFileTooLarge = fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20)
@@ -195,14 +195,14 @@ var errFileTooLarge = fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB",
 // a picture or a recording that cannot be cleaned.
 func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err error) {
 	if u.Picture {
-		err = picture.Clean(w, body, mediaType)
+		err = mediafile.Clean(w, body, mediaType)
 	} else {
 		err = secrets.Copy(w, body)
 	}
 
 	if _, found := errors.AsType[secrets.Error](err); found {
 		err = fsm.Errorf(fsm.Invalid, "the file %v", err)
-	} else if picture.IsRejection(err) {
+	} else if mediafile.IsRejection(err) {
 		err = fsm.Errorf(fsm.Invalid, "the file cannot be used: %v", err)
 	} else if err != nil {
 		return err
@@ -229,10 +229,10 @@ func CleanedID(id string, content io.Reader) (string, error) {
 
 	cleaned := sha256.New()
 	switch {
-	case picture.IsPicture(mediaType):
+	case mediafile.IsPicture(mediaType):
 		err = u.copyFile(cleaned, body, mediaType)
-	case picture.IsRecording(mediaType):
-		if err = cleanRecording(cleaned, body, mediaType); picture.IsRejection(err) {
+	case mediafile.IsRecording(mediaType):
+		if err = cleanRecording(cleaned, body, mediaType); mediafile.IsRejection(err) {
 			return id, nil
 		}
 	default:

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -143,7 +143,7 @@ func withArguments(err error, reply message.Message) error {
 
 // FormOf returns the form of a team's upload.
 func FormOf(upload partition.Blob) view.Form {
-	if picture.IsVideo(upload.Type) {
+	if mediafile.IsVideo(upload.Type) {
 		return view.FormVideo
 	}
 	return view.FormPhoto

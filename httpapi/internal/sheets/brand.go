@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -47,7 +47,7 @@ func dataURL(id string, download func(string, io.Writer) error) (template.URL, e
 	}
 
 	data := file.data.Bytes()
-	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
+	mediaType := mediafile.Type(data[:min(len(data), mediafile.SniffLen)])
 	if !strings.HasPrefix(mediaType, "image/") {
 		return "", nil
 	}

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/fsm/message"
@@ -134,8 +134,8 @@ func (a *attachments) isPicture(name string) bool {
 		return false
 	}
 	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, picture.SniffLen)) // a short read has no picture's type
-	return picture.CanClean(picture.Type(head))
+	head, _ := io.ReadAll(io.LimitReader(f, mediafile.SniffLen)) // a short read has no picture's type
+	return mediafile.CanClean(mediafile.Type(head))
 }
 
 // addDownload adds a file of the source to a clue's files. A web address becomes a link in its prompt.
@@ -277,14 +277,14 @@ func (f File) load(use document.Use) ([]byte, error) {
 	content := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))
 	_, err = content.ReadFrom(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
 	data := content.Bytes()
-	mediaType := picture.Type(data[:min(len(data), picture.SniffLen)])
-	isRecording := use == document.UseRecording && picture.IsRecording(mediaType)
+	mediaType := mediafile.Type(data[:min(len(data), mediafile.SniffLen)])
+	isRecording := use == document.UseRecording && mediafile.IsRecording(mediaType)
 	if err != nil || use != document.UseImage && !isRecording {
 		return data, err
 	}
 
 	var stripped bytes.Buffer
 	stripped.Grow(len(data))
-	_, err = picture.CleanFile(&stripped, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
+	_, err = mediafile.CleanFile(&stripped, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
 	return stripped.Bytes(), err
 }

@@ -63,7 +63,8 @@ func measure(file []byte) (pixels, scans int, ok bool) {
 	pixels = config.Width * config.Height
 	scans = 1
 	if format == "jpeg" {
-		scans = bytes.Count(file, []byte{0xff, markerSOS})
+		const startOfScan = "\xff\xda" // ITU-T T.81, table B.1
+		scans = bytes.Count(file, []byte(startOfScan))
 	}
 	return pixels, scans, pixels <= maxIconPixels && scans <= maxIconScans
 }

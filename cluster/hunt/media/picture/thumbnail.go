@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/image/draw"
+
+	"cairn/cluster/hunt/media/mediafile"
 )
 
 const (
@@ -28,8 +30,8 @@ func ThumbnailWork(photo []byte) time.Duration {
 	return scaling + time.Duration(pixels)*(perPixel+time.Duration(scans)*perPixelAndScan)
 }
 
-// Thumbnail returns a small JPEG of a result of Strip. It returns nil if the photo itself should be shown: if it is
-// small, or is not a PNG or a JPEG within the limits of an icon's source.
+// Thumbnail returns a small JPEG of a result of mediafile.Strip. It returns nil if the photo itself should be shown:
+// if it is small, or is not a PNG or a JPEG within the limits of an icon's source.
 func Thumbnail(photo []byte) []byte {
 	source := decodeLimited(photo)
 	if source == nil {
@@ -37,7 +39,7 @@ func Thumbnail(photo []byte) []byte {
 	}
 	size := source.Bounds().Size()
 	longer := max(size.X, size.Y)
-	isTurnedPNG := Type(photo) == PNG && bytes.Contains(photo, []byte("eXIfMM"))
+	isTurnedPNG := mediafile.Type(photo) == mediafile.PNG && bytes.Contains(photo, []byte("eXIfMM"))
 	if longer <= thumbnailSide || isTurnedPNG {
 		return nil
 	}
@@ -53,14 +55,5 @@ func Thumbnail(photo []byte) []byte {
 
 	var out bytes.Buffer
 	_ = jpeg.Encode(&out, small, &jpeg.Options{Quality: thumbnailQuality}) // writing to a Buffer cannot fail
-	return slices.Insert(out.Bytes(), 2, orientationSegment(photo)...)
-}
-
-// orientationSegment returns the Exif segment that Strip has left in a JPEG, if any. It has only the orientation.
-func orientationSegment(photo []byte) []byte {
-	const start, size = "\xff\xe1\x00\x22" + exifPrefix, 2 + 0x22
-	if i := bytes.Index(photo, []byte(start)); i >= 0 && i+size <= len(photo) {
-		return photo[i : i+size]
-	}
-	return nil
+	return slices.Insert(out.Bytes(), 2, mediafile.OrientationSegment(photo)...)
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/fsm/message"
 )
 
@@ -64,16 +64,16 @@ func cleanEntry(f *zip.File) ([]byte, error) {
 	}
 	content := original.Bytes()
 
-	mediaType := picture.Type(content[:min(len(content), picture.SniffLen)])
-	if !picture.IsPicture(mediaType) && !picture.IsRecording(mediaType) {
+	mediaType := mediafile.Type(content[:min(len(content), mediafile.SniffLen)])
+	if !mediafile.IsPicture(mediaType) && !mediafile.IsRecording(mediaType) {
 		return nil, nil
 	}
 
 	var cleaned bytes.Buffer
 	cleaned.Grow(len(content))
-	_, err = picture.CleanFile(&cleaned, io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))))
+	_, err = mediafile.CleanFile(&cleaned, io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))))
 	switch {
-	case errors.Is(err, picture.ErrCannotClean) && isBarePicture(mediaType, content):
+	case errors.Is(err, mediafile.ErrCannotClean) && isBarePicture(mediaType, content):
 		return nil, nil
 	case err != nil:
 		return nil, err

@@ -15,7 +15,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
@@ -42,13 +42,13 @@ type file struct {
 	id        string
 	size      int64
 	mediaType string
-	hevc      bool // see picture.Movie
-	position  bool // see picture.HasPosition
+	hevc      bool // see mediafile.Movie
+	position  bool // see mediafile.HasPosition
 }
 
 // isCleaned reports whether the file loses its metadata.
 func (f *file) isCleaned() bool {
-	return f.use == document.UseImage || f.use == document.UseRecording && picture.IsRecording(f.mediaType)
+	return f.use == document.UseImage || f.use == document.UseRecording && mediafile.IsRecording(f.mediaType)
 }
 
 // HEVCWarning continues a sentence about a video in that format.
@@ -137,7 +137,7 @@ func (s *Set) inspect(f *file, doc *document.Document) error {
 			return fmt.Errorf("is not a usable PMTiles archive: %w", err)
 		}
 	}
-	f.position, _ = picture.HasPosition(content) // the read below reports any error
+	f.position, _ = mediafile.HasPosition(content) // the read below reports any error
 
 	sum := sha256.New()
 	if f.size, err = io.Copy(sum, content); err != nil {
@@ -180,7 +180,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, _ io.Closer, _ error) {
 
 	content = io.NewSectionReader(opened.(io.ReaderAt), 0, info.Size())
 	f.mediaType = Type(content)
-	if f.use == document.UseImage && !picture.IsPicture(f.mediaType) {
+	if f.use == document.UseImage && !mediafile.IsPicture(f.mediaType) {
 		err = errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
 	} else if f.isCleaned() {
 		content, f.hevc, err = Clean(content)
@@ -194,17 +194,17 @@ func (s *Set) open(f *file) (content *io.SectionReader, _ io.Closer, _ error) {
 
 // Type returns the media type of a file.
 func Type(content io.ReaderAt) string {
-	head := make([]byte, picture.SniffLen)
+	head := make([]byte, mediafile.SniffLen)
 	n, _ := content.ReadAt(head, 0) // the caller's reads report any error
-	return picture.Type(head[:n])
+	return mediafile.Type(head[:n])
 }
 
-// Clean returns a picture or a recording without its metadata, in memory, and reports picture.Movie.HEVC. Its errors
+// Clean returns a picture or a recording without its metadata, in memory, and reports mediafile.Movie.HEVC. Its errors
 // continue a sentence about the file.
 func Clean(content *io.SectionReader) (_ *io.SectionReader, hevc bool, err error) {
 	cleaned := bytes.NewBuffer(make([]byte, 0, content.Size()))
-	if hevc, err = picture.CleanFile(cleaned, content); err != nil {
-		if picture.IsPicture(Type(content)) {
+	if hevc, err = mediafile.CleanFile(cleaned, content); err != nil {
+		if mediafile.IsPicture(Type(content)) {
 			return nil, false, fmt.Errorf("cannot be used as a picture: %w", err)
 		}
 		return nil, false, fmt.Errorf("cannot be used as a recording: %w", err)

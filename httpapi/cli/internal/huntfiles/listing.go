@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 )
 
 // Entry says who can download a file once it is uploaded, besides the organizers.
@@ -23,7 +23,7 @@ func (s *Set) list(f file, audience string) {
 	e := Entry{Path: f.path, Size: f.size, VisibleTo: audience}
 	if f.isCleaned() {
 		e.Metadata = "removed"
-	} else if picture.IsPicture(f.mediaType) || picture.IsRecording(f.mediaType) {
+	} else if mediafile.IsPicture(f.mediaType) || mediafile.IsRecording(f.mediaType) {
 		e.Metadata = "kept"
 	}
 	if !slices.Contains(s.Listing, e) {

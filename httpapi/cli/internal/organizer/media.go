@@ -16,7 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
@@ -63,7 +63,7 @@ directories, backups, hunt files, and files with a token or a key are rejected.`
 			}
 			file := io.NewSectionReader(f, 0, info.Size())
 			mediaType := huntfiles.Type(file)
-			if !keepMetadata && (picture.IsPicture(mediaType) || picture.IsRecording(mediaType) && team == "") {
+			if !keepMetadata && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType) && team == "") {
 				hevc := false
 				if file, hevc, err = huntfiles.Clean(file); err != nil {
 					return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
@@ -263,7 +263,7 @@ func savePhotos(
 			return err
 		}
 
-		_, format, _ := strings.Cut(picture.Type(content.Bytes()), "/")
+		_, format, _ := strings.Cut(mediafile.Type(content.Bytes()), "/")
 		name := fmt.Sprintf("%s_%s_%.8s.%s", p.Team, p.Clue, p.ID, format)
 		if err := root.WriteFile(name, content.Bytes(), 0o666); err != nil {
 			return err

@@ -1,4 +1,4 @@
-package picture
+package mediafile
 
 import (
 	"bufio"
@@ -129,6 +129,15 @@ func orientationOnly(tiff []byte) []byte {
 			return append([]byte(exifPrefix+"MM\x00\x2a\x00\x00\x00\x08\x00\x01"+
 				"\x01\x12\x00\x03\x00\x00\x00\x01\x00"), byte(value), 0, 0, 0, 0, 0, 0)
 		}
+	}
+	return nil
+}
+
+// OrientationSegment returns the Exif segment that Strip has left in a JPEG, if any. It has only the orientation.
+func OrientationSegment(photo []byte) []byte {
+	const start, size = "\xff\xe1\x00\x22" + exifPrefix, 2 + 0x22
+	if i := bytes.Index(photo, []byte(start)); i >= 0 && i+size <= len(photo) {
+		return photo[i : i+size]
 	}
 	return nil
 }

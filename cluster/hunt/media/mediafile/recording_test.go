@@ -1,14 +1,10 @@
-package picture
+package mediafile
 
 import (
-	"bytes"
 	"errors"
-	"image"
-	"image/jpeg"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -121,30 +117,4 @@ func FuzzCleanFile(f *testing.F) {
 			t.Errorf("%q, %v", out, err)
 		}
 	})
-}
-
-func TestThumbnail(t *testing.T) {
-	encode := func(width, height int) []byte {
-		var out bytes.Buffer
-		if err := jpeg.Encode(&out, image.NewGray(image.Rect(0, 0, width, height)), nil); err != nil {
-			t.Fatal(err)
-		}
-		return out.Bytes()
-	}
-
-	const turned = "\xff\xe1\x00\x22" + exifPrefix + "MM\x00\x2a\x00\x00\x00\x08\x00\x01" +
-		"\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00\x00\x00\x00\x00"
-	small := Thumbnail(slices.Insert(encode(800, 600), 2, []byte(turned)...))
-	config, err := jpeg.DecodeConfig(bytes.NewReader(small))
-	if err != nil || config.Width != 384 || config.Height != 288 || !bytes.Contains(small, []byte(turned)) {
-		t.Errorf("got %+v, %v", config, err)
-	}
-
-	for name, photo := range map[string][]byte{
-		"small": encode(384, 300), "too wide": encode(maxIconSide+1, 1), "damaged": encode(800, 600)[:700],
-	} {
-		if Thumbnail(photo) != nil {
-			t.Errorf("%s: got a thumbnail", name)
-		}
-	}
 }

@@ -1,9 +1,9 @@
-// Package picture recognizes media types, and copies photos and recordings without their metadata.
+// Package mediafile recognizes the formats of pictures, audio and video, and copies such files without their metadata.
 //
-// Strip parses only a picture's container and never decodes pixels, so it is lossless and needs
+// Strip parses only a file's container and never decodes pixels or sound, so it is lossless and needs
 // constant memory. It keeps the parts that are known to affect the display, and drops all others:
 // Exif, XMP, IPTC, comments, thumbnails, and anything after the picture's end.
-package picture
+package mediafile
 
 import (
 	"bufio"
