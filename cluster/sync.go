@@ -58,7 +58,7 @@ func (n *Node) followController(ctx context.Context) {
 // syncWithController announces the node, waits for a current controller state and then lets the replicas serve.
 // It returns false if the node is stopping.
 //
-// A restarted node replays the controller's log, and so passes through old states. If it acted on one, it could
+// A restarted node reapplies the controller's log, and so passes through old states. If it acted on one, it could
 // delete a replica that it still needs, or serve one that an unsafe recovery has since abandoned.
 func (n *Node) syncWithController(ctx context.Context) bool {
 	ok, err := n.membership.Announce(ctx)

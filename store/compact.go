@@ -188,7 +188,7 @@ func (t *txn) move(g *GroupLog, segment uint32, entries []batchEntry) {
 	}
 
 	// The entries were read before this commit began. Since then Raft may have deleted or replaced one, in an
-	// earlier commit or in this one. The last copy of an entry wins on replay, so writing it would bring it back.
+	// earlier commit or in this one. The last copy of an entry wins in recovery, so writing it would bring it back.
 	g.mu.RLock()
 	defer g.mu.RUnlock()
 	for _, e := range entries {

@@ -42,7 +42,7 @@
 //	wal.Log.Append       writes the batch as checksummed sectors, and syncs   internal/wal
 //
 // Recovery takes the same way back. The WAL finds the batches and drops a torn last one, and Logs.load
-// (load.go) replays them to rebuild and verify the index of each group.
+// (load.go) reads them to rebuild and verify the index of each group.
 //
 // DESIGN.md describes the formats, crash recovery and the limits of corruption detection.
 package store

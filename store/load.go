@@ -75,8 +75,8 @@ func (l *Logs) load(path string) error {
 		return corruptf("file "+segmentsFile, "%v", err)
 	}
 
-	// Replay every batch, to find each group's latest record and the last copy of each entry.
-	r := replay{newest: list[len(list)-1].Number, groups: map[uint32]*replayed{}}
+	// Read every batch, to find each group's latest record and the last copy of each entry.
+	r := recovery{newest: list[len(list)-1].Number, groups: map[uint32]*recoveredGroup{}}
 	if l.wal, err = l.dir.openWAL(path, list, r.visit); err != nil {
 		return err
 	}
@@ -96,15 +96,15 @@ func (l *Logs) load(path string) error {
 	return nil
 }
 
-// replay reads the batches of all segments in order. Corruption does not stop it, because a later batch may
-// replace what was lost. Whether a group is intact is decided at the end, by replayed.buildIndex.
-type replay struct {
+// recovery reads the batches of all segments in order. Corruption does not stop it, because a later batch may
+// replace what was lost. Whether a group is intact is decided at the end, by recoveredGroup.buildIndex.
+type recovery struct {
 	newest uint32 // the number of the newest segment
-	groups map[uint32]*replayed
+	groups map[uint32]*recoveredGroup
 }
 
-// replayed is the replay state of one group.
-type replayed struct {
+// recoveredGroup is the recovery state of one group.
+type recoveredGroup struct {
 	state     *state          // from the newest readable part
 	lost      bool            // a newer part was unreadable
 	locations map[uint64]link // by index: the last copy of each entry, including deleted ones
@@ -116,8 +116,8 @@ type link struct {
 	prev uint32
 }
 
-// visit replays one batch.
-func (r *replay) visit(b *wal.Batch) {
+// visit reads one batch.
+func (r *recovery) visit(b *wal.Batch) {
 	found, ok := decodeParts(b)
 	if !ok {
 		// Without the header, it is unknown which groups wrote to this batch. Any of them may have lost a write.
@@ -132,18 +132,18 @@ func (r *replay) visit(b *wal.Batch) {
 	// A corrupt sector affects only the groups whose parts it holds.
 	for _, p := range found {
 		if !b.Intact(p.from, p.to) {
-			r.replayCorruptPart(b, p)
+			r.readCorruptPart(b, p)
 			r.markLost(b.Segment, p.group)
 			continue
 		}
-		r.replayPart(b, p)
+		r.readPart(b, p)
 	}
 }
 
 // markLost records that parts of the given groups were unreadable. This matters only in the newest
 // segment, which holds every group's latest record. A loss in an older segment is detected as a
 // missing entry, if the entry is still live.
-func (r *replay) markLost(segment uint32, groups ...uint32) {
+func (r *recovery) markLost(segment uint32, groups ...uint32) {
 	if segment != r.newest {
 		return
 	}
@@ -152,10 +152,10 @@ func (r *replay) markLost(segment uint32, groups ...uint32) {
 	}
 }
 
-func (r *replay) group(group uint32) *replayed {
+func (r *recovery) group(group uint32) *recoveredGroup {
 	g := r.groups[group]
 	if g == nil {
-		g = &replayed{locations: map[uint64]link{}}
+		g = &recoveredGroup{locations: map[uint64]link{}}
 		r.groups[group] = g
 	}
 	return g
@@ -163,17 +163,17 @@ func (r *replay) group(group uint32) *replayed {
 
 // dropAbsent drops the groups that are absent from the first batch of a segment. That batch lists every group
 // that was live, so the others had been dropped or were corrupt.
-func (r *replay) dropAbsent(named []part) {
+func (r *recovery) dropAbsent(named []part) {
 	keep := map[uint32]bool{}
 	for _, p := range named {
 		keep[p.group] = true
 	}
-	maps.DeleteFunc(r.groups, func(group uint32, _ *replayed) bool { return !keep[group] })
+	maps.DeleteFunc(r.groups, func(group uint32, _ *recoveredGroup) bool { return !keep[group] })
 }
 
-// replayPart replays one group's part of a batch. Entries outside first..last are not removed here; the
+// readPart reads one group's part of a batch. Entries outside first..last are not removed here; the
 // checksum chain later determines which entries are live.
-func (r *replay) replayPart(b *wal.Batch, p part) {
+func (r *recovery) readPart(b *wal.Batch, p part) {
 	g := r.group(p.group)
 	s, entries, err := decodePart(b.Data[p.from:p.to])
 	if err != nil {
@@ -199,10 +199,10 @@ func (r *replay) replayPart(b *wal.Batch, p part) {
 	}
 }
 
-// replayCorruptPart recovers the record and entries from the intact ranges of a corrupt part. Lost
+// readCorruptPart recovers the record and entries from the intact ranges of a corrupt part. Lost
 // ranges read as zeros, which might pass a checksum by chance but could not be read again, so they
 // are skipped.
-func (r *replay) replayCorruptPart(b *wal.Batch, p part) {
+func (r *recovery) readCorruptPart(b *wal.Batch, p part) {
 	s, entries, _ := decodePart(b.Data[p.from:p.to]) // on error, data after a hole is lost
 	if s == nil {
 		return
@@ -229,7 +229,7 @@ func (r *replay) replayCorruptPart(b *wal.Batch, p part) {
 //
 // Entries up to covered are also in a snapshot. If one of those is missing or stale, the log is truncated to
 // start after it, instead of being corrupt.
-func (g *replayed) buildIndex(used usage, covered uint64) (index, error) {
+func (g *recoveredGroup) buildIndex(used usage, covered uint64) (index, error) {
 	switch {
 	case g.lost:
 		return index{}, errors.New("its latest write is unreadable")
@@ -237,7 +237,7 @@ func (g *replayed) buildIndex(used usage, covered uint64) (index, error) {
 		return index{}, errors.New("its record is missing")
 	}
 
-	// The record says which entries are live, but not where they are. Replay has found the last copy of each index.
+	// The record says which entries are live, but not where they are. Recovery has found the last copy of each index.
 	// If the live copy was lost, that may be an older entry which Raft has since overwritten. Each entry therefore
 	// holds the checksum of its predecessor, and the record that of the last entry, and the whole chain must match.
 	x := index{}
@@ -278,9 +278,9 @@ func (g *replayed) buildIndex(used usage, covered uint64) (index, error) {
 	return x, nil
 }
 
-// openGroups creates a GroupLog for each live group in the registry. It ignores other replayed groups,
+// openGroups creates a GroupLog for each live group in the registry. It ignores other recovered groups,
 // which are left by a crash in Create, Drop or Quarantine.
-func (l *Logs) openGroups(r *replay) error {
+func (l *Logs) openGroups(r *recovery) error {
 	for group, info := range l.registry {
 		if info.Quarantined {
 			continue
@@ -289,7 +289,7 @@ func (l *Logs) openGroups(r *replay) error {
 		l.groups[group] = g
 		found := r.groups[group]
 		if found == nil {
-			found = &replayed{} // has no record, and is therefore reported as corrupt
+			found = &recoveredGroup{} // has no record, and is therefore reported as corrupt
 		}
 
 		// Relying on a snapshot means verifying all of it, so that is tried only after corruption was found.

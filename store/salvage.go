@@ -85,7 +85,7 @@ func appendSavedHeader(b []byte, index uint64, size int) []byte {
 }
 
 // saveCorrupt saves the entries of the corrupt groups, which the next checkpoint omits.
-func (l *Logs) saveCorrupt(r *replay) error {
+func (l *Logs) saveCorrupt(r *recovery) error {
 	for group, g := range l.groups {
 		found := r.groups[group]
 		if g.corruption == nil || found == nil || found.state == nil {
@@ -103,10 +103,10 @@ func (l *Logs) saveCorrupt(r *replay) error {
 
 // salvageEntry reads an entry of a corrupt log. It returns nil if the entry is unreadable or was
 // overwritten.
-func (l *Logs) salvageEntry(group uint32, log *replayed, index uint64) []byte {
+func (l *Logs) salvageEntry(group uint32, log *recoveredGroup, index uint64) []byte {
 	at, found := log.locations[index]
 
-	// If the live copy of the entry was lost, replay may have found an older one that Raft has overwritten. The
+	// If the live copy of the entry was lost, recovery may have found an older one that Raft has overwritten. The
 	// successor exposes that, because it holds the live copy's checksum. For the last entry the record does. A
 	// successor that is the last entry and does not match the record is stale itself, and proves nothing.
 	next, hasNext := log.locations[index+1]

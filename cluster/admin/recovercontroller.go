@@ -156,14 +156,14 @@ func OpenOffline(dir *store.Dir) (*Offline, error) {
 	// After an interrupted recovery, the log may be the old one, the new one, or absent. If the new history's
 	// snapshot was written, that suffices. Otherwise the recovery starts over, from the old data.
 	if id.Resuming > 0 {
-		if o.disk, err = raftgroup.Replay(o.conf); err != nil || o.disk.HasOnly(id.Replica()) {
+		if o.disk, err = raftgroup.Reapply(o.conf); err != nil || o.disk.HasOnly(id.Replica()) {
 			return o, err
 		}
 		o.machine = meta.NewMachine()
 		o.conf.Machine = o.machine
 	}
 
-	err = o.replayLog(snaps)
+	err = o.reapplyLog(snaps)
 	if err != nil && !errors.Is(err, store.ErrCorrupt) {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func OpenOffline(dir *store.Dir) (*Offline, error) {
 // State returns the loaded state, and whether it is the saved copy's.
 func (o *Offline) State() (st *controller.State, saved bool) { return o.machine.State(), o.saved }
 
-func (o *Offline) replayLog(snaps *store.Snapshots) error {
+func (o *Offline) reapplyLog(snaps *store.Snapshots) error {
 	log, err := o.dir.OpenController(o.conf.Replica.String())
 	if err != nil {
 		return fmt.Errorf("open the controller's log: %w", err)
@@ -182,7 +182,7 @@ func (o *Offline) replayLog(snaps *store.Snapshots) error {
 		return err
 	}
 	o.conf.Logs = log
-	o.disk, err = raftgroup.Replay(o.conf)
+	o.disk, err = raftgroup.Reapply(o.conf)
 	return err
 }
 
@@ -196,7 +196,7 @@ func (o *Offline) preferSaved(unusable error) error {
 
 	m := meta.NewMachine()
 	conf.Machine = m
-	disk, err := raftgroup.Replay(conf)
+	disk, err := raftgroup.Reapply(conf)
 	switch {
 	case err != nil:
 		return errors.Join(unusable, err)

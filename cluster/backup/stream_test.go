@@ -12,16 +12,16 @@ import (
 	"cairn/fsm"
 )
 
-// replay is a connection that delivers fixed bytes, and records what is written.
-type replay struct {
+// bufferConn is a connection that delivers fixed bytes, and records what is written.
+type bufferConn struct {
 	net.Conn
 	buf *bytes.Buffer
 }
 
-func (r replay) Read(p []byte) (int, error)     { return r.buf.Read(p) }
-func (r replay) Write(p []byte) (int, error)    { return r.buf.Write(p) }
-func (replay) SetReadDeadline(time.Time) error  { return nil }
-func (replay) SetWriteDeadline(time.Time) error { return nil }
+func (r bufferConn) Read(p []byte) (int, error)     { return r.buf.Read(p) }
+func (r bufferConn) Write(p []byte) (int, error)    { return r.buf.Write(p) }
+func (bufferConn) SetReadDeadline(time.Time) error  { return nil }
+func (bufferConn) SetWriteDeadline(time.Time) error { return nil }
 
 func receivePart(in *receiver) (content []byte, err error) {
 	err = in.receiveWith(func(r io.Reader) (err error) {
@@ -34,7 +34,7 @@ func receivePart(in *receiver) (content []byte, err error) {
 // response returns the frames of one part, a keepalive and an error.
 func response(content []byte) []byte {
 	var buf bytes.Buffer
-	out := newSender(replay{buf: &buf}, steadyPace)
+	out := newSender(bufferConn{buf: &buf}, steadyPace)
 	_ = out.sendWith(func(w io.Writer) error { _, err := w.Write(content); return err })
 	_ = out.frame(frameData, nil, false)
 	out.sendError(fsm.NotLeaderError("n1"))
@@ -46,7 +46,7 @@ func FuzzStream(f *testing.F) {
 	f.Add(response([]byte("content")), 0)
 	f.Add(make([]byte, bufferSize+1), bufferSize+frameHeader)
 	f.Fuzz(func(t *testing.T, content []byte, cut int) {
-		for in := newReceiver(replay{buf: bytes.NewBuffer(content)}); ; { // arbitrary input ends in an error
+		for in := newReceiver(bufferConn{buf: bytes.NewBuffer(content)}); ; { // arbitrary input ends in an error
 			if _, err := receivePart(in); err != nil {
 				break
 			}
@@ -54,7 +54,7 @@ func FuzzStream(f *testing.F) {
 		frames := response(content)
 		cut = min(max(cut, 0), len(frames)-1)
 		for _, length := range []int{len(frames), cut} {
-			in := newReceiver(replay{buf: bytes.NewBuffer(frames[:length])})
+			in := newReceiver(bufferConn{buf: bytes.NewBuffer(frames[:length])})
 			got, err := receivePart(in)
 			if err == nil {
 				if !bytes.Equal(got, content) {

@@ -168,20 +168,20 @@ func requireRestored(t *testing.T, path string) *controller.State {
 	defer dir.Close()
 	id, err := identity.Load(dir)
 	must(t, err)
-	replay := func(name string, as fsm.Replica, m raftgroup.Machine) {
+	reapply := func(name string, as fsm.Replica, m raftgroup.Machine) {
 		snaps, err := dir.Snapshots(name)
 		must(t, err)
-		if have, err := raftgroup.Replay(raftgroup.Config{Machine: m, Snapshots: snaps}); err != nil ||
+		if have, err := raftgroup.Reapply(raftgroup.Config{Machine: m, Snapshots: snaps}); err != nil ||
 			!have.HasOnly(as) {
 			t.Fatalf("%s: %+v, %v", name, have, err)
 		}
 	}
 	catalog := meta.NewMachine()
-	replay(meta.Name, id.Replica(), catalog)
+	reapply(meta.Name, id.Replica(), catalog)
 	var blobs []partition.Blob
 	for _, row := range catalog.State().Partitions() {
 		m := replica.NewMachine(partition.Config{Game: game.NewHunt})
-		replay(replica.Name(row.ID), row.Target[0].Replica, m)
+		reapply(replica.Name(row.ID), row.Target[0].Replica, m)
 		blobs = slices.AppendSeq(blobs, m.Blobs())
 	}
 	registered, err := dir.Replicas()

@@ -120,7 +120,7 @@ spec:
             - {name: cluster, containerPort: 7400}
             - {name: http, containerPort: 8080}
             - {name: admin, containerPort: 8081}
-          # /livez passes while a node waits for its peers or replays its log, so there is no
+          # /livez passes while a node waits for its peers or reapplies its log, so there is no
           # startup probe, and a lost quorum restarts nothing.
           livenessProbe:
             httpGet: {path: /livez, port: admin}

@@ -20,7 +20,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata")
 
-// TestScripts replays every script in testdata/fsm/controller. A block consists of commands, a
+// TestScripts runs every script in testdata/fsm/controller. A block consists of commands, a
 // line of dashes and the expected output. The machine is restored from a snapshot after every
 // block, so scripts also test snapshots. Run with -update to regenerate the output, and review the
 // diff.

@@ -10,7 +10,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// scoreLedger replays a team's events to find its score after each one, for timelines, graphs and responses. The points
+// scoreLedger reads a team's events to find its score after each one, for timelines, graphs and responses. The points
 // in the records cannot simply be summed, because an edit of the rules applies to the past. It therefore uses the
 // installed rules and a valuation, and its last score equals the team's.
 //
@@ -210,7 +210,7 @@ func (h *hunt) setScoreAfter(t *state.Team, rec *record) {
 	rec.score = t.Score + rec.points()
 
 	// The sum is right for an ordinary guess. Anything else may change the late penalty or what earlier
-	// charges cost, and needs a replay.
+	// charges cost, and needs a pass over the journal.
 	guess := find[*submitted](rec) != nil
 	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
 	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {

@@ -162,7 +162,7 @@ func TestCreateBehindTheSpread(t *testing.T) {
 }
 
 // TestReadBehindTheCreation reads the teams of a small hunt through a node whose catalog lacks the hunt, as
-// that of a restarted node does until it has replayed its log.
+// that of a restarted node does until it has reapplied its log.
 func TestReadBehindTheCreation(t *testing.T) {
 	runLayoutScenario(t, 2, 1, func(t *testing.T, s *layoutScenario) {
 		s.holdCatalog()

@@ -170,7 +170,7 @@ func (c *monitor) inspectVoters() {
 
 			// The first voters of a split's child are in its configuration before they have started, so such a voter
 			// must have its replica only after it was once seen with it. inspect learns those voters from the table.
-			// After a restart, the child can have a leader before any node has replayed its row. The first
+			// After a restart, the child can have a leader before any node has reapplied its row. The first
 			// configuration then identifies them.
 			seeded := conf.Index == 1 && len(conf.Servers) > 1
 			if started, first := c.started[s.Replica]; (first || seeded) && !started {

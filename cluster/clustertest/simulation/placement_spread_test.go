@@ -140,9 +140,9 @@ func hotPartitions(t *testing.T, ask func(ctx context.Context, s *sim, h HuntRef
 	})
 }
 
-// TestReplayIsNotLoad checks that entries replayed by a new replica do not count as load.
+// TestCatchingUpIsNotLoad checks that old entries applied by a new replica do not count as load.
 // Otherwise each move would trigger the next, even in an idle cluster.
-func TestReplayIsNotLoad(t *testing.T) {
+func TestCatchingUpIsNotLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 5, 10)
 		defer s.close()

@@ -183,7 +183,7 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 		t.Fatal(err)
 	}
 	m := replica.NewMachine(partition.Config{Game: game.NewHunt})
-	if _, err := raftgroup.Replay(raftgroup.Config{Name: replica.Name(p), Machine: m, Snapshots: snaps}); err != nil {
+	if _, err := raftgroup.Reapply(raftgroup.Config{Name: replica.Name(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}
 	var state *partition.Machine

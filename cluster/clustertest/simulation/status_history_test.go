@@ -80,7 +80,7 @@ func TestHistorySurvivesLeader(t *testing.T) {
 			t.Errorf("the history has %d of %d guesses, and %d missing samples", counted, guesses, incomplete)
 		}
 
-		// The node replays its log when it starts, which must add no events. It gets the new leader's copy. The
+		// The node reapplies its log when it starts, which must add no events. It gets the new leader's copy. The
 		// survivor's copy can differ in the last point that the old leader has sent, if the new leader has missed it.
 		before = s.live(s.controllerLeader()).Admin().History()
 		s.start(leader)

@@ -542,7 +542,7 @@ func TestDeletionOfUnloadedHunt(t *testing.T) {
 		}
 
 		s.do("delete", func(ctx context.Context) error { return s.live(0).DeleteHunt(ctx, h.ID) })
-		s.snapshotAll() // so that the restart does not replay the deletion
+		s.snapshotAll() // so that the restart does not reapply the deletion
 		s.crash(0)
 		s.start(0)
 		s.requireGone(map[string][]byte{"guess": []byte(secret)})

@@ -88,7 +88,8 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 	}
 	b := found[0]
 	isArchive := b.Type == "application/zip"
-	if !mediafile.IsPicture(b.Type) && !mediafile.IsRecording(b.Type) && !(isArchive && b.Size <= zipfs.MaxBundleBytes) {
+	isSmallArchive := isArchive && b.Size <= zipfs.MaxBundleBytes
+	if !mediafile.IsPicture(b.Type) && !mediafile.IsRecording(b.Type) && !isSmallArchive {
 		return false, nil
 	}
 

@@ -203,7 +203,7 @@ func (d *Documents) fetchAll(ctx context.Context, hunts []*catalog.Hunt) error {
 func (d *Documents) repair(ctx context.Context) {
 	meta := d.conf.Meta
 	for failing := false; ctx.Err() == nil; {
-		// A node that replays its log passes through old states, whose files have long been collected.
+		// A node that reapplies its log passes through old states, whose files have long been collected.
 		if !meta.Synced() {
 			delay.Sleep(ctx, hedgeDelay)
 			continue

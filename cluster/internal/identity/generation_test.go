@@ -63,7 +63,7 @@ func TestPhases(t *testing.T) {
 		{first, true, 2},
 		{first.Advance(), false, 2},
 		{first.Advance().Advance(), false, 1},
-		{first, false, 1}, // as in a replay of the log
+		{first, false, 1}, // as when the log is reapplied
 	} {
 		if err := id.Keys.Adopt(tt.public); err != nil {
 			t.Fatal(err)

@@ -122,7 +122,7 @@ func (b *AddressBook) Learn(address map[fsm.NodeID]string) error {
 }
 
 // Update adopts a list if it is newer, and returns the nodes that are no longer allowed. Older lists
-// occur while the log is replayed, and are ignored.
+// occur while the log is reapplied, and are ignored.
 //
 // After an unsafe recovery, the version held may be that of an abandoned history, so an authoritative
 // list replaces any other.

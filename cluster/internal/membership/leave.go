@@ -33,7 +33,7 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 		case <-s.conf.Clock.Tick(interval):
 		}
 
-		m, known := s.meta.State().Member(s.id.Node) // unknown until the log is replayed
+		m, known := s.meta.State().Member(s.id.Node) // unknown until the log is reapplied
 		if known && m.State == table.Left {
 			return true
 		}

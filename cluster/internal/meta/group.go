@@ -42,7 +42,7 @@ type Config struct {
 	Raft raftgroup.Config
 	// Restart is called at most once, when the node must be closed and opened again.
 	Restart func()
-	// Applied is called with each entry that changes the state, except for the old entries that a node replays
+	// Applied is called with each entry that changes the state, except for the old entries that a node reapplies
 	// or fetches when it starts. It must not block.
 	Applied func(index uint64, before, after *controller.State)
 	// Replicate is called on the leader with each command. It copies the files that the command names from the
@@ -254,7 +254,7 @@ func (g *Group) AwaitChange(ctx context.Context, old *controller.State) {
 }
 
 // Synced reports whether MarkSynced was called. Until then State may be arbitrarily old, because a
-// restarted node replays its log.
+// restarted node reapplies its log.
 func (g *Group) Synced() bool { return g.synced.Load() }
 
 // MarkSynced records that the node has completed a ReadIndex since it started, and has acted on it.

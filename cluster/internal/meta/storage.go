@@ -56,7 +56,7 @@ func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
 
 	own := NewMachine()
 	old := NewMachine()
-	have, err := raftgroup.Replay(raftgroup.Config{
+	have, err := raftgroup.Reapply(raftgroup.Config{
 		Name: Name, Replica: replica, Machine: own, Logs: log, Snapshots: snaps,
 	})
 	if err != nil {
@@ -66,7 +66,7 @@ func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
 	// A node can be superseded again before it has received the new history. Its replica is then empty or
 	// behind, and must not replace the copy from the first time.
 	saved.Machine = old
-	_, err = raftgroup.Replay(saved)
+	_, err = raftgroup.Reapply(saved)
 	savedIsNewer := err == nil && !Newer(own.State(), old.State())
 	if savedIsNewer || !own.State().Bootstrapped() {
 		return nil

@@ -19,10 +19,10 @@ func (c DiskState) HasOnly(r fsm.Replica) bool {
 	return len(c.Configuration.Servers) == 1 && c.Configuration.Servers[0] == Server{r, true}
 }
 
-// Replay restores the newest snapshot of a stopped replica into a new machine and applies the rest
+// Reapply restores the newest snapshot of a stopped replica into a new machine and applies the rest
 // of its log, including entries that are not known to be committed. It uses the Machine, Logs
 // (which may be nil), Snapshots, Replica and Name of c.
-func Replay(c Config) (DiskState, error) {
+func Reapply(c Config) (DiskState, error) {
 	a := c.applier()
 	newest, err := restoreNewest(a, c.Snapshots)
 	if err != nil {
@@ -37,8 +37,8 @@ func Replay(c Config) (DiskState, error) {
 	if c.Logs == nil {
 		return have, nil
 	}
-	if err := replay(a, c.Logs, &have); err != nil {
-		return DiskState{}, fmt.Errorf("replay the log of %s of %s: %w", c.Replica, c.Name, err)
+	if err := reapply(a, c.Logs, &have); err != nil {
+		return DiskState{}, fmt.Errorf("reapply the log of %s of %s: %w", c.Replica, c.Name, err)
 	}
 	return have, nil
 }
@@ -57,7 +57,7 @@ func WriteSingleVoterSnapshot(c Config, have DiskState, as fsm.Replica) error {
 	return nil
 }
 
-// SaveSnapshot saves c.Machine, for which Replay returned have, as a snapshot. A later Replay
+// SaveSnapshot saves c.Machine, for which Reapply returned have, as a snapshot. A later Reapply
 // returns the same state without the log.
 func SaveSnapshot(c Config, have DiskState) error {
 	if err := persist(c, have); err != nil {
@@ -86,12 +86,12 @@ func (g *Group) RewriteSnapshot() error {
 }
 
 // ForceSingleVoter turns a stopped replica into the only voter of its group, under the name as. It
-// replays the log, writes a snapshot with the new configuration and clears the log.
+// reapplies the log, writes a snapshot with the new configuration and clears the log.
 //
 // A crash leaves either the old configuration or one that excludes the old name. Calling it again
 // completes the operation.
 func ForceSingleVoter(c Config, as fsm.Replica) error {
-	have, err := Replay(c)
+	have, err := Reapply(c)
 	if err != nil {
 		return err
 	}
@@ -216,9 +216,9 @@ func restoreNewest(a *applier, snaps raft.SnapshotStore) (raft.SnapshotMeta, err
 	return *meta, a.Restore(content) // Restore closes content
 }
 
-// replay applies the entries after have. It stops where the term decreases, because such entries
+// reapply applies the entries after have. It stops where the term decreases, because such entries
 // are left over from a divergent log.
-func replay(a *applier, logs raft.LogStore, have *DiskState) error {
+func reapply(a *applier, logs raft.LogStore, have *DiskState) error {
 	last, err := logs.LastIndex()
 	if err != nil {
 		return err

@@ -84,9 +84,9 @@ func TestForceSingleVoterEmpty(t *testing.T) {
 	}
 }
 
-// TestReplaySkipsDivergentEntries checks that entries of an earlier term after an installed
+// TestReapplySkipsDivergentEntries checks that entries of an earlier term after an installed
 // snapshot are ignored.
-func TestReplaySkipsDivergentEntries(t *testing.T) {
+func TestReapplySkipsDivergentEntries(t *testing.T) {
 	m := newMember(0)
 	conf := Config{
 		Name: "g", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: m.sums, Logs: m.logs,
@@ -101,7 +101,7 @@ func TestReplaySkipsDivergentEntries(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	have, err := Replay(conf)
+	have, err := Reapply(conf)
 	if sum, _ := m.sums.total(); err != nil || have.Index != 3 || have.Term != 2 || sum != 7 {
 		t.Errorf("got %+v with the sum %d, %v", have, sum, err)
 	}

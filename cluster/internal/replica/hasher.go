@@ -28,7 +28,7 @@ const (
 )
 
 // hasher hashes a replica's state at each consistency check, concurrently with Apply. The hashes are not
-// persisted: a reopened replica has those of the consistency checks that it replays.
+// persisted: a reopened replica has those of the consistency checks that it reapplies.
 type hasher struct {
 	permits chan struct{} // a semaphore; see Limits.Hashes
 

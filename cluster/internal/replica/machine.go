@@ -21,7 +21,7 @@ type Machine struct {
 
 	mu     sync.RWMutex
 	m      *partition.Machine
-	opened fsm.Time            // when the replica was opened; earlier entries are replays and do not count as load
+	opened fsm.Time            // when the replica was opened; earlier entries are reapplied, and are not load
 	rate   heartbeat.RateMeter // applied commands
 	work   heartbeat.WorkMeter // operations by hunt and slot; the Replica adds its reads and pushes
 	median stateMedian         // to split by size
@@ -91,7 +91,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 		p.feed.add(p.m.Changes())
 	}
 
-	// A restarted replica replays its log at full speed, which would look like a burst of load.
+	// A restarted replica reapplies its log at full speed, which would look like a burst of load.
 	if p.m.Timestamp() >= p.opened {
 		p.rate.Add(len(results))
 		changes := p.m.Changes()

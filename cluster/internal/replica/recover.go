@@ -243,7 +243,7 @@ func (s *Set) compact(p fsm.PartitionID, name fsm.Replica) error {
 	conf := raftgroup.Config{
 		Name: Name(p), Replica: name, Machine: s.newMachine(p), Logs: log, Snapshots: snaps,
 	}
-	have, err := raftgroup.Replay(conf)
+	have, err := raftgroup.Reapply(conf)
 	if err != nil || have.Index == 0 {
 		return err
 	}
@@ -301,7 +301,7 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 		return err
 	}
 	machine := s.newMachine(p)
-	if _, err := raftgroup.Replay(raftgroup.Config{Name: Name(p), Machine: machine, Snapshots: snaps}); err != nil {
+	if _, err := raftgroup.Reapply(raftgroup.Config{Name: Name(p), Machine: machine, Snapshots: snaps}); err != nil {
 		return err
 	}
 

@@ -104,7 +104,7 @@ func (s *Set) salvage(row table.Partition) error {
 	}
 	defer data.Close()
 
-	// Replay what is readable into memory.
+	// Reapply what is readable into memory.
 	m := &salvageMachine{
 		Machine: s.newMachine(p),
 		rules:   s.hooks.Rules,
@@ -156,7 +156,7 @@ func (s *Set) salvage(row table.Partition) error {
 	return s.start(p, as, false)
 }
 
-// salvageMachine replays a log with gaps. If the entry that installed a hunt is missing, it installs
+// salvageMachine reapplies a log with gaps. If the entry that installed a hunt is missing, it installs
 // the hunt's current rules; otherwise all later commands of that hunt would be rejected. For the same reason it
 // loads a hunt that a command finds unloaded, and lets a stub adopt a later state file.
 type salvageMachine struct {

@@ -13,7 +13,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// TestSalvageLoadsAfterGap replays a command that meets an unloaded hunt. It was rejected in the original history,
+// TestSalvageLoadsAfterGap reapplies a command that meets an unloaded hunt. It was rejected in the original history,
 // unless the entry that loaded the hunt is among those that are lost.
 func TestSalvageLoadsAfterGap(t *testing.T) {
 	ref := fsm.HuntRef{ID: "h", Incarnation: 1}

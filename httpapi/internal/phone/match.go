@@ -85,19 +85,19 @@ func (c *clue) matchable() *match.Matchable {
 }
 
 // canJudge reports whether the server's matching of a guess would lead to the same result.
-func (r *replay) canJudge(s *game.Submit) bool {
-	id := r.fork.Resolve(*s)
-	key := r.hunt.codeKey(s.Answer)
+func (ev *evaluation) canJudge(s *game.Submit) bool {
+	id := ev.fork.Resolve(*s)
+	key := ev.hunt.codeKey(s.Answer)
 
 	// The guess is for no unlocked clue that the phone knows of. The server agrees if it cannot be a code at all, or
 	// if the phone has the codes of all unlocked clues.
 	if id == "" {
-		mistyped := r.hunt.public.OnlySealedCodes && !seal.MayBeCode(key)
+		mistyped := ev.hunt.public.OnlySealedCodes && !seal.MayBeCode(key)
 		malformed := s.Target == "" && s.Match == game.Malformed
-		return mistyped || malformed || r.knowsAllCodes()
+		return mistyped || malformed || ev.knowsAllCodes()
 	}
 
-	c := r.hunt.byID[id]
+	c := ev.hunt.byID[id]
 	if c == nil || c.task == nil {
 		return false
 	}
@@ -117,9 +117,9 @@ func (r *replay) canJudge(s *game.Submit) bool {
 
 // knowsAllCodes reports whether a code that matches nothing on the phone is of no unlocked clue. After an action
 // that waits, the server may have unlocked more.
-func (r *replay) knowsAllCodes() bool {
-	return !r.waiting && !slices.ContainsFunc(r.fork.Team().Clues, func(progress view.UnlockedClue) bool {
-		c := r.hunt.byID[progress.ID]
+func (ev *evaluation) knowsAllCodes() bool {
+	return !ev.waiting && !slices.ContainsFunc(ev.fork.Team().Clues, func(progress view.UnlockedClue) bool {
+		c := ev.hunt.byID[progress.ID]
 		return c == nil || c.task == nil || !c.task.Match.AllCodes
 	})
 }

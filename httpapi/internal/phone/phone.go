@@ -86,7 +86,7 @@ type MissingKeyError struct {
 
 func (*MissingKeyError) Error() string { return "the key of a code has not been derived" }
 
-// Evaluate replays the actions on the checkpoint. It returns ErrBuild, ErrMismatch or a *MissingKeyError; any
+// Evaluate applies the actions to the checkpoint. It returns ErrBuild, ErrMismatch or a *MissingKeyError; any
 // other error means that the input is damaged.
 func Evaluate(in *Input) (*Output, error) { return new(Engine).Evaluate(in) }
 
@@ -112,8 +112,8 @@ func (e *Engine) Evaluate(in *Input) (*Output, error) {
 		return nil, fmt.Errorf("restore the checkpoint: %w", err)
 	}
 
-	r := replay{hunt: h, fork: fork, matcher: h.matcher(fork)}
-	out := &Output{Outcomes: show.List(in.Actions, r.apply), CodeKeys: in.CodeKeys}
+	ev := evaluation{hunt: h, fork: fork, matcher: h.matcher(fork)}
+	out := &Output{Outcomes: show.List(in.Actions, ev.apply), CodeKeys: in.CodeKeys}
 	fork.Advance(timeOf(in.Now))
 
 	team := fork.Team()

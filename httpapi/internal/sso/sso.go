@@ -215,7 +215,7 @@ func (c *Client) verify(ctx context.Context, p *provider, token *oauth2.Token, n
 		return "", nil, err
 	}
 
-	// A token for several audiences may have been issued to another client, which could then replay it here.
+	// A token for several audiences may have been issued to another client, which could then reuse it here.
 	// The claim azp names the client that requested it.
 	party, hasParty := signed["azp"]
 	switch {

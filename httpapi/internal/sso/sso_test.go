@@ -91,7 +91,7 @@ func TestCodeIsBoundToItsSignIn(t *testing.T) {
 		t.Errorf("PKCE did not stop the injected code: %s", &f.logged)
 	}
 	f.finish(t, "the first use", state, code, nil)
-	f.finish(t, "a replay", state, code, errRejected)
+	f.finish(t, "a reused code", state, code, errRejected)
 }
 
 func TestForgedIDTokens(t *testing.T) {

@@ -108,7 +108,7 @@ func TestInteropSignInGlewlwyd(t *testing.T) {
 	b = &staffBrowser{cluster: c, key: rand.Text()}
 	code := b.authorize(ada, proceed)
 	b.wantRole(code, "admin")
-	b.finish(401, code) // a replay
+	b.finish(401, code) // a reused code
 	b.wantRole(b.authorize(ada, proceed), "admin")
 }
 

@@ -63,18 +63,18 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 
 	// A rejected guess leaves nothing to judge again. Leaving a guess out may get later guesses rejected, in
 	// either world.
-	replay := func(name string, hunt object) (w *world, complete bool) {
+	playAgain := func(name string, hunt object) (w *world, complete bool) {
 		w = tr.newWorld(name, hunt)
 		w.register(teams)
 		before := len(guesses)
 		guesses = slices.DeleteFunc(guesses, func(a action) bool { return !w.act(a).isRecorded() })
 		return w, len(guesses) == before
 	}
-	original, complete := replay("right", right)
+	original, complete := playAgain("right", right)
 	for !complete {
 		tr.log = nil
-		w, _ = replay("wrong", wrong)
-		original, complete = replay("right", right)
+		w, _ = playAgain("wrong", wrong)
+		original, complete = playAgain("right", right)
 	}
 	w.setTime(end)
 	original.setTime(end)

@@ -323,7 +323,7 @@ func (s *splitRun) snapshotParent(nodes ...int) {
 }
 
 // TestSeedingAwaitsTheParent restarts the nodes before any is seeded, such that they know the new
-// table before their parents have replayed the split.
+// table before their parents have reapplied the split.
 func TestSeedingAwaitsTheParent(t *testing.T) {
 	runSplit(t, 5, func(t *testing.T, s *splitRun) {
 		unblock := s.blockSeeding(s.voters()...)

@@ -30,7 +30,7 @@ interface Props {
 export default function Ceremony({ hunt, awards }: Props) {
   const now = useNow(10_000);
   const [seen, setSeen] = useState<string[]>([]);
-  const [replaying, setReplaying] = useState(false);
+  const [repeating, setRepeating] = useState(false);
   const news = awards.filter((award) => isNews(award, seen, now));
 
   // A ceremony that is paused stays open, even once its awards are no longer news.
@@ -38,15 +38,15 @@ export default function Ceremony({ hunt, awards }: Props) {
   useEffect(() => void (news.length > 0 && setOpen(true)), [news.length > 0, seen]);
   function close(shown: string[]) {
     setSeen([...seen, ...shown]);
-    setReplaying(false);
+    setRepeating(false);
     setOpen(false);
   }
   return (
     <>
-      <Button variant="quiet" icon={Trophy} onClick={() => setReplaying(true)}>
+      <Button variant="quiet" icon={Trophy} onClick={() => setRepeating(true)}>
         {t.prizes.title}
       </Button>
-      {(replaying || open) && <Stage hunt={hunt} awards={awards} fresh={replaying ? awards : news} onClose={close} />}
+      {(repeating || open) && <Stage hunt={hunt} awards={awards} fresh={repeating ? awards : news} onClose={close} />}
     </>
   );
 }

@@ -29,7 +29,7 @@ export async function instantiate(module: BufferSource) {
   return { evaluate, decryptFile };
 }
 
-/** The pack that the module has. Passing it again would take longer than a replay. */
+/** The pack that the module has. Passing it again would take longer than an evaluation. */
 let loadedPack: string | undefined;
 
 async function evaluate(input: Input): Promise<Reply<Output>> {

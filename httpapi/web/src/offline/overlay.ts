@@ -136,7 +136,7 @@ export class Overlay {
       claimedAt: new Date(serverClock.now()).toISOString(),
       status: 'queued',
     };
-    const output = await this.run(base, [...this.replayed(base), trial]);
+    const output = await this.run(base, [...this.entriesAfter(base), trial]);
     return output?.outcomes.at(-1)?.state === 'judged';
   }
 
@@ -147,7 +147,7 @@ export class Overlay {
   async accepts(base: Base): Promise<boolean> {
     const pending = this.pending().filter(({ provisional }) => !provisional!.problem);
     if (pending.length === 0 || !this.last?.output) return true;
-    const output = await this.run(base, this.replayed(base));
+    const output = await this.run(base, this.entriesAfter(base));
     return pending.every(({ key, provisional }) => {
       const { state, submission } = output?.outcomes.find((outcome) => outcome.key === key) ?? {};
       const verdicts = [provisional!.result?.verdict, 'already_solved', 'duplicate'];
@@ -161,7 +161,7 @@ export class Overlay {
   }
 
   /** Returns the entries that a base may lack, except those on which the server has ruled otherwise. */
-  private replayed(base: Base): Entry[] {
+  private entriesAfter(base: Base): Entry[] {
     // Only the server sells clues for keys.
     const known = this.entries().filter((entry) => !entry.guess.buy);
     return known.filter((entry) =>
@@ -199,12 +199,12 @@ export class Overlay {
     // A phone's camera opens each station in a new tab, so many tabs may be open. A hidden tab has an old checkpoint,
     // and would repeat the key derivations of the visible tab.
     if (!base || (this.last && !isVisible())) return undefined;
-    const replayed = this.replayed(base);
-    const ids = replayed.map(actionId);
+    const later = this.entriesAfter(base);
+    const ids = later.map(actionId);
     const expired = this.expiresAt() <= serverClock.now();
     if (expired || this.last?.base !== base || this.last.ids.join() !== ids.join()) {
       // If the engine fails, the player keeps the clues that it has shown.
-      const output = (await this.run(base, replayed)) ?? (this.active ? this.last?.output : undefined);
+      const output = (await this.run(base, later)) ?? (this.active ? this.last?.output : undefined);
       this.last = { base, ids, output };
     }
     if (this.options.stopped.aborted) return undefined;
@@ -214,7 +214,7 @@ export class Overlay {
     const judged = this.entries().filter(
       (entry) => entry.status === 'queued' && !entry.provisional && ids.includes(actionId(entry)) && outcomeOf(entry),
     );
-    const current = base.huntVersion >= server.hunt!.version || replayed.some((entry) => entry.provisional);
+    const current = base.huntVersion >= server.hunt!.version || later.some((entry) => entry.provisional);
     const missedChange = !!output && current && (expired || !this.isConnected()) && isAhead(server, output);
     const due = Math.min(...judged.map((entry) => this.dueAt(entry)));
     this.active ||= missedChange || due <= serverClock.now() || this.pending().length > 0;

@@ -36,7 +36,7 @@ const ACTION_ATTEMPTS = 3;
 /** A request that was sent at once may still take this many milliseconds to arrive. */
 const SLOW_REQUEST = 120_000;
 /** How many milliseconds a start waits for the provisional state, so as not to show an older one first. */
-const REPLAY_TIMEOUT = 15_000;
+const EVALUATION_TIMEOUT = 15_000;
 
 /** The state for an outbox that was stopped. The store's may be another team's by then. */
 const NO_TEAM: ServerState = { session: 'anonymous', clues: [], timeline: [] };
@@ -48,8 +48,8 @@ export class Game {
   readonly offline = new Cell<OfflinePlay | undefined>(undefined);
   /** The code of offline play did not load. Browsers remember that until the page is reloaded. */
   readonly offlineFailed = new Cell(false);
-  /** The session is shown as loading, because the stored actions of offline play are being replayed. */
-  readonly replaying = new Cell(false);
+  /** The session is shown as loading, because the stored actions of offline play are being evaluated. */
+  readonly evaluating = new Cell(false);
   readonly connection;
   readonly standings;
   /** When the last socket ended, in milliseconds by the server's clock. */
@@ -297,7 +297,7 @@ export class Game {
   private publish(): void {
     const offline = this.offline.get();
     const outbox = this.current?.outbox.state.get() ?? { entries: [], durable: true };
-    if (!this.replaying.get()) this.state.set(offline?.overlay.state() ?? this.store.state.get());
+    if (!this.evaluating.get()) this.state.set(offline?.overlay.state() ?? this.store.state.get());
     this.outbox.set(offline ? { ...outbox, entries: offline.overlay.entries() } : outbox);
   }
 
@@ -310,14 +310,14 @@ export class Game {
     this.stopOffline = new AbortController();
     this.offline.set(undefined);
     this.offlineFailed.set(false);
-    this.replaying.set(!!owner && this.state.get().session === 'loading');
+    this.evaluating.set(!!owner && this.state.get().session === 'loading');
     if (!owner) {
       void deletePack(this.hunt);
       return;
     }
     const { signal } = this.stopOffline;
-    void Promise.race([this.startOffline(owner, signal), sleep(REPLAY_TIMEOUT, signal)]).then(() => {
-      this.replaying.set(false);
+    void Promise.race([this.startOffline(owner, signal), sleep(EVALUATION_TIMEOUT, signal)]).then(() => {
+      this.evaluating.set(false);
       this.publish();
     });
   }

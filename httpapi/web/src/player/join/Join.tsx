@@ -80,8 +80,8 @@ export function Join() {
 export function Connecting() {
   const game = useGame();
   const retry = useAction();
-  const [replaying] = useCell(game.replaying);
-  if (useConnection() !== 'offline' || replaying) return <Loading />;
+  const [evaluating] = useCell(game.evaluating);
+  if (useConnection() !== 'offline' || evaluating) return <Loading />;
   return (
     <Cover>
       <div className="card stack">

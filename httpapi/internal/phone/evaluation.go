@@ -13,8 +13,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// replay applies actions as if each had reached the server at its time.
-type replay struct {
+// evaluation applies actions as if each had reached the server at its time.
+type evaluation struct {
 	hunt    *hunt
 	fork    *game.Fork
 	matcher *match.Matcher
@@ -28,25 +28,25 @@ var (
 )
 
 // apply advances the fork to the time of an action, and applies the action if the phone can judge it.
-func (r *replay) apply(a *Action) Outcome {
-	r.fork.Advance(timeOf(a.At))
+func (ev *evaluation) apply(a *Action) Outcome {
+	ev.fork.Advance(timeOf(a.At))
 	out := Outcome{Key: a.Key, State: Judged}
 
 	envelope := partition.Envelope{Key: a.Key}
 	err := errWaits
 	switch {
 	case a.Guess != nil:
-		out.Submission, err = r.submit(envelope, *a.Guess, a.Upload)
+		out.Submission, err = ev.submit(envelope, *a.Guess, a.Upload)
 	case a.Hint != nil:
-		out.Hint, err = r.takeHint(envelope, *a.Hint)
+		out.Hint, err = ev.takeHint(envelope, *a.Hint)
 	case a.Skip != nil:
-		out.Skip, err = r.skip(envelope, *a.Skip)
+		out.Skip, err = ev.skip(envelope, *a.Skip)
 	}
 
 	switch {
 	case errors.Is(err, errWaits):
 		out.State = Waits
-		r.waiting = true
+		ev.waiting = true
 	case errors.Is(err, errContained):
 		out.State = Contained
 	case err != nil:
@@ -57,8 +57,8 @@ func (r *replay) apply(a *Action) Outcome {
 }
 
 // execute applies a command if the phone has what it needs for that. player points into cmd.
-func execute[T any](r *replay, cmd game.Command, player *string, known bool) (*T, error) {
-	if r.fork.Contains(cmd) {
+func execute[T any](ev *evaluation, cmd game.Command, player *string, known bool) (*T, error) {
+	if ev.fork.Contains(cmd) {
 		return nil, errContained
 	}
 	if err := input.CleanPlayer(player); err != nil {
@@ -67,14 +67,14 @@ func execute[T any](r *replay, cmd game.Command, player *string, known bool) (*T
 	if !known {
 		return nil, errWaits
 	}
-	body, err := r.fork.Apply(cmd)
+	body, err := ev.fork.Apply(cmd)
 	if err != nil {
 		return nil, err
 	}
 	return game.DecodeResult[T](body)
 }
 
-func (r *replay) submit(e partition.Envelope, g input.Guess, upload string) (*show.Submission, error) {
+func (ev *evaluation) submit(e partition.Envelope, g input.Guess, upload string) (*show.Submission, error) {
 	if upload != "" && g.Media == "" { // the rules only need an id that differs from that of other uploads
 		sum := sha256.Sum256([]byte(e.Key))
 		g.Media = hex.EncodeToString(sum[:])
@@ -89,12 +89,12 @@ func (r *replay) submit(e partition.Envelope, g input.Guess, upload string) (*sh
 	if upload == view.FormVideo.String() {
 		cmd.Form = view.FormVideo
 	}
-	r.matcher.Match(cmd)
-	if r.matcher.IgnoresPosition(cmd) {
+	ev.matcher.Match(cmd)
+	if ev.matcher.IgnoresPosition(cmd) {
 		cmd.Position = view.Position{}
 	}
 
-	result, err := execute[view.Submission](r, cmd, &cmd.Player, r.canJudge(cmd))
+	result, err := execute[view.Submission](ev, cmd, &cmd.Player, ev.canJudge(cmd))
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +104,12 @@ func (r *replay) submit(e partition.Envelope, g input.Guess, upload string) (*sh
 	return new(show.SubmissionOf(result)), nil
 }
 
-func (r *replay) takeHint(e partition.Envelope, cmd game.TakeHint) (*view.HintResult, error) {
+func (ev *evaluation) takeHint(e partition.Envelope, cmd game.TakeHint) (*view.HintResult, error) {
 	cmd.Envelope = e
-	c := r.hunt.byID[cmd.Clue]
-	known := r.hunt.public.All && c != nil && c.task != nil
+	c := ev.hunt.byID[cmd.Clue]
+	known := ev.hunt.public.All && c != nil && c.task != nil
 
-	taken, err := execute[view.HintResult](r, &cmd, &cmd.Player, known)
+	taken, err := execute[view.HintResult](ev, &cmd, &cmd.Player, known)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (r *replay) takeHint(e partition.Envelope, cmd game.TakeHint) (*view.HintRe
 	return taken, nil
 }
 
-func (r *replay) skip(e partition.Envelope, cmd game.SkipClue) (*view.SkipResult, error) {
+func (ev *evaluation) skip(e partition.Envelope, cmd game.SkipClue) (*view.SkipResult, error) {
 	cmd.Envelope = e
-	return execute[view.SkipResult](r, &cmd, &cmd.Player, r.hunt.public.All && r.hunt.byID[cmd.Clue] != nil)
+	return execute[view.SkipResult](ev, &cmd, &cmd.Player, ev.hunt.public.All && ev.hunt.byID[cmd.Clue] != nil)
 }
