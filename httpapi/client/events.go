@@ -1,16 +1,15 @@
 package client
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 	"time"
+
+	"github.com/tmaxmax/go-sse"
 
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -19,7 +18,7 @@ import (
 const (
 	// maxSilence is how long an event stream may send nothing. A node sends a comment every 15 s.
 	maxSilence = 35 * time.Second
-	// maxEvent limits the data of an event, in bytes.
+	// maxEvent limits an event, in bytes.
 	maxEvent = 1 << 20
 )
 
@@ -120,32 +119,19 @@ func (r watchedReader) Read(b []byte) (int, error) {
 
 var errStreamEnded = errors.New("the event stream ended")
 
-// readEvents parses the format of the HTML standard's "Server-sent events", with lines that end in
-// LF or CRLF. An event without an id has the previous one, and a truncated event is discarded.
-func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
-	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxEvent)
-
-	e := ServerEvent{ID: id}
-	for lines.Scan() {
-		field, value, _ := strings.Cut(lines.Text(), ":")
-		value = strings.TrimPrefix(value, " ")
-		switch {
-		case field == "event":
-			e.Type = value
-		case field == "id":
-			e.ID = value
-		case field == "data":
-			e.Data = append(append(e.Data, value...), '\n')
-			if len(e.Data) > maxEvent {
-				return bufio.ErrTooLong
-			}
-		case len(lines.Bytes()) == 0: // an empty line ends an event
-			if e.Data != nil && !yield(ServerEvent{e.Type, e.ID, bytes.TrimSuffix(e.Data, []byte{'\n'})}) {
-				return errStreamEnded
-			}
-			e = ServerEvent{ID: e.ID}
+// readEvents yields the events of a stream that was resumed after the given id. An event without an id, such as a
+// leaderboard, has the previous id. A truncated event is discarded.
+func readEvents(r io.Reader, after string, yield func(ServerEvent) bool) error {
+	for e, err := range sse.Read(r, &sse.ReadConfig{MaxEventSize: maxEvent}) {
+		if err != nil {
+			return err
+		}
+		if e.Data == "" { // unlike a browser, the library also yields a block that only sets the id
+			continue
+		}
+		if !yield(ServerEvent{Type: e.Type, ID: cmp.Or(e.LastEventID, after), Data: json.RawMessage(e.Data)}) {
+			break
 		}
 	}
-	return cmp.Or(lines.Err(), errStreamEnded)
+	return errStreamEnded
 }

@@ -25,7 +25,7 @@ func TestEventsFailOver(t *testing.T) {
 			case 2:
 				w.WriteHeader(http.StatusServiceUnavailable)
 			case 3:
-				io.WriteString(w, "event: team\nid: 2\ndata: {}\n\n")
+				io.WriteString(w, "event: leaderboard\ndata: []\n\nevent: team\nid: 2\ndata: {}\n\n")
 			default:
 				w.WriteHeader(http.StatusUnauthorized)
 				io.WriteString(w, `{"code":"unauthenticated"}`)
@@ -40,7 +40,7 @@ func TestEventsFailOver(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %s %s", e.Type, e.ID, e.Data))
 		return nil
 	})
-	if want := "team 1 {}|leaderboard 1 [1,\n2]|team 2 {}"; strings.Join(got, "|") != want {
+	if want := "team 1 {}|leaderboard 1 [1,\n2]|leaderboard 1 []|team 2 {}"; strings.Join(got, "|") != want {
 		t.Errorf("events %q, want %q", got, want)
 	}
 	if fmt.Sprint(requests) != "[a b1 a1 b2]" || fsm.KindOf(err) != fsm.Unauthenticated {

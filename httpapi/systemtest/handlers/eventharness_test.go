@@ -1,10 +1,10 @@
 package handlers
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/tmaxmax/go-sse"
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -98,12 +100,13 @@ type subscriber struct {
 	t    *testing.T
 	resp *http.Response
 
-	mu       sync.Mutex
-	events   []string // see summarize
-	boards   []rest.Leaderboard
-	id       string
-	comments int
-	ended    bool
+	received strings.Builder // the whole stream, with its comments; read it after synctest.Wait
+
+	mu     sync.Mutex
+	events []string // see summarize
+	boards []rest.Leaderboard
+	id     string
+	ended  bool
 }
 
 func (p *pipeServer) subscribe(token, lastID string) *subscriber {
@@ -119,19 +122,13 @@ func (p *pipeServer) follow(resp *http.Response) *subscriber {
 		p.t.Fatalf("open a stream: %s", s.resp.Status)
 	}
 	go func() {
-		var kind string
-		for lines := bufio.NewScanner(s.resp.Body); lines.Scan(); {
-			s.mu.Lock()
-			switch field, value, found := strings.Cut(lines.Text(), ":"); {
-			case field == "event":
-				kind = value[1:]
-			case field == "id":
-				s.id = value[1:]
-			case field == "data":
-				s.summarize(kind, value)
-			case field == "" && found:
-				s.comments++
+		for e, err := range sse.Read(io.TeeReader(s.resp.Body, &s.received), nil) {
+			if err != nil {
+				break
 			}
+			s.mu.Lock()
+			s.id = e.LastEventID
+			s.summarize(e.Type, e.Data)
 			s.mu.Unlock()
 		}
 		s.mu.Lock()

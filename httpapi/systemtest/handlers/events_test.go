@@ -38,8 +38,8 @@ func TestEventsByRole(t *testing.T) {
 		time.Sleep(2*time.Minute + time.Second)
 		for _, sub := range all {
 			sub.expect("hunt open")
-			if sub.comments != 9 {
-				t.Errorf("%d comments in two minutes, want one at once and one every 15 s", sub.comments)
+			if comments := strings.Count(sub.received.String(), ":\n\n"); comments != 9 {
+				t.Errorf("%d comments in two minutes, want one at once and one every 15 s", comments)
 			}
 		}
 		reads := s.cluster.Calls("Read")

@@ -1,6 +1,5 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { baseUrl } from './api';
-import { eventParser } from './sse';
 import { CONNECT_TIMEOUT, EventStream, LEADER_TIMEOUT, POLL_INTERVAL, SILENCE_TIMEOUT } from './stream';
 import { MAX_BACKOFF } from './task';
 import { advance, htmlPage, networkError, openTab, problem, serve, settle, uniqueName } from './testing';
@@ -39,15 +38,18 @@ async function open() {
   return { stream, updates, close: () => tab.abort() };
 }
 
-test('events are parsed wherever the text is split', () => {
-  const text = ': hello\n\nid: 7\r\nevent: team\r\ndata: a\r\ndata:b: c\r\n\r\nretry: 5\n\ndata: \u2028x\n\ndata: cut';
-  for (let at = 0; at <= text.length; at++) {
-    const parse = eventParser();
-    expect([...parse(text.slice(0, at)), ...parse(text.slice(at))]).toEqual([
-      { type: 'team', id: '7', data: 'a\nb: c' },
-      { type: 'message', data: '\u2028x' },
-    ]);
+test('an event arrives once wherever its text is split, and a truncated event is requested again', async () => {
+  const { updates } = await open();
+  await connections[0]!.write(`:\n\nretry: 5\n\n${event(1)}`);
+  for (const character of 'id: 2\r\nevent: team\r\ndata: {"seq":\r\ndata:2}\r\n\r\n') {
+    await connections[0]!.write(character);
   }
+  await connections[0]!.write(`event: leaderboard\ndata: {}\n\n${event(3).slice(0, -1)}`);
+  connections[0]!.end();
+  await advance(1000);
+
+  expect(updates).toEqual([1, 'reset', 2, 'leaderboard']);
+  expect(connections[1]!.lastId).toBe('2');
 });
 
 test('a new stream causes a reload, and a resumed one does not', async () => {

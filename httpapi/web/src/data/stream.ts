@@ -1,11 +1,11 @@
 /** A hunt's event stream, shared by the visible tabs of a browser. */
 
+import { createParser } from 'eventsource-parser';
 import { baseUrl, reachable } from './api';
 import { isVisible, onEnvironmentChange, openChannel, sleep, withLock } from './browser';
 import { credentials } from './credentials';
 import type { Connection, TeamEvent } from './model';
 import { Cell } from './observable';
-import { eventParser, type ServerEvent } from './sse';
 import { backoff } from './task';
 
 /** Milliseconds without a byte after which a stream counts as dead. The server writes at once, then every 15 s. */
@@ -22,6 +22,12 @@ export type Update =
   | { type: 'hunt'; data: { version: number; state: string } }
   | { type: 'team'; data: TeamEvent }
   | { type: 'submission' | 'inbox'; data: { team?: string } };
+
+interface ServerEvent {
+  type?: string;
+  id?: string;
+  data: string;
+}
 
 type Status = 'connecting' | 'live' | 'down';
 
@@ -138,7 +144,10 @@ export class EventStream {
     }
   }
 
-  /** Reads one connection to its end. It returns the milliseconds of a Retry-After header, or 0. */
+  /**
+   * Reads one connection to its end. It returns the milliseconds of a Retry-After header, or 0. EventSource is not used,
+   * because it hides the heartbeat comments, and gives up after a response other than 200.
+   */
   private async read(watchdog: Watchdog, publish: (message: Message) => void): Promise<number> {
     watchdog.expect(CONNECT_TIMEOUT);
     const response = await fetch(`${baseUrl}/v1/hunts/${this.hunt}/events${this.query}`, {
@@ -152,12 +161,17 @@ export class EventStream {
       if ([401, 403, 404].includes(response.status)) this.emit({ type: 'reset' });
       return Math.min(Number(response.headers.get('Retry-After')) * 1000 || 0, SILENCE_TIMEOUT / 2);
     }
-    const [reader, decoder, parse] = [response.body!.getReader(), new TextDecoder(), eventParser()];
+
+    const reader = response.body!.getReader();
+    const decoder = new TextDecoder();
+    const parsed: ServerEvent[] = [];
+    const parser = createParser({ onEvent: ({ event, id, data }) => parsed.push({ type: event, id, data }) });
     for (let resumed = !!this.lastId; ;) {
       const { done, value } = await reader.read();
       if (done || watchdog.signal.aborted) return 0;
       watchdog.expect(SILENCE_TIMEOUT);
-      const events = parse(decoder.decode(value, { stream: true }));
+      parser.feed(decoder.decode(value, { stream: true }));
+      const events = parsed.splice(0);
       // A new stream covers only what happens after its first event.
       if (!resumed && events.length > 0) events.push({ type: 'reset', data: '{}' });
       resumed ||= events.length > 0;

@@ -13,6 +13,7 @@ require (
 	github.com/go-faster/jx v1.2.0
 	github.com/oapi-codegen/runtime v1.10.1
 	github.com/ogen-go/ogen v1.27.0
+	github.com/tmaxmax/go-sse v0.12.0
 )
 
 require (

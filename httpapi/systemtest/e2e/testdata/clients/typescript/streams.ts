@@ -1,5 +1,7 @@
 /** Readers of the two formats for which neither generator writes one. */
 
+import { createParser } from 'eventsource-parser';
+
 /** Returns the body of a batch. */
 export function toLines<Line>(lines: Line[]): string {
   return lines.map((line) => JSON.stringify(line) + '\n').join('');
@@ -15,15 +17,12 @@ export function fromLines<Line>(text: string): Line[] {
 export async function* readEvents<ServerEvent>(body: ReadableStream<Uint8Array>): AsyncGenerator<ServerEvent> {
   const decoder = new TextDecoder();
   const reader = body.getReader();
+  const events: ServerEvent[] = [];
+  const parser = createParser({ onEvent: (e) => events.push({ ...e, data: JSON.parse(e.data) } as ServerEvent) });
   try {
-    for (let chunk, text = ''; !(chunk = await reader.read()).done; ) {
-      const messages = (text + decoder.decode(chunk.value, { stream: true })).split('\n\n');
-      text = messages.pop()!;
-      for (const message of messages) {
-        const field = (name: string) => message.match(new RegExp(`^${name}: (.*)`, 'm'))?.[1];
-        const data = field('data');
-        if (data) yield { event: field('event'), id: field('id'), data: JSON.parse(data) } as ServerEvent;
-      }
+    for (let chunk; !(chunk = await reader.read()).done; ) {
+      parser.feed(decoder.decode(chunk.value, { stream: true }));
+      yield* events.splice(0);
     }
   } finally {
     await reader.cancel();

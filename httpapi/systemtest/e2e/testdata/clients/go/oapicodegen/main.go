@@ -2,14 +2,15 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"net/http"
 	"os"
-	"strings"
+
+	"github.com/tmaxmax/go-sse"
 
 	"clients/oapicodegen/api"
 )
@@ -114,11 +115,12 @@ func followEvents(ctx context.Context, team *api.ClientWithResponses, hunt strin
 	// StreamEventsWithResponse would wait for the end of the stream.
 	response := must(team.StreamEvents(ctx, hunt, &api.StreamEventsParams{LastEventId: new("0")}))
 	defer response.Body.Close()
-	stream := bufio.NewReader(response.Body)
+	next, stop := iter.Pull2(sse.Read(response.Body, nil))
+	defer stop()
 
 	var state, verdict, leader string
 	for state == "" || verdict == "" || leader == "" {
-		switch e := must(nextEvent(stream).ValueByDiscriminator()).(type) {
+		switch e := must(nextEvent(next).ValueByDiscriminator()).(type) {
 		case api.StreamedHunt:
 			state = string(e.Data.State)
 		case api.StreamedTeam:
@@ -134,14 +136,11 @@ func followEvents(ctx context.Context, team *api.ClientWithResponses, hunt strin
 	fmt.Println("events:", state, verdict, leader)
 }
 
-// nextEvent reads a server-sent event, whose last line is its data.
-func nextEvent(stream *bufio.Reader) (event api.ServerEvent) {
-	for name := ""; ; {
-		switch field, value, _ := strings.Cut(strings.TrimSpace(must(stream.ReadString('\n'))), ": "); field {
-		case "event":
-			name = value
-		case "data":
-			return *must(&event, event.UnmarshalJSON(fmt.Appendf(nil, `{"event": %q, "data": %s}`, name, value)))
-		}
+// nextEvent returns the next server-sent event in the form of the schema ServerEvent.
+func nextEvent(next func() (sse.Event, error, bool)) (event api.ServerEvent) {
+	e, err, ok := next()
+	if err != nil || !ok {
+		panic(fmt.Sprint("the stream ended: ", err))
 	}
+	return *must(&event, event.UnmarshalJSON(fmt.Appendf(nil, `{"event": %q, "data": %s}`, e.Type, e.Data)))
 }
