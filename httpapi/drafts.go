@@ -225,7 +225,7 @@ func tryDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Tri
 	}
 
 	guess := input.Guess{Clue: in.Clue, Answer: in.Answer, Position: in.Position}
-	trial, err := play.Try(doc, r.Level, in.Team, guess)
+	trial, err := play.Try(doc, in.Team, guess)
 	if err != nil {
 		return nil, err
 	}

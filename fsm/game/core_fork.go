@@ -108,9 +108,6 @@ func (f *Fork) ClueSettings(id fsm.ClueID) rules.ClueSettings {
 // Advance moves the time forward to now, unless it is already later. It starts at the time of the checkpoint.
 func (f *Fork) Advance(now fsm.Time) { f.now = max(f.now, now) }
 
-// Level returns the feature level of the team's partition at the checkpoint, or this build's if that is lower.
-func (f *Fork) Level() feature.Level { return f.level }
-
 // Now returns the time at which the fork applies moves.
 func (f *Fork) Now() fsm.Time { return f.now }
 

@@ -56,7 +56,7 @@ func (h *Hunt) RanksFinalAt() fsm.Time {
 // Match compares a submission with the answers of h, and writes the outcome into it. It also sets its Version,
 // which tells the partition's leader that the answer need not be matched again. It returns s.Reply as a message.
 func (c *Catalog) Match(h *Hunt, s *game.Submit) message.Message {
-	reply := h.Matcher.At(c.meta.State().Level()).Match(s)
+	reply := h.Matcher.Match(s)
 	h.dropUnusedAddress(s)
 
 	// A position that the clue does not use must stay out of the log. But the leader's version of the hunt may use it,
@@ -80,7 +80,7 @@ func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
 		quota.Spend(cost)
 	}
 
-	h.Matcher.At(c.meta.State().Level()).Match(s)
+	h.Matcher.Match(s)
 	s.Version = h.Version
 	if h.Matcher.IgnoresPosition(s) {
 		s.Position = view.Position{}

@@ -7,17 +7,16 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 )
 
 // Accept returns a copy of a stored document in which a clue also accepts a text, or nil if the
-// clue accepts it already at a feature level. The new answer ignores what the clue ignores among wrong guesses, so it
+// clue accepts it already. The new answer ignores what the clue ignores among wrong guesses, so it
 // matches all duplicates of the text. Nudges that it makes unreachable are removed. For a clue with choices, the text
 // is a guess that selects some of them.
 //
 // The error is NotFound if there is no such clue, and Invalid if the clue cannot take the answer.
-func Accept(ctx context.Context, stored []byte, level feature.Level, clue fsm.ClueID, text string) (*Document, error) {
+func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*Document, error) {
 	d, err := ParseStored(stored)
 	if err != nil {
 		return nil, err
@@ -28,7 +27,6 @@ func Accept(ctx context.Context, stored []byte, level feature.Level, clue fsm.Cl
 	}
 
 	present := &d.matchableClue(c).Guessable
-	present.Legacy = level < answer.ShapesLevel
 	if answer.NewMatcher(present).Match(answer.Guess{Text: text}).Match == game.Correct {
 		return nil, nil
 	}

@@ -11,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 )
 
@@ -83,7 +82,7 @@ func TestLanguagesMatch(t *testing.T) {
 }
 
 func TestLanguagesSurviveAccept(t *testing.T) {
-	d, err := Accept(t.Context(), parseYard(t).JSON(), feature.Latest, "oak", "Buche")
+	d, err := Accept(t.Context(), parseYard(t).JSON(), "oak", "Buche")
 	if err != nil {
 		t.Fatal(err)
 	}

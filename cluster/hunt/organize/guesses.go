@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -128,7 +127,7 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 
 	var doc *document.Document
 	err := s.catalog.WithLease(ctx, func() (err error) {
-		if doc, err = document.Accept(ctx, session.Hunt().JSON, s.level(), r.Clue, r.Accept); err != nil {
+		if doc, err = document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept); err != nil {
 			return input.Invalid("accept", "%v", err)
 		}
 		return admission.Hold(ctx, session.Hunt().Memory())
@@ -204,10 +203,5 @@ func checkClue(h *compiled.Hunt, clue fsm.ClueID) error {
 
 // source takes nil if no guess will be matched.
 func (s *Guesses) source(session *access.Session, matcher *match.Matcher) source {
-	if matcher != nil {
-		matcher = matcher.At(s.level())
-	}
 	return source{Engine: s.engine, Hunt: session.Ref(), Version: session.Version(), Matcher: matcher}
 }
-
-func (s *Guesses) level() feature.Level { return s.engine.Metadata().State().Level() }

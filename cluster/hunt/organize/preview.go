@@ -149,7 +149,7 @@ func (s *Guesses) PreviewLate(
 func (s *Guesses) matchPlan(
 	ctx context.Context, session *access.Session, team fsm.TeamID, plan []game.PlannedCommand,
 ) error {
-	matcher := session.Hunt().Matcher.At(s.level())
+	matcher := session.Hunt().Matcher
 	for i, planned := range plan {
 		cmd, err := planned.Decode(partition.Envelope{Team: team})
 		if err != nil {

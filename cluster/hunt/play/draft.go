@@ -9,7 +9,6 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -35,8 +34,8 @@ var trialVerdicts = map[game.Match]string{
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
-// of real submissions at a feature level, and needs no cluster. team may be empty.
-func Try(doc *document.Document, level feature.Level, team fsm.TeamID, g input.Guess) (show.Trial, error) {
+// of real submissions, and needs no cluster. team may be empty.
+func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, error) {
 	if err := input.CheckClue(g.Clue); err != nil {
 		return show.Trial{}, err
 	}
@@ -59,7 +58,7 @@ func Try(doc *document.Document, level feature.Level, team fsm.TeamID, g input.G
 	}
 
 	cmd := g.Command(partition.Envelope{Team: team})
-	match.New(hunt, clues).At(level).Match(&cmd)
+	match.New(hunt, clues).Match(&cmd)
 
 	trial := show.Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
 	if cmd.Match == game.Typo {

@@ -58,7 +58,7 @@ func (h *hunt) matcher(fork *game.Fork) *match.Matcher {
 			}
 		}
 	}
-	return match.New(h.public.Hunt, clues).At(fork.Level())
+	return match.New(h.public.Hunt, clues)
 }
 
 // matchable puts the open codes back among the clue's answers. The result has a part for each answer.

@@ -13,10 +13,6 @@ import (
 	"cairn/fsm/feature"
 )
 
-// ShapesLevel is the feature level from which matching follows the shape of an answer, and more forms of coordinates
-// are read. Below it, guesses get the verdicts of version 1.1.0.
-const ShapesLevel feature.Level = 4
-
 // Kind is the type of an answer.
 type Kind uint8
 
@@ -171,11 +167,9 @@ type Guessable struct {
 	Units []string `json:",omitempty"`
 	// AskOnTypo makes a guess with a typo a game.Typo instead of correct.
 	AskOnTypo bool `json:",omitempty"`
-	// Languages are those of the hunt, which decide what O means in coordinates. Phones do not get them, so that old
-	// and new nodes build the same packs.
+	// Languages are those of the hunt, which decide what O means in coordinates. Phones do not get them, and leave
+	// such a guess to the server.
 	Languages []string `json:"-"`
-	// Legacy selects the rules of a cluster below ShapesLevel.
-	Legacy bool `json:"-"`
 
 	Series string // the id of the hunt's first run, or empty
 	Secret string `json:"-"` // of a PerTeam answer; never sent to phones

@@ -14,7 +14,7 @@ type coordinatesMatcher struct {
 func newCoordinatesMatcher(c *Guessable) matcher { return &coordinatesMatcher{clue: c} }
 
 func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
-	parser := geo.Parser{Near: m.values[0].Center, Languages: m.clue.Languages, Legacy: m.clue.Legacy}
+	parser := geo.Parser{Near: m.values[0].Center, Languages: m.clue.Languages}
 	p, err := parser.Parse(trim(g.Text))
 	if err != nil {
 		return noMatch, 0, message.Errorf("the answer must be coordinates: %w", err)

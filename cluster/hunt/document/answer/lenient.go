@@ -190,9 +190,6 @@ func warnRomanTypo(a *Answer, report Report) {
 // are tried last, so that a guess which spells another answer or a nudge is never taken for a typo.
 func (m *Matcher) matchLenient(guess string) (index int, isTypo bool) {
 	exact, typo, mistyped := m.shapes.match(guess)
-	if m.legacy != nil {
-		exact, typo, mistyped = m.legacy.match(guess)
-	}
 	if exact != noMatch {
 		return exact, false
 	}

@@ -100,8 +100,7 @@ type Matcher struct {
 	kinds []kindMatcher // in the order of bySyntax
 
 	lenient []lenientText
-	shapes  *shapeMatcher  // nil if the clue has no such entry
-	legacy  *legacyMatcher // likewise; it takes the place of shapes
+	shapes  *shapeMatcher // nil if the clue has no such entry
 }
 
 // kindMatcher is the matcher of one kind, with what Match needs to know about it.
@@ -132,12 +131,7 @@ func NewMatcher(c *Guessable) *Matcher {
 		}
 	}
 
-	m := &Matcher{clue: c, lenient: lenientTexts(c)}
-	if c.Legacy {
-		m.legacy = newLegacyMatcher(c)
-	} else {
-		m.shapes = newShapeMatcher(c)
-	}
+	m := &Matcher{clue: c, lenient: lenientTexts(c), shapes: newShapeMatcher(c)}
 	for _, k := range bySyntax {
 		if byKind[k] != nil {
 			m.kinds = append(m.kinds, kindMatcher{matcher: byKind[k], takes: kinds[k].takes, accepts: c.Has(k)})
@@ -184,7 +178,7 @@ func (m *Matcher) Match(g Guess) Result {
 	}
 
 	isTypo := false
-	if best == noMatch && (m.lenient != nil || m.shapes != nil || m.legacy != nil) && g.form() == typed {
+	if best == noMatch && (m.lenient != nil || m.shapes != nil) && g.form() == typed {
 		best, isTypo = m.matchLenient(g.Text)
 		r.Lenient = best != noMatch
 	}

@@ -71,14 +71,13 @@ func readNumber(guess string) (readings []*big.Rat) {
 type numberMatcher struct {
 	entries[interval]
 	reader textReader // it has no languages unless the hunt's matching is forgiving
-	legacy bool
 }
 
 // interval includes its bounds.
 type interval struct{ low, high *big.Rat }
 
 func newNumberMatcher(c *Guessable) matcher {
-	return &numberMatcher{reader: newTextReader(c), legacy: c.Legacy}
+	return &numberMatcher{reader: newTextReader(c)}
 }
 
 func (m *numberMatcher) add(index int, a *Answer) {
@@ -105,13 +104,6 @@ func (m *numberMatcher) match(g Guess) (int, uint64, error) {
 
 // readWords returns the values of a guess such as "two hundred" or "14 socks".
 func (m *numberMatcher) readWords(guess string) (values []*big.Rat) {
-	if m.legacy {
-		if n, isWord := m.reader.vocabulary.number(Alnum.Apply(guess)); isWord {
-			values = append(values, big.NewRat(int64(n), 1))
-		}
-		return values
-	}
-
 	for _, r := range m.reader.readGuess(numberShape, guess) {
 		if value := parseDecimal(strings.TrimSuffix(r.key, withNoun)); value != nil {
 			values = append(values, value)

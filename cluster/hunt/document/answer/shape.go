@@ -41,7 +41,7 @@ func (c *Guessable) forgives(a *Answer) bool {
 // form would accept other answers. That form drops all of Morse but the slashes, and the spaces of "1 12".
 func (c *Guessable) neededShape(a *Answer) (s shape, needed bool) {
 	switch {
-	case c.Legacy || a.Kind != Text || a.Normalize.strictness() > Loose.strictness():
+	case a.Kind != Text || a.Normalize.strictness() > Loose.strictness():
 		return 0, false
 	case isSymbols(a.Value):
 		return symbolsShape, true

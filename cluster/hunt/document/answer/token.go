@@ -121,10 +121,7 @@ func keptOfGap(gaps *textGaps, start, end int) string {
 }
 
 // Kanji numerals form tokens of their own, because Japanese puts no space after a number.
-const (
-	kanjiDigits   = "〇零一二三四五六七八九十百"
-	kanjiNumerals = kanjiDigits + "千万億"
-)
+const kanjiNumerals = "〇零一二三四五六七八九十百千万億"
 
 func isKanjiNumeral(c rune) bool { return c >= '〇' && strings.ContainsRune(kanjiNumerals, c) }
 

@@ -15,9 +15,7 @@ import (
 //
 // A rejudge matches old guesses again, so a change of these words after their release can change results.
 type language struct {
-	// These fields are also used by legacyMatcher.
 	articles []string
-	prefix   string         // an article that is written as a part of its noun
 	numbers  map[string]int // from 0 to 100
 
 	possessives  []string   // "my" and "your", which riddles use like articles
@@ -311,7 +309,6 @@ var arabicArticle = regexp.MustCompile(`(^|\s)ال(\pL\pM*\pL)`)
 // arabic has both genders and cases, and the common spellings without a hamza or with ه for ة.
 func arabic() *language {
 	l := newLanguage("")
-	l.prefix = "ال"
 	l.add(0, "صفر")
 	units := l.count(1, 1, "واحد/واحدة/واحده اثنان/اثنين/اثنتان/اثنتين/إثنان/إثنين ثلاثة/ثلاثه/ثلاث "+
 		"أربعة/اربعة/أربعه/اربعه/أربع/اربع خمسة/خمسه/خمس ستة/سته/ست سبعة/سبعه/سبع ثمانية/ثمانيه/ثماني/ثمان "+

@@ -222,15 +222,6 @@ func TestLetterOFollowsLanguages(t *testing.T) {
 	}
 }
 
-func TestLegacyParserRejectsNewForms(t *testing.T) {
-	legacy := Parser{Near: &Point{47.2, 8.5}, Languages: []string{"de"}, Legacy: true}
-	for _, text := range []string{"N 47 O 8", `47° 17' 60", 8`, "47:12N 8:30E", "47, 8,", "Zürich 9G8F+6X"} {
-		if got, err := legacy.Parse(text); err == nil {
-			t.Errorf("%q is read as %v", text, got)
-		}
-	}
-}
-
 // FuzzParse checks that a parsed point is valid and survives printing.
 func FuzzParse(f *testing.F) {
 	for text := range typed {

@@ -40,8 +40,6 @@ type Parser struct {
 	Near *Point
 	// Languages are the codes of those in which the text may be. They decide whether O is east or west.
 	Languages []string
-	// Legacy rejects the forms that version 1.1.0 does not read.
-	Legacy bool
 }
 
 // Parse is Parser.Parse without languages. near may be nil.
@@ -59,9 +57,7 @@ func Parse(text string, near *Point) (Point, error) { return Parser{Near: near}.
 func (parser Parser) Parse(text string) (Point, error) {
 	text = strings.Join(strings.Fields(strings.ToUpper(width.Fold.String(marks.Replace(text)))), " ")
 	text = strings.Trim(text, "()[] ")
-	if !parser.Legacy {
-		text = parser.respell(text)
-	}
+	text = parser.respell(text)
 
 	var p Point
 	var err error
@@ -71,7 +67,7 @@ func (parser Parser) Parse(text string) (Point, error) {
 	case strings.HasPrefix(text, "GEO:"):
 		p, err = parseURI(text)
 	default:
-		p, err = parser.parsePair(text)
+		p, err = parsePair(text)
 	}
 	if err == nil && !p.Valid() {
 		return Point{}, errRange
@@ -133,22 +129,22 @@ func parseURI(text string) (Point, error) {
 
 // parsePair reads a comma between digits as a decimal comma if that gives two coordinates, as in "47,5 8", and
 // otherwise as their delimiter, as in "47,8".
-func (parser Parser) parsePair(text string) (Point, error) {
+func parsePair(text string) (Point, error) {
 	pointed := decimalComma.ReplaceAllString(text, "$1.$2")
 	ambiguous := strings.Count(text, ",") == 2 && decimalComma.MatchString(pointed) // as in "47,5,8"
-	if p, err := parser.parseDelimited(pointed); !ambiguous && !errors.Is(err, errFormat) {
+	if p, err := parseDelimited(pointed); !ambiguous && !errors.Is(err, errFormat) {
 		return p, err
 	}
-	return parser.parseDelimited(text)
+	return parseDelimited(text)
 }
 
-func (parser Parser) parseDelimited(text string) (Point, error) {
+func parseDelimited(text string) (Point, error) {
 	left, right := split(text)
-	first, firstAxis, err := parser.parseCoordinate(left)
+	first, firstAxis, err := parseCoordinate(left)
 	if err != nil {
 		return Point{}, err
 	}
-	second, secondAxis, err := parser.parseCoordinate(right)
+	second, secondAxis, err := parseCoordinate(right)
 	if err != nil {
 		return Point{}, err
 	}
@@ -187,7 +183,7 @@ func split(text string) (left, right string) {
 }
 
 // parseCoordinate returns degrees, and the axis "lat" or "lon" if the text names a hemisphere.
-func (parser Parser) parseCoordinate(text string) (value float64, axis string, err error) {
+func parseCoordinate(text string) (value float64, axis string, err error) {
 	m := coordinate.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil {
 		return 0, "", errFormat
@@ -201,7 +197,7 @@ func (parser Parser) parseCoordinate(text string) (value float64, axis string, e
 	// Only the last of the numbers may have a fraction.
 	earlyFraction := minutes != "" && strings.Contains(deg, ".") || seconds != "" && strings.Contains(minutes, ".")
 	// Some converters round 59.9999 seconds up, and do not carry: they write 47.3 as 47° 17' 60".
-	tooManySeconds := number(seconds) > 60 || number(seconds) == 60 && parser.Legacy
+	tooManySeconds := number(seconds) > 60
 	switch {
 	case len(side) > 1, earlyFraction:
 		return 0, "", errFormat

@@ -10,7 +10,6 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/message"
@@ -59,10 +58,6 @@ type Matcher struct {
 
 	costOnce    sync.Once
 	highestCost answer.Cost
-
-	ordered    []*Matchable // the argument of New
-	legacyOnce sync.Once
-	legacy     *Matcher
 }
 
 type clueMatcher struct {
@@ -76,8 +71,6 @@ func New(hunt Hunt, clues []*Matchable) *Matcher {
 		hunt:  hunt,
 		clues: make(map[fsm.ClueID]*clueMatcher, len(clues)),
 		codes: map[string][]fsm.ClueID{},
-
-		ordered: clues,
 	}
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
@@ -89,24 +82,6 @@ func New(hunt Hunt, clues []*Matchable) *Matcher {
 		}
 	}
 	return m
-}
-
-// At returns the matcher for a cluster at a feature level. Until an upgrade is finalized, a team may reach an old node
-// with one guess and a new node with the next, so both must judge by the old rules. That matcher is built on first use.
-func (m *Matcher) At(level feature.Level) *Matcher {
-	if level >= answer.ShapesLevel {
-		return m
-	}
-
-	m.legacyOnce.Do(func() {
-		clues := make([]*Matchable, len(m.ordered))
-		for i, c := range m.ordered {
-			clues[i] = new(*c)
-			clues[i].Legacy = true
-		}
-		m.legacy = New(m.hunt, clues)
-	})
-	return m.legacy
 }
 
 // Match sets the fields of s that describe the outcome of matching, except for the version. The answer must

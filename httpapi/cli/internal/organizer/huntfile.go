@@ -19,7 +19,6 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"
 	"cairn/httpapi/cli/internal/term"
@@ -456,7 +455,7 @@ after "--". A code without a value matches nothing, because the server generates
 				return err
 			}
 
-			trial, err := play.Try(doc, feature.Latest, team, input.Guess{
+			trial, err := play.Try(doc, team, input.Guess{
 				Clue: in.Clue, Answer: in.Answer, Position: in.Position,
 			})
 			if err != nil {
