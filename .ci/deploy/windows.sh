@@ -27,7 +27,7 @@ serve() {
 	pids=($!)
 	cairn ready --wait 2m
 }
-standings() { cairn team show park red | grep -i "score.* 10"; }
+standings() { cairn api getTeam -f hunt=park -f team=red | grep '"score":10,'; }
 
 serve 'C:\Cairn data' --initial-admin-token-file 'secrets\admin-token'
 cairn hunt create -f hunt.json

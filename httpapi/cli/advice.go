@@ -21,6 +21,10 @@ func advice(cmd *cobra.Command, err error) string {
 		if cmd.Name() == "api" && api.IsOperation(cmd.Flags().Arg(0)) {
 			return fmt.Sprintf("Run \"%s %s --help\" for its parameters.", cmd.CommandPath(), cmd.Flags().Arg(0))
 		}
+		unknownSubcommand := cmd.HasSubCommands() && cmd.Flags().NArg() > 0
+		if unknownSubcommand || !cmd.HasParent() {
+			return fmt.Sprintf("Run \"%s --help\" for its commands.\n%s", cmd.CommandPath(), command.OtherTasks)
+		}
 		return fmt.Sprintf("Run \"%s --help\" for its flags and examples.", cmd.CommandPath())
 	}
 	if errors.Is(err, dashboards.ErrChanged) {

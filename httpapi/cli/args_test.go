@@ -17,8 +17,8 @@ func TestDashArgument(t *testing.T) {
 	mustRun(t, addr, "team", "add", "maze", "red")
 	history := func() []rest.Submission {
 		var h rest.Submissions
-		err := json.Unmarshal([]byte(mustRun(t, addr, "team", "history", "maze", "red", "-o", "json")), &h)
-		if err != nil {
+		body := mustRun(t, addr, "api", "listTeamSubmissions", "-f", "hunt=maze", "-f", "team=red")
+		if err := json.Unmarshal([]byte(body), &h); err != nil {
 			t.Fatal(err)
 		}
 		return h.Submissions

@@ -138,7 +138,9 @@ even if a node fails.
   cairn demo                          watch five nodes survive a crash, and play along
   cairn hunt init ./trail             start a hunt of your own from an example
   cairn serve --data ./n1             bootstrap a cluster of one node
-  cairn join HOST:7400 --data ./n2    add a node to it`,
+  cairn join HOST:7400 --data ./n2    add a node to it
+
+` + command.OtherTasks,
 		Version:       a.Version,
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"cairn/httpapi/cli/internal/api"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/systemtest/doctest"
 )
@@ -82,6 +83,9 @@ func parseDocumented(words []string, partial bool) error {
 		return err
 	}
 	args = flags.Args()
+	if cmd.Name() == "api" && len(args) > 0 && !placeholder.MatchString(args[0]) && !api.IsOperation(args[0]) {
+		return fmt.Errorf("there is no operation %q", args[0])
+	}
 	if flags.Changed("help") || partial && len(args) == 0 {
 		return nil
 	}
@@ -108,6 +112,8 @@ func TestParseDocumented(t *testing.T) {
 		"team create spring red":            "false false",
 		"team add spring red blue":          "false false",
 		"team add spring red --color red":   "false false",
+		"api getTeam -f team=red":           "true true",
+		"api showTeam":                      "false false",
 		"serve --partitions many":           "false false",
 	} {
 		args := strings.Fields(line)

@@ -12,16 +12,20 @@ func TestNoticeAndEventCommands(t *testing.T) {
 	mustRun(t, node, "team", "add", "maze", "red", "--name", "Red")
 	mustRun(t, node, "team", "add", "maze", "blue", "--name", "Blue")
 	mustRun(t, node, "team", "adjust", "maze", "red", "points", "-5", "--reason", "late")
+
+	notice := func(text string, flags ...string) []string {
+		return append([]string{"api", "sendNotice", "-f", "hunt=maze", "-f", "text=" + text}, flags...)
+	}
 	for _, tt := range []struct {
 		args []string
 		code int
 		want string
 	}{
-		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k"}, command.ExitOK, `\n1 .* Lunch at noon\n$`},
-		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k", "-o", "json"}, command.ExitOK, `"id": "1"`},
-		{[]string{"notice", "send", "maze", "Hurry", "--team", "red", "--team", "blue"}, command.ExitOK, `\n2 .* blue,red +Hurry\n$`},
-		{[]string{"notice", "send", "maze", "Secret", "--team", ""}, command.ExitUsage, `must not be empty`},
-		{[]string{"notice", "list", "maze"}, command.ExitOK, `^ID .*\n1 .*\n2 .*\n$`},
+		{notice("Lunch\nat noon", "--key", "k"), command.ExitOK, `"id":"1".*"Lunch\\nat noon"`},
+		{notice("Lunch\nat noon", "--key", "k"), command.ExitOK, `"id":"1"`},
+		{notice("Hurry", "-F", `teams=["red","blue"]`), command.ExitOK, `"id":"2".*\["blue","red"\]`},
+		{notice("Secret", "-F", `teams=[""]`), command.ExitRejected, `teams`},
+		{[]string{"api", "listNotices", "-f", "hunt=maze"}, command.ExitOK, `\[{"id":"1"[^{]*{"id":"2"[^{]*$`},
 		{[]string{"events", "maze", "--count", "1"}, command.ExitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
 		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, command.ExitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
 		{[]string{"events", "maze", "--type", "solve"}, command.ExitUsage, `not one of`},

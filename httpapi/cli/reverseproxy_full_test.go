@@ -260,7 +260,7 @@ func checkEvents(t *testing.T, proxy string) {
 	err = c.StreamEvents(ctx, "maze", "", func(e client.ServerEvent) error {
 		switch e.Type {
 		case rest.EventHunt:
-			mustRun(t, proxy, "notice", "send", "maze", "Lunch")
+			mustRun(t, proxy, "api", "sendNotice", "-f", "hunt=maze", "-f", "text=Lunch")
 		case rest.EventNotice:
 			return io.EOF
 		}

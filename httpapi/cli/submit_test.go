@@ -28,6 +28,8 @@ func TestSubmitKinds(t *testing.T) {
 	lines := written(t, "lines.ndjson", `{"key":"1","team":"blue","clue":"pier","position":{"lat":-16.8,"lon":179.9995,"accuracy_m":5}}
 {"key":"2","team":"blue","answer":"acorn","position":{"lat":-16.801,"lon":179.999,"accuracy_m":5}}
 `)
+
+	const redClues = "api listClues -f hunt=trail -f team=red"
 	for _, step := range []struct {
 		args string
 		code int
@@ -45,14 +47,15 @@ func TestSubmitKinds(t *testing.T) {
 		{"submit trail --code acorn --team red", command.ExitRejected, `send your position`},
 		{"submit trail --code acorn --position -16.801,179.999 --team red", 0, `^oak: correct`},
 		{"submit trail flag white --team red", 0, `^partial: 1 of 2 parts\n`},
-		{"clues trail --team red", 0, `flag .* 1 of 2 parts`},
-		{"clues trail flag --team red", 0, `tags: easy\naccepted: white\n`},
-		{"clues trail quiz --team red", 0, `takes: choice\n  a: Ash\n  b: Birch\n`},
-		{"clues trail oak --team red", 0, `location: within 150 m of .*\nevery guess needs a position within 30 m`},
-		{"team history trail red", 0, `pier +at -16.8, 179.9995 +correct`},
+		{redClues, 0, `"id":"flag".*\["white"\]`},
+		{redClues, 0, `"tags":\["easy"\]`},
+		{redClues, 0, `"choices":\[{"id":"a","text":"Ash"},{"id":"b","text":"Birch"}\]`},
+		{redClues, 0, `"radius_m":150`},
+		{redClues, 0, `"required_within_m":30`},
+		{"hunt submissions trail --team red", 0, `pier +correct +at -16.8, 179.9995`},
 		{"team add trail blue", 0, ``},
 		{"replay trail " + lines, 0, ``},
-		{"clues trail --team blue", 0, `(?s)pier .* solved\n.*oak .* solved\n`},
+		{"api getTeam -f hunt=trail -f team=blue", 0, `"pier","state":"solved".*"oak","state":"solved"`},
 	} {
 		code, out, errs := runCairn(t, node.URL, strings.Fields(step.args)...)
 		if code != step.code || !regexp.MustCompile(step.want).MatchString(out+errs) {

@@ -87,7 +87,7 @@ func warnShift(hunt fsm.HuntID, starts view.Starts, problem string, micros fsm.T
 	advice := message.Plain("a shift is limited to a year, so give the teams new starts")
 	if max(micros, -micros) <= fsm.Time(game.MaxShift.Microseconds()) {
 		by := (time.Duration(micros) * time.Microsecond).Round(time.Second)
-		advice = message.New("to move them, use teams:shift or run: cairn team shift %s --by=%v", hunt, by)
+		advice = message.New("move them on the Teams page, or run: cairn api shiftTeams -f hunt=%s -f by=%v", hunt, by)
 	}
 	const format = "the teams' own starts (%d, from %v) %s; %s"
 	return document.Problems{

@@ -51,7 +51,7 @@ func (cat *Catalog) Uses() []Use {
 		{"MiB of notices", shared.NoticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
 		{"tokens", shared.Tokens, MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(cat), MaxAccounts, "Revoke the tokens of people who have left."},
-		{"owners", sorted.Len(cat.owners), MaxOwners, `Find unused ones with "cairn owner list", and delete them.`},
+		{"owners", sorted.Len(cat.owners), MaxOwners, "Find unused ones in the console, and delete them."},
 		{"webhooks", sorted.Len(cat.webhooks) - ownedWebhooks, MaxWebhooks, "Delete those of finished hunts."},
 		{"webhooks of owners", ownedWebhooks, MaxOwnedWebhooks, "Delete those of finished hunts."},
 		{"unfinished deletions", shared.Deleting, MaxDeleted, "They finish once all partitions are available."},

@@ -152,8 +152,9 @@ func TestBackupsInS3(t *testing.T) {
 		"--backup-to=s3://media/backups", "--backup-endpoint", endpoint,
 		"--backup-every=3s", "--backup-keep=2", "--backup-recipient", identity.Recipient().String())
 	huntWithLargeFile(t, c)
-	c.awaitBackup("notice", "send", "files", "The file is in this backup.")
-	if next := c.awaitBackup("notice", "send", "files", "It is not sent again."); next.Files != 1 || next.Size > 1<<20 {
+	c.awaitBackup("api", "sendNotice", "-f", "hunt=files", "-f", "text=The file is in this backup.")
+	next := c.awaitBackup("api", "sendNotice", "-f", "hunt=files", "-f", "text=It is not sent again.")
+	if next.Files != 1 || next.Size > 1<<20 {
 		t.Errorf("the next backup is %+v", next)
 	}
 
@@ -220,7 +221,7 @@ func TestRestoreFromHistory(t *testing.T) {
 	c.mustCLI("hunt", "create", "-f", file)
 
 	withOneTeam := c.awaitBackup("team", "add", "spring", "red")
-	c.awaitBackup("notice", "send", "spring", "A second passes.")
+	c.awaitBackup("api", "sendNotice", "-f", "hunt=spring", "-f", "text=A second passes.")
 	c.awaitBackup("team", "add", "spring", "blue")
 	c.awaitBackup("hunt", "delete", "spring", "--yes")
 	at := withOneTeam.Started.Std().Add(time.Second).Format(time.RFC3339)

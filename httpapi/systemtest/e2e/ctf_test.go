@@ -71,9 +71,9 @@ func TestRealCTF(t *testing.T) {
 		t.Fatal(err)
 	}
 	half := (doc.StartsAt + doc.EndsAt) / 2
-	c.mustCLI("hunt", "freeze", id, "--at", half.String())
+	c.mustCLI("api", "freezeHunt", "-f", "hunt="+id, "-f", "at="+half.String())
 	sameLines(t, "the frozen leaderboard", board("--limit", "0", "--public"), recount(t, doc, half))
-	c.mustCLI("hunt", "reveal", id)
+	c.mustCLI("api", "revealHunt", "-f", "hunt="+id)
 	sameLines(t, "the revealed leaderboard", board("--limit", "20", "--public"), recount(t, doc, doc.EndsAt)[:20])
 }
 

@@ -258,7 +258,8 @@ func TestDeployments(t *testing.T) {
 			}
 			d.start(2)
 			d.settle()
-			if teams := d.cli(2, "8080", "team", "list", "park"); !strings.Contains(teams, "red") {
+			teams := d.cli(2, "8080", "api", "listTeams", "-f", "hunt=park")
+			if !strings.Contains(teams, `"red"`) {
 				t.Errorf("teams after a restart:\n%s", teams)
 			}
 		})

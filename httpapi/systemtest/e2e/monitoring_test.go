@@ -176,7 +176,7 @@ func (c *cluster) keepHuntBusy() (stop func()) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.mustCLI("hunt", "transfer", string(doc.id()), creator.Owner)
+	c.mustCLI("api", "transferHunt", "-f", "hunt="+string(doc.id()), "-f", "owner="+creator.Owner)
 
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var reading sync.WaitGroup

@@ -284,7 +284,7 @@ func (p *proxy) checkKilledNode() {
 		receive(ctx, t, streams[i])
 	}
 	announce := func(text string) {
-		p.cli("notice", "send", "park", text)
+		p.cli("api", "sendNotice", "-f", "hunt=park", "-f", "text="+text)
 		for _, events := range streams {
 			got := receive(ctx, t, events)
 			for strings.HasPrefix(got, rest.EventHunt) {

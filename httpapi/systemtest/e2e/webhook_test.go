@@ -23,8 +23,8 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 	c, receiver := start(t, 3, "--webhook-allow", "127.0.0.0/8"), hunttest.StartWebhookReceiver(t)
 	teams, _ := c.open(quiz("hooks", clues), 20)
 	var hook rest.Webhook
-	if err := json.Unmarshal([]byte(c.mustCLI("webhook", "add", "hooks", receiver.URL, "-o", "json")),
-		&hook); err != nil {
+	created := c.mustCLI("api", "createWebhook", "-f", "hunt=hooks", "-f", "url="+receiver.URL)
+	if err := json.Unmarshal([]byte(created), &hook); err != nil {
 		t.Fatal(err)
 	}
 	receiver.Accept(t, hook.Secret)
@@ -72,8 +72,8 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 			t.Errorf("the log of %s has the webhook's URL or secret", c.Name(i))
 		}
 	}
-	c.mustCLI("webhook", "delete", "hooks", hook.ID)
-	if list := c.mustCLI("webhook", "list", "hooks"); strings.Contains(list, hook.ID) {
+	c.mustCLI("api", "deleteWebhook", "-f", "hunt=hooks", "-f", "webhook="+hook.ID)
+	if list := c.mustCLI("api", "listWebhooks", "-f", "hunt=hooks"); strings.Contains(list, hook.ID) {
 		t.Errorf("the webhook is still listed:\n%s", list)
 	}
 }

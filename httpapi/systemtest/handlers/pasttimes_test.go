@@ -161,7 +161,7 @@ func TestPostponedHuntWarnsOfItsStartList(t *testing.T) {
 		}
 		h.add(`one,"starts_at":"@0m"`, `two,"starts_at":"@5m"`, "free")
 		h.wantText(h.try("GET", "/starts", ""), `{"teams":2,"first":"@0m","last":"@5m"}`)
-		if w := startWarning(h.update(postponed)); !strings.Contains(w, "cairn team shift h --by=30m") {
+		if w := startWarning(h.update(postponed)); !strings.Contains(w, "cairn api shiftTeams -f hunt=h -f by=30m") {
 			t.Errorf("the warning is %q", w)
 		}
 		if w := startWarning(h.update(postponed + `,"title":"Renamed"`)); w != "" {

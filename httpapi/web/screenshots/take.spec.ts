@@ -92,7 +92,7 @@ async function openClue(page: Page, title: string): Promise<void> {
 }
 
 function joinLink(hunt: string, name: string): string {
-  const { teams } = JSON.parse(server.cli(['team', 'list', hunt, '--search', name, '-o', 'json']));
+  const { teams } = JSON.parse(server.cli(['api', 'listTeams', '-f', `hunt=${hunt}`, '-f', `search=${name}`]));
   return `/h/${hunt}/join#${teams[0].join_code}`;
 }
 
@@ -164,7 +164,8 @@ test('halfway through a hunt', async () => {
   await save('player', ...screens, await capture(phone));
   await phone.close();
 
-  server.cli(['inbox', 'ask', HUNT, 'We cannot read the last flag.', '--team', teamId('Team Starfish')]);
+  const starfish = ['-f', `hunt=${HUNT}`, '-f', `team=${teamId('Team Starfish')}`];
+  server.cli(['api', 'askQuestion', ...starfish, '-f', 'text=We cannot read the last flag.']);
   const desk = await open(`/admin/h/${HUNT}/live#token=${server.token}`, DESKTOP);
   await desk.getByRole('rowheader', { name: 'Team Starfish' }).waitFor();
   await save('live', await capture(desk));

@@ -70,13 +70,21 @@ const (
 	GroupTools   = "tools"
 )
 
+// OtherTasks says how to do a task that has no command.
+const OtherTasks = `For a task without a command, use the console at ` + ConsolePath + ` on any node, or "cairn api",
+which lists and calls every operation of the REST API.`
+
 // Group returns a command that only contains subcommands. Running it is a usage error that lists
 // them.
 func Group(use, short, groupID string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     use,
 		Short:   short,
+		Long:    short + ".\n\n" + OtherTasks,
 		GroupID: groupID,
+
+		// Cobra parses flags first, so for "cairn hunt destroy --yes" it would report the flag, not the subcommand.
+		FParseErrWhitelist: cobra.FParseErrWhitelist{UnknownFlags: true},
 		Args: func(cmd *cobra.Command, args []string) error {
 			names := make([]string, 0, len(subs))
 			for _, sub := range subs {

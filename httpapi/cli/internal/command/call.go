@@ -20,9 +20,9 @@ import (
 // Call declares a command that sends one request to an endpoint, or reads all pages of a list. Bind
 // its arguments and flags to Params and Body, and complete it with Print or Report:
 //
-//	c := NewCall(a, rest.SkipClue, &cobra.Command{Use: "skip HUNT TEAM CLUE", Short: "Give up a clue"})
-//	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Clue)
-//	return c.Print(func(p *term.Page, s *rest.Skip) { p.Printf("score %d\n", s.Score) })
+//	c := NewCall(a, rest.UntrashHunt, &cobra.Command{Use: "untrash HUNT", Short: "Restore a hunt"})
+//	c.Cmd.Bind(&c.Params.Hunt)
+//	return c.Print(func(p *term.Page, h *rest.Hunt) { p.Printf("Restored %s.\n", h.ID) })
 //
 // The compiler generates a generic type's methods again for each endpoint, and there are dozens. So Call
 // has only what depends on the types, and a [Builder] does the work. That is not embedded, because
@@ -82,8 +82,7 @@ type Builder struct {
 	warning   string // what --yes confirms
 	confirmed bool
 
-	team     *fsm.TeamID // defaults to the token's team
-	teamHint string      // how to select another
+	team *fsm.TeamID // defaults to the token's team
 }
 
 // Flags returns the command's flags.
@@ -102,18 +101,10 @@ func (c *Builder) Bind(variables ...any) {
 	c.bound = append(c.bound, variables...)
 }
 
-// BindTeam binds the next argument, an optional team that defaults to that of the token.
-func (c *Builder) BindTeam(team *fsm.TeamID) {
-	c.Bind(team)
-	c.team = team
-	c.teamHint = "name the team after the hunt"
-}
-
 // TeamFlag declares --team, which defaults to the team of the token.
 func (c *Builder) TeamFlag(team *fsm.TeamID, usage string) {
 	c.Flags().StringVar((*string)(team), "team", "", usage)
 	c.team = team
-	c.teamHint = "select a team with --team"
 }
 
 // The usual help of KeyFlag, for players and for organizers.
@@ -199,7 +190,7 @@ func (c *Builder) prepare(ctx context.Context, args []string) error {
 		return err
 	}
 	if who.Team == "" {
-		return Usagef("this is not a team token: %s", c.teamHint)
+		return Usagef("this is not a team token: select a team with --team")
 	}
 	*c.team = who.Team
 	return nil

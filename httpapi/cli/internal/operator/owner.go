@@ -2,8 +2,6 @@ package operator
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -14,45 +12,8 @@ import (
 )
 
 func ownerCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("owner", "Manage the people who create hunts of their own", command.GroupCluster,
-		ownerInvite(a), ownerList(a), ownerShow(a), ownerQuota(a),
-		ownerSuspension(a, "suspend", true, "Stop an owner's sign-ins, and hide its hunts from players"),
-		ownerSuspension(a, "resume", false, "End an owner's suspension"),
-		ownerDelete(a)))
-}
-
-func ownerInvite(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.InviteOwner, &cobra.Command{
-		Use:     "invite [NAME]",
-		Short:   "Print a link that makes one person a creator",
-		Example: "  cairn owner invite \"Ms. Rivera\"\n  cairn owner invite --owner 01jc2v8",
-	})
-	c.Cmd.Bind(&c.Body.Name)
-	c.Cmd.Flags().StringVar(&c.Body.Owner, "owner", "", "make it a new sign-in for the existing owner with this `ID`")
-	c.Cmd.Flags().StringVar(&c.Body.TTL, "ttl", "", "`DURATION` within which the link must be used (default: 168h)")
-	return c.Print(func(p *term.Page, i *rest.Invitation) {
-		p.Printf("This link for owner %s works once, until %s:\n%s\n", i.Owner, term.Time(i.AcceptBy), i.URL)
-	})
-}
-
-func ownerList(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ListOwners, &cobra.Command{Use: "list", Short: "List the owners, with their use"})
-	c.Cmd.Flags().StringVar(&c.Params.Search, "search", "", "only those whose name contains `TEXT`")
-	return c.Print(func(p *term.Page, list *rest.Owners) { p.Table(ownerTable(list.Owners...)) })
-}
-
-func ownerTable(owners ...rest.Owner) *term.Table {
-	t := term.NewTable("=ID", "NAME", ">HUNTS", ">TOKENS", ">STORAGE", ">FILES", "CREATED", "LAST ACTIVE", "STATE")
-	for _, o := range owners {
-		state := "active"
-		if o.SuspendedAt != 0 {
-			state = "suspended"
-		}
-		t.Add(o.ID, o.Name, fmt.Sprint(o.Use.Hunts, "/", o.Quota.Hunts), fmt.Sprint(o.Use.Tokens, "/", o.Quota.Tokens),
-			term.ByteSize(o.Use.StateBytes), term.ByteSize(o.Use.FileBytes), term.Time(&o.Created),
-			term.Time(o.LastActiveAt), state)
-	}
-	return t
+	return a.Online(command.Group("owner", "Limit or delete the people who create their own hunts", command.GroupCluster,
+		ownerQuota(a), ownerDelete(a)))
 }
 
 func quotaTable(q rest.Quota) *term.Table {
@@ -61,38 +22,6 @@ func quotaTable(q rest.Quota) *term.Table {
 	t.Add(q.Hunts, q.Tokens, term.ByteSize(q.StateBytes), term.ByteSize(q.FileBytes), term.ByteSize(q.DocumentBytes),
 		q.Rate, term.YesNo(q.Listed), term.YesNo(q.Interactive), term.YesNo(q.Webhooks))
 	return t
-}
-
-func ownerShow(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.GetOwner, &cobra.Command{
-		Use:   "show OWNER",
-		Short: "Show an owner with its quota, sign-ins and hunts",
-	})
-	c.Cmd.Bind(&c.Params.Owner)
-	return c.Print(func(p *term.Page, o *rest.OwnerDetails) {
-		tokens := term.NewTable("=TOKEN ID", "NAME", "CREATED", "EXPIRES", "ACCEPT BY")
-		for _, k := range o.Tokens {
-			tokens.Add(k.ID, k.Name, term.Time(&k.Created), term.Time(k.ExpiresAt), term.Time(k.AcceptBy))
-		}
-		hunts := term.NewTable("=HUNT", "IN TRASH")
-		for _, id := range o.Hunts {
-			_, inTrash := slices.BinarySearch(o.Trash, id)
-			hunts.Add(id, term.YesNo(inTrash))
-		}
-
-		p.Table(ownerTable(o.Owner))
-		for _, t := range []*term.Table{quotaTable(o.Quota), tokens, hunts} {
-			p.Printf("\n")
-			p.Table(t)
-		}
-	})
-}
-
-func ownerSuspension(a *command.App, verb string, suspended bool, short string) *cobra.Command {
-	c := command.NewCall(a, rest.UpdateOwner, &cobra.Command{Use: verb + " OWNER", Short: short})
-	c.Cmd.Bind(&c.Params.Owner)
-	c.Body.Suspended = &suspended
-	return c.Print(func(p *term.Page, o *rest.Owner) { p.Table(ownerTable(*o)) })
 }
 
 func ownerDelete(a *command.App) *cobra.Command {

@@ -1,7 +1,6 @@
 package organizer
 
 import (
-	"cmp"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -94,67 +93,11 @@ func teamUndo(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.UndoAdjustment, &cobra.Command{
 		Use:   "undo HUNT TEAM ID",
 		Short: "Undo an adjustment",
-		Long: `Reverse the adjustment with this ID, which "cairn team timeline" shows. Both the
+		Long: `Reverse the adjustment with this ID, which "cairn team adjust" has printed. Both the
 adjustment and its reversal stay in the timeline. Repeating the command has no effect.`,
 		Example: `  cairn team undo lighthouse red 1 --reason "wrong team"`,
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Params.Adjustment)
 	c.Cmd.Flags().StringVar(&c.Params.Reason, "reason", "", "`TEXT` that the team sees")
 	return c.Print(adjustmentText)
-}
-
-func teamTimeline(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.GetTimeline, &cobra.Command{
-		Use:   "timeline HUNT [TEAM]",
-		Short: "Show a team's events and their effect on its score and time",
-		Long: `Show a team's events, oldest first. POINTS is the change of the score, and includes LATE,
-the points lost for lateness. PENALTY is added to the elapsed time. A team token
-identifies the team.`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.BindTeam(&c.Params.Team)
-	return c.Print(func(p *term.Page, all *rest.Timeline) {
-		titles := readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt)
-		p.Table(titles.addTo(timelineTable(all.Events)))
-	})
-}
-
-func timelineTable(events []rest.Event) *term.Table {
-	t := term.NewTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">LATE", ">PENALTY", ">SCORE")
-	for i := range events {
-		e := &events[i]
-		event := strings.ReplaceAll(string(e.Type), "_", " ")
-		claim := claimText(e.ClaimedAt, e.PlayedAt, e.InGrace || e.AfterFinish)
-		detail := strings.TrimSpace(e.Hint + claim)
-		switch {
-		case e.Verdict != "":
-			guess := guessText(cmp.Or(e.AnswerText, e.Answer), e.Media, nil)
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claim + ": " + guess
-		case e.Prize != "":
-			detail = e.Prize
-		case e.KeyCost != 0:
-			detail = term.Count(e.KeyCost, "key")
-		case e.After != "":
-			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+cmp.Or(e.AnswerText, e.Answer), ": ")
-		case e.Item != "":
-			event += " " + e.Item
-			detail = oneLine(e.Text + e.Reason)
-		case e.Adjustment != "":
-			event += " " + e.Adjustment
-			detail = strings.TrimSpace(e.Kind + " " + valueText(e.Value))
-			if e.PlayedAt != nil {
-				detail += " at " + term.Time(e.PlayedAt)
-			}
-			if e.Reason != "" {
-				detail += ": " + e.Reason
-			}
-		}
-
-		late := "-"
-		if e.LatePoints != 0 {
-			late = term.Thousands(-e.LatePoints)
-		}
-		t.Add(&e.At, event, term.OrDash(e.Clue), term.OrDash(detail), e.Points, late, term.OrDash(e.Penalty), e.Score)
-	}
-	return t.WithoutEmpty("LATE")
 }

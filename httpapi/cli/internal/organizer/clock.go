@@ -16,24 +16,6 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func teamStart(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.StartClock, &cobra.Command{
-		Use:   "start HUNT [TEAM]",
-		Short: "Start a team's clock",
-		Long: `Start the clock of a team in a hunt with "clock: {start: team}". Repeating the command
-has no effect. A team token identifies the team. To let a team start again, remove its
-start with "cairn team update HUNT TEAM --starts-at ''".`,
-		Example: `  CAIRN_TOKEN=cairn_t_... cairn team start forest
-  cairn team start forest red`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.BindTeam(&c.Params.Team)
-	c.Cmd.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
-	return c.Print(func(p *term.Page, t *rest.Team) {
-		p.Printf("Team %s: %s.\n", t.ID, teamClockText(t.Clock))
-	})
-}
-
 // Help of the flags that give a team its own clock.
 const (
 	startsAtUsage  = "the team's own start `TIME`, as in 2026-05-01T10:15:00+02:00"
@@ -56,25 +38,6 @@ func setOwnClock(t *rest.NewTeam, startsAt, limit string) error {
 		}
 	}
 	return nil
-}
-
-func teamClockText(k *rest.TeamClock) string {
-	parts := []string{k.State}
-	if k.StartsAt != nil {
-		parts = append(parts, "start "+term.Time(k.StartsAt))
-	}
-	if k.Remaining != "" {
-		parts = append(parts, term.Stopwatch(k.Remaining)+" left")
-	} else if k.Deadline != nil {
-		parts = append(parts, "deadline "+term.Time(k.Deadline))
-	}
-	if k.Elapsed != "" {
-		parts = append(parts, "elapsed "+term.Stopwatch(k.Elapsed))
-	}
-	if k.LatePoints != 0 {
-		parts = append(parts, term.Count(k.LatePoints, "point")+" lost for lateness")
-	}
-	return strings.Join(parts, ", ")
 }
 
 func huntClockText(k *rest.Clock) string {
@@ -137,34 +100,6 @@ func parseAt(text string) (*fsm.Time, error) {
 	}
 	at, err := parseTime("--at", text)
 	return &at, err
-}
-
-func teamShift(a *command.App) *cobra.Command {
-	var by time.Duration
-	c := command.NewCall(a, rest.ShiftTeams, &cobra.Command{
-		Use:   "shift HUNT --by DURATION",
-		Short: "Move the own starts of all teams that have not played",
-		Long: `Move the start list, for example after a hunt was postponed or opened late. Teams that
-have played, and those without a start of their own, are not changed. If the command is
-interrupted, repeat it with the same --key: each team moves once.`,
-		Example: "  cairn team shift forest --by=30m\n  cairn team shift forest --by=-1h",
-	})
-
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.KeyFlag(command.RetryKeyUsage)
-	c.Cmd.Flags().DurationVar(&by, "by", 0, "the `DURATION` to add, which may be negative (required)")
-
-	c.Cmd.Before = func([]string) error {
-		if by == 0 {
-			return command.Usagef("--by is required, as in --by=30m or --by=-1h")
-		}
-		c.Body.By = by.String()
-		return nil
-	}
-	return c.Print(func(p *term.Page, s *rest.Shifted) {
-		printWarnings(a, s.Warnings)
-		p.Printf("Moved the start of %s by %v.\n", term.Count(s.Teams, "team"), by)
-	})
 }
 
 func huntAddPause(a *command.App) *cobra.Command {

@@ -18,18 +18,17 @@ import (
 
 func huntCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("hunt", "Create, change and list hunts", command.GroupHunt,
-		huntCreate(a), huntList(a), huntShow(a), huntProgress(a), huntUpdate(a),
+		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
 		huntState(a,
 			"draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
-		huntFreeze(a), huntReveal(a), huntAddPause(a), huntRemovePause(a), huntBudget(a), huntRepairTime(a),
-		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a), huntSharedAnswers(a),
+		huntAddPause(a), huntRemovePause(a), huntBudget(a), huntRepairTime(a),
+		huntRejudge(a), huntSubmissions(a),
 		huntLatePlay(a), huntAcceptLate(a), huntDismissLate(a),
 		huntResults(a), huntExport(a), huntReset(a), huntErase(a), huntRetention(a),
-		huntExportTexts(a), huntImportTexts(a), huntRunAgain(a), huntDuplicate(a), huntVisits(a),
-		huntTrash(a), huntUntrash(a), huntListTrash(a), huntTransfer(a),
+		huntTrash(a), huntUntrash(a), huntListTrash(a),
 		huntDelete(a), huntValidate(a), huntRehearse(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
@@ -144,8 +143,8 @@ func huntState(a *command.App, verb, state, short string) *cobra.Command {
 	c.Body.State = state
 	c.After = func(h *rest.Hunt) error {
 		if state == "paused" {
-			fmt.Fprintf(a.Stderr,
-				"Teams see the pause but not its reason; tell them with \"cairn notice send %s TEXT\".\n", h.ID)
+			fmt.Fprintf(a.Stderr, "Teams see the pause but not its reason; tell them in the console, "+
+				"or with \"cairn api sendNotice -f hunt=%s -f text=TEXT\".\n", h.ID)
 		}
 		printWarnings(a, h.Warnings)
 		return nil
@@ -199,26 +198,6 @@ an archive of "hunt export". If a backup has the hunt, an admin can bring it bac
 var Verdicts = []string{
 	"correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there",
 	"arrived",
-}
-
-func huntTransfer(a *command.App) *cobra.Command {
-	var owner string
-	c := command.NewCall(a, rest.TransferHunt, &cobra.Command{
-		Use:   "transfer HUNT OWNER",
-		Short: "Give a hunt and all of its runs to another owner, as an admin",
-		Long: `Give a hunt and all of its runs to the OWNER with an ID from "cairn owner list", or to "admin".
-Links, teams and results stay. The previous owner loses access, and the hunts' colleagues,
-display tokens and webhooks end.`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt, &owner)
-	c.Cmd.Before = func([]string) error {
-		c.Body.Owner = new(owner)
-		if owner == "admin" {
-			c.Body.Owner = new("")
-		}
-		return nil
-	}
-	return c.Print(func(p *term.Page, h *rest.Hunt) { p.Printf("Hunt %s now belongs to %s.\n", h.ID, owner) })
 }
 
 func huntBudget(a *command.App) *cobra.Command {

@@ -164,42 +164,6 @@ func readHistory(ctx context.Context, c *client.Client, which rest.LeaderboardPa
 	}}, err
 }
 
-func huntFreeze(a *command.App) *cobra.Command {
-	var at string
-	c := command.NewCall(a, rest.FreezeHunt, &cobra.Command{
-		Use:   "freeze HUNT",
-		Short: "Freeze the leaderboard: only organizers see the effect of later play",
-		Long: `Freeze the leaderboard, now or at another time. Play continues, but everyone except
-organizers gets the leaderboard, ranks, solve counts and values as they were at that time.
-A team still sees its own solves. Your corrections take effect in both views.
-
-The command overrides freeze_at in the hunt's document until you change that field.
-"cairn leaderboard --public" shows what others see, and "hunt reveal" ends the freeze.`,
-		Example: "  cairn hunt freeze city\n  cairn hunt freeze city --at 2026-05-01T17:00:00+02:00",
-	})
-
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
-	c.Cmd.Before = func([]string) (err error) {
-		c.Body.At, err = parseAt(at)
-		return err
-	}
-	return c.Print(printFreeze)
-}
-
-func huntReveal(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.RevealHunt, &cobra.Command{
-		Use:   "reveal HUNT",
-		Short: "End the freeze, or cancel one that has not begun",
-	})
-	c.Cmd.Bind(&c.Params.Hunt)
-	return c.Print(printFreeze)
-}
-
-func printFreeze(p *term.Page, h *rest.Hunt) {
-	p.Printf("The leaderboard of hunt %s is %s.\n", h.ID, freezeText(h))
-}
-
 func freezeText(h *rest.Hunt) string {
 	switch {
 	case h.Frozen:

@@ -181,8 +181,8 @@ func mediaPhotos(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "photos HUNT",
 		Short: "List or save the photos that teams have submitted",
-		Long: `List or save the photos that teams have submitted, by team and oldest first. "cairn inbox
-accept" and "cairn inbox reject" decide one by its ITEM.`,
+		Long: `List or save the photos that teams have submitted, by team and oldest first. Judge them
+in the console, or give an ITEM to "cairn api acceptPhoto" or "cairn api rejectInboxItem".`,
 		Example: "  cairn media photos spring --pending --save photos",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			hunt := fsm.HuntID(args[0])

@@ -11,7 +11,6 @@ import (
 func Commands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
 		huntCommand(a), mediaCommand(a), teamCommand(a), replayCommand(a), leaderboardCommand(a),
-		noticeCommand(a), inboxCommand(a), prizeCommand(a), colleagueCommand(a), webhookCommand(a), eventsCommand(a),
-		cluesCommand(a), submitCommand(a), hintCommand(a), skipCommand(a), buyCommand(a),
+		prizeCommand(a), eventsCommand(a), submitCommand(a),
 	}
 }

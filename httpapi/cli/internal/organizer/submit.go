@@ -147,3 +147,11 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 		p.Printf("unlocked %s\n", joinIDs(s.Unlocked, ", "))
 	}
 }
+
+func joinIDs[ID ~string](ids []ID, separator string) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = string(id)
+	}
+	return strings.Join(words, separator)
+}

@@ -29,15 +29,17 @@ func TestBoardFits(t *testing.T) {
 	}
 }
 
-// TestHistoryFits checks that each answer takes one line of 80 columns, so that an answer with
+// TestSubmissionsFit checks that each answer takes one line of 80 columns, so that an answer with
 // newlines cannot forge rows.
-func TestHistoryFits(t *testing.T) {
+func TestSubmissionsFit(t *testing.T) {
 	at := fsm.TimeOf(time.Date(2026, 5, 2, 18, 4, 46, 0, time.UTC))
 	var b strings.Builder
-	table := historyTable([]rest.Submission{{
-		At: at, Clue: "gate", Answer: "iron\nthe bridge of stone", Verdict: "correct", Points: 10, Score: 10,
-		HuntVersion: 7,
-	}})
+	guess := rest.HuntSubmission{Team: "red"}
+	guess.At = at
+	guess.Clue = "gate"
+	guess.Verdict = "correct"
+	guess.Answer = "iron\nthe bridge of stone, beyond the old mill and its pond"
+	table := feedTable([]rest.HuntSubmission{guess})
 	if err := table.Write(&b, 80, func(s string) string { return s }); err != nil {
 		t.Fatal(err)
 	}

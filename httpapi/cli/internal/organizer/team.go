@@ -3,7 +3,6 @@ package organizer
 import (
 	"cmp"
 	"context"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -17,9 +16,8 @@ import (
 )
 
 func teamCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("team", "Register, show and change teams", command.GroupHunt,
-		teamAdd(a), teamImport(a), teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a),
-		teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a), teamShift(a), teamReset(a), teamDelete(a)))
+	return a.Online(command.Group("team", "Register, change and delete teams", command.GroupHunt,
+		teamAdd(a), teamImport(a), teamUpdate(a), teamAdjust(a), teamUndo(a), teamDelete(a)))
 }
 
 const kindUsage = "`KIND`: normal, test (can play before the start, never listed) or guest (listed without a rank)"
@@ -70,87 +68,6 @@ func creationStatus(created bool) string {
 	return "exists"
 }
 
-func teamShow(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.GetTeam, &cobra.Command{
-		Use:   "show HUNT [TEAM]",
-		Short: "Show a team, its rank and its clues",
-		Long:  "Show a team, its rank, its clock and its clues. A team token identifies the team.",
-	})
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.BindTeam(&c.Params.Team)
-	c.Params.Rank = true
-	return c.Print(func(p *term.Page, t *rest.Team) {
-		teamText(p, t, readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
-		joinText(p, t, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
-	})
-}
-
-func teamText(p *term.Page, t *rest.Team, titles clueTitles) {
-	p.Printf("%s  %s\n\n", t.ID, t.Name)
-
-	rank := "not ranked"
-	if t.Rank > 0 {
-		rank = "rank " + term.Thousands(t.Rank)
-	}
-	if t.PlaceStatus != "" {
-		rank += " (" + strings.ReplaceAll(t.PlaceStatus, "_", " ") + ")"
-	}
-	if t.DivisionRank > 0 {
-		rank += " (" + term.Thousands(t.DivisionRank) + " in its division)"
-	}
-	p.Printf("score   %s with %s, %s\n", term.Thousands(t.Score), term.Count(t.Solves, "solve"), rank)
-
-	p.Printf("team    %s, %s, since %s\n", t.Kind, t.Status, term.Time(&t.Created))
-	if t.Clock != nil {
-		p.Printf("clock   %s\n", teamClockText(t.Clock))
-	}
-	if t.Keys != nil {
-		p.Printf("keys    %s\n", term.Thousands(*t.Keys))
-	}
-	if t.Penalty != "" {
-		p.Printf("time    penalty %s\n", t.Penalty)
-	}
-	if t.Division != "" {
-		p.Printf("plays   in division %s\n", t.Division)
-	}
-	if len(t.Categories) > 0 {
-		p.Printf("ranks   in %s\n", strings.Join(t.Categories, ", "))
-	}
-	if len(t.Route) > 0 {
-		p.Printf("route   %s\n", joinIDs(t.Route, ", "))
-	}
-	if t.Pack != "" {
-		p.Printf("pack    %s\n", t.Pack)
-	}
-	teamPrizesText(p, t.Prizes)
-	p.Printf("last    solve %s\n\n", term.Time(t.LastSolve))
-
-	rows := term.NewTable("CLUE", "STATE", ">ATTEMPTS", ">LEFT", "SOLVED")
-	for _, c := range t.Clues {
-		left := "-"
-		if c.AttemptsLeft != nil {
-			left = strconv.FormatUint(uint64(*c.AttemptsLeft), 10)
-		}
-		rows.Add(c.ID, c.State, strconv.FormatUint(uint64(c.Attempts), 10), left, c.SolvedAt)
-	}
-	p.Table(titles.addTo(rows))
-}
-
-func teamReset(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ResetTeam, &cobra.Command{
-		Use:   "reset HUNT TEAM --yes",
-		Short: "Delete a team's play, so that it starts again",
-		Long: `Delete a team's guesses, solves, hints, skips, adjustments, questions and photos, and a
-start that it took itself. The team keeps its profile, token and join code.`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
-	c.Cmd.KeyFlag("idempotency `KEY`; a retry with the same key does not reset the team again")
-	c.Cmd.Confirm("confirm the reset", "this permanently deletes the play and the photos of team {TEAM}")
-	return c.Print(func(p *term.Page, t *rest.Team) {
-		p.Printf("Reset team %s. Its players stay signed in.\n", t.ID)
-	})
-}
-
 func teamDelete(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.DeleteTeam, &cobra.Command{
 		Use:   "delete HUNT TEAM --yes",
@@ -164,28 +81,13 @@ be used again. To keep a team but take it off the leaderboard, use "cairn team u
 	return c.Cmd.Report("Deleted team {TEAM}.\n")
 }
 
-func teamList(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ListTeams, &cobra.Command{
-		Use:   "list HUNT",
-		Short: "List a hunt's teams by id",
-	})
-	c.Cmd.Bind(&c.Params.Hunt)
-	c.Cmd.Flags().StringVar(&c.Params.Search, "search", "", "list only teams whose id, name or division contains `TEXT`")
-	return c.Print(func(p *term.Page, all *rest.Teams) {
-		teamsText(p, all.Teams, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
-	})
-}
-
-func teamsText(p *term.Page, teams []rest.Team, link func(code string) string) {
+func teamText(p *term.Page, team *rest.Team, link func(code string) string) {
 	t := term.NewTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", "CATEGORIES", ">SCORE", ">SOLVES", "@START",
 		">LIMIT", "PACK", "=JOIN CODE", "=JOIN LINK")
-	for i := range teams {
-		team := &teams[i]
-		t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division),
-			term.OrDash(strings.Join(team.Categories, ",")), team.Score, team.Solves,
-			team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.Pack),
-			term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
-	}
+	t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division),
+		term.OrDash(strings.Join(team.Categories, ",")), team.Score, team.Solves,
+		team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.Pack),
+		term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
 	p.Table(t.WithoutEmpty("CATEGORIES", "START", "LIMIT", "PACK", "JOIN CODE", "JOIN LINK"))
 }
 
@@ -244,56 +146,8 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 
 	return c.Print(func(p *term.Page, team *rest.Team) {
 		printWarnings(a, team.Warnings)
-		teamsText(p, []rest.Team{*team}, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
+		teamText(p, team, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
 	})
-}
-
-func teamToken(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.RotateTeamToken, &cobra.Command{
-		Use:   "token HUNT TEAM",
-		Short: "Replace a team's token and join code, signing its players out",
-	})
-	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
-	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
-		t := term.NewTable("=TEAM", "NAME", "=TOKEN")
-		t.Add(made.Team.ID, made.Team.Name, made.Token)
-		p.Table(t)
-		joinText(p, &made.Team, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
-	})
-}
-
-func teamHistory(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ListTeamSubmissions, &cobra.Command{
-		Use:   "history HUNT TEAM",
-		Short: "Show a team's submissions and their verdicts",
-		Long: `Show a team's submissions, newest first. VERSION is the version of the hunt under which
-each was judged. Rejected submissions are not listed: those to a locked clue, without
-attempts left, or while the hunt was paused or over.`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
-	c.Cmd.Flags().IntVarP(&c.Cmd.Limit, "limit", "n", 100, "at most `N` answers; 0: all")
-	return c.Print(func(p *term.Page, all *rest.Submissions) {
-		titles := readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt)
-		p.Table(titles.addTo(historyTable(all.Submissions)))
-		if all.NextPageToken != "" {
-			p.Printf("\nOlder submissions exist: --limit 0 shows all.\n")
-		}
-	})
-}
-
-func historyTable(submissions []rest.Submission) *term.Table {
-	t := term.NewTable("@AT", "=CLUE", "ANSWER", "=VERDICT", ">POINTS", ">SCORE", ">VERSION", "PLAYER")
-	for i := range submissions {
-		s := &submissions[i]
-		verdict := strings.ReplaceAll(s.Verdict, "_", " ")
-		if s.Verdict == "correct" && !s.Ranked {
-			verdict += ", not ranked"
-		}
-		verdict += claimText(s.ClaimedAt, s.PlayedAt, s.InGrace)
-		t.Add(&s.At, term.OrDash(s.Clue), guessText(cmp.Or(s.AnswerText, s.Answer), s.Media, s.Position), verdict,
-			s.Points, s.Score, strconv.FormatUint(s.HuntVersion, 10), term.OrDash(s.Player))
-	}
-	return t
 }
 
 // joinLinks returns a function that makes the link of a join code. It asks once for the hunt's
@@ -320,18 +174,4 @@ func joinText(p *term.Page, t *rest.Team, link func(code string) string) {
 	if t.JoinCode != "" {
 		p.Printf("\njoin code  %s\njoin link  %s\n", t.JoinCode, term.OrDash(link(t.JoinCode)))
 	}
-}
-
-func teamCode(a *command.App) *cobra.Command {
-	c := command.NewCall(a, rest.ReplaceJoinCode, &cobra.Command{
-		Use:   "code HUNT TEAM",
-		Short: "Replace a team's join code",
-		Long: `Replace a team's join code, for example after its card was lost. Players who have
-joined stay signed in. To sign them out as well, use "cairn team token".`,
-	})
-	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team)
-	return c.Print(func(p *term.Page, t *rest.Team) {
-		p.Printf("%s  %s\n", t.ID, t.Name)
-		joinText(p, t, joinLinks(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt))
-	})
 }
