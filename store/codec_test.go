@@ -194,7 +194,7 @@ func FuzzSegments(f *testing.F) {
 			t.Fatalf("%v became %v, %v", list, retryRead, err)
 		}
 		for i, s := range list {
-			if s.Number == 0 || i > 0 && s.Number <= list[i-1].Number || s.Size <= 0 || s.Size%wal.SectorSize != 0 {
+			if s.Number == 0 || (i > 0 && s.Number <= list[i-1].Number) || s.Size <= 0 || s.Size%wal.SectorSize != 0 {
 				t.Fatalf("%v was accepted", list)
 			}
 		}

@@ -92,7 +92,7 @@ func TestControllerCrashWithinDelete(t *testing.T) {
 			c, err = d.OpenController("node.1")
 			must(t, err)
 			first, _ := c.bolt.FirstIndex()
-			if test.first > 0 && first != test.first || test.first == 0 && first != recordIndex {
+			if (test.first > 0 && first != test.first) || (test.first == 0 && first != recordIndex) {
 				t.Errorf("the file begins at %d", first)
 			}
 			if err := c.bolt.GetLog(test.last+1, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {

@@ -231,7 +231,7 @@ func TestBitFlips(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			// Most bytes of some files are never read, so a small sample may need more changes to hit one that is.
 			changes, rejected := 0, 0
-			for ; changes < mutations || rejected == 0 && changes < 1_000; changes++ {
+			for ; changes < mutations || (rejected == 0 && changes < 1_000); changes++ {
 				copied := clone(t, original, filepath.Join(root, "changed"))
 				what := change(t, rng, copied)
 				got := observe(copied)

@@ -108,7 +108,7 @@ func wantIn(t *rapid.T, x *index, w *indexModel) {
 		for _, i := range found[:max(0, len(found)-1)] {
 			bytes += int(w.locations[i].size)
 		}
-		if bytes >= limit && len(found) > 1 || len(found) == 0 && after > 0 {
+		if (bytes >= limit && len(found) > 1) || (len(found) == 0 && after > 0) {
 			t.Fatalf("a step of %d entries, %d bytes without the last, limit %d, then %d",
 				len(found), bytes, limit, after)
 		}

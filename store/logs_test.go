@@ -392,7 +392,7 @@ func TestOneGroupCorrupt(t *testing.T) {
 			for i := range uint64(2) { // first the corrupt segment is the newest, then it is not
 				d, l = openLogs(t, path)
 				_, err := l.Open(1, "node.1")
-				if !errors.Is(err, ErrCorrupt) || i == 0 && !strings.Contains(err.Error(), test.says) {
+				if !errors.Is(err, ErrCorrupt) || (i == 0 && !strings.Contains(err.Error(), test.says)) {
 					t.Fatalf("Open: %v, want ErrCorrupt of %s", err, test.says)
 				}
 				if infos := l.Groups(); infos[0].Err != nil || !errors.Is(infos[1].Err, ErrCorrupt) {

@@ -87,7 +87,7 @@ func (d *Dir) KeepSnapshots(name string) error {
 
 	from := filepath.Join(d.path, snapshotsDir, name)
 	to := filepath.Join(d.path, quarantineDir, name)
-	if inside, err := os.ReadDir(from); errors.Is(err, fs.ErrNotExist) || err == nil && len(inside) == 0 {
+	if inside, err := os.ReadDir(from); errors.Is(err, fs.ErrNotExist) || (err == nil && len(inside) == 0) {
 		return nil
 	}
 

@@ -95,7 +95,7 @@ func wantSalvage(t *testing.T, d *Dir, whole, last, missing uint64) {
 		err := left.GetLog(i, &got)
 		gone := i == missing
 		if gone != errors.Is(err, raft.ErrLogNotFound) ||
-			!gone && (err != nil || string(got.Data) != string(logEntry(i, 1).Data)) {
+			(!gone && (err != nil || string(got.Data) != string(logEntry(i, 1).Data))) {
 			t.Errorf("entry %d: %v, %v", i, got, err)
 		}
 	}

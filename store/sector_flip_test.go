@@ -91,7 +91,7 @@ func exchangeSectors(t testing.TB, rng *rand.Rand, dir string) string {
 		}
 		start, end := target.lastBatch()
 		last := b == len(files)-1 && start <= to && to < end
-		if bytes.Equal(source.sector(from), target.sector(to)) || last && asUnwritten(source, from, target, to) {
+		if bytes.Equal(source.sector(from), target.sector(to)) || (last && asUnwritten(source, from, target, to)) {
 			continue
 		}
 		copy(target.sector(to), source.sector(from))
@@ -106,7 +106,7 @@ func exchangeSectors(t testing.TB, rng *rand.Rand, dir string) string {
 // asUnwritten reports whether the copied sector would classify as unwritten.
 func asUnwritten(source *segmentFile, from int, target *segmentFile, to int) bool {
 	s := source.sector(from)
-	return from == to && binary.BigEndian.Uint32(s[4:]) < target.number || bytes.Count(s, []byte{0}) == len(s)
+	return (from == to && binary.BigEndian.Uint32(s[4:]) < target.number) || bytes.Count(s, []byte{0}) == len(s)
 }
 
 // zeroSector zeroes a sector outside the last batch.

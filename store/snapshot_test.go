@@ -184,7 +184,7 @@ func TestSnapshotVerify(t *testing.T) {
 		ok          bool
 	}{{0, 0, true}, {1, 30, true}, {1, 200, true}, {100, 200, true}, {101, 200, true}, {102, 200, false}} {
 		err := s.Verify(test.first, test.last)
-		if (err == nil) != test.ok || err != nil && !errors.Is(err, ErrCorrupt) {
+		if (err == nil) != test.ok || (err != nil && !errors.Is(err, ErrCorrupt)) {
 			t.Errorf("a log %d..%d behind a snapshot of 100: %v", test.first, test.last, err)
 		}
 	}

@@ -66,7 +66,7 @@ func TestUnreadableSector(t *testing.T) {
 	}
 	for group := range uint32(3) {
 		_, err := l.Open(group, "node.1")
-		if (err == nil) != (group != 1) || err != nil && !errors.Is(err, ErrCorrupt) {
+		if (err == nil) != (group != 1) || (err != nil && !errors.Is(err, ErrCorrupt)) {
 			t.Errorf("the log of group %d: %v", group, err)
 		}
 	}

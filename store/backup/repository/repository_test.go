@@ -362,7 +362,7 @@ func TestEveryDamagedObjectIsReplaced(t *testing.T) {
 
 			// A manifest is never written twice, and only the leader that has written a list still knows its content.
 			l.mustBackUp(d)
-			if !isObject || isList && newLeader {
+			if !isObject || (isList && newLeader) {
 				_ = l.pruneAll()
 			}
 			b.restoreAll(name + " was " + kind)

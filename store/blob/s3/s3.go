@@ -49,7 +49,7 @@ func (c Config) Validate() error {
 func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 	rest, ok := strings.CutPrefix(c.URL, "s3://")
 	bucket, prefix, _ = strings.Cut(strings.TrimRight(rest, "/"), "/")
-	validPrefix := prefix == "" || fs.ValidPath(prefix) && !strings.ContainsAny(prefix, "?#")
+	validPrefix := prefix == "" || (fs.ValidPath(prefix) && !strings.ContainsAny(prefix, "?#"))
 	if !ok || len(c.URL) > maxURL || s3utils.CheckValidBucketNameStrict(bucket) != nil || !validPrefix {
 		return "", "", nil, errors.New(
 			"the store must be s3://BUCKET or s3://BUCKET/PREFIX, without credentials or parameters",
@@ -58,7 +58,7 @@ func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 
 	endpoint, err = url.Parse(cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"),
 		"https://s3.amazonaws.com"))
-	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || endpoint.Host == "" ||
+	if err != nil || (endpoint.Scheme != "http" && endpoint.Scheme != "https") || endpoint.Host == "" ||
 		endpoint.User != nil {
 		return "", "", nil, errors.New("the endpoint must be http://HOST[:PORT] or https://HOST[:PORT]")
 	}

@@ -138,7 +138,7 @@ func TestLostSegments(t *testing.T) {
 				reported := false
 				read := map[string]bool{}
 				for _, b := range got {
-					reported = reported || b.segment == lost && !b.whole
+					reported = reported || (b.segment == lost && !b.whole)
 					if b.whole {
 						read[b.data] = true
 					} else if b.segment != lost {

@@ -208,7 +208,7 @@ func wantCorruption(t *rapid.T, im *image, hit int) {
 			continue
 		}
 		holed, ok := got.holed[addr]
-		if !ok && got.lost == 0 || got.whole[addr] != nil {
+		if (!ok && got.lost == 0) || got.whole[addr] != nil {
 			t.Fatalf("the corruption of batch %d of %d was not reported", hit+1, len(im.batches))
 		}
 		if ok {
@@ -326,7 +326,7 @@ func FuzzScan(f *testing.F) {
 				t.Fatalf("a batch ends at %d of %d", end, len(b)/SectorSize*Content)
 			}
 			for i, h := range v.Holes {
-				if h.From < 0 || h.From > h.To || h.To > len(v.Data) || i > 0 && h.From < v.Holes[i-1].To {
+				if h.From < 0 || h.From > h.To || h.To > len(v.Data) || (i > 0 && h.From < v.Holes[i-1].To) {
 					t.Fatalf("holes %v in %d bytes", v.Holes, len(v.Data))
 				}
 			}

@@ -58,7 +58,7 @@ func TestDirectorySyncs(t *testing.T) {
 	defer dir.Close()
 	for _, want := range []syscall.Errno{0, syscall.EIO, 0} {
 		l.FailSyncs(want)
-		if err := dir.Sync(); want == 0 && err != nil || want != 0 && !errors.Is(err, want) {
+		if err := dir.Sync(); (want == 0 && err != nil) || (want != 0 && !errors.Is(err, want)) {
 			t.Errorf("a sync gives %v, want %v", err, want)
 		}
 	}
