@@ -95,8 +95,8 @@ func TestSplitSlotsCoversOnce(t *testing.T) {
 			if int(r.First) != next || r.Last < r.First {
 				t.Fatalf("%d ranges: range %d is %v and should begin at %d", n, i, r, next)
 			}
-			if !r.Contains(r.First) || !r.Contains(r.Last) || r.First > 0 && r.Contains(r.First-1) ||
-				r.Last < Slots-1 && r.Contains(r.Last+1) {
+			if !r.Contains(r.First) || !r.Contains(r.Last) || (r.First > 0 && r.Contains(r.First-1)) ||
+				(r.Last < Slots-1 && r.Contains(r.Last+1)) {
 				t.Fatalf("%d ranges: range %v does not contain what it should", n, r)
 			}
 			size := int(r.Last) - int(r.First) + 1

@@ -30,8 +30,10 @@ func ValidID(s string) bool {
 	}
 	for i := range len(s) {
 		c := s[i]
-		alnum := c >= 'a' && c <= 'z' || c >= '0' && c <= '9'
-		if !alnum && (i == 0 || c != '.' && c != '_' && c != '-') {
+		isLetter := c >= 'a' && c <= 'z'
+		isDigit := c >= '0' && c <= '9'
+		isSeparator := i > 0 && (c == '.' || c == '_' || c == '-')
+		if !isLetter && !isDigit && !isSeparator {
 			return false
 		}
 	}

@@ -96,7 +96,8 @@ func (ps Pauses) With(added Pause) Pauses {
 // Continues reports whether ps can result from earlier by Begin and End alone.
 func (ps Pauses) Continues(earlier Pauses) bool {
 	return len(ps) >= len(earlier) && slices.EqualFunc(earlier, ps[:len(earlier)], func(was, is Pause) bool {
-		return was == is || was.From == is.From && was.Until == Never
+		endedSince := was.From == is.From && was.Until == Never
+		return was == is || endedSince
 	})
 }
 

@@ -32,7 +32,7 @@ func TestPlanMoves(t *testing.T) {
 				t.Fatalf("%v changes intervals that fit", r)
 			}
 		}
-		if !slices.IsSorted(moved) || count <= MaxMoves && len(slices.Compact(moved)) != count+1 {
+		if !slices.IsSorted(moved) || (count <= MaxMoves && len(slices.Compact(moved)) != count+1) {
 			t.Fatalf("%v does not keep the order", r)
 		}
 	})

@@ -40,7 +40,8 @@ type streamID struct {
 
 func (a *Act) stream() streamID {
 	invited := a.Actor.Name != "" && !strings.HasPrefix(a.Actor.Token, AccountPrefix)
-	if a.Actor.Role == "judge" || a.Actor.Role == "organizer" && invited {
+	invitedOrganizer := a.Actor.Role == "organizer" && invited
+	if a.Actor.Role == "judge" || invitedOrganizer {
 		return streamID{role: a.Actor.Role, hunt: a.Hunt, owner: a.Owner}
 	}
 	return streamID{a.Actor.Role, a.Actor.Token, a.Hunt, a.Owner}

@@ -30,10 +30,10 @@ func newPool() pool {
 		if a.oldest.Owner != b.oldest.Owner {
 			return a.oldest.Owner < b.oldest.Owner
 		}
-		return a.len > b.len || a.len == b.len && older(a, b)
+		return a.len > b.len || (a.len == b.len && older(a, b))
 	}
 	byOwner := func(a, b *share) bool { return a.owner < b.owner }
-	larger := func(a, b *share) bool { return a.records > b.records || a.records == b.records && byOwner(a, b) }
+	larger := func(a, b *share) bool { return a.records > b.records || (a.records == b.records && byOwner(a, b)) }
 
 	return pool{
 		byAge:        ordered.NewSet(older),
@@ -100,7 +100,8 @@ func (p *pool) loser(now fsm.Time, level feature.Level) *stream {
 	}
 
 	unowned := p.longest("")
-	if unowned == nil || hasOwners && largest.records >= unowned.len {
+	ownerHasMore := func() bool { return hasOwners && largest.records >= unowned.len }
+	if unowned == nil || ownerHasMore() {
 		return p.longest(largest.owner)
 	}
 	return unowned

@@ -214,7 +214,7 @@ func TestWebhooksOfOwnersLeaveTheAdminsLimit(t *testing.T) {
 	h := o.must(o.create("ada", "a")).Hunt
 	o.must(&catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w", Hunt: h.Incarnation, Creator: "ada"}})
 	for _, use := range o.m.State().Uses() {
-		if use.What == "webhooks" && use.Used != 0 || use.What == "webhooks of owners" && use.Used != 1 {
+		if (use.What == "webhooks" && use.Used != 0) || (use.What == "webhooks of owners" && use.Used != 1) {
 			t.Errorf("%+v", use)
 		}
 	}

@@ -78,7 +78,7 @@ func TestRestoreRejects(t *testing.T) {
 			}
 			b := append([]byte(snapshotHeader), bytes.Join(tc.change(copies), nil)...)
 			_, err := Restore(bytes.NewReader(b))
-			if (err == nil) != (tc.says == "") || err != nil && !strings.Contains(err.Error(), tc.says) {
+			if (err == nil) != (tc.says == "") || (err != nil && !strings.Contains(err.Error(), tc.says)) {
 				t.Errorf("%v, want %q", err, tc.says)
 			}
 		})

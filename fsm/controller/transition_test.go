@@ -107,7 +107,7 @@ func TestEditPauses(t *testing.T) {
 		got, _ := m.State().Hunt("h")
 		invalid := res.Err != nil && res.Err.Kind == fsm.Invalid
 		if got.Version != step.version || invalid != (step.want == nil) ||
-			!invalid && !slices.Equal(got.Pauses, step.want) {
+			(!invalid && !slices.Equal(got.Pauses, step.want)) {
 			t.Errorf("%+v: %s, with the pauses %d", step, describe(res), got.Pauses)
 		}
 	}

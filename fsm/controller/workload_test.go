@@ -146,7 +146,7 @@ func inEffect(s *State, c Command) bool {
 		return !slices.ContainsFunc(s.Runs(c.Hunt.ID), func(h catalog.Hunt) bool { return h.Owner != c.Owner })
 	case *catalog.RecordStorage:
 		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
-		return h.Owner == "" || h.Storage == c.Hunts[0].Storage && h.Budget == s.BudgetFor(&h)
+		return h.Owner == "" || (h.Storage == c.Hunts[0].Storage && h.Budget == s.BudgetFor(&h))
 	case *catalog.SetDefaultQuota:
 		return c.Quota.Hunts == 0 || s.DefaultQuota().Hunts == c.Quota.Hunts
 	case *catalog.SetSite:

@@ -67,7 +67,8 @@ func (b *Backup) Repeat(installed []byte, list []Repetition) (effects []Repeated
 		team.forgetWinnersAddresses()
 		existed := team.exists()
 		for _, rep := range list {
-			if rep.Team != "" && rep.Team != j.Team || !team.exists() {
+			ofOtherTeam := rep.Team != "" && rep.Team != j.Team
+			if ofOtherTeam || !team.exists() {
 				continue
 			}
 			effect, err := team.apply(rep)

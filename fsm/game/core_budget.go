@@ -43,8 +43,9 @@ func checkBudget(u partition.Usage, cmd Command, t *state.Team, rec *record) *fs
 	}
 
 	limit := 100
+	imports := rec.rewrite != nil && rec.rewrite.growth > 0
 	switch {
-	case t == nil || rec.rewrite != nil && rec.rewrite.growth > 0: // a registration or an import
+	case t == nil || imports: // without a team, it is a registration
 		limit = newTeamPercent
 	case rec.rewrite != nil: // a deletion, reset or erasure
 		return nil

@@ -40,7 +40,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 
 	t, exists := j.Derived.(*state.Team)
 	switch _, registers := rec.events[0].(*registered); {
-	case exists == registers || !exists && j.Len() > 1:
+	case exists == registers || (!exists && j.Len() > 1):
 		return errors.New("the first record, and no other, must register the team")
 	case !exists && !isTeamID(id):
 		return errors.New("the journal registers a team under an id that no team can have")
@@ -113,7 +113,8 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 // in time is no milestone. The times of a team's milestones never decrease.
 func indexMilestone(t *state.Team, rec *record) {
 	seq := uint32(t.Journal.Len())
-	if find[*solved](rec) != nil && find[*unsolved](rec) == nil || t.Item(seq) != nil {
+	newSolve := find[*solved](rec) != nil && find[*unsolved](rec) == nil
+	if newSolve || t.Item(seq) != nil {
 		t.MarkLast(state.MarkMilestone)
 		t.LastMilestone = rec.at
 	}

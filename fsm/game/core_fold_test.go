@@ -76,7 +76,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		})
 		apply(t, &machine{Machine: m}, &b)
 		_, err = restore(bytes.NewReader(snapshot(t, m.Freeze())))
-		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+		if (err == nil) != (tc.want == "") || (err != nil && !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}

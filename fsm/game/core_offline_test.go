@@ -69,7 +69,7 @@ func TestClaimedTimesAreBounded(t *testing.T) {
 				earliest = max(earliest, hunt.UnlockedAt(team, hunt.Index[got.Clue]))
 			}
 			if last.PlayedAt < earliest || last.PlayedAt > got.At ||
-				got.PlayedAt != 0 && !hunt.Rules.Clock.ClaimedTimes {
+				(got.PlayedAt != 0 && !hunt.Rules.Clock.ClaimedTimes) {
 				t.Fatalf("seed %d: %+v was played at %v; the earliest time is %v", seed, got, last.PlayedAt, earliest)
 			}
 			if got.PlayedAt != 0 {
@@ -301,7 +301,7 @@ func TestPhonesMergeOnOneClue(t *testing.T) {
 			for n, cmd := range slices.Concat(queues[first], queues[1-first]) {
 				o := applyAt(t, m, epoch+state.Micros(time.Hour)+fsm.Time(n), cmd)
 				merged[first] = mergedOf(m, r)
-				if o.Err != nil || o.Submission != nil && o.Submission.Score != merged[first].Score {
+				if o.Err != nil || (o.Submission != nil && o.Submission.Score != merged[first].Score) {
 					t.Fatalf("seed %d, %+v: %+v, %v; the team has %+v", seed, cmd, o.Submission, o.Err, merged[first])
 				}
 			}

@@ -83,7 +83,9 @@ func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	ref := q.Scope.Hunt
 	in, ok := m.Installed(ref.ID)
 	outlivesHunt := uint64(q.Number) == uint64(view.ListAudit{}.Number())
-	if ok && !outlivesHunt && (in.Incarnation > ref.Incarnation || in.Deleted && in.Incarnation == ref.Incarnation) {
+	deleted := in.Deleted && in.Incarnation == ref.Incarnation
+	recreated := in.Incarnation > ref.Incarnation
+	if ok && !outlivesHunt && (recreated || deleted) {
 		return Reader{}, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", ref.ID)
 	}
 	r := NewReader(m, ref)

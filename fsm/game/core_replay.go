@@ -85,7 +85,10 @@ func (r *replay) solvedAt(clue uint32) fsm.Time {
 // always applied. With orEarlierRules, it also suffices that the rules of that time had unlocked the clue.
 func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
 	r.evaluate()
-	return r.current.HadBy(i, played) || orEarlierRules && r.historical.HadBy(i, played)
+	if r.current.HadBy(i, played) {
+		return true
+	}
+	return orEarlierRules && r.historical.HadBy(i, played)
 }
 
 // wasReached is wasUnlocked under any rules, without regard to the clue's own solve or skip.

@@ -224,8 +224,10 @@ func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
 			continue
 		}
 		typed := h.hunt(h.ref.ID, h.ref.Incarnation).ClueID(e.clue) == cmd.Typed[0]
-		if cmd.Photos && e.media != "" || cmd.Positions &&
-			(e.position.Valid || e.distance != 0 || typed && e.answer != "") || e.photoErased && e.digest != 0 {
+		keepsPhoto := cmd.Photos && e.media != ""
+		hasPosition := e.position.Valid || e.distance != 0 || (typed && e.answer != "")
+		keepsDigest := e.photoErased && e.digest != 0
+		if keepsPhoto || (cmd.Positions && hasPosition) || keepsDigest {
 			t.Fatalf("%+v left %+v", cmd, e)
 		}
 	}
@@ -254,7 +256,7 @@ func checkDeleted(t *testing.T, h *history, old view.Team, before results) {
 	t.Helper()
 	_, byCode := h.TeamByJoinCode(h.ref, fsm.SlotOf(h.ref.ID, old.ID), old.SealedCode)
 	byToken := h.CheckGeneration(h.ref.ID, h.ref.Incarnation, old.ID, old.Generation)
-	if teamOf(h, old.ID).ID != "" || byCode == nil && old.SealedCode != "" ||
+	if teamOf(h, old.ID).ID != "" || (byCode == nil && old.SealedCode != "") ||
 		fsm.KindOf(byToken) != fsm.Unauthenticated {
 		t.Fatalf("the deleted team is %+v; its code: %v; its token: %v", teamOf(h, old.ID), byCode, byToken)
 	}

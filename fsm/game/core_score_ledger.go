@@ -213,7 +213,8 @@ func (h *hunt) setScoreAfter(t *state.Team, rec *record) {
 	// charges cost, and needs a pass over the journal.
 	guess := find[*submitted](rec) != nil
 	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
-	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {
+	otherChange := !guess && rec.changesScore()
+	if late || otherChange || h.repricedBy(t, rec) {
 		rec.score = h.ledgerAfter(t, rec).applyLatePenalty()
 	}
 }
@@ -275,7 +276,8 @@ func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 	if e == nil {
 		return false
 	}
-	return e.offline || t.ChargeNeedsSolve || h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
+	hasPricedAttempts := h.Scoring.PricesWrong(e.clue) && t.Progress(e.clue).Attempts > 0
+	return e.offline || t.ChargeNeedsSolve || hasPricedAttempts
 }
 
 // ledgerAfter returns a ledger after all records of t and then rec.

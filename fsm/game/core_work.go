@@ -37,7 +37,8 @@ const (
 // MaxUnlockSteps, and more than under the previous rules, which may be nil. The message names the largest cause.
 func CheckUnlockCost(next, previous *rules.Hunt) error {
 	cost := state.UnlockCostOf(next)
-	if cost.Steps() <= MaxUnlockSteps || previous != nil && cost.Steps() <= state.UnlockCostOf(previous).Steps() {
+	hasNotGrown := func() bool { return previous != nil && cost.Steps() <= state.UnlockCostOf(previous).Steps() }
+	if cost.Steps() <= MaxUnlockSteps || hasNotGrown() {
 		return nil
 	}
 

@@ -100,7 +100,7 @@ func TestCheckUnlockCost(t *testing.T) {
 		"an old hunt grows":               {wideRules(MaxUnlockSteps+2, 0), wideRules(MaxUnlockSteps+1, 0), "shorten"},
 	} {
 		err := CheckUnlockCost(c.next, c.previous)
-		if (err == nil) != (c.advice == "") || err != nil && !strings.Contains(err.Error(), c.advice) {
+		if (err == nil) != (c.advice == "") || (err != nil && !strings.Contains(err.Error(), c.advice)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -366,7 +366,7 @@ func (g *generator) cond(clues, depth int) rules.Cond {
 		return g.threshold(clues)
 	}
 	op := rules.CondOp(g.pick(int(rules.AtLeast) + 1))
-	if op == rules.Solved || op != rules.Always && depth == 0 {
+	if op == rules.Solved || (op != rules.Always && depth == 0) {
 		return rules.Cond{Op: rules.Solved, Clue: uint16(g.pick(clues))}
 	}
 	c := rules.Cond{Op: op}

@@ -87,7 +87,7 @@ func TestEntriesAreStable(t *testing.T) {
 			}
 			pushed, _ := h.Timeline(h.ref.ID, h.ref.Incarnation, id, last.Seq-1, 1)
 			score := teamOf(h, id).Score
-			if pushed[0] != last || last.Score != score || got.Submission != nil && got.Submission.Score != score {
+			if pushed[0] != last || last.Score != score || (got.Submission != nil && got.Submission.Score != score) {
 				t.Fatalf("seed %d: the entry is %+v, and alone %+v; the score is %d", seed, last, pushed, score)
 			}
 		}
@@ -214,7 +214,7 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 	history := slices.Clone(team.subs)
 	slices.Reverse(history)
 	got, err := m.Submissions(id, h.inc, team.ID, 0, len(history)+1)
-	if err != nil || !reflect.DeepEqual(got, history) && len(got)+len(history) > 0 {
+	if err != nil || (!reflect.DeepEqual(got, history) && len(got)+len(history) > 0) {
 		t.Fatalf("history %+v, %v, want %+v", got, err, history)
 	}
 }

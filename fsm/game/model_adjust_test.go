@@ -115,13 +115,15 @@ func (t *modelTeam) record(e view.Entry) (points int64) {
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
 	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
-		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" ||
-			e.Type == "skip" || e.Type == "purchase") && at < e.At
+		isDecision := e.Item != "" && e.Type != "question"
+		isMove := e.Type == "started" || e.Type == "skip" || e.Type == "purchase"
+		return (e.Detail != "" || isDecision || isMove) && at < e.At
 	})
 }
 
 func (h *modelHunt) over(now fsm.Time) bool {
-	return h.rules.State == rules.Closed || h.rules.EndsAt != 0 && now >= h.rules.EndsAt && !h.rules.UnrankedAfterEnd
+	stoppedAtEnd := h.rules.EndsAt != 0 && now >= h.rules.EndsAt && !h.rules.UnrankedAfterEnd
+	return h.rules.State == rules.Closed || stoppedAtEnd
 }
 
 func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {

@@ -20,7 +20,7 @@ func (t *modelTeam) away(rule *rules.Clue) bool {
 
 func triesToArrive(c *Submit, rule *rules.Clue) bool {
 	missed := c.Answer+c.Media == "" && slices.Contains([]Match{PoorFix, NotThere, NearMiss}, c.Match)
-	return c.Match == Arrived || missed && rule.Arrive == rules.ArriveByPosition
+	return c.Match == Arrived || (missed && rule.Arrive == rules.ArriveByPosition)
 }
 
 // awaiting returns the clues that a submission would reveal if they were unlocked.

@@ -173,8 +173,10 @@ func (h *modelHunt) afterFinish(t *modelTeam, c *Submit, at fsm.Time) bool {
 
 // meets reports whether an answer meets a deadline, by its arrival or by its claim.
 func (h *modelHunt) meets(deadline, claimed, at fsm.Time) bool {
-	return deadline == 0 || at < deadline ||
-		claimed > 0 && claimed < deadline && at < timer(h.rules.Pauses, deadline, h.rules.Clock.Grace)
+	if deadline == 0 || at < deadline {
+		return true
+	}
+	return claimed > 0 && claimed < deadline && at < timer(h.rules.Pauses, deadline, h.rules.Clock.Grace)
 }
 
 // claim returns the claim of a submission if it decides a deadline.
@@ -251,7 +253,9 @@ func (h *modelHunt) score(t *modelTeam) int64 {
 // ended reports whether the hunt was closed, or had ended with its grace period, at an instant.
 func (h *modelHunt) ended(at fsm.Time) bool {
 	r := h.rules
-	return r.State == rules.Closed && h.closed <= at || r.State != rules.Draft && !h.meets(r.EndsAt, 1, at)
+	closed := r.State == rules.Closed && h.closed <= at
+	graceOver := r.State != rules.Draft && !h.meets(r.EndsAt, 1, at)
+	return closed || graceOver
 }
 
 func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {

@@ -24,7 +24,7 @@ type modelGuess struct {
 // guessesOf returns the guesses that no adjustment in effect has revoked.
 func (t *modelTeam) guessesOf(clue fsm.ClueID) []*modelGuess {
 	return slices.DeleteFunc(slices.Clone(t.guesses), func(g *modelGuess) bool {
-		return g.clue != clue || g.revokedBy != nil && !g.revokedBy.Undone
+		return g.clue != clue || (g.revokedBy != nil && !g.revokedBy.Undone)
 	})
 }
 
@@ -97,7 +97,7 @@ func (t *modelTeam) viewGuesses(c *view.UnlockedClue, rule *rules.Clue) {
 // clueOf returns the index of the submission's clue, or -1.
 func (h *modelHunt) clueOf(t *modelTeam, c *Submit) int {
 	for i, rule := range h.rules.Clues {
-		if rule.ID == c.Clue || c.Clue == "" && rule.ID == c.Target && h.open(t, i) {
+		if rule.ID == c.Clue || (c.Clue == "" && rule.ID == c.Target && h.open(t, i)) {
 			return i
 		}
 	}

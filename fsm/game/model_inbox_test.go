@@ -65,8 +65,9 @@ func (t *modelTeam) counts(it *modelItem) bool {
 func (t *modelTeam) viewItem(it *modelItem, now fsm.Time) view.Item {
 	v := it.Item
 	v.TeamName, v.Key.Time = t.Name, v.At
-	waits := v.Key.Kind == view.KindQuestion || v.Counted && t.counts(it) ||
-		!v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
+	stillCounts := v.Counted && t.counts(it)
+	stillPending := !v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
+	waits := v.Key.Kind == view.KindQuestion || stillCounts || stillPending
 	if v.State == view.ItemOpen && (!waits || t.Status == view.Disqualified) {
 		v.State = view.ItemObsolete
 	}
@@ -188,7 +189,7 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo,
 		c.Points > 0 && (i < 0 || rule.Parts.Needed > 0 || c.Points > h.rules.Clues[i].Points):
 		return nil, fsm.Invalid
-	case !reopens && (v.State != view.ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token),
+	case !reopens && (v.State != view.ItemOpen || (v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token)),
 		reopens && v.DecidedAt == 0:
 		return nil, fsm.Conflict
 	case reopens && v.Judge.Token != c.Judge.Token && !c.Judge.Organizer:
@@ -196,7 +197,7 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 	case reopens && it.decisions >= MaxDecisions:
 		return nil, fsm.TooLarge
 	case reopens && v.State == view.ItemRejected &&
-		(t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):
+		(t.pending(it.Clue) != 0 || (t.solved[it.Clue] != nil && rule.Parts.Needed == 0)):
 		return nil, fsm.Conflict
 	}
 	it.decisions++
@@ -253,7 +254,7 @@ func (t *modelTeam) review(it *modelItem, rule *rules.Clue) {
 	counted, inEffect := t.counts(it), t.guessesOf(it.Clue)
 	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
 		return slices.Contains(inEffect, g) &&
-			(g.seq == it.Key.Seq || g.pending && !it.Counted && it.State != view.ItemOpen)
+			(g.seq == it.Key.Seq || (g.pending && !it.Counted && it.State != view.ItemOpen))
 	})
 	if it.State != view.ItemRejected {
 		g := it.guess

@@ -63,7 +63,7 @@ func (t *modelTeam) isSuspended(clue fsm.ClueID, seq uint32) bool {
 func (h *modelHunt) ownSolves(t *modelTeam) (solves []modelOwnSolve) {
 	for _, rule := range h.rules.Clues {
 		now := t.solved[rule.ID]
-		if !t.inDivision(rule.ID) || now != nil && now.by != 0 {
+		if !t.inDivision(rule.ID) || (now != nil && now.by != 0) {
 			continue
 		}
 
@@ -201,7 +201,9 @@ func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
 	for i := range h.rules.Clues {
 		rule := &h.rules.Clues[i]
 		was, after := t.solved[rule.ID], kept[rule.ID]
-		unchanged := was == nil && after == nil || was != nil && (was.by != 0 || after != nil && after.At == was.At)
+		neverSolved := was == nil && after == nil
+		stillSolved := was != nil && (was.by != 0 || (after != nil && after.At == was.At))
+		unchanged := neverSolved || stillSolved
 		if unchanged || !t.inDivision(rule.ID) {
 			continue
 		}

@@ -18,7 +18,7 @@ func (t *modelTeam) scan(g *generator, c *Rejudge) {
 	c.Mark = view.Mark{Seq: uint32(n), At: t.timeline[n-1].At}
 	for _, e := range t.timeline[:n] {
 		switch {
-		case e.Type != "submission" || e.Media != "" || e.Clue != c.Clue && t.sent[t.submissionAt(e.Seq)].Clue != "":
+		case e.Type != "submission" || e.Media != "" || (e.Clue != c.Clue && t.sent[t.submissionAt(e.Seq)].Clue != ""):
 		case g.one(3):
 			c.Right = append(c.Right, RightGuess{e.Seq, uint32(g.pick(5))})
 		case c.Revoke && !g.one(4):
@@ -62,7 +62,7 @@ func TestModelRejudges(t *testing.T) {
 				continue
 			}
 			if got.Change.Changed != (len(preview) > 0) ||
-				len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change) {
+				(len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change)) {
 				t.Fatalf("seed %d: the preview is %+v, but the change %+v", seed, preview, got.Change)
 			}
 			c.Key += " again"

@@ -42,7 +42,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 	had := slices.DeleteFunc(t.guessesOf(c.Clue), func(g *modelGuess) bool { return g.pending })
 	for _, g := range had {
 		s := t.solved[c.Clue]
-		solves := s != nil && s.by == 0 && (s.At == t.timeline[g.seq-1].At || g.Media != "" && g.part == 0)
+		solves := s != nil && s.by == 0 && (s.At == t.timeline[g.seq-1].At || (g.Media != "" && g.part == 0))
 		if !slices.Contains(c.Wrong, g.seq) && !t.isSuspended(c.Clue, g.seq) && (solves || rule.Parts.Needed > 0) {
 			parts[g.seq] = g.part
 		}
@@ -54,8 +54,8 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 				!t.adjustments[e.Adjustment-1].Undone
 		})
 		locked := s.Clue != c.Clue && (h.unlockedAt(t, clue) > s.At || t.away(rule) || g.Seq < t.arrivals[c.Clue])
-		if !unsolvedLater && !locked && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At) ||
-			slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
+		possible := !unsolvedLater && !locked && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At)
+		if possible || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}
 	}
@@ -67,7 +67,8 @@ func (t *modelTeam) playAgain(rule *rules.Clue, parts map[uint32]uint32) (guesse
 	missing := slices.Clone(rule.Parts.IDs)
 	for _, seq := range slices.Sorted(maps.Keys(parts)) {
 		part, i := parts[seq], t.submissionAt(seq)
-		whole := rule.Parts.Needed == 0 || t.subs[i].Media != "" && part == 0 && t.solved[rule.ID] != nil
+		judgedAsWhole := t.subs[i].Media != "" && part == 0 && t.solved[rule.ID] != nil
+		whole := rule.Parts.Needed == 0 || judgedAsWhole
 		if !whole && !slices.Contains(missing, part) {
 			continue
 		}
@@ -90,7 +91,7 @@ func (t *modelTeam) playAgain(rule *rules.Clue, parts map[uint32]uint32) (guesse
 // grant returns the solve that staff granted and have not revoked since, or nil.
 func (t *modelTeam) grant(clue fsm.ClueID) *modelSolve {
 	grants, revocations := t.inEffect(view.AdjustSolve, clue), t.inEffect(view.AdjustUnsolve, clue)
-	if len(grants) == 0 || len(revocations) > 0 && revocations[len(revocations)-1].ID > grants[len(grants)-1].ID {
+	if len(grants) == 0 || (len(revocations) > 0 && revocations[len(revocations)-1].ID > grants[len(grants)-1].ID) {
 		return nil
 	}
 	return new(grants[len(grants)-1].granted)

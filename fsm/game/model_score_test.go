@@ -80,13 +80,13 @@ func (t *modelTeam) priced(
 		if c.inGrace {
 			claimed = 1
 		}
-		if v.revokes(c.clue) || !t.inDivision(c.clue) || !t.within(v.Hunt, claimed, c.at) ||
-			c.kind != "bonus" && solve != nil && solve.At < c.at {
+		afterSolve := c.kind != "bonus" && solve != nil && solve.At < c.at
+		if v.revokes(c.clue) || !t.inDivision(c.clue) || !t.within(v.Hunt, claimed, c.at) || afterSolve {
 			continue
 		}
 		c.dueAt = c.at
-		if c.whileClosed || c.kind == "wrong" && rule.Wrong.IfSolved {
-			if solve == nil || !solve.Ranked || c.whileClosed && solve.untimed {
+		if c.whileClosed || (c.kind == "wrong" && rule.Wrong.IfSolved) {
+			if solve == nil || !solve.Ranked || (c.whileClosed && solve.untimed) {
 				continue
 			}
 			c.dueAt = solve.At
@@ -134,7 +134,8 @@ func (t *modelTeam) withheld(clue fsm.ClueID) (sum view.Fraction) {
 
 // within reports whether an event of t lies within the schedule of r.
 func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
-	started := at >= r.StartsAt || t.StartsAt != 0 && at >= t.StartsAt
+	afterOwnStart := t.StartsAt != 0 && at >= t.StartsAt
+	started := at >= r.StartsAt || afterOwnStart
 	return started && (&modelHunt{rules: r}).meets(r.EndsAt, claimed, at)
 }
 

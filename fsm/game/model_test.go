@@ -165,7 +165,7 @@ func (w *model) install(c *partition.Command) outcome {
 		return rejected(fsm.Invalid)
 	}
 	h := w.hunt(c.Hunt)
-	if c.Incarnation <= h.deleted || c.Incarnation < h.inc || c.Incarnation == h.inc && c.Version < h.version {
+	if c.Incarnation <= h.deleted || c.Incarnation < h.inc || (c.Incarnation == h.inc && c.Version < h.version) {
 		return rejected(fsm.Stale)
 	}
 	if c.Incarnation == h.inc && c.Version == h.version {
@@ -251,7 +251,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	if c.Public && !h.rules.Registration {
 		return rejected(fsm.Forbidden)
 	}
-	if r := h.rules; c.Public && (r.State == rules.Closed || r.EndsAt != 0 && now >= r.EndsAt && !r.UnrankedAfterEnd) {
+	if c.Public && h.over(now) {
 		return rejected(fsm.HuntOver)
 	}
 	if !h.allowsDivision(c.Division) || h.declared(c.Categories) != c.Categories {
@@ -361,7 +361,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	for i, s := range t.subs {
 		if s.Key == c.Key {
 			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer ||
-				s.Position.Valid && c.Position.Valid && s.Position != c.Position || s.Media != c.Media {
+				(s.Position.Valid && c.Position.Valid && s.Position != c.Position) || s.Media != c.Media {
 				return rejected(fsm.KeyReused)
 			}
 			s.Replayed = true
@@ -475,8 +475,8 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 				s.Verdict = view.VerdictDuplicate
 			}
 			// A typo that was nudged is a new guess when it is sent again.
-			sent = sent || earlier.Reply != view.TypoReply && earlier.Clue == s.Clue &&
-				earlier.Answer == c.Answer && t.sent[i].Digest == c.Digest
+			sent = sent || (earlier.Reply != view.TypoReply && earlier.Clue == s.Clue &&
+				earlier.Answer == c.Answer && t.sent[i].Digest == c.Digest)
 		}
 		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == view.VerdictIncorrect || !sent) {
 			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
@@ -621,8 +621,9 @@ func (h *modelHunt) row(v view.Team) view.Row {
 	}
 	row.Times = view.Times{
 		ToLastScore: shown(rules.ByLastScore), ToLastSolve: shown(rules.ByLastSolve),
-		SolveTime:      shown(rules.BySolveTime),
-		RanksSolveTime: has(rules.BySolveTime) || v.Solves == 0 && slices.Contains(h.rules.Ranking, rules.BySolveTime),
+		SolveTime: shown(rules.BySolveTime),
+		RanksSolveTime: has(rules.BySolveTime) ||
+			(v.Solves == 0 && slices.Contains(h.rules.Ranking, rules.BySolveTime)),
 		ReleaseTime:    shown(rules.ByReleaseTime),
 		HasReleaseTime: has(rules.ByReleaseTime),
 	}

@@ -201,7 +201,7 @@ func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	for _, last := range changes {
 		var score int64
 		for _, c := range changes {
-			if last.At <= until && (c.At < last.At || c.At == last.At && c.Points > 0) {
+			if last.At <= until && (c.At < last.At || (c.At == last.At && c.Points > 0)) {
 				score += c.Points
 			}
 		}
@@ -271,7 +271,7 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 			pending++
 		}
 	}
-	return pending == 0 || pending < routeOf(r, r.Clues[i].Round).Open && r.Clues[i].ID != r.FinishClue
+	return pending == 0 || (pending < routeOf(r, r.Clues[i].Round).Open && r.Clues[i].ID != r.FinishClue)
 }
 
 // listClues sets the Clues, Route and NextChange of a view.

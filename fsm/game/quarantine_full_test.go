@@ -32,7 +32,7 @@ func (p *faultyPair) apply(now fsm.Time, c *partition.Command) {
 	got := p.faulty.applyOne(now, c)
 
 	postponed := got.Err != nil && got.Err.Kind == fsm.OutcomeUnknown && p.faulty.IsQuarantined(c.Ref())
-	if postponed && len(p.faulty.Changes()) > 0 || !postponed && !reflect.DeepEqual(got, want) {
+	if (postponed && len(p.faulty.Changes()) > 0) || (!postponed && !reflect.DeepEqual(got, want)) {
 		p.t.Fatalf("a command of kind %d has the result %+v, want %+v", c.Kind, got, want)
 	}
 }

@@ -134,7 +134,9 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 		if !t.HasRow() {
 			continue
 		}
-		out.Waiting = out.Waiting || h.Start(t) > until && !h.EndedBy(r.now())
+		if !out.Waiting {
+			out.Waiting = h.Start(t) > until && !h.EndedBy(r.now())
+		}
 		for _, row := range r.withoutBackdating(t, cutoff).Clues.Rows {
 			if row.Ranked && row.SolvedAt < cutoff {
 				// Seq carries the clue's number.

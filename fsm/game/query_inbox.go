@@ -115,9 +115,9 @@ func (h *hunt) recentGuesses(t *state.Team, it *state.Item) (guesses []view.Entr
 		}
 		rec := recordAt(t, seq)
 		e := find[*submitted](rec)
+		wrongAtAnyClue := it.Clue == state.NoClue && e.verdict == view.VerdictIncorrect
 		// An unknown code may be the answer of a locked clue.
-		if e.clue != state.NoClue &&
-			(e.clue == it.Clue || it.Clue == state.NoClue && e.verdict == view.VerdictIncorrect) {
+		if e.clue != state.NoClue && (e.clue == it.Clue || wrongAtAnyClue) {
 			entry := view.Entry{Seq: seq, At: rec.at}
 			e.describe(h, t, &entry)
 			guesses = append(guesses, entry)

@@ -190,7 +190,8 @@ func (g *guessReplay) isAway(i int, seq uint32) bool {
 func (g *guessReplay) awaitsArrival(i int, seq uint32, timing state.Timing) bool {
 	p := g.actual.Progress(g.h.Numbers[i])
 	played := timing.Played()
-	done := g.solvedAt(p.Clue) <= played || p.Skipped && p.SkippedAt < played
+	skippedBefore := p.Skipped && p.SkippedAt < played
+	done := g.solvedAt(p.Clue) <= played || skippedBefore
 	closed := g.h.Missed(g.h.Rules.Clues[i].ClosesAt, timing.GraceClaim, timing.DeadlineTime())
 	return !done && !closed && g.isAway(i, seq) && g.wasUnlocked(i, played, !g.strict)
 }
@@ -214,7 +215,8 @@ func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 	for i, n := range g.h.Numbers {
 		p := g.actual.Progress(n)
 		cmd := byClue[i]
-		if !g.actual.Counts(n) || cmd == nil && p.Accepted.Len() == 0 {
+		noGuesses := cmd == nil && p.Accepted.Len() == 0
+		if !g.actual.Counts(n) || noGuesses {
 			continue
 		}
 		g.clues[i] = &replayedClue{counted: map[uint32]bool{}}
@@ -259,7 +261,9 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 	for _, use := range g.uses[seq] {
 		if g.stays(use, e) {
 			taken = taken || use.right
-			used = used || use.right && g.isNeeded(use, e, played)
+			if use.right && !used {
+				used = g.isNeeded(use, e, played)
+			}
 			g.count(use, seq, e, played)
 		}
 	}
@@ -286,7 +290,8 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 		}
 		needed := g.isNeeded(use, e, played)
 		betterSpare := spare == nil || use.accepted
-		if use.wrong || g.stays(use, e) || !needed && !betterSpare || !g.wasPossible(use, seq, e, timing) {
+		useless := !needed && !betterSpare
+		if use.wrong || g.stays(use, e) || useless || !g.wasPossible(use, seq, e, timing) {
 			continue
 		}
 		if needed {
@@ -304,7 +309,8 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 // stays reports whether an accepted guess keeps counting, whatever the replay finds.
 func (g *guessReplay) stays(use guessUse, e *submitted) bool {
 	cannotBeMatched := e.isForStaff() || e.erased // only staff revoke a photo, and an erased guess has no text
-	mayBeRevoked := g.strict || g.query.Revoke && use.wrong
+	revokedAsWrong := g.query.Revoke && use.wrong
+	mayBeRevoked := g.strict || revokedAsWrong
 	return use.accepted && (cannotBeMatched || !mayBeRevoked)
 }
 
@@ -317,7 +323,8 @@ func (g *guessReplay) isNeeded(use guessUse, e *submitted, played fsm.Time) bool
 	}
 
 	isNewPart := slices.Contains(parts.IDs, use.part) && !slices.Contains(found.parts, use.part)
-	return parts.Needed == 0 || isNewPart || e.isForStaff() && use.part == 0
+	judgedAsWhole := e.isForStaff() && use.part == 0
+	return parts.Needed == 0 || isNewPart || judgedAsWhole
 }
 
 // wasPossible reports whether the team could have made a guess at a clue.
@@ -340,7 +347,8 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 	// clue. Any other guess was recorded only because the team had the clue, under the rules and in the division of
 	// that time. That suffices unless the replay is strict, or the team was then on another course.
 	if newForClue := e.clue != p.Clue && !use.accepted; newForClue {
-		if g.isAway(use.clue, seq) || p.Skipped && p.SkippedAt < played {
+		skippedBefore := p.Skipped && p.SkippedAt < played
+		if g.isAway(use.clue, seq) || skippedBefore {
 			return false
 		}
 	} else if !g.strict && !g.courses.onOtherCourse(seq) {
@@ -372,8 +380,11 @@ func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.T
 
 	// A guess that counts without matching may be a part of an earlier version of the clue. Such a guess solves
 	// nothing, unless the team's present solve rests on it.
-	whole := parts.Needed == 0 || e.isForStaff() && use.part == 0
-	completes := whole && (use.right || was.Solved) || !whole && len(found.parts) >= int(parts.Needed)
+	judgedAsWhole := e.isForStaff() && use.part == 0
+	whole := parts.Needed == 0 || judgedAsWhole
+	solvesWhole := whole && (use.right || was.Solved)
+	hasAllParts := !whole && len(found.parts) >= int(parts.Needed)
+	completes := solvesWhole || hasAllParts
 	revokes := g.query.Revoke && g.mayChange(use.clue)
 	keepsSolve := !revokes && use.accepted && was.Solved && seq == was.Accepted.Last()
 	if completes || keepsSolve {

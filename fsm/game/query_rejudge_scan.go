@@ -116,7 +116,8 @@ func chooseGuess(
 	}
 
 	g.Clue = h.ClueID(e.clue)
-	if e.isForStaff() || s.Clue != "" && g.Clue != s.Clue {
+	otherClue := s.Clue != "" && g.Clue != s.Clue
+	if e.isForStaff() || otherClue {
 		return g, false
 	}
 	p := t.Progress(e.clue)

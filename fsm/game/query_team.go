@@ -110,15 +110,18 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		clue.Withheld = withheld[h.Numbers[i]]
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()
-		remaining = remaining || !clue.Done() && !clue.Closed
-		finishSpent = finishSpent || clue.Spent && clue.ID == h.Rules.FinishClue
+		playable := !clue.Done() && !clue.Closed
+		remaining = remaining || playable
+		isSpentFinish := clue.Spent && clue.ID == h.Rules.FinishClue
+		finishSpent = finishSpent || isSpentFinish
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
 	}
 
-	shown.Complete = shown.Clock.Finished || finishSpent || h.Rules.FinishClue == "" && played && !remaining
+	nothingLeft := h.Rules.FinishClue == "" && played && !remaining
+	shown.Complete = shown.Clock.Finished || finishSpent || nothingLeft
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
 		expect(h.Scoring.GraceEnds)
 	}

@@ -63,7 +63,7 @@ func TestUnlocksAreKept(t *testing.T) {
 			case *Undo, *PatchTeam, *ShiftStart:
 				delete(shown, e.Team)
 			case *Adjust:
-				if c.Kind == view.AdjustUnsolve || c.Kind == view.AdjustSolve && c.At != 0 {
+				if c.Kind == view.AdjustUnsolve || (c.Kind == view.AdjustSolve && c.At != 0) {
 					delete(shown, e.Team)
 				}
 			case *Submit:

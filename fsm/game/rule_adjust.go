@@ -91,7 +91,8 @@ func (cmd *Adjust) validate() *fsm.Error {
 	if err := checkAdjustment(cmd.Kind, cmd.Clue != "", cmd.Value); err != nil {
 		return err
 	}
-	if cmd.At < 0 || cmd.At != 0 && !takesTime(cmd.Kind) {
+	unexpectedTime := cmd.At != 0 && !takesTime(cmd.Kind)
+	if cmd.At < 0 || unexpectedTime {
 		return fsm.Errorf(fsm.Invalid, "at: must be after 1970, and is only for the kinds solve and unlock")
 	}
 	if blank(cmd.Reason) {
@@ -235,7 +236,8 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if int(e.id) != len(t.Adjustments)+1 {
 		return errors.New("adjustment ids are not consecutive")
 	}
-	if e.playedAt > at || e.playedAt != 0 && !takesTime(e.Kind) {
+	unexpectedTime := e.playedAt != 0 && !takesTime(e.Kind)
+	if e.playedAt > at || unexpectedTime {
 		return errors.New("only a solve or an unlock has a time of play, which precedes the adjustment")
 	}
 	if e.HasClue {
@@ -340,7 +342,8 @@ func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	case c.solve != nil && c.solve.adjustment != e.id:
 		return impossible("the solve names another adjustment")
 	}
-	replaces := e.Kind == view.AdjustUnsolve || e.Kind == view.AdjustSolve && e.playedAt != 0
+	setsSolveTime := e.Kind == view.AdjustSolve && e.playedAt != 0
+	replaces := e.Kind == view.AdjustUnsolve || setsSolveTime
 	return c.require(e.Clue, replaces && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
 }
 

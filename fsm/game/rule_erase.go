@@ -107,7 +107,8 @@ func (cmd *Erase) eraseNickname(player *string) {
 // may, because its kind is no longer known.
 func (cmd *Erase) isTyped(h *hunt, clue fsm.ClueID) bool {
 	_, present := h.Index[clue]
-	return clue != "" && !present || slices.Contains(cmd.Typed, clue)
+	removed := clue != "" && !present
+	return removed || slices.Contains(cmd.Typed, clue)
 }
 
 // erased is the event of an Erase. A client that sees it must discard its copies of earlier entries.

@@ -128,7 +128,9 @@ func (cmd *ImportTeam) encode(
 		if err := walkEvent(&renumber, e.event); err != nil {
 			return partition.Record{}, err
 		}
-		if solve, ok := e.event.(*solved); r.At <= 0 || ok && solve.age >= r.At {
+		solve, isSolve := e.event.(*solved)
+		solvedTooEarly := isSolve && solve.age >= r.At
+		if r.At <= 0 || solvedTooEarly {
 			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
 		}
 		if local, ok := e.event.(localEvent); ok {
@@ -260,8 +262,9 @@ func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 		}
 		rest = rest[:len(rest)-1]
 	}
-	if slices.ContainsFunc(rest, func(e event) bool { return e != event(c.unsolve) && e != event(c.solve) }) ||
-		len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
+	hasOther := slices.ContainsFunc(rest, func(e event) bool { return e != event(c.unsolve) && e != event(c.solve) })
+	wrongOrder := len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve))
+	if hasOther || len(rest) > 2 || wrongOrder {
 		return c, impossible("a line can revoke one solve, and then add one")
 	}
 
@@ -288,7 +291,9 @@ func (c consequences) require(clue uint32, unsolve, solve bool) *fsm.Error {
 func (c consequences) requireNone() *fsm.Error { return c.require(state.NoClue, false, false) }
 
 func (c consequences) requireClue(clue uint32) *fsm.Error {
-	if c.unsolve != nil && c.unsolve.clue != clue || c.solve != nil && c.solve.clue != clue {
+	unsolvesOther := c.unsolve != nil && c.unsolve.clue != clue
+	solvesOther := c.solve != nil && c.solve.clue != clue
+	if unsolvesOther || solvesOther {
 		return impossible("the events of the line name different clues")
 	}
 	return nil

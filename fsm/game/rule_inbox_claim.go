@@ -101,14 +101,16 @@ func (cmd *Claim) apply(h *hunt, t *state.Team, now fsm.Time) partition.Tags {
 	it := t.Item(cmd.Item.Seq)
 	old := h.ClaimOn(t, it, now)
 	own := old != nil && old.Judge.Token == cmd.Judge.Token
-	mayRelease := own || old != nil && cmd.TakeOver
+	takesOver := old != nil && cmd.TakeOver
+	mayRelease := own || takesOver
 	if cmd.Release && !mayRelease {
 		return 0
 	}
 
 	// Claims that have lapsed are dropped here too, since no timer removes them.
 	h.Claims = slices.DeleteFunc(h.Claims, func(c index.Claim) bool {
-		return c.Item.Seq == it.Seq && c.Team == t.ID || !h.InEffect(&c, now)
+		onThisItem := c.Item.Seq == it.Seq && c.Team == t.ID
+		return onThisItem || !h.InEffect(&c, now)
 	})
 	if cmd.Release {
 		return TagInbox

@@ -57,14 +57,16 @@ type Decide struct {
 }
 
 func (cmd *Decide) validate() *fsm.Error {
+	unexpectedBonus := cmd.Bonus != 0 && cmd.Action != ActionAccept
+	unexpectedPoints := cmd.Points != 0 && cmd.Action != ActionAccept
 	switch {
 	case cmd.Action > ActionReopen:
 		return fsm.Errorf(fsm.Invalid, "unknown action %d", cmd.Action)
 	case cmd.Action == ActionAnswer && blank(cmd.Text):
 		return fsm.Errorf(fsm.Invalid, "an answer requires a text")
-	case cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
+	case cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints || unexpectedBonus:
 		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", rules.MaxPoints)
-	case cmd.Points < 0 || cmd.Points != 0 && cmd.Action != ActionAccept:
+	case cmd.Points < 0 || unexpectedPoints:
 		return fsm.Errorf(fsm.Invalid, "only an accepted answer can get part of the points")
 	}
 	if err := validateJudge(&cmd.Judge); err != nil {
@@ -134,7 +136,8 @@ func (h *hunt) creditFor(it *state.Item, points int64) (view.Credit, *fsm.Error)
 	}
 
 	i, exists := h.Index[h.ClueID(it.Clue)]
-	if !exists || it.Counted && h.Rules.Clues[i].Parts.Needed > 0 {
+	countsAsPart := exists && it.Counted && h.Rules.Clues[i].Parts.Needed > 0
+	if !exists || countsAsPart {
 		return view.Credit{}, fsm.Errorf(fsm.Invalid,
 			"only an answer that solves a clue by itself can get part of the points")
 	}
@@ -204,7 +207,8 @@ func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemStat
 
 // progressAfterDecision returns the progress of a photo's clue once the photo has the given outcome.
 func progressAfterDecision(t *state.Team, p state.Progress, it *state.Item, outcome view.ItemState) state.Progress {
-	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.Counted
+	countsUntilJudged := outcome == view.ItemOpen && it.Counted
+	counts := outcome == view.ItemAccepted || countsUntilJudged
 	accepted := p.Accepted.List()
 	i, listed := slices.BinarySearchFunc(accepted, it.Seq, func(a state.Acceptance, seq uint32) int {
 		return int(a.Seq) - int(seq)
@@ -280,7 +284,8 @@ func (e *decided) code(c *wire.Codec) {
 }
 
 func validCredit(c view.Credit) bool {
-	return c == view.Credit{} || 0 < c.Points && c.Points <= c.OutOf && c.OutOf <= rules.MaxPoints
+	inRange := 0 < c.Points && c.Points <= c.OutOf && c.OutOf <= rules.MaxPoints
+	return c == view.Credit{} || inRange
 }
 
 func (e *decided) points() int64 { return e.bonus }
@@ -383,6 +388,7 @@ func (e *decided) fields(f *field.Walker) {
 
 func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
 	it := t.Item(e.item)
+	unexpectedBonus := e.bonus > 0 && e.outcome != view.ItemAccepted
 	switch {
 	case it == nil:
 		return impossible("the decision matches no item")
@@ -398,7 +404,7 @@ func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
 		}
 	case e.credit.OutOf != 0 && e.outcome != view.ItemAccepted:
 		return impossible("only an accepted answer can get part of the points")
-	case e.bonus < 0 || e.bonus > 0 && e.outcome != view.ItemAccepted:
+	case e.bonus < 0 || unexpectedBonus:
 		return impossible("only an accepted photo has a bonus")
 	}
 	return c.requireClue(it.Clue)
@@ -406,7 +412,9 @@ func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
 
 func (e *decided) erase(cmd *Erase, _ *hunt, t *state.Team) {
 	kind := t.Item(e.item).Kind
-	if e.text != "" && (kind == view.KindQuestion && cmd.Questions || kind == view.KindPhoto && cmd.Photos) {
+	erasesQuestion := kind == view.KindQuestion && cmd.Questions
+	erasesPhoto := kind == view.KindPhoto && cmd.Photos
+	if e.text != "" && (erasesQuestion || erasesPhoto) {
 		e.text = ""
 		e.erased = true
 	}

@@ -117,7 +117,8 @@ func NewRecordLate(rejected Command, reason fsm.Kind) *RecordLate {
 	}
 
 	late.Locked = reason == fsm.ClueLocked || reason == fsm.NotArrived
-	if late.ClaimedAt <= 0 || !late.Locked && reason != fsm.HuntOver && reason != fsm.ClueClosed {
+	mayBeLate := late.Locked || reason == fsm.HuntOver || reason == fsm.ClueClosed
+	if late.ClaimedAt <= 0 || !mayBeLate {
 		return nil
 	}
 	late.Envelope = *rejected.Header()
@@ -147,7 +148,8 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		return record{}, err
 	}
 
-	seesSolutions := h.Rules.State == rules.Closed || cmd.SolutionsAtFinish && h.FinishedPlay(t)
+	shownAtFinish := cmd.SolutionsAtFinish && h.FinishedPlay(t)
+	seesSolutions := h.Rules.State == rules.Closed || shownAtFinish
 	return newRecord(now, &lateRecorded{
 		kind:           cmd.Kind,
 		clue:           cmd.Clue,

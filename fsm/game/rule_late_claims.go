@@ -134,14 +134,16 @@ func findClaim(rec *record) (action claimedAction, found bool) {
 
 // isOnClock reports whether an action's claim has all the effect that the hunt's clock allows.
 func (h *hunt) isOnClock(q state.Queued) bool {
-	return q.Counts || q.ArrivedAt != 0 && !h.Rules.CountsClaims()
+	onlyArrivalCounts := q.ArrivedAt != 0 && !h.Rules.CountsClaims()
+	return q.Counts || onlyArrivalCounts
 }
 
 // awaitsStaff reports whether an action of t claims to precede a deadline, and does not meet it because it has missed
 // the grace period. It may even count at a time of play: if its clue was unlocked by such an action, that time is late
 // too.
 func (h *hunt) awaitsStaff(t *state.Team, q state.Queued, claimed, received fsm.Time) bool {
-	believed := q.ArrivedAt != 0 || q.Counts && h.JudgedLate(t, q.PlayedAt, received)
+	lateEvenAsPlayed := q.Counts && h.JudgedLate(t, q.PlayedAt, received)
+	believed := q.ArrivedAt != 0 || lateEvenAsPlayed
 	return !believed && h.JudgedLate(t, claimed, received)
 }
 
@@ -155,14 +157,16 @@ func (cmd *AcceptClaims) accepts(h *hunt, t *state.Team, seq uint32, action clai
 	case action.awaitsStaff(h, t):
 		// Staff decide on each guess that earns points, or that may do so once a judge has seen it.
 		p := t.Progress(action.clue)
-		if p.Solved && p.Accepted.Last() == seq || t.Item(seq) != nil {
+		madeSolve := p.Solved && p.Accepted.Last() == seq
+		if madeSolve || t.Item(seq) != nil {
 			_, chosen := slices.BinarySearch(cmd.Guesses, seq)
 			return chosen
 		}
 		return len(cmd.Guesses) > 0
 
 	case h.Rules.CountsClaims():
-		return !q.Counts || followsAccepted && q.PlayedAt > action.claimedAt
+		wasPostponed := followsAccepted && q.PlayedAt > action.claimedAt
+		return !q.Counts || wasPostponed
 
 	default:
 		// A phone with a sealed pack has times of play only during a grace period; see BoundTimeClaim. Accepting late

@@ -71,7 +71,8 @@ func (cmd *Rejudge) validate() *fsm.Error {
 			return fsm.Errorf(fsm.Invalid, "the right guesses are not in ascending order")
 		}
 	}
-	if !slices.IsSorted(cmd.Wrong) || len(cmd.Wrong) > 0 && !cmd.Revoke {
+	lacksRevoke := len(cmd.Wrong) > 0 && !cmd.Revoke
+	if !slices.IsSorted(cmd.Wrong) || lacksRevoke {
 		return fsm.Errorf(fsm.Invalid, "the wrong guesses must be in ascending order, and require revoke")
 	}
 	return nil
@@ -130,7 +131,9 @@ func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
 		if g.Seq > cmd.Mark.Seq || !t.IsSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.isForStaff() || e.clue != h.Numbers[i] && !e.implicit {
+		e, _ := d.decode(t, g.Seq)
+		namesOtherClue := e.clue != h.Numbers[i] && !e.implicit
+		if e.isForStaff() || namesOtherClue {
 			return nil, errOutdatedScan()
 		}
 	}
@@ -410,7 +413,8 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 	p.Accepted = state.AcceptancesOf(e.accepted)
 	missing := func(a state.Acceptance) bool { return !t.IsSubmission(a.Seq) }
-	if slices.ContainsFunc(e.accepted, missing) || e.guess != 0 && !p.HasAccepted(e.guess) {
+	guessNotAccepted := e.guess != 0 && !p.HasAccepted(e.guess)
+	if slices.ContainsFunc(e.accepted, missing) || guessNotAccepted {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
 
@@ -460,7 +464,8 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 	p := t.Progress(e.clue)
 	answers := 0
 	for i, a := range e.accepted {
-		if !t.IsSubmission(a.Seq) || i > 0 && a.Seq <= e.accepted[i-1].Seq {
+		outOfOrder := i > 0 && a.Seq <= e.accepted[i-1].Seq
+		if !t.IsSubmission(a.Seq) || outOfOrder {
 			return impossible("the accepted guesses must be submissions, in ascending order and without repetitions")
 		}
 		switch guess, _ := d.decode(t, a.Seq); {

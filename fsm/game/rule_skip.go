@@ -196,7 +196,8 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 
 	p := t.Progress(e.clue)
-	if p.Skipped || p.Solved && e.queued.Phone == 0 { // a queued skip may precede a teammate's solve
+	solvedBefore := p.Solved && e.queued.Phone == 0 // a queued skip may precede a teammate's solve
+	if p.Skipped || solvedBefore {
 		return errors.New("the clue is already solved or skipped")
 	}
 	p.Skipped = true

@@ -52,7 +52,8 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, timing state
 		rule := &h.Rules.Clues[i]
 		p := t.Progress(h.Numbers[i])
 		solve := find[*solved](&rec)
-		unlocked := unlocks.At(i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
+		unlockedByGuess := solve != nil && slices.Contains(solve.unlocked, p.Clue)
+		unlocked := unlocks.At(i) <= now || unlockedByGuess
 		open := h.CheckClueOpen(rule, t, p, timing) == nil
 		if unlocked && open && t.Away(rule, &p) && !slices.Contains(clues, p.Clue) {
 			clues = append(clues, p.Clue)

@@ -318,6 +318,7 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 
 	// Only a queued guess can be wrong at a solved clue; see earlierMistake.
 	queuedMistake := e.queued.Phone != 0 && (e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate)
+	unexpectedAge := c.solve != nil && c.solve.age != 0 && e.queued.Phone == 0
 	switch {
 	case t.Submissions() >= rules.MaxSubmissions:
 		return tooMany(rules.MaxSubmissions, "submissions")
@@ -325,7 +326,7 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
 	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved) && !queuedMistake:
 		return impossible("the verdict contradicts the earlier solves")
-	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0 && e.queued.Phone == 0):
+	case c.solve != nil && (c.solve.adjustment != 0 || unexpectedAge):
 		return impossible("the solve of a correct answer has no adjustment or age")
 	}
 

@@ -16,14 +16,16 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.ClueID(e.clue) == cmd.Clue)
 	// A position that the clue does not use is dropped, and an edit may come between two attempts.
 	samePosition := e.position == cmd.Position || !e.shownPosition().Valid || !cmd.Position.Valid
-	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
+	sameContent := e.answer == cmd.Answer && samePosition && e.media == cmd.Media
+	return sameClue && (e.erased || sameContent)
 }
 
 func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
 	s := &h.scratch.result
 	solves := s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved
-	if solves || s.Verdict == view.VerdictPending && find[*submitted](rec).provisional {
+	countsUntilJudged := s.Verdict == view.VerdictPending && find[*submitted](rec).provisional
+	if solves || countsUntilJudged {
 		s.Prizes = h.ViewPrizes(t, s.Clue)
 	}
 	if !rec.replayed && h.level() >= 3 {
@@ -57,7 +59,8 @@ func (h *hunt) effect(t *state.Team, key string, rec *record) view.Effect {
 	if e.isPriced(&h.Scoring) {
 		// A price also changes the elapsed time of a team that has finished. At a solved clue, it belongs to the past.
 		// A price that was paid offline can also postpone an unlock by score, and so change what a solve is worth.
-		if p.Solved || h.SolvedFinish(t) || h.HasTimeDecay && e.queued.Phone != 0 {
+		mayChangeDecay := h.HasTimeDecay && e.queued.Phone != 0
+		if p.Solved || h.SolvedFinish(t) || mayChangeDecay {
 			return view.Effect{}
 		}
 		effect.Penalty = state.Duration(h.Scoring.Due(t, new(e.charge(effect.Seq, rec.at)), &t.Clues).Penalty)

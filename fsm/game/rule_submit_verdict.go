@@ -195,7 +195,8 @@ func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p st
 func (cmd *Submit) earlierMistake(
 	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, timing state.Timing,
 ) bool {
-	isMistake := cmd.Match == Wrong || cmd.Match == Typo && !cmd.isFirstTypo(h, t, p.Clue)
+	repeatedTypo := cmd.Match == Typo && !cmd.isFirstTypo(h, t, p.Clue)
+	isMistake := cmd.Match == Wrong || repeatedTypo
 	if !isMistake || cmd.isArrival(rule) || h.AsPlayed(t, p, timing).Solved {
 		return false
 	}

@@ -41,7 +41,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 	// A player's retry has a revoked token, so remembering it would only waste memory.
 	requests = slices.DeleteFunc(requests, func(r state.Request) bool {
 		kind, err := commandByNumber(r.Kind())
-		return err != nil || kind.player && !kind.optionalTeam
+		return err != nil || (kind.player && !kind.optionalTeam)
 	})
 	if cmd.Key != "" {
 		requests = append(requests, newRequest(kindOf(cmd).number, cmd.Key, ""))

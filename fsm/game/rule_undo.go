@@ -169,7 +169,9 @@ func (e *undone) checkImported(t *state.Team, c consequences) *fsm.Error {
 		return impossible("the undo matches no adjustment in effect")
 	}
 	p := t.Progress(a.Clue)
-	if a.Kind == view.AdjustSolve && p.SolvedBy != e.id || a.Kind == view.AdjustUnsolve && p.Solved {
+	solveReplaced := a.Kind == view.AdjustSolve && p.SolvedBy != e.id
+	solvedAgain := a.Kind == view.AdjustUnsolve && p.Solved
+	if solveReplaced || solvedAgain {
 		return impossible("the adjustment has been superseded, so it cannot be undone")
 	}
 	return c.require(a.Clue, a.Kind == view.AdjustSolve, replacedSolve(a))

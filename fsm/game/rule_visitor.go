@@ -58,7 +58,8 @@ func (h *hunt) deleteVisitor(tx *partition.Tx, t *state.Team) []partition.Blob {
 // wasVisitor reports whether id may be that of a deleted visitor. Those have no tombstones, so in a hunt
 // with visitors it holds for every unknown team.
 func (h *hunt) wasVisitor(id fsm.TeamID) bool {
-	if id == "" || !h.Rules.Visitors && h.PastVisits.Visitors == 0 {
+	neverHadVisitors := !h.Rules.Visitors && h.PastVisits.Visitors == 0
+	if id == "" || neverHadVisitors {
 		return false
 	}
 	_, exists := h.Teams.Get(id)

@@ -77,10 +77,9 @@ func (all *merged) addStats(s view.Stats) {
 	}
 	for _, c := range s.Clues {
 		sum := all.Clues[c.ID]
-		if sum.FirstTeam == "" || c.FirstTeam != "" &&
-			(view.FirstSolve{At: c.FirstSolve, Team: c.FirstTeam}).Compare(view.FirstSolve{
-				At: sum.FirstSolve, Team: sum.FirstTeam,
-			}) < 0 {
+		first := view.FirstSolve{At: c.FirstSolve, Team: c.FirstTeam}
+		firstSoFar := view.FirstSolve{At: sum.FirstSolve, Team: sum.FirstTeam}
+		if sum.FirstTeam == "" || (c.FirstTeam != "" && first.Compare(firstSoFar) < 0) {
 			sum.FirstSolve, sum.FirstTeam = c.FirstSolve, c.FirstTeam
 		}
 		sum.Solved, sum.Ranked, sum.Attempts = sum.Solved+c.Solved, sum.Ranked+c.Ranked, sum.Attempts+c.Attempts

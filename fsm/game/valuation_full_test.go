@@ -83,7 +83,7 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 		scores, _ := q.Scores(id, h.inc, team.ID, 3)
 		if last := append([]view.ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) ||
 			got.Listed != want.Listed || got.Placing != ownHunt.view(own).Placing ||
-			want.Listed && got.Rank != want.Rank || last.Score != want.Score ||
+			(want.Listed && got.Rank != want.Rank) || last.Score != want.Score ||
 			!slices.Equal(timeline, ownHunt.timeline(own)) {
 			t.Fatalf("under %+v: team %+v with scores %v and timeline %+v, want %+v", v, got, scores, timeline, want)
 		}
@@ -93,7 +93,7 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 			listed = append(listed, row)
 		}
 		if want.Listed ||
-			want.Kind != view.Test && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, fsm.Never) {
+			(want.Kind != view.Test && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, fsm.Never)) {
 			all = append(all, row)
 		}
 	}

@@ -21,7 +21,7 @@ func TestEveryCommand(t *testing.T) {
 	effective := map[partition.Kind]int{}
 	evictions := 0
 	// Few histories evict a visitor, and every change of the generator changes which do.
-	for seed := uint64(0); seed < seeds || evictions == 0 && seed < 10*seeds; seed++ {
+	for seed := uint64(0); seed < seeds || (evictions == 0 && seed < 10*seeds); seed++ {
 		h := newHistory(seed)
 		h.gen.keyed = seed%3 == 0
 		h.gen.lifetime = 2

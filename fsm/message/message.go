@@ -122,10 +122,10 @@ func cutVerb(format string) (before, verb, after string) {
 }
 
 func isFlagOrDigit(c byte) bool {
-	return '0' <= c && c <= '9' || c == '.' || c == '+' || c == '-' || c == '#' || c == ' '
+	return ('0' <= c && c <= '9') || c == '.' || c == '+' || c == '-' || c == '#' || c == ' '
 }
 
-func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+func isLetter(c byte) bool { return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
 // appendArgument appends a formatted argument. If that is the text of a message, it also returns the message's spans.
 //

@@ -56,7 +56,7 @@ func TestBlobs(t *testing.T) {
 				b := drawBlob(t)
 				u := usageOf(model, func(team fsm.TeamID) bool { return team == b.Team })
 				known := slices.Contains(model, b)
-				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
+				fits := known || (u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes)
 				before, earlier := slices.Clone(model), m.Blobs()
 				if res := apply(AddBlob(h, b, quota)); (res.Err == nil) != fits || res.Replayed != known {
 					t.Fatalf("%+v with %+v used: %+v", b, u, res)

@@ -101,7 +101,7 @@ func (w *layoutWorld) check() {
 		}
 		found += m.Size().Teams
 	}
-	if found != len(w.slots) || w.catalog.Small && holders > 1 {
+	if found != len(w.slots) || (w.catalog.Small && holders > 1) {
 		w.t.Fatalf("%d partitions hold %d of %d teams", holders, found, len(w.slots))
 	}
 	for team, slot := range w.slots {

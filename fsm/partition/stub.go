@@ -93,7 +93,7 @@ func newStubs() stubs {
 			return cmp.Or(compareBlobs(*a.blob, *b.blob), cmp.Compare(a.hunt.ID, b.hunt.ID)) < 0
 		}),
 		byKey: ordered.NewSet(func(a, b stubKey) bool {
-			return a.key < b.key || a.key == b.key && a.hunt.ID < b.hunt.ID
+			return a.key < b.key || (a.key == b.key && a.hunt.ID < b.hunt.ID)
 		}),
 	}
 }

@@ -133,7 +133,7 @@ func (r *Reader) Uvarint() uint64 {
 
 	// A last byte of zero adds no bits, so the value has a shorter encoding.
 	v, n := binary.Uvarint(r.B)
-	if n <= 0 || n > 1 && r.B[n-1] == 0 {
+	if n <= 0 || (n > 1 && r.B[n-1] == 0) {
 		r.Fail("uvarint is truncated, too long or not minimal")
 		return 0
 	}

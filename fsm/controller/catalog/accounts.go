@@ -37,7 +37,8 @@ func (*SignIn) Kind() command.Kind { return command.Kind{Number: 47} }
 func (*SignIn) FeatureLevel() feature.Level { return 2 }
 
 func (c *SignIn) apply(t *Tx) Result {
-	validRole := c.Role == "admin" || c.Role == "organizer" || c.Role == RoleCreator && c.NewOwner != ""
+	validCreator := c.Role == RoleCreator && c.NewOwner != ""
+	validRole := c.Role == "admin" || c.Role == "organizer" || validCreator
 	if c.Account == "" || c.Session.Expires == 0 || !validRole {
 		return reject(fsm.Invalid, "a sign-in needs an account, an expiry, and the role admin or organizer")
 	}

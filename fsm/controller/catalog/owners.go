@@ -362,7 +362,8 @@ func (cat *Catalog) checkOwners() error {
 	}
 	for id, k := range sorted.All(cat.tokens) {
 		h := sorted.Get(cat.hunts, k.Hunt)
-		if !exists(k.Owner) || h != nil && h.Owner != k.Owner {
+		huntOfOtherOwner := h != nil && h.Owner != k.Owner
+		if !exists(k.Owner) || huntOfOtherOwner {
 			return violation(12, "token %s has the owner %.64q", id, k.Owner)
 		}
 	}

@@ -139,17 +139,26 @@ func (cat *Catalog) OwnerRate(token string) (owner string, rate int) {
 // MayList reports whether an owner's public hunts are on the home page. An empty owner stands for the admin, whose
 // public hunts always are.
 func (cat *Catalog) MayList(owner string) bool {
-	return owner == "" || cat.Quota(owner).Listed == On && !cat.Suspended(owner)
+	if owner == "" {
+		return true
+	}
+	return cat.Quota(owner).Listed == On && !cat.Suspended(owner)
 }
 
 // MayRunPages reports whether the interactive pages of an owner's hunts are served.
 func (cat *Catalog) MayRunPages(owner string) bool {
-	return owner == "" || cat.Quota(owner).Interactive == On && !cat.Suspended(owner)
+	if owner == "" {
+		return true
+	}
+	return cat.Quota(owner).Interactive == On && !cat.Suspended(owner)
 }
 
 // MaySendWebhooks reports whether the webhooks of an owner's hunts are delivered.
 func (cat *Catalog) MaySendWebhooks(owner string) bool {
-	return owner == "" || cat.Quota(owner).Webhooks == On && !cat.Suspended(owner)
+	if owner == "" {
+		return true
+	}
+	return cat.Quota(owner).Webhooks == On && !cat.Suspended(owner)
 }
 
 // SetDefaultQuota changes the fields of Catalog.DefaultQuota that are not zero in Quota.

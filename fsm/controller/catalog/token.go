@@ -74,7 +74,7 @@ func (k *Token) validate() *fsm.Error {
 			"only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
-	case k.Limited != (k.Uses > 0) || k.Limited && k.Role != roleJoin:
+	case k.Limited != (k.Uses > 0), k.Limited && k.Role != roleJoin:
 		return fsm.Errorf(fsm.Invalid, "only a join token can be limited, and it needs at least one use")
 	case k.Expires < 0:
 		return fsm.Errorf(fsm.Invalid, "token %s has a negative expiry time", k.ID)

@@ -23,7 +23,10 @@ var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
 func Delegated(role string) bool { return role == "judge" || role == "display" }
 
 // Dependent reports whether the token has a delegated role or was invited to a hunt. Its hunt's organizers manage it.
-func (k Token) Dependent() bool { return Delegated(k.Role) || k.Invited() && k.Role != RoleCreator }
+func (k Token) Dependent() bool {
+	invitedToHunt := k.Invited() && k.Role != RoleCreator
+	return Delegated(k.Role) || invitedToHunt
+}
 
 // Expired reports whether the token has expired at the given time.
 func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <= now }
@@ -31,7 +34,8 @@ func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <
 // validCreator reports whether id satisfies invariant 10.
 func (cat *Catalog) validCreator(id string) bool {
 	k := sorted.Get(cat.tokens, id)
-	return id == "" || k != nil && (k.Creator == "" || k.Role == "organizer")
+	mayCreate := k != nil && (k.Creator == "" || k.Role == "organizer")
+	return id == "" || mayCreate
 }
 
 // lostHunt reports whether a token is that of an owner who does not own h. A request is authorized before its command

@@ -101,7 +101,7 @@ func (t *Table) checkTarget(p *Partition) error {
 		if p.Fenced(r.Replica) {
 			return violation(7, "the target of partition %d includes fenced replica %s", p.ID, r.Replica)
 		}
-		preferredIsVoter = preferredIsVoter || r.Voter && r.Replica.Node == p.Preferred
+		preferredIsVoter = preferredIsVoter || (r.Voter && r.Replica.Node == p.Preferred)
 	}
 
 	if p.Base >= t.meta.NextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {

@@ -328,7 +328,7 @@ func (t *Tx) validateTarget(change *TargetChange) *fsm.Error {
 		if slices.ContainsFunc(change.Target[:i], func(other DesiredReplica) bool { return other.Node == want.Node }) {
 			return fsm.Errorf(fsm.Invalid, "partition %d: node %s is in the target twice", change.Partition, want.Node)
 		}
-		preferredIsVoter = preferredIsVoter || want.Voter && want.Node == change.Preferred
+		preferredIsVoter = preferredIsVoter || (want.Voter && want.Node == change.Preferred)
 	}
 	if !preferredIsVoter {
 		return fsm.Errorf(fsm.Invalid, "partition %d: the preferred leader %.80q must be a voter of the target",

@@ -102,7 +102,7 @@ func (g *Generation) validate() *fsm.Error {
 				"%d bytes each", MaxMembers, MaxSecret)
 	}
 	for i, e := range g.Envelopes {
-		if !valid.Name(string(e.Node)) || len(e.Sealed) > MaxEnvelope || i > 0 && e.Node <= g.Envelopes[i-1].Node {
+		if !valid.Name(string(e.Node)) || len(e.Sealed) > MaxEnvelope || (i > 0 && e.Node <= g.Envelopes[i-1].Node) {
 			return fsm.Errorf(fsm.Invalid, "envelopes must be sorted by node and at most %d bytes each", MaxEnvelope)
 		}
 	}

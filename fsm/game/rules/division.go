@@ -15,7 +15,8 @@ func (r *Hunt) CheckDivision(id string) *fsm.Error {
 		ids = append(ids, d.ID)
 		optional = optional && len(d.Rounds) == 0 && d.Limit == 0
 	}
-	if ids == nil || id == "" && optional || slices.Contains(ids, id) {
+	mayOmit := id == "" && optional
+	if ids == nil || mayOmit || slices.Contains(ids, id) {
 		return nil
 	}
 	return fsm.Errorf(fsm.Invalid, "division: must be one of the hunt's divisions: %s", strings.Join(ids, ", "))

@@ -166,7 +166,10 @@ func (r *Hunt) Validate() error {
 func (r *Hunt) Ended(at fsm.Time) bool { return r.EndsAt != 0 && at >= r.EndsAt }
 
 // Over reports whether the hunt accepts no more play.
-func (r *Hunt) Over(at fsm.Time) bool { return r.State == Closed || r.Ended(at) && !r.UnrankedAfterEnd }
+func (r *Hunt) Over(at fsm.Time) bool {
+	stoppedAtEnd := r.Ended(at) && !r.UnrankedAfterEnd
+	return r.State == Closed || stoppedAtEnd
+}
 
 // State is the organizer's switch for a hunt.
 type State uint8

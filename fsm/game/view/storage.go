@@ -25,7 +25,7 @@ type Expiries struct {
 
 // Add merges the summary of other teams into x.
 func (x *Expiries) Add(other Expiries) {
-	if x.Scheduled == 0 || other.Scheduled > 0 && other.First < x.First {
+	if x.Scheduled == 0 || (other.Scheduled > 0 && other.First < x.First) {
 		x.First = other.First
 	}
 	x.Last = max(x.Last, other.Last)

@@ -185,7 +185,8 @@ type UnlockedClue struct {
 
 // Done reports whether the team has solved or skipped the clue, or has used its attempts.
 func (c *UnlockedClue) Done() bool {
-	return c.SolvedAt != 0 || c.Skipped || c.Limit > 0 && c.Attempts >= c.Limit
+	outOfAttempts := c.Limit > 0 && c.Attempts >= c.Limit
+	return c.SolvedAt != 0 || c.Skipped || outOfAttempts
 }
 
 // Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.

@@ -23,7 +23,7 @@ func Name(s string) bool {
 	}
 	for i := range len(s) {
 		c := s[i]
-		alphanumeric := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'
+		alphanumeric := (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
 		if !alphanumeric && c != '-' && c != '_' {
 			return false
 		}
@@ -49,7 +49,7 @@ func Text(s string, limit int) bool {
 func DistinctBelow(ns []uint64, limit uint64) bool {
 	slices.Sort(ns)
 	for i, n := range ns {
-		if n == 0 || n >= limit || i > 0 && ns[i-1] == n {
+		if n == 0 || n >= limit || (i > 0 && ns[i-1] == n) {
 			return false
 		}
 	}

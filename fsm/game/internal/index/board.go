@@ -157,7 +157,8 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 			t, s = v.visible(t)
 		}
 		page.observe(t, s)
-		if s.Listed || s.HasRow && q.Unlisted {
+		wantedUnlisted := s.HasRow && q.Unlisted
+		if s.Listed || wantedUnlisted {
 			row := state.NewRow(&h.Ruleset, t, s.Place)
 			row.Unlisted = !s.Listed
 			page.Rows = append(page.Rows, row)

@@ -167,7 +167,8 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 		if repaused {
 			replaced.Pauses = previous.Pauses
 		}
-		if len(replaced.Gates) > 0 || repaused && len(past) > 0 {
+		pastNeedsPauses := repaused && len(past) > 0
+		if len(replaced.Gates) > 0 || pastNeedsPauses {
 			past = state.NewestRevisions(append(slices.Clip(past), replaced))
 		}
 	}
@@ -262,6 +263,8 @@ func (h *Hunt) RescoreSolves(t *state.Team) {
 // newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
 // does not depend on the order of folding if codes collide.
 func newJoinIndex() ordered.Set[*state.Team] {
-	less := func(a, b *state.Team) bool { return a.JoinCode < b.JoinCode || a.JoinCode == b.JoinCode && a.ID < b.ID }
+	less := func(a, b *state.Team) bool {
+		return a.JoinCode < b.JoinCode || (a.JoinCode == b.JoinCode && a.ID < b.ID)
+	}
 	return ordered.NewSet(less)
 }

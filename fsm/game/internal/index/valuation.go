@@ -169,7 +169,8 @@ func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit i
 	for t := range v.h.AllTeams() {
 		t, s := v.visible(t)
 		page.observe(t, s)
-		if !s.HasRow || s.Listed == unlisted || division != "" && division != s.Division {
+		otherDivision := division != "" && division != s.Division
+		if !s.HasRow || s.Listed == unlisted || otherDivision {
 			continue
 		}
 

@@ -68,7 +68,8 @@ func (h *Ruleset) notBefore(t *Team) fsm.Time {
 // hunt's limit does not apply to a test team without a start of its own, whose time
 // would otherwise run out some hours after its registration.
 func (h *Ruleset) timeLimit(t *Team) time.Duration {
-	if t.TimeLimit != 0 || t.Kind == view.Test && t.StartsAt == 0 {
+	unscheduledTest := t.Kind == view.Test && t.StartsAt == 0
+	if t.TimeLimit != 0 || unscheduledTest {
 		return t.TimeLimit
 	}
 	if d := h.divisions[t.Division]; d != nil && d.Limit != 0 {
@@ -154,14 +155,16 @@ func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
 	started := h.Start(t) != fsm.Never
 	expired := now >= h.limitAt(t)
 
+	outOfTime := expired && h.Rules.Clock.LatePer == 0
+	pausedBeforeStart := !started && h.Rules.State == rules.Paused
 	switch r := h.Rules; {
 	case h.IsDraftFor(t):
 		return view.ClockWaiting
 	case h.FinishedPlay(t):
 		return view.ClockFinished
-	case r.Over(now) || expired && r.Clock.LatePer == 0:
+	case r.Over(now) || outOfTime:
 		return view.ClockOver
-	case now < h.notBefore(t) || !started && r.State == rules.Paused:
+	case now < h.notBefore(t) || pausedBeforeStart:
 		return view.ClockWaiting
 	case !started:
 		return view.ClockReady

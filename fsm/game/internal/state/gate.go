@@ -74,7 +74,7 @@ func (rev *revision) Check(clues int) error {
 		if err := v.Validate(&g.Cond, rules.MaxDepth); err != nil {
 			return err
 		}
-		if int(g.Clue) >= clues || g.Round != "" && rev.route(g.Round) == nil {
+		if int(g.Clue) >= clues || (g.Round != "" && rev.route(g.Round) == nil) {
 			return fmt.Errorf("the past gate of clue number %d is invalid", g.Clue)
 		}
 	}
@@ -176,7 +176,9 @@ func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) rev
 		g := &rev.Gates[i]
 		var usesScore bool
 		g.Cond.Visit(func(c *rules.Cond) { usesScore = usesScore || c.Op == rules.MinScore })
-		affected := rescheduled || rerouted[g.Round] || usesScore && rescored || g.Pauses > 0 && repaused
+		byScore := usesScore && rescored
+		byPauses := g.Pauses > 0 && repaused
+		affected := rescheduled || rerouted[g.Round] || byScore || byPauses
 		if affected || !reflect.DeepEqual(g, unmatched[g.Clue]) {
 			past.Gates = append(past.Gates, *g)
 			if usesScore {

@@ -58,7 +58,9 @@ func (t *Team) ItemState(it *Item) view.ItemState {
 	open := t.Status != view.Disqualified
 	if it.Kind == view.KindPhoto {
 		p := t.Progress(it.Clue)
-		open = open && (it.Counted && p.HasAccepted(it.Seq) || !it.Counted && p.Pending == it.Seq && !p.Solved)
+		stillCounts := it.Counted && p.HasAccepted(it.Seq)
+		stillPending := !it.Counted && p.Pending == it.Seq && !p.Solved
+		open = open && (stillCounts || stillPending)
 	}
 	if open {
 		return view.ItemOpen

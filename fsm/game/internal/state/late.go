@@ -91,7 +91,9 @@ func (u *Unlocks) TookLateHint(clue fsm.ClueID, by fsm.Time) bool {
 // hunt that lets teams play on. It was then judged, but is unranked or has a late penalty.
 func (h *Ruleset) JudgedLate(t *Team, claimed, received fsm.Time) bool {
 	missed := func(deadline fsm.Time) bool { return claimed < deadline && h.Missed(deadline, claimed, received) }
-	return h.Rules.UnrankedAfterEnd && missed(h.Rules.EndsAt) || h.Rules.Clock.LatePer != 0 && missed(h.limitAt(t))
+	unranked := h.Rules.UnrankedAfterEnd && missed(h.Rules.EndsAt)
+	penalized := h.Rules.Clock.LatePer != 0 && missed(h.limitAt(t))
+	return unranked || penalized
 }
 
 // ClosedBy reports whether the hunt is closed, and was so at a time.

@@ -174,7 +174,9 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 	if prices.Revoked || afterSolve || !s.DuringHunt(t, inGrace, at) || !t.Counts(c.Clue) {
 		return Price{}
 	}
-	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {
+	lacksSolve := s.awaitsSolve(c) && !solve.Ranked
+	notSolvedInPlay := c.IfSolved && solve.Grant != GrantPlay
+	if lacksSolve || notSolvedInPlay {
 		return Price{}
 	}
 
@@ -229,7 +231,8 @@ func (t *Team) keepsCharges(solves *ProgressTable, solve *ProgressRow) bool {
 
 // awaitsSolve reports whether a charge is due only once its clue is solved.
 func (s *Scoring) awaitsSolve(c *Charge) bool {
-	return c.IfSolved || c.Kind == ChargeWrong && s.prices(c.Clue).IfSolved
+	wrongIfSolved := c.Kind == ChargeWrong && s.prices(c.Clue).IfSolved
+	return c.IfSolved || wrongIfSolved
 }
 
 // dueAt returns when a charge that is due became so.

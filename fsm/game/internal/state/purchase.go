@@ -82,7 +82,9 @@ func (u *Unlocks) Offer(i int) view.Offer {
 func (u *Unlocks) CouldBuy(i int) bool {
 	n := u.H.Numbers[i]
 	at := max(u.T.Purchases()[n].At, u.H.firstPlay(u.T))
-	if p := u.T.Progress(n); p.Forced && p.ForcedAt <= at || u.firstOpen(uint16(n), false) <= at {
+	p := u.T.Progress(n)
+	unlockedByStaff := p.Forced && p.ForcedAt <= at
+	if unlockedByStaff || u.firstOpen(uint16(n), false) <= at {
 		return true
 	}
 

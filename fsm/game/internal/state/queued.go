@@ -206,7 +206,8 @@ func (h *Ruleset) lastServerCharge(t *Team, clue uint32, deadline fsm.Time) (at 
 // AsPlayed returns p without a solve that followed a queued action, and without a skip that its phone did not
 // know of. It returns p itself unless the phone could play the clue without the server, or the time is proven.
 func (h *Ruleset) AsPlayed(t *Team, p Progress, timing Timing) Progress {
-	if timing.Proven || timing.Queued.Phone != 0 && h.Rules.OfflineAll {
+	playedOffline := timing.Queued.Phone != 0 && h.Rules.OfflineAll
+	if timing.Proven || playedOffline {
 		p.Solved = p.Solved && p.PlayedAt() <= timing.Played()
 		p.Skipped = p.Skipped && p.SkippedAt <= timing.Played() && !t.missedSkip(p.Clue, timing)
 	}

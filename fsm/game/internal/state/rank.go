@@ -31,7 +31,8 @@ func (h *Ruleset) StandingIf(t *Team, ended bool) Standing {
 
 // EndedBy reports whether no play counts from a time on.
 func (h *Ruleset) EndedBy(at fsm.Time) bool {
-	return h.ClosedBy(at) || h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
+	graceOver := h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
+	return h.ClosedBy(at) || graceOver
 }
 
 // placing returns the class of t, which precedes all criteria in its rank key. Guests, and teams that are over time

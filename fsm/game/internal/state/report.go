@@ -35,7 +35,8 @@ func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) 
 // NotBack reports whether the team has started and has yet to solve the finish clue. It is
 // false for a test team, and in a hunt without a finish clue.
 func (u *Unlocks) NotBack(k *view.Clock) bool {
-	started := k.Playing() || k.State == view.ClockOver && u.H.Start(u.T) != fsm.Never
+	ranOut := k.State == view.ClockOver && u.H.Start(u.T) != fsm.Never
+	started := k.Playing() || ranOut
 	return started && !k.Finished && u.H.Rules.FinishClue != "" && u.T.Kind != view.Test
 }
 

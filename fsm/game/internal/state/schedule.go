@@ -173,7 +173,8 @@ func (h *Ruleset) GraceClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time
 // CheckAnswerTime is CheckTiming for an answer. A team
 // that has finished may repeat the finish clue, as each teammate does on reaching it.
 func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, timing Timing, now fsm.Time) *fsm.Error {
-	if err := h.checkOpen(t, timing, now); err != nil || clue == h.Rules.FinishClue && h.FinishedPlay(t) {
+	repeatsFinish := clue == h.Rules.FinishClue && h.FinishedPlay(t)
+	if err := h.checkOpen(t, timing, now); err != nil || repeatsFinish {
 		return err
 	}
 	return h.checkClock(t, timing)

@@ -54,7 +54,8 @@ func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
 	if at < min(s.Starts, cmp.Or(t.StartsAt, fsm.Never)) {
 		return false
 	}
-	return s.Ends == 0 || at < s.Ends || inGrace && at < s.GraceEnds
+	savedByGrace := inGrace && at < s.GraceEnds
+	return s.Ends == 0 || at < s.Ends || savedByGrace
 }
 
 // isRanked reports whether p is a solve that counts for t.
@@ -225,7 +226,8 @@ func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 		}
 
 		solve := solves.expand(row)
-		onTime := h.inGrace(limit, solve.ClaimedAt, row.SolvedAt) || solve.AcceptedLate && solve.ClaimedAt < limit
+		acceptedByStaff := solve.AcceptedLate && solve.ClaimedAt < limit
+		onTime := h.inGrace(limit, solve.ClaimedAt, row.SolvedAt) || acceptedByStaff
 		if !onTime {
 			end = row.SolvedAt
 		}
