@@ -212,7 +212,7 @@ func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
 	others := false
 	for _, m := range v.Nodes {
 		status[m.ID] = m.Status
-		others = others || m.ID != id && m.running() && m.AdminState != table.Leaving
+		others = others || (m.ID != id && m.running() && m.AdminState != table.Leaving)
 	}
 	if !others {
 		return fsm.Errorf(fsm.Conflict, "no other node is alive: the cluster would cease to exist")
@@ -271,5 +271,6 @@ func (p *PartitionView) hasQuorumWithout(id fsm.NodeID, status map[fsm.NodeID]st
 	}
 
 	onlyVoter := voters == 0 && p.Leader == id
-	return !involved || p.Leader != "" && (onlyVoter || live > voters/2)
+	keepsQuorum := p.Leader != "" && (onlyVoter || live > voters/2)
+	return !involved || keepsQuorum
 }

@@ -82,7 +82,7 @@ func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
 	case len(v.Partitions) >= replica.MaxSplitPartitions:
 		return fsm.Errorf(fsm.Conflict, "the cluster has reached the limit of %d partitions",
 			replica.MaxSplitPartitions)
-	case p.inSplit || p.State != PartitionOK && p.State != PartitionSplitting:
+	case p.inSplit || (p.State != PartitionOK && p.State != PartitionSplitting):
 		return fsm.Errorf(fsm.Conflict, "partition %d is %s: try again when its state is ok", p.ID, p.State)
 	case v.unconfirmed != nil:
 		return fsm.Errorf(fsm.Conflict, "nothing can be split while %v: try again when all partitions are ok",

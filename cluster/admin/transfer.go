@@ -87,7 +87,7 @@ func withPreferred(row table.Partition, to fsm.NodeID) (change table.TargetChang
 	change = table.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: to}
 	for _, t := range row.Target {
 		change.Target = append(change.Target, table.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
-		voter = voter || t.Replica.Node == to && t.Voter
+		voter = voter || (t.Replica.Node == to && t.Voter)
 	}
 	return change, voter
 }

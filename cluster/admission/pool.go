@@ -131,7 +131,7 @@ func (p *Pool) AcquireInto(ctx context.Context, l *Lease, c Claim) error {
 		displace()
 	}
 
-	if granted || p.conf.Wait > 0 && p.await(ctx, l) {
+	if granted || (p.conf.Wait > 0 && p.await(ctx, l)) {
 		return nil
 	}
 	p.conf.Rejected(ReasonQueueFull)

@@ -99,7 +99,7 @@ func TestPoolAgainstModel(t *testing.T) {
 			}
 			l, err := p.Acquire(context.Background(), latest)
 			_, entitled := model.entitled(latest)
-			if room := model.units(nil) < size; room != (err == nil) || !room && entitled {
+			if room := model.units(nil) < size; room != (err == nil) || (!room && entitled) {
 				t.Fatalf("%d of %d units are held, and the claim is entitled: %t; got %v",
 					model.units(nil), size, entitled, err)
 			}

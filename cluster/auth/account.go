@@ -136,7 +136,8 @@ func chooseInvitation(tokens []catalog.Token, in SignIn, now fsm.Time) (_ catalo
 		if !seen {
 			hunts = append(hunts, t.Hunt)
 		}
-		if !seen || other.Role == RoleJudge && t.Role == RoleOrganizer {
+		higherRole := other.Role == RoleJudge && t.Role == RoleOrganizer
+		if !seen || higherRole {
 			best[t.Hunt] = t
 		}
 	}

@@ -20,8 +20,8 @@ func (s *scheduler) changed(ctx context.Context) bool {
 	}
 
 	// A lost file can return without a log entry. A backup with a date in the future would keep its parent for as long.
-	flawed := s.repo.NeedsBackup() || s.last.Started > s.conf.Clock.Time() ||
-		s.last.Lost > 0 && s.conf.Clock.Now().Sub(s.last.Started.Std()) >= s.conf.Schedule.period()
+	recheckLost := s.last.Lost > 0 && s.conf.Clock.Now().Sub(s.last.Started.Std()) >= s.conf.Schedule.period()
+	flawed := s.repo.NeedsBackup() || s.last.Started > s.conf.Clock.Time() || recheckLost
 	if flawed || s.conf.Meta.State().Version() != s.covered {
 		return true
 	}

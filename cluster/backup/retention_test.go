@@ -41,7 +41,7 @@ func TestDefaultRetention(t *testing.T) {
 			}
 
 			// Data can have been erased a minute before the oldest backup was replaced.
-			if end, ok := replaced[kept[0].Started]; ok && now.Sub(end)+time.Minute > 24*time.Hour || len(kept) > 70 {
+			if end, ok := replaced[kept[0].Started]; (ok && now.Sub(end)+time.Minute > 24*time.Hour) || len(kept) > 70 {
 				t.Fatalf("seed %d at %v: %d backups; the oldest was replaced at %v", seed, now, len(kept), end)
 			}
 			if (elapsed+time.Duration(seed)*time.Minute)%pruneInterval != 0 {

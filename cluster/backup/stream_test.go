@@ -64,7 +64,7 @@ func FuzzStream(f *testing.F) {
 				_, err = receivePart(in)
 			}
 			whole := length == len(frames)
-			if whole && fsm.AsError(err).Leader != "n1" || !whole && !errors.Is(err, errBroken) {
+			if (whole && fsm.AsError(err).Leader != "n1") || (!whole && !errors.Is(err, errBroken)) {
 				t.Fatalf("%d of %d bytes end with %v", length, len(frames), err)
 			}
 		}

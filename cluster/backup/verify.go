@@ -29,7 +29,7 @@ type pass struct {
 func (s *scheduler) verificationDue() bool {
 	// Before this leader's first backup, its directory may be empty, which would pass as intact.
 	age := s.conf.Clock.Now().Sub(s.conf.Meta.State().Backups().Verification.Finished.Std()).Abs()
-	return s.last.ID != "" && age >= s.verifyPause() || s.pass != nil
+	return (s.last.ID != "" && age >= s.verifyPause()) || s.pass != nil
 }
 
 func (s *scheduler) verifyPause() time.Duration {

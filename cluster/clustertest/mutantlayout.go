@@ -5,8 +5,8 @@ var layoutMutants = []Mutant{
 	{
 		"spread-home-read", "the home partition answers a read of a whole hunt although that has spread",
 		[]Change{{
-			"cluster/internal/replica/serve.go", "installed && !layout.Final().Small {\n",
-			"installed && !layout.Final().Small && !mutant.On(\"spread-home-read\") {\n",
+			"cluster/internal/replica/serve.go", "installed && !layout.Final().Small\n",
+			"installed && !layout.Final().Small && !mutant.On(\"spread-home-read\")\n",
 		}},
 	},
 	{

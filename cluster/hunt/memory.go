@@ -20,6 +20,7 @@ var kindCreateTeam = game.Encode(&game.CreateTeam{}).Kind
 
 // sheds reports whether a leader under some pressure rejects a command. It never rejects one that frees memory.
 func sheds(pressure compiled.Pressure, kind partition.Kind) bool {
-	return pressure >= compiled.MemoryTight && kind == kindCreateTeam ||
-		pressure >= compiled.MemoryFull && game.AddsData(kind)
+	shedsTeam := pressure >= compiled.MemoryTight && kind == kindCreateTeam
+	shedsData := pressure >= compiled.MemoryFull && game.AddsData(kind)
+	return shedsTeam || shedsData
 }

@@ -125,7 +125,7 @@ type archivedPartition struct {
 func read(ctx context.Context, s Source, d depth) (*contents, error) {
 	// An incremental backup need not be read in full to describe it, or for one hunt.
 	r, err := s.open(ctx, func(section backup.Section) bool {
-		return section.Kind != backup.File || d != describe && s.hunt == ""
+		return section.Kind != backup.File || (d != describe && s.hunt == "")
 	})
 	if err != nil {
 		return nil, err
@@ -333,7 +333,7 @@ func (c *contents) check() error {
 // lacks reports whether a file is neither in the archive nor recorded as missing.
 func (c *contents) lacks(hash blob.Hash, size int64) bool {
 	archived, present := c.present[hash]
-	accountedFor := present && archived == size || !present && c.missing[hash]
+	accountedFor := (present && archived == size) || (!present && c.missing[hash])
 	return c.depth != describe && !accountedFor // describe stops before the files
 }
 

@@ -140,7 +140,7 @@ func (s *sim) outage(h HuntRef, p fsm.PartitionID, through, teams int) (dark int
 				})
 				end()
 				kind := fsm.KindOf(err)
-				if err == nil || kind != fsm.Unavailable && kind != fsm.OutcomeUnknown && kind != fsm.Overloaded {
+				if err == nil || (kind != fsm.Unavailable && kind != fsm.OutcomeUnknown && kind != fsm.Overloaded) {
 					done.Add(1)
 				} else {
 					time.Sleep(10 * time.Millisecond)

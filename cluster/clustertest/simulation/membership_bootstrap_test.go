@@ -44,7 +44,7 @@ func TestForeignDirectory(t *testing.T) {
 			s.crash(0)
 			via = tt.via
 			err := s.tryStart(0)
-			if (err == nil) != tt.runs || err != nil && !strings.Contains(err.Error(), "other to another") {
+			if (err == nil) != tt.runs || (err != nil && !strings.Contains(err.Error(), "other to another")) {
 				t.Errorf("through %v: %v, want it to run: %v", tt.via, err, tt.runs)
 			}
 			if err != nil {

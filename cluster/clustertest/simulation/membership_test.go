@@ -390,8 +390,8 @@ func TestCheckJoiner(t *testing.T) {
 			err := n.Membership.CheckJoiner(t.Context(), "pipe", &membership.JoinRequest{
 				Member: table.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
 			})
-			if tt.says == "" && err != nil ||
-				tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
+			if (tt.says == "" && err != nil) ||
+				(tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says))) {
 				t.Errorf("%s, %v: got %v, want an error with %q", tt.address, tt.clock, err, tt.says)
 			}
 		}

@@ -133,7 +133,7 @@ func (c *monitor) inspectVoters() {
 	leader := map[fsm.PartitionID]*replica.Replica{}
 	newest := map[fsm.PartitionID]uint64{}
 	for _, sn := range c.nodes {
-		if sn.node == nil || sn.machine != nil && sn.dead.Load() {
+		if sn.node == nil || (sn.machine != nil && sn.dead.Load()) {
 			continue
 		}
 

@@ -69,7 +69,7 @@ func (m *memNet) refuse(a, b string, on bool) {
 	defer m.mu.Unlock()
 	m.cut[[2]string{a, b}], m.cut[[2]string{b, a}] = on, on
 	for e := range m.ends {
-		if on && (e.from == a && e.to == b || e.from == b && e.to == a) {
+		if on && ((e.from == a && e.to == b) || (e.from == b && e.to == a)) {
 			e.Close()
 		}
 	}

@@ -242,7 +242,7 @@ func (w *tripwire) changed(rows map[string]int) {
 func (w *tripwire) took(step string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.s == nil || !steps[step] || w.only != "" && step != w.only {
+	if w.s == nil || !steps[step] || (w.only != "" && step != w.only) {
 		return
 	}
 	w.seen++

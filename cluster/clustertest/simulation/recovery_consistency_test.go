@@ -236,7 +236,7 @@ func TestLostPartitionIsNotCompared(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		for _, c := range s.compared(0) {
 			gone := slices.Contains(lost, c.Partition)
-			if c.Agree() == gone || (c.Err != nil) != gone || gone && fsm.KindOf(c.Err) != fsm.Unavailable {
+			if c.Agree() == gone || (c.Err != nil) != gone || (gone && fsm.KindOf(c.Err) != fsm.Unavailable) {
 				t.Errorf("partition %d, with %v lost: %+v", c.Partition, lost, c)
 			}
 		}

@@ -62,7 +62,7 @@ func (s *sim) loseWhole(between func()) (gone table.Partition) {
 	s.until("they are marked down, and all others vote in the controller", func() bool {
 		for i, n := range s.nodes {
 			m := s.member(i)
-			if n.node == nil && m.State != table.Down || n.node != nil && m.Controller == "non_voter" {
+			if (n.node == nil && m.State != table.Down) || (n.node != nil && m.Controller == "non_voter") {
 				return false
 			}
 		}

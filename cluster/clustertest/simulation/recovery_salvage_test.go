@@ -182,7 +182,7 @@ func refoundRotten(t *testing.T, nodes int) {
 	for i := range teams {
 		sub, err := s.submit(i, h, team(i), "a", "yes", "k")
 		lost := s.of(h, i) == corrupted
-		if lost && fsm.KindOf(err) != fsm.NotFound || !lost && (err != nil || !sub.Replayed) {
+		if (lost && fsm.KindOf(err) != fsm.NotFound) || (!lost && (err != nil || !sub.Replayed)) {
 			t.Errorf("team %d, of partition %d: %+v, %v", i, s.of(h, i), sub, err)
 		}
 	}

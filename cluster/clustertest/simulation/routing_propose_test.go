@@ -66,7 +66,7 @@ func TestProposeAll(t *testing.T) {
 			}
 			results := sn.node.Engine.ProposeAll(t.Context(), cmds)
 			for j, res := range results[:invalid] {
-				if res.Err == nil || res.Err.Kind != fsm.Internal && res.Err.Kind != fsm.TooLarge {
+				if res.Err == nil || (res.Err.Kind != fsm.Internal && res.Err.Kind != fsm.TooLarge) {
 					t.Errorf("invalid command %d: %v", j, errOf(res))
 				}
 			}

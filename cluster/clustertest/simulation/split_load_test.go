@@ -120,7 +120,7 @@ func TestHotHuntsAreSeparated(t *testing.T) {
 		}
 		wg.Wait()
 		for p := range counts {
-			if n := counts[p].Load(); n > 6 || n > 0 && fsm.PartitionID(p) == shared {
+			if n := counts[p].Load(); n > 6 || (n > 0 && fsm.PartitionID(p) == shared) {
 				t.Errorf("%d of 12 new hunts are in partition %d; the hot one is %d", n, p, shared)
 			}
 		}

@@ -51,7 +51,7 @@ func (s *sim) splitsFinished() {
 			st := sn.node.Meta.State()
 			for _, row := range st.Partitions() {
 				r := sn.node.Replicas.Get(row.ID)
-				if row.Splitting() || r == nil && row.HasTarget(sn.id) {
+				if row.Splitting() || (r == nil && row.HasTarget(sn.id)) {
 					return false
 				}
 				if r != nil {

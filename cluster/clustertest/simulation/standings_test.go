@@ -109,7 +109,7 @@ func testAggregatorFault(t *testing.T, fault func(s *sim, victim int)) {
 			for ; ctx.Err() == nil; time.Sleep(90 * time.Millisecond) {
 				want := int(due.Load())
 				rows, err := n.board(t.Context(), h)
-				if err == nil && countSolves(rows) < want || err != nil && i != victim {
+				if (err == nil && countSolves(rows) < want) || (err != nil && i != victim) {
 					t.Errorf("node %d has %d of %d solves: %v", i, countSolves(rows), want, err)
 				}
 			}

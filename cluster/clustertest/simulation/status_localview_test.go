@@ -48,8 +48,8 @@ func TestStaleViewWithoutQuorum(t *testing.T) {
 					time.Sleep(time.Minute)
 				}
 				for _, c := range n.Ready() {
-					if c.Name == "calls" && !c.OK ||
-						c.Name == "controller" && !strings.Contains(c.Detail, "quorum (2 of 3 voters) is lost") {
+					if (c.Name == "calls" && !c.OK) ||
+						(c.Name == "controller" && !strings.Contains(c.Detail, "quorum (2 of 3 voters) is lost")) {
 						t.Errorf("readiness check %+v", c)
 					}
 				}

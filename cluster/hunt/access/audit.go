@@ -102,7 +102,7 @@ func (s *Session) BulkAct(action, detail string) *audit.Act {
 		entry.act = new(s.Act().Describe(action, "", detail))
 	}
 
-	if b.recent == nil || !ok && len(b.recent) >= maxBulkActs {
+	if b.recent == nil || (!ok && len(b.recent) >= maxBulkActs) {
 		b.recent = map[audit.Act]bulkAct{}
 	}
 	b.recent[work] = bulkAct{entry.act, now}

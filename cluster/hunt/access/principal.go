@@ -52,7 +52,10 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	}
 
 	ofHunt := p.Hunt.ID == hunt
-	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || ofHunt) || p.Role == RoleCreator && ofHunt && hunt != ""
+	allHunts := p.Hunt.ID == ""
+	organizesHunt := p.Role == RoleOrganizer && (allHunts || ofHunt)
+	ownsHunt := p.Role == RoleCreator && ofHunt && hunt != ""
+	organizer := organizesHunt || ownsHunt
 	judge := p.Role == RoleJudge && ofHunt
 	player := p.Role == RoleTeam && ofHunt
 	display := p.Role == RoleDisplay && ofHunt
@@ -65,7 +68,8 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	case permission.Organize:
 		return organizer
 	case permission.Team, permission.Play:
-		return organizer || player && p.Team == team
+		ownTeam := player && p.Team == team
+		return organizer || ownTeam
 	case permission.Judge:
 		return organizer || judge
 	case permission.Read:
@@ -78,7 +82,10 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 
 // CreatesHunts reports whether the caller may add a hunt, such as a run of one that it organizes.
 func (p *Principal) CreatesHunts() bool {
-	return p.IsCreator() || p.Can(permission.Create, "", "") && p.Hunt.ID == ""
+	if p.IsCreator() {
+		return true
+	}
+	return p.Can(permission.Create, "", "") && p.Hunt.ID == ""
 }
 
 // IsCreator reports whether the caller acts as an owner.

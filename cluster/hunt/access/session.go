@@ -96,8 +96,11 @@ func (a *Authorizer) Authorize(ctx context.Context, req Request) (*Session, erro
 func (s *Session) authorize(ctx context.Context) error {
 	// A display token is left on a public screen, so it allows only that screen's calls, and only for its own hunt.
 	who := s.req.Who
-	if who.IsDisplay() && (!s.req.BigScreen || s.ref.ID != "" && s.ref.ID != who.Hunt.ID) {
-		return errForbidden
+	if who.IsDisplay() {
+		otherHunt := s.ref.ID != "" && s.ref.ID != who.Hunt.ID
+		if !s.req.BigScreen || otherHunt {
+			return errForbidden
+		}
 	}
 
 	if err := s.checkTeamsHunt(); err != nil {

@@ -113,7 +113,8 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 	if len(existing) > 0 {
 		has := session.Hunt().Pauses[:min(len(session.Hunt().Pauses), len(want.Pauses))]
 		samePause := func(actual, archived fsm.Pause) bool {
-			return actual == archived || actual.From == archived.From && archived.Until == fsm.Never
+			endedSince := actual.From == archived.From && archived.Until == fsm.Never
+			return actual == archived || endedSince
 		}
 		if !slices.EqualFunc(has, want.Pauses, samePause) {
 			return fsm.Errorf(fsm.Conflict,

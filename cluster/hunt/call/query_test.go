@@ -25,7 +25,7 @@ func (laggingEngine) Read(
 func TestNotFoundIsNeverStale(t *testing.T) {
 	for team, missing := range map[fsm.TeamID]bool{"new": false, "unknown": true} {
 		_, _, err := ReadTeam(t.Context(), laggingEngine{}, view.Scope{}, team, engine.Stale, view.GetTeam{Team: team})
-		if (err != nil) != missing || missing && fsm.KindOf(err) != fsm.NotFound {
+		if (err != nil) != missing || (missing && fsm.KindOf(err) != fsm.NotFound) {
 			t.Errorf("%s: %v", team, err)
 		}
 	}

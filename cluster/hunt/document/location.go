@@ -74,7 +74,7 @@ func init() {
 
 // readPosition reads a position of a GeoJSON Polygon. It ignores the altitude.
 func readPosition(in inputValue, p *geo.Point) {
-	if in.kind != listNode || len(in.elems) != 2 && len(in.elems) != 3 {
+	if in.kind != listNode || (len(in.elems) != 2 && len(in.elems) != 3) {
 		in.problem("is not a position; a polygon must be a list of rings, " +
 			"each a list of [longitude, latitude] positions, as in GeoJSON")
 		return
@@ -194,7 +194,8 @@ func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
 
 // needsPresence reports whether a team must be at the clue's place for any guess to be judged.
 func (c *Clue) needsPresence() bool {
-	return c.Arrive != nil || c.Location != nil && c.Location.RequiredWithinM > 0
+	requiresPosition := c.Location != nil && c.Location.RequiredWithinM > 0
+	return c.Arrive != nil || requiresPosition
 }
 
 // ProvesPlace reports whether a team that has solved the clue by its own guess must have been at its place.
@@ -203,6 +204,7 @@ func (c *Clue) ProvesPlace() bool {
 		return a.Kind != answer.Code && a.Kind != answer.Geo && a.Kind != answer.Staff
 	}
 	onlyThere := func(a answer.Answer) bool { return !fromAnywhere(a) && a.Part == "" }
-	return c.Location != nil && c.Location.RequiredWithinM > 0 || !slices.ContainsFunc(c.Answers, fromAnywhere) ||
-		c.Require == RequireAll && slices.ContainsFunc(c.Answers, onlyThere)
+	requiresPosition := c.Location != nil && c.Location.RequiredWithinM > 0
+	requiresLocalAnswer := c.Require == RequireAll && slices.ContainsFunc(c.Answers, onlyThere)
+	return requiresPosition || !slices.ContainsFunc(c.Answers, fromAnywhere) || requiresLocalAnswer
 }

@@ -51,7 +51,7 @@ func readDegrees(in inputValue, to *float64) {
 
 func checkMap(v *validator, path string, m *Map) {
 	hasFile := m.PMTiles != "" || m.Image != ""
-	if m.Tiles != "" && hasFile || m.PMTiles != "" && m.Image != "" {
+	if (m.Tiles != "" && hasFile) || (m.PMTiles != "" && m.Image != "") {
 		v.problem(path, "must have only one background")
 	}
 	if m.Tiles != "" && !validTileURL(m.Tiles) {

@@ -26,7 +26,8 @@ func (d *Document) MatcherWork() admission.Work {
 // checkAnswerText applies MaxAnswerText. A stored hunt that exceeds it can be edited, as long as it does not grow.
 func (d *Document) checkAnswerText(before *Document) error {
 	size := d.answerText()
-	if size <= MaxAnswerText || before != nil && size <= before.answerText() {
+	hasNotGrown := func() bool { return before != nil && size <= before.answerText() }
+	if size <= MaxAnswerText || hasNotGrown() {
 		return nil
 	}
 	return Problems{{

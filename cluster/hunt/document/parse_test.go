@@ -294,10 +294,10 @@ func TestCheckText(t *testing.T) {
 		{"\u202ereversed", true, true},
 	} {
 		if err := input.CheckAnswer(tt.text); (err == nil) != tt.answer ||
-			err != nil && fsm.KindOf(err) != fsm.Invalid {
+			(err != nil && fsm.KindOf(err) != fsm.Invalid) {
 			t.Errorf("CheckAnswer(%.20q) = %v", tt.text, err)
 		}
-		if err := input.CheckName(tt.text); (err == nil) != tt.name || err != nil && fsm.KindOf(err) != fsm.Invalid {
+		if err := input.CheckName(tt.text); (err == nil) != tt.name || (err != nil && fsm.KindOf(err) != fsm.Invalid) {
 			t.Errorf("CheckName(%.20q) = %v", tt.text, err)
 		}
 	}

@@ -110,7 +110,7 @@ func TestAcceptedRulesDecode(t *testing.T) {
 		if err == nil {
 			_, err = rules.Decode(compiled.Encode())
 		}
-		if accepted && err != nil || !accepted && fsm.KindOf(err) != fsm.TooLarge {
+		if (accepted && err != nil) || (!accepted && fsm.KindOf(err) != fsm.TooLarge) {
 			t.Errorf("%d hints for each clue: %v", hints, err)
 		}
 	}

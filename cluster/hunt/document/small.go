@@ -45,7 +45,7 @@ var repetition = regexp.MustCompile(`\{(?:\d+,)?(\d{1,4}),?\}`)
 func (n *node) expandedSize() int {
 	const maxCopies = 1000 // package regexp rejects more, also in nested repetitions
 
-	if len(n.elems) == 0 && !strings.Contains(n.text, "{") || len(n.text) > smallBytes {
+	if (len(n.elems) == 0 && !strings.Contains(n.text, "{")) || len(n.text) > smallBytes {
 		return len(n.text)
 	}
 	copies := 1

@@ -51,7 +51,8 @@ func IsGeneratedID(id fsm.ClueID) bool { return generatedID.MatchString(string(i
 // NeutralTitle returns a name that reveals nothing of a clue's task: its title, or else its position in the document,
 // as in "Clue 17". A clue that is nothing but an id of its author's choice, such as the control "31", has that id.
 func (d *Document) NeutralTitle(c *Clue) string {
-	if c.Title != "" || c.Prompt == "" && !IsGeneratedID(c.ID) {
+	onlyID := c.Prompt == "" && !IsGeneratedID(c.ID)
+	if c.Title != "" || onlyID {
 		return cmp.Or(c.Title, string(c.ID))
 	}
 
@@ -110,7 +111,7 @@ func shorten(text []rune, width int) string {
 	var used, wordEnd, characterEnd int
 	for i, r := range text {
 		const joiner = '\u200d' // of the parts of an emoji
-		continuesCharacter := unicode.IsMark(r) || r == joiner || i > 0 && text[i-1] == joiner
+		continuesCharacter := unicode.IsMark(r) || r == joiner || (i > 0 && text[i-1] == joiner)
 		if continuesCharacter {
 			continue
 		}
@@ -134,6 +135,6 @@ func shorten(text []rune, width int) string {
 // endsWord reports whether a word ends between two characters. Japanese has no spaces, but its particles and endings
 // are written in hiragana.
 func endsWord(last, next rune) bool {
-	return next == ' ' || strings.ContainsRune("、。，！？", last) ||
-		unicode.Is(unicode.Hiragana, last) && unicode.In(next, unicode.Han, unicode.Katakana)
+	afterHiragana := unicode.Is(unicode.Hiragana, last) && unicode.In(next, unicode.Han, unicode.Katakana)
+	return next == ' ' || strings.ContainsRune("、。，！？", last) || afterHiragana
 }

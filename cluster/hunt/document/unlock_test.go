@@ -44,7 +44,7 @@ func clueID(i int) fsm.ClueID { return fsm.ClueID(fmt.Sprintf("c%d", i)) }
 
 // drawCondition refers to clues below to.
 func drawCondition(t *rapid.T, to, n, depth int) Condition {
-	if to == 0 || depth == 0 && rapid.IntRange(0, 3).Draw(t, "free") == 0 {
+	if to == 0 || (depth == 0 && rapid.IntRange(0, 3).Draw(t, "free") == 0) {
 		return Condition{}
 	}
 	form := rapid.IntRange(0, 4).Draw(t, "form")

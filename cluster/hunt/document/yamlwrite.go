@@ -266,7 +266,7 @@ func isPlain(s string) bool {
 // takes for a line break.
 func needsEscapes(s, allowed string) bool {
 	return maskEscape.MatchString(s) || strings.ContainsFunc(s, func(c rune) bool {
-		return unicode.IsControl(c) && !strings.ContainsRune(allowed, c) ||
-			strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
+		isControl := unicode.IsControl(c) && !strings.ContainsRune(allowed, c)
+		return isControl || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
 	})
 }

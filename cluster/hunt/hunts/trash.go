@@ -72,7 +72,8 @@ func (s *Service) ListTrash(
 	st := s.meta.State()
 	for entry := range trashOf(session, st, after) {
 		// Reading the titles of large documents can use up the caller's quota, and the page then ends early.
-		if len(page) == limit || len(page) > 0 && admission.Debt(ctx) > 0 {
+		overQuota := len(page) > 0 && admission.Debt(ctx) > 0
+		if len(page) == limit || overQuota {
 			return page, true, nil
 		}
 

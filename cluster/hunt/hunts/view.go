@@ -151,7 +151,8 @@ func (s *Service) List(
 	for entry := range candidates {
 		// Searching, or parsing large documents, can use up the caller's quota, and the page then ends early too.
 		full := len(page) == sel.Limit || size > maxListBytes || visited == maxVisited
-		if full || visited > 0 && admission.Debt(ctx) > 0 {
+		overQuota := visited > 0 && admission.Debt(ctx) > 0
+		if full || overQuota {
 			return page, next, nil
 		}
 		visited++

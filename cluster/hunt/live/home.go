@@ -74,7 +74,7 @@ func (h *Hub) planHomes(c engine.Changes) (changed map[*watchedHunt]bool, behind
 			continue
 		}
 		if w := h.hunts[change.Hunt]; w != nil {
-			behind = behind || change.Edited && change.Seq > uint32(w.version)
+			behind = behind || (change.Edited && change.Seq > uint32(w.version))
 			if change.Notices {
 				changed[w] = true
 			}

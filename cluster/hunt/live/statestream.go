@@ -310,7 +310,7 @@ func (s *StateStream) valuesDue() time.Time {
 // has changed and, unless there are none, d.team is the team after them. Otherwise the stream must read.
 func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete bool) {
 	switch {
-	case !d.hasTail || d.epoch == s.epoch && d.length <= s.sent.length:
+	case !d.hasTail || (d.epoch == s.epoch && d.length <= s.sent.length):
 		// Nothing was pushed, or the stream's own read has already returned it.
 		return nil, true
 	case d.team == nil || d.epoch != s.epoch || d.teamAt < s.state.at:

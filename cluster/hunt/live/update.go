@@ -100,7 +100,8 @@ func (s *state) touchedBy(guesses []*view.Submission, now fsm.Time) (indexes []i
 	for i := range s.clues {
 		c := &s.clues[i]
 		names := func(guess *view.Submission) bool { return guess.Clue == c.value.ID }
-		if c.cooldownEnd <= now && !s.hunt.Pauses.Paused() || slices.ContainsFunc(guesses, names) {
+		cooledDown := c.cooldownEnd <= now && !s.hunt.Pauses.Paused()
+		if cooledDown || slices.ContainsFunc(guesses, names) {
 			indexes = append(indexes, i)
 		}
 	}

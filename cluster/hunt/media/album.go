@@ -78,7 +78,8 @@ func (s *Highlights) selectAlbum(
 	album := &Album{Ended: all.Ended, Frozen: cutoff != 0, Truncated: len(all.Photos) > MaxAlbumPhotos}
 	for i := range min(len(all.Photos), MaxAlbumPhotos) {
 		p := &all.Photos[i]
-		if !keep(p) || !all.Ended && !solved[p.Clue] {
+		withheld := !all.Ended && !solved[p.Clue]
+		if !keep(p) || withheld {
 			continue
 		}
 		if clue := session.Hunt().Document.Clue(p.Clue); clue != nil && clue.TakesUpload() {

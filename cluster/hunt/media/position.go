@@ -56,7 +56,10 @@ func (s *Service) WarnOfPositions(
 
 	// The token of a deleted hunt must learn nothing of a new one with the same id.
 	h, err := s.catalog.Get(ctx, id)
-	if err != nil || who.Hunt.Incarnation != 0 && who.Hunt != h.Ref() {
+	if err != nil {
+		return nil
+	}
+	if ofOtherHunt := who.Hunt.Incarnation != 0 && who.Hunt != h.Ref(); ofOtherHunt {
 		return nil
 	}
 

@@ -64,7 +64,8 @@ func (s *Service) currentThumbnailPeriod() int64 {
 // could not afford it. The caller pays for any other photo, which is not drawn unless mayDraw is set.
 func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
 	isPhoto := f.Team != "" && (f.Type == mediafile.JPEG || f.Type == mediafile.PNG)
-	if !session.IsStaff() && !f.Shared || !isPhoto || f.Size > picture.MaxIconSource {
+	getsThumbnails := session.IsStaff() || f.Shared
+	if !getsThumbnails || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
 	}
 

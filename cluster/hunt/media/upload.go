@@ -96,7 +96,8 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		return partition.Blob{}, err
 	}
 
-	u.Picture = u.Picture || u.Clean && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType))
+	needsCleaning := u.Clean && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType))
+	u.Picture = u.Picture || needsCleaning
 	write := func(w io.Writer) error { return u.copyFile(w, body, mediaType) }
 	if u.Picture && mediaType == mediafile.SVG {
 		cleaned, err := s.receiveDrawing(ctx, body)

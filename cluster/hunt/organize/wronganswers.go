@@ -111,7 +111,7 @@ func (c *wrongCounter) add(key groupKey, answer string) {
 	}
 
 	// The group's spelling must not depend on the order in which the partitions are read.
-	if len(answer) < len(g.Answer) || len(answer) == len(g.Answer) && answer > g.Answer {
+	if len(answer) < len(g.Answer) || (len(answer) == len(g.Answer) && answer > g.Answer) {
 		c.size += len(answer) - len(g.Answer)
 		g.Answer = strings.Clone(answer)
 	}

@@ -74,7 +74,8 @@ func (s *Service) receipt(
 			return ""
 		}
 		doc := session.Hunt().Document
-		if doc.ClaimsAccepted || claim.Contact != "" && (doc.Clock.ClaimedTimes || doc.Offline == document.OfflineAll) {
+		claimCounts := claim.Contact != "" && (doc.Clock.ClaimedTimes || doc.Offline == document.OfflineAll)
+		if doc.ClaimsAccepted || claimCounts {
 			return ""
 		}
 	}

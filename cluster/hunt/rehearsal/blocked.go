@@ -15,7 +15,9 @@ import (
 // compared with it. If it does not, checkIdeal adds a finding, unless the reason is time: that is left to checkLength.
 func (c *course) checkIdeal(ideal *team) bool {
 	hasFinish := c.doc.FinishClue != ""
-	if c.finish != none && c.completed(ideal) || !hasFinish && len(ideal.solved) > 0 {
+	finishes := c.finish != none && c.completed(ideal)
+	scoresWithoutFinish := !hasFinish && len(ideal.solved) > 0
+	if finishes || scoresWithoutFinish {
 		return true
 	}
 	if ideal.outOfTime && (c.finish != none || !hasFinish) {
@@ -162,7 +164,7 @@ func (c *course) checkMishap(ideal *team, m mishap) {
 	alone := sync.OnceValue(func() []bool { return c.soleOptions(ideal.strategy) })
 	found := false
 	for _, i := range risky {
-		if c.stopped || ordinary && !alone()[i] || !c.mayBeBlocked(ideal.with(m.move, i), ideal) {
+		if c.stopped || (ordinary && !alone()[i]) || !c.mayBeBlocked(ideal.with(m.move, i), ideal) {
 			continue
 		}
 		t := c.playAlone(ideal.with(m.move, i))
@@ -233,7 +235,8 @@ func (c *course) checkClosings(ideal *team) {
 	alone := sync.OnceValue(func() []bool { return c.soleOptions(ideal.strategy) })
 	for _, i := range ideal.solved {
 		clue := c.clues[i]
-		if c.stopped || c.unlocks.allSteps == 0 || orNever(clue.ClosesAt) >= c.ends || c.finish == none && !alone()[i] {
+		staysOpen := orNever(clue.ClosesAt) >= c.ends
+		if c.stopped || c.unlocks.allSteps == 0 || staysOpen || (c.finish == none && !alone()[i]) {
 			continue
 		}
 

@@ -83,7 +83,7 @@ func (c *clue) addAnswers(doc *document.Document) {
 	remote := false // some answer can be given from anywhere
 	for j := range c.Answers {
 		byAnswer[j] = c.newTask(doc, &c.Answers[j])
-		remote = remote || byAnswer[j].station == "" && byAnswer[j].judging != granted
+		remote = remote || (byAnswer[j].station == "" && byAnswer[j].judging != granted)
 		c.area = c.area.including(byAnswer[j].place)
 	}
 	if remote {

@@ -72,7 +72,7 @@ func (c *course) checkCopying(ideal *team) {
 	applies := false
 	for i, clue := range c.clues {
 		applies = applies || clue.takesTypedAnswer() || len(clue.Choices) > 0
-		if clue.answerShown || clue.searchedOwnTexts && labeled == nil {
+		if clue.answerShown || (clue.searchedOwnTexts && labeled == nil) {
 			continue
 		}
 		judge := c.newJudge(clue)
@@ -151,8 +151,8 @@ type judge struct {
 }
 
 func isTyped(a answer.Answer) bool {
-	return a.Kind == answer.Text || a.Kind == answer.Regex || a.Kind == answer.Number ||
-		a.Kind == answer.Code && a.Value != ""
+	isOwnCode := a.Kind == answer.Code && a.Value != ""
+	return a.Kind == answer.Text || a.Kind == answer.Regex || a.Kind == answer.Number || isOwnCode
 }
 
 func (c *clue) takesTypedAnswer() bool { return slices.ContainsFunc(c.Answers, isTyped) }

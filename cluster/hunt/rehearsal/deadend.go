@@ -64,7 +64,7 @@ func (c *course) newDeadEndSearch(decisions []decision) *deadEndSearch {
 	}
 	for _, d := range decisions {
 		search.worstLoss[d.clue] = max(search.worstLoss[d.clue], int64(loss(d)))
-		search.orderMatters = search.orderMatters || d.move == skip && c.clues[d.clue].Skip.Cost > 0
+		search.orderMatters = search.orderMatters || (d.move == skip && c.clues[d.clue].Skip.Cost > 0)
 	}
 
 	// Of two equal losses, the more harmful is at the clue that opens less.
@@ -124,7 +124,7 @@ func (search *deadEndSearch) branch(s *state, deviations int) (all bool) {
 	var first decision
 	var afterFirst *state
 	for _, d := range choices {
-		if search.ended() || afterFirst != nil && deviations == 0 {
+		if search.ended() || (afterFirst != nil && deviations == 0) {
 			all = false
 			break
 		}
@@ -164,7 +164,8 @@ func (search *deadEndSearch) after(s *state, d decision) *state {
 	search.spend(5 + len(s.missing)/16)
 	next := s.clone()
 	search.apply(next, d)
-	if d.clue == finish || next.clues[finish] == available && search.clues[finish].KeyCost == 0 {
+	finishIsFree := func() bool { return next.clues[finish] == available && search.clues[finish].KeyCost == 0 }
+	if d.clue == finish || finishIsFree() {
 		return nil
 	}
 

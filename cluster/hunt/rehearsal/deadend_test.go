@@ -53,7 +53,7 @@ func randomHunt(rng *rand.Rand) (h smallHunt) {
 		}
 
 		switch kind := rng.IntN(3); {
-		case i == 0 || !isFinish && !oneIn(3):
+		case i == 0 || (!isFinish && !oneIn(3)):
 		case kind == 0:
 			c.after = rng.Perm(i)[:1+rng.IntN(i)]
 			c.need = 1 + rng.IntN(len(c.after))
@@ -121,7 +121,7 @@ func (h smallHunt) reached(t smallTeam, i int) bool {
 // next returns the states after each single thing that a team can do, other than waiting.
 func (h smallHunt) next(t smallTeam) (states []smallTeam) {
 	for i, c := range h.clues {
-		if t.done[i] || !h.reached(t, i) || c.closes != 0 && c.closes <= t.hour {
+		if t.done[i] || !h.reached(t, i) || (c.closes != 0 && c.closes <= t.hour) {
 			continue
 		}
 		do := func(possible bool, change func(*smallTeam)) {
@@ -179,8 +179,8 @@ func (h smallHunt) strands(reopen bool) bool {
 		helped := smallHunt{clues: slices.Clone(h.clues)}
 		needsKeys := false
 		for i, c := range h.clues {
-			locked := c.cost > 0 && !t.bought[i] || !h.reached(t, i)
-			needsKeys = needsKeys || h.reached(t, i) && locked && c.cost > t.keys
+			locked := (c.cost > 0 && !t.bought[i]) || !h.reached(t, i)
+			needsKeys = needsKeys || (h.reached(t, i) && locked && c.cost > t.keys)
 			if reopen && locked {
 				helped.clues[i].closes = 0
 			}

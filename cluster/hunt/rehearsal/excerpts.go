@@ -84,7 +84,7 @@ func listsOptions(text string) bool {
 	const fewWords = 3
 	shortLines := 0
 	for line := range strings.Lines(text) {
-		if words := len(strings.Fields(line)); words > 0 && words <= fewWords || strings.HasPrefix(line, "|") {
+		if words := len(strings.Fields(line)); (words > 0 && words <= fewWords) || strings.HasPrefix(line, "|") {
 			shortLines++
 		}
 	}
@@ -104,6 +104,6 @@ func appendTrimmed(list []string, texts ...string) []string {
 // trimPunctuation keeps a minus, and the braces of a flag.
 func trimPunctuation(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool {
-		return unicode.IsSpace(r) || unicode.IsPunct(r) && !strings.ContainsRune("-{}", r)
+		return unicode.IsSpace(r) || (unicode.IsPunct(r) && !strings.ContainsRune("-{}", r))
 	})
 }

@@ -116,7 +116,8 @@ func (m *model) addGate(need, parent int) int {
 // addCondition makes a condition an input of a gate. It raises sinceStart and sinceClue to the longest such delay.
 func (m *model) addCondition(cond *rules.Cond, gate int, sinceStart, sinceClue *fsm.Time) {
 	delay := micros(cond.Delay)
-	if cond.At >= m.ends || cond.Op.HasDelay() && delay >= min(orNever(m.limit), m.ends-m.starts[0]) {
+	delayTooLong := cond.Op.HasDelay() && delay >= min(orNever(m.limit), m.ends-m.starts[0])
+	if cond.At >= m.ends || delayTooLong {
 		return
 	}
 

@@ -338,14 +338,15 @@ func (c *course) checkSkips(fast, slow *team) {
 // nothing: no further clue, no smaller late penalty, no bonus, and no points that would have fallen.
 func (c *course) skipsMustLose(t *team, skipped []int) bool {
 	hasBonuses := slices.ContainsFunc(c.clues, func(c *clue) bool { return len(c.FirstSolves) > 0 })
-	if hasBonuses || c.rules.HasTimeDecay() || c.finish != none && !c.completed(t) || t.now >= t.due {
+	if hasBonuses || c.rules.HasTimeDecay() || (c.finish != none && !c.completed(t)) || t.now >= t.due {
 		return false
 	}
 
 	first := c.rules.Ranking[0]
 	return slices.ContainsFunc(skipped, func(i int) bool {
 		lowestValue := c.clues[i].Points - c.clues[i].rule.MaxDecay
-		return first == rules.BySolves || first == rules.ByPoints && lowestValue+c.clues[i].Skip.Cost > 0
+		losesPoints := first == rules.ByPoints && lowestValue+c.clues[i].Skip.Cost > 0
+		return first == rules.BySolves || losesPoints
 	})
 }
 

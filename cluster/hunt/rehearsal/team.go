@@ -126,7 +126,7 @@ func (p *progress) affected() bool { return p.blocked || p.skipped || p.hints !=
 
 // done reports whether a team that makes the move has nothing left to do at a clue that it has not avoided.
 func (p *progress) done(m move) bool {
-	return p.solvedAt != fsm.Never || p.skipped || p.blocked || m == abandon && p.opens != fsm.Never
+	return p.solvedAt != fsm.Never || p.skipped || p.blocked || (m == abandon && p.opens != fsm.Never)
 }
 
 // action is a team's next step at a clue: a purchase, a skip, a hint, or else a task.
@@ -255,7 +255,7 @@ func (c *course) plan(t *team) {
 		return
 	}
 	quits := t.moves[t.next.clue] == quit && !t.next.buys
-	t.ended = quits || t.stop != nil && t.stop(t)
+	t.ended = quits || (t.stop != nil && t.stop(t))
 }
 
 // choose returns the best of the team's options, or else finish.
@@ -284,7 +284,9 @@ func (c *course) choose(t *team, finish action) action {
 	// A team waits for a clue that opens later only if that can pay, and if the finish would end its play.
 	first := c.rules.Ranking[0]
 	waits := !t.instant && c.rules.Clock.Enabled && (first == rules.ByPoints || first == rules.BySolves)
-	if canFinish && (finish.begins < best.begins && !waits || finish.begins == best.begins && t.instant) {
+	finishComesFirst := finish.begins < best.begins && !waits
+	finishWinsTie := finish.begins == best.begins && t.instant
+	if canFinish && (finishComesFirst || finishWinsTie) {
 		return finish
 	}
 	return best
@@ -356,12 +358,13 @@ func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 func (c *course) nextHint(t *team, i int) (id string, at fsm.Time) {
 	p := &t.clues[i]
 	hints := c.clues[i].Hints
-	if t.moves[i] != buyHints && t.moves[i] != awaitHints || !c.spend(len(hints)*(1+len(p.hints)/8)) {
+	takesHints := t.moves[i] == buyHints || t.moves[i] == awaitHints
+	if !takesHints || !c.spend(len(hints)*(1+len(p.hints)/8)) {
 		return "", 0
 	}
 	for _, h := range hints {
 		at = max(p.opens+micros(h.After), h.At)
-		wanted := t.moves[i] == buyHints || h.Cost == 0 && h.Penalty == 0
+		wanted := t.moves[i] == buyHints || (h.Cost == 0 && h.Penalty == 0)
 		inTime := at < min(t.due, orNever(c.clues[i].ClosesAt))
 		allowed := h.Requires == "" || slices.Contains(p.hints, h.Requires)
 		if wanted && inTime && allowed && !slices.Contains(p.hints, h.ID) {

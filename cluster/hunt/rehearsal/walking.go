@@ -13,7 +13,7 @@ import (
 // checkLength reports that no team can finish in time. The fast team's way may not be the shortest, so its
 // failure is only the reason to look for a proof.
 func (c *course) checkLength(fast *team) {
-	if c.finish == none || c.freeStart && c.usesDate { // a team could wait for the date before it starts
+	if c.finish == none || (c.freeStart && c.usesDate) { // a team could wait for the date before it starts
 		return
 	}
 	if c.losesKeys { // a team that buys other clues than the instant one may be faster
@@ -95,7 +95,7 @@ func (c *course) proveTooLong(start fsm.Time) message.Message {
 
 // mustVisit returns where a team must go to get past a clue, or nil if it may have another way.
 func (c *course) mustVisit(clue *clue) *circle {
-	if clue.Skip != nil || orNever(clue.ClosesAt) < c.ends && c.route(clue) != nil {
+	if clue.Skip != nil || (orNever(clue.ClosesAt) < c.ends && c.route(clue) != nil) {
 		return nil
 	}
 	return clue.area
@@ -203,7 +203,7 @@ func (c *course) collectVisits() {
 	for _, t := range teams {
 		seen := map[string]bool{"": true}
 		for _, v := range t.visits {
-			dictated := v.options == 1 || v.options > 1 && c.route(v.clue) != nil
+			dictated := v.options == 1 || (v.options > 1 && c.route(v.clue) != nil)
 			if !seen[v.station] && dictated {
 				c.visits = append(c.visits, v)
 			}
@@ -238,7 +238,7 @@ func (r *rehearsal) checkCrowding() {
 		teams := int(peaks[c.Round].teams + 0.01)
 		route := r.route(c)
 		isSpread := route != nil && route.Spread
-		if peaks[c.Round].clue != c || teams < crowd || isSpread && teams < spreadCrowd {
+		if peaks[c.Round].clue != c || teams < crowd || (isSpread && teams < spreadCrowd) {
 			continue
 		}
 

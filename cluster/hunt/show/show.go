@@ -139,7 +139,8 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 		s.Intro = h.Texts.Intro
 	}
 	// The ending may reveal an answer, so a team that has not finished gets it only with the solutions.
-	if complete || h.Closed && len(clues) > 0 {
+	playedClosedHunt := h.Closed && len(clues) > 0
+	if complete || playedClosedHunt {
 		s.Ending = h.Texts.Ending
 	}
 	return s
@@ -163,7 +164,8 @@ func (h *Hunt) showsSolution(t *view.Team, c *view.UnlockedClue, complete bool) 
 	finished := complete && (c.Done() || clockStopped)
 	switch h.Texts.Solutions {
 	case "on_solve":
-		return finished || c.SolvedAt != 0 || c.Spent && c.Done()
+		outOfAttempts := c.Spent && c.Done()
+		return finished || c.SolvedAt != 0 || outOfAttempts
 	case "on_finish":
 		return finished
 	}

@@ -141,7 +141,9 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 
 	// An edit through another node may just have added the category, or have hidden or shown the ranks.
 	unknownCategory := checkCategory(session.Hunt().Document, q.Category) != nil
-	if unknownCategory && q.Consistency == engine.Default || q.Consistency == engine.Strong && session.Who() != nil {
+	mayBeNew := unknownCategory && q.Consistency == engine.Default
+	needsLatest := q.Consistency == engine.Strong && session.Who() != nil
+	if mayBeNew || needsLatest {
 		if err := session.Refresh(ctx); err != nil {
 			return nil, err
 		}

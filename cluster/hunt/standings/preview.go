@@ -149,7 +149,8 @@ func changedPlaces(before, after *Leaderboard) (places []PlaceChange) {
 	old := before.Results(Selection{})
 	for _, is := range after.Results(Selection{}) {
 		i, known := before.index()[is.Team]
-		if !known || old[i].Unlisted && is.Unlisted {
+		neverListed := known && old[i].Unlisted && is.Unlisted
+		if !known || neverListed {
 			continue
 		}
 

@@ -69,7 +69,8 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 	// A team that was disqualified or hidden between the two reads is in both lists.
 	others = slices.DeleteFunc(others, func(r Result) bool {
 		_, listed := board.index()[r.Team]
-		return listed || category != "" && !r.Categories.Has(category)
+		otherCategory := category != "" && !r.Categories.Has(category)
+		return listed || otherCategory
 	})
 	return append(board.Results(Selection{Category: category}), others...), nil
 }

@@ -107,7 +107,8 @@ func addClue(a, b view.ClueStats) view.ClueStats {
 	b.Ranked += a.Ranked
 	b.Attempts += a.Attempts
 
-	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
+	winsTie := a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
+	earlier := a.FirstSolve < b.FirstSolve || winsTie
 	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {
 		b.FirstSolve = a.FirstSolve
 		b.FirstTeam = a.FirstTeam

@@ -88,7 +88,8 @@ func (s *Service) Join(
 	}
 	session.SkipRecheck() // it would read again only for a hunt that exists
 	id, err := ByJoinCode(ctx, s.engine, session.Ref(), code)
-	if fsm.KindOf(err) == fsm.NotFound || err == nil && session.Hunt() == nil {
+	noHunt := err == nil && session.Hunt() == nil
+	if fsm.KindOf(err) == fsm.NotFound || noHunt {
 		return nil, errJoinCode
 	} else if err != nil {
 		return nil, err

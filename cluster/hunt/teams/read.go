@@ -69,7 +69,9 @@ func (s *Service) GetTail(
 		switch generation := session.Generation(); {
 		case err != nil:
 			return nil, 0, err
-		case len(tails) != 1 || generation != 0 && tails[0].Generation != generation:
+		case len(tails) != 1:
+			return nil, 0, ErrRevoked
+		case generation != 0 && tails[0].Generation != generation: // the team has a newer token
 			return nil, 0, ErrRevoked
 		case tails[0].Team == nil:
 			return nil, 0, session.NoTeam()

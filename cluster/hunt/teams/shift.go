@@ -74,7 +74,9 @@ func (s *Service) shiftTeam(ctx context.Context, cmd *game.ShiftStart, moved *at
 
 // shiftError keeps a client from concluding that nothing has happened: other teams' commands may have committed.
 func shiftError(err error, moved int64) error {
-	if kind := fsm.KindOf(err); err == nil || kind == fsm.KeyReused || kind == fsm.BudgetExceeded && moved == 0 {
+	kind := fsm.KindOf(err)
+	noneFitBudget := kind == fsm.BudgetExceeded && moved == 0
+	if err == nil || kind == fsm.KeyReused || noneFitBudget {
 		return err
 	}
 	return fsm.Errorf(fsm.OutcomeUnknown,

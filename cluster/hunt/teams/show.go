@@ -133,7 +133,8 @@ func begun(h *compiled.Hunt, t *view.Team, now fsm.Time) bool {
 
 	// Test teams play before the hunt's start. In a draft, only the partition knows whether this one may.
 	if t.Kind == view.Test {
-		return !compiled.IsDraft(&h.Hunt) || t.Clock != nil && t.Clock.State != view.ClockWaiting
+		clockStarted := t.Clock != nil && t.Clock.State != view.ClockWaiting
+		return !compiled.IsDraft(&h.Hunt) || clockStarted
 	}
 	played := slices.ContainsFunc(t.Clues, func(c view.UnlockedClue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
 	return compiled.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)

@@ -15,7 +15,8 @@ import (
 // WarnSchedule returns a warning if the hunt's end cuts short a team's own start or time limit. It is for the
 // response to an organizer who has set one. If the hunt cannot be read, there is no warning.
 func (s *Service) WarnSchedule(ctx context.Context, session *access.Session, t *view.Team) []show.FieldError {
-	if t.StartsAt == 0 && t.TimeLimit == 0 || !session.Organizes() || session.Load(ctx) != nil {
+	noSchedule := t.StartsAt == 0 && t.TimeLimit == 0
+	if noSchedule || !session.Organizes() || session.Load(ctx) != nil {
 		return nil
 	}
 	return warnSchedule(session.Hunt().Document, t, s.meta.Now())

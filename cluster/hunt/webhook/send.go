@@ -105,7 +105,7 @@ func (s *Sender) CheckURL(raw string) error {
 	switch {
 	case len(raw) > MaxURL:
 		return message.Errorf("has %d bytes; at most %d are allowed", len(raw), MaxURL)
-	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "":
+	case err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Hostname() == "":
 		return errors.New("must begin with https:// or http:// and a host")
 	}
 

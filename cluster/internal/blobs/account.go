@@ -114,7 +114,8 @@ func (s *Service) refundIfGone(payer string, hash blob.Hash) {
 // has a durable copy. Any team could otherwise use up the payer's account with photos that are rejected.
 func (s *Service) dropReceived(payer string, b partition.Blob, err error) {
 	rejected := err != nil && fsm.KindOf(err) != fsm.OutcomeUnknown
-	if payer == "" || !rejected && !s.durable.Has(b.Hash, b.Size) {
+	stillNeeded := func() bool { return !rejected && !s.durable.Has(b.Hash, b.Size) }
+	if payer == "" || stillNeeded() {
 		return
 	}
 

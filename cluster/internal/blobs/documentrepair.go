@@ -54,7 +54,8 @@ func (d *Documents) holdings(st *controller.State) (s holdings) {
 	self := d.conf.Router.Self()
 	voters, _ := votersOf(d.conf.Meta.Raft())
 	nominated := d.inventory.nominated.Load()
-	if slices.Contains(voters, self) || nominated != nil && time.Since(*nominated) < nominationPeriod {
+	recentlyNominated := nominated != nil && time.Since(*nominated) < nominationPeriod
+	if slices.Contains(voters, self) || recentlyNominated {
 		return holdings{all: true}
 	}
 

@@ -241,7 +241,7 @@ func (s *Service) serveCommit(
 
 	// Make the content durable, in the object store or on a majority of the voters.
 	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
-	inObjectStore := b.Location != "" || s.conf.Objects != nil && !exists
+	inObjectStore := b.Location != "" || (s.conf.Objects != nil && !exists)
 	if inObjectStore {
 		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Team)
 		upload := objectUpload{service: s, replica: r, hunt: req.Hunt, blob: b, origin: from}

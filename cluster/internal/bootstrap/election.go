@@ -201,8 +201,9 @@ func (e *Election) ambiguity(peers []Peer) string {
 func (e *Election) vote(voters []Peer, quorum int) {
 	free := e.State.Vote == Vote{}
 	i := slices.IndexFunc(voters, Peer.isCandidate) // the candidate with the lowest id
+	yields := func() bool { return e.Status().isCandidate() && voters[i].Node < e.Self.Node }
 	switch {
-	case i >= 0 && (free || e.Status().isCandidate() && voters[i].Node < e.Self.Node):
+	case i >= 0 && (free || yields()):
 		e.State.Vote = voters[i].Vote
 	case free && 1+len(voters) >= quorum:
 		e.State.Round++

@@ -81,7 +81,7 @@ func (w *world) step(h *host, faults bool) (bootstrapped bool) {
 		peer := h.poll.pending[0]
 		h.poll.pending = h.poll.pending[1:]
 		// Members are often unreachable, which is when a second cluster could form.
-		if !peer.up || fault(8) || peer.cluster != "" && faults && !fault(30) {
+		if !peer.up || fault(8) || (peer.cluster != "" && faults && !fault(30)) {
 			h.poll.view.Silent = append(h.poll.view.Silent, errors.New("unreachable"))
 			break
 		}

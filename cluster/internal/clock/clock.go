@@ -197,5 +197,5 @@ func (c *Clock) StartSettling() {
 func (c *Clock) Settled() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.compared || !c.settling.IsZero() && time.Since(c.settling) >= SettleTimeout
+	return c.compared || (!c.settling.IsZero() && time.Since(c.settling) >= SettleTimeout)
 }

@@ -101,7 +101,7 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, d
 		id := member.ID
 		newlySuspect := suspects[id] && !m.suspects[id]
 		silent := suspects[id] || member.Down
-		if newlySuspect || silent && now.Sub(m.deposed[id]) >= deposeInterval {
+		if newlySuspect || (silent && now.Sub(m.deposed[id]) >= deposeInterval) {
 			depose = append(depose, id)
 			m.deposed[id] = now
 		}

@@ -32,7 +32,8 @@ type Event struct {
 
 // HasPartition reports whether Partition is set. Its zero value is the number of a partition too.
 func (e Event) HasPartition() bool {
-	return e.Kind == Move || e.Kind == Split || (e.Kind == Election || e.Kind == Transfer) && !e.Controller
+	changesLeader := e.Kind == Election || e.Kind == Transfer
+	return e.Kind == Move || e.Kind == Split || (changesLeader && !e.Controller)
 }
 
 // HasParent reports whether Parent is set.

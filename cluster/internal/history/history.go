@@ -77,7 +77,7 @@ func (r Report) Validate() error {
 	}
 
 	// Elections are copied to every node, so they must have no text of the sender's choice.
-	malformed := func(e Event) bool { return e.Kind != Election && e.Kind != Transfer || e.From != "" }
+	malformed := func(e Event) bool { return (e.Kind != Election && e.Kind != Transfer) || e.From != "" }
 	if slices.ContainsFunc(r.Samples, func(s Sample) bool { return slices.ContainsFunc(s.Elections, malformed) }) {
 		return errors.New("the report for the history has an event that is not an election")
 	}

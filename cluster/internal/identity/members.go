@@ -88,7 +88,8 @@ func (b *AddressBook) Allows(n fsm.NodeID) bool {
 // allows is Allows for a caller that holds mu.
 func (b *AddressBook) allows(n fsm.NodeID) bool {
 	_, listed := b.list.Address[n]
-	return listed || slices.Contains(b.configured, n) && !b.list.Left[n]
+	wasConfigured := slices.Contains(b.configured, n) && !b.list.Left[n]
+	return listed || wasConfigured
 }
 
 // Peers lists the members with a known address, except self.

@@ -36,7 +36,7 @@ func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
 
 		// Only an uninterrupted series of rejections counts toward RejectionTimeout.
 		switch {
-		case err == nil || isRejection(err) && s.announceToAll(ctx):
+		case err == nil || (isRejection(err) && s.announceToAll(ctx)):
 			return true, nil
 		case !isRejection(err):
 			rejectedSince = time.Time{}

@@ -103,10 +103,10 @@ func (p *planner) bestRow(rows, used []int, to int, rate []float64, difference f
 		// A move lowers one node's rate and raises the other's, so it counts twice in their difference.
 		isCostly := costly(i)
 		remaining := math.Abs(difference - 2*rate[i])
-		evener := remaining < bestRemaining ||
-			remaining == bestRemaining && best >= 0 && scatter(i, to) < scatter(best, to)
+		winsTie := remaining == bestRemaining && best >= 0 && scatter(i, to) < scatter(best, to)
+		evener := remaining < bestRemaining || winsTie
 		cheaper := bestCostly && !isCostly
-		if best < 0 || cheaper || bestCostly == isCostly && evener {
+		if best < 0 || cheaper || (bestCostly == isCostly && evener) {
 			best = i
 			bestCostly = isCostly
 			bestRemaining = remaining

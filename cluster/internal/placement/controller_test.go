@@ -151,7 +151,7 @@ func TestDesiredControllerMembersConverges(t *testing.T) {
 					dropped++
 				}
 			}
-			if dropped > 1 || len(voters) >= 3 && added > 1 || added > 2 || len(want) != len(members) {
+			if dropped > 1 || (len(voters) >= 3 && added > 1) || added > 2 || len(want) != len(members) {
 				t.Fatalf("%d voters: %d added, %d dropped of %+v: %v", len(voters), added, dropped, members, want)
 			}
 			clear(voters)
@@ -215,7 +215,7 @@ func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Repli
 		replaceable := slices.ContainsFunc(members, func(o ControllerNode) bool {
 			return o != m && o.Zone == m.Zone && o.Alive && !o.Leaving && (!o.Unfit || voters[o.Replica])
 		})
-		if voters[m.Replica] && (!m.Alive || m.Leaving || m.Unfit && replaceable) {
+		if voters[m.Replica] && (!m.Alive || m.Leaving || (m.Unfit && replaceable)) {
 			bad++
 		}
 		if voters[m.Replica] && (!m.Alive || m.Leaving) {
@@ -227,7 +227,7 @@ func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Repli
 		number = 5
 	}
 	switch {
-	case len(voters)%2 == 0 || len(voters) > number && fit > number/2:
+	case len(voters)%2 == 0 || (len(voters) > number && fit > number/2):
 		t.Fatalf("%d voters of %d members: %+v", len(voters), stay, members)
 	case live >= number && (gone > 0 || len(voters) != number):
 		t.Fatalf("%d voters, %d of them dead or leaving, with %d living members: %+v %v",

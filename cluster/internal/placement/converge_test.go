@@ -91,7 +91,7 @@ func (w *world) imbalance(anywhere, barred bool) string {
 	load, leads := w.loads()
 	for _, a := range w.nodes {
 		for _, b := range w.nodes {
-			if a.Dead || a.Leaving || b.Dead || b.Leaving || b.Barred || !anywhere && w.zone(&a) != w.zone(&b) {
+			if a.Dead || a.Leaving || b.Dead || b.Leaving || b.Barred || (!anywhere && w.zone(&a) != w.zone(&b)) {
 				continue
 			}
 			if load[a.ID]-load[b.ID] > 1 {

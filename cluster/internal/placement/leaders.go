@@ -62,7 +62,9 @@ func (p *planner) chooseLeader(i int) {
 	// A new leader would restart the copy of a moving row, so that row changes only a dead leader.
 	hasLeader := slices.Contains(r.replicas, r.leader)
 	copying := r.keepsMoving()
-	if hasLeader && (p.unfitness(r.leader) == 0 || copying && !p.nodes[r.leader].Dead) {
+	keptForCopy := hasLeader && copying && !p.nodes[r.leader].Dead
+	isFit := hasLeader && p.unfitness(r.leader) == 0
+	if isFit || keptForCopy {
 		return
 	}
 
@@ -77,7 +79,7 @@ func (p *planner) chooseLeader(i int) {
 			continue
 		}
 		if best < 0 || p.leaderRank(i, n) < p.leaderRank(i, best) ||
-			p.leaderRank(i, n) == p.leaderRank(i, best) && best != r.leader && p.leadsLess(n, best) {
+			(p.leaderRank(i, n) == p.leaderRank(i, best) && best != r.leader && p.leadsLess(n, best)) {
 			best = n
 		}
 	}
@@ -147,7 +149,7 @@ func (p *planner) soleVoter(i int) int {
 
 	best := r.replicas[0]
 	for _, n := range r.replicas[1:] {
-		if rank(n) < rank(best) || rank(n) == rank(best) && p.leadsLess(n, best) {
+		if rank(n) < rank(best) || (rank(n) == rank(best) && p.leadsLess(n, best)) {
 			best = n
 		}
 	}

@@ -304,7 +304,7 @@ func (g Group) shrink(demote, includeLive bool) (Step, bool) {
 		if demote {
 			due = desired && m.Voter && !w.Voter
 		}
-		if !due || m.Replica == g.Self || m.Alive && !includeLive {
+		if !due || m.Replica == g.Self || (m.Alive && !includeLive) {
 			continue
 		}
 

@@ -313,7 +313,7 @@ func (p *planner) readRows() {
 		part := &p.view.Table[i]
 		r := &p.rows[i]
 		r.leader = -1
-		r.fixed = part.Splitting() || i < len(p.view.Lost) && p.view.Lost[i]
+		r.fixed = part.Splitting() || (i < len(p.view.Lost) && p.view.Lost[i])
 		r.moving = !r.fixed && i < len(p.view.Moving) && p.view.Moving[i]
 		if r.moving {
 			p.waiting++

@@ -120,7 +120,7 @@ func (p *planner) pickNode(i, n int) int {
 		}
 
 		overlap := p.zoneOverlap(set, n, p.zone[m])
-		if best < 0 || overlap < bestOverlap || overlap == bestOverlap && p.betterTarget(i, m, best) {
+		if best < 0 || overlap < bestOverlap || (overlap == bestOverlap && p.betterTarget(i, m, best)) {
 			best = m
 			bestOverlap = overlap
 		}
@@ -228,7 +228,7 @@ func (p *planner) leastNeeded(r *row, minOverlap int) int {
 
 		better := best < 0 || overlap > bestOverlap
 		if !better && overlap == bestOverlap {
-			better = p.count[n] > p.count[best] || p.count[n] == p.count[best] && best == r.leader
+			better = p.count[n] > p.count[best] || (p.count[n] == p.count[best] && best == r.leader)
 		}
 		if better {
 			best = n

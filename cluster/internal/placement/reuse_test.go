@@ -93,7 +93,7 @@ func (m *rows) setDesired(nodes []fsm.NodeID) {
 func (m *rows) start() {
 	for _, t := range m.row.Target {
 		old, running := m.runs[t.Replica.Node]
-		if _, in := m.members[old]; !running || !in && old != t.Replica {
+		if _, in := m.members[old]; !running || (!in && old != t.Replica) {
 			m.runs[t.Replica.Node] = t.Replica
 		}
 	}

@@ -24,7 +24,8 @@ func (w *system) required(id fsm.NodeID) bool {
 			dead++
 		}
 	}
-	return live == 0 || dead > 0 && live < minVoters || slices.ContainsFunc(w.groups, func(g *groupState) bool {
+	tooFew := dead > 0 && live < minVoters
+	return live == 0 || tooFew || slices.ContainsFunc(w.groups, func(g *groupState) bool {
 		return !w.majority(g, id) && (len(g.members) > 1 || g.leader.Node != id)
 	})
 }

@@ -272,7 +272,7 @@ func (w *system) place() bool {
 func (w *system) holds(id fsm.NodeID) bool {
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() ||
+		if row.HasTarget(id) || (w.up[id] && !g.runs[id].IsZero()) ||
 			slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return m.Replica.Node == id }) {
 			return true
 		}

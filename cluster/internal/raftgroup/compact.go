@@ -94,7 +94,7 @@ func (o watchedSnapshots) signal(err error) error {
 // snapshotDue reports whether the log since the last snapshot exceeds the byte or the entry
 // threshold. The byte threshold is at least half the size of that snapshot.
 func (g *Group) snapshotDue() bool {
-	if g.snapshotOutdated.Load() || g.conf.SnapshotDue != nil && g.conf.SnapshotDue() {
+	if g.snapshotOutdated.Load() || (g.conf.SnapshotDue != nil && g.conf.SnapshotDue()) {
 		return true
 	}
 

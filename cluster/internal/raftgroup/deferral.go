@@ -83,7 +83,7 @@ func (d *deferral) acknowledged(q *raft.AppendEntriesRequest, by raft.ServerID) 
 
 	// Only the first acknowledgment of an entry shows which follower is faster.
 	index := q.Entries[len(q.Entries)-1].Index
-	if q.Term < d.term || q.Term == d.term && index <= d.index {
+	if q.Term < d.term || (q.Term == d.term && index <= d.index) {
 		return
 	}
 

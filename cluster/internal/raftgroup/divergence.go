@@ -109,7 +109,7 @@ func (g *Group) checkLog(leader fsm.NodeID, term uint64, check logCheck) error {
 	isCurrent := term >= g.Term() // read second, so that it covers the terms in which those entries were committed
 
 	diverged := committed.Conflicts(check.Committed) || // State Machine Safety
-		isCurrent && committed.Conflicts(check.All) || // Leader Completeness
+		(isCurrent && committed.Conflicts(check.All)) || // Leader Completeness
 		g.extend(committed, g.Last()).electedTwice(check.All) // Election Safety
 	if !diverged {
 		return nil

@@ -414,7 +414,7 @@ func TestSinceLeaderContact(t *testing.T) {
 		w.start(t, all[3])
 		time.Sleep(10 * time.Second)
 		for i, most := range []time.Duration{0, time.Second, time.Second, 10 * time.Second} {
-			if got := all[i].group.SinceLeaderContact(); got > most || i == 3 && got < most {
+			if got := all[i].group.SinceLeaderContact(); got > most || (i == 3 && got < most) {
 				t.Errorf("%s has had no leader contact for %v, want %v", all[i].node, got, most)
 			}
 		}

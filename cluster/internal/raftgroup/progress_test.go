@@ -104,7 +104,7 @@ func TestAgeAcrossClocks(t *testing.T) {
 	} {
 		p := newProgress()
 		p.recordAppend(7, fsm.TimeOf(now.Add(ahead)), now, 0)
-		if age, ok := p.age(7, now, now, skew); ok != want || ok && age < -ahead {
+		if age, ok := p.age(7, now, now, skew); ok != want || (ok && age < -ahead) {
 			t.Errorf("the leader's clock is %v ahead: %v, %v", ahead, age, ok)
 		}
 	}
@@ -127,7 +127,7 @@ func TestAgeWhileApplying(t *testing.T) {
 	} {
 		now := start.Add(tt.after)
 		p.recordAppend(tt.commit, fsm.TimeOf(now), now, tt.applied)
-		if age, ok := p.age(tt.applied, now, now, 0); ok != tt.ok || ok && age != tt.age {
+		if age, ok := p.age(tt.applied, now, now, 0); ok != tt.ok || (ok && age != tt.age) {
 			t.Errorf("%+v: got %v, %v", tt, age, ok)
 		}
 	}

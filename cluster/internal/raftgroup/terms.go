@@ -31,7 +31,9 @@ func (t Terms) Conflicts(other Terms) bool {
 	for _, a := range t {
 		for _, b := range other {
 			// Within one log, all entries of a term precede those of any later term.
-			if a.Term < b.Term && a.Last >= b.First || b.Term < a.Term && b.Last >= a.First {
+			aEndsTooLate := a.Term < b.Term && a.Last >= b.First
+			bEndsTooLate := b.Term < a.Term && b.Last >= a.First
+			if aEndsTooLate || bEndsTooLate {
 				return true
 			}
 		}

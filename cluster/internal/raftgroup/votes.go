@@ -49,7 +49,7 @@ func undoPartialBootstrap(c Config) error {
 		return nil //nolint:nilerr // Raft reads the key next and reports the error
 	}
 	voted, err := c.Stable.GetUint64([]byte("LastVoteTerm"))
-	if voted > 0 || err != nil && !errors.Is(err, store.ErrNotFound) {
+	if voted > 0 || (err != nil && !errors.Is(err, store.ErrNotFound)) {
 		return nil //nolint:nilerr // as above
 	}
 	return c.Stable.SetUint64([]byte("CurrentTerm"), 0)

@@ -124,7 +124,7 @@ func (m *Manager) isSurvivor(row table.Partition, name fsm.Replica) bool {
 // not quarantined yet, or it may be the last copy of a partition that has lost its quorum.
 func (m *Manager) retained(p fsm.PartitionID, row table.Partition, name fsm.Replica) bool {
 	awaitsQuarantine := row.Fenced(name) || m.set.divergedReplicas()[p] == name
-	return awaitsQuarantine || m.set.isSalvageable(p) && slices.Contains(m.lost(), p)
+	return awaitsQuarantine || (m.set.isSalvageable(p) && slices.Contains(m.lost(), p))
 }
 
 // Repairing returns how many damaged replicas are being replaced, and which partitions have a damaged

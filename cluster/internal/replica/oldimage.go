@@ -59,7 +59,7 @@ func (m *Manager) dropDiverged() {
 	s := m.set
 	for p, name := range s.divergedReplicas() {
 		r := s.Get(p)
-		exists := r != nil && r.group.Replica() == name || s.Damaged()[p] == name
+		exists := (r != nil && r.group.Replica() == name) || s.Damaged()[p] == name
 		if exists {
 			if s.conf.Dir.MarkDiverged(Name(p)) != nil || !s.quarantineState(p, name) {
 				continue // the disk is full

@@ -207,7 +207,7 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 	for group, ps := range groups {
 		wg.Go(func() {
 			// If the table still names the same group, an immediate retry would only be rejected again.
-			if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
+			if ctx.Err() != nil || (group == from && !delay.Backoff(ctx, moves)) {
 				timeOut(ps)
 				return
 			}

@@ -138,7 +138,7 @@ func (s *Set) bestLeader(ctx context.Context, r *Replica, preferred fsm.NodeID) 
 			continue
 		}
 		theirs, err := s.quarantinesOn(ctx, node, r, r.group.Applied())
-		if err == nil && (len(theirs) < fewest || len(theirs) == fewest && node == preferred) {
+		if err == nil && (len(theirs) < fewest || (len(theirs) == fewest && node == preferred)) {
 			best, fewest = node, len(theirs)
 		}
 	}

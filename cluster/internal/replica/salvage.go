@@ -215,7 +215,7 @@ func (m *salvageMachine) adoptStateFile(c *partition.Command) {
 
 	// A new leader that has yet to apply its log can propose a Load of an older file, which must not replace one that
 	// is readable.
-	if c.Kind == partition.KindUnload || c.Kind == partition.KindLoad && m.content(stub) == nil {
+	if c.Kind == partition.KindUnload || (c.Kind == partition.KindLoad && m.content(stub) == nil) {
 		m.m.AdoptStateFile(c)
 	}
 }

@@ -93,7 +93,8 @@ type queryRequest struct {
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
-	return owned == q.Slots || !q.Exact && owned.Contains(q.Slots.First) && owned.Contains(q.Slots.Last)
+	containsSlots := owned.Contains(q.Slots.First) && owned.Contains(q.Slots.Last)
+	return owned == q.Slots || (!q.Exact && containsSlots)
 }
 
 type queryResponse struct {
@@ -137,7 +138,8 @@ func (s *Set) serveQuery(
 	view := func(f func(*partition.Machine) error) (err error) {
 		noTurn := r.viewInTurn(ctx, tenant, func(m *partition.Machine) {
 			layout, installed := m.Layout(req.Small)
-			if !req.fits(m.Info().Range) || installed && !layout.Final().Small {
+			hasSpread := installed && !layout.Final().Small
+			if !req.fits(m.Info().Range) || hasSpread {
 				err = partition.ErrMoved
 			} else {
 				err = f(m)

@@ -126,7 +126,7 @@ func (s *subscription) Await(ctx context.Context, t engine.Topic) {
 		pending := false
 		for _, src := range s.sources {
 			handled, has := src.topics[t]
-			pending = pending || has && !handled
+			pending = pending || (has && !handled)
 		}
 
 		if s.registered == nil {

@@ -103,7 +103,7 @@ func errUndecodable(cause error) error {
 // Unresponsive reports whether a call failed because its target was unreachable or did not respond
 // in time. Errors that the target returned, and local limits, do not count.
 func Unresponsive(err error) bool {
-	return errors.Is(err, transport.ErrLost) || errors.Is(err, transport.ErrUnsent) && !throttled(err)
+	return errors.Is(err, transport.ErrLost) || (errors.Is(err, transport.ErrUnsent) && !throttled(err))
 }
 
 // throttled reports whether a local limit prevented a call. That is no sign of life either: the

@@ -130,7 +130,7 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 
 		from := group
 		group = c.Relocate(ctx, from)
-		if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
+		if ctx.Err() != nil || (group == from && !delay.Backoff(ctx, moves)) {
 			break
 		}
 	}

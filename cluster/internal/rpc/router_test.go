@@ -154,7 +154,7 @@ func TestRetryAfterLostResponse(t *testing.T) {
 				Local:  func(context.Context) error { return try() },
 				Remote: func(context.Context, fsm.NodeID) error { return try() },
 			})
-			if (err == nil) != (tt.want == nil) || err != nil && fsm.KindOf(err) != fsm.KindOf(tt.want) ||
+			if (err == nil) != (tt.want == nil) || (err != nil && fsm.KindOf(err) != fsm.KindOf(tt.want)) ||
 				n != len(tt.attempts) {
 				t.Errorf("%v: got %v after %d attempts, want %v", tt.attempts, err, n, tt.want)
 			}

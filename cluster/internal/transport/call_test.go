@@ -66,7 +66,7 @@ func TestCallRoundTrip(t *testing.T) {
 		if want := (seen{from: "a", kind: tt.kind, group: tt.group, size: tt.size}); got != want {
 			t.Errorf("the handler saw %+v, want %+v", got, want)
 		}
-		if left > tt.limit || tt.limit != 0 && left < tt.limit-5*time.Second/2 {
+		if left > tt.limit || (tt.limit != 0 && left < tt.limit-5*time.Second/2) {
 			t.Errorf("the handler had %v, of %v", left, tt.limit)
 		}
 	}

@@ -31,7 +31,7 @@ var errUntrusted = errors.New("the certificate is not trusted")
 // crypto/tls reports the peer's alert as a net.OpError.
 func isUntrusted(err error) bool {
 	alert, ok := errors.AsType[*net.OpError](err)
-	return ok && alert.Op == "remote error" || errors.Is(err, errUntrusted)
+	return (ok && alert.Op == "remote error") || errors.Is(err, errUntrusted)
 }
 
 // repairCredentials runs an exchange with the node at addr if that may resolve cause, the error of a

@@ -98,10 +98,10 @@ func parseHeader(b *[headerSize]byte, maxBody int) (header, error) {
 		return header{}, fmt.Errorf("%w: unknown type %d", errFrame, h.typ)
 	}
 	uses := usedFields[h.typ]
-	unusedFieldSet := !uses.id && h.id != 0 ||
-		!uses.target && (h.kind != 0 || h.group != 0) ||
-		!uses.deadline && h.deadline != 0 ||
-		!uses.body && h.size != 0
+	unusedFieldSet := (!uses.id && h.id != 0) ||
+		(!uses.target && (h.kind != 0 || h.group != 0)) ||
+		(!uses.deadline && h.deadline != 0) ||
+		(!uses.body && h.size != 0)
 	if unusedFieldSet {
 		return header{}, fmt.Errorf("%w: type %d has a nonzero unused field", errFrame, h.typ)
 	}

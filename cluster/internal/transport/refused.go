@@ -12,5 +12,5 @@ const wsaConnRefused = syscall.Errno(10061)
 
 // IsRefused reports whether err means that the host is up and nothing listens on the port.
 func IsRefused(err error) bool {
-	return errors.Is(err, syscall.ECONNREFUSED) || runtime.GOOS == "windows" && errors.Is(err, wsaConnRefused)
+	return errors.Is(err, syscall.ECONNREFUSED) || (runtime.GOOS == "windows" && errors.Is(err, wsaConnRefused))
 }

@@ -75,7 +75,7 @@ func TestSecretCall(t *testing.T) {
 	} {
 		addr, rejected := serveSecret(t, tt.server)
 		resp, err := CallWithSecret(within(t, time.Minute), DialTCP, addr, tt.client, newTestKey(), []byte("request"))
-		if !errors.Is(err, tt.want) || err == nil && string(resp) != "request" {
+		if !errors.Is(err, tt.want) || (err == nil && string(resp) != "request") {
 			t.Fatalf("%+v: the client got %q, %v", tt, resp, err)
 		}
 		if err != nil && !errors.Is(<-rejected, tt.want) {

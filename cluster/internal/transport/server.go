@@ -295,7 +295,8 @@ func (s *serverConn) begin(h header, cancel context.CancelFunc) error {
 		return fmt.Errorf("%w: request id %d is in use", errFrame, h.id)
 	}
 	n := len(s.serving)
-	if n >= maxCalls || n > 0 && s.bytes+h.size > maxServed {
+	tooManyBytes := n > 0 && s.bytes+h.size > maxServed
+	if n >= maxCalls || tooManyBytes {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "too many requests from the calling node are in flight: try again"}
 	}
 	s.serving[h.id] = cancel

@@ -65,10 +65,11 @@ func (m *choiceMatcher) add(index int, a *Answer) { m.append(index, Selection(a.
 
 func (m *choiceMatcher) match(g Guess) (int, uint64, error) {
 	ids := Selection(g.Text)
+	onlyAliases := g.NeedsAliases && len(m.aliases) > 0
 	for i, id := range ids {
 		if j := slices.IndexFunc(m.aliases, func(a Alias) bool { return a.Alias == id }); j >= 0 {
 			ids[i] = m.aliases[j].ID
-		} else if !slices.Contains(m.choices, id) || g.NeedsAliases && len(m.aliases) > 0 {
+		} else if !slices.Contains(m.choices, id) || onlyAliases {
 			return noMatch, 0, message.Errorf("the clue has no choice %s; send the id of one of its choices", quote(id))
 		}
 	}

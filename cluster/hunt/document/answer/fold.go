@@ -121,7 +121,9 @@ func isOptionalMark(base, mark rune) bool {
 func isSymbolMark(c rune) bool { return c == '\u0338' || c == '\u20E3' }
 
 func isToneMark(c rune) bool {
-	return '\u0E48' <= c && c <= '\u0E4B' || '\u0EC8' <= c && c <= '\u0ECB'
+	thai := '\u0E48' <= c && c <= '\u0E4B'
+	lao := '\u0EC8' <= c && c <= '\u0ECB'
+	return thai || lao
 }
 
 // variants maps characters that Unicode does not decompose to what is typed for them

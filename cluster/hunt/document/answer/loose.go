@@ -61,7 +61,7 @@ func (g *textGaps) appendKept(dst []byte, start, end int, list bool) []byte {
 	switch next := first(after); {
 	case unicode.IsDigit(last(before)) && unicode.IsDigit(next):
 		return appendSeparator(dst, gap, after, list)
-	case g.formula && (slices.ContainsFunc(gap, isFormulaPunct) || last(gap) == '!' && next == '='):
+	case g.formula && hasOperator(gap, next):
 		return appendFormulaGap(dst, gap, next)
 	case unicode.IsNumber(next) || unicode.Is(unicode.Sc, next) || next == '∞' || next == '√':
 		return appendNumberPrefix(dst, before, gap, next)
@@ -116,15 +116,27 @@ func appendFormulaGap(dst []byte, gap []rune, next rune) []byte {
 const symbols = `#%&*/@\§¶†‡‰‱※〽`
 
 func isGap(c rune) bool {
-	if 'a' <= c && c <= 'z' || '0' <= c && c <= '9' { // most of every guess
+	isLower := 'a' <= c && c <= 'z'
+	isDigit := '0' <= c && c <= '9'
+	if isLower || isDigit { // most of every guess
 		return false
 	}
-	return isSpace(c) || unicode.IsPunct(c) && !strings.ContainsRune(symbols, c)
+	if isSpace(c) {
+		return true
+	}
+	return unicode.IsPunct(c) && !strings.ContainsRune(symbols, c)
+}
+
+// hasOperator reports whether a gap of a formula, which the character next follows, has a part of an operator.
+func hasOperator(gap []rune, next rune) bool {
+	beginsNotEqual := last(gap) == '!' && next == '='
+	return beginsNotEqual || slices.ContainsFunc(gap, isFormulaPunct)
 }
 
 // appendSeparator appends the punctuation of a gap between two digits: 3.5, 10:05, 3-2.
 func appendSeparator(dst []byte, gap, after []rune, list bool) []byte {
-	spaceCounts := list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)
+	beforeFraction := !list && isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)
+	spaceCounts := list || beforeFraction
 	if spaceCounts && slices.ContainsFunc(gap, isSpace) {
 		dst = append(dst, ' ')
 	}

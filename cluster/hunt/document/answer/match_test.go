@@ -90,7 +90,7 @@ func TestTypedGuesses(t *testing.T) {
 		for want, guesses := range tt.guesses {
 			for text := range strings.SplitSeq(guesses, "|") {
 				got := m.Match(Guess{Text: text})
-				if got.Match != want || want == game.Malformed && got.Reply.Text == "" {
+				if got.Match != want || (want == game.Malformed && got.Reply.Text == "") {
 					t.Errorf("%s, %q: got %+v, want match %d", name, text, got, want)
 				}
 			}

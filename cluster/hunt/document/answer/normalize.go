@@ -93,8 +93,10 @@ func (n Normalization) append(dst []byte, s string) []byte {
 		return append(dst, norm.NFC.String(foldCase(norm.NFD.String(trim(s))))...)
 	case Letters, Alnum:
 		for _, c := range appendFolded(buf[:0], s) {
-			isWordPart := unicode.IsLetter(c) || unicode.IsMark(c) && !isSymbolMark(c)
-			if isWordPart || n == Alnum && unicode.IsNumber(c) {
+			isLetter := unicode.IsLetter(c)
+			isLetterMark := !isLetter && unicode.IsMark(c) && !isSymbolMark(c)
+			isKeptNumber := n == Alnum && unicode.IsNumber(c)
+			if isLetter || isLetterMark || isKeptNumber {
 				dst = utf8.AppendRune(dst, c)
 			}
 		}

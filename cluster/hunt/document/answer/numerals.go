@@ -139,7 +139,8 @@ func plainDigits(text string, groupMark byte) string {
 func (r *textReader) groupMarks(text string) (marks []byte) {
 	mayDiffer := strings.ContainsFunc(text, unicode.IsDigit) && strings.ContainsFunc(text, unicode.IsPunct)
 	for _, l := range r.vocabulary {
-		if marks == nil || mayDiffer && !slices.Contains(marks, l.groupMark) {
+		addsReading := mayDiffer && !slices.Contains(marks, l.groupMark)
+		if marks == nil || addsReading {
 			marks = append(marks, l.groupMark)
 		}
 	}
@@ -195,7 +196,10 @@ func (l *language) readSpelled(tokens []token) (value string, kind tokenKind, us
 		if length > 1 { // "twenty-one"
 			fits = number.add(n)
 		} else {
-			fits = l.addWord(&number, word) || l.compounds && l.addCompound(&number, word)
+			fits = l.addWord(&number, word)
+			if !fits && l.compounds {
+				fits = l.addCompound(&number, word)
+			}
 		}
 		if !fits {
 			break
@@ -219,7 +223,8 @@ func longestIn(table map[string]int, tokens []token) (value, length int) {
 	word := buf[:0]
 	for i := range min(len(tokens), maxNumberWords) {
 		// A single letter begins no number in several words: "S I X" is a sequence.
-		if tokens[i].kind != wordToken || i > 0 && (tokens[i].gap == punctuationGap || len(tokens[0].text) == 1) {
+		endsNumber := i > 0 && (tokens[i].gap == punctuationGap || len(tokens[0].text) == 1)
+		if tokens[i].kind != wordToken || endsNumber {
 			break
 		}
 		word = append(word, tokens[i].text...)
@@ -320,7 +325,8 @@ func (s *spelledNumber) multiply(scale int) bool {
 }
 
 func (s *spelledNumber) replaceFrom(i int, term numberTerm) bool {
-	if i == len(s.terms) || i > 0 && term.value >= s.terms[i-1].room {
+	exceedsRoom := i > 0 && term.value >= s.terms[i-1].room
+	if i == len(s.terms) || exceedsRoom {
 		return false
 	}
 	s.terms[i] = term
@@ -358,7 +364,8 @@ func (r *textReader) cutNumber(tokens []token) (value string, rest []token) {
 			tokens = after
 		}
 	}
-	if value == "" || !onlyDigits(sign+value) && !plainNumber.MatchString(sign+value) {
+	isNumber := value != "" && (onlyDigits(sign+value) || plainNumber.MatchString(sign+value))
+	if !isNumber {
 		return "", nil
 	}
 	return sign + value, tokens
@@ -373,8 +380,11 @@ func cutDigits(tokens []token) (digits string, rest []token) {
 	digits = tokens[0].meaning
 	width, used := len(digits), 1
 	continues := func(t *token) bool { return t.kind == spelledToken && len(t.meaning) == width }
-	for continues(&tokens[0]) && used < len(tokens) && continues(&tokens[used]) && tokens[used].gap < punctuationGap &&
-		(width == 1 || width == 2 && used == 1) {
+	for continues(&tokens[0]) && used < len(tokens) && continues(&tokens[used]) && tokens[used].gap < punctuationGap {
+		isSecondPair := width == 2 && used == 1
+		if width != 1 && !isSecondPair {
+			break
+		}
 		digits += tokens[used].meaning
 		used++
 	}
@@ -424,14 +434,16 @@ func (r *textReader) countsSomething(text string, tokens []token) bool {
 func (r *textReader) isCountedNoun(t *token) bool {
 	c, _ := utf8.DecodeRuneInString(t.text)
 	isCounter := t.kind == wordToken && unicode.In(c, unicode.Han, unicode.Hiragana) // Japanese: 本, つ
-	if !r.knowsAll || len(r.vocabulary) == 0 || t.gap == punctuationGap || !isWholeWord(t) && !isCounter {
+	mayBeNoun := isCounter || isWholeWord(t)
+	if !r.knowsAll || len(r.vocabulary) == 0 || t.gap == punctuationGap || !mayBeNoun {
 		return false
 	}
 
 	const minMisspelled = 7 // "8 milion" is no count, but "8 dozers" is
 	return !slices.ContainsFunc(changesNumber, func(word string) bool {
-		return word == t.text || isCounter && strings.HasPrefix(t.text, word) ||
-			len(word) >= minMisspelled && isASCII(word) && withinEdits([]rune(word), []rune(t.text), 1)
+		beginsCounter := isCounter && strings.HasPrefix(t.text, word)
+		misspelled := len(word) >= minMisspelled && isASCII(word) && withinEdits([]rune(word), []rune(t.text), 1)
+		return word == t.text || beginsCounter || misspelled
 	})
 }
 

@@ -105,7 +105,8 @@ func KeepParts(answers, earlier []Answer) {
 }
 
 func (a *Answer) sameValue(b *Answer) bool {
-	sameCenter := a.Center == b.Center || a.Center != nil && b.Center != nil && *a.Center == *b.Center
+	equalPoints := a.Center != nil && b.Center != nil && *a.Center == *b.Center
+	sameCenter := a.Center == b.Center || equalPoints
 	return a.Kind == b.Kind && a.Value == b.Value && a.Station == b.Station && sameCenter &&
 		slices.EqualFunc(a.Polygon, b.Polygon, slices.Equal)
 }

@@ -338,7 +338,7 @@ func TestNumberWords(t *testing.T) {
 			t.Errorf("%s has words for %d numbers", code, n)
 		}
 		for word, n := range numbers {
-			if other, known := values[word]; word == "" || known && other != n {
+			if other, known := values[word]; word == "" || (known && other != n) {
 				t.Errorf("%q is %d in %s, and %d elsewhere", word, n, code, other)
 			}
 			values[word] = n

@@ -37,7 +37,10 @@ func isUnit(word string) bool { return slices.ContainsFunc(units, sameSounds(wor
 func sameSounds(word string) func(string) bool {
 	word = strings.Map(toHiragana, word)
 	return func(other string) bool {
-		return other == word || !isASCII(other) && strings.Map(toHiragana, other) == word
+		if other == word {
+			return true
+		}
+		return !isASCII(other) && strings.Map(toHiragana, other) == word
 	}
 }
 
@@ -47,7 +50,8 @@ const maxUnitSearch = 2 << 10
 // NamedUnits returns the value of Guessable.Units for a clue, given its task in each language. It is nil unless
 // the clue is forgiving, and has an answer that may be a number.
 func (c *Guessable) NamedUnits(tasks []string) (named []string) {
-	if len(c.Forgiving) == 0 || !c.Has(Text) && !c.Has(Number) {
+	mayBeNumber := c.Has(Text) || c.Has(Number)
+	if len(c.Forgiving) == 0 || !mayBeNumber {
 		return nil
 	}
 
@@ -60,7 +64,8 @@ func (c *Guessable) NamedUnits(tasks []string) (named []string) {
 
 		hasNoSpaces := strings.ContainsFunc(folded, func(c rune) bool { return unicode.Is(unicode.Han, c) })
 		for _, unit := range units {
-			if words[unit] || hasNoSpaces && !isASCII(unit) && strings.Contains(folded, unit) {
+			inUnspacedText := hasNoSpaces && !isASCII(unit) && strings.Contains(folded, unit)
+			if words[unit] || inUnspacedText {
 				named = append(named, unit)
 			}
 		}

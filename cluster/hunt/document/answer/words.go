@@ -54,7 +54,8 @@ func (r *textReader) isArticle(tokens []token) bool {
 
 	word, next := tokens[0].text, &tokens[1]
 	isKey := (word == "a" || word == "la") && slices.Contains(afterNoteName, next.text)
-	if isKey || word == "a" && next.kind == digitsToken {
+	beforeDigits := word == "a" && next.kind == digitsToken
+	if isKey || beforeDigits {
 		return false
 	}
 	return r.vocabulary.any(func(l *language) bool {
@@ -215,7 +216,8 @@ func (r *textReader) compareWords(answer, guess []token, allowed tolerance) like
 }
 
 func sameWord(a, b *token) bool {
-	return a.text == b.text || a.meaning != "" && a.meaning == b.meaning
+	sameMeaning := a.meaning != "" && a.meaning == b.meaning
+	return a.text == b.text || sameMeaning
 }
 
 // minWordLetters is the length of the shortest word that has a plural, or that is joined to another. A shorter one may
@@ -237,7 +239,8 @@ func asOneWord(pair []token) []token {
 
 // isPlural reports whether many is a regular plural of one. An ordinal has one too, because "second" is also a noun.
 func (r *textReader) isPlural(one, many *token) bool {
-	if one.kind != ordinalToken && !isWholeWord(one) || many.kind != wordToken || one.text[0] != many.text[0] {
+	hasPlural := one.kind == ordinalToken || isWholeWord(one)
+	if !hasPlural || many.kind != wordToken || one.text[0] != many.text[0] {
 		return false
 	}
 
@@ -249,7 +252,8 @@ func (r *textReader) isPlural(one, many *token) bool {
 	}
 	return r.vocabulary.any(func(l *language) bool {
 		isFirst := l == r.vocabulary[0]
-		return slices.ContainsFunc(l.plurals, applies) || isFirst && slices.ContainsFunc(l.ownPlurals, applies)
+		byOwnRule := isFirst && slices.ContainsFunc(l.ownPlurals, applies)
+		return slices.ContainsFunc(l.plurals, applies) || byOwnRule
 	})
 }
 
@@ -304,6 +308,8 @@ func withinEdits(a, b []rune, limit int) bool {
 	}
 
 	swapped := len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0]
-	return swapped && withinEdits(a[2:], b[2:], limit-1) ||
-		withinEdits(a[1:], b[1:], limit-1) || withinEdits(a[1:], b, limit-1) || withinEdits(a, b[1:], limit-1)
+	if swapped && withinEdits(a[2:], b[2:], limit-1) {
+		return true
+	}
+	return withinEdits(a[1:], b[1:], limit-1) || withinEdits(a[1:], b, limit-1) || withinEdits(a, b[1:], limit-1)
 }

@@ -29,8 +29,10 @@ func decodePlusCode(before, after string, near *Point) (Point, error) {
 	digits := strings.TrimRight(before, "0")
 	missing := plusPrefix - len(before)
 	padded := digits != before
-	invalidShort := missing != 0 && (padded || after == "" || missing != 2 && missing != 4)
-	invalidSuffix := len(after) == 1 || padded && after != ""
+	invalidLength := missing != 2 && missing != 4
+	invalidShort := missing != 0 && (padded || after == "" || invalidLength)
+	afterPadding := padded && after != ""
+	invalidSuffix := len(after) == 1 || afterPadding
 	if len(digits)%2 != 0 || invalidShort || invalidSuffix {
 		return Point{}, errPlusCode
 	}

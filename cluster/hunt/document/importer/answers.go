@@ -99,7 +99,7 @@ func (c *clue) readAnswers(r fieldSet) {
 	}
 
 	// A clue of the kind code that has none gets a generated one.
-	if code := r.one(Code); code != "" || kind == scannedCode && len(c.Answers) == 0 {
+	if code := r.one(Code); code != "" || (kind == scannedCode && len(c.Answers) == 0) {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Value: code})
 	}
 }
@@ -250,7 +250,10 @@ func splitOptions(cells []string) []string {
 		if cell == "" {
 			continue
 		}
-		if m == nil || ordinalOf(strings.ToLower(m[1]+m[2])) != i+1 || !inOneCell && strings.TrimSpace(m[0]) == m[1] {
+		if m == nil || ordinalOf(strings.ToLower(m[1]+m[2])) != i+1 {
+			return cells
+		}
+		if !inOneCell && strings.TrimSpace(m[0]) == m[1] {
 			return cells
 		}
 		bare[i] = cell[len(m[0]):]
@@ -356,7 +359,8 @@ func optionsAt(key string, options []string, fromZero bool) (indexes []int) {
 		if h := parseHeader(word); i < 0 && (h.meaning == Option || h.meaning == someAnswer) {
 			i = h.ordinal - 1
 		}
-		if fromZero && (word == "0" || i >= 0 && word[0] <= '9') {
+		isNumeral := word == "0" || (i >= 0 && word[0] <= '9')
+		if fromZero && isNumeral {
 			i++
 		}
 		if i < 0 || i >= len(options) || options[i] == "" {
@@ -412,7 +416,7 @@ func countsFromZero(rows []row, options []int, key int) (hasZero bool) {
 		if optionsAt(r.cell(key), texts, false) != nil && optionsAt(r.cell(key), texts, true) == nil {
 			return false
 		}
-		hasZero = hasZero || r.cell(key) == "0" && optionsWithText("0", texts) == nil
+		hasZero = hasZero || (r.cell(key) == "0" && optionsWithText("0", texts) == nil)
 	}
 	return hasZero
 }

@@ -40,7 +40,7 @@ var (
 func (t *table) hasHTML() (found bool) {
 	for _, r := range t.rows {
 		for _, cell := range r.cells {
-			found = found || strings.ContainsAny(cell, "<&") && writtenByProgram.MatchString(cell)
+			found = found || (strings.ContainsAny(cell, "<&") && writtenByProgram.MatchString(cell))
 		}
 	}
 	return found && !slices.ContainsFunc(t.rows, func(r row) bool {

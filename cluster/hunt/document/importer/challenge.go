@@ -79,7 +79,7 @@ func (c *clue) setValue(n, dynamic *node) {
 		function = ""
 	}
 
-	if function == "static" || kind == "standard" && function == "" || field("decay") == "" {
+	if function == "static" || (kind == "standard" && function == "") || field("decay") == "" {
 		c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial")))
 		if kind == "dynamic" {
 			c.note("is dynamic but has no decay, so its points are fixed")

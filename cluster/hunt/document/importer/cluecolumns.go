@@ -283,7 +283,7 @@ func (d *detector) findDistractors(options []int) bool {
 	// With fewer or sparser columns, they may be other spellings. With more, the key was not understood.
 	v := count(d.sample, options, keys[0])
 	dense := d.where(options, content.isDense)
-	fits := len(dense) == 3 || len(dense) == 2 && keys[0] < options[0]
+	fits := len(dense) == 3 || (len(dense) == 2 && keys[0] < options[0])
 	if !fits || v.rows == 0 || v.byText > 0 || 4*v.byPosition > v.rows || d.content(keys[0]).most(isBare) {
 		return false
 	}

@@ -151,11 +151,11 @@ func (in *csvReader) split(unquote bool) (cells []string, quotes quoteUse, _ err
 				end = len(in.text)
 			}
 			cell, rest = in.text[:end], in.text[end:]
-			quotes.stray = quotes.stray || !in.singleQuotes && strings.Contains(cell, `"`)
+			quotes.stray = quotes.stray || (!in.singleQuotes && strings.Contains(cell, `"`))
 		}
 
 		// One filled cell beyond the limit is enough for table.add to notice.
-		if len(cells) < maxColumns || len(cells) == maxColumns && isFilled(cell) {
+		if len(cells) < maxColumns || (len(cells) == maxColumns && isFilled(cell)) {
 			cells = append(cells, cell)
 		}
 
@@ -267,10 +267,11 @@ func findDelimiter(text string, v vocabulary) (delimiter string, known int) {
 
 		// A header with one name is not divided by anything, so "Stone, Ada" below "Name" is one cell.
 		header, n := start.findHeader(v)
+		isBetter := n > known || (n == known && !divided)
 		switch {
 		case n > 1 && header == 0: // no later row can be a better one
 			return d, n
-		case n > 0 && len(start.rows[header].cells) > 1 && (n > known || n == known && !divided):
+		case n > 0 && len(start.rows[header].cells) > 1 && isBetter:
 			delimiter, known, divided = d, n, true
 		case n > known:
 			delimiter, known = "\t", n

@@ -39,7 +39,7 @@ func groupFields(fields []*node, columns []Column) fieldSet {
 	for i, f := range fields {
 		if c := columns[i]; c.Meaning != Ignore {
 			r.cells[c.Meaning] = append(r.cells[c.Meaning], f)
-			r.guessed = r.guessed || c.Unsure && slices.Contains(decisive, c.Meaning)
+			r.guessed = r.guessed || (c.Unsure && slices.Contains(decisive, c.Meaning))
 		} else if c.Unsure {
 			r.unsure = append(r.unsure, f)
 		}

@@ -279,7 +279,7 @@ func (f File) load(use document.Use) ([]byte, error) {
 	data := content.Bytes()
 	mediaType := mediafile.Type(data[:min(len(data), mediafile.SniffLen)])
 	isRecording := use == document.UseRecording && mediafile.IsRecording(mediaType)
-	if err != nil || use != document.UseImage && !isRecording {
+	if err != nil || (use != document.UseImage && !isRecording) {
 		return data, err
 	}
 

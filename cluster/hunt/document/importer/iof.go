@@ -159,7 +159,7 @@ func (b iofReader) readVisits(c *course, purplePen bool) {
 		return points != 0
 	}
 	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
-	c.score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, hasScore)
+	c.score = (purplePen && c.peek("Length") == nil) || slices.ContainsFunc(all, hasScore)
 
 	scored := map[*control]bool{}
 	for _, n := range all {

@@ -12,7 +12,7 @@ func (b *builder) readIOFList(text string) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if root.name != "EntryList" && root.name != "StartList" || root.peek("IOFVersion") != nil {
+	if (root.name != "EntryList" && root.name != "StartList") || root.peek("IOFVersion") != nil {
 		return nil, invalid("the file is XML, but neither an entry list nor a start list of IOF XML 3.0")
 	}
 

@@ -56,11 +56,13 @@ func (t *table) findHeader(v vocabulary) (index, known int) {
 				namesSubject = namesSubject || slices.Contains(subjects, h.meaning)
 				continue
 			}
-			hasQuestion = hasQuestion || isAsking(name) && isAsking(next)
+			hasQuestion = hasQuestion || (isAsking(name) && isAsking(next))
 
 			// After "Name", a form has long names such as "Full name of the first member".
 			inForm := namesSubject && r.filled() > 2
-			hasData = hasData || isNumber(name) && isNumber(next) || isSentence(name) && isSentence(next) && !inForm
+			bothNumbers := isNumber(name) && isNumber(next)
+			bothSentences := isSentence(name) && isSentence(next)
+			hasData = hasData || bothNumbers || (bothSentences && !inForm)
 		}
 
 		// The answers to a question can be known words, such as "right" and "wrong". One known word further down is
@@ -102,7 +104,7 @@ func (t *table) firstRowIsHeader(v vocabulary) bool {
 		allKeys := len(c.cells) > 1 && c.share(isBare) == 1 && !isBare(name) // as the letters of right options are
 		asks := c.most(isAsking) && len(words(name)) < 3
 		mentionsPrompt := slices.ContainsFunc(words(name), func(w string) bool { return v.parse(w).meaning == Prompt })
-		differs = differs || isLabel && (mentionsPrompt || allFigures || allKeys || c.most(isAddress) || asks)
+		differs = differs || (isLabel && (mentionsPrompt || allFigures || allKeys || c.most(isAddress) || asks))
 	}
 	return differs
 }
@@ -118,7 +120,7 @@ func (t *table) titleRows() (n int) {
 		text := strings.Join(t.rows[n].cells, "")
 		isComment := strings.HasPrefix(text, "# ")
 		beginsSection := classCode.MatchString(text) || namesRound(text)
-		if t.rows[n].filled() > 1 || beginsSection || usual < 3 && !isComment {
+		if t.rows[n].filled() > 1 || beginsSection || (usual < 3 && !isComment) {
 			break
 		}
 	}
@@ -401,7 +403,7 @@ func (c content) countsRows() bool {
 		if !ok {
 			return false
 		}
-		if n == previous+1 || previous < 0 && n == 1 {
+		if n == previous+1 || (previous < 0 && n == 1) {
 			steps++
 		}
 		previous = n

@@ -76,7 +76,8 @@ func lineName(number int) itemName { return message.New("line %d", number) }
 func (b *builder) isList(text string) bool {
 	delimiter, known := findDelimiter(text, clueVocabulary)
 	extension := strings.ToLower(path.Ext(b.options.Name))
-	if len(b.options.Columns) > 0 || delimiter != "" && (extension == ".csv" || extension == ".tsv") {
+	namedAsTable := extension == ".csv" || extension == ".tsv"
+	if len(b.options.Columns) > 0 || (delimiter != "" && namedAsTable) {
 		return false
 	}
 
@@ -100,13 +101,14 @@ func (b *builder) isList(text string) bool {
 		firstLine, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 		namesTitles := wordCount(firstLine) == 1 && parseHeader(firstLine).meaning == Title
 		isHeading := !strings.Contains(firstLine, delimiter) && !namesTitles
-		return isHeading || delimiter != "\t" && !divided(unmarked, delimiter)
+		return isHeading || (delimiter != "\t" && !divided(unmarked, delimiter))
 	case delimiter == "":
 		return true
 	case delimiter == "\t" || delimiter == "|":
 		return !slices.ContainsFunc(unmarked, func(line string) bool {
 			cells := strings.FieldsFunc(line, func(c rune) bool { return string(c) == delimiter })
-			return len(cells) > 2 || strings.HasPrefix(line, `"`) && strings.Count(line, `"`) == 1
+			opensQuote := strings.HasPrefix(line, `"`) && strings.Count(line, `"`) == 1
+			return len(cells) > 2 || opensQuote
 		})
 	}
 	return !divided(unmarked, delimiter)
@@ -136,7 +138,7 @@ func (b *builder) convertList(text string) error {
 
 	// In "Take a photo: the cake (no flash)", nothing is an answer.
 	asksForPhoto := func(l listLine) bool { return photoWords.MatchString(l.text) && !isQuestion(l.text) }
-	forPhotos := b.options.Making == Photos || b.options.Making == "" && most(lines, asksForPhoto)
+	forPhotos := b.options.Making == Photos || (b.options.Making == "" && most(lines, asksForPhoto))
 	layOutList(lines, !forPhotos)
 
 	items, above := b.gatherItems(lines)
@@ -224,7 +226,7 @@ func (b *builder) gatherItems(lines []listLine) (items []*listItem, above []list
 			it.addLabeled(l)
 		case l.role == optionLine:
 			it.options = append(it.options, l)
-		case len(it.options) > 0 || it.answer != "" && it.text() != "":
+		case len(it.options) > 0 || (it.answer != "" && it.text() != ""):
 			it.below = append(it.below, l)
 		default:
 			it.task = append(it.task, l)
@@ -240,7 +242,7 @@ func (b *builder) gatherItems(lines []listLine) (items []*listItem, above []list
 // setsSection reports whether a heading names a round or points, so that it is no title even on the first line.
 func (l listLine) setsSection() bool {
 	_, points := cutPoints(l.text, true)
-	return points != nil || roundHeading().MatchString(l.text) && !titleWords().MatchString(l.text)
+	return points != nil || (roundHeading().MatchString(l.text) && !titleWords().MatchString(l.text))
 }
 
 func (l listLine) mayNameRound() bool {
@@ -286,7 +288,7 @@ func (b *builder) applyKeys(items []*listItem) (rest []*listItem) {
 		// A key in two columns counts 1, 3, 2, 4.
 		continues := func(n int) bool {
 			ordinal := items[n].ordinal
-			return ordinal == 0 || ordinal > items[n-1].ordinal || ordinal > 1 && items[0].underKey
+			return ordinal == 0 || ordinal > items[n-1].ordinal || (ordinal > 1 && items[0].underKey)
 		}
 		n := 1
 		for n < len(items) && !items[n].underKey && continues(n) {

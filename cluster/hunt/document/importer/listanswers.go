@@ -80,7 +80,8 @@ func cutAfterQuestion(line string) (task, answer string) {
 	}
 
 	task, answer = cutGroups(afterQuestion, line)
-	isCommand := endsWith(answer, "!") && wordCount(answer) > maxNameWords || direction().MatchString(answer)
+	isExclamation := endsWith(answer, "!") && wordCount(answer) > maxNameWords
+	isCommand := isExclamation || direction().MatchString(answer)
 	if isCommand || inBrackets.MatchString(answer) || endsWith(answer, clauseEnds) {
 		return line, ""
 	}
@@ -208,8 +209,11 @@ func inLine(cut func(string) (task, answer string)) func(listItem) *listItem {
 			endsParagraph := i+1 == len(it.task) || it.task[i+1].gap > 0
 			task, answer := cut(l.text)
 			fillsGap := endsWith(l.text, ")") && strings.Contains(task, "_")
-			endsTask := endsParagraph || isQuestion(task) || endsWith(l.text, ")") && endsWith(task, sentenceEnds)
-			if answer == "" || !endsTask && !fillsGap || task == "" && i == 0 {
+			bracketAfterSentence := endsWith(l.text, ")") && endsWith(task, sentenceEnds)
+			endsTask := endsParagraph || isQuestion(task) || bracketAfterSentence
+			inMidTask := !endsTask && !fillsGap
+			leavesNoTask := task == "" && i == 0
+			if answer == "" || inMidTask || leavesNoTask {
 				continue
 			}
 
@@ -238,13 +242,16 @@ func onNextLine(it listItem) *listItem {
 
 		// A verse may go on after a question, in lines of the same length.
 		isShorter := 2*wordCount(l.text) <= wordCount(above.text)+3
-		answers := isQuestion(above.text) && (i == 1 && len(it.task) < 4 || isLast && isShorter)
+		isSecondOfFew := i == 1 && len(it.task) < 4
+		answers := isQuestion(above.text) && (isSecondOfFew || (isLast && isShorter))
 		indented := l.indent > above.indent && isShort && isLast
-		isBrief := wordCount(l.text) <= maxNameWords || isShort && 3*wordCount(l.text) <= wordCount(above.text)
-		isSetOff := endsWith(above.text, sentenceEnds+":_") || l.gap > above.gap && i > 1
-		afterSentence := isLast && (isBrief || isShort && l.gap > above.gap) && isSetOff && !endsWith(l.text, "!")
+		isBrief := wordCount(l.text) <= maxNameWords || (isShort && 3*wordCount(l.text) <= wordCount(above.text))
+		isSetOff := endsWith(above.text, sentenceEnds+":_") || (l.gap > above.gap && i > 1)
+		looksLikeAnswer := isBrief || (isShort && l.gap > above.gap)
+		afterSentence := isLast && looksLikeAnswer && isSetOff && !endsWith(l.text, "!")
 		isTask := endsWith(l.text, questionMarks+clauseEnds) || direction().MatchString(l.text)
-		if !isTask && (answers || indented || afterSentence) || truthOfAnswer(l.text) != nil {
+		isAnswer := !isTask && (answers || indented || afterSentence)
+		if isAnswer || truthOfAnswer(l.text) != nil {
 			it.answer = l.withoutBullet()
 			it.below = slices.Concat(it.task[i+1:], it.below)
 			it.task = it.task[:i]
@@ -272,7 +279,7 @@ func onFirstLine(it listItem) *listItem {
 	}
 	first := it.task[0].text
 	own, next := wordCount(first), wordCount(it.task[1].text)
-	isShort := own <= min(maxNameWords, next-1) || own <= maxHeadingWords && next > maxTitleWords
+	isShort := own <= min(maxNameWords, next-1) || (own <= maxHeadingWords && next > maxTitleWords)
 	isName := isShort && !endsWith(first, sentenceEnds+clauseEnds)
 	if !isName && (isQuoted(first) || !isQuoted(it.task[1].text)) {
 		return nil
@@ -417,7 +424,7 @@ func (style answerStyle) fits(items []*listItem) bool {
 	if style.guessed && (found < 2 || 2*min(len(tasks), len(answers)) <= found) {
 		return false
 	}
-	return 2*found > len(items) || 2*found == len(items) && found > 1
+	return 2*found > len(items) || (2*found == len(items) && found > 1)
 }
 
 // mayShowAnswer reports whether a task ends in a few words that could be its answer.
@@ -486,7 +493,7 @@ func (it *listItem) chooseOptions() {
 
 	if it.answer != "" {
 		right, explanation := rightOptions(strings.TrimSuffix(it.answer, "."), r.Options)
-		it.doubt(right == nil || r.Answers != nil && !slices.Equal(r.Answers, right), document.ReviewUnclear)
+		it.doubt(right == nil || (r.Answers != nil && !slices.Equal(r.Answers, right)), document.ReviewUnclear)
 		r.Answers = right
 		if right == nil || explanation {
 			r.add(Solution, it.answer)
@@ -560,7 +567,8 @@ func rightOptions(answer string, options []string) (right []string, saysMore boo
 	n, rest := countOf(m[1]+m[2]), m[3]
 	named := same(strings.TrimSuffix(rest, ")"))
 	isArticle := strings.EqualFold(answer, "a "+rest) && named != 0
-	if n == 0 || n > len(options) || isArticle || named >= 0 && named != n-1 {
+	namesOther := named >= 0 && named != n-1
+	if n == 0 || n > len(options) || isArticle || namesOther {
 		return nil, false
 	}
 	return options[n-1 : n], rest != "" && named < 0

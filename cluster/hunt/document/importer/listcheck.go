@@ -26,7 +26,9 @@ func checkItems(items []*listItem, intro string) {
 	for _, it := range items {
 		size += len(it.text())
 	}
-	swallowed := items[0].ordinal > 1 && intro != "" || len(intro) > 2*size || hasCounters(intro) && !items[0].marked
+	lacksFirstItem := items[0].ordinal > 1 && intro != ""
+	introHasItems := hasCounters(intro) && !items[0].marked
+	swallowed := lacksFirstItem || len(intro) > 2*size || introHasItems
 	items[0].doubt(swallowed, document.ReviewUnclear)
 
 	// A layout that fails for half of the items is no evidence for the others.
@@ -113,7 +115,8 @@ func doubtMissingAnswers(items []*listItem) {
 
 	for i, it := range items {
 		isLast := i == len(items)-1
-		endsTrail := isLast && (treasureWords().MatchString(it.text()) || it.marked && i > 0 && items[i-1].hidden)
+		followsHidden := it.marked && i > 0 && items[i-1].hidden
+		endsTrail := isLast && (treasureWords().MatchString(it.text()) || followsHidden)
 		if it.isAnswered() || endsTrail {
 			continue
 		}
@@ -151,7 +154,7 @@ func doubtLeftovers(items []*listItem) {
 		task := it.text()
 		keepsPoints := it.row.Points == nil && leftoverPoints().MatchString(task) && !isQuestion(task) &&
 			!describesObject().MatchString(task)
-		keepsNumber := leftoverNumber.MatchString(task) || leftoverNumber.MatchString(it.answer) && it.key > 0
+		keepsNumber := leftoverNumber.MatchString(task) || (leftoverNumber.MatchString(it.answer) && it.key > 0)
 		it.doubt(keepsPoints || keepsNumber || hasCounters(task) || hasCounters(it.answer), document.ReviewUnclear)
 		it.doubt(slices.ContainsFunc(it.row.Other[Round], keyHeading().MatchString), document.ReviewUnclear)
 		it.doubt(!it.isAnswered() && leftoverLabel().MatchString(task), document.ReviewAnswerShown)

@@ -84,7 +84,9 @@ func newUnmarkedList(lines []listLine) unmarkedList {
 	list := unmarkedList{lines: lines}
 	for i, l := range lines {
 		rest, place := cutPlace(l.text)
-		isValue := followsBareLabel(lines, i) && !isQuestion(l.text) || place != "" && rest == "" && i > 0
+		belongsToLabel := followsBareLabel(lines, i) && !isQuestion(l.text)
+		isOnlyPlace := place != "" && rest == "" && i > 0
+		isValue := belongsToLabel || isOnlyPlace
 		if l.role == plainLine && !isValue {
 			list.plain = append(list.plain, i)
 		}
@@ -122,14 +124,15 @@ func (list unmarkedList) wraps(i int) bool {
 	if i == 0 || list.opensParagraph(i) {
 		return false
 	}
-	return endsWith(list.lines[i-1].text, clauseEnds) || list.usesCapitals && startsInLowerCase(list.lines[i].text)
+	return endsWith(list.lines[i-1].text, clauseEnds) || (list.usesCapitals && startsInLowerCase(list.lines[i].text))
 }
 
 // hasVerses reports whether many lines run on into the next, or lack the period that many others have.
 func (list unmarkedList) hasVerses() bool {
 	n := len(list.plain)
 	finished := countIf(list.plain, func(i int) bool { return endsWith(list.lines[i].text, ".!"+questionMarks) })
-	return 4*countIf(list.plain, list.wraps) > n || n > 3 && 4*finished >= n && 3*finished <= 2*n
+	partlyFinished := n > 3 && 4*finished >= n && 3*finished <= 2*n
+	return 4*countIf(list.plain, list.wraps) > n || partlyFinished
 }
 
 // titles returns which lines are titles, if each task is one line below a title of its own.
@@ -165,7 +168,7 @@ func (list unmarkedList) chooseLayout() (_ layout, explained bool) {
 		allowed := map[unit]bool{
 			oneLineEach:      c.place == inLastLine && !inParagraphs,
 			oneParagraphEach: inParagraphs,
-			upToAnswer:       c.place == afterLabels || !inParagraphs || standApart && c.place != inLastLine,
+			upToAnswer:       c.place == afterLabels || !inParagraphs || (standApart && c.place != inLastLine),
 		}
 
 		for c.unit = oneLineEach; c.unit <= upToAnswer; c.unit++ {
@@ -178,7 +181,7 @@ func (list unmarkedList) chooseLayout() (_ layout, explained bool) {
 	labels := candidates[0]
 	isWhole := func(i int) bool {
 		text := list.lines[i].text
-		return endsWith(text, questionMarks) || endsWith(text, sentenceEnds) && wordCount(text) > maxTitleWords
+		return endsWith(text, questionMarks) || (endsWith(text, sentenceEnds) && wordCount(text) > maxTitleWords)
 	}
 	if inParagraphs && !most(list.plain, isWhole) {
 		labels.unit = oneParagraphEach
@@ -197,7 +200,7 @@ func (list unmarkedList) divide(c layout) (firsts []int) {
 		case c.place == belowTask && c.hasAnswer[i], c.place == aboveTask && c.hasAnswer[i-1]:
 			begins = false
 		case c.place == aboveTask:
-			begins = c.hasAnswer[i] || c.unit == oneParagraphEach && list.opensParagraph(i)
+			begins = c.hasAnswer[i] || (c.unit == oneParagraphEach && list.opensParagraph(i))
 		case answered:
 			begins = list.lines[i].gap > 0 || !explains[i] || c.unit == oneLineEach
 		case c.unit == oneLineEach:
@@ -231,7 +234,7 @@ func (list unmarkedList) explanations(c layout) []bool {
 	for i := last; i >= 0; i-- {
 		reachesEnd := c.unit == oneParagraphEach || allExplained
 		if i < last {
-			reachesEnd = list.opensParagraph(i+1) || explains[i+1] || allExplained && asks(i+1)
+			reachesEnd = list.opensParagraph(i+1) || explains[i+1] || (allExplained && asks(i+1))
 		}
 		explains[i] = reachesEnd && !c.hasAnswer[i] && !asks(i)
 	}
@@ -252,7 +255,7 @@ func (list unmarkedList) isExplainedBy(c layout) bool {
 		}
 
 		hasAnswer := slices.Contains(c.hasAnswer[firsts[n]:firsts[n+1]], true)
-		isMargin := good == 0 && n < maxIntroduction || n == len(firsts)-2
+		isMargin := (good == 0 && n < maxIntroduction) || n == len(firsts)-2
 		switch {
 		case hasAnswer && list.isOneTask(task, c):
 			good, goodLines = good+1, goodLines+len(task)
@@ -260,7 +263,8 @@ func (list unmarkedList) isExplainedBy(c layout) bool {
 			otherLines += to - from
 		}
 	}
-	return (good > 1 || good == 1 && c.place == afterLabels) && goodLines >= 3*otherLines
+	enough := good > 1 || (good == 1 && c.place == afterLabels)
+	return enough && goodLines >= 3*otherLines
 }
 
 // isOneTask reports whether lines look like one task, and not like several of which only the last has an answer.
@@ -312,7 +316,8 @@ func (list unmarkedList) answerPlaces() []layout {
 
 	// A title looks like an answer above its task, and so the end of the list decides where the names are.
 	names := aboveTask
-	if last := list.plain[len(list.plain)-1]; list.isName(last) || !list.isName(list.plain[0]) && list.isName(last-1) {
+	last := list.plain[len(list.plain)-1]
+	if list.isName(last) || (!list.isName(list.plain[0]) && list.isName(last-1)) {
 		names = belowTask
 	}
 
@@ -365,8 +370,8 @@ func (list unmarkedList) standsOut(i int) bool {
 	l := list.lines[i]
 	outdents := i+1 == len(list.lines) || list.lines[i+1].indent < l.indent
 	indented := i > 0 && l.gap == 0 && l.indent > list.lines[i-1].indent && outdents
-	return indented && wordCount(l.text) <= maxHeadingWords || inBrackets.MatchString(l.text) ||
-		truthOfAnswer(l.text) != nil
+	shortAndIndented := indented && wordCount(l.text) <= maxHeadingWords
+	return shortAndIndented || inBrackets.MatchString(l.text) || truthOfAnswer(l.text) != nil
 }
 
 // alternates returns a function that is true of every second line, if each is shorter than the line above it, and
@@ -412,13 +417,13 @@ func (list unmarkedList) isName(i int) bool {
 		return wordCount(l.text) <= maxNameWords+1
 	}
 
-	afterSentence := isFirst || i > 0 && endsWith(list.lines[i-1].text, sentenceEnds)
+	afterSentence := isFirst || (i > 0 && endsWith(list.lines[i-1].text, sentenceEnds))
 	runsOn := i+1 < len(list.lines) && list.wraps(i+1)
 	isSetOff := l.isShortPhrase() || list.opensParagraph(i) || i+1 == len(list.lines)
 	aboveProse := i+1 < len(list.lines) && wordCount(list.lines[i+1].text) > maxTitleWords
 	if aboveProse && l.isShortPhrase() {
 		return wordCount(l.text) <= maxNameWords+1
 	}
-	return (afterSentence || list.spacing > 0 && !list.wraps(i)) && !runsOn && isSetOff &&
-		wordCount(l.text) <= maxNameWords
+	beginsAnew := afterSentence || (list.spacing > 0 && !list.wraps(i))
+	return beginsAnew && !runsOn && isSetOff && wordCount(l.text) <= maxNameWords
 }

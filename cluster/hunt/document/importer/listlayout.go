@@ -128,11 +128,12 @@ func optionRun(lines []listLine) []listLine {
 		if style == letterStyle && n > 1 && l.style == "" && rest != "" && countOf(letter) == n+1 {
 			l.style, l.ordinal, l.rest = letterStyle, n+1, rest
 		}
-		counts := l.ordinal == n+1 || style == bulletStyle || style == letterStyle && n > 0 && l.ordinal > 1
+		counts := l.ordinal == n+1 || style == bulletStyle || (style == letterStyle && n > 0 && l.ordinal > 1)
 
 		// "Answer B: Rome" is an option only below "Answer A:".
 		isLabel := l.role == labeledLine && (style != letterStyle || lines[0].role != labeledLine || l.ordinal != n+1)
-		if l.style != style || !counts || isLabel || isQuestion(l.rest) && (n == 0 || style != letterStyle) {
+		isNextQuestion := isQuestion(l.rest) && (n == 0 || style != letterStyle)
+		if l.style != style || !counts || isLabel || isNextQuestion {
 			return lines[:n]
 		}
 	}
@@ -150,7 +151,7 @@ func markKeys(lines []listLine) {
 		switch {
 		case isBareLabel && (startsNumbers || l.plural):
 			l.role = keyLine
-		case l.role == plainLine && l.style == "" || l.role == headingLine:
+		case (l.role == plainLine && l.style == "") || l.role == headingLine:
 			isShort := wordCount(l.text) <= maxHeadingWords+2 && !isQuestion(l.text)
 			endsNumbers := startsNumbers && lines[i-1].ordinal > 1 && !isQuestion(next.text)
 			if keyHeading().MatchString(l.text) && (isShort || endsNumbers) {
@@ -251,7 +252,8 @@ func itemStyle(lines []listLine) string {
 	// An introduction may have a few bullets or numbered rules, so the first style need not be that of the items.
 	best := ""
 	for _, style := range styles {
-		outranks := best == "" || evidence[style] > evidence[best] && (best == bulletStyle || style == wordStyle)
+		mayReplace := best == bulletStyle || style == wordStyle
+		outranks := best == "" || (evidence[style] > evidence[best] && mayReplace)
 		if evidence[style] > max(questions, 1) && outranks {
 			best = style
 		}
@@ -265,10 +267,12 @@ func (l listLine) isHeading() bool {
 		return false
 	}
 	rest, points := cutPoints(l.text, true)
-	onlyPoints := points != nil && (rest == "" || wordCount(rest) <= maxNameWords && endsWith(l.text, ":"))
+	isShortLabel := wordCount(rest) <= maxNameWords && endsWith(l.text, ":")
+	onlyPoints := points != nil && (rest == "" || isShortLabel)
 	isName := l.style == "" && l.isShortPhrase() && !direction().MatchString(l.text)
 	namesGroup := isName && groupWords().MatchString(l.text)
-	return onlyPoints || namesGroup || roundHeading().MatchString(l.text) && wordCount(l.text) <= maxHeadingWords+2
+	isShort := wordCount(l.text) <= maxHeadingWords+2
+	return onlyPoints || namesGroup || (roundHeading().MatchString(l.text) && isShort)
 }
 
 // isShortPhrase reports whether a line is short, and is no sentence.
@@ -284,7 +288,7 @@ func markHeadingsBetweenItems(lines []listLine) {
 	for i := range len(lines) - 1 {
 		l, next := lines[i], lines[i+1]
 		followsLabel := i > 0 && lines[i-1].text == ""
-		if next.role != firstLine && !next.looksLikeHeading() || followsLabel {
+		if (next.role != firstLine && !next.looksLikeHeading()) || followsLabel {
 			continue
 		}
 
@@ -298,7 +302,7 @@ func markHeadingsBetweenItems(lines []listLine) {
 		// "30 points - only one team can win these" stands between the items of a list that does not end with a remark.
 		setsPoints := l.role == plainLine && leadingPoints().MatchString(l.text) && lines[0].role != firstLine &&
 			lines[len(lines)-1].role == firstLine
-		if setsPoints || l.isHeading() && (setApart || lines[i-1].role == labeledLine) {
+		if setsPoints || (l.isHeading() && (setApart || lines[i-1].role == labeledLine)) {
 			lines[i].role = headingLine
 		} else if l.looksLikeHeading() && next.role == firstLine && setApart && i > 0 {
 			likely = append(likely, i)
@@ -320,7 +324,7 @@ func followsBareLabel(lines []listLine, i int) bool {
 
 // beginItem makes a line the first of an item in a list without markers. It may still be the only one to have one.
 func (l *listLine) beginItem() {
-	isMarker := l.style == wordStyle || l.style == bulletStyle || l.ordinal == 1 && l.style != bareStyle
+	isMarker := l.style == wordStyle || l.style == bulletStyle || (l.ordinal == 1 && l.style != bareStyle)
 	if isMarker && !startsInLowerCase(l.rest) {
 		l.text = l.rest
 	}
@@ -345,7 +349,7 @@ func markHeadingsOfGroups(lines []listLine) {
 		switch {
 		case isLoud(l.text) && !isLoud(lines[i+1].text), isShorter && len(openers) > 1:
 			l.role = headingLine
-		case isShorter && !startsInLowerCase(l.text) || len(openers) > 1:
+		case (isShorter && !startsInLowerCase(l.text)) || len(openers) > 1:
 			l.unsure = true
 		}
 	}
@@ -401,7 +405,8 @@ func markHeadingsOfBlocks(lines []listLine) {
 		isStem := i == 0 && endsWith(l.text, ".…") && strings.IndexAny(next.text, ".…") == 0 // "Take a photo of …"
 		inVerse := !opensBlock && lines[i-1].role == plainLine && !endsWith(lines[i-1].text, sentenceEnds+")")
 		introduces := opensBlock && l.looksLikeHeading() && endsWith(l.text, ":") && !strings.Contains(l.text, ",")
-		if isTitle || isLoudTitle || isStem || introduces || l.isHeading() && (!inVerse || l.setsSection()) {
+		fitsHeading := !inVerse || l.setsSection()
+		if isTitle || isLoudTitle || isStem || introduces || (l.isHeading() && fitsHeading) {
 			lines[i].role = headingLine
 		}
 	}

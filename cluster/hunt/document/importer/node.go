@@ -93,8 +93,10 @@ func (n *node) ignore(names ...string) {
 }
 
 func (n *node) empty() bool {
-	return n == nil ||
-		strings.TrimSpace(n.text) == "" && !slices.ContainsFunc(n.children, func(c *node) bool { return !c.empty() })
+	if n == nil {
+		return true
+	}
+	return strings.TrimSpace(n.text) == "" && !slices.ContainsFunc(n.children, func(c *node) bool { return !c.empty() })
 }
 
 // json returns the value for encoding/json.

@@ -240,7 +240,8 @@ func (r *rosterReader) readTeams() error {
 			r.notes.add(source.item, "not imported, because it has no name")
 		default:
 			r.addTeam(source, name, heading)
-			mayBeHeading := alone && (usual > 2 || len(r.teams) == 1 && !d.hasHeader && namesList(name))
+			isListTitle := len(r.teams) == 1 && !d.hasHeader && namesList(name)
+			mayBeHeading := alone && (usual > 2 || isListTitle)
 			if last := len(r.teams) - 1; mayBeHeading && r.teams[last].Line == source.line {
 				r.teams[last].Unsure = message.New("This row has nothing but a name. Check that it is no heading.")
 			}
@@ -266,7 +267,7 @@ func namesList(text string) bool {
 var listWord = regexp.MustCompile(`list[ae]?$|^roster$|^teams$|名簿`)
 
 func (r *rosterReader) isDivision(text string) bool {
-	return r.divisions.has(text) || len(r.divisions) == 0 && classCode.MatchString(text)
+	return r.divisions.has(text) || (len(r.divisions) == 0 && classCode.MatchString(text))
 }
 
 // noteIgnored names the columns that are left out, unless the organizer knows that.

@@ -213,7 +213,7 @@ func (r *rosterReader) findNames(d *detector) {
 	teams := slices.DeleteFunc(slices.Concat(d.with(TeamName), d.with(someTeam)), func(i int) bool {
 		c := d.content(i)
 		onlyNumbers := c.most(isFigure) && !c.repeats() && persons != nil
-		return onlyNumbers || !c.isDense() && (8*len(c.cells) < c.rows || d.sample[0].cell(i) == "")
+		return onlyNumbers || (!c.isDense() && (8*len(c.cells) < c.rows || d.sample[0].cell(i) == ""))
 	})
 	if len(teams) == 0 && len(persons) == 0 {
 		teams = d.where(d.with(someGroup), content.isDense)

@@ -43,7 +43,7 @@ func splitStart(text string) (s writtenStart, ok bool) {
 	hour, minute, second := digits(m[2]), digits(m[3]), digits(m[4])
 
 	half := strings.ToLower(m[5])
-	if hour > 23 || half != "" && hour > 12 || minute > 59 || second > 59 {
+	if hour > 23 || (half != "" && hour > 12) || minute > 59 || second > 59 {
 		return s, false
 	}
 	if half != "" {

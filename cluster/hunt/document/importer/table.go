@@ -116,7 +116,7 @@ func (b *builder) addRows(d *detector) error {
 	// Templates number their rows in advance, and may fill in a time limit.
 	var relevant []int
 	for i, c := range d.columns {
-		if c.Meaning != Ignore && c.Meaning != TimeLimit || c.Unsure {
+		if (c.Meaning != Ignore && c.Meaning != TimeLimit) || c.Unsure {
 			relevant = append(relevant, i)
 		}
 	}

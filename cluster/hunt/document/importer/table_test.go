@@ -33,7 +33,7 @@ func accepted(r *Result) string {
 	var list []string
 	for _, c := range r.Document.Clues {
 		for _, a := range c.Answers {
-			if a.Kind == answer.Text || a.Kind == answer.Code && a.Value != "" {
+			if a.Kind == answer.Text || (a.Kind == answer.Code && a.Value != "") {
 				list = append(list, a.Value)
 			}
 			for _, choice := range c.Choices {

@@ -19,7 +19,8 @@ var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?(?:\]\]>|$)|(?:&#(?:\d{1,
 // Geocaching listings have both, and encoding/xml stops at the former even if it is not strict.
 func (b *builder) repairXML(text string) string {
 	allowed := func(c rune) rune {
-		if c < ' ' && c != '\t' && c != '\n' && c != '\r' || c == 0xfffe || c == 0xffff {
+		isControl := c < ' ' && c != '\t' && c != '\n' && c != '\r'
+		if isControl || c == 0xfffe || c == 0xffff {
 			b.notes.add(wholeSource, "control characters, which XML forbids, were removed")
 			return -1
 		}
@@ -65,7 +66,7 @@ func (b *builder) decodeXML(text string) (*node, error) {
 
 	var top node
 	err := b.xmlContent(dec, text, &top, 0)
-	if errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
+	if errors.As(err, new(*xml.SyntaxError)) || (err == io.EOF && len(top.children) != 1) {
 		// "EOF" means nothing to an organizer. A SyntaxError has it only in its text.
 		return nil, invalid("the XML is malformed: %v",
 			strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))

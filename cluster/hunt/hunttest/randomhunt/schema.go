@@ -84,7 +84,7 @@ func (f field) walk(value any, visit func(f field, value any)) {
 		for key := range object {
 			matches = matches && alternative.Properties[key] != nil
 		}
-		if _, isList := value.([]any); matches || isList && alternative.Items != nil {
+		if _, isList := value.([]any); matches || (isList && alternative.Items != nil) {
 			f = alternative
 		}
 	}

@@ -116,7 +116,7 @@ func (c *fair[K, V]) victim() (victim K) {
 	var largest int
 	var oldest uint64
 	for key, e := range c.entries {
-		if held := c.tenants[e.tenant]; held > largest || held == largest && e.used < oldest {
+		if held := c.tenants[e.tenant]; held > largest || (held == largest && e.used < oldest) {
 			victim = key
 			largest = held
 			oldest = e.used

@@ -24,13 +24,14 @@ func IsPicture(mediaType string) bool { return strings.HasPrefix(mediaType, "ima
 
 // IsRecording reports whether a media type is that of recorded sound or video, supported or not.
 func IsRecording(mediaType string) bool {
-	isSound := strings.HasPrefix(mediaType, "audio/") && mediaType != "audio/midi" || mediaType == Ogg
-	return isSound || strings.HasPrefix(mediaType, "video/")
+	isAudio := strings.HasPrefix(mediaType, "audio/") && mediaType != "audio/midi"
+	return isAudio || mediaType == Ogg || strings.HasPrefix(mediaType, "video/")
 }
 
 // CanClean reports whether a type is that of a picture that Clean supports.
 func CanClean(mediaType string) bool {
-	return CanStrip(mediaType) && IsPicture(mediaType) || mediaType == GIF || mediaType == SVG || mediaType == BMP
+	isPhoto := CanStrip(mediaType) && IsPicture(mediaType)
+	return isPhoto || mediaType == GIF || mediaType == SVG || mediaType == BMP
 }
 
 // IsRejection reports whether an error of Clean is about the file, not about reading or writing.

@@ -70,7 +70,7 @@ func FuzzClean(f *testing.F) {
 	}
 	f.Add("\xff\xd8\xff\xdb\x40\x00") // ends inside a segment
 	f.Fuzz(func(t *testing.T, in string) {
-		if out, err := clean(in); err != nil && !IsRejection(err) || len(out) > 2*len(in) {
+		if out, err := clean(in); (err != nil && !IsRejection(err)) || len(out) > 2*len(in) {
 			t.Errorf("%q, %v", out, err)
 		}
 	})

@@ -184,7 +184,7 @@ func (c *copier) pngOrientation(tiff []byte) {
 var animationChunks = []string{"acTL", "fcTL", "fdAT", "ANIM", "ANMF"}
 
 func (c *copier) keeps(stillChunks []string, name string) bool {
-	return slices.Contains(stillChunks, name) || c.forHunt && slices.Contains(animationChunks, name)
+	return slices.Contains(stillChunks, name) || (c.forHunt && slices.Contains(animationChunks, name))
 }
 
 // webpChunks are the chunks that affect a picture, from RFC 9649.
@@ -270,7 +270,7 @@ func (c *copier) gif() {
 		case gifExtension:
 			label := c.read(1)[0]
 			start, _ := c.r.Peek(len(gifLoop)) // the next read reports any error
-			keep := label == gifGraphicControl || label == gifApplication && string(start) == gifLoop
+			keep := label == gifGraphicControl || (label == gifApplication && string(start) == gifLoop)
 			if keep {
 				c.write(block, label)
 			}

@@ -50,7 +50,7 @@ func HasPosition(file *io.SectionReader) (bool, error) {
 	found := slices.ContainsFunc(parts, func(part span) bool {
 		data := m.read(span{part.start, min(part.end, part.start+SearchedBytes)})
 		return bytes.Contains(data, []byte("GPSLatitude")) ||
-			IsRecording(mediaType) && iso6709.Match(data) ||
+			(IsRecording(mediaType) && iso6709.Match(data)) ||
 			hasExifPosition(file, part.start, data)
 	})
 	if IsRejection(m.err) { // the file is unusual, but has been read

@@ -113,7 +113,7 @@ func FuzzCleanFile(f *testing.F) {
 	}
 	f.Add(withDataTrack(""))
 	f.Fuzz(func(t *testing.T, in string) {
-		if out, _, err := cleanFile(in); err != nil && !IsRejection(err) || len(out) > 2*len(in) {
+		if out, _, err := cleanFile(in); (err != nil && !IsRejection(err)) || len(out) > 2*len(in) {
 			t.Errorf("%q, %v", out, err)
 		}
 	})

@@ -133,7 +133,11 @@ func isHunt(head []byte) bool {
 		name := head[nameOffset:]
 		return bytes.HasPrefix(name, []byte("hunt.yaml")) || bytes.HasPrefix(name, []byte("hunt.json"))
 	}
-	return idField.Match(head) && (cluesField.Match(head) && answersField.Match(head) || stationCode.Match(head))
+	if !idField.Match(head) {
+		return false
+	}
+	hasAnswers := cluesField.Match(head) && answersField.Match(head)
+	return hasAnswers || stationCode.Match(head)
 }
 
 // isGeneratedKey recognizes the output of "openssl rand -base64 32", which the guides use for keys.

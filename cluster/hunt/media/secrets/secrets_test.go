@@ -36,7 +36,7 @@ func TestSecretContent(t *testing.T) {
 	} {
 		var out strings.Builder
 		err := Copy(&out, strings.NewReader(content))
-		if !errors.Is(err, want) || err == nil && out.String() != content {
+		if !errors.Is(err, want) || (err == nil && out.String() != content) {
 			t.Errorf("%.50q: got %v, want %v", content, err, want)
 		}
 	}

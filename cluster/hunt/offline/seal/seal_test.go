@@ -97,7 +97,8 @@ func FuzzOpener(f *testing.F) {
 			}
 		}
 		for _, l := range slices.Repeat(p.Locks, nodes) {
-			if holds[l.First] && (holds[l.Second] || l.Second == 0 && hasCode[l.Output]) {
+			opensByCode := l.Second == 0 && hasCode[l.Output]
+			if holds[l.First] && (holds[l.Second] || opensByCode) {
 				holds[l.Output] = true
 			}
 		}
