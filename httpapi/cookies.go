@@ -99,7 +99,8 @@ func (j cookieJar) set(name, value string) {
 	r := j.call.R
 	scheme, _, _ := strings.Cut(r.Header.Get("Origin"), ":")
 	localPage := scheme == "http" && plainLoopback(r)
-	if scheme == "https" || j.site.Secure(r) && !localPage {
+	secureSite := j.site.Secure(r) && !localPage
+	if scheme == "https" || secureSite {
 		cookie.Name = j.securePrefix() + name
 		cookie.Secure = true
 	}

@@ -43,7 +43,7 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 func erasureOf(in *rest.NewErasure) organize.Erasure {
 	// A request that names teams and no kind of data erases every kind.
 	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
-	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
+	chosen := func(kind *bool) bool { return all || (kind != nil && *kind) }
 	return organize.Erasure{
 		Photos:    chosen(in.Photos),
 		Positions: chosen(in.Positions),

@@ -69,7 +69,7 @@ func listOwners(c *call, p rest.OwnerSearch, _ rest.None) (*rest.Owners, error) 
 	visited := 0
 	for o := range st.OwnersAfter(last) {
 		matches := o.ID == search || strings.Contains(strings.ToLower(o.Name), search)
-		if visited == maxSearchedOwners || matches && len(out.Owners) == p.PageSize {
+		if visited == maxSearchedOwners || (matches && len(out.Owners) == p.PageSize) {
 			out.NextPageToken = l.idToken(last)
 			break
 		}

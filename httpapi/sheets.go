@@ -124,7 +124,7 @@ func renderPrintout(_ context.Context, p *printout, s worker.Streams) (*rest.Non
 		set.Poster = nil
 	}
 	set.Stations = slices.DeleteFunc(set.Stations, func(sheet sheets.Station) bool {
-		return !p.Stations || p.Clue != "" && !sheet.Matches(p.Clue)
+		return !p.Stations || (p.Clue != "" && !sheet.Matches(p.Clue))
 	})
 	if len(set.Stations) > MaxSheets {
 		return nil, fsm.Errorf(fsm.TooLarge,

@@ -29,7 +29,8 @@ func (c *call) whileAllowed(ctx context.Context) context.Context {
 
 	return worker.WithCheck(ctx, func(ctx context.Context) error {
 		h, exists := meta.State().Hunt(ref.ID)
-		deleted := !exists || h.Incarnation != before.Incarnation || h.InTrash() && !before.InTrash()
+		trashedSince := exists && h.InTrash() && !before.InTrash()
+		deleted := !exists || h.Incarnation != before.Incarnation || trashedSince
 		if hasHunt && deleted {
 			return fsm.Errorf(fsm.NotFound, "hunt %s was deleted during the request", ref.ID)
 		}

@@ -21,7 +21,7 @@ func (c *CLI) wantsDesktop(args []string) bool {
 	if c.cfg.Environ == nil || slices.ContainsFunc(c.cfg.Environ(), isSetting) {
 		return false
 	}
-	return slices.Equal(args, []string{"serve"}) || len(args) == 0 && desktop.DoubleClicked(c.cfg.Program)
+	return slices.Equal(args, []string{"serve"}) || (len(args) == 0 && desktop.DoubleClicked(c.cfg.Program))
 }
 
 // runDesktop runs a node as package desktop describes, and returns the exit code. It bypasses cobra, which on

@@ -70,7 +70,7 @@ func TestACMEAddresses(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := conf.Validate()
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", flags, err, want)
 		}
 	}

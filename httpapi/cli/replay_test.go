@@ -149,8 +149,8 @@ func TestInterruptedInput(t *testing.T) {
 		}()
 		select {
 		case code := <-done:
-			if code != command.ExitFailed || strings.HasPrefix(args, "replay") &&
-				(!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")) {
+			lacksSummary := !json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")
+			if code != command.ExitFailed || (strings.HasPrefix(args, "replay") && lacksSummary) {
 				t.Errorf("cairn %s: exit %d\n%s%s", args, code, &stdout, &stderr)
 			}
 		case <-time.After(10 * time.Second):

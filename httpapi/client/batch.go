@@ -127,7 +127,7 @@ func (b *batch[R]) add(index int, team fsm.TeamID, value any) error {
 // take removes the lines of the next request from ready.
 func (b *batch[R]) take() (lines []*batchLine, body []byte) {
 	for n, l := range b.ready {
-		if n == maxBatchLines || n > 0 && len(body)+len(l.text) > maxBatchBytes {
+		if n == maxBatchLines || (n > 0 && len(body)+len(l.text) > maxBatchBytes) {
 			break
 		}
 		lines = append(lines, l)

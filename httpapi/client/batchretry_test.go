@@ -189,7 +189,7 @@ func TestBatchEnds(t *testing.T) {
 				t.Errorf("%s: got %v", name, err)
 			}
 			took := time.Since(start) // virtual time
-			if tt.stalls && took.Truncate(time.Minute) != time.Minute || !tt.stalls && took > 0 {
+			if (tt.stalls && took.Truncate(time.Minute) != time.Minute) || (!tt.stalls && took > 0) {
 				t.Errorf("%s: ended after %v", name, took)
 			}
 		})

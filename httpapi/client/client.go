@@ -113,7 +113,7 @@ func New(addrs []string, token string) (*Client, error) {
 			a = "http://" + a
 		}
 		u, err := url.Parse(a)
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" {
+		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || u.RawQuery != "" {
 			return nil, fmt.Errorf("client: invalid node address %q; use http://HOST:PORT", addrs[i])
 		}
 		base[i] = strings.TrimRight(a, "/")
@@ -139,7 +139,8 @@ func New(addrs []string, token string) (*Client, error) {
 
 // checkRedirect allows a few redirects, but none from HTTPS to HTTP, which would expose the token.
 func checkRedirect(req *http.Request, via []*http.Request) error {
-	if len(via) >= maxRedirects || via[0].URL.Scheme == "https" && req.URL.Scheme != "https" {
+	downgrades := via[0].URL.Scheme == "https" && req.URL.Scheme != "https"
+	if len(via) >= maxRedirects || downgrades {
 		return http.ErrUseLastResponse
 	}
 	return nil

@@ -263,8 +263,8 @@ func TestRetries(t *testing.T) {
 			c := dial(t, addr)
 			c.Attempts = 4
 			err := tt.do(c)
-			if (err == nil) != tt.ok || err != nil && fsm.KindOf(err) != tt.kind ||
-				tt.is != nil && !errors.Is(err, tt.is) {
+			if (err == nil) != tt.ok || (err != nil && fsm.KindOf(err) != tt.kind) ||
+				(tt.is != nil && !errors.Is(err, tt.is)) {
 				t.Errorf("got %v of kind %v", err, fsm.KindOf(err))
 			}
 			if n := requests.Load(); n != tt.requests {

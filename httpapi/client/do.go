@@ -176,7 +176,7 @@ func (c *Client) addr(i uint32) string { return c.Addrs[int(i)%len(c.Addrs)] }
 // retryable reports whether a request that failed with err may be retried.
 func retryable(err error, idempotent bool) bool {
 	kind := fsm.KindOf(err)
-	return kind.Info().Transient || idempotent && kind == fsm.OutcomeUnknown
+	return kind.Info().Transient || (idempotent && kind == fsm.OutcomeUnknown)
 }
 
 // backoff waits before attempt n+1. There is no delay if the last node was unreachable and others

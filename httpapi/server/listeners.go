@@ -45,7 +45,7 @@ func advertised(configured string, bound net.Addr, host string) string {
 			port = p
 		}
 	}
-	if ip := net.ParseIP(h); h == "" || ip != nil && ip.IsUnspecified() {
+	if ip := net.ParseIP(h); h == "" || (ip != nil && ip.IsUnspecified()) {
 		h = host
 	}
 	return net.JoinHostPort(h, port)

@@ -52,7 +52,7 @@ var hostSource = regexp.MustCompile(`^[a-z0-9.-]+(:\d+)?$`)
 // tileOrigin returns the origin of the hunt's tiles, or "" if the page may load none.
 func (h Hunt) tileOrigin() string {
 	u, err := url.Parse(h.Tiles)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {
 		return ""
 	}
 

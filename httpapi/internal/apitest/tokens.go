@@ -40,7 +40,8 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Princ
 		token = session.token
 	}
 	t, ok := c.tokens[token]
-	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
+	expired := ok && t.Expires != 0 && t.Expires <= c.Now()
+	if !ok || expired {
 		return nil, errToken
 	}
 	if stored, exists := c.Metadata().State().Token(t.ID); t.Owner != "" &&

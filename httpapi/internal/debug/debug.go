@@ -38,5 +38,6 @@ func Loopback(addr string) bool {
 		host = addr
 	}
 	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	isLoopbackIP := ip != nil && ip.IsLoopback()
+	return host == "localhost" || isLoopbackIP
 }

@@ -32,12 +32,12 @@ func follow(t *testing.T, s *Site, from, link string) {
 		t.Fatal(err)
 	}
 	name, isHelp := strings.CutPrefix(target.Path, "/docs/")
-	if target.IsAbs() || !isHelp && strings.HasPrefix(link, "/") {
+	if target.IsAbs() || (!isHelp && strings.HasPrefix(link, "/")) {
 		return
 	}
 
 	body, found := get(t, s, name)
-	if !found || target.Fragment != "" && !strings.Contains(body, ` id="`+target.Fragment+`"`) {
+	if !found || (target.Fragment != "" && !strings.Contains(body, ` id="`+target.Fragment+`"`)) {
 		t.Errorf("%s links to %s, which does not exist", from, link)
 	}
 }

@@ -136,7 +136,7 @@ func (g *generator) answer(id fsm.ClueID, mode string) object {
 	}
 	n := g.IntN(len(stationCodes))
 	o := option{object{"kind": "code", "station": fmt.Sprint("s", n)}, stationCodes[n]}
-	if g.oneIn(4) || mode == "all" && g.oneIn(2) {
+	if g.oneIn(4) || (mode == "all" && g.oneIn(2)) {
 		o = pick(g,
 			option{object{"kind": "code", "value": ownCode}, ownCode},
 			option{object{"kind": "code", "value": "4711"}, string(id) + "/4711"},

@@ -299,13 +299,13 @@ func takesAnyText(c *rest.Clue) bool {
 // checkWait fails if the phone has left progress to the server that its mode promises offline.
 func (r *run) checkWait(a phone.Action, out *phone.Output, server phone.Outcome) {
 	s := server.Submission
-	if server.State == phone.Rejected || s != nil && s.Verdict == "incorrect" && s.Clue == "" {
+	if server.State == phone.Rejected || (s != nil && s.Verdict == "incorrect" && s.Clue == "") {
 		return
 	}
 	if s != nil && r.mode == "sealed" {
 		code, _, _ := answer.ReadCode("walk", "", a.Guess.Answer)
 		c := shownClue(out, s.Clue)
-		hidden := c == nil || c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0
+		hidden := c == nil || (c.Location != nil && c.Location.Show != "exact" && c.Location.RequiredWithinM > 0)
 		advances := slices.Contains([]string{"correct", "partial", "arrived"}, s.Verdict)
 		if hidden || !advances || !answer.IsGenerated(code) || takesAnyText(c) {
 			return

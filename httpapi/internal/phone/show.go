@@ -56,7 +56,8 @@ func (h *hunt) shown(fork *game.Fork, t *view.Team) *show.Hunt {
 // cannot read what the team may see of it.
 func (h *hunt) content(fork *game.Fork, progress *view.UnlockedClue) (content.Clue, bool) {
 	c := h.byID[progress.ID]
-	if c == nil || c.task == nil && !progress.Away {
+	readable := c != nil && (c.task != nil || progress.Away)
+	if !readable {
 		return content.Clue{}, false
 	}
 

@@ -395,7 +395,7 @@ func wanted(t reflect.Type) string {
 // duplicateIn returns the path of the first field within raw, a valid value, that is duplicated or
 // nested too deeply, or "" if there is none.
 func duplicateIn(raw []byte, path string) string {
-	if len(raw) == 0 || raw[0] != '{' && raw[0] != '[' {
+	if len(raw) == 0 || (raw[0] != '{' && raw[0] != '[') {
 		return ""
 	}
 	if below, bad := findDuplicate(json.NewDecoder(bytes.NewReader(raw)), 0); bad {

@@ -51,7 +51,7 @@ func TestDecodeStrict(t *testing.T) {
 		if err != nil {
 			got = err.Error()
 		}
-		if got != tt.want || err != nil && fsm.KindOf(err) != fsm.Invalid {
+		if got != tt.want || (err != nil && fsm.KindOf(err) != fsm.Invalid) {
 			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
 		}
 	}
@@ -62,7 +62,7 @@ func TestDecodeStrict(t *testing.T) {
 		`{"meta":` + strings.Repeat("[", maxNesting) + "1" + strings.Repeat("]", maxNesting) + `}`: "",
 	} {
 		err := DecodeStrict([]byte(body), &patch)
-		if err == nil && want != "" || err != nil && err.Error() != want {
+		if (err == nil && want != "") || (err != nil && err.Error() != want) {
 			t.Errorf("%.40s: %v", body, err)
 		}
 	}
@@ -109,7 +109,7 @@ func FuzzDecodeFlat(f *testing.F) {
 			want := reflect.New(op.In).Interface()
 			err := DecodeStrict(b, got)
 			wantErr := decodeFields(b, want)
-			if (err == nil) != (wantErr == nil) || err == nil && !reflect.DeepEqual(got, want) {
+			if (err == nil) != (wantErr == nil) || (err == nil && !reflect.DeepEqual(got, want)) {
 				t.Fatalf("%q: got %+v, %v; want %+v, %v", b, got, err, want, wantErr)
 			}
 		}

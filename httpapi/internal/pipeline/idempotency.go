@@ -57,7 +57,7 @@ func unquote(s string) (string, bool) {
 			return out.String(), i == len(s)-1
 		case '\\':
 			i++
-			if i == len(s) || s[i] != '"' && s[i] != '\\' {
+			if i == len(s) || (s[i] != '"' && s[i] != '\\') {
 				return "", false
 			}
 		}

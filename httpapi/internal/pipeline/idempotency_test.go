@@ -32,7 +32,7 @@ func FuzzParseKey(f *testing.F) {
 	f.Add(`"a\"b"`)
 	f.Fuzz(func(t *testing.T, header string) {
 		key, err := parseKey(header)
-		if err == nil && (len(key) > partition.MaxKey || !printable(key) || key == "" && header != "") {
+		if err == nil && (len(key) > partition.MaxKey || !printable(key) || (key == "" && header != "")) {
 			t.Errorf("%q: taken as %q", header, key)
 		}
 		// Every key can be sent quoted.

@@ -49,7 +49,7 @@ func FuzzTraceID(f *testing.F) {
 	f.Fuzz(func(t *testing.T, v string) {
 		want := valid.MatchString(v) && v[3:35] != strings.Repeat("0", 32) && v[36:52] != strings.Repeat("0", 16)
 		got := traceID(&http.Request{Header: http.Header{"Traceparent": {v}}})
-		if (got != "") != want || want && got != v[3:35] {
+		if (got != "") != want || (want && got != v[3:35]) {
 			t.Errorf("%q: %q, valid %v", v, got, want)
 		}
 	})

@@ -69,7 +69,8 @@ func newCourse(doc *document.Document, divisionRounds []string) *course {
 		default:
 			// The order is fixed only if each control follows the previous one, by a route or by its condition.
 			routed := c.Round == previous.Round && round != nil && round.Open == 1 && !round.Spread
-			routed = routed || doc.Ordered && c.Round == "" && previous.Round == ""
+			inHuntOrder := doc.Ordered && c.Round == "" && previous.Round == ""
+			routed = routed || inHuntOrder
 			chained := c.Unlock.Op == rules.Solved && c.Unlock.Clue == previous.ID
 			out.ordered = out.ordered && (routed || chained)
 			if round != out.round {
@@ -108,7 +109,8 @@ func (c *course) punches(p *standings.Play) map[fsm.ClueID]fsm.Time {
 	times := maps.Clone(p.Solved)
 	left := slices.DeleteFunc(append(slices.Clip(c.controls), c.finish), func(ctl control) bool {
 		solved := times[ctl.clue] != 0
-		return solved || !c.ordered && ctl.clue != c.finish.clue
+		optional := !c.ordered && ctl.clue != c.finish.clue
+		return solved || optional
 	})
 
 	// A loop repeats codes, and a runner may punch controls of other courses, so the scans are aligned with the

@@ -192,7 +192,7 @@ func (w *iofWriter) openClass(division string) {
 
 // team writes the result of one team. Teams must come grouped by class, and in order of rank within one.
 func (w *iofWriter) team(p *standings.Play) error {
-	if !w.inClass || w.category == nil && p.Division != w.division {
+	if !w.inClass || (w.category == nil && p.Division != w.division) {
 		w.openClass(p.Division)
 	}
 

@@ -51,7 +51,8 @@ func (h *HostCheck) Observe(r *http.Request, rejected bool) {
 // proxied reports whether r comes from a configured proxy, or from one on this machine.
 func (s *Site) proxied(r *http.Request) bool {
 	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
-	return pipeline.Trusted(peer, s.proxies) || peer.IsLoopback() && hasSignOfProxy(r)
+	localProxy := peer.IsLoopback() && hasSignOfProxy(r)
+	return pipeline.Trusted(peer, s.proxies) || localProxy
 }
 
 // namesUpstream reports whether the Host of r is what a proxy calls this node: an address with the node's own port, or

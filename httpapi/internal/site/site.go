@@ -294,7 +294,8 @@ func LoopbackHost(r *http.Request) bool { return isLoopback((&url.URL{Host: r.Ho
 
 func isLoopback(host string) bool {
 	addr, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && addr.IsLoopback()
+	isLoopbackIP := err == nil && addr.IsLoopback()
+	return host == "localhost" || isLoopbackIP
 }
 
 // proxyHeaders are added by reverse proxies and tunnels.
@@ -335,7 +336,7 @@ func (s *Site) LacksHTTPS(r *http.Request) bool {
 	behindHTTPS := strings.HasPrefix(r.Header.Get("Origin"), "https:") ||
 		strings.HasPrefix(r.Header.Get("X-Forwarded-Proto"), "https")
 	base, err := url.Parse(s.BaseURL(r))
-	if err != nil || s.LinkURL() == "" && behindHTTPS {
+	if err != nil || (s.LinkURL() == "" && behindHTTPS) {
 		return false
 	}
 	host := base.Hostname()

@@ -78,7 +78,8 @@ func (c claims) matches(rule string) bool {
 	equals := func(value any) bool {
 		switch value := value.(type) {
 		case string:
-			return value == want || name == "email" && sameAddress(value, want)
+			sameEmail := name == "email" && sameAddress(value, want)
+			return value == want || sameEmail
 		case json.Number:
 			return value.String() == want
 		case bool:

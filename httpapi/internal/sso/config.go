@@ -70,5 +70,6 @@ func secureURL(raw string) bool {
 	}
 	addr, _ := netip.ParseAddr(u.Hostname())
 	local := u.Hostname() == "localhost" || addr.IsLoopback()
-	return u.Scheme == "https" || u.Scheme == "http" && local
+	localHTTP := u.Scheme == "http" && local
+	return u.Scheme == "https" || localHTTP
 }

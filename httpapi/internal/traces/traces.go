@@ -100,7 +100,7 @@ type sender struct {
 // newSender omits its input from errors, because addresses and headers may contain secrets.
 func newSender(conf Config, log *slog.Logger) (*sender, error) {
 	u, err := url.Parse(conf.Collector)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return nil, errors.New("invalid collector address; use a URL such as http://localhost:4318")
 	}
 	if strings.Trim(u.Path, "/") == "" {

@@ -228,7 +228,7 @@ func TestCatalogsMatchSource(t *testing.T) {
 	for language, translations := range catalogs {
 		for format := range translations {
 			// A format without words joins other messages, in many ways that the source does not show.
-			if _, ok := inSource[format]; hasWords(format) && !ok || exempt[format] {
+			if _, ok := inSource[format]; (hasWords(format) && !ok) || exempt[format] {
 				t.Errorf("obsolete in %s.json: %q", language, format)
 			} else {
 				needed[format] = true

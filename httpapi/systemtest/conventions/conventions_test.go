@@ -150,7 +150,7 @@ func sources(t *testing.T) (out []*source) {
 		}
 		name = filepath.ToSlash(name)
 		if d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" ||
-			!strings.Contains(name, "/") && ignored(t, name)) {
+			(!strings.Contains(name, "/") && ignored(t, name))) {
 			return fs.SkipDir
 		}
 		if d.IsDir() || path.Ext(name) != ".go" {

@@ -124,7 +124,7 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 
 			// net/http buffers a small response, whose request then ends whether or not its client reads.
 			isStream := w.status == http.StatusSwitchingProtocols || op.Media == "text/event-stream"
-			lasts := w.received > 4<<10 || isStream && w.status < http.StatusMultipleChoices || w.status == 0
+			lasts := w.received > 4<<10 || (isStream && w.status < http.StatusMultipleChoices) || w.status == 0
 
 			// Printing takes seconds, so the short form checks the memory only of the first URL, which has every sheet.
 			repeatsPrinting := i > 0 && strings.Contains(op.Path, "/sheets/") && !longForm

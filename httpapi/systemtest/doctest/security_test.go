@@ -17,7 +17,7 @@ func TestNamedTestsExist(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case e.Name() == "node_modules" || e.Name() == ".git" && e.IsDir():
+		case e.Name() == "node_modules" || (e.Name() == ".git" && e.IsDir()):
 			return fs.SkipDir
 		case !strings.HasSuffix(path, "_test.go"):
 			return nil

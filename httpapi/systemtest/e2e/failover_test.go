@@ -142,7 +142,7 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 	by, controllerAt := f.spread()
 	victim := 0
 	for i := range by {
-		if len(by[i]) > len(by[victim]) || len(by[i]) == len(by[victim]) && i != controllerAt && rand.N(2) == 0 {
+		if len(by[i]) > len(by[victim]) || (len(by[i]) == len(by[victim]) && i != controllerAt && rand.N(2) == 0) {
 			victim = i
 		}
 	}

@@ -104,7 +104,7 @@ func changeDocument(t *testing.T, c *cluster) {
 			s, err := client.Call(t.Context(), cl, rest.SubmitGuess,
 				rest.TeamPath{Hunt: doc.id(), Team: team},
 				rest.NewSubmission{Clue: "c1", Answer: answer}, client.WithKey(node))
-			if err != nil || s.HuntVersion != h.Version || s.Verdict != "correct" && s.Verdict != "already_solved" {
+			if err != nil || s.HuntVersion != h.Version || (s.Verdict != "correct" && s.Verdict != "already_solved") {
 				t.Errorf("round %d: after a PUT through %s, %s judges %s (%v), want version %d",
 					n, c.Name(by), node, show(s), err, h.Version)
 			}

@@ -168,7 +168,9 @@ func sameRow(a, b rest.Row) bool {
 		sameTime(a.LastSolve, b.LastSolve) && sameTime(a.FinishedAt, b.FinishedAt)
 }
 
-func sameTime(a, b *fsm.Time) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
+func sameTime(a, b *fsm.Time) bool {
+	return (a == nil && b == nil) || (a != nil && b != nil && *a == *b)
+}
 
 // diffBoard describes the first difference between two leaderboards, or returns "".
 func diffBoard(got, want []rest.Row) string {

@@ -167,7 +167,7 @@ func (c *cluster) guess(hunt fsm.HuntID, file string, n int, known bool) {
 	if known {
 		replayed = n
 	}
-	if sum.Verdicts["incorrect"] != n || sum.Replayed < replayed || !known && sum.Replayed > sum.Resent {
+	if sum.Verdicts["incorrect"] != n || sum.Replayed < replayed || (!known && sum.Replayed > sum.Resent) {
 		c.t.Fatalf("replay of %d guesses says %+v", n, sum)
 	}
 }

@@ -83,7 +83,7 @@ func (h *recordedHunt) check(c *cluster) []byte {
 			h.checkHistories(c, i)
 		}
 		status, _, body := c.get(i, h.path("/leaderboard?consistency=strong&page_size=1000"))
-		if status != 200 || board != nil && !bytes.Equal(body, board) {
+		if status != 200 || (board != nil && !bytes.Equal(body, board)) {
 			c.t.Errorf("%s responded %d with a leaderboard that differs:\n%.2000s\nfrom the previous node's:\n%.2000s",
 				c.Name(i), status, body, board)
 		}
@@ -173,7 +173,7 @@ func checkHistory(
 	for i, want := range sent {
 		s := got[len(got)-1-i]
 		if s.Submission != fmt.Sprint(i+1) || s.Key != want.Key || s.Clue != want.Clue || s.Answer != want.Answer ||
-			want.At != nil && s.At != *want.At {
+			(want.At != nil && s.At != *want.At) {
 			return fmt.Errorf("submission %d of team %s is %s, want %s", i+1, team, show(s), show(want))
 		}
 	}

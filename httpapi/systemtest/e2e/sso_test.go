@@ -36,7 +36,7 @@ func (b *staffBrowser) call(want int, method, path string, in, out any) {
 	b.node = (1 - b.node) % b.Nodes()
 	status, header, response := b.send(b.node, method, "/v1"+path, "", bytes.NewReader(body),
 		rest.SessionKeyHeader, b.key, "Cookie", b.cookie)
-	if status != want || out != nil && json.Unmarshal(response, out) != nil {
+	if status != want || (out != nil && json.Unmarshal(response, out) != nil) {
 		b.t.Fatalf("%s %s: %d %s, want %d", method, path, status, response, want)
 	}
 	if cookie, err := http.ParseSetCookie(header.Get("Set-Cookie")); err == nil {

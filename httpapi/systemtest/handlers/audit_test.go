@@ -108,7 +108,7 @@ func TestEveryRouteIsAudited(t *testing.T) {
 		last, before, audited[id] = s, changes, audited[id] || changes > before
 	})
 	for _, op := range theContract().operations {
-		want := op.method != "get" && unaudited[op.ID] == "" || slices.Contains(auditedReads, op.ID)
+		want := (op.method != "get" && unaudited[op.ID] == "") || slices.Contains(auditedReads, op.ID)
 		if audited[op.ID] != want {
 			t.Errorf("%s added a record: %v, want %v", op.ID, audited[op.ID], want)
 		}
@@ -212,7 +212,7 @@ func TestAuditFiltersAndPages(t *testing.T) {
 			page := w.audit(t, w.tokens[tt.caller], tt.query+"&page_size=2&page_token="+token)
 			got, token = append(got, page.Records...), page.NextPageToken
 		}
-		if !slices.Equal(got, want) || len(want) == 0 || len(want) == len(all) && tt.caller+tt.query != "admin" {
+		if !slices.Equal(got, want) || len(want) == 0 || (len(want) == len(all) && tt.caller+tt.query != "admin") {
 			t.Errorf("%s with %q: got %v, want %v of %d", tt.caller, tt.query, got, want, len(all))
 		}
 	}

@@ -156,7 +156,7 @@ func TestBatchLines(t *testing.T) {
 			if len(got) != 3 {
 				t.Fatalf("%d answers to 3 lines", len(got))
 			}
-			if got[0].Error != nil && got[0].Error.Code != "attempts_exhausted" || got[2].LineKey != "b"+tt.name[:3] {
+			if (got[0].Error != nil && got[0].Error.Code != "attempts_exhausted") || got[2].LineKey != "b"+tt.name[:3] {
 				t.Errorf("the adjacent lines failed: %+v, %+v", got[0], got[2])
 			}
 			e := got[1].Error
@@ -533,7 +533,7 @@ func TestBatchMany(t *testing.T) {
 	i := 0
 	post(t, listen(t, s), "/v1/hunts/maze/submissions:batch", &endless{n: n, bad: n / 2}, func(b []byte) {
 		bad := strings.Contains(string(b), `"error"`)
-		if bad != (i == n/2) || !bad && !strings.Contains(string(b), fmt.Sprintf(`"key":"k%d"`, i)) {
+		if bad != (i == n/2) || (!bad && !strings.Contains(string(b), fmt.Sprintf(`"key":"k%d"`, i))) {
 			t.Fatalf("answer %d: %s", i, b)
 		}
 		i++

@@ -74,7 +74,7 @@ func TestCookieAloneIsNotEnough(t *testing.T) {
 	bodies := bodiesOf(t, false)
 	_, rows := parseMatrix(t)
 	for _, r := range rows {
-		if r.open() || r.reads() && (r.path == "/v1/whoami" || strings.Contains(r.path, "/media/")) {
+		if r.open() || (r.reads() && (r.path == "/v1/whoami" || strings.Contains(r.path, "/media/"))) {
 			continue
 		}
 		send := func(headers ...string) response {

@@ -77,7 +77,7 @@ type cell struct {
 
 func (t *trial) send(r row, headers []string) response {
 	var tb testing.TB = t.T
-	if !t.public || len(headers) > 0 && headers[0] != "Authorization" {
+	if !t.public || (len(headers) > 0 && headers[0] != "Authorization") {
 		tb = unchecked{tb}
 	}
 	a := t.do(tb, r.method, withFileIDs(r.path), "", t.bodies[r.String()], append(headers, "If-Match", "*")...)
@@ -108,7 +108,7 @@ func (t *trial) try(r row, column string, via carrier) response {
 	// Only these reads add an audit record.
 	audited := strings.HasSuffix(r.path, "/export?results=true") || strings.HasSuffix(r.path, "/photos.zip")
 	if t.state() != before {
-		if r.reads() && !audited || a.status >= 300 {
+		if (r.reads() && !audited) || a.status >= 300 {
 			t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
 		}
 		t.world = newMatrixWorld(t.T, t.public)
@@ -176,7 +176,7 @@ func (t *trial) checkLooksMissing(r row, column string, via carrier, a response)
 func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
-		file := strings.Contains(r.path, "/media/") && !strings.HasSuffix(r.path, "/page") ||
+		file := (strings.Contains(r.path, "/media/") && !strings.HasSuffix(r.path, "/page")) ||
 			strings.Contains(r.path, "/photos/")
 		switch cookieOnly := r.path == "/v1/whoami" || file; {
 		case strings.Contains(r.path, "/brand/"): // it needs no token

@@ -81,7 +81,7 @@ func TestRetryAfter(t *testing.T) {
 		return nil
 	}
 	a := s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", apitest.Organizer, `{"clue":"gate","answer":"x"}`)
-	if a.status != 503 || a.header.Get("Retry-After") != "2" && a.header.Get("Retry-After") != "1" {
+	if a.status != 503 || (a.header.Get("Retry-After") != "2" && a.header.Get("Retry-After") != "1") {
 		t.Errorf("%d %v, want 503 with a Retry-After of 1 or 2: %s", a.status, a.header, a.body)
 	}
 }

@@ -99,7 +99,7 @@ func TestPagePolicies(t *testing.T) {
 			strings.Count(csp, "http") != thirdParties {
 			t.Errorf("%s: %s", path, csp)
 		}
-		if thirdParties > 0 && !strings.HasSuffix(csp, "img-src 'self' blob: data: "+tileOrigin) ||
+		if (thirdParties > 0 && !strings.HasSuffix(csp, "img-src 'self' blob: data: "+tileOrigin)) ||
 			strings.Contains(a.body, "k3y") {
 			t.Errorf("%s must name the tiles' origin and no more: %s\n%s", path, csp, a.body)
 		}

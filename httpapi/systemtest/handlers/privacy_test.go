@@ -109,7 +109,7 @@ func TestOnlyUsedPositionsAreStored(t *testing.T) {
 		}
 		var list rest.Submissions
 		h.get(&list, "/teams/red/submissions", apitest.Organizer)
-		if p := list.Submissions[0].Position; (p != nil) != tt.stored || p != nil && p.Lat != 47.200013 {
+		if p := list.Submissions[0].Position; (p != nil) != tt.stored || (p != nil && p.Lat != 47.200013) {
 			t.Errorf("guess %d has the position %+v", i, p)
 		}
 	}

@@ -47,8 +47,9 @@ func TestDocumentHeaders(t *testing.T) {
 		{"POST", "Bearer " + red, false},
 	} {
 		h := s.do(t, tt.method, path, "", body, "Authorization", tt.authorization).header
-		if tt.restricted && (h.Get("Referrer-Policy") != "no-referrer" ||
-			!strings.Contains(h.Get("Content-Security-Policy"), "default-src 'none'")) ||
+		lacksPolicy := h.Get("Referrer-Policy") != "no-referrer" ||
+			!strings.Contains(h.Get("Content-Security-Policy"), "default-src 'none'")
+		if (tt.restricted && lacksPolicy) ||
 			h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s with %.10q: %v", tt.method, tt.authorization, h)
 		}

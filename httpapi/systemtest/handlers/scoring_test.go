@@ -73,7 +73,7 @@ func (h *testHunt) checkAgreement(token string) {
 		}
 		h.get(&team, "/teams/"+string(row.Team)+"?rank=true", reader)
 		points := append([]rest.ScorePoint{{}}, history.History[i].Points...)
-		if team.Rank != row.Rank || !whole.Frozen && team.Score != row.Score ||
+		if team.Rank != row.Rank || (!whole.Frozen && team.Score != row.Score) ||
 			points[len(points)-1].Score != row.Score {
 			h.t.Errorf("the row is %+v, but the team has rank %d, score %d and the history %v",
 				row, team.Rank, team.Score, points)

@@ -156,7 +156,7 @@ func TestClosingClue(t *testing.T) {
 		}
 		body := fmt.Sprintf(`{"clue":"ferry","answer":"x","claimed_at":"%v"}`, afterStart(time.Hour))
 		a := h.do(t, "POST", sailors+"/submissions", h.red, body)
-		if a.status != want || want == 200 && !strings.Contains(a.body, `"in_grace":true`) {
+		if a.status != want || (want == 200 && !strings.Contains(a.body, `"in_grace":true`)) {
 			t.Errorf("queued offline, and %v late: %d %s", late, a.status, a.body)
 		}
 	}

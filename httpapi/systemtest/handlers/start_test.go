@@ -62,7 +62,7 @@ func TestRecreated(t *testing.T) {
 	} {
 		s.cluster.Lag(old)
 		a := s.do(t, tt.method, "/v1/hunts/maze"+tt.path, tt.token, tt.body)
-		if a.status >= 300 && a.code(t) != "unavailable" || strings.Contains(a.body, "not_found") {
+		if (a.status >= 300 && a.code(t) != "unavailable") || strings.Contains(a.body, "not_found") {
 			t.Errorf("%s %s: %d %s", tt.method, tt.path, a.status, a.body)
 		}
 	}

@@ -139,7 +139,7 @@ func playTangle(t *testing.T, s *pipeServer, seed uint64) {
 		}
 		a := s.do(t, r[0], r[1], apitest.Organizer, r[2], "If-Match", "*")
 		outsidePlay := strings.Contains(a.body, `"at: is `)
-		if a.status == 400 && !outsidePlay || a.status == 422 {
+		if (a.status == 400 && !outsidePlay) || a.status == 422 {
 			t.Fatalf("%s %s: %s", r[0], r[1], a.body)
 		}
 		when := fmt.Sprintf("after step %d, %s %s %.60s (%d)", step, r[0], r[1], r[2], a.status)

@@ -225,7 +225,7 @@ func (c *worker) runLifecycle(ctx context.Context, o Admin, hunt fsm.HuntID) {
 			return
 		}
 
-		uncertain = uncertain || unknown && !t.repeatable
+		uncertain = uncertain || (unknown && !t.repeatable)
 		wanted := slices.Contains(strings.Split(t.want, "|"), got) ||
 			got == t.want+replayed // an earlier attempt was applied, possibly a node's internal retry
 		switch {

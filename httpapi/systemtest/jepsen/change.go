@@ -276,7 +276,7 @@ func (s *teamState) reverse(a *adjustment, id int) bool {
 	// A solve or an unsolve cannot be undone once something else has changed the clue's solve.
 	i := clueIndex(a.Clue)
 	c := s.clues[i]
-	superseded := a.Detail == "solve" && c.solvedBy != id || a.Detail == "unsolve" && c.solved
+	superseded := (a.Detail == "solve" && c.solvedBy != id) || (a.Detail == "unsolve" && c.solved)
 	if superseded {
 		return false
 	}

@@ -226,7 +226,7 @@ func (c *Client) Hashes(ctx context.Context, node int) ([]Hash, error) {
 		}
 
 		deadline, bounded := ctx.Deadline()
-		if bounded && time.Until(deadline) < c.Timeout || !delay.Sleep(ctx, 20*time.Millisecond) {
+		if (bounded && time.Until(deadline) < c.Timeout) || !delay.Sleep(ctx, 20*time.Millisecond) {
 			return hashes, nil
 		}
 	}

@@ -88,7 +88,7 @@ func (t *fakeCluster) Submit(
 	} else if clue == "" {
 		clue = clueIDs[paired]
 	}
-	repeats := t.has("counts keys twice", 2) || t.bug == "counts scans twice" && answer == stationCode
+	repeats := t.has("counts keys twice", 2) || (t.bug == "counts scans twice" && answer == stationCode)
 	if n, known := team.keys[key]; known && !repeats {
 		r := team.results[n]
 		r.Replayed = true
@@ -138,7 +138,7 @@ func (t *fakeCluster) record(team *fakeTeam, clue fsm.ClueID, answer, key string
 	}
 	t.clock++
 	m := modelOp{op: &Op{Key: key, Clue: clue, Answer: answer}, clue: i, match: differs, at: t.clock}
-	if i >= dated && answer == datedAnswer(number) || i < dated && isRight(i, answer) {
+	if (i >= dated && answer == datedAnswer(number)) || (i < dated && isRight(i, answer)) {
 		m.match = matches
 	}
 	var r Result

@@ -176,7 +176,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 		c.part = m.op.Answer
 	case m.clue == paired && m.op.Answer == c.part:
 		r.Verdict = "duplicate"
-	case m.match == matches || m.match == unsure && m.op.Result.Verdict == "correct":
+	case m.match == matches || (m.match == unsure && m.op.Result.Verdict == "correct"):
 		r.Verdict = "correct"
 		r.Points = points[m.clue]
 		s.setSolve(m.clue, solve{solved: true, solvedAt: m.at})

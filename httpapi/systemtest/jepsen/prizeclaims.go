@@ -256,7 +256,7 @@ func (pc *PrizeClaims) enter(ctx context.Context, p prizeSpec, teams []int) {
 			team := Entrant(n)
 			pc.retry(ctx, func(node int) bool {
 				outcome := pc.Solve(node, team, p.id, p.id).Outcome
-				return outcome == OK || outcome == Unknown && n%3 == 0
+				return outcome == OK || (outcome == Unknown && n%3 == 0)
 			})
 			if ctx.Err() != nil {
 				return

@@ -144,8 +144,8 @@ func (h *history) checkRestoredHunt(backup, read *Op) (findings []string) {
 
 	// An edit with an unknown outcome has no known version, so its document may be recent enough.
 	recentEnough := func(op Op) bool {
-		return op.Kind == Edit && op.Number == read.Number &&
-			(op.Outcome == Unknown || op.Outcome == OK && op.Version >= least)
+		hasVersion := op.Outcome == OK && op.Version >= least
+		return op.Kind == Edit && op.Number == read.Number && (op.Outcome == Unknown || hasVersion)
 	}
 	if least > 0 && !slices.ContainsFunc(h.ops, recentEnough) {
 		findings = append(findings, fmt.Sprintf("the hunt has document %d, which is older than version %d",

@@ -156,9 +156,9 @@ func (h *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []str
 		// A correct answer is a duplicate only if it repeats a part of the paired clue.
 		clue := clueIndex(r.Clue)
 		m := h.matchOf(clue, r.Answer, r.Version)
-		judgedWrong := r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired
+		judgedWrong := r.Verdict == "incorrect" || (r.Verdict == "duplicate" && clue != paired)
 		judgedRight := r.Verdict == "correct" || r.Verdict == "partial"
-		if m == matches && judgedWrong || m == differs && judgedRight {
+		if (m == matches && judgedWrong) || (m == differs && judgedRight) {
 			findings = append(findings,
 				fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d",
 					team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))

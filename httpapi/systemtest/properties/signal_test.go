@@ -153,7 +153,7 @@ func (w *world) isEarlyScan(a action) bool {
 
 	team := read[rest.Team](w, teamPath(a.team))
 	willClose := func(id fsm.ClueID) bool { return w.document.Clue(id).ClosesAt > a.at }
-	if a.guess.Clue != "" || !hasTimer && !slices.ContainsFunc(team.Route, willClose) {
+	if a.guess.Clue != "" || (!hasTimer && !slices.ContainsFunc(team.Route, willClose)) {
 		return false
 	}
 

@@ -45,7 +45,7 @@ var errChunked = errors.New("the response has no Content-Length")
 // do sends a request and returns the status and the body, which is valid until the next call.
 func (c *conn) do(req []byte) (status int, body []byte, err error) {
 	now := time.Now()
-	if age := now.Sub(c.used); age > idleTimeout || !c.asked && age > unusedTimeout {
+	if age := now.Sub(c.used); age > idleTimeout || (!c.asked && age > unusedTimeout) {
 		c.close()
 	}
 	if err := c.connect(); err != nil {

@@ -300,7 +300,7 @@ func TestParseStat(t *testing.T) {
 		{"", -1},
 	} {
 		got, err := parseStat([]byte(tt.stat))
-		if (err != nil) != (tt.want < 0) || err == nil && got != tt.want {
+		if (err != nil) != (tt.want < 0) || (err == nil && got != tt.want) {
 			t.Errorf("%q: %d, %v; want %d", tt.stat, got, err, tt.want)
 		}
 	}

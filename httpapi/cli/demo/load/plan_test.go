@@ -18,7 +18,7 @@ func TestWhen(t *testing.T) {
 	for j := range phase.due() {
 		planned, due := phase.at(j), polite.when(phase, j)
 		before, asked := last[j%clients]
-		if due < 0 || due > phase.For || (due-planned).Abs() > time.Second/2 || asked && due < before+time.Second {
+		if due < 0 || due > phase.For || (due-planned).Abs() > time.Second/2 || (asked && due < before+time.Second) {
 			t.Fatalf("request %d is due at %v, planned for %v, and the one before was at %v", j, due, planned, before)
 		}
 		last[j%clients] = due

@@ -246,7 +246,7 @@ func (w *worker) one(phase int, due time.Duration) error {
 // retries reports whether a request with this error is sent again.
 func (p *Plan) retries(err error) bool {
 	_, isRejection := asRejection(err)
-	return p.RetryFor > 0 && (undecided(err) || isRejection && p.retryRejected)
+	return p.RetryFor > 0 && (undecided(err) || (isRejection && p.retryRejected))
 }
 
 // retry repeats the current request until it has a definite outcome, or for Plan.RetryFor.

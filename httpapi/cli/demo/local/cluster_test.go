@@ -58,7 +58,7 @@ func fakeNode(args []string) int {
 	if err != nil {
 		return 1
 	}
-	if os.Getenv("CAIRN_DATA") != "" || args[0] == "join" && os.Getenv("CAIRN_JOIN_TOKEN") != "join-token" {
+	if os.Getenv("CAIRN_DATA") != "" || (args[0] == "join" && os.Getenv("CAIRN_JOIN_TOKEN") != "join-token") {
 		return 1
 	}
 	if err := WriteReady(flag("--ready-file"), Ready{

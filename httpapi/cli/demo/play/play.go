@@ -201,7 +201,7 @@ func (p *player) openClues(ctx context.Context) ([]rest.Clue, error) {
 		switch {
 		case c.Finish && c.SolvedAt != nil:
 			return nil, nil
-		case c.SolvedAt != nil || p.stuck[c.ID] || len(p.answers(c.ID)) == 0 && !takesPhoto(c):
+		case c.SolvedAt != nil || p.stuck[c.ID] || (len(p.answers(c.ID)) == 0 && !takesPhoto(c)):
 			// The team cannot work on this clue.
 		case c.Finish:
 			finish = append(finish, c)
@@ -210,7 +210,7 @@ func (p *player) openClues(ctx context.Context) ([]rest.Clue, error) {
 		}
 	}
 
-	if len(open) == 0 || len(finish) > 0 && p.rng.Float64() < chanceFinish {
+	if len(open) == 0 || (len(finish) > 0 && p.rng.Float64() < chanceFinish) {
 		return finish, nil
 	}
 	return open, nil
@@ -302,7 +302,7 @@ func (p *player) answer(clue rest.Clue) string {
 	}
 
 	right := chosen.Value
-	if chosen.Kind != answer.Text || clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1 {
+	if chosen.Kind != answer.Text || (clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1) {
 		return right
 	}
 	switch roll := p.rng.Float64(); {

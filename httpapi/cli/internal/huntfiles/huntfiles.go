@@ -48,7 +48,7 @@ type file struct {
 
 // isCleaned reports whether the file loses its metadata.
 func (f *file) isCleaned() bool {
-	return f.use == document.UseImage || f.use == document.UseRecording && mediafile.IsRecording(f.mediaType)
+	return f.use == document.UseImage || (f.use == document.UseRecording && mediafile.IsRecording(f.mediaType))
 }
 
 // HEVCWarning continues a sentence about a video in that format.

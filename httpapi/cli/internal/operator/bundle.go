@@ -410,7 +410,7 @@ func fetchURL(ctx context.Context, hc *http.Client, page, token string) ([]byte,
 // safeFileName replaces the characters that are unsafe in a file name.
 func safeFileName(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '-' || r == '_' {
 			return r
 		}
 		return '_'

@@ -145,7 +145,7 @@ func divergent(p rest.PartitionConsistency, name map[fsm.NodeID]string) (nodes [
 		if r.Differs {
 			nodes = append(nodes, nameOf(name, r.Node))
 		}
-		agree = agree || r.Hash != "" && !r.Differs
+		agree = agree || (r.Hash != "" && !r.Differs)
 	}
 	slices.Sort(nodes)
 	return nodes, agree

@@ -171,7 +171,7 @@ func TestCut(t *testing.T) {
 		s := rapid.String().Draw(t, "s")
 		n := rapid.IntRange(1, 40).Draw(t, "n")
 		got := cut(s, n)
-		if Width(got) > n || Width(s) <= n && got != s {
+		if Width(got) > n || (Width(s) <= n && got != s) {
 			t.Fatalf("cut(%q, %d) = %q of %d cells", s, n, got, Width(got))
 		}
 	})

@@ -72,7 +72,7 @@ func untagged(t reflect.Type, seen map[reflect.Type]bool) (names []string) {
 		return untagged(t.Elem(), seen)
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if jsonName(f) == "-" || !f.IsExported() && !f.Anonymous {
+			if jsonName(f) == "-" || (!f.IsExported() && !f.Anonymous) {
 				continue
 			}
 			if jsonName(f) == "" && !f.Anonymous {

@@ -33,7 +33,7 @@ func (c *Crowd) Audit(ctx context.Context, organizer *client.Client) (findings [
 		}
 
 		for answer, required := range judged {
-			if n := recorded[answer]; n > 1 || required && n == 0 {
+			if n := recorded[answer]; n > 1 || (required && n == 0) {
 				findings = append(findings, fmt.Sprintf("team %s of %s has %q %d times", t.id, t.hunt, answer, n))
 			}
 		}

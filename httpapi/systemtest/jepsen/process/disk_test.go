@@ -168,7 +168,7 @@ func TestDamageIsUndone(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := os.ReadFile(path)
-		if err != nil || bytes.Equal(got, text) || len(got) != len(text) && seed%2 != 0 {
+		if err != nil || bytes.Equal(got, text) || (len(got) != len(text) && seed%2 != 0) {
 			t.Errorf("seed %d, %s: %q (%v)", seed, d.what, got, err)
 		}
 		if err := d.undo(); err != nil {

@@ -172,7 +172,7 @@ func (s *streams) check(within time.Duration) (findings []string) {
 	}
 	n := len(s.acked)
 	if len(stored.Notices) < n || len(stored.Notices) > n+1 ||
-		n > 0 && !reflect.DeepEqual(stored.Notices[:n], s.acked) {
+		(n > 0 && !reflect.DeepEqual(stored.Notices[:n], s.acked)) {
 		findings = append(findings, fmt.Sprintf("the notices are %v, but %v were acknowledged",
 			stored.Notices, s.acked))
 	}

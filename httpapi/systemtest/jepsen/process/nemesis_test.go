@@ -99,7 +99,7 @@ func anyOf(name string, list []nemesis, names ...string) nemesis {
 	out := nemesis{name: name, counter: "faults", mix: true}
 	var pool []nemesis
 	for _, n := range list {
-		if slices.Contains(names, n.name) || len(names) == 0 && n.needs&older == 0 && !n.defaults && !n.five {
+		if slices.Contains(names, n.name) || (len(names) == 0 && n.needs&older == 0 && !n.defaults && !n.five) {
 			pool = append(pool, n)
 			out.needs |= n.needs
 			out.allowedExits = append(out.allowedExits, n.allowedExits...)

@@ -200,7 +200,7 @@ func plans(t *testing.T, limit time.Duration, narrowed bool) iter.Seq[plan] {
 	}
 	return func(yield func(plan) bool) {
 		end := time.Now().Add(cmp.Or(limit, 25*time.Second))
-		for seed, done := first, 0; done < count || count == 0 && time.Now().Before(end); seed++ {
+		for seed, done := first, 0; done < count || (count == 0 && time.Now().Before(end)); seed++ {
 			p := planOfSeed(seed)
 			if os.Getenv("REPLICAS") == "5" && p.cluster.Replicas != 5 {
 				continue

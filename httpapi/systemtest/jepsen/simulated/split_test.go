@@ -257,10 +257,10 @@ func (s *splitRun) failSeeding(at int32, power bool) bool {
 			// the registry of replicas.
 			registry := path == "." || strings.HasPrefix(path, "replicas")
 			later := path == "snapshots" || strings.HasPrefix(path, "files") || registry
-			seeding := strings.Contains(path, "p0001") || operations.Load() > 0 && later
+			seeding := strings.Contains(path, "p0001") || (operations.Load() > 0 && later)
 
 			// A full disk must not fail a sync or a write of the registry, because that ends the process.
-			mayFail := power || allocates && !registry
+			mayFail := power || (allocates && !registry)
 			if !seeding || !mayFail || operations.Add(1) < at {
 				return nil
 			}

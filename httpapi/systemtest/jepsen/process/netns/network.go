@@ -156,7 +156,7 @@ func (w *Network) receiver(packet []byte) (int, bool) {
 // send applies the link's faults to a packet. Only the sender's goroutine accesses last.
 func (p *pair) send(packet []byte, rng *rand.Rand, last *time.Time) {
 	l := p.link.Load()
-	if l.Drop || l.Loss > 0 && rng.Float64() < l.Loss {
+	if l.Drop || (l.Loss > 0 && rng.Float64() < l.Loss) {
 		p.dropped.Add(1)
 		return
 	}
