@@ -125,6 +125,9 @@ func (c *call) finishImport(
 ) (*rest.ArchiveImport, error) {
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
+	for _, w := range a.Dropped {
+		out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
+	}
 
 	if results {
 		r, err := c.game.Archives.ImportResults(ctx, c.session, a)

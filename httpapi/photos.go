@@ -61,17 +61,12 @@ func getScreen(c *call, _ rest.HuntPath, _ rest.None) (*rest.Screen, error) {
 	if err != nil {
 		return nil, err
 	}
-	awards, err := c.game.Prizes.Announced(c.Ctx, c.session)
-	if err != nil {
-		return nil, err
-	}
 	deadline, err := c.game.Standings.SharedDeadline(c.Ctx, c.session)
 	if err != nil {
 		return nil, err
 	}
 	return &rest.Screen{
 		Deadline: deadline,
-		Awards:   awards,
 		Notices:  show.List(screen.Notices, restNotice),
 		Solves:   show.List(screen.Solves, c.restHighlight),
 		Photos:   show.List(screen.Photos, c.restSharedPhoto),

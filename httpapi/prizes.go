@@ -13,8 +13,6 @@ var prizeRoutes = []route{
 	bind(rest.CollectPrize, collectPrize),
 	bind(rest.UnredeemPrizeTicket, unredeemPrizeTicket),
 	bind(rest.UncollectPrize, uncollectPrize),
-	bind(rest.PreviewAwards, previewAwards),
-	bind(rest.AwardPrizes, awardPrizes),
 	bind(rest.GivePrize, givePrize),
 	bind(rest.ListPrizeCandidates, listPrizeCandidates),
 	bind(rest.ListHeldWins, listHeldWins),
@@ -82,20 +80,8 @@ func uncollectPrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, erro
 	return c.game.Prizes.Uncollect(c.Ctx, c.session, c.key, p.Prize, uint32(p.Number))
 }
 
-func previewAwards(c *call, _ rest.HuntPath, _ rest.None) (*rest.Awarding, error) {
-	return c.game.Prizes.Preview(c.Ctx, c.session)
-}
-
-func awardPrizes(c *call, _ rest.HuntPath, in rest.NewAwarding) (*rest.Awarding, error) {
-	return c.game.Prizes.Award(c.Ctx, c.session, waiversOf(in))
-}
-
 func givePrize(c *call, p rest.PrizePath, in rest.NewAward) (*rest.Winner, error) {
-	return c.game.Prizes.Give(c.Ctx, c.session, p.Prize, in.List, in.Team, waiversOf(in.NewAwarding))
-}
-
-func waiversOf(in rest.NewAwarding) prizes.Waivers {
-	return prizes.Waivers{Frozen: in.WhileFrozen, LatePlay: in.DespiteLatePlay}
+	return c.game.Prizes.Give(c.Ctx, c.session, p.Prize, in.Team)
 }
 
 func listPrizeCandidates(c *call, p rest.PrizePath, _ rest.None) (*rest.Candidates, error) {

@@ -86,6 +86,10 @@ func (c *call) localizeBody(body any) {
 		for i, warning := range body.Warnings {
 			localize(&body.Warnings[i].Detail, warning.Spans)
 		}
+	case *rest.ArchiveImport:
+		for i, warning := range body.Warnings {
+			localize(&body.Warnings[i].Detail, warning.Spans)
+		}
 	case *rest.Validation:
 		for i, problem := range body.Errors {
 			localize(&body.Errors[i].Detail, problem.Spans)

@@ -85,22 +85,8 @@ var prizeMutants = []Mutant{
 	{
 		"prize-gift-overrun", "staff can give a prize of which none is left",
 		[]Change{{
-			"fsm/game/rule_prize_decide.go", "case len(e.winners) > int(l.Left(p)):",
-			`case len(e.winners) > int(l.Left(p)) && !mutant.On("prize-gift-overrun"):`,
-		}},
-	},
-	{
-		"prize-ranks-move", "awarding again gives a prize that was taken back to the holder of another",
-		[]Change{{
-			"cluster/hunt/prizes/plan.go", "if c.excludes(other) {",
-			`if c.excludes(other) && !mutant.On("prize-ranks-move") {`,
-		}},
-	},
-	{
-		"prize-ranks-early", "prizes by rank are awarded while a submission is unjudged",
-		[]Change{{
-			"cluster/hunt/prizes/rank.go", "return page.Open > 0 })",
-			`return page.Open > 0 && !mutant.On("prize-ranks-early") })`,
+			"fsm/game/rule_prize_decide.go", "case l.Left(p) == 0:",
+			`case l.Left(p) == 0 && !mutant.On("prize-gift-overrun"):`,
 		}},
 	},
 	{

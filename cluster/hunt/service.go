@@ -98,7 +98,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
 
 	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
-	s.Prizes = prizes.New(e, s.Catalog, s.Standings, s.aggregates, conf.Logger)
+	s.Prizes = prizes.New(e, s.Catalog, s.aggregates, conf.Logger)
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
 	s.notices = notices.NewStore(e, s.Catalog.Memory())

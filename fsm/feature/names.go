@@ -71,8 +71,8 @@ var gated = map[string][]string{
 	},
 	"a clue that breaks no tie": {"state.History.NoTieBreak", "game.ExcerptClue.NoTieBreak"},
 	"awarding a prize": {
-		"game.AwardPrize", "view.GetEntrants", "view.ListRunnersUp", "rules.Prize.Ranks", "view.Winner.Awarded",
-		"view.Winner.Rank", "game.prizeRecorded.awarded", "game.prizeRecorded.rank", "view.PrizeStatus.Withdrawn",
+		"game.AwardPrize", "view.GetEntrants", "view.ListRunnersUp", "view.Winner.Awarded",
+		"game.prizeRecorded.awarded",
 	},
 	"a prize that waits for a judge": {"game.submitted.provisional", "game.ClaimPrize.PendingBefore"},
 	"a limit of wins per address": {
@@ -89,9 +89,6 @@ var gated = map[string][]string{
 	},
 
 	// Level 4.
-	"a prize for each division or category": {
-		"rules.Prize.PerList", "game.AwardPrize.Lists", "view.Winner.List", "game.prizeRecorded.list",
-	},
 	"one clock for late play": {
 		"game.AcceptClaims", "game.ScanClaims", "game.PlanLatePlay.OneClock", "game.PreviewTeam.OneClock",
 		"game.PreviewTeam.ClaimsAccepted", "state.Queued.ArrivedAt", "game.solved.acceptedLate",

@@ -127,11 +127,7 @@ func (r Reader) ListRecordedWinners(q view.ListRecordedWinners) (list []view.Win
 
 	limited := r.hunt.prize(q.Prize).PerAddress != 0
 	r.hunt.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
-		for _, o := range t.Outcomes(q.Prize) {
-			if o.Number == 0 || id == q.After {
-				continue
-			}
-
+		if o := t.Outcome(q.Prize); o.Number != 0 && id != q.After {
 			w := view.Winner{
 				Claimant:    t.Claimant(),
 				Number:      o.Number,
@@ -139,9 +135,7 @@ func (r Reader) ListRecordedWinners(q view.ListRecordedWinners) (list []view.Win
 				CollectedAt: o.CollectedAt,
 				Revoked:     o.Revoked,
 				Awarded:     o.Awarded,
-				Rank:        o.Rank,
 				Undos:       o.Undos,
-				List:        o.List,
 			}
 			if limited && !o.Awarded {
 				w.Address = t.Address()

@@ -57,7 +57,7 @@ func (h *hunt) prizeOfLedger(ledgerID fsm.TeamID, version uint64) (rules.Prize, 
 			return p, h.ledgerOf(ledgerID), nil
 		}
 	}
-	return rules.Prize{}, nil, fsm.Errorf(fsm.NotFound, "the prize was removed, or has neither a count nor codes")
+	return rules.Prize{}, nil, fsm.Errorf(fsm.NotFound, "the giveaway was removed, or has neither a count nor codes")
 }
 
 var errPrizeBatch = fsm.Errorf(fsm.Invalid, "the list of teams is too long or out of range")
@@ -127,7 +127,7 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 			break
 		}
 
-		_, won := l.find(c, "")
+		_, won := l.find(c)
 		address := valueAt(cmd.Addresses, i)
 		reserved := valueAt(cmd.PendingBefore, i)
 		mustWait := reserved > 0 && int(l.Left(p))-len(e.winners) <= int(reserved)
@@ -144,7 +144,7 @@ func (cmd *ClaimPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 }
 
 func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
-	out := h.viewWins(cmd.Team, cmd.Teams, nil)
+	out := h.viewLedger(cmd.Team, cmd.Teams...)
 	p, l, err := h.prizeOfLedger(cmd.Team, cmd.PendingUnder)
 	if err != nil || !cmd.decidable(h, l) || len(out.Winners) == len(cmd.Teams) {
 		return out
@@ -156,7 +156,7 @@ func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
 		return out
 	}
 	for i, c := range cmd.Teams {
-		if _, won := l.find(c, ""); !won && l.atLimit(p, valueAt(cmd.Addresses, i), 0) {
+		if _, won := l.find(c); !won && l.atLimit(p, valueAt(cmd.Addresses, i), 0) {
 			out.Held = append(out.Held, c)
 			out.HeldAt = p.PerAddress
 		}
@@ -164,19 +164,15 @@ func (cmd *ClaimPrize) result(h *hunt, _ *state.Team, _ *record) any {
 	return out
 }
 
-// AwardPrize gives the next numbers to teams that staff have chosen, by their ranks or by hand. It skips a team that
-// already has a number in its list. If too little is left for all remaining teams, in all or in one list, it is a
-// Conflict and has no effect.
+// AwardPrize gives the next number to a team that staff have chosen. It has no effect if the team already has a number,
+// and is a Conflict if nothing is left.
 type AwardPrize struct {
 	partition.Envelope `cbor:"-"`
 	ledgerCommand      `cbor:"-"`
-	Teams              []view.Claimant `cbor:"1,keyasint,omitempty"`
-	Ranks              []uint32        `cbor:"2,keyasint,omitempty"` // empty, or parallel to Teams
-	ChosenUnder        uint64          `cbor:"3,keyasint,omitempty"` // the hunt's version; Unavailable if it is outdated
+	Winner             view.Claimant `cbor:"1,keyasint,omitempty"`
+	ChosenUnder        uint64        `cbor:"3,keyasint,omitempty"` // the hunt's version; Unavailable if it is outdated
 	// Replaces lets a team win again after the prize was taken back from it. It is the number of the revoked win.
 	Replaces uint32 `cbor:"4,keyasint,omitempty"`
-	// Lists is parallel to Teams if the prize is rules.Prize.PerList, and otherwise empty; see view.Winner.
-	Lists []string `cbor:"241,keyasint,omitempty" level:"4"`
 }
 
 // FeatureLevel implements feature.Leveled.
@@ -184,20 +180,16 @@ func (*AwardPrize) FeatureLevel() feature.Level { return 3 }
 
 // These errors reject a decision by staff while the ledger is suspended or fenced.
 var (
-	ErrPrizeSuspended = fsm.Errorf(fsm.Conflict, "the prize is suspended after a restore; resume it first")
+	ErrPrizeSuspended = fsm.Errorf(fsm.Conflict, "the giveaway is suspended after a restore; resume it first")
 	ErrPrizeChanging  = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied, retry it")
 )
 
 func (cmd *AwardPrize) validate() *fsm.Error {
-	invalid := func(list string) bool { return list == "" || !validList(list) }
-	if len(cmd.Lists) != 0 && len(cmd.Lists) != len(cmd.Teams) || slices.ContainsFunc(cmd.Lists, invalid) {
+	if !fsm.ValidID(string(cmd.Winner.Team)) {
 		return errPrizeBatch
 	}
-	return (&ClaimPrize{Teams: cmd.Teams, PendingBefore: cmd.Ranks}).validate()
+	return nil
 }
-
-// validList limits only the length of a list's name, because a division that the hunt does not declare can be any text.
-func validList(list string) bool { return len(list) <= fsm.MaxID }
 
 func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
 	p, l, err := h.prizeOfLedger(cmd.Team, cmd.ChosenUnder)
@@ -205,52 +197,28 @@ func (cmd *AwardPrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 		return record{}, err
 	}
 
-	e := l.unchanged()
-	addedIn := map[string]uint32{}
-	overfull := "" // a list that would have more holders than the prize has ranks
-	for i, c := range cmd.Teams {
-		list := valueAt(cmd.Lists, i)
-		earlier, won := l.find(c, list)
-		winsAgain := earlier.Released && earlier.Number == cmd.Replaces
-		repeats := func(w view.Winner) bool { return w.Claimant == c && w.List == list }
-		if won && !winsAgain || slices.ContainsFunc(e.winners, repeats) {
-			continue
-		}
-
-		e.issued++
-		e.winners = append(e.winners, view.Winner{
-			Claimant: c,
-			Number:   e.issued,
-			At:       now,
-			Awarded:  true,
-			Rank:     valueAt(cmd.Ranks, i),
-			List:     list,
-		})
-		if addedIn[list]++; l.takenIn[list]+addedIn[list] > p.Ranks {
-			overfull = list
-		}
-	}
-
+	earlier, won := l.find(cmd.Winner)
+	winsAgain := earlier.Released && earlier.Number == cmd.Replaces
 	switch {
-	case len(e.winners) == 0: // a retry, which succeeds even if the hunt has changed since
+	case won && !winsAgain: // a retry, which succeeds even if the hunt has changed since
+		return newRecord(now), nil
 	case l.Resumed < h.Rules.Recovered:
 		return record{}, ErrPrizeSuspended
 	case cmd.ChosenUnder != h.Version || l.Fenced >= h.Version:
 		return record{}, ErrPrizeChanging
-	case p.PerList != (len(cmd.Lists) > 0):
-		return record{}, errPrizeBatch
-	case overfull != "":
+	case l.Left(p) == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
-			"prize %s has none left in %s; take it back from a winner there, or add to its ranks", p.ID, overfull)
-	case len(e.winners) > int(l.Left(p)):
-		return record{}, fsm.Errorf(fsm.Conflict,
-			"prize %s has %d left; take it back from a winner, or add to its count, ranks or codes", p.ID, l.Left(p))
+			"giveaway %s has none left; take it back from a winner, or add to its count or codes", p.ID)
 	}
+
+	e := l.unchanged()
+	e.issued++
+	e.winners = []view.Winner{{Claimant: cmd.Winner, Number: e.issued, At: now, Awarded: true}}
 	return l.record(now, e), nil
 }
 
 func (cmd *AwardPrize) result(h *hunt, _ *state.Team, _ *record) any {
-	return h.viewWins(cmd.Team, cmd.Teams, cmd.Lists)
+	return h.viewLedger(cmd.Team, cmd.Winner)
 }
 
 // ForgetAddresses erases the hashed network addresses of some winners from the ledger's journal; its result is a
@@ -310,7 +278,7 @@ func (cmd *AckWinners) validate() *fsm.Error { return checkWinners(cmd.Winners) 
 
 func checkWinners(list []view.Winner) *fsm.Error {
 	invalid := func(w view.Winner) bool {
-		return !fsm.ValidID(string(w.Team)) || !validList(w.List) || w.Number == 0 || w.Number > rules.MaxWinners
+		return !fsm.ValidID(string(w.Team)) || w.Number == 0 || w.Number > rules.MaxWinners
 	}
 	if len(list) > rules.MaxPrizeBatch || slices.ContainsFunc(list, invalid) {
 		return errPrizeBatch
@@ -352,8 +320,7 @@ func (cmd *AckWinners) result(h *hunt, _ *state.Team, _ *record) any { return h.
 // MarkWinner changes one win. With Revoke it takes the prize back, with Undo it undoes the collection, and otherwise it
 // marks the prize as collected. If two desks collect the same prize, the ledger keeps the first as the Collector.
 //
-// It is NotFound if the team has not won. Once the prize was taken back, collecting and undoing are a Conflict. So is
-// a command without a Number for a team that holds the prize in several lists.
+// It is NotFound if the team has not won. Once the prize was taken back, collecting and undoing are a Conflict.
 type MarkWinner struct {
 	partition.Envelope `cbor:"-"`
 	ledgerCommand      `cbor:"-"`
@@ -364,46 +331,26 @@ type MarkWinner struct {
 	Undo               bool       `cbor:"160,keyasint,omitempty" level:"3"`
 }
 
-// find returns the wins that the command can mean. There are several only if it has no Number, and the team holds the
-// prize in several lists.
-func (cmd *MarkWinner) find(l *prizeLedger) (wins []view.Winner) {
+// find returns the win that the command names.
+func (cmd *MarkWinner) find(l *prizeLedger) (_ view.Winner, found bool) {
 	numbers := l.numbers[cmd.Winner]
 	if len(numbers) == 0 {
-		return nil
+		return view.Winner{}, false
 	}
-	named, _ := l.winners.Get(cmp.Or(cmd.Number, slices.Max(numbers)))
-	if named.Team != cmd.Winner {
-		return nil
-	}
-
-	// The latest win may be revoked, while the team still holds an earlier win in another list.
-	if cmd.Number == 0 && named.List != "" {
-		for _, number := range numbers {
-			if w, _ := l.winners.Get(number); w.Claimant == named.Claimant && !w.Revoked {
-				wins = append(wins, w)
-			}
-		}
-	}
-	if len(wins) == 0 {
-		return []view.Winner{named}
-	}
-	return wins
+	w, _ := l.winners.Get(cmp.Or(cmd.Number, slices.Max(numbers)))
+	return w, w.Team == cmd.Winner
 }
 
 func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
 	l := h.ledgerOf(cmd.Team)
-	wins := cmd.find(l)
-	w := valueAt(wins, 0)
+	w, found := cmd.find(l)
 	switch {
 	case l.Reconciled < h.Rules.Recovered:
 		return record{}, ErrUnreconciled
-	case len(wins) == 0:
-		return record{}, fsm.Errorf(fsm.NotFound, "team %.64q has not won this prize", cmd.Winner)
-	case len(wins) > 1:
-		return record{}, fsm.Errorf(fsm.Conflict,
-			"team %s has won this prize in several lists; name one win by its number", w.Team)
+	case !found:
+		return record{}, fsm.Errorf(fsm.NotFound, "team %.64q has not won this giveaway", cmd.Winner)
 	case w.Revoked && !cmd.Revoke:
-		return record{}, fsm.Errorf(fsm.Conflict, "the prize was taken back from team %s", w.Team)
+		return record{}, fsm.Errorf(fsm.Conflict, "the giveaway was taken back from team %s", w.Team)
 	case w.Revoked:
 		return newRecord(now), nil
 	case cmd.Revoke:
@@ -437,13 +384,9 @@ func (cmd *MarkWinner) decide(h *hunt, _ *state.Team, now fsm.Time) (record, *fs
 	return l.record(now, e), nil
 }
 
-func (cmd *MarkWinner) result(h *hunt, _ *state.Team, rec *record) any {
-	// After a revocation, a command without a Number no longer finds the same win, so the record has to name it.
-	w := valueAt(cmd.find(h.ledgerOf(cmd.Team)), 0)
-	if e := find[*ledgerChanged](rec); e != nil {
-		w = e.winners[0]
-	}
-	return h.viewWins(cmd.Team, []view.Claimant{w.Claimant}, []string{w.List})
+func (cmd *MarkWinner) result(h *hunt, _ *state.Team, _ *record) any {
+	w, _ := cmd.find(h.ledgerOf(cmd.Team))
+	return h.viewLedger(cmd.Team, w.Claimant)
 }
 
 // ErrUnreconciled rejects a request that depends on a complete list of winners.
@@ -498,7 +441,7 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 	e := l.unchanged()
 	for _, w := range cmd.Winners {
 		repeats := func(other view.Winner) bool {
-			return other.Number == w.Number || other.Claimant == w.Claimant && other.List == w.List
+			return other.Number == w.Number || other.Claimant == w.Claimant
 		}
 		if l.contradicts(w) || slices.ContainsFunc(e.winners, repeats) {
 			continue
@@ -512,9 +455,7 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 			Number:   w.Number,
 			At:       w.At,
 			Awarded:  w.Awarded,
-			Rank:     w.Rank,
 			Address:  w.Address,
-			List:     w.List,
 		})
 		teamIsNewer := w.Undos > old.Undos || w.Undos == old.Undos && old.CollectedAt == 0
 		if teamIsNewer {

@@ -27,9 +27,8 @@ func init() {
 //
 // Invariants, enforced by ledgerChanged.foldJournal:
 //
-//  1. A number belongs to one claimant and list forever, and a claimant has one number in a list. The exception is a
-//     claimant to which staff award the prize again after a revocation: it gets a second, higher number. Most prizes
-//     have only the list "".
+//  1. A number belongs to one claimant forever, and a claimant has one number. The exception is a claimant to which
+//     staff award the prize again after a revocation: it gets a second, higher number.
 //  2. No number exceeds Issued, which never decreases.
 type prizeLedger struct {
 	view.PrizeStatus
@@ -40,7 +39,6 @@ type prizeLedger struct {
 
 	addressed ordered.Set[uint32] // the numbers of the winners that have an address
 	byAddress map[uint64]uint32   // the wins of each address, including revoked wins
-	takenIn   map[string]uint32   // the wins that occupy a place, for each list but ""
 
 	records, entries, bytes int // in the journal
 }
@@ -60,14 +58,13 @@ func newPrizeLedger() *prizeLedger {
 		undelivered: ordered.NewSet(cmp.Less[uint32]),
 		addressed:   ordered.NewSet(cmp.Less[uint32]),
 		byAddress:   map[uint64]uint32{},
-		takenIn:     map[string]uint32{},
 	}
 }
 
-// find returns the claimant's latest win in a list.
-func (l *prizeLedger) find(c view.Claimant, list string) (latest view.Winner, found bool) {
+// find returns the claimant's latest win.
+func (l *prizeLedger) find(c view.Claimant) (latest view.Winner, found bool) {
 	for _, number := range l.numbers[c.Team] {
-		if w, _ := l.winners.Get(number); w.Claimant == c && w.List == list && w.Number > latest.Number {
+		if w, _ := l.winners.Get(number); w.Claimant == c && w.Number > latest.Number {
 			latest = w
 		}
 	}
@@ -155,19 +152,16 @@ func (e *ledgerChanged) code(c *wire.Codec) {
 	codeAddedFields(c, 1, e.winners, hasAddedFields, func(c *wire.Codec, w *view.Winner) {
 		b := c.Bitmap()
 		b.Flag(&w.Awarded)
-		wire.Sparse(&b, &w.Rank, wire.Unsigned)
 		wire.Sparse(&b, &w.Address, wire.Fixed64)
 		wire.Sparse(&b, &w.Undos, wire.Unsigned)
 		wire.Sparse(&b, &w.Undoer, wire.Fixed64)
 		b.End()
 	})
-	hasList := func(w view.Winner) bool { return w.List != "" }
-	codeAddedFields(c, 2, e.winners, hasList, func(c *wire.Codec, w *view.Winner) { wire.String(c, &w.List) })
 }
 
 // hasAddedFields reports whether w uses a field of feature level 3.
 func hasAddedFields(w view.Winner) bool {
-	return w.Awarded || w.Rank != 0 || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
+	return w.Awarded || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
 }
 
 // codeAddedFields is wire.Added for new fields of the elements of a list. The elements were released without frames, so
@@ -245,13 +239,13 @@ func (e *ledgerChanged) foldJournal(h *hunt, ledgerID fsm.TeamID, j *partition.J
 	return nil
 }
 
-// contradicts reports whether w would break invariant 1: its number belongs to another claimant or list, or its
-// claimant already has another number in its list.
+// contradicts reports whether w would break invariant 1: its number belongs to another claimant, or its claimant
+// already has another number.
 func (l *prizeLedger) contradicts(w view.Winner) bool {
 	if old, taken := l.winners.Get(w.Number); taken {
-		return old.Claimant != w.Claimant || old.List != w.List
+		return old.Claimant != w.Claimant
 	}
-	earlier, hasNumber := l.find(w.Claimant, w.List)
+	earlier, hasNumber := l.find(w.Claimant)
 	awardedAgain := w.Awarded && earlier.Revoked && earlier.Number < w.Number
 	return hasNumber && !awardedAgain
 }
@@ -260,11 +254,9 @@ func (l *prizeLedger) contradicts(w view.Winner) bool {
 func (l *prizeLedger) put(w view.Winner) {
 	if old, exists := l.winners.Get(w.Number); exists {
 		w.Team = old.Team
-		w.List = old.List
 		l.count(old, -1)
 	} else {
 		w.Team = fsm.TeamID(strings.Clone(string(w.Team)))
-		w.List = strings.Clone(w.List)
 		l.numbers[w.Team] = append(l.numbers[w.Team], w.Number)
 	}
 	l.winners.Set(w.Number, w)
@@ -287,14 +279,8 @@ func (l *prizeLedger) count(w view.Winner, sign int) {
 	if w.Address != 0 {
 		l.byAddress[w.Address] += uint32(sign)
 	}
-	if w.List != "" && w.Occupies() {
-		l.takenIn[w.List] += uint32(sign)
-	}
 	if w.Released {
 		l.Released += uint32(sign)
-	}
-	if w.Awarded && w.Revoked && !w.Released {
-		l.Withdrawn += uint32(sign)
 	}
 	if !w.Revoked {
 		l.Won += uint32(sign)
@@ -332,20 +318,12 @@ func (ledgerCommand) commit(h *hunt, tx *partition.Tx, c *partition.Command, rec
 	return tx.Replace(&compacted, 0)
 }
 
-// viewLedger returns a prize's status.
-func (h *hunt) viewLedger(ledgerID fsm.TeamID) *view.Ledger { return h.viewWins(ledgerID, nil, nil) }
-
-// viewWins returns a prize's status, with the latest win of each given claimant that has won. lists is empty, or
-// parallel to claimants.
-func (h *hunt) viewWins(ledgerID fsm.TeamID, claimants []view.Claimant, lists []string) *view.Ledger {
+// viewLedger returns a prize's status, with the latest win of each given claimant that has won.
+func (h *hunt) viewLedger(ledgerID fsm.TeamID, claimants ...view.Claimant) *view.Ledger {
 	l := h.ledgerOf(ledgerID)
 	out := &view.Ledger{PrizeStatus: l.PrizeStatus, Version: h.Version, Undelivered: l.undelivered.Len()}
-	for _, taken := range l.takenIn { // a maximum does not depend on the map's order
-		out.MostInList = max(out.MostInList, taken)
-	}
-
-	for i, c := range claimants {
-		if w, ok := l.find(c, valueAt(lists, i)); ok {
+	for _, c := range claimants {
+		if w, ok := l.find(c); ok {
 			out.Winners = append(out.Winners, w)
 		}
 	}

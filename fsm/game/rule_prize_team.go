@@ -47,7 +47,7 @@ func (*RecordPrize) FeatureLevel() feature.Level { return 2 }
 func (cmd *RecordPrize) validate() *fsm.Error {
 	w := &cmd.Winner
 	inRange := w.Number <= rules.MaxWinners && w.Undos <= rules.MaxCollectionUndos && cmd.HeldAt <= rules.MaxPrizeCount
-	if !fsm.ValidID(cmd.Prize) || !validList(w.List) || cmd.DecidedUnder == 0 || !inRange {
+	if !fsm.ValidID(cmd.Prize) || cmd.DecidedUnder == 0 || !inRange {
 		return fsm.Errorf(fsm.Invalid, "the outcome of the prize is out of range")
 	}
 	return nil
@@ -90,14 +90,12 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 		collected: w.CollectedAt != 0,
 		revoked:   w.Revoked,
 		awarded:   w.Awarded,
-		rank:      w.Rank,
 		undos:     w.Undos,
-		list:      w.List,
 	}
 
 	// Staff can take a prize back, and then award it to the same team again. The second win has a higher number. It
 	// replaces the first, and a late copy of the first is ignored.
-	old := t.OutcomeIn(cmd.Prize, w.List)
+	old := t.Outcome(cmd.Prize)
 	awardedAgain := old.Revoked && w.Awarded && old.Number < w.Number
 	if old.IsFinal() && awardedAgain {
 		return newRecord(now, e), nil
@@ -192,7 +190,7 @@ func (h *hunt) recordMisses(tx *partition.Tx, t *state.Team, pendingBefore uint3
 	}
 }
 
-// prizeRecorded replaces the team's state.Outcome for a prize in a list.
+// prizeRecorded replaces the team's state.Outcome for a prize.
 type prizeRecorded struct {
 	prize     string
 	number    uint32
@@ -201,10 +199,8 @@ type prizeRecorded struct {
 	revoked   bool
 
 	awarded bool   `level:"3"`
-	rank    uint32 `level:"3"`
 	undos   uint32 `level:"3"`
 	heldAt  uint32 `level:"3"`
-	list    string `level:"4"`
 }
 
 func (*prizeRecorded) FeatureLevel() feature.Level { return 2 }
@@ -216,16 +212,14 @@ func (e *prizeRecorded) code(c *wire.Codec) {
 	wire.Bool(c, &e.collected)
 	wire.Bool(c, &e.revoked)
 	wire.Added(c, 1, &e.awarded, wire.Bool)
-	wire.Added(c, 2, &e.rank, wire.Unsigned)
 	wire.Added(c, 3, &e.undos, wire.Unsigned)
 	wire.Added(c, 4, &e.heldAt, wire.Unsigned)
-	wire.Added(c, 5, &e.list, wire.String)
 }
 
 func (*prizeRecorded) points() int64 { return 0 }
 
 func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
-	old := t.OutcomeIn(e.prize, e.list)
+	old := t.Outcome(e.prize)
 	// A later copy of a win keeps the win's time. A new win, after a miss, a hold or a revocation, gets its own time.
 	if old.Number == 0 || old.Revoked && !e.revoked {
 		old.At = at
@@ -238,10 +232,8 @@ func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 		At:      old.At,
 		Revoked: e.revoked,
 		Awarded: e.awarded,
-		Rank:    e.rank,
 		Undos:   e.undos,
 		HeldAt:  e.heldAt,
-		List:    e.list,
 	}
 	if e.collected {
 		o.CollectedAt = cmp.Or(old.CollectedAt, at)
@@ -275,10 +267,8 @@ func (e *prizeRecorded) fields(f *field.Walker) {
 	f.Visit("collected", &e.collected)
 	f.Visit("revoked", &e.revoked)
 	f.Visit("awarded", &e.awarded)
-	f.Count("rank", &e.rank)
 	field.Ranged(f, "undos", &e.undos, 0, rules.MaxCollectionUndos)
 	field.Ranged(f, "held_at_limit", &e.heldAt, 0, rules.MaxPrizeCount)
-	f.Label("list", &e.list, fsm.MaxID)
 }
 
 // detach clears the version, so that an imported win is shown only once the new hunt's ledger has confirmed it.

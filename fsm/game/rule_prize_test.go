@@ -327,14 +327,14 @@ func TestCollectionCopiesInAnyOrder(t *testing.T) {
 func TestSecondAwardOutlastsTheFirst(t *testing.T) {
 	p := newPrizePartition(t, 3)
 	p.solve("red", "k")
-	award := &AwardPrize{Teams: []view.Claimant{firstClaimant("red")}, ChosenUnder: 1}
+	award := &AwardPrize{Winner: firstClaimant("red"), ChosenUnder: 1}
 	first := p.call(award).Winners
 	first = append(first, p.call(&MarkWinner{Winner: "red", Collector: 1}).Winners...)
 	revoked := p.call(&MarkWinner{Winner: "red", Revoke: true}).Winners
 	_ = p.record(1, revoked[0])
 
 	award.Replaces = 1
-	if l := p.call(award); l.Issued != 1 || l.Withdrawn != 1 {
+	if l := p.call(award); l.Issued != 1 || l.Released != 0 {
 		t.Errorf("before the revocation is acknowledged: %+v", l)
 	}
 	p.call(&AckWinners{Winners: revoked, ReadUnder: 1})
@@ -347,64 +347,6 @@ func TestSecondAwardOutlastsTheFirst(t *testing.T) {
 		if got := p.prize("red"); got.State != view.PrizeWon || got.Number != 2 || got.Collected {
 			t.Fatalf("after %+v, the team has %+v", w, got)
 		}
-	}
-}
-
-func TestWinsInLists(t *testing.T) {
-	p := newPrizePartition(t, 1)
-	p.send(partition.InstallHunt("h", 1, 2, fsm.Layout{}, uncompressed(&rules.Hunt{
-		Prizes: []rules.Prize{{ID: "mug", Ranks: 1, Count: 9, PerList: true}},
-	})))
-	award := func(team fsm.TeamID, lists ...string) *fsm.Error {
-		cmd := &AwardPrize{Envelope: mugLedger, Lists: lists, ChosenUnder: 2}
-		cmd.Teams = slices.Repeat([]view.Claimant{firstClaimant(team)}, max(len(lists), 1))
-		return p.send(cmd).Err
-	}
-
-	// Red wins in two lists, and a retry adds nothing.
-	p.send(&CreateTeam{Envelope: to("red", "create")})
-	for range 2 {
-		if err := award("red", "W 21", "old"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, w := range p.ledger(false).Winners {
-		p.record(2, w)
-	}
-	p.restart()
-	team := must(p.read().GetTeam(view.GetTeam{Team: "red"}))
-	if won := team.Prizes; len(won) != 2 || won[0].List != "W 21" || won[1].List != "old" || won[1].Number != 2 {
-		t.Errorf("red has %+v", won)
-	}
-
-	// A full list rejects the whole command, and every win needs a list.
-	if award("blue", "new", "old") == nil || award("blue") == nil || p.ledger(false).Issued != 2 {
-		t.Errorf("the ledger is %+v", p.ledger(false))
-	}
-
-	// A place is free only once the revocation is delivered.
-	revoked := p.call(&MarkWinner{Winner: "red", Number: 2, Revoke: true}).Winners
-	if award("blue", "old") == nil {
-		t.Error("blue wins while red still shows the prize")
-	}
-	p.call(&AckWinners{Winners: revoked, ReadUnder: 2})
-	if err := award("blue", "old"); err != nil {
-		t.Error(err)
-	}
-
-	// Without a number, a command means the win that red still holds, although that is not its latest.
-	if w := p.call(&MarkWinner{Winner: "red", Revoke: true}).Winners[0]; w.Number != 1 || !w.Revoked {
-		t.Errorf("the command returns %+v", w)
-	}
-}
-
-func TestRanksAreNotWrittenOff(t *testing.T) {
-	afterSkip := view.PrizeStatus{Issued: 2}
-	if left := afterSkip.Left(rules.Prize{Ranks: 3, Count: 3}); left != 3 {
-		t.Errorf("%d of 3 medals are left", left)
-	}
-	if left := afterSkip.Left(rules.Prize{Ranks: 3, Count: 4, Codes: true}); left != 2 {
-		t.Errorf("%d of 4 vouchers are left", left)
 	}
 }
 

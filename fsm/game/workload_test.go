@@ -103,7 +103,7 @@ func (h *history) prizeCommand(team partition.Envelope, current *hunt) Command {
 	if t, exists := current.Teams.Get(team.Team); exists {
 		claimant = t.Claimant()
 	}
-	w, _ := current.ledgerOf(toLedger.Team).find(claimant, "")
+	w, _ := current.ledgerOf(toLedger.Team).find(claimant)
 	w.Claimant = claimant
 	version := current.Version - uint64(g.pick(8)/7)
 	recovered := current.Rules.Recovered
@@ -117,7 +117,7 @@ func (h *history) prizeCommand(team partition.Envelope, current *hunt) Command {
 		&ClaimPrize{
 			Envelope: toLedger, Teams: []view.Claimant{claimant}, PendingUnder: version, Addresses: []uint64{9},
 		},
-		&AwardPrize{Envelope: toLedger, Teams: []view.Claimant{claimant}, Ranks: []uint32{2}, ChosenUnder: version},
+		&AwardPrize{Envelope: toLedger, Winner: claimant, ChosenUnder: version},
 		&ForgetAddresses{Envelope: toLedger, Teams: []fsm.TeamID{team.Team}},
 		&FencePrize{Envelope: toLedger, Through: version},
 		&ReconcilePrize{Envelope: toLedger, Recovered: recovered, Winners: recorded, Done: !g.one(4)},

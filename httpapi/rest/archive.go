@@ -164,7 +164,8 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
-	// Warnings name the settings whose files say where they were made.
+	// Warnings name the settings whose files say where they were made, and the prizes by rank of version 1 that were
+	// changed or dropped.
 	Warnings []FieldError `json:"warnings,omitempty"`
 }
 

@@ -159,9 +159,6 @@ type Screen struct {
 	Notices []Notice      `json:"notices"` // the last 3 that are for all teams and about no clue, newest first
 	Solves  []Highlight   `json:"solves"`  // the last 10, newest first
 	Photos  []SharedPhoto `json:"photos"`  // up to 100, newest first
-	// Awards has the first 20 winners of each prize by rank, once those are awarded. Without a leaderboard, only
-	// displays and staff get them.
-	Awards []Award `json:"awards,omitempty"`
 	// Deadline is present if the hunt has a time limit, and the time of all teams on the leaderboard runs out at once.
 	Deadline fsm.Time `json:"deadline,omitzero"`
 }

@@ -55,38 +55,20 @@ var (
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 		Keyed:   true,
 	})
-	PreviewAwards = declare[HuntPath, None, Awarding](Operation{
-		ID: "previewAwards", Method: "GET", Path: huntPath + "/prizes:preview", Access: permission.Organize,
-		Summary: "Compare the prizes by rank with the current ranks",
-		Doc:     "It shows what awardPrizes would do, and afterwards whether the ranks have changed.",
-		Errors:  []fsm.Kind{fsm.TooLarge},
-		Fresh:   true, Localized: true,
-	})
-	AwardPrizes = declare[HuntPath, NewAwarding, Awarding](Operation{
-		ID: "awardPrizes", Method: "POST", Path: huntPath + "/prizes:award", Access: permission.Organize,
-		Summary: "Award the prizes by rank",
-		Doc: "The winners' phones and the big screen show them at once. It is a conflict while previewAwards reports " +
-			"an `obstacle`. It takes no prize from a team, so it can be repeated, and must be after an unknown " +
-			"outcome. Where the response has `tied` teams, choose among them with givePrize, and then repeat " +
-			"the request for the places that are `waiting`.",
-		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-		Idempotent: true, OptionalBody: true, Fresh: true, Localized: true,
-	})
 	GivePrize = declare[PrizePath, NewAward, Winner](Operation{
 		ID: "givePrize", Method: "POST", Path: prizePath + "/awards", Access: permission.Organize,
 		Summary: "Give a prize that is left to a team",
-		Doc: "The team may have missed the prize, and need not have solved its clue. It is a conflict if none is " +
-			"left, if the team does not compete or waits for a judge at that clue, or if the prize was taken back " +
-			"from it. A prize by rank can be given only after the end, with nothing undecided. Under " +
-			"`one_prize_per_team`, the team must hold no other prize by rank.",
-		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Doc: "This is the only way to win a prize without a clue. For the prize of a clue, the team may have missed " +
+			"it, and need not have solved the clue. It is a conflict if none is left, if the team does not compete " +
+			"or waits for a judge at that clue, or if the prize of a clue was taken back from it.",
+		Errors:     []fsm.Kind{fsm.Conflict},
 		Idempotent: true, Fresh: true,
 		Sample: `{"team": "$team"}`,
 	})
 	ListPrizeCandidates = declare[PrizePath, None, Candidates](Operation{
 		ID: "listPrizeCandidates", Method: "GET", Path: prizePath + "/candidates", Access: permission.Organize,
 		Summary: "List the teams that are next in line for a prize",
-		Errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Errors:  []fsm.Kind{fsm.Conflict},
 		Fresh:   true,
 	})
 	ListHeldWins = declare[PrizePath, None, Held](Operation{
@@ -106,7 +88,7 @@ var (
 	RevokePrize = declare[WinnerPath, None, Winner](Operation{
 		ID: "revokePrize", Method: "POST", Path: winnerPath + "/revoke", Access: permission.Organize,
 		Summary: "Take a prize back from a team",
-		Doc: "The team has then missed it, and cannot win it again unless it is a prize by rank. " +
+		Doc: "The team has then missed it, and cannot win it again unless the prize has no clue. " +
 			"Give it to another team with givePrize, or " +
 			"else the next team to solve the clue wins it. A code is never issued again.",
 		Errors:     []fsm.Kind{fsm.Conflict},
@@ -134,8 +116,7 @@ type WinnerPath struct {
 	Hunt  fsm.HuntID `path:"hunt"`
 	Prize string     `path:"prize"`
 	Team  fsm.TeamID `path:"team"`
-	// The winner's number. It is needed only for a team that holds the prize in several categories, and for a deleted
-	// team whose id a later winner has.
+	// The winner's number. It is needed only for a deleted team whose id a later winner has.
 	Number int `query:"number" max:"120000"`
 }
 
@@ -170,27 +151,14 @@ type Resumption struct {
 	Skip int `json:"skip,omitempty"`
 }
 
-// NewAwarding is a request to award the prizes by rank.
-type NewAwarding struct {
-	// WhileFrozen confirms that the winners may be announced although the leaderboard is frozen. It stays frozen.
-	WhileFrozen bool `json:"while_frozen,omitempty"`
-	// DespiteLatePlay confirms that undecided late play may be left out, as when a team keeps sending more.
-	DespiteLatePlay bool `json:"despite_late_play,omitempty"`
-}
-
-// NewAward is a request to give a prize to a team. The confirmations apply to a prize by rank.
+// NewAward is a request to give a prize to a team.
 type NewAward struct {
 	Team fsm.TeamID `json:"team"` // the team's id
-	// List is the division or category in which the team wins a prize with ranks.each. It is needed unless the team is
-	// ranked in exactly one.
-	List string `json:"list,omitempty"`
-	NewAwarding
 }
 
 // Candidates are the teams that are next in line for a prize.
 type Candidates struct {
-	// Candidates are the first 20 that have never had it, by their ranks or their solves. A prize with ranks.each has
-	// that many for each list in which it has a place left.
+	// Candidates are the first 20 solvers of its clue that have never had it. A prize without a clue has none.
 	Candidates []Candidate `json:"candidates"`
 }
 

@@ -42,13 +42,8 @@ type (
 	Point       = show.Point
 	Privacy     = show.Privacy
 	Prize       = show.Prize
-	Award       = show.Award
-	Awarding    = show.Awarding
 	Candidate   = show.Candidate
 	HeldWins    = show.HeldWins
-	Holder      = show.Holder
-	RankPrize   = show.RankPrize
-	Ranks       = show.Ranks
 	Trial       = show.Trial
 	Watch       = show.Watch
 	Winner      = show.Winner

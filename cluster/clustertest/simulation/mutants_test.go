@@ -130,8 +130,6 @@ var (
 		"prize-unjudged":       "TestStaffPrizesWithoutFaults",
 		"prize-no-turns":       "TestStaffPrizesWithoutFaults",
 		"prize-gift-overrun":   "TestStaffPrizesWithoutFaults",
-		"prize-ranks-move":     "TestStaffPrizesWithoutFaults",
-		"prize-ranks-early":    "TestStaffPrizesWithoutFaults",
 		"prize-no-sweep":       "TestPrizeLedgerWithoutQuorum",
 		"prize-timeout-misses": "TestPrizeLedgerWithoutQuorum",
 		"prize-not-suspended":  "TestPrizesRestoredMidRace",

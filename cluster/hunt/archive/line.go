@@ -100,7 +100,7 @@ func (l *line) record(x *game.Excerpt) (game.ExcerptRecord, error) {
 }
 
 // parseEvent builds an event, and deletes each field that it uses from the map. An unknown field is an error, so
-// that an import drops nothing.
+// that an import drops nothing unnoticed.
 func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Event, malformed error) {
 	var typ string
 	_ = json.Unmarshal(fields["type"], &typ) // anything but a string is an unknown type
@@ -108,6 +108,13 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 	e, ok := game.NewEvent(typ)
 	if !ok {
 		return e, fmt.Errorf("unknown type of event %.64q", typ)
+	}
+
+	// In version 1.2, the win of a prize by rank had two more fields; Contents.Dropped names those prizes. The event
+	// stays even if its prize is dropped, because other events refer to a team's lines by their numbers.
+	if typ == "prize" {
+		delete(fields, "rank")
+		delete(fields, "list")
 	}
 
 	outOfRange := x.Visit(e, func(name string, value any) {

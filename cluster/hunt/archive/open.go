@@ -27,6 +27,7 @@ type Parts struct {
 type Contents struct {
 	Document   []byte              // as JSON; only with Parts.Hunt
 	References []document.MediaRef // of Document
+	Dropped    document.Problems   // names the settings of an earlier release that the import leaves out
 	Schedule   *Schedule           // nil if the archive has no results
 	Media      []File              // of the hunt
 	Photos     []File              // of the teams

@@ -50,7 +50,11 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 	if err := a.readManifest(); err != nil {
 		return nil, err
 	}
-	if a.doc, err = a.readDocument(ctx); err != nil {
+	draft, err := a.readDraft(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if a.doc, a.Dropped, err = draft.WithoutRemovedSettings(ctx); err != nil {
 		return nil, err
 	}
 
@@ -97,17 +101,17 @@ func (a *reader) readDirectory(file *io.SectionReader) error {
 	return nil
 }
 
-func (a *reader) readDocument(ctx context.Context) (*document.Document, error) {
+func (a *reader) readDraft(ctx context.Context) (*document.Draft, error) {
 	name := yamlName
 	limit := int64(document.MaxRemoteYAML)
-	parse := document.ParseYAMLContext
+	parse := document.ParseDraftYAML
 	if a.files[jsonName] != nil {
 		if a.files[yamlName] != nil {
 			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
 		}
 		name = jsonName
 		limit = document.MaxDocument
-		parse = document.ParseContext
+		parse = document.ParseDraft
 	}
 
 	text, err := a.readFile(name, limit)

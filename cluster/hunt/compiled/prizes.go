@@ -69,8 +69,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
 	// An edit that would be valid even if all of the prize had been won needs no look at its ledger.
 	moved := old.Rule().Count > 0 && next.Clue != old.Clue
-	all := old.Rule().Count
-	if !moved && checkPrizeEdit(old, next, all, cmp.Or(old.Rule().Ranks, all)) == nil {
+	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil {
 		return nil
 	}
 
@@ -82,7 +81,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	if err != nil {
 		return err
 	}
-	if err := checkEditAgainst(ledger, old, next); err != nil {
+	if err := checkPrizeEdit(old, next, ledger.Used(old.Rule())); err != nil {
 		return err
 	}
 
@@ -105,35 +104,20 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 			Msg: "a prize has just been won, so its clue cannot change yet; the request was not applied, retry it",
 		}
 	}
-	return checkEditAgainst(ledger, old, next)
-}
-
-// checkEditAgainst is checkPrizeEdit for the winners in a ledger.
-func checkEditAgainst(ledger *view.Ledger, old, next *document.Prize) error {
-	rule := old.Rule()
-	if rule.PerList {
-		return checkPrizeEdit(old, next, ledger.Used(rule), ledger.MostInList)
-	}
-	return checkPrizeEdit(old, next, ledger.Used(rule), ledger.Taken(rule))
+	return checkPrizeEdit(old, next, ledger.Used(old.Rule()))
 }
 
 // checkPrizeEdit returns Conflict unless next keeps the codes that old has issued, and has room for its winners. For
-// used and taken, see view.PrizeStatus. If old is awarded in each list, taken counts the fullest list.
-func checkPrizeEdit(old, next *document.Prize, used, taken uint32) error {
+// used, see view.PrizeStatus.Used.
+func checkPrizeEdit(old, next *document.Prize, used uint32) error {
 	issued := old.Codes[:min(int(used), len(old.Codes))]
 	before, after := old.Rule(), next.Rule()
 	switch {
 	case !slices.Equal(issued, next.Codes[:min(len(issued), len(next.Codes))]):
-		return fsm.Errorf(fsm.Conflict, "prize %s has issued its codes up to number %d; keep the prize with those "+
-			"codes in their order, and change only later ones", old.ID, len(issued))
-	case next.ID != "" && next.Each != old.Each && taken > 0:
-		return fsm.Errorf(fsm.Conflict, "prize %s has been won; to change the lists in which it is awarded, first "+
-			"take it back from its winners", old.ID)
-	case after.ByRank() && after.Ranks < taken:
-		return fsm.Errorf(fsm.Conflict, "prize %s has been won; keep it for at least %d ranks, or first take it back "+
-			"from its winners", old.ID, taken)
+		return fsm.Errorf(fsm.Conflict, "giveaway %s has issued its codes up to number %d; keep the giveaway with "+
+			"those codes in their order, and change only later ones", old.ID, len(issued))
 	case !before.Codes && min(used, before.Count) > 0 && (after.Codes || after.Count < min(used, before.Count)):
-		return fsm.Errorf(fsm.Conflict, "prize %s has been won; keep it with a count of at least %d, or first take "+
+		return fsm.Errorf(fsm.Conflict, "giveaway %s has been won; keep it with a count of at least %d, or first take "+
 			"it back from its winners", old.ID, used)
 	}
 	return nil

@@ -144,9 +144,6 @@ type Document struct {
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 	// What teams win, by their final ranks or by solving a clue first.
 	Prizes []Prize `field:"prizes" items:"MaxPrizes" level:"2"`
-	// No team gets two prizes by rank. The overall prizes are given first, then those of divisions, then those of
-	// categories, each by rank. A place goes to the best team at or below it that has no prize by rank yet.
-	OnePrizePerTeam bool `field:"one_prize_per_team" use:"service" level:"4"`
 	// The translations whose original an edit has changed. The server maintains this list, and restores the entries
 	// that a document leaves out.
 	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service" level:"3"`

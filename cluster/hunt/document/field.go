@@ -67,7 +67,6 @@ var limits = map[string]int64{
 	"MaxOutdated":      MaxOutdated,
 	"MaxPoints":        rules.MaxPoints,
 	"MaxPrizeCount":    rules.MaxPrizeCount,
-	"MaxPrizeRank":     rules.MaxPrizeRank,
 	"MaxPrizes":        rules.MaxPrizes,
 	"MaxRounds":        MaxRounds,
 	"MaxStops":         rules.MaxStops,
@@ -268,6 +267,8 @@ func (in inputValue) variant(to any, kind string) {
 			texts:    in.texts,
 		}
 		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
+		case j < 0 && isRemoved(to, key):
+			value.rejectRemoved(key)
 		case j < 0:
 			in.problems.addKind(UnknownField, value.line, in.path,
 				"unknown field %s; known fields: %v", quote(key), fieldNames(known))

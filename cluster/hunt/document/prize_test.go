@@ -7,7 +7,7 @@ import (
 )
 
 func TestPrizeWarningWithRegistrationCode(t *testing.T) {
-	d := &Document{Registration: RegistrationOpen, RegistrationCode: "code", Prizes: []Prize{{Count: 1}}}
+	d := &Document{Registration: RegistrationOpen, RegistrationCode: "code", Prizes: []Prize{{Clue: "a", Count: 1}}}
 	var w Problems
 	d.warnPrizes(&w)
 	if !strings.Contains(fmt.Sprint(w), "one person") {
@@ -17,10 +17,8 @@ func TestPrizeWarningWithRegistrationCode(t *testing.T) {
 
 func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 	const (
-		onFinish   = "finish_clue: z; prizes: [{id: p, clue: z, count: 1}]; "
-		twoClues   = "clues: [{id: a, X}, {id: z, X}]; "
-		twoCourses = "clues: [{id: a, round: r, X}, {id: z, round: t, X}]; rounds: [{id: r}, {id: t}]; " +
-			"divisions: [{id: s, rounds: [r]}, {id: l, rounds: [t]}]; "
+		onFinish = "finish_clue: z; prizes: [{id: p, clue: z, count: 1}]; "
+		twoClues = "clues: [{id: a, X}, {id: z, X}]; "
 		unearned = "prizes[0].clue: can be won without playing"
 	)
 	expand := strings.NewReplacer("; ", "\n", "X", "answers: [x]", "PRESS", "answers: [{kind: continue}]").Replace
@@ -44,21 +42,8 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: z, count: 1}]": "",
 		twoClues + "prizes: [{id: p, clue: a, count: 1}, {id: q, clue: a, count: 1}]": `prizes[1].clue: also wins "p"`,
 
-		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 1}]": `prizes[1].rank: also wins "p"`,
-
-		twoCourses + "prizes: [{id: p, rank: 1}]": "prizes[0].rank: compares the teams of all divisions",
-
-		twoCourses + "prizes: [{id: p, rank: 1, division: s}, {id: q, rank: 1, division: l}]": "",
-
-		twoCourses + "prizes: [{id: p, rank: 1, each: division}]":             "",
-		twoCourses + "prizes: [{id: p, rank: 1, each: division, codes: [A]}]": "prizes[0].codes: may be too few",
-
-		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 1, each: division}]": "",
-		twoClues + "one_prize_per_team: true; prizes: [{id: p, rank: 1}, {id: q, rank: 1}]": `prizes[1].rank: ` +
-			`also wins "p", but a team gets only one`,
-
-		twoClues + "prizes: [{id: p, rank: 1}, {id: q, rank: 2}]; finish_clue: z; registration: open": "",
-		twoClues + "prizes: [{id: p, clue: a, count: 9, per_address: 5}]; registration: open":         "",
+		twoClues + "prizes: [{id: p, count: 1}, {id: q, codes: [V1]}]; registration: open; offline: all": "",
+		twoClues + "prizes: [{id: p, clue: a, count: 9, per_address: 5}]; registration: open":            "",
 
 		twoClues + "offline: all; prizes: [{id: p, clue: a, codes: [V1]}]":    "prizes[0].codes: can go to a player",
 		twoClues + "offline: all; prizes: [{id: p, clue: a, count: 1}]":       "",
@@ -70,6 +55,14 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		}
 		var got Problems
 		doc.warnPrizes(&got)
+
+		// Every giveaway on the finish gets a first warning about ranks.
+		if strings.HasPrefix(hunt, onFinish) {
+			if len(got) == 0 || !strings.Contains(got[0].String(), "a giveaway ignores ranks") {
+				t.Fatalf("%s: got %v, want a warning about ranks", hunt, got)
+			}
+			got = got[1:]
+		}
 		if want == "" && len(got) == 0 {
 			continue
 		}
@@ -82,29 +75,14 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 func TestPrizeSettings(t *testing.T) {
 	const hunt = "id: h\nclues: [{id: a, answers: [x]}]\ndivisions: [{id: d}]\ncategories: [{id: c}]\n"
 	for prize, want := range map[string]string{
-		"rank: 1":                              `"rank":1`,
-		"rank: [2, 2]":                         `"rank":2`,
-		"rank: [1, 3], division: d":            `"rank":[1,3],"division":"d"`,
-		"rank: 1, category: c, codes: [A, B]":  `"rank":1,"category":"c"`,
-		"clue: a, count: 9, per_address: 5":    `"per_address":5`,
-		"title: T":                             "clue: is missing",
-		"rank: 0":                              "rank: must be from 1 to 500",
-		"rank: 501":                            "is 501",
-		"rank: first":                          "rank: is a string",
-		"rank: []":                             "rank: must be one rank",
-		"rank: [1, 2, 3]":                      "rank: must be one rank",
-		"rank: [3, 1]":                         "rank: must begin with the better",
-		"rank: 1, clue: a":                     "clue: cannot be combined",
-		"rank: 1, count: 1":                    "count: cannot be combined",
-		"rank: 1, per_address: 1":              "per_address: is only for",
-		"rank: [1, 2], codes: [A]":             "codes: are too few",
-		"rank: 1, division: c":                 "division: is not one of",
-		"rank: 1, category: d":                 "category: is not one of",
-		"rank: 1, each: category":              `"rank":1,"each":"category"`,
-		"rank: 1, each: class":                 "each: ",
-		"rank: 1, each: category, division: d": "each: cannot be combined",
-		"clue: a, count: 1, each: division":    "each: is only for",
-		"clue: a, count: 1, division: d":       "division: is only for",
+		"clue: a, count: 9, per_address: 5": `"per_address":5`,
+		"count: 3":                          `{"id":"p","count":3}`,
+		"codes: [A]":                        `{"id":"p","codes":["A"]}`,
+		"count: 1, per_address: 1":          "per_address: is only for",
+		"rank: [1, 3]":                      "prizes[0].rank: was removed in Cairn 2.0, where the results say who won",
+		"count: 1, division: d":             "division: was removed",
+		"count: 1, category: c":             "category: was removed",
+		"count: 1, each: division":          "each: was removed",
 	} {
 		doc, err := ParseYAML([]byte(hunt + "prizes: [{id: p, " + prize + "}]"))
 		got := fmt.Sprint(err)

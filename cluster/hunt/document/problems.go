@@ -121,7 +121,7 @@ var elementNames = map[string]string{
 	"divisions":  "division %d",
 	"hints":      "hint %d",
 	"nudges":     "near miss %d",
-	"prizes":     "prize %d",
+	"prizes":     "giveaway %d",
 	"rounds":     "round %d",
 	"stations":   "station %d",
 }

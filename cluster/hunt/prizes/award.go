@@ -1,7 +1,6 @@
 package prizes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,7 +17,7 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// This file has the wins that staff decide for single teams. rank.go has the awards by rank.
+// This file has the wins that staff decide.
 
 // Limits of the lists from which staff choose.
 const (
@@ -29,39 +28,34 @@ const (
 // Give awards a unit of a prize to a competing team, even if the team has missed the prize or has not solved its clue.
 // It has no effect if the team already holds the prize.
 //
-// list is the division or category of the win, for a prize that is awarded in each. It may be empty if the team is
-// ranked in only one of them. In a hunt with one prize per team, a team that holds another prize by rank is a Conflict.
-//
-// A team from which the prize was taken back cannot get it again. The exception is a prize by rank, because a
-// correction can restore the team's rank. Give needs permission.Organize.
+// A team from which the prize of a clue was taken back cannot get it again. A prize without a clue can return to a
+// team, for example if a correction has made that team the hunt's winner again. Give needs permission.Organize.
 func (s *Service) Give(
-	ctx context.Context, session *access.Session, prize, list string, team fsm.TeamID, waived Waivers,
+	ctx context.Context, session *access.Session, prize string, team fsm.TeamID,
 ) (*show.Winner, error) {
 	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return nil, err
 	}
 	p := session.Hunt().Document.Prize(prize)
-	if list != "" && p.Each == "" {
-		return nil, input.Invalid("list", "is only for a prize that is awarded in each division or category")
-	}
 	e, err := ledger.entrant(ctx, team)
 	if err != nil {
 		return nil, err
 	}
 
-	cmd := &game.AwardPrize{ChosenUnder: session.Version()}
-	switch {
-	case p.ByRank():
-		err = s.prepareGiftByRank(ctx, session, prize, list, e, waived, cmd)
-	case e.WonUnder == 0: // otherwise this is a retry, and the ledger only confirms the win
-		err = checkEntrant(e)
-	}
-	if err != nil {
-		return nil, err
+	cmd := &game.AwardPrize{Winner: e.Claimant, ChosenUnder: session.Version()}
+	canReturn := p.Clue == ""
+	if canReturn {
+		cmd.Replaces = e.RevokedWin
 	}
 
-	cmd.Teams = []view.Claimant{e.Claimant}
+	// For a team that has won, this is a retry, and the ledger only confirms the win.
+	if isNewWin := e.WonUnder == 0 || cmd.Replaces != 0; isNewWin {
+		if err := checkEntrant(e); err != nil {
+			return nil, err
+		}
+	}
+
 	cmd.Act = new(session.Act().Describe("prize.give", "team/"+string(team), "prize "+prize))
 	l, err := ledger.propose(ctx, cmd)
 	if err != nil {
@@ -69,10 +63,11 @@ func (s *Service) Give(
 	}
 
 	// The ledger skips a team that has a number, so the win that it returns may be a revoked one.
-	if l.Winners[0].Revoked && p.ByRank() {
+	if l.Winners[0].Revoked && canReturn {
 		return nil, game.ErrPrizeChanging // the revocation is not delivered yet, so a retry will succeed
 	} else if l.Winners[0].Revoked {
-		return nil, fsm.Errorf(fsm.Conflict, "the prize was taken back from team %s, which cannot win it again", team)
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the giveaway was taken back from team %s, which cannot win it again", team)
 	}
 
 	if err := s.deliver(ctx, ledger, l); err != nil {
@@ -91,56 +86,8 @@ func checkEntrant(e view.Entrant) error {
 		return fsm.Errorf(fsm.Conflict,
 			"team %s cannot win, because it is a test team, a guest, hidden or disqualified", e.Team)
 	case e.Unjudged:
-		return fsm.Errorf(fsm.Conflict, "team %s waits for a judge at the prize's clue; decide that first", e.Team)
+		return fsm.Errorf(fsm.Conflict, "team %s waits for a judge at the giveaway's clue; decide that first", e.Team)
 	}
-	return nil
-}
-
-// prepareGiftByRank checks that staff may give a prize by rank to a team, and sets the fields of cmd that depend on the
-// ranks and on earlier wins.
-func (s *Service) prepareGiftByRank(
-	ctx context.Context, session *access.Session, prize, list string, e view.Entrant, waived Waivers,
-	cmd *game.AwardPrize,
-) error {
-	// As in Award, the obstacles are read before the ranks, so that the ranks include the last decision of a judge.
-	blocked, err := s.findObstacle(ctx, session, waived)
-	if err != nil {
-		return err
-	}
-	all, err := s.readContests(ctx, session)
-	if err != nil {
-		return err
-	}
-	c, err := all.find(prize, list, e.Team)
-	if err != nil {
-		return cmp.Or(checkEntrant(e), err)
-	}
-	if c.list != "" {
-		cmd.Lists = []string{c.list}
-	}
-
-	var latest view.Winner
-	for _, w := range c.winners {
-		if w.Claimant == e.Claimant {
-			latest = w
-		}
-	}
-	if latest.Number != 0 && !latest.Revoked {
-		return nil // a retry: the team holds the prize, and the ledger only confirms that
-	}
-
-	if err := checkEntrant(e); err != nil {
-		return err
-	}
-	if blocked != nil {
-		return blocked.or(nil)
-	}
-	if other := all.holders()[e.Team]; other != nil && all.onePerTeam {
-		return fsm.Errorf(fsm.Conflict, "team %s already has prize %s, and this hunt gives one prize to a team; "+
-			"take that back first", e.Team, other.prize.ID)
-	}
-	cmd.Replaces = latest.Number
-	cmd.Ranks = []uint32{uint32(c.ranking.rank(e.Team))}
 	return nil
 }
 
@@ -164,18 +111,11 @@ func (ledger ledgerClient) entrant(ctx context.Context, team fsm.TeamID) (view.E
 	return found[0], nil
 }
 
-// Candidates returns the teams that are next in line for a prize: by their ranks, or by their solves of its clue. It
-// needs permission.Organize.
+// Candidates returns the teams that are next in line for a prize by their solves of its clue. A prize without a clue
+// has no candidates. Candidates needs permission.Organize.
 func (s *Service) Candidates(ctx context.Context, session *access.Session, prize string) ([]show.Candidate, error) {
 	if _, err := s.authorize(ctx, session, permission.Organize, prize); err != nil {
 		return nil, err
-	}
-	if session.Hunt().Document.Prize(prize).ByRank() {
-		all, err := s.readContests(ctx, session)
-		if err != nil {
-			return nil, err
-		}
-		return all.nextInLine(prize), nil
 	}
 
 	q := view.ListRunnersUp{Prize: prize, Limit: listedCandidates}

@@ -20,14 +20,14 @@ func Present(e engine.Engine, h *compiled.Hunt, team fsm.TeamID, prizes []view.T
 		// In a stale read, h can be older than a win. That document may have another code at the win's number,
 		// so the prize is shown as pending.
 		if p.State == view.PrizeWon && h.Version < p.Version {
-			*p = view.TeamPrize{ID: p.ID, List: p.List}
+			*p = view.TeamPrize{ID: p.ID}
 		}
 
 		declared := h.Document.Prize(p.ID)
 		if declared == nil {
 			continue
 		}
-		p.Title = h.Document.TitleOfWin(declared, p.List)
+		p.Title = declared.DisplayTitle()
 		p.Clue = declared.Clue
 		if p.State == view.PrizeWon {
 			p.Code = declared.Code(p.Number)
@@ -67,7 +67,7 @@ func openTicket(e engine.Engine, hunt fsm.HuntRef, text string) (t ticket, _ err
 		data, err = e.Keyring().Cipher().Open(ticketPurpose(hunt), data)
 	}
 	if err != nil {
-		return t, fsm.Errorf(fsm.NotFound, "this is not a ticket for a prize of this hunt")
+		return t, fsm.Errorf(fsm.NotFound, "this is not a ticket for a giveaway of this hunt")
 	}
 	var c wire.Codec
 	c.StartDecoding(data)

@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
-	"cairn/cluster/hunt/standings"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -25,12 +24,10 @@ import (
 
 // Service holds the operations on prizes. It is safe for concurrent use.
 type Service struct {
-	engine    engine.Engine
-	catalog   *compiled.Catalog
-	standings *standings.Service
-	log       *slog.Logger
+	engine  engine.Engine
+	catalog *compiled.Catalog
+	log     *slog.Logger
 
-	announced *aggregate.Shared[struct{}, []announcedWin]
 	statuses  *aggregate.Shared[string, view.Ledger] // by prize
 	callSweep aggregate.Method[string, struct{}]
 	sweeps    singleflight.Group
@@ -42,11 +39,8 @@ type Service struct {
 }
 
 // New returns the service of a node.
-func New(
-	e engine.Engine, hunts *compiled.Catalog, ranks *standings.Service, aggregates *aggregate.Server, log *slog.Logger,
-) *Service {
-	s := &Service{engine: e, catalog: hunts, standings: ranks, log: log, batches: map[batchKey]*batch{}}
-	s.announced = aggregate.NewShared(aggregates, aggregate.IDAnnouncedAwards, s.readAnnounced)
+func New(e engine.Engine, hunts *compiled.Catalog, aggregates *aggregate.Server, log *slog.Logger) *Service {
+	s := &Service{engine: e, catalog: hunts, log: log, batches: map[batchKey]*batch{}}
 	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
 	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
 		func(ctx context.Context, h *compiled.Hunt, prize string) (*view.Ledger, error) {

@@ -1,7 +1,6 @@
 package prizes
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -82,17 +81,14 @@ func (s *Service) get(ctx context.Context, session *access.Session, prize string
 	out := &Prize{Prize: show.Prize{
 		ID:        p.ID,
 		Title:     p.DisplayTitle(),
-		Count:     int(cmp.Or(rule.Ranks, rule.Count)),
+		Count:     int(rule.Count),
+		ByStaff:   p.Clue == "",
 		HasCodes:  rule.Codes,
 		Suspended: rule.Count > 0 && ledger.Resumed < session.Hunt().Recovered,
 	}}
-	if p.ByRank() {
-		out.Ranks = new(ranksOf(p, ""))
-	}
 
-	// What is left would reveal solves during a freeze. A prize for each list has no such number, because only the
-	// results show which lists have teams.
-	if (!session.Frozen() || session.Organizes()) && !rule.PerList {
+	// What is left would reveal solves during a freeze.
+	if !session.Frozen() || session.Organizes() {
 		out.Left = new(int(ledger.Left(rule)))
 	}
 
@@ -121,7 +117,7 @@ func (s *Service) lookup(
 	}
 	p := session.Hunt().Document.Prize(prize)
 	if p == nil {
-		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has no prize %.64q", session.Ref().ID, prize)
+		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has no giveaway %.64q", session.Ref().ID, prize)
 	}
 	return p, nil
 }
@@ -163,8 +159,6 @@ func (s *Service) describe(
 			CollectedAt: show.Time(w.CollectedAt),
 			Revoked:     w.Revoked,
 			Awarded:     w.Awarded,
-			Rank:        int(w.Rank),
-			List:        w.List,
 		}
 		if session.Organizes() {
 			out[i].Code = p.Code(w.Number)
@@ -177,7 +171,7 @@ func (s *Service) describe(
 		}
 		warn(e.Status == view.Disqualified, "disqualified")
 		warn(!exists && err == nil, "deleted")
-		warn(exists && !w.Awarded && !p.ByRank() && (!e.Solved || e.Unjudged), "solve_rejected")
+		warn(exists && !w.Awarded && p.Clue != "" && (!e.Solved || e.Unjudged), "solve_rejected")
 		warn(w.At < session.RestoredAt() || e.WonUnder != 0 && e.WonUnder < session.Hunt().Recovered, "restored")
 		warn(!exists && err != nil, "unverified")
 	}
@@ -341,7 +335,7 @@ func (s *Service) collect(
 	_ = s.deliver(ctx, ledger, l)
 	return &show.Collection{
 		Prize:            p.ID,
-		Title:            session.Hunt().Document.TitleOfWin(p, l.Winners[0].List),
+		Title:            p.DisplayTitle(),
 		Winner:           s.describe(ctx, session, p, l.Winners)[0],
 		AlreadyCollected: l.Winners[0].Collector != cmd.Collector,
 	}, nil

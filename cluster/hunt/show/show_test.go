@@ -95,7 +95,7 @@ func TestWhatIsShown(t *testing.T) {
 	const (
 		profile = " team.ID team.Name team.Division team.Categories" +
 			" team.Prizes.ID team.Prizes.Title team.Prizes.Clue" +
-			" team.Prizes.Code team.Prizes.Ticket team.Prizes.List"
+			" team.Prizes.Code team.Prizes.Ticket"
 		heading = profile + " NextChange hunt.Intro hunt.Rounds.Title hunt.Rounds.Description team.Clues.ID" +
 			" clue.Round clue.Directions clue.Prizes team.Keys.Offers.Clue offer.Title offer.Teaser"
 		arrival = heading + " clue.Title clue.ArrivalForm.Choices.Media" +

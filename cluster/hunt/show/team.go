@@ -94,7 +94,7 @@ type TeamClue struct {
 type TeamPrize struct {
 	ID        string     `json:"id"`                              // the prize's id
 	State     string     `json:"state" enum:"won,missed,pending"` // pending becomes won or missed without another request
-	Title     string     `json:"title,omitempty"`                 // its current title, with any list: "Gold, W21"
+	Title     string     `json:"title,omitempty"`                 // its current title
 	Clue      fsm.ClueID `json:"clue,omitempty"`                  // the clue that wins it
 	Code      string     `json:"code,omitempty"`                  // the team's voucher, if it has won a prize with codes
 	Ticket    string     `json:"ticket,omitempty"`                // if it has won: the proof that staff scan, for redeemPrizeTicket
@@ -104,10 +104,6 @@ type TeamPrize struct {
 	// WaitsFor is present if the prize is pending until a judge accepts the team's submission, or until an organizer
 	// approves a further win from its network address.
 	WaitsFor string `json:"waits_for,omitempty" enum:"judge,approval"`
-	Rank     int    `json:"rank,omitempty"` // if it has won a prize by rank: its rank at that time
-	// List is the division or category of the win, if the prize is awarded in each. A team can win it in several
-	// categories, and then has several entries with one id.
-	List string `json:"list,omitempty"`
 }
 
 // profile returns what a team may know of itself at any time.
@@ -173,8 +169,6 @@ func teamPrizes(list []view.TeamPrize) (out []TeamPrize) {
 			Collected: p.Collected,
 			Revoked:   p.Revoked,
 			WaitsFor:  p.Wait.String(),
-			Rank:      int(p.Rank),
-			List:      p.List,
 		})
 	}
 	return out

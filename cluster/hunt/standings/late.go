@@ -71,15 +71,6 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 	return report, nil
 }
 
-// UndecidedLatePlay returns LatePlay.Undecided. It needs permission.Organize.
-func (s *Service) UndecidedLatePlay(ctx context.Context, session *access.Session) (teams int, _ error) {
-	report, err := s.scanLatePlay(ctx, session)
-	if err != nil {
-		return 0, err
-	}
-	return report.Undecided, nil
-}
-
 // scanLatePlay returns a report without the teams' actions.
 func (s *Service) scanLatePlay(ctx context.Context, session *access.Session) (*LatePlay, error) {
 	if err := session.Require(permission.Organize); err != nil {

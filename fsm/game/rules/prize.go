@@ -13,11 +13,6 @@ import (
 const (
 	MaxPrizes     = 16
 	MaxPrizeCount = 100_000
-	// MaxPrizeRank is the last rank that can win a prize. One command must hold the winners of all ranks.
-	MaxPrizeRank = 500
-	// MaxPrizeLists limits the divisions or categories in which one prize is awarded. It is at least MaxDivisions and
-	// MaxCategories.
-	MaxPrizeLists = 100
 	// MaxCollectionUndos limits how often the collection of one win is undone.
 	MaxCollectionUndos = 20
 	// MaxWinners limits the entries of a ledger, including revoked wins. One record of a journal can hold them all.
@@ -29,7 +24,7 @@ const (
 )
 
 // Prize has Count units. They go to the first competing teams that solve Clue or, without a clue, to the teams that
-// staff choose by their ranks.
+// staff choose.
 type Prize struct {
 	ID    string     `cbor:"1,keyasint,omitempty"`
 	Clue  fsm.ClueID `cbor:"2,keyasint,omitempty"`
@@ -37,27 +32,9 @@ type Prize struct {
 	// Codes means that a winner's number selects a voucher code. A revoked winner has seen its code, so that unit
 	// cannot go to another team.
 	Codes bool `cbor:"4,keyasint,omitempty"`
-	// Ranks is the number of ranks that win, in place of a Clue: 3 for the ranks 4 to 6. At most that many teams hold
-	// the prize at a time, even if it has spare codes. Partitions do not know which ranks win.
-	Ranks uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 	// PerAddress is the number of wins from one network address beyond which staff must approve. 0 means no limit.
 	PerAddress uint32 `cbor:"161,keyasint,omitempty" level:"3"`
-	// PerList means that the prize is awarded in each of several ranked lists, which are the divisions or the
-	// categories. Each win names its list, and Ranks limits the holders in each list. Count covers all lists.
-	PerList bool `cbor:"241,keyasint,omitempty" level:"4"`
 }
-
-// EntryLimit returns the most entries that the prize's ledger can have. An entry that names a list is up to half as
-// large again as the largest other entry, so fewer fit in a record.
-func (p Prize) EntryLimit() uint32 {
-	if p.PerList {
-		return MaxWinners / 2
-	}
-	return MaxWinners
-}
-
-// ByRank reports whether the prize has no clue.
-func (p Prize) ByRank() bool { return p.Ranks != 0 }
 
 // LimitsAddresses reports whether a clue wins a prize that has a limit per address. An empty clue stands for any.
 func (r *Hunt) LimitsAddresses(clue fsm.ClueID) bool {
@@ -82,8 +59,8 @@ func (r *Hunt) validPrizes() bool {
 	}
 	for i, p := range r.Prizes {
 		repeated := slices.ContainsFunc(r.Prizes[:i], func(other Prize) bool { return other.ID == p.ID })
-		hasClue := slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.ID == p.Clue })
-		if repeated || hasClue == p.ByRank() || !fsm.ValidID(p.ID) || p.Count > MaxPrizeCount {
+		validClue := p.Clue == "" || slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.ID == p.Clue })
+		if repeated || !validClue || !fsm.ValidID(p.ID) || p.Count > MaxPrizeCount {
 			return false
 		}
 	}

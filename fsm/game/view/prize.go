@@ -45,8 +45,6 @@ type TeamPrize struct {
 	Generation uint32 `cbor:"7,keyasint,omitempty"` // see Claimant
 
 	Wait PrizeWait `cbor:"160,keyasint,omitempty"`
-	Rank uint32    `cbor:"161,keyasint,omitempty"` // see Winner
-	List string    `cbor:"241,keyasint,omitempty"` // likewise
 
 	// The serving node sets these.
 	Title  string     `cbor:"8,keyasint,omitempty"`
@@ -75,20 +73,11 @@ type Winner struct {
 
 	// Awarded means that staff gave the prize, so that it depends on no solve.
 	Awarded bool   `cbor:"160,keyasint,omitempty" level:"3"`
-	Rank    uint32 `cbor:"161,keyasint,omitempty" level:"3"` // at the time of an award by rank, or 0
 	Address uint64 `cbor:"162,keyasint,omitempty" level:"3"` // see PendingClaim; 0 once it is erased
 	// Undos counts the collections that were undone. Of two copies of a win, the copy with more undos is newer.
 	Undos  uint32 `cbor:"163,keyasint,omitempty" level:"3"`
 	Undoer uint64 `cbor:"164,keyasint,omitempty" level:"3"` // identifies the request of the last undo
-
-	// List is the division or category in which the team has won, if the prize is rules.Prize.PerList. A team
-	// in two categories can have a win in each.
-	List string `cbor:"241,keyasint,omitempty" level:"4"`
 }
-
-// Occupies reports whether a win of a prize by rank takes one of its places. A revoked win does so until the team's
-// journal has the revocation.
-func (w *Winner) Occupies() bool { return !w.Revoked || w.Awarded && !w.Released }
 
 // PrizeStatus is the state of a prize's ledger. It is zero until the ledger's first change.
 type PrizeStatus struct {
@@ -96,8 +85,6 @@ type PrizeStatus struct {
 	Released  uint32 `cbor:"2,keyasint,omitempty"` // winners whose revocation is delivered
 	Won       uint32 `cbor:"3,keyasint,omitempty"` // winners that are not revoked
 	Collected uint32 `cbor:"4,keyasint,omitempty"` // winners that are not revoked, and have collected
-	// Withdrawn counts the awards of staff that are revoked, but not yet released.
-	Withdrawn uint32 `cbor:"160,keyasint,omitempty" level:"3"`
 
 	Fenced     uint64 `cbor:"5,keyasint,omitempty"` // no claim is decided up to this version of the hunt
 	Reconciled uint64 `cbor:"6,keyasint,omitempty"` // the last rules.Hunt.Recovered that was reconciled
@@ -109,26 +96,12 @@ func (s *PrizeStatus) Used(p rules.Prize) uint32 {
 	if p.Codes {
 		return s.Issued
 	}
-	return s.Taken(p)
-}
-
-// Left returns how many more teams can win the prize. For a prize that is awarded in each list, it counts all lists
-// that a hunt could have.
-func (s *PrizeStatus) Left(p rules.Prize) uint32 {
-	left := min(p.Count-min(s.Used(p), p.Count), p.EntryLimit()-min(s.Issued, p.EntryLimit()))
-	if p.ByRank() && !p.PerList {
-		left = min(left, p.Ranks-min(s.Taken(p), p.Ranks))
-	}
-	return left
-}
-
-// Taken returns how many of the prize's units are with a team or were written off. The units of a prize by rank are
-// never written off: if a restore has lost its winners, the ranks show which teams they were.
-func (s *PrizeStatus) Taken(p rules.Prize) uint32 {
-	if p.ByRank() {
-		return s.Won + s.Withdrawn
-	}
 	return s.Issued - s.Released
+}
+
+// Left returns how many more teams can win the prize.
+func (s *PrizeStatus) Left(p rules.Prize) uint32 {
+	return min(p.Count-min(s.Used(p), p.Count), rules.MaxWinners-min(s.Issued, rules.MaxWinners))
 }
 
 // Ledger is the state of a prize's ledger, as the result of a command or a query.
@@ -142,9 +115,6 @@ type Ledger struct {
 	// Held are the teams of a claim whose addresses have reached HeldAt, the prize's limit.
 	Held   []Claimant `cbor:"160,keyasint,omitempty"`
 	HeldAt uint32     `cbor:"161,keyasint,omitempty"`
-
-	// MostInList is the largest number of units that are taken in one list; see Winner.List.
-	MostInList uint32 `cbor:"241,keyasint,omitempty"`
 }
 
 // GetLedger returns a prize's status, and its winners with numbers above After.
@@ -212,7 +182,8 @@ type Entrant struct {
 	Competes     bool                          `cbor:"4,keyasint,omitempty"`
 	Solved       bool                          `cbor:"5,keyasint,omitempty"` // it has a ranked solve of the prize's clue
 	Unjudged     bool                          `cbor:"6,keyasint,omitempty"` // its submission for that clue awaits a judge
-	WonUnder     uint64                        `cbor:"7,keyasint,omitempty"` // the version of its earliest win, or 0
+	WonUnder     uint64                        `cbor:"7,keyasint,omitempty"` // the version of its win, or 0
+	RevokedWin   uint32                        `cbor:"8,keyasint,omitempty"` // the number of a revoked win, or 0
 }
 
 // GetEntrants returns the listed teams that are in the partition, and skips the rest.

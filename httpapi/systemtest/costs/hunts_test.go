@@ -209,7 +209,6 @@ func (n *node) create(id string, doc object) *hunt {
 	doc["photos"] = object{"slideshow": true, "feed": true, "album": true}
 	doc["prizes"] = []object{
 		{"id": "prize", "title": "A prize", "clue": "won", "count": 10, "per_address": 5},
-		{"id": "cup", "rank": []int{1, 500}},
 	}
 	doc["categories"] = []object{{"id": "open"}}
 	doc["clues"] = append(doc["clues"].([]object), commonClues()...)

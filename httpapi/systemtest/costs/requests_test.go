@@ -49,15 +49,14 @@ var queryValues = map[string][]string{
 
 // pathValues replace the value of a parameter in the path of one operation.
 var pathValues = map[*rest.Operation]map[string]string{
-	rest.PreviewPage.Operation:         {"media": "$bundle"},
-	rest.ImportResults.Operation:       {"hunt": "copy"},
-	rest.ListPrizeCandidates.Operation: {"prize": "cup"},
-	rest.DeleteMedia.Operation:         {"media": "$unused"},
-	rest.AcceptPhoto.Operation:         {"item": "$good_photo"},
-	rest.RejectInboxItem.Operation:     {"item": "$bad_photo"},
-	rest.AnswerQuestion.Operation:      {"item": "$question"},
-	rest.ClaimInboxItem.Operation:      {"item": "$question"},
-	rest.ReleaseInboxItem.Operation:    {"item": "$question"},
+	rest.PreviewPage.Operation:      {"media": "$bundle"},
+	rest.ImportResults.Operation:    {"hunt": "copy"},
+	rest.DeleteMedia.Operation:      {"media": "$unused"},
+	rest.AcceptPhoto.Operation:      {"item": "$good_photo"},
+	rest.RejectInboxItem.Operation:  {"item": "$bad_photo"},
+	rest.AnswerQuestion.Operation:   {"item": "$question"},
+	rest.ClaimInboxItem.Operation:   {"item": "$question"},
+	rest.ReleaseInboxItem.Operation: {"item": "$question"},
 }
 
 // expensiveBodies replace the samples that cost less than another body, or that do their work only the first time.
@@ -97,7 +96,6 @@ var neverSucceed = map[*rest.Operation]string{
 	rest.FinishSignIn.Operation: "it needs an identity provider, and reads no hunt",
 	rest.RestoreHunt.Operation:  "it needs a backup, and only admins may call it",
 	rest.ResetHunt.Operation:    "it needs a draft, and does what resetTeam does in the steps of eraseHunt",
-	rest.AwardPrizes.Operation:  "it needs the end of the hunt, and reads what previewAwards does",
 }
 
 // wholeNode are an operator's requests that must work during an overload, and whose cost is that of the whole node.

@@ -3,6 +3,7 @@ package handlers
 import (
 	"fmt"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -14,30 +15,6 @@ import (
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
-
-// podium has clues whose ids are their points, and ranks by those alone.
-const podium = `"ranking":["points"],"clues":[{"id":"30","points":30,"answers":["yes"]},
-	{"id":"20","points":20,"answers":["yes"]},{"id":"10","points":10,"answers":["yes"]},
-	{"id":"poem","points":1,"answers":[{"kind":"open","review":"after"}]}],`
-
-const medals = `"prizes":[{"id":"gold","rank":1,"codes":["SECRET-1","SECRET-2"]},{"id":"silver","rank":2},
-	{"id":"bronze","rank":3}]`
-
-// newPodium returns a hunt in which red, blue, green and pink have solved the given clues. gray has not played.
-func newPodium(t *testing.T, fields string, clues ...string) prizeHunt {
-	teams := []string{"red", "blue", "green", "pink", "gray"}
-	h := finalized(newTestHunt(t, podium+fields, teams...))
-	for i, clue := range clues {
-		h.guess(teams[i], clue, "yes")
-	}
-	return h
-}
-
-func (h prizeHunt) setState(state string) {
-	h.t.Helper()
-	h.must(h.t, nil, rest.SetHuntState.Method, strings.Replace(rest.SetHuntState.Path, "{hunt}", "h", 1),
-		apitest.Organizer, `{"state":"`+state+`"}`)
-}
 
 // wantAll compares the prizes of all teams, each as "team prize state code wait".
 func (h prizeHunt) wantAll(want ...string) {
@@ -57,20 +34,6 @@ func (h prizeHunt) wantAll(want ...string) {
 	}
 }
 
-func (h prizeHunt) preview() (a rest.Awarding) {
-	h.t.Helper()
-	h.get(&a, "/prizes:preview", apitest.Organizer)
-	return a
-}
-
-func (h prizeHunt) wantObstacle(want string) {
-	h.t.Helper()
-	if got := h.preview().Obstacle; got != want {
-		h.t.Errorf("the obstacle is %q, want %q", got, want)
-	}
-	h.expect(409, "POST", "/prizes:award", "")
-}
-
 func (h prizeHunt) wantCandidates(prize, want string) {
 	h.t.Helper()
 	var list rest.Candidates
@@ -88,310 +51,88 @@ func teamsOf(list []rest.Candidate) string {
 	return strings.Join(ids, " ")
 }
 
-func (h prizeHunt) wantAnnounced(token, want string) {
-	h.t.Helper()
-	expire()
-	var screen rest.Screen
-	body := h.get(&screen, "/screen", token).body
-	var got []string
-	for _, a := range screen.Awards {
-		got = append(got, fmt.Sprint(a.Rank, " ", a.TeamName))
-	}
-	if strings.Join(got, ", ") != want || strings.Contains(body, "SECRET") {
-		h.t.Errorf("the screen is %s, want the awards %q", body, want)
-	}
-}
-
-func TestPrizesByRank(t *testing.T) { synctest.Test(t, testPrizesByRank) }
-
-func testPrizesByRank(t *testing.T) {
-	h := newPodium(t, medals, "10", "30", "20")
-	h.guess("red", "poem", "Roses")
-	h.wantObstacle("not_over")
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"blue"}`)
-	h.post(nil, "/freeze", apitest.Organizer, "{}")
-	h.advance(time.Minute)
-	h.setState("closed")
-	h.wantObstacle("unjudged")
-	h.decide("red.3", "accept")
-	h.wantObstacle("frozen")
-	h.wantAll()
-	h.wantAnnounced("", "")
-
-	for range 2 {
-		h.expect(200, "POST", "/prizes:award", `{"while_frozen":true}`)
-		h.wantAll("blue gold won SECRET-1", "green silver won", "red bronze won")
-	}
-	h.wantAnnounced("", "1 Team blue, 2 Team green, 3 Team red")
-	if p := h.status(""); p.Count != 1 || p.Ranks.First != 1 || h.want("green", "won")[0].Rank != 2 {
-		t.Errorf("the public sees %+v", p)
-	}
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"red","while_frozen":true}`) // a spare code is no further prize
-	h.expect(409, "PUT", "", testDocument(podium+`"prizes":[{"id":"gold","rank":1,"codes":["SECRET-1"]}]`))
-
-	// A change of the ranks warns, and moves no prize, even after it was taken back.
-	if h.preview().Prizes[0].RanksChanged {
-		t.Error("the ranks are reported as changed")
-	}
-	h.expect(200, "PATCH", "/teams/blue", `{"status":"disqualified"}`)
-	h.expect(200, "POST", "/prizes:award", `{"while_frozen":true}`)
-	if p := h.preview().Prizes[1]; !p.RanksChanged || p.Holders[0].Rank != 2 || p.Holders[0].CurrentRank != 1 {
-		t.Errorf("after a disqualification: %+v", p)
-	}
-	if got := h.preview().Prizes[0].Holders[0]; got != (rest.Holder{Team: "blue", TeamName: "Team blue", Rank: 1}) {
-		t.Errorf("the disqualified winner is %+v", got)
-	}
-	h.wantAnnounced("", "2 Team green, 3 Team red")
-	h.expect(200, "POST", "/prizes/gold/winners/blue/revoke", "")
-	h.expect(200, "POST", "/prizes:award", `{"while_frozen":true}`)
-	h.wantAll("blue gold missed", "green silver won", "red bronze won")
-
-	h.wantCandidates("gold", "green red")
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"green"}`) // it would reveal a rank
-	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"green","while_frozen":true}`)
-	h.wantAll("blue gold missed", "green gold won SECRET-2", "green silver won", "red bronze won")
-}
-
-// The ranks change, the prize follows them, and they change back.
-func TestPrizeByRankReturns(t *testing.T) {
-	h := newPodium(t, `"prizes":[{"id":"gold","rank":1,"codes":["A","B","C"]}]`, "20", "10")
-	h.setState("closed")
-	h.expect(200, "POST", "/prizes:award", "")
-
-	h.expect(200, "POST", "/prizes/gold/winners/red/revoke", "")
-	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"blue"}`)
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"red"}`)
-	h.expect(200, "POST", "/prizes/gold/winners/blue/revoke", "")
-	for range 2 {
-		h.expect(200, "POST", "/prizes/gold/awards", `{"team":"red"}`)
-		h.heal()
-		h.wantAll("red gold won C", "blue gold missed")
-	}
-}
-
-// TestFirstPlaceWins has a team that walks straight to the finish, and one that reports a better game later.
-func TestFirstPlaceWins(t *testing.T) {
-	h := newPodium(t, `"prizes":[{"id":"dinner","rank":1}]`)
-	end := h.guess("red", "10", "yes").At + fsm.Time(time.Hour.Microseconds())
-	h.edit(podium + `"finish_clue":"10","offline":"all","ends_at":"` + end.String() + `","clock":{"grace":"10m"},
-		"prizes":[{"id":"dinner","rank":1}]`)
-	h.guess("blue", "30", "yes")
-	h.guess("blue", "10", "yes")
-	h.advance(65 * time.Minute)
-	h.wantObstacle("not_over")
-	h.advance(10 * time.Minute)
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("blue dinner won")
-}
-
-func TestTiedTeamsOutnumberPrizes(t *testing.T) {
-	h := newPodium(t, medals, "30", "30", "20")
-	h.setState("closed")
-	var a rest.Awarding
-	h.post(&a, "/prizes:award", apitest.Organizer, "")
-	for _, p := range a.Prizes[:2] {
-		if teamsOf(p.Tied) != "blue red" || p.Choices != 1 {
-			t.Errorf("two teams share rank 1: %+v", p)
-		}
-	}
-	h.wantAll("green bronze won")
-	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"red"}`)
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("red gold won SECRET-1", "blue silver won", "green bronze won")
-
-	// A tie within the ranks needs no choice, and a team that has not played gets nothing.
-	h = newPodium(t, `"prizes":[{"id":"two","rank":[1,2]},{"id":"three","rank":[1,3]},{"id":"nine","rank":[4,9]}]`,
-		"30", "30", "20", "20")
-	h.setState("closed")
-	h.post(&a, "/prizes:award", apitest.Organizer, "")
-	h.wantAll("red two won", "blue two won", "red three won", "blue three won")
-	if p := a.Prizes[1]; teamsOf(p.Tied) != "green pink" || p.Choices != 1 {
-		t.Errorf("two teams share rank 3: %+v", p)
-	}
-}
-
-func TestPrizesOfDivisionsAndCategories(t *testing.T) {
-	synctest.Test(t, testPrizesOfDivisionsAndCategories)
-}
-
-func testPrizesOfDivisionsAndCategories(t *testing.T) {
-	h := newPodium(t, `"leaderboard":"none","categories":[{"id":"old"}],"prizes":[{"id":"all","rank":1},
-		{"id":"junior","rank":1,"division":"junior"},{"id":"old","rank":2,"category":"old"}]`, "30", "20", "10", "30")
-	h.expect(200, "PATCH", "/teams/pink", `{"kind":"guest"}`)
-	h.expect(200, "PATCH", "/teams/red", `{"categories":["old"]}`)
-	h.expect(200, "PATCH", "/teams/blue", `{"division":"junior"}`)
-	h.expect(200, "PATCH", "/teams/green", `{"division":"junior","categories":["old"]}`)
-	h.setState("closed")
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("red all won", "blue junior won", "green old won")
-
-	h.wantAnnounced("", "")
-	h.expect(200, "PATCH", "/teams/red", `{"status":"hidden"}`)
-	h.wantAnnounced(apitest.Organizer, "1 Team blue, 2 Team green")
-	h.setState("open")
-	h.wantAnnounced(apitest.Organizer, "")
-}
-
-// wantTitles compares the titles of the prizes that a team holds, and returns those prizes.
-func (h prizeHunt) wantTitles(team string, want ...string) (won []rest.TeamPrize) {
-	h.t.Helper()
-	var state rest.Team
-	h.get(&state, "/teams/"+team, h.tokens[team])
-
-	var titles []string
-	for _, p := range state.Prizes {
-		if p.State == "won" {
-			won = append(won, p)
-			titles = append(titles, p.Title)
-		}
-	}
-	if !slices.Equal(titles, want) {
-		h.t.Fatalf("%s has won %q, want %q", team, titles, want)
-	}
-	return won
-}
-
-func TestPrizeForEachDivision(t *testing.T) { synctest.Test(t, testPrizeForEachDivision) }
-
-func testPrizeForEachDivision(t *testing.T) {
-	prizes := func(gold, codes string) string {
-		return `"prizes":[{"id":"gold","title":"Gold",` + gold + `,"codes":[` + codes + `]},
-			{"id":"rest","title":"Medal","rank":[2,3],"each":"division"}]`
-	}
-	const each = `"rank":1,"each":"division"`
-	h := newPodium(t, prizes(each, `"A"`), "30", "20", "10", "10")
-	for team, division := range map[string]string{"red": "W21", "blue": "M 21", "green": "W21", "pink": "W21"} {
-		h.expect(200, "PATCH", "/teams/"+team, `{"division":"`+division+`"}`)
-	}
-	h.setState("closed")
-
-	// Gold waits until there is a code for each division.
-	var a rest.Awarding
-	h.post(&a, "/prizes:award", apitest.Organizer, "")
-	if p := a.Prizes[1]; p.MissingCodes != 1 || p.Ranks.Division != "W21" {
-		t.Errorf("with one code for two divisions: %+v", p)
-	}
-	h.wantAll("green rest won", "pink rest won")
-	h.edit(podium + prizes(each, `"A","B","C"`))
-	h.setState("closed")
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("blue gold won A", "red gold won B", "green rest won", "pink rest won")
-	h.wantAnnounced("", "1 Team blue, 1 Team red, 2 Team green, 2 Team pink")
-
-	var c rest.Collection
-	ticket := h.wantTitles("red", "Gold, W21")[0].Ticket
-	h.post(&c, "/prizes:redeem", apitest.Organizer, fmt.Sprintf(`{"ticket":%q}`, ticket))
-	if c.Title != "Gold, W21" || c.Winner.List != "W21" {
-		t.Errorf("the desk sees %+v", c)
+func TestPrizeWithoutClue(t *testing.T) {
+	const fields = `"finish_clue":"a","clues":[{"id":"a","answers":["yes"]}],
+		"prizes":[{"id":"dinner","codes":["A","B","C"]}]`
+	h := prizeHunt{newTestHunt(t, fields, "red", "blue", "green")}
+	give := func(status int, team string) {
+		t.Helper()
+		h.expect(status, "POST", "/prizes/dinner/awards", `{"team":"`+team+`"}`)
 	}
 
-	// A full list takes no further winner, although a code is left, and its winners limit an edit.
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"green"}`)
-	h.expect(400, "POST", "/prizes/gold/awards", `{"team":"green","list":"W70"}`)
-	h.expect(409, "PUT", "", testDocument(podium+prizes(`"rank":1`, `"A","B","C"`)))
-	h.expect(409, "PUT", "", testDocument(podium+strings.Replace(prizes(each, `"A","B","C"`), "[2,3]", "2", 1)))
-
-	// A winner that moves keeps its prize until staff take that back.
-	h.expect(200, "PATCH", "/teams/blue", `{"division":"M35"}`)
-	h.post(&a, "/prizes:award", apitest.Organizer, "")
-	if p := a.Prizes[2]; p.Ranks.Division != "M 21" || !p.RanksChanged {
-		t.Errorf("the former division is %+v", p)
-	}
-	h.wantTitles("blue", "Gold, M 21")
-	h.expect(200, "POST", "/prizes/gold/winners/blue/revoke", "")
-	h.wantCandidates("gold", "blue")
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantTitles("blue", "Gold, M35")
-}
-
-func TestPrizeInSeveralCategories(t *testing.T) {
-	h := newPodium(t, `"categories":[{"id":"old","title":"Veterans"},{"id":"mixed"}],
-		"prizes":[{"id":"gold","title":"Gold","rank":1,"each":"category"}]`, "30", "20")
-	for _, team := range []string{"red", "blue"} {
-		h.expect(200, "PATCH", "/teams/"+team, `{"categories":["old","mixed"]}`)
-	}
-	h.setState("closed")
-	h.expect(200, "POST", "/prizes:award", "")
-
-	// Each win is collected by itself.
-	h.expect(409, "POST", "/prizes/gold/winners/red/collect", "")
-	h.expect(200, "POST", "/prizes/gold/winners/red/collect?number=1", "")
-	if won := h.wantTitles("red", "Gold, mixed", "Gold, Veterans"); won[0].Collected || !won[1].Collected {
-		t.Errorf("after one collection: %+v", won)
-	}
-
-	// An archive keeps both wins.
-	archive := h.get(nil, "/export?results=true", apitest.Organizer).body
-	h.expect(204, "DELETE", "", "")
-	h.must(t, nil, "POST", "/v1/archives?results=true", apitest.Organizer, archive)
+	// No solver wins it.
+	h.guess("blue", "a", "yes")
+	h.guess("red", "a", "yes")
+	h.expect(200, "POST", "/state", `{"state":"closed"}`)
 	h.heal()
-	h.expect(200, "POST", "/prizes/gold/resume", "")
-	h.setState("closed")
-	h.expect(409, "POST", "/prizes/gold/awards", `{"team":"blue","list":"mixed"}`)
-
-	h.expect(200, "POST", "/prizes/gold/winners/red/revoke?number=2", "")
-	h.expect(400, "POST", "/prizes/gold/awards", `{"team":"blue"}`)
-	h.expect(200, "POST", "/prizes/gold/awards", `{"team":"blue","list":"mixed"}`)
-	var got []string
-	for _, w := range h.status(apitest.Organizer).Winners {
-		got = append(got, fmt.Sprint(w.Team, " ", w.List, " ", w.Revoked))
-	}
-	if want := []string{"red old false", "red mixed true", "blue mixed false"}; !slices.Equal(got, want) {
-		t.Errorf("the winners are %q, want %q", got, want)
-	}
-}
-
-func TestOnePrizePerTeam(t *testing.T) {
-	h := newPodium(t, `"one_prize_per_team":true,"categories":[{"id":"kids"}],
-		"prizes":[{"id":"kid","rank":1,"category":"kids"},{"id":"cup","rank":1}]`, "30", "30", "20")
-	for _, team := range []string{"red", "green"} {
-		h.expect(200, "PATCH", "/teams/"+team, `{"categories":["kids"]}`)
-	}
-	h.setState("closed")
-
-	// The best child is tied for the cup.
-	var a rest.Awarding
-	h.post(&a, "/prizes:award", apitest.Organizer, "")
-	if a.Prizes[0].Waiting != 1 || teamsOf(a.Prizes[1].Tied) != "blue red" {
-		t.Errorf("before the tie is decided: %+v", a)
-	}
 	h.wantAll()
-
-	for range 2 {
-		h.expect(200, "POST", "/prizes/cup/awards", `{"team":"red"}`)
+	h.wantCandidates("dinner", "")
+	if p := h.status(h.tokens["red"]); !p.ByStaff || *p.Left != 3 {
+		t.Errorf("a team sees %+v", p)
 	}
-	h.expect(409, "POST", "/prizes/kid/awards", `{"team":"red"}`)
-	h.wantCandidates("kid", "green")
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("red cup won", "green kid won")
+
+	// A gift reaches the team although its request is interrupted, and a retry uses no further code.
+	h.fail("RecordPrize")
+	give(504, "red")
+	h.heal()
+	h.wantAll("red dinner won A")
+	give(200, "red")
+
+	// A disqualification moves the prize to blue.
+	h.expect(200, "PATCH", "/teams/red", `{"status":"disqualified"}`)
+	h.expect(200, "POST", "/prizes/dinner/winners/red/revoke", "")
+	give(409, "red")
+	give(200, "blue")
+	h.wantAll("red dinner missed", "blue dinner won B")
+
+	// After an appeal it returns, with the last code.
+	h.expect(200, "PATCH", "/teams/red", `{"status":"active"}`)
+	h.expect(200, "POST", "/prizes/dinner/winners/blue/revoke", "")
+	give(200, "red")
+	give(200, "red")
+	give(409, "green")
+	h.wantAll("red dinner won C", "blue dinner missed")
 }
 
-func TestInterruptedAwarding(t *testing.T) {
-	h := newPodium(t, medals, "30", "20", "10")
-	h.setState("closed")
-	awarded := 0
-	h.cluster.Fault = func(op string) error {
-		if op == "AwardPrize" {
-			if awarded++; awarded > 1 {
-				return fsm.Errorf(fsm.Unavailable, "injected")
+// TestArchiveWithPrizesByRank imports an archive that version 1.2.0 wrote, with the results that it showed. Its voucher
+// "dinner" went to red, to blue and back to red, which collected it. Red won "pin" in two categories, and afterwards
+// sent a poem, to whose line a judge's decision refers.
+func TestArchiveWithPrizesByRank(t *testing.T) {
+	read := func(extension string) string {
+		data, err := os.ReadFile("testdata/prizes-by-rank-1.2.0" + extension)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(data)
+	}
+	h := prizeHunt{&testHunt{server: newServer(t), t: t}}
+	h.advance(2 * 365 * 24 * time.Hour) // events must not lie in the future
+
+	// Both steps of an import name what they drop, in the caller's language.
+	for _, path := range []string{"/v1/archives", "/v1/hunts/h/results"} {
+		a := h.do(t, "POST", path, apitest.Organizer, read(".zip"), rest.LanguageHeader, "de")
+		for _, want := range []string{"one_prize_per_team", "dinner", "medal", "pin", "entfällt"} {
+			if a.status >= 300 || !strings.Contains(a.body, want) || strings.Contains(a.body, "mug") {
+				t.Fatalf("%s: got %d %s, want a warning with %q", path, a.status, a.body, want)
 			}
 		}
-		return nil
 	}
-	h.expect(504, "POST", "/prizes:award", "")
 	h.heal()
-	h.wantAll("red gold won SECRET-1")
-	h.expect(200, "POST", "/prizes:award", "")
-	h.wantAll("red gold won SECRET-1", "blue silver won", "green bronze won")
 
-	// An archive keeps the winners and their ranks.
-	archive := h.get(nil, "/export?results=true", apitest.Organizer).body
-	h.expect(204, "DELETE", "", "")
-	h.must(t, nil, "POST", "/v1/archives?results=true", apitest.Organizer, archive)
-	h.heal()
-	if w := h.status(apitest.Organizer).Winners; len(w) != 1 || w[0].Team != "red" || w[0].Rank != 1 || !w[0].Awarded {
-		t.Errorf("after an import the winners are %+v", w)
+	if got, want := h.get(nil, "/results", apitest.Organizer).body, read(".csv"); got != want {
+		t.Errorf("the results are\n%s\nwant\n%s", got, want)
 	}
+	h.tokens = map[string]string{"red": apitest.Organizer, "blue": apitest.Organizer, "green": apitest.Organizer}
+	h.wantAll("red dinner won", "blue dinner missed", "blue medal won", "green medal won", "red mug won")
+	if p := h.status(apitest.Organizer); !p.ByStaff || p.Title != "Dinner" || p.Collected != 1 || *p.Left != 0 {
+		t.Errorf("the dinner is %+v", p)
+	}
+
+	// A converted prize is like any other.
+	h.expect(200, "POST", "/prizes/medal/resume", "")
+	h.expect(409, "POST", "/prizes/medal/awards", `{"team":"red"}`)
+	h.expect(200, "POST", "/prizes/medal/winners/green/revoke", "")
+	h.expect(200, "POST", "/prizes/medal/awards", `{"team":"red"}`)
 }
 
 func TestStaffGivePrize(t *testing.T) {
@@ -670,40 +411,6 @@ func TestDeskIsWarned(t *testing.T) {
 func (h prizeHunt) ref() fsm.HuntRef {
 	entry, _ := h.cluster.Metadata().State().Hunt("h")
 	return fsm.HuntRef{ID: "h", Incarnation: entry.Incarnation}
-}
-
-func TestAwardingWaitsForLatePlay(t *testing.T) {
-	fields := offlineRace("all", "claimed") + `,"prizes":[{"id":"cup","rank":1}]`
-	withTimedHunt(t, fields, func(t *testing.T, h *timedHunt) {
-		h.add("red", "blue")
-		phone := h.at("1m").disconnect("red", "a")
-		h.at("10m").solve("gate", "blue")
-		prizes := prizeHunt{h.testHunt}
-		prizes.setState("closed")
-
-		h.at("3h")
-		phone.guess("gate", "x", "@5m", "hunt_over")
-		phone.guess("oak", "x", "@6m", `"late":true`)
-		prizes.wantObstacle("late_play")
-		h.decideLate("red", "accept", h.wantLate("red guess gate after solutions", "red guess oak after solutions"))
-		prizes.expect(200, "POST", "/prizes:award", "")
-		prizes.wantAll("red cup won")
-	})
-}
-
-func TestLatePlayCannotBlockTheAwarding(t *testing.T) {
-	withTimedHunt(t, offlineRace("all", "claimed")+`,"prizes":[{"id":"cup","rank":1}]`, func(_ *testing.T, h *timedHunt) {
-		h.add("red", "blue")
-		phone := h.at("1m").disconnect("red", "a")
-		h.at("10m").solve("gate", "blue")
-		prizes := prizeHunt{h.testHunt}
-		prizes.setState("closed")
-
-		phone.guess("gate", "junk", "@5m", `"late":true`)
-		prizes.expect(409, "POST", "/prizes:award", "")
-		prizes.expect(200, "POST", "/prizes:award", `{"despite_late_play":true}`)
-		prizes.wantAll("blue cup won")
-	})
 }
 
 func TestLatePlayIsLimitedPerAddress(t *testing.T) {

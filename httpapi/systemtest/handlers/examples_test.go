@@ -172,7 +172,7 @@ DELETE H
 POST /archives
 POST H/results
 POST H/prizes/mug/resume {"skip": 2}
--POST /hunts {"id": "fair", "clues": [{"id": "a", "answers": ["yes"]}], "prizes": [{"id": "ride", "title": "A free ride", "clue": "a", "codes": ["RIDE-7KQ4", "RIDE-M2XD"], "per_address": 5}, {"id": "cup", "title": "The cup", "rank": 1}]}
+-POST /hunts {"id": "fair", "clues": [{"id": "a", "answers": ["yes"]}], "prizes": [{"id": "ride", "title": "A free ride", "clue": "a", "codes": ["RIDE-7KQ4", "RIDE-M2XD"], "per_address": 5}, {"id": "cup", "title": "The cup", "count": 1}]}
 -POST /hunts/fair/teams {"id": "owls", "name": "The Owls"}
 -POST /hunts/fair/teams/owls/submissions {"clue": "a", "answer": "yes"}
 POST /hunts/fair/prizes/ride/winners/owls/collect
@@ -182,10 +182,9 @@ GET /hunts/fair/prizes/ride/held
 POST /hunts/fair/prizes/ride/approve {"team": "owls"}
 -POST /hunts/fair/teams {"id": "larks", "name": "The Larks"}
 POST /hunts/fair/prizes/ride/awards {"team": "larks"}
--POST /hunts/fair/state {"state": "closed"}
-GET /hunts/fair/prizes/cup/candidates
-GET /hunts/fair/prizes:preview
-POST /hunts/fair/prizes:award {"while_frozen": false}
+-POST /hunts/fair/teams {"id": "foxes", "name": "The Foxes"}
+-POST /hunts/fair/teams/foxes/submissions {"clue": "a", "answer": "yes"}
+GET /hunts/fair/prizes/ride/candidates
 GET /cluster
 GET /cluster/nodes
 POST /cluster/keys/rotate {"team_tokens": false}

@@ -31,7 +31,6 @@ func TestLevelErrorsNameTheFieldOfADocument(t *testing.T) {
 		"the field categories":          clue + `,"categories":[{"id":"young"}]`,
 		"the field attempts.then":       clue + "," + quiz,
 		"the ranking by release_time":   clue + `,"ranking":["points","release_time"]`,
-		"the field prizes.rank":         clue + `,"prizes":[{"id":"cup","rank":1}]`,
 		"the field prizes.per_address":  clue + `,"prizes":[{"id":"mug","clue":"a","count":1,"per_address":1}]`,
 		"the field clues.tie_break":     `"clues":[{"id":"a","answers":["yes"],"tie_break":false}]`,
 		"the field clues.attempts.then": `"clues":[{"id":"a","answers":["y"],` + quiz + `}]`,

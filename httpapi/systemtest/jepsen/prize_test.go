@@ -161,7 +161,7 @@ func TestStaffPrizesChecker(t *testing.T) {
 		{"close", Award{Prize: "book", Team: "dan", State: Missed}, false},
 		{"give book dan", Award{Prize: "book", Team: "dan", State: Missed}, false},
 		{"give book dan", Award{Prize: "book", Team: "dan", State: Won}, true},
-		{"award, again", Award{Prize: "medal", Team: "eve", State: Won}, false},
+		{"give medal cat", Award{Prize: "medal", Team: "eve", State: Won}, false},
 	} {
 		var ops []Op
 		for i, step := range staffScript[:slices.Index(staffScript, tt.after)+1] {

@@ -34,14 +34,14 @@ const staffDocument = `{"id": "staff-prizes", "ranking": ["points"], "attempts":
 		{"id": "poem", "points": 1, "answers": [{"kind": "open", "review": "after"}]}],
 	"prizes": [
 		{"id": "book", "clue": "poem", "count": 2},
-		{"id": "cup", "rank": 1, "codes": ["cup-1", "cup-2"]},
-		{"id": "medal", "rank": [2, 3]}]}`
+		{"id": "cup", "codes": ["cup-1", "cup-2"]},
+		{"id": "medal", "count": 2}]}`
 
 // staffScript is played in order, and each step is repeated until it is acknowledged. The first word of a step is its
 // action, and what follows a comma is a remark:
 //
 //   - "write ann junk" submits the poem "junk" for the team ann, and "accept junk" or "reject junk" judges it.
-//   - "close" ends the hunt, "award" awards the prizes by rank, and "disqualify ann" changes the ranks.
+//   - "close" ends the hunt, and "disqualify ann" disqualifies a team.
 //   - "give book dan" gives a prize to a team, and "revoke book dan" takes it back.
 //   - "try" sends a later step too early, so the rules must reject it.
 //   - "await ann" waits until the team has no pending prize.
@@ -49,21 +49,22 @@ var staffScript = []string{
 	// The two books are reserved for ann and bob, whose poems came first. Once ann's poem is rejected, a book is
 	// free for cat. Ann's second poem then has its turn after all other poems, so it wins nothing.
 	"write ann junk", "write bob roses", "write cat violets", "write dan sugar",
-	"accept violets", "accept sugar", "try award, before the end",
+	"accept violets", "accept sugar",
 	"reject junk", "write ann lilies", "accept lilies",
-	"close", "try award, with a poem unjudged", "accept roses",
+	"close", "accept roses",
 	"await bob", "await cat", "await dan", "await ann",
 
 	// Staff can give dan a book only after they have taken one back.
 	"try give book dan", "revoke book cat", "give book dan",
 
-	// A change of the ranks moves no prize.
-	"award", "disqualify ann", "award, again", "try give cup bob",
-	"revoke cup ann", "award, once more", "give cup bob",
+	// The cup and the medals have no clue. A repeated gift uses up no second medal, and the cup's second winner gets
+	// a new code.
+	"give cup ann", "give medal bob", "give medal bob, again", "give medal cat",
+	"disqualify ann", "revoke cup ann", "give cup bob",
 }
 
-// StaffPrizes plays a hunt whose prizes depend on staff, who judge open answers, award prizes by rank, and give prizes
-// to teams. It records its calls for the checker "prizes".
+// StaffPrizes plays a hunt whose prizes depend on staff, who judge open answers and give prizes to teams. It records
+// its calls for the checker "prizes".
 type StaffPrizes struct {
 	worker *worker
 	client *Client
@@ -146,7 +147,7 @@ func (p *StaffPrizes) node() int { return rand.IntN(p.client.Nodes()) }
 
 // do makes one attempt at a step of staffScript.
 func (p *StaffPrizes) do(ctx context.Context, node int, words []string) error {
-	admin, hunt := p.client.asAdmin(node), rest.HuntPath{Hunt: StaffPrizesID}
+	admin := p.client.asAdmin(node)
 	switch words[0] {
 	case "write":
 		return p.guess(ctx, node, fsm.TeamID(words[1]), "poem", words[2], words[2])
@@ -154,8 +155,6 @@ func (p *StaffPrizes) do(ctx context.Context, node int, words []string) error {
 		return p.judge(ctx, node, words[1], words[0] == "accept")
 	case "close":
 		return p.client.SwitchHunt(ctx, node, StaffPrizesID, "closed")
-	case "award":
-		return onlyErr(client.Call(ctx, admin, rest.AwardPrizes, hunt, rest.NewAwarding{}))
 	case "disqualify":
 		team := rest.TeamPath{Hunt: StaffPrizesID, Team: fsm.TeamID(words[1])}
 		return p.client.setStatus(ctx, node, team, "disqualified")

@@ -46,14 +46,14 @@ var staffOutcomes = map[string]map[fsm.TeamID][]staffState{
 	},
 	"cup": {
 		"ann": {
-			{state: Won, code: "cup-1", from: "award", by: "award"},
+			{state: Won, code: "cup-1", from: "give cup ann", by: "give cup ann"},
 			{state: Missed, revoked: true, from: "revoke cup ann", by: "revoke cup ann"},
 		},
 		"bob": {{state: Won, code: "cup-2", from: "give cup bob", by: "give cup bob"}},
 	},
 	"medal": {
-		"bob": {{state: Won, from: "award", by: "award"}},
-		"cat": {{state: Won, from: "award", by: "award"}},
+		"bob": {{state: Won, from: "give medal bob", by: "give medal bob"}},
+		"cat": {{state: Won, from: "give medal cat", by: "give medal cat"}},
 	},
 }
 

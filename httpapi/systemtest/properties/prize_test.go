@@ -15,10 +15,7 @@ import (
 // TestPrizes checks that no team holds a prize by a solve that a judge has not accepted. To find such solves, the
 // judges reject every item that still waits, and the test sees which solves a team loses.
 func TestPrizes(t *testing.T) {
-	required := []string{
-		"a prize is won by a judged solve", "a solve with a prize is rejected", "the award waits for a judge",
-		"the cup is awarded",
-	}
+	required := []string{"a prize is won by a judged solve", "a solve with a prize is rejected"}
 	eachSeed(t, 12, required, func(tr *trial) {
 		hunt := tr.Hunt(nil)
 
@@ -32,7 +29,7 @@ func TestPrizes(t *testing.T) {
 				prizes = append(prizes, object{"id": fmt.Sprint("judged-", i), "clue": clue.(object)["id"], "count": 2})
 			}
 		}
-		hunt["prizes"] = append(prizes, object{"id": "cup", "rank": 1})
+		hunt["prizes"] = append(prizes, object{"id": "cup", "count": 1})
 
 		w := tr.newWorld("prizes", hunt)
 		w.register(w.drawTeams(3))
@@ -46,21 +43,13 @@ func TestPrizes(t *testing.T) {
 		}
 		w.checkPrizes()
 
-		// A rank may rest on any solve, so no prize by rank is awarded while a solve waits for a judge.
 		w.setTime(w.now + 2*3600_000_000)
 		w.end()
-		award := func() { w.send("POST", huntPath+"/prizes:award", adminToken, object{"while_frozen": true}) }
-		award()
-		waiting := len(read[rest.Inbox](w, "/inbox?kind=photo").Inbox) > 0
-		if waiting && len(read[rest.Winners](w, "/prizes/cup/winners").Winners) > 0 {
-			tr.Fatal("the cup was awarded before the judges had decided")
-		}
-		tr.count("the award waits for a judge", waiting)
-
 		w.judge(func(rest.InboxItem) string { return "reject" })
 		w.checkPrizes()
-		award()
-		tr.count("the cup is awarded", len(read[rest.Winners](w, "/prizes/cup/winners").Winners) > 0)
+		if winners := read[rest.Winners](w, "/prizes/cup/winners").Winners; len(winners) > 0 {
+			tr.Fatalf("the cup has no clue, but play has given it to %+v", winners)
+		}
 	})
 }
 

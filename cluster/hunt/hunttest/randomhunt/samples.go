@@ -126,9 +126,7 @@ var bases = map[string][]Object{
 	}},
 	"Location": {{"lat": latitude, "lon": longitude}},
 	"Map":      {{"tiles": "https://tiles.example.org/{z}/{x}/{y}.png"}},
-	"Prize": {
-		{"clue": nil}, {"clue": nil, "count": nil}, {"rank": 1}, {"rank": []int{1, 2}}, {"rank": 1, "each": "division"},
-	},
+	"Prize":    {{"clue": nil}, {"clue": nil, "count": nil}, {"count": nil}},
 	"Scoring": {
 		{"curve": "linear", "minimum": 1, "decay": 2},
 		{"curve": "parabola", "minimum": 1, "decay": 2},

@@ -30,10 +30,9 @@ const (
 	IDCodeKeys       ID = 12
 	IDAlbum          ID = 13
 
-	IDPrizeStatus     ID = 80
-	IDSweepPrize      ID = 81
-	IDAnnouncedAwards ID = 160
-	IDDeadlines       ID = 190
+	IDPrizeStatus ID = 80
+	IDSweepPrize  ID = 81
+	IDDeadlines   ID = 190
 )
 
 // Server holds the methods of a node. They must be declared before its first request.

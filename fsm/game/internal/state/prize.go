@@ -18,9 +18,8 @@ type Outcome struct {
 	CollectedAt fsm.Time
 	Revoked     bool
 
-	Awarded     bool   // see view.Winner
-	Rank, Undos uint32 // likewise
-	List        string // likewise; a team has one outcome for each prize and list
+	Awarded bool   // see view.Winner
+	Undos   uint32 // likewise
 	// HeldAt is not 0 if the ledger has held the claim for approval, and is then the prize's limit per address at that
 	// time. A hold is not final: if an organizer changes the limit, the team claims the prize again.
 	HeldAt uint32
@@ -33,47 +32,29 @@ func (o *Outcome) IsFinal() bool {
 
 const outcomeMemory = 128
 
-// Outcome returns the team's outcome for a prize that has no lists. It is zero if the journal has no outcome.
-func (t *Team) Outcome(prize string) Outcome { return t.OutcomeIn(prize, "") }
-
-// OutcomeIn returns the team's outcome for a prize in one list, or zero.
-func (t *Team) OutcomeIn(prize, list string) Outcome {
+// Outcome returns the team's outcome for a prize. It is zero if the journal has no outcome.
+func (t *Team) Outcome(prize string) Outcome {
 	if t.rare == nil {
 		return Outcome{}
 	}
 	for _, o := range t.rare.outcomes {
-		if o.Prize == prize && o.List == list {
+		if o.Prize == prize {
 			return o
 		}
 	}
 	return Outcome{}
 }
 
-// Outcomes returns the team's outcomes for a prize, sorted by their lists.
-func (t *Team) Outcomes(prize string) (found []Outcome) {
-	if t.rare == nil {
-		return nil
-	}
-	for _, o := range t.rare.outcomes {
-		if o.Prize == prize {
-			found = append(found, o)
-		}
-	}
-	slices.SortFunc(found, func(a, b Outcome) int { return strings.Compare(a.List, b.List) })
-	return found
-}
-
 // SetOutcome adds or replaces an outcome.
 func (t *Team) SetOutcome(o Outcome) {
-	if t.OutcomeIn(o.Prize, o.List).Prize == "" {
-		t.Retained += int32(outcomeMemory + len(o.Prize) + len(o.List))
+	if t.Outcome(o.Prize).Prize == "" {
+		t.Retained += int32(outcomeMemory + len(o.Prize))
 	}
 	o.Prize = strings.Clone(o.Prize)
-	o.List = strings.Clone(o.List)
 
 	rare := t.editRare()
 	t.AddWork(len(rare.outcomes))
-	replaced := func(old Outcome) bool { return old.Prize == o.Prize && old.List == o.List }
+	replaced := func(old Outcome) bool { return old.Prize == o.Prize }
 	rare.outcomes = append(slices.DeleteFunc(slices.Clone(rare.outcomes), replaced), o)
 }
 
@@ -101,7 +82,7 @@ func (t *Team) SetAddress(hash uint64) {
 // without a final outcome, which has a ranked solve of the prize's clue or a submission that awaits a judge. t may be
 // nil.
 func (h *Ruleset) PendingClaim(t *Team, p rules.Prize) (claim view.PendingClaim, pending bool) {
-	if t == nil || !t.Competes() || p.ByRank() {
+	if t == nil || !t.Competes() || p.Clue == "" {
 		return claim, false
 	}
 	o := t.Outcome(p.ID)
@@ -155,10 +136,10 @@ func (h *Ruleset) CanClaim(t *Team, p rules.Prize) bool {
 func (h *Ruleset) ViewEntrant(t *Team, p rules.Prize) view.Entrant {
 	e := view.Entrant{Name: t.Name, Status: t.Status, Competes: t.Competes()}
 	e.Claimant = t.Claimant()
-	for _, o := range t.Outcomes(p.ID) {
-		if o.Version != 0 && (e.WonUnder == 0 || o.Version < e.WonUnder) {
-			e.WonUnder = o.Version
-		}
+	outcome := t.Outcome(p.ID)
+	e.WonUnder = outcome.Version
+	if outcome.Revoked {
+		e.RevokedWin = outcome.Number
 	}
 	if p.Clue == "" {
 		return e
@@ -189,10 +170,8 @@ func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 				view.TeamPrize{ID: p.ID, Generation: t.FirstGeneration, Version: h.Version, Wait: claim.Wait})
 			continue
 		}
-		for _, o := range t.Outcomes(p.ID) {
-			if o.IsFinal() {
-				list = append(list, t.viewOutcome(o))
-			}
+		if o := t.Outcome(p.ID); o.IsFinal() {
+			list = append(list, t.viewOutcome(o))
 		}
 	}
 	return list
@@ -200,7 +179,7 @@ func (h *Ruleset) ViewPrizes(t *Team, clue fsm.ClueID) (list []view.TeamPrize) {
 
 // viewOutcome returns a final outcome as a win or a miss.
 func (t *Team) viewOutcome(o Outcome) view.TeamPrize {
-	shown := view.TeamPrize{ID: o.Prize, List: o.List, Generation: t.FirstGeneration}
+	shown := view.TeamPrize{ID: o.Prize, Generation: t.FirstGeneration}
 	if o.Number == 0 || o.Revoked {
 		shown.State = view.PrizeMissed
 		shown.Revoked = o.Revoked
@@ -210,7 +189,6 @@ func (t *Team) viewOutcome(o Outcome) view.TeamPrize {
 	shown.State = view.PrizeWon
 	shown.Number = o.Number
 	shown.Version = o.Version
-	shown.Rank = o.Rank
 	shown.Collected = o.CollectedAt != 0
 	return shown
 }

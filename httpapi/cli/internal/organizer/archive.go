@@ -200,5 +200,6 @@ func replayArchive(ctx context.Context, a *command.App, hunt fsm.HuntID, path st
 		p.Printf("Imported %s with %s (%s replayed) and %s.\n",
 			term.Count(r.Teams, "team"), term.Count(r.Events, "event"), term.Thousands(r.Replayed),
 			term.Count(r.Photos, "photo"))
+		printWarnings(a, r.Warnings)
 	})
 }

@@ -12,14 +12,6 @@ func prizeCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("prize", "Resume a prize after a restore", command.GroupHunt, prizeResume(a)))
 }
 
-// withList returns a text such as "gold, W21".
-func withList(prize, list string) string {
-	if list == "" {
-		return prize
-	}
-	return prize + ", " + list
-}
-
 func prizeResume(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.ResumePrize, &cobra.Command{
 		Use:   "resume HUNT PRIZE --skip N",
@@ -47,7 +39,7 @@ one code to two teams. The command has no effect unless the prize is suspended.`
 // teamPrizesText prints a line for each of a team's prizes.
 func teamPrizesText(p *term.Page, prizes []rest.TeamPrize) {
 	for _, prize := range prizes {
-		p.Printf("prize   %s: %s", withList(prize.ID, prize.List), prize.State)
+		p.Printf("prize   %s: %s", prize.ID, prize.State)
 		if prize.WaitsFor != "" {
 			p.Printf(", waits for %s", prize.WaitsFor)
 		}

@@ -1,0 +1,110 @@
+package document
+
+import (
+	"context"
+	"slices"
+	"strconv"
+)
+
+// Up to version 1.2, Cairn awarded prizes by the final ranks. This file has what remains of those settings. A hunt file
+// that has them is rejected, because its author can decide what replaces them. An archive is converted.
+
+const onePrizePerTeam = "one_prize_per_team"
+
+// rankSettings are the removed settings of a Prize.
+var rankSettings = []string{"rank", "division", "category", "each"}
+
+// isRemoved reports whether a field was removed from the struct that object points to.
+func isRemoved(object any, field string) bool {
+	switch object.(type) {
+	case *Document:
+		return field == onePrizePerTeam
+	case *Prize:
+		return slices.Contains(rankSettings, field)
+	}
+	return false
+}
+
+// rejectRemoved reports a removed field, and says what to do.
+func (in inputValue) rejectRemoved(field string) {
+	if field != "rank" {
+		in.problem("was removed in Cairn 2.0, together with prizes by rank; delete it")
+		return
+	}
+	in.problem("was removed in Cairn 2.0, where the results say who won. Delete it, and set count unless there are " +
+		"codes. After the end, give the giveaway to the winners yourself")
+}
+
+// WithoutRemovedSettings returns the draft's document, as Parse does, but drops the settings of prizes by rank instead
+// of rejecting them. It returns a warning for each prize or setting that it has changed or dropped.
+func (d *Draft) WithoutRemovedSettings(ctx context.Context) (_ *Document, dropped Problems, _ error) {
+	root := d.root.without(onePrizePerTeam)
+	if d.root.child(onePrizePerTeam) != nil {
+		dropped.add(0, onePrizePerTeam,
+			"the limit of one prize per team was dropped, because Cairn 2.0 has no prizes by rank")
+	}
+
+	if prizes := root.child("prizes"); prizes != nil && prizes.kind == listNode {
+		var kept []node
+		for _, prize := range prizes.elems {
+			id, ranks := prize.child("id"), countRanks(prize.child("rank"))
+			switch {
+			case id == nil || ranks == 0: // a giveaway, or a malformed prize that decode reports
+				kept = append(kept, prize)
+
+			// A team could win such a prize in each of its categories, but it can hold a giveaway only once.
+			case prize.child("each") != nil:
+				dropped.add(0, "prizes", "the prize %s for each division or category was dropped, because Cairn 2.0 "+
+					"has no prizes by rank. Its wins remain only in the teams' timelines", quote(id.text))
+
+			// An archive has no codes, so the prize had one unit for each rank.
+			default:
+				giveaway := prize.without(rankSettings...)
+				giveaway.set("count", numberOf(strconv.Itoa(ranks)))
+				kept = append(kept, giveaway)
+				dropped.add(0, "prizes", "the rank of the prize %s was dropped, with any division or category, "+
+					"because Cairn 2.0 has no prizes by rank. It is now a giveaway for teams of your choice, and "+
+					"imported winners keep it", quote(id.text))
+			}
+		}
+		prizes.elems = kept
+	}
+
+	doc, err := decode(ctx, &root, false)
+	return doc, dropped, err
+}
+
+// countRanks returns how many ranks won a prize: 1 for the rank 4, and 3 for [4, 6]. It returns 0 if rank is nil or
+// malformed.
+func countRanks(rank *node) int {
+	switch {
+	case rank == nil:
+		return 0
+	case rank.kind == numberNode:
+		return 1
+	case rank.kind != listNode || len(rank.elems) != 2:
+		return 0
+	}
+
+	first, _ := strconv.Atoi(rank.elems[0].text)
+	last, _ := strconv.Atoi(rank.elems[1].text)
+	if first < 1 || last < first {
+		return 0
+	}
+	return last - first + 1
+}
+
+// without returns a copy of an object that lacks some fields. Any other value is returned as it is.
+func (n *node) without(fields ...string) node {
+	if n.kind != objectNode {
+		return *n
+	}
+	out := node{kind: objectNode, line: n.line}
+	for i, key := range n.keys {
+		if !slices.Contains(fields, key) {
+			out.keys = append(out.keys, key)
+			out.elems = append(out.elems, n.elems[i])
+		}
+	}
+	return out
+}
