@@ -8,20 +8,12 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/placement"
 	"cairn/fsm/controller/catalog"
-	"cairn/fsm/feature"
 )
-
-// homesLevel is the feature level of catalog.CreateHunt.Homes.
-const homesLevel feature.Level = 3
 
 // chooseHomes fills in the partitions that should take a new hunt. Rates are not replicated state, so they enter
 // the controller's log only as this choice.
 func (m *metadata) chooseHomes(cmd *catalog.CreateHunt) {
 	st := m.State()
-	if st.Level() < homesLevel {
-		return
-	}
-
 	var rates []float64
 	for _, rate := range m.rates() {
 		rates = append(rates, float64(rate))

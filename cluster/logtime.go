@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 )
 
@@ -103,11 +102,8 @@ func (n *Node) clockWarnings() []heartbeat.Warning {
 	if hunt != "" {
 		event = fmt.Sprintf("hunt %s was changed", hunt)
 	}
-	effect := "Until then, privacy.retain and the trash delete nothing of the hunts that are used."
-	if st.Level() < catalog.SlowClockLevel {
-		effect = "Do so before anyone plays: the correction can end privacy.retain and the time in the trash early."
-	}
-	message := fmt.Sprintf("The clock is behind the stored data: %s at %s, which is in its future. Set the clock. %s",
-		event, latest.Std().Format(time.RFC3339), effect)
+	message := fmt.Sprintf("The clock is behind the stored data: %s at %s, which is in its future. Set the clock. "+
+		"Until then, privacy.retain and the trash delete nothing of the hunts that are used.",
+		event, latest.Std().Format(time.RFC3339))
 	return []heartbeat.Warning{{Code: "clock_behind", Message: message}}
 }

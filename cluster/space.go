@@ -55,7 +55,7 @@ func (n *Node) outOfSpaceNow(p fsm.PartitionID) bool {
 // CreateHunt; see chooseHomes.
 func (m *metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
 	switch controller.Unwrap(cmd).(type) {
-	case *catalog.PutChunk, *catalog.CreateHunt, *catalog.PutHunt, *catalog.AddNotice:
+	case *catalog.CreateHunt, *catalog.PutHunt:
 		if m.outOfSpace() {
 			return controller.Result{}, errOutOfSpace
 		}

@@ -17,7 +17,7 @@ type Error struct {
 	At    Time          `cbor:"4,keyasint,omitempty"` // when a wait imposed by a game rule ends; otherwise zero
 	// Leader is the node to try next after NotLeader; empty if unknown.
 	Leader NodeID `cbor:"5,keyasint,omitempty"`
-	// Spans locates the arguments in Msg, for its translation. Version 1.1.0 ignores it, and sends none.
+	// Spans locates the arguments in Msg, for its translation.
 	Spans message.Spans `cbor:"6,keyasint,omitempty"`
 	// Reason is set for the few errors that a program must distinguish from others of their kind.
 	Reason Reason `cbor:"7,keyasint,omitempty"`

@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// NoticeLevel is the feature level from which a new notice is stored in its hunt's home partition. The controller
-// keeps the notices that were sent below that level.
-const NoticeLevel = 4
-
 // Limits of notices. Exceeding a limit is TooLarge.
 const (
 	MaxNotices = 1000     // per hunt

@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"strconv"
-
 	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
@@ -41,15 +39,11 @@ func decideLatePlay(c *call, _ rest.TeamPath, in rest.NewLateDecision) (*rest.La
 		return nil, problem.Invalid("decision", "must be accept or dismiss")
 	}
 
-	accepted, err := c.game.Guesses.AcceptLate(c.Ctx, c.session, in.Actions, in.Reason)
+	accepted, err := c.game.Guesses.AcceptLate(c.Ctx, c.session, in.Actions)
 	if err != nil {
 		return nil, err
 	}
-	out := &rest.LateDecision{Counted: accepted.Counted, Rejected: accepted.Rejected}
-	for _, id := range accepted.Adjustments {
-		out.Adjustments = append(out.Adjustments, strconv.FormatUint(uint64(id), 10))
-	}
-	return out, nil
+	return &rest.LateDecision{Counted: accepted.Counted, Rejected: accepted.Rejected}, nil
 }
 
 func acceptClaimedTimes(c *call, _ rest.HuntPath, _ rest.None) (*rest.AcceptedClaims, error) {

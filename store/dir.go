@@ -118,8 +118,6 @@ type Dir struct {
 	tooFewBytes atomic.Uint64 // the free bytes that were last too few for a snapshot
 	ballast     ballast
 
-	scratchFiles atomic.Uint64 // the number that have been created
-
 	mu         sync.Mutex // guards the fields below
 	closed     bool
 	logs       *Logs

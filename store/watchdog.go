@@ -17,13 +17,12 @@ const (
 	opSnapshotWrite
 	opSnapshotRead
 	opFileWrite
-	opScratch
 )
 
 func (o operation) String() string {
 	return [...]string{
 		"call", "log write", "log read", "controller log write", "controller log read",
-		"snapshot write", "snapshot read", "file write", "scratch file access",
+		"snapshot write", "snapshot read", "file write",
 	}[o]
 }
 

@@ -114,8 +114,8 @@ func (v *View) checkReplicas(heartbeats heartbeat.Table) {
 
 	switch {
 	case len(differing) > 0:
-		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value applies, "+
-			"once an upgrade is finalized. Lowering it needs all nodes running.", joinWords(differing), replicas)
+		v.warn("replicas_unmet", "--replicas on %s differs from the cluster's %d. The highest value applies. "+
+			"Lowering it needs all nodes running.", joinWords(differing), replicas)
 	case replicas > max(members, table.DefaultReplicas):
 		v.warn("replicas_unmet", "%d replicas need as many nodes, and the cluster has %d, so it does not tolerate "+
 			"two failures. Add nodes, or restart all with --replicas 3.", replicas, members)

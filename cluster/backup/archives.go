@@ -14,8 +14,8 @@ import (
 	"cairn/fsm/controller/table"
 )
 
-// This file stores complete archives in a destination, which the previous release can restore: the scheduled backups
-// until an upgrade is finalized, and a single node's backup before it finalizes.
+// This file stores complete archives in a destination. A single node takes such a backup before it finalizes an
+// upgrade; see SaveForUpgrade.
 
 const (
 	// destinationTimeout is how long a destination may make no progress.

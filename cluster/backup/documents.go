@@ -48,9 +48,9 @@ func (j *job) addDocuments(ctx context.Context, st *controller.State) error {
 	return nil
 }
 
-// addDocument adds the document of a hunt, if st refers to it as a file.
+// addDocument adds the document of a hunt in st.
 func (j *job) addDocument(ctx context.Context, st *controller.State, h *catalog.Hunt) error {
-	if j.added[h.Hash] || !st.InFile(h.Hash) || j.reuse(h.Hash, st.FileOf(h).Size) || ctx.Err() != nil {
+	if j.added[h.Hash] || !st.Referenced(h.Hash) || j.reuse(h.Hash, st.FileOf(h).Size) || ctx.Err() != nil {
 		return ctx.Err()
 	}
 
@@ -76,7 +76,7 @@ func (j *job) addDocument(ctx context.Context, st *controller.State, h *catalog.
 
 // addLostDocument marks a document as missing, so that one lost hunt does not prevent the backup of all others.
 func (j *job) addLostDocument(hunt fsm.HuntID, file catalog.File) error {
-	if !j.conf.Meta.State().InFile(file.Hash) {
+	if !j.conf.Meta.State().Referenced(file.Hash) {
 		return fsm.Errorf(fsm.Conflict,
 			"hunt %s was changed during the backup, and its earlier document has been deleted since; try again", hunt)
 	}

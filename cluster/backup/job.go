@@ -8,8 +8,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
-	"cairn/fsm/feature"
-	"cairn/fsm/partition"
 	format "cairn/store/backup"
 )
 
@@ -100,15 +98,11 @@ func (j *job) writeArchive(ctx context.Context, w io.Writer, keys []string) erro
 // write writes the uploads last, because they take longest, and the states should be close in time.
 func (j *job) write(ctx context.Context, out sink) error {
 	j.out = out
-	level := feature.Level(j.manifest.Level)
-
 	if err := j.addDocumentsAhead(ctx); err != nil {
 		return err
 	}
-	if level >= partition.UnloadLevel {
-		if err := j.addStateFilesAhead(ctx); err != nil {
-			return err
-		}
+	if err := j.addStateFilesAhead(ctx); err != nil {
+		return err
 	}
 	if err := j.addPartitions(ctx); err != nil {
 		return err
@@ -119,7 +113,7 @@ func (j *job) write(ctx context.Context, out sink) error {
 
 	// The manifest is already written. If the level has risen since, the states may use features that it does not
 	// declare, and an older build would accept an archive that it cannot read.
-	if j.conf.Meta.State().Level() != level {
+	if uint32(j.conf.Meta.State().Level()) != j.manifest.Level {
 		return fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during the backup; try again")
 	}
 

@@ -133,9 +133,6 @@ func (s *Service) FetchState(
 	}
 	defer in.close()
 
-	if header.Exact == 0 {
-		return 0, errors.New("the leader runs an older release")
-	}
 	if _, err := receiveReferences(in); err != nil {
 		return 0, err
 	}

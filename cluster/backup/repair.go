@@ -60,7 +60,7 @@ func (s *Service) identifyFile(ctx context.Context, hunt fsm.HuntID, content []b
 		return file, fsm.Errorf(fsm.NotFound, "there is no hunt %.64q", hunt)
 	}
 	file.Hunt = fsm.HuntRef{ID: hunt, Incarnation: entry.Incarnation}
-	if entry.Hash == file.Hash && st.InFile(file.Hash) {
+	if entry.Hash == file.Hash {
 		file.Document = true
 		return file, nil
 	}

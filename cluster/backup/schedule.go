@@ -52,19 +52,8 @@ type Schedule struct {
 
 func (s Schedule) period() time.Duration { return cmp.Or(s.Every, defaultPeriod) }
 
-// incremental reports whether scheduled backups go into a repository. Until an upgrade is finalized they are complete
-// archives, which the previous release can restore.
-func (s *Service) incremental() bool {
-	return s.conf.Meta.State().Level() >= table.IncrementalBackupLevel
-}
-
 // interval returns the least time between the starts of two scheduled backups.
-func (s *Service) interval() time.Duration {
-	if s.incremental() {
-		return cmp.Or(s.conf.Schedule.Every, defaultInterval)
-	}
-	return s.conf.Schedule.period()
-}
+func (s *Service) interval() time.Duration { return cmp.Or(s.conf.Schedule.Every, defaultInterval) }
 
 // Run takes, prunes and verifies the scheduled backups while this node leads the controller, until ctx ends. The
 // catalog says when the next backup is due, so the schedule continues across restarts and leader changes.
@@ -117,7 +106,7 @@ type scheduler struct {
 	covered uint64
 
 	pruned   bool     // a pruning has succeeded since the scheduler's first backup
-	archives []Stored // that remain from before the upgrade
+	archives []Stored // that SaveForUpgrade has left in the destination
 	pass     *pass    // the verification in progress, or nil
 }
 
@@ -134,14 +123,10 @@ func (t *task) postpone(d time.Duration) { t.notBefore = time.Now().Add(d) }
 func (s *scheduler) step(ctx context.Context) {
 	if s.taking.ready() && s.backupDue(ctx) {
 		id := s.newID()
-		if s.incremental() {
-			s.finish(ctx, &s.taking, id, s.takeIncremental(ctx, id))
-		} else if err := s.takeArchive(ctx, s.conf.Schedule, id); !s.incremental() { // finalizing aborts an archive
-			s.finish(ctx, &s.taking, id, err)
-		}
+		s.finish(ctx, &s.taking, id, s.takeIncremental(ctx, id))
 	}
 
-	if s.incremental() && s.pruning.ready() && s.pruningDue() {
+	if s.pruning.ready() && s.pruningDue() {
 		s.finish(ctx, &s.pruning, s.newID(), s.prune(ctx))
 	}
 	if s.verifying.ready() && s.verificationDue() {

@@ -11,7 +11,7 @@ import (
 type Topic struct {
 	Hunt fsm.HuntRef
 	Team fsm.TeamID
-	// Home names the changes of the hunt itself instead; see partition.Change.OfHome. It needs fsm.NoticeLevel.
+	// Home names the changes of the hunt itself instead; see partition.Change.OfHome.
 	Home bool
 }
 

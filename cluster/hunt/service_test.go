@@ -117,7 +117,6 @@ func TestReadsCheckVisibility(t *testing.T) {
 // TestStrangerPaysForCompiling opens hunts on a node that has never compiled them.
 func TestStrangerPaysForCompiling(t *testing.T) {
 	first, e := newTestService()
-	e.Finalize()
 	h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
@@ -156,23 +155,18 @@ func TestStrangerCompilesOnlyVisibleHunts(t *testing.T) {
 		{`"registration":"open"`, permission.Preview, true},
 		{`"registration":"visitors"`, permission.Preview, true},
 	} {
-		for _, hasListing := range []bool{false, true} {
-			first, e := newTestService()
-			if hasListing {
-				e.Finalize()
-			}
-			source := `{"id":"h",` + tt.settings + `,"clues":[{"id":"a","answers":["yes"]}]}`
-			h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(source))
-			if err != nil {
-				t.Fatal(err)
-			}
+		first, e := newTestService()
+		source := `{"id":"h",` + tt.settings + `,"clues":[{"id":"a","answers":["yes"]}]}`
+		h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(source))
+		if err != nil {
+			t.Fatal(err)
+		}
 
-			s := New(e, Config{})
-			_, err = s.Access.Authorize(t.Context(), access.Request{Level: tt.level, Hunt: "h"})
-			compiled := s.Catalog.Cached(h.Ref()) != nil
-			if (err == nil) != tt.visible || compiled != tt.visible {
-				t.Errorf("%+v, listing %t: error %v, compiled %t", tt, hasListing, err, compiled)
-			}
+		s := New(e, Config{})
+		_, err = s.Access.Authorize(t.Context(), access.Request{Level: tt.level, Hunt: "h"})
+		compiled := s.Catalog.Cached(h.Ref()) != nil
+		if (err == nil) != tt.visible || compiled != tt.visible {
+			t.Errorf("%+v: error %v, compiled %t", tt, err, compiled)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 	"cairn/store/backup"
 	"cairn/store/blob"
@@ -73,18 +72,6 @@ func (s Source) filesIn(
 			installed, _ := m.Installed(id)
 			file, content := m.StateFile(fsm.HuntRef{ID: id, Incarnation: installed.Incarnation})
 			if file.Hash == hash {
-				files[hash] = content
-			}
-		}
-
-	case section.Kind == backup.Controller:
-		// Before feature level 4, documents were part of the controller's state.
-		m, err := controller.Restore(r)
-		if err != nil {
-			return nil, err
-		}
-		for hash := range wanted {
-			if content, inline := m.State().InlineDocument(hash); inline {
 				files[hash] = content
 			}
 		}

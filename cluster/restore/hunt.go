@@ -12,7 +12,6 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 	"cairn/store/blob"
 )
@@ -35,10 +34,9 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 	entry.Backup = c.manifest.ID
 	b := &engine.HuntBackup{Entry: entry, Controller: c.controller, Cipher: atrest.New(c.secrets.DocumentKey)}
 	b.Began = fsm.TimeOf(c.manifest.Started)
-	if b.Document, err = c.documentOf(ctx, &entry); err != nil {
+	if b.Document, err = c.readFile(ctx, entry.ID, entry.Hash, c.documents[entry.Hash]); err != nil {
 		return nil, nil, err
 	}
-	b.Notices = c.controller.Notices(entry.Incarnation)
 
 	var pages []audit.Page
 	for _, p := range c.partitions {
@@ -103,13 +101,6 @@ func (c *contents) stateOf(
 		err = errQuarantined
 	}
 	return state, notices, err
-}
-
-func (c *contents) documentOf(ctx context.Context, h *catalog.Hunt) ([]byte, error) {
-	if content, inline := c.controller.InlineDocument(h.Hash); inline {
-		return content, nil
-	}
-	return c.readFile(ctx, h.ID, h.Hash, c.documents[h.Hash])
 }
 
 // readFile returns a file without which a hunt cannot be restored. It precedes the state that names it, so the archive

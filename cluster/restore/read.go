@@ -109,7 +109,7 @@ type contents struct {
 	missing    map[blob.Hash]bool
 	damaged    int                 // see Summary.DamagedFiles
 	needed     map[blob.Hash]int64 // the sizes of the files that the catalog's hunts refer to
-	documents  map[blob.Hash]int64 // the sizes of those hunts' documents, unless they are inline
+	documents  map[blob.Hash]int64 // the sizes of those hunts' documents
 }
 
 type archivedPartition struct {
@@ -320,11 +320,10 @@ func (c *contents) check() error {
 	}
 
 	for h := range st.HuntsAfter("") {
-		if file := st.FileOf(&h); st.InFile(file.Hash) {
-			c.documents[file.Hash] = file.Size
-			if c.lacks(file.Hash, file.Size) {
-				return fmt.Errorf("it lacks the document of hunt %s", h.ID)
-			}
+		file := st.FileOf(&h)
+		c.documents[file.Hash] = file.Size
+		if c.lacks(file.Hash, file.Size) {
+			return fmt.Errorf("it lacks the document of hunt %s", h.ID)
 		}
 	}
 	return nil

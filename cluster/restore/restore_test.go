@@ -38,7 +38,10 @@ import (
 	"cairn/store/storetest/crashfs"
 )
 
-var photo = bytes.Repeat([]byte("photo"), 1000)
+var (
+	photo          = bytes.Repeat([]byte("photo"), 1000)
+	sealedDocument = []byte("opaque")
+)
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -59,6 +62,7 @@ const (
 	secondPartition
 	controllerState
 	secrets
+	documentFile
 	photoFile
 )
 
@@ -71,7 +75,7 @@ func snapshot(t testing.TB, state io.WriterTo) []byte {
 
 // sampleController returns the state of a cluster with two partitions, the hunt h and a webhook.
 func sampleController(t testing.TB) *controller.State {
-	m, doc := controller.New(), []byte("opaque")
+	m := controller.New()
 	for _, c := range []controller.Command{
 		&controller.Bootstrap{
 			Cluster: "old", Now: 1, Partitions: 2, Member: table.Member{ID: "n1", Name: "n1", Address: "old:7400"},
@@ -81,8 +85,10 @@ func sampleController(t testing.TB) *controller.State {
 			},
 		},
 		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
-		&catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc},
-		&catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"},
+		&catalog.CreateHunt{
+			Now: 1, Hunt: "h", State: "open",
+			Hash: sha256.Sum256(sealedDocument), File: catalog.FileSize{Stored: uint32(len(sealedDocument))},
+		},
 		&catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w", Hunt: 1}},
 	} {
 		if res, err := m.Apply(controller.Encode(c)); err != nil || res.Err != nil {
@@ -124,9 +130,12 @@ func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section)
 			content: snapshot(t, m.Freeze()),
 		})
 	}
+	documentSection := backup.Section{Kind: backup.File, Hash: sha256.Sum256(sealedDocument)}
+	documentSection.Size = int64(len(sealedDocument))
 	return append(sections,
 		section{Section: backup.Section{Kind: backup.Controller}, content: snapshot(t, st)},
 		section{Section: backup.Section{Kind: backup.Secrets}, content: identity.NewAppSecrets().Backup()},
+		section{Section: documentSection, content: sealedDocument},
 		section{Section: backup.Section{Kind: backup.File, Hash: file.Hash, Size: file.Size}, content: photo},
 	)
 }
@@ -243,9 +252,10 @@ func requireRejected(t *testing.T, archive []byte, with ...backup.Identity) erro
 
 func TestInconsistentArchivesAreRejected(t *testing.T) {
 	for want, change := range map[string]func([]section) []section{
-		"lacks partition 1": func(s []section) []section { s[secondPartition].abandoned = true; return s },
-		"lacks file":        func(s []section) []section { return s[:photoFile] },
-		"the same slots":    func(s []section) []section { return slices.Insert(s, 0, s[firstPartition]) },
+		"lacks partition 1":  func(s []section) []section { s[secondPartition].abandoned = true; return s },
+		"lacks file":         func(s []section) []section { return s[:photoFile] },
+		"lacks the document": func(s []section) []section { return slices.Delete(s, documentFile, documentFile+1) },
+		"the same slots":     func(s []section) []section { return slices.Insert(s, 0, s[firstPartition]) },
 		"another partition": func(s []section) []section {
 			s[firstPartition].content = s[secondPartition].content
 			return s

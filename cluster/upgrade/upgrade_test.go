@@ -19,6 +19,8 @@ import (
 	"cairn/store"
 )
 
+const current, next = feature.Latest, feature.Latest + 1
+
 // rig is a controller whose members announce any level, and the service of its leader.
 type rig struct {
 	*controller.Machine
@@ -62,7 +64,7 @@ func (r *rig) lead(d time.Duration, want feature.Level, when string) {
 	}
 }
 
-// run tests a cluster at level 1 whose only member, a, has been upgraded to level 2.
+// run tests a cluster at the current level whose only member, a, has been upgraded to the next.
 func run(t *testing.T, test func(*rig)) {
 	dir, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -87,58 +89,58 @@ func run(t *testing.T, test func(*rig)) {
 			return nil
 		}
 		r.Propose(t.Context(), &controller.Bootstrap{
-			Cluster: "c", Now: 1, Member: member("a", 1), Partitions: 1,
+			Cluster: "c", Now: 1, Member: member("a", current), Partitions: 1,
 			Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
 			Tokens:   []catalog.Token{{ID: "join", Role: "join", Hash: [32]byte{1}}},
 		})
-		r.announce("a", 2)
+		r.announce("a", next)
 		test(r)
 	})
 }
 
 func TestFinalizesAfterADay(t *testing.T) {
 	run(t, func(r *rig) {
-		r.announce("b", 1)
-		r.lead(25*time.Hour, 1, "with an old member")
-		r.announce("b", 2)
-		r.lead(2*time.Hour, 1, "two hours after the upgrade")
-		r.announce("b", 1)
-		r.announce("b", 2)
+		r.announce("b", current)
+		r.lead(25*time.Hour, current, "with an old member")
+		r.announce("b", next)
+		r.lead(2*time.Hour, current, "two hours after the upgrade")
+		r.announce("b", current)
+		r.announce("b", next)
 		time.AfterFunc(time.Hour, func() { r.skew.Store(int64(1000 * time.Hour)) })
-		r.lead(24*time.Hour-time.Second, 1, "within a day of a rollback, with a wrong clock")
-		r.lead(5*time.Minute, 2, "under the next leader")
+		r.lead(24*time.Hour-time.Second, current, "within a day of a rollback, with a wrong clock")
+		r.lead(5*time.Minute, next, "under the next leader")
 	})
 }
 
 // TestStoppedMember covers a member that announced the new level, and may have been rolled back since.
 func TestStoppedMember(t *testing.T) {
 	run(t, func(r *rig) {
-		r.announce("b", 2)
+		r.announce("b", next)
 		r.silent.Store(true)
 		_, err := r.service.Finalize(r.t.Context(), r.service.ownAct())
-		r.lead(25*time.Hour, 1, "with a stopped member")
+		r.lead(25*time.Hour, current, "with a stopped member")
 		if fsm.KindOf(err) != fsm.Conflict || r.stamped.Load() != 0 {
 			r.t.Fatalf("stamped %d directories: %v", r.stamped.Load(), err)
 		}
 		r.Propose(r.t.Context(), &table.RemoveMember{Now: 1, Node: "b"})
-		r.lead(2*time.Minute, 2, "after its removal")
+		r.lead(2*time.Minute, next, "after its removal")
 	})
 }
 
 func TestCompletesEarlierAttempt(t *testing.T) {
 	run(t, func(r *rig) {
-		r.announce("b", 2)
-		if err := r.service.conf.Dir.RaiseStamp(2, "v2"); err != nil {
+		r.announce("b", next)
+		if err := r.service.conf.Dir.RaiseStamp(uint32(next), "v2"); err != nil {
 			r.t.Fatal(err)
 		}
-		r.lead(2*time.Minute, 2, "with a stamped directory")
+		r.lead(2*time.Minute, next, "with a stamped directory")
 	})
 }
 
 func TestSingleNode(t *testing.T) {
-	run(t, func(r *rig) { r.lead(5*time.Second, 2, "after a backup") })
+	run(t, func(r *rig) { r.lead(5*time.Second, next, "after a backup") })
 	run(t, func(r *rig) {
 		r.service.conf.Backup = func(context.Context) (string, error) { return "", errors.New("the disk is full") }
-		r.lead(time.Hour, 1, "without a backup")
+		r.lead(time.Hour, current, "without a backup")
 	})
 }

@@ -64,7 +64,7 @@ type Act struct {
 	Target string `cbor:"5,keyasint,omitempty"`
 	Detail string `cbor:"6,keyasint,omitempty"`
 	// Owner is the owner of hunts whose share of a Log holds the record, if any; see pool.loser.
-	Owner string `cbor:"7,keyasint,omitempty" level:"4"`
+	Owner string `cbor:"7,keyasint,omitempty"`
 }
 
 // Describe returns a copy of a with the given action, target and detail.

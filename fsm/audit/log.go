@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/ordered"
 	"cairn/fsm/wire"
 )
@@ -25,8 +24,6 @@ const (
 	// Recent is the age up to which a record is dropped only for the length of its stream. Without it, the records
 	// of years of old hunts would fill a pool, and leave one or two records to each hunt in play.
 	Recent = fsm.Time(90 * 24 * time.Hour / time.Microsecond)
-	// recentLevel introduced Recent.
-	recentLevel feature.Level = 3
 	// MaxEncoded bounds the bytes that Log.Append writes.
 	MaxEncoded = 2 * MaxPool * (9*MaxField + MaxDetail + 128)
 )
@@ -133,8 +130,8 @@ func (l *Log) get(k Key) (rec *Record) {
 }
 
 // Add records that n commands with this act changed something, the last of them at the time now. If the act has a
-// record already, Add increases its count. level is that of the state machine which holds the log.
-func (l *Log) Add(a Act, n uint64, now fsm.Time, level feature.Level) {
+// record already, Add increases its count.
+func (l *Log) Add(a Act, n uint64, now fsm.Time) {
 	if a.ID == "" {
 		return
 	}
@@ -150,7 +147,7 @@ func (l *Log) Add(a Act, n uint64, now fsm.Time, level feature.Level) {
 	case s.len > MaxStream:
 		l.dropOldest(s)
 	case p.records > MaxPool:
-		l.dropOldest(p.loser(now, level))
+		l.dropOldest(p.loser(now))
 	}
 }
 
@@ -163,11 +160,11 @@ func (l *Log) Count(a Act) uint64 {
 }
 
 // Set is like Add, but replaces the count and the time of an existing record.
-func (l *Log) Set(a Act, n uint64, now fsm.Time, level feature.Level) {
+func (l *Log) Set(a Act, n uint64, now fsm.Time) {
 	if old := l.get(a.truncated().Key); old != nil {
 		l.update(&Record{Act: old.Act, Count: n, Last: max(a.At, now)})
 	} else {
-		l.Add(a, n, now, level)
+		l.Add(a, n, now)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -57,7 +56,7 @@ func TestPagesMatchAModel(t *testing.T) {
 			a.At /= 2 // ties
 			l := &logs[rapid.IntRange(0, 2).Draw(t, "log")]
 			frozen, before := l.Clone(), encode(l)
-			l.Add(a, 1, now, feature.Latest)
+			l.Add(a, 1, now)
 			if !bytes.Equal(encode(&frozen), before) {
 				t.Fatal("Add changed a clone")
 			}
@@ -103,16 +102,16 @@ func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 	account.Actor.Name = "Bo"
 	others = append(others, account)
 	for _, a := range others {
-		l.Add(a, 1, a.At, feature.Latest)
+		l.Add(a, 1, a.At)
 	}
 	const last = 3 * MaxPool
 	for at := 10; at <= last; at++ {
-		l.Add(act(at, "organizer", "flood", 1), 1, 0, feature.Latest)
+		l.Add(act(at, "organizer", "flood", 1), 1, 0)
 		invited := act(at, "organizer", fmt.Sprint("invited", at), 1)
 		invited.ID += "i"
 		invited.Actor.Name = "Ada"
-		l.Add(invited, 1, 0, feature.Latest)
-		l.Add(act(last+at, "judge", fmt.Sprint("judge", at), 1), 1, 0, feature.Latest) // an organizer can create judges
+		l.Add(invited, 1, 0)
+		l.Add(act(last+at, "judge", fmt.Sprint("judge", at), 1), 1, 0) // an organizer can create judges
 	}
 	l = restore(t, &l)
 	if l.Len() != len(others)+3*MaxStream || slices.ContainsFunc(others, func(a Act) bool { return !l.Has(a) }) {
@@ -139,7 +138,7 @@ func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 func TestAStreamThatLosesItsLastRecordIsStillReported(t *testing.T) {
 	var l Log
 	for at := 1; at <= MaxPool+2; at++ {
-		l.Add(act(at, "organizer", "all", at), 1, 0, feature.Latest)
+		l.Add(act(at, "organizer", "all", at), 1, 0)
 	}
 	l = restore(t, &l)
 	if p := list(&l, Query{Hunt: fsm.HuntRef{ID: "h2"}}); len(p.Records) > 0 || p.Dropped != 2 || l.Len() != MaxPool {
@@ -151,26 +150,24 @@ func TestAStreamThatLosesItsLastRecordIsStillReported(t *testing.T) {
 func TestOldHuntsMakeRoomForOneInPlay(t *testing.T) {
 	var history Log
 	for at := 1; at <= MaxPool; at++ {
-		history.Add(act(at, "creator", "k", at), 1, 0, feature.Latest)
+		history.Add(act(at, "creator", "k", at), 1, 0)
 	}
 
 	const acts = 50
 	later := MaxPool + Recent
 	for _, tt := range []struct {
-		name  string
-		now   fsm.Time
-		level feature.Level
-		want  int
+		name string
+		now  fsm.Time
+		want int
 	}{
-		{"the history is old", later, feature.Latest, acts},
-		{"the history is recent", MaxPool, feature.Latest, 1},
-		{"as in the last release", later, recentLevel - 1, 1},
+		{"the history is old", later, acts},
+		{"the history is recent", MaxPool, 1},
 	} {
 		l := history.Clone()
 		var last Act
 		for i := range acts {
 			last = act(int(tt.now)+1+i, "creator", "k", MaxPool+1)
-			l.Add(last, 1, last.At, tt.level)
+			l.Add(last, 1, last.At)
 		}
 		if got := len(list(&l, Query{Hunt: last.Hunt}).Records); got != tt.want || l.Len() != MaxPool {
 			t.Errorf("%s: the hunt has %d of %d records, want %d", tt.name, got, l.Len(), tt.want)
@@ -196,7 +193,7 @@ func TestAnOwnersHuntsShareItsRecords(t *testing.T) {
 			at++
 			a := act(at, "creator", "k", hunt)
 			a.Owner = owner
-			l.Add(a, 1, a.At, feature.Latest)
+			l.Add(a, 1, a.At)
 		}
 		for range kept {
 			add("quiet", 1)
@@ -225,7 +222,7 @@ func TestListingCostsWhatItVisits(t *testing.T) {
 	const hunts = 1000
 	var l Log
 	for at := 1; at <= hunts; at++ {
-		l.Add(act(at, "creator", "k", at), 1, 0, feature.Latest)
+		l.Add(act(at, "creator", "k", at), 1, 0)
 	}
 
 	own := Query{Among: []fsm.Incarnation{7, 500}, Limit: MaxPage}
@@ -248,8 +245,8 @@ func TestLongFieldsAreTruncated(t *testing.T) {
 		fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63},
 		long, long, long,
 	}
-	l.Add(a, 1, 1<<62, feature.Latest)
-	l.Add(Act{Action: "without an id"}, 1, 1, feature.Latest)
+	l.Add(a, 1, 1<<62)
+	l.Add(Act{Action: "without an id"}, 1, 1)
 	l = restore(t, &l)
 	if l.Len() != 1 || !l.Has(a) || !utf8.ValidString(list(&l, Query{}).Records[0].Detail) ||
 		2*MaxPool*len(encode(&l)) > MaxEncoded {
@@ -260,8 +257,8 @@ func TestLongFieldsAreTruncated(t *testing.T) {
 // FuzzDecode checks that ReadLog accepts only what Append writes.
 func FuzzDecode(f *testing.F) {
 	var l Log
-	l.Add(act(1, "admin", "a", 0), 1, 2, feature.Latest)
-	l.Add(act(2, "judge", "j", 1), 1, 2, feature.Latest)
+	l.Add(act(1, "admin", "a", 0), 1, 2)
+	l.Add(act(2, "judge", "j", 1), 1, 2)
 	f.Add(encode(&l))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := wire.NewReader(b)

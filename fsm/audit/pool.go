@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/ordered"
 )
 
@@ -89,13 +88,13 @@ func (p *pool) count(owner string, n int) {
 // An owner can make any number of short streams, by creating and deleting hunts. Its streams are therefore compared
 // with other streams by their sum. For example, an owner with 50 records in each of 20 hunts loses a record before
 // an owner with 300 records in one hunt.
-func (p *pool) loser(now fsm.Time, level feature.Level) *stream {
+func (p *pool) loser(now fsm.Time) *stream {
 	largest, hasOwners := p.sharesBySize.Min()
 	if hasOwners && largest.records > MaxOwnerShare {
 		return p.longest(largest.owner)
 	}
 
-	if oldest, _ := p.byAge.Min(); level >= recentLevel && now-oldest.oldest.At > Recent {
+	if oldest, _ := p.byAge.Min(); now-oldest.oldest.At > Recent {
 		return oldest
 	}
 

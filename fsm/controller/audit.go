@@ -53,7 +53,7 @@ func (a *Audited) apply(t *tx) (res Result) {
 
 	// Add writes in place, and the published State shares the log.
 	t.audit = t.audit.Clone()
-	t.audit.Add(act, 1, act.At, t.table.Level())
+	t.audit.Add(act, 1, act.At)
 	res.Changed = true
 	return res
 }

@@ -43,7 +43,7 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := begin(next, old, nil)
+	t := begin(next, old)
 	t.catalog.LeaveOldCluster(c.KeepWebhooks)
 
 	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.

@@ -14,7 +14,8 @@ import (
 type Bootstrap struct {
 	Cluster string   `cbor:"1,keyasint,omitempty"` // ULID
 	Now     fsm.Time `cbor:"2,keyasint,omitempty"`
-	// Member has ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1); Apply sets the rest.
+	// Member has ID, Name, Address, HTTP, Zone, Version, PublicKey and Level, where 0 means feature.Oldest. Apply sets
+	// the rest.
 	Member     table.Member    `cbor:"3,keyasint,omitzero"`
 	Partitions int             `cbor:"4,keyasint,omitempty"`
 	Settings   table.Settings  `cbor:"5,keyasint,omitempty"`

@@ -58,23 +58,22 @@ func Urgent(c Command) bool {
 		return c.RunOf != 0 // it takes over the address of its series
 	case *catalog.PutHunt:
 		return !c.OnlyContent
-	case *catalog.PutChunk, *catalog.CreateToken, *catalog.CreateSession, *catalog.RenewSession:
+	case *catalog.CreateToken, *catalog.CreateSession, *catalog.RenewSession:
 		return false
-	case *Audited, *catalog.ForgetDeleted, *catalog.SetListings, *catalog.RecordStorage, *catalog.SetWebhookProgress,
-		*catalog.MoveDocuments, *table.RegisterSnapshots:
+	case *Audited, *catalog.ForgetDeleted, *catalog.RecordStorage, *catalog.SetWebhookProgress,
+		*table.RegisterSnapshots:
 		return false // bookkeeping
 	}
 	return true
 }
 
-// Result is the outcome of a command: either Err or the fields that apply to the command. Err and
-// Changed are both set only where a command documents it.
+// Result is the outcome of a command: either Err or the fields that apply to the command.
 type Result struct {
 	Err         *fsm.Error `cbor:"1,keyasint,omitempty"`
 	Incarnation uint64     `cbor:"2,keyasint,omitempty"` // AddMember, RenewMember, Resume
 	// Hunt is set by commands on a hunt. After DeleteHunt, it is nil once it is forgotten.
 	Hunt    *catalog.Hunt `cbor:"3,keyasint,omitempty"`
-	Created bool          `cbor:"4,keyasint,omitempty"` // CreateHunt, AddNotice, AddWebhook
+	Created bool          `cbor:"4,keyasint,omitempty"` // CreateHunt, AddWebhook
 	Changed bool          `cbor:"5,keyasint,omitempty"` // whether the state changed
 }
 

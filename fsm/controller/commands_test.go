@@ -33,19 +33,9 @@ func (r *random) partition() fsm.PartitionID { return fsm.PartitionID(r.n(random
 
 const randomPartitions = 4
 
-// randomDocument returns one of slightly more than MaxUploads documents.
 func randomDocument(i int) []byte { return fmt.Appendf(nil, "document %02d", i) }
 
-// randomDocuments has each of them under its hash.
-var randomDocuments = func() map[[32]byte]string {
-	all := map[[32]byte]string{}
-	for i := range catalog.MaxUploads + 6 {
-		all[sha256.Sum256(randomDocument(i))] = string(randomDocument(i))
-	}
-	return all
-}()
-
-func (r *random) document() []byte { return randomDocument(r.n(catalog.MaxUploads + 6)) }
+func (r *random) document() []byte { return randomDocument(r.n(8)) }
 
 func (r *random) hash() [32]byte { return sha256.Sum256(r.document()) }
 
@@ -53,7 +43,7 @@ func (r *random) member() table.Member {
 	id := r.node()
 	m := table.Member{
 		ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)],
-		Level: feature.Level(r.n(3)),
+		Level: []feature.Level{0, feature.Oldest - 1, feature.Oldest, feature.Latest + 1}[r.n(4)],
 	}
 	if !r.often(6) {
 		m.Name = "name-n1"
@@ -164,22 +154,12 @@ func (r *random) snapshot() table.Snapshot {
 	}
 }
 
-func (r *random) chunk() *catalog.PutChunk {
-	doc := r.document()
-	c := &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc}
-	switch r.n(8) {
-	case 0, 4:
-		c.Data = doc[:5]
-	case 1:
-		c.Off, c.Data = 5, doc[5:]
-	case 5:
-		c.Off, c.Data = 5, make([]byte, len(doc)-5)
-	case 2:
-		c.Off, c.Data = 3, doc[3:7]
-	case 3:
-		c.Data = make([]byte, len(doc))
+// fileSize is sometimes zero, which is valid only if a hunt has the document already.
+func (r *random) fileSize() catalog.FileSize {
+	if r.n(4) == 0 {
+		return catalog.FileSize{}
 	}
-	return c
+	return smallFile
 }
 
 // memberCommand generates a change of liveness or admin state.
@@ -220,12 +200,12 @@ func (r *random) command(s *State) Command {
 		return c
 	case 7:
 		return &table.MarkBootstrapped{Partitions: []fsm.PartitionID{r.partition(), r.partition()}}
-	case 8, 9:
-		return r.chunk()
-	case 10, 11:
-		return &catalog.CreateHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: r.state()}
-	case 12:
-		return &catalog.PutHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), IfVersion: uint64(r.n(5))}
+	case 8, 9, 10:
+		return &catalog.CreateHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), File: r.fileSize(), State: r.state()}
+	case 11, 12:
+		return &catalog.PutHunt{
+			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), File: r.fileSize(), IfVersion: uint64(r.n(5)),
+		}
 	case 13:
 		h, _ := s.Hunt(r.hunt())
 		if r.n(3) == 0 {
@@ -252,16 +232,7 @@ func (r *random) command(s *State) Command {
 		return &catalog.DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}
 	case 15:
 		return r.rare(s)
-	case 17:
-		h, _ := s.Hunt(r.hunt())
-		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
-		return &catalog.AddNotice{
-			Hunt: ref,
-			Notice: fsm.Notice{
-				At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))},
-			},
-		}
-	case 18:
+	case 17, 18:
 		h, _ := s.Hunt(r.hunt())
 		id, data := fmt.Sprint("w", r.n(3)), []byte{byte(r.n(2))}
 		add := &catalog.AddWebhook{Webhook: catalog.Webhook{ID: id, Hunt: h.Incarnation, Config: data, Progress: data}}

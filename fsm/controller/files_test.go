@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"testing"
 
@@ -9,11 +8,13 @@ import (
 	"cairn/fsm/controller/catalog"
 )
 
-// TestDocumentBecomesFile follows the document of an owner's hunt from the log to a file, through an edit, to its end.
-func TestDocumentBecomesFile(t *testing.T) {
+// smallFile is for a command whose document does not matter to the test.
+var smallFile = catalog.FileSize{Stored: 8, Inflated: 8}
+
+// TestLifeOfDocument follows the document of an owner's hunt through an edit to its end.
+func TestLifeOfDocument(t *testing.T) {
 	o := newOwnersTest(t)
-	o.must(&catalog.CreateHunt{Now: 1, Hunt: "h", Hash: o.document, State: "open", Owner: "ada"})
-	o.must(&catalog.PutChunk{Hash: [32]byte{1}, Total: 100, Data: []byte("an abandoned document")})
+	o.must(&catalog.CreateHunt{Now: 1, Hunt: "h", Hash: o.document, File: smallFile, State: "open", Owner: "ada"})
 	wantUse := func(stored, inflated int) {
 		t.Helper()
 		for _, m := range []*Machine{o.m, reopen(t, o.m)} {
@@ -23,22 +24,16 @@ func TestDocumentBecomesFile(t *testing.T) {
 		}
 	}
 
-	o.must(o.m.State().NextMove(10, 1000))
-	var snapshot bytes.Buffer
-	o.m.State().WriteTo(&snapshot)
-	if bytes.Contains(snapshot.Bytes(), []byte("document")) || !o.m.State().InFile(o.document) {
-		t.Error("a document is still inline")
-	}
-	wantUse(len("document"), len("document"))
+	wantUse(8, 8)
 
 	edit := &catalog.PutHunt{Now: 2, Hunt: "h", IfVersion: 1, Hash: sha256.Sum256([]byte("edited"))}
 	o.rejects(fsm.Unavailable, edit)
 	edit.File.Stored = catalog.MaxDocument + 1
 	o.rejects(fsm.TooLarge, edit)
 	edit.File = catalog.FileSize{Stored: 6, Inflated: 600}
-	files, payer := o.m.State().NewFiles(edit)
-	if len(files) != 1 || files[0].Hash != edit.Hash || payer != catalog.OwnerTenant("ada") {
-		t.Errorf("the edit needs the files %v of %q", files, payer)
+	file, payer := o.m.State().NewFile(edit)
+	if file != (catalog.File{Hash: edit.Hash, Size: 6}) || payer != catalog.OwnerTenant("ada") {
+		t.Errorf("the edit needs the file %v of %q", file, payer)
 	}
 	o.must(edit)
 	wantUse(6, 600)
@@ -48,7 +43,7 @@ func TestDocumentBecomesFile(t *testing.T) {
 
 	o.must(&catalog.DeleteHunt{Now: 3, Hunt: "h"})
 	wantUse(0, 0)
-	if o.m.State().InFile(edit.Hash) {
+	if o.m.State().Referenced(edit.Hash) {
 		t.Error("the catalog refers to the file of a deleted hunt")
 	}
 }

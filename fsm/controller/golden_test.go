@@ -30,7 +30,7 @@ func goldenCommands() []Command {
 	hash := [32]byte{0: 0xab, 31: 0xcd}
 	member := table.Member{
 		ID: "01NODE", Name: "north", Address: "10.0.0.1:7400", HTTP: "10.0.0.1:8080", Zone: "z", Version: "v1",
-		Level: 1, State: table.Down, Since: now, AdminState: table.Draining, Incarnation: 300, Joined: now - 1,
+		Level: 5, State: table.Down, Since: now, AdminState: table.Draining, Incarnation: 300, Joined: now - 1,
 		PublicKey: hash,
 	}
 	generation := table.Generation{
@@ -63,16 +63,13 @@ func goldenCommands() []Command {
 			},
 		},
 		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 300}},
-		&catalog.PutChunk{Hash: hash, Total: 1 << 20, Off: 200 << 10, Data: []byte("part")},
-		&catalog.PutChunk{Hash: hash, Total: 4, Data: []byte("part"), Owner: "o1"},
 		&catalog.PutHunt{
 			Now: 1, Hunt: "h", IfVersion: 1, Hash: hash, File: catalog.FileSize{Stored: 4, Inflated: 4000},
 		},
 		&table.RecordBackupVerification{Verification: table.BackupVerification{Finished: 5, Next: [24]byte{1}}},
-		&catalog.MoveDocuments{Files: []catalog.File{{Hash: hash, Size: 4}}},
 		&catalog.CreateHunt{
 			Now: now, Hunt: "h", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a", Spread: true,
-			RunOf: 4, RunKey: "key", HasPrizes: true,
+			RunOf: 4, RunKey: "key", HasPrizes: true, Listing: catalog.Listing{Public: true, Title: []byte("title")},
 		},
 		&catalog.SpreadHunt{Hunt: 1, Layout: fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9}},
 		&catalog.PutHunt{Now: now, Hunt: "h", IfVersion: 4, Hash: hash, HasPrizes: true},
@@ -107,7 +104,7 @@ func goldenCommands() []Command {
 				},
 			},
 		},
-		&table.SetFeatureLevel{Level: 1},
+		&table.SetFeatureLevel{Level: 5},
 		&table.NodeUp{Now: now, Nodes: []fsm.NodeID{"01NODE"}},
 		&table.SetAdminState{Now: now, Node: "01NODE", AdminState: table.Leaving},
 		&table.Recover{
@@ -126,10 +123,6 @@ func goldenCommands() []Command {
 					Preferred: "01NODE", Renew: []fsm.NodeID{"02NODE"},
 				},
 			}, Keep: []table.ReusedReplica{{Partition: 7, Replica: fsm.Replica{Node: "01NODE", Incarnation: 5}}},
-		},
-		&catalog.AddNotice{
-			Hunt:   fsm.HuntRef{ID: "h", Incarnation: 9},
-			Notice: fsm.Notice{At: now, Key: "k1", Body: []byte("body")},
 		},
 		&catalog.AddWebhook{
 			Webhook: catalog.Webhook{
@@ -172,11 +165,6 @@ func goldenCommands() []Command {
 		&catalog.SetSite{
 			From: catalog.Site{PublicURL: "https://a.example", AddressSearch: true},
 			To:   catalog.Site{PublicURL: "https://b.example", AddressSearch: true},
-		},
-		&catalog.SetListings{
-			Hunts: []catalog.HuntListing{
-				{Hunt: 9, Hash: hash, Listing: catalog.Listing{Public: true, Title: []byte("title")}},
-			},
 		},
 		&catalog.TrashHunt{Now: now, Hunt: fsm.HuntRef{ID: "h", Incarnation: 9}, IfVersion: 3, Undo: true},
 		&catalog.SuspendPeriods{Hunt: 9},
@@ -331,14 +319,8 @@ func goldenState(t testing.TB) *State {
 			},
 		},
 		&table.MarkBootstrapped{Partitions: []fsm.PartitionID{0}},
-		&catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc},
-		&catalog.PutChunk{Hash: [32]byte{1}, Total: 100, Data: []byte("a part")},
-		&catalog.CreateHunt{Now: 3, Hunt: "gone", Hash: hash, Salt: [32]byte{7}, State: "draft"},
+		&catalog.CreateHunt{Now: 3, Hunt: "gone", Hash: hash, File: smallFile, Salt: [32]byte{7}, State: "draft"},
 		&catalog.CreateHunt{Now: 3, Hunt: "here", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a"},
-		&catalog.AddNotice{
-			Hunt:   fsm.HuntRef{ID: "here", Incarnation: 2},
-			Notice: fsm.Notice{At: 4, Key: "k1", Body: []byte("body")},
-		},
 		&catalog.AddWebhook{
 			Webhook: catalog.Webhook{
 				ID: "w1", Hunt: 2, Config: []byte("config"), Progress: []byte("progress"), Creator: "admin",

@@ -45,7 +45,7 @@ func (h *homes) createWith(c catalog.CreateHunt) *catalog.Hunt {
 	h.n++
 	doc := []byte("document")
 	hash := sha256.Sum256(doc)
-	h.must(&catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc})
+	c.File = smallFile
 	c.Hunt = fsm.HuntID(fmt.Sprint("h", h.n))
 	c.Hash = hash
 	c.State = "open"

@@ -53,7 +53,6 @@ func TestLimitsNeverStop(t *testing.T) {
 		change(c)
 		return c
 	}
-	doc := []byte("whole")
 	for name, tc := range map[string]struct {
 		c    Command
 		kind fsm.Kind
@@ -80,15 +79,13 @@ func TestLimitsNeverStop(t *testing.T) {
 		"long reason": {
 			&catalog.SetHuntState{Now: 2, Hunt: "h", State: "open", Reason: long}, fsm.Invalid, false,
 		},
-		"long chunk": {
-			&catalog.PutChunk{Total: catalog.MaxDocument, Data: make([]byte, catalog.MaxChunk+1)}, fsm.TooLarge, false,
+		"long document": {
+			&catalog.CreateHunt{
+				Now: 2, Hunt: "h", State: "open", File: catalog.FileSize{Stored: catalog.MaxDocument + 1},
+			}, fsm.TooLarge, false,
 		},
-		"long document":      {&catalog.PutChunk{Total: catalog.MaxDocument + 1, Data: doc}, fsm.TooLarge, false},
-		"negative total":     {&catalog.PutChunk{Total: -1, Data: doc}, fsm.Invalid, false},
-		"negative offset":    {&catalog.PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
-		"overflowing offset": {&catalog.PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
 		"huge entry": {
-			&catalog.PutChunk{Total: catalog.MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false,
+			&catalog.SetWebhookProgress{ID: "w", Progress: make([]byte, MaxEntry)}, fsm.TooLarge, false,
 		},
 		"admin state 200":         {&table.SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
 		"no node is down":         {&table.NodeDown{Now: 2}, fsm.Invalid, false},
@@ -213,4 +210,10 @@ func TestRaiseLevel(t *testing.T) {
 		t.Fatalf("raised to level %d: %s, %v", m.State().Level(), describe(res), err)
 	}
 	wantKind(t, member("n2", feature.Latest), fsm.Conflict)
+
+	for _, late := range []Command{raise, &table.SetFeatureLevel{Level: feature.Latest}} {
+		if res := apply(t, m, late); res.Err != nil || res.Changed {
+			t.Errorf("a retry of %+v: %s", late, describe(res))
+		}
+	}
 }

@@ -14,20 +14,16 @@ import (
 // published States.
 type Machine struct {
 	state atomic.Pointer[State]
-	keep  catalog.Keeper
 }
 
 // New returns a machine with an empty state.
-func New() *Machine { return NewWith(catalog.InMemory) }
-
-// NewWith is New for a machine whose documents have a Keeper.
-func NewWith(keep catalog.Keeper) *Machine {
+func New() *Machine {
 	empty := table.New()
-	return newMachine(&State{Table: empty, Catalog: catalog.New(empty)}, keep)
+	return newMachine(&State{Table: empty, Catalog: catalog.New(empty)})
 }
 
-func newMachine(s *State, keep catalog.Keeper) *Machine {
-	m := &Machine{keep: keep}
+func newMachine(s *State) *Machine {
+	m := new(Machine)
 	m.state.Store(s)
 	return m
 }
@@ -40,7 +36,7 @@ func (m *Machine) State() *State { return m.state.Load() }
 //     Result.Changed is set.
 //   - The command is a no-op: it succeeds and the State is unchanged.
 //   - The command violates a rule or limit: Result.Err is set and the State is
-//     unchanged (see catalog.PutChunk for the one exception).
+//     unchanged.
 //   - The entry cannot be decoded, or raises the feature level above
 //     feature.Latest: Apply returns an error, and the replica must stop to avoid
 //     diverging.
@@ -56,7 +52,7 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 	}
 
 	before := m.State()
-	t := begin(table.Begin(before.Table), before, m.keep)
+	t := begin(table.Begin(before.Table), before)
 	res := t.apply(c)
 	if !res.Changed {
 		return res, nil // the tx is discarded, which makes a rejected command atomic across both parts
@@ -81,8 +77,8 @@ type tx struct {
 }
 
 // begin returns a tx that continues the catalog and the audit log of before with the next table.
-func begin(next *table.Tx, before *State, keep catalog.Keeper) *tx {
-	return &tx{table: next, catalog: catalog.Begin(before.Catalog, next, keep), audit: before.audit}
+func begin(next *table.Tx, before *State) *tx {
+	return &tx{table: next, catalog: catalog.Begin(before.Catalog, next), audit: before.audit}
 }
 
 func (t *tx) commit() *State {

@@ -2,9 +2,7 @@ package controller
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"maps"
-	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -54,8 +52,6 @@ func (w *model) doHunt(c Command) fsm.Kind {
 		return w.rewind(c)
 	case *catalog.DeleteHunt:
 		return w.deleteHunt(c)
-	case *catalog.AddNotice:
-		return w.addNotice(c)
 	case *catalog.AddWebhook:
 		return w.addWebhook(c.Webhook)
 	case *catalog.RemoveWebhook:
@@ -117,9 +113,6 @@ func (w *model) rewind(c *catalog.RewindHunt) fsm.Kind {
 	for i, p := range h.Pauses {
 		h.Pauses[i] = fsm.Pause{From: move(p.From), Until: move(p.Until)}
 	}
-	for i, n := range w.Notices[h.Incarnation] {
-		w.Notices[h.Incarnation][i].At = move(n.At)
-	}
 	h.Rewind = fsm.Rewind{Number: h.Rewind.Number + 1, Moves: c.Moves}
 	h.Version++
 	w.answer(h)
@@ -132,34 +125,13 @@ func (w *model) answer(h catalog.Hunt) {
 	w.Hunt = &h
 }
 
-// content returns the document with the given hash, if it is complete.
-func (w *model) content(hash [32]byte) (string, bool) {
-	for doc, n := range w.Documents {
-		if sha256.Sum256([]byte(doc)) == hash {
-			return doc, n == len(doc)
-		}
-	}
-	return "", false
-}
-
-// age updates the list of idle documents: it removes referenced ones, appends newly unreferenced
-// ones, and evicts the oldest beyond the limit.
-func (w *model) age() {
-	used := map[string]bool{}
+// documents returns the hashes of the hunts' documents.
+func (w *model) documents() map[[32]byte]bool {
+	hashes := map[[32]byte]bool{}
 	for _, h := range w.Hunts {
-		doc, _ := w.content(h.Hash)
-		used[doc] = true
+		hashes[h.Hash] = true
 	}
-	w.Age = slices.DeleteFunc(w.Age, func(doc string) bool { return used[doc] || w.Documents[doc] == 0 })
-	for doc := range w.Documents {
-		if !used[doc] && !slices.Contains(w.Age, doc) {
-			w.Age = append(w.Age, doc)
-		}
-	}
-	if len(w.Age) > catalog.MaxUploads {
-		delete(w.Documents, w.Age[0])
-		w.Age = w.Age[1:]
-	}
+	return hashes
 }
 
 func (w *model) create(c *catalog.CreateHunt) fsm.Kind {
@@ -173,42 +145,26 @@ func (w *model) create(c *catalog.CreateHunt) fsm.Kind {
 		w.answer(h)
 		return fine
 	}
-	if _, whole := w.content(c.Hash); !whole {
+	if c.File.Stored == 0 && !w.documents()[c.Hash] {
 		return fsm.Unavailable
 	}
+	slots, home := w.home()
 	w.answer(catalog.Hunt{
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now,
 		Transitioned: c.Now, Opened: c.Now,
 		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: catalog.DefaultBudget,
-		Layout: fsm.Layout{Home: w.home(c.Creator), Small: !c.Spread},
+		Layout: fsm.Layout{Home: home, Small: !c.Spread}, FirstSlots: slots,
 	})
 	w.Life++
 	w.Created = true
-	w.age()
 	return fine
 }
 
-// home returns the home slot of the next hunt.
-func (w *model) home(creator string) fsm.Slot {
-	var best fsm.Range
-	least := math.MaxInt
-	for _, id := range slices.Sorted(maps.Keys(w.Table)) {
-		load := 0
-		for _, h := range w.Hunts {
-			if w.Table[id].Range.Contains(h.Layout.Home) {
-				load++
-				if creator != "" && h.Creator == creator {
-					load += catalog.MaxHunts
-				}
-			}
-		}
-		if load < least {
-			best = w.Table[id].Range
-			least = load
-		}
-	}
+// home returns the slots of the next hunt's partition, and its home slot. The hunt has no creator and no Homes.
+func (w *model) home() (fsm.Range, fsm.Slot) {
 	const goldenRatio = 0x9e3779b9
-	return best.First + fsm.Slot(uint64(w.Life)*goldenRatio%(1<<32)*uint64(best.Width())/(1<<32))
+	slots := w.Table[fsm.PartitionID(int(w.Life)%len(w.Table))].Range
+	return slots, slots.First + fsm.Slot(uint64(w.Life)*goldenRatio%(1<<32)*uint64(slots.Width())/(1<<32))
 }
 
 func (w *model) put(c *catalog.PutHunt) fsm.Kind {
@@ -223,13 +179,12 @@ func (w *model) put(c *catalog.PutHunt) fsm.Kind {
 	if h.Version != c.IfVersion {
 		return fsm.PreconditionFailed
 	}
-	if _, whole := w.content(c.Hash); !whole {
+	if c.File.Stored == 0 && !w.documents()[c.Hash] {
 		return fsm.Unavailable
 	}
 	h.Version++
 	h.Document, h.Hash = h.Version, c.Hash
 	w.answer(h)
-	w.age()
 	return fine
 }
 
@@ -250,7 +205,6 @@ func (w *model) deleteHunt(c *catalog.DeleteHunt) fsm.Kind {
 	was := h
 	w.Hunt = &was
 	delete(w.Hunts, c.Hunt)
-	delete(w.Notices, h.Incarnation)
 	maps.DeleteFunc(w.Webhooks, func(_ string, hook catalog.Webhook) bool { return hook.Hunt == h.Incarnation })
 	for id, token := range w.Tokens {
 		if token.Hunt == c.Hunt {
@@ -259,30 +213,6 @@ func (w *model) deleteHunt(c *catalog.DeleteHunt) fsm.Kind {
 	}
 	h.Transitioned = c.Now
 	w.Deleted[h.Incarnation] = h
-	w.age()
-	return fine
-}
-
-func (w *model) chunk(c *catalog.PutChunk) fsm.Kind {
-	doc := ""
-	for i := range catalog.MaxUploads + 6 {
-		if sha256.Sum256(randomDocument(i)) == c.Hash {
-			doc = string(randomDocument(i))
-		}
-	}
-	have, end := w.Documents[doc], c.Off+len(c.Data)
-	switch {
-	case end <= have:
-		return fine
-	case c.Off != have:
-		return fsm.Unavailable
-	case string(c.Data) != doc[c.Off:end] && end == len(doc):
-		delete(w.Documents, doc)
-		w.age()
-		return dropped
-	}
-	w.Documents[doc] = end
-	w.age()
 	return fine
 }
 
@@ -300,29 +230,6 @@ func modelPauses(before fsm.Pauses, state string, now fsm.Time) fsm.Pauses {
 		after[len(after)-1].Until = max(now, last.From)
 	}
 	return after
-}
-
-func (w *model) addNotice(c *catalog.AddNotice) fsm.Kind {
-	if w.Level >= fsm.NoticeLevel {
-		return fsm.Conflict
-	}
-	h, ok := w.Hunts[c.Hunt.ID]
-	if !ok || h.Incarnation != c.Hunt.Incarnation {
-		return fsm.NotFound
-	}
-	n := c.Notice
-	for _, old := range w.Notices[h.Incarnation] {
-		n.At = max(n.At, old.At)
-		switch {
-		case old.Key != n.Key:
-		case slices.Equal(old.Body, n.Body):
-			return fine
-		default:
-			return fsm.KeyReused
-		}
-	}
-	w.Notices[h.Incarnation], w.Created = slices.Concat(w.Notices[h.Incarnation], []fsm.Notice{n}), true
-	return fine
 }
 
 func (w *model) addWebhook(hook catalog.Webhook) fsm.Kind {

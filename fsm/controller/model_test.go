@@ -23,9 +23,6 @@ type model struct {
 	Table      map[fsm.PartitionID]table.Partition
 	Hunts      map[fsm.HuntID]catalog.Hunt
 	Deleted    map[fsm.Incarnation]catalog.Hunt
-	Documents  map[string]int // bytes uploaded, by content
-	Age        []string       // documents that no hunt refers to, oldest first
-	Notices    map[fsm.Incarnation][]fsm.Notice
 	Webhooks   map[string]catalog.Webhook
 	Tokens     map[string]catalog.Token
 	Register   map[fsm.PartitionID]table.Snapshot
@@ -39,14 +36,14 @@ type model struct {
 
 func newModel(c *Bootstrap) *model {
 	m := c.Member
-	m.Level, m.Since, m.Joined, m.Incarnation = 1, c.Now, c.Now, 1
+	m.Level, m.Since, m.Joined, m.Incarnation = feature.Oldest, c.Now, c.Now, 1
 	w := &model{
 		Members: map[fsm.NodeID]table.Member{m.ID: m}, Table: map[fsm.PartitionID]table.Partition{},
 		Hunts:   map[fsm.HuntID]catalog.Hunt{},
-		Deleted: map[fsm.Incarnation]catalog.Hunt{}, Documents: map[string]int{}, Tokens: map[string]catalog.Token{},
-		Register: map[fsm.PartitionID]table.Snapshot{}, Notices: map[fsm.Incarnation][]fsm.Notice{},
+		Deleted: map[fsm.Incarnation]catalog.Hunt{}, Tokens: map[string]catalog.Token{},
+		Register: map[fsm.PartitionID]table.Snapshot{},
 		Webhooks: map[string]catalog.Webhook{},
-		Level:    1, Replica: 2, Life: 1,
+		Level:    feature.Oldest, Replica: 2, Life: 1,
 	}
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		w.Table[fsm.PartitionID(i)] = table.Partition{
@@ -69,31 +66,22 @@ func (w *model) clone() *model {
 	c.Table = maps.Clone(w.Table)
 	c.Hunts = maps.Clone(w.Hunts)
 	c.Deleted = maps.Clone(w.Deleted)
-	c.Documents = maps.Clone(w.Documents)
-	c.Age = slices.Clone(w.Age)
 	c.Tokens = maps.Clone(w.Tokens)
 	c.Register = maps.Clone(w.Register)
-	c.Notices, c.Webhooks = maps.Clone(w.Notices), maps.Clone(w.Webhooks)
+	c.Webhooks = maps.Clone(w.Webhooks)
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return &c
 }
 
-const (
-	fine    = fsm.Kind(255) // no error
-	dropped = fsm.Kind(254) // Invalid, but the state changed
-)
+const fine = fsm.Kind(255) // no error
 
 // apply returns the model after c, and the error kind if c was rejected.
 func (w *model) apply(c Command) (*model, fsm.Kind) {
 	n := w.clone()
-	switch k := n.do(c); k {
-	case fine:
-		return n, fine
-	case dropped:
-		return n, fsm.Invalid
-	default:
+	if k := n.do(c); k != fine {
 		return w, k
 	}
+	return n, fine
 }
 
 func (w *model) do(c Command) fsm.Kind {
@@ -134,8 +122,6 @@ func (w *model) do(c Command) fsm.Kind {
 			}
 			w.Table[id] = p
 		}
-	case *catalog.PutChunk:
-		return w.chunk(c)
 	case *catalog.CreateToken:
 		return w.newToken(c)
 	case *catalog.RevokeToken:
@@ -167,7 +153,9 @@ func (w *model) do(c Command) fsm.Kind {
 
 func (w *model) add(c *AddMember) fsm.Kind {
 	m := c.Member
-	m.Level = max(m.Level, 1)
+	if m.Level == 0 {
+		m.Level = feature.Oldest
+	}
 	old, known := w.Members[m.ID]
 	switch {
 	case m.Name == "line\nbreak":
@@ -432,9 +420,9 @@ func sameResult(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, chan
 }
 
 func sameState(t rapid.TB, c Command, s *State, w *model) {
-	documents := map[string]int{}
+	documents := map[[32]byte]bool{}
 	for _, d := range documentsOf(s) {
-		documents[randomDocuments[d.Hash]] = len(d.Data)
+		documents[d.Hash] = true
 	}
 
 	for _, v := range []struct {
@@ -445,11 +433,10 @@ func sameState(t rapid.TB, c Command, s *State, w *model) {
 		{"table", s.Partitions(), sortedValues(w.Table)},
 		{"hunts", s.Hunts(), sortedValues(w.Hunts)},
 		{"deleted", s.Deleted(), sortedValues(w.Deleted)},
-		{"notices", noticesOf(s), w.Notices},
 		{"webhooks", webhooksOf(s), w.Webhooks},
 		{"tokens", s.Tokens(), sortedValues(w.Tokens)},
 		{"register", s.Snapshots(), sortedValues(w.Register)},
-		{"documents", documents, w.Documents},
+		{"documents", documents, w.documents()},
 		{"level", s.Level(), w.Level},
 	} {
 		if !reflect.DeepEqual(v.got, v.want) {

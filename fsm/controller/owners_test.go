@@ -8,7 +8,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
-	"cairn/fsm/controller/table"
 )
 
 // ownersTest is a machine with the owners ada and bo, each with a token of that id, and one document.
@@ -16,11 +15,11 @@ type ownersTest struct {
 	*testing.T
 	m        *Machine
 	document [32]byte
+	file     catalog.FileSize
 }
 
 func newOwnersTest(t *testing.T) ownersTest {
-	o := ownersTest{t, bootstrapped(t), sha256.Sum256([]byte("document"))}
-	o.must(&catalog.PutChunk{Hash: o.document, Total: len("document"), Data: []byte("document")})
+	o := ownersTest{t, bootstrapped(t), sha256.Sum256([]byte("document")), smallFile}
 	for _, id := range []string{"ada", "bo"} {
 		k := catalog.Token{ID: id, Role: catalog.RoleCreator, Owner: id, Name: id, Hash: sha256.Sum256([]byte(id))}
 		o.must(&catalog.CreateToken{Now: 1, Token: k, NewOwner: true})
@@ -45,7 +44,9 @@ func (o ownersTest) rejects(kind fsm.Kind, c Command) {
 }
 
 func (o ownersTest) create(owner string, id fsm.HuntID) *catalog.CreateHunt {
-	return &catalog.CreateHunt{Now: 1, Hunt: id + "-x", RequestedID: id, Owner: owner, Hash: o.document, State: "open"}
+	return &catalog.CreateHunt{
+		Now: 1, Hunt: id + "-x", RequestedID: id, Owner: owner, Hash: o.document, File: o.file, State: "open",
+	}
 }
 
 func judgeOf(hunt fsm.HuntID, id, creator string) *catalog.CreateToken {
@@ -82,24 +83,11 @@ func TestOwnersUseOnlyTheirQuota(t *testing.T) {
 func TestDocumentsOfAnOwnerAreLimited(t *testing.T) {
 	o := newOwnersTest(t)
 	o.must(&catalog.UpdateOwner{Now: 1, ID: "ada", Quota: catalog.Quota{StateBytes: catalog.MinBudget}})
-	data := make([]byte, catalog.MaxChunk)
-	o.document = sha256.Sum256(data)
-	o.must(&catalog.PutChunk{Hash: o.document, Total: len(data), Data: data})
-	for i := range catalog.MinBudget / catalog.MaxChunk {
+	o.file.Inflated = catalog.MinBudget / 4
+	for i := range 4 {
 		o.must(o.create("ada", fsm.HuntID(fmt.Sprint("h", i))))
 	}
 	o.rejects(fsm.BudgetExceeded, o.create("ada", "last"))
-
-	// The notices get what the documents leave, which is less than the budget of one hunt's.
-	h, _ := o.m.State().Hunt("h0-x")
-	notice := func(key string) *catalog.AddNotice {
-		return &catalog.AddNotice{
-			Hunt:   fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation},
-			Notice: fsm.Notice{At: 1, Key: key, Body: make([]byte, 15<<10)},
-		}
-	}
-	o.must(notice("first"))
-	o.rejects(fsm.BudgetExceeded, notice("second"))
 }
 
 func TestHuntsShareTheirOwnersStorage(t *testing.T) {
@@ -137,74 +125,6 @@ func TestHuntsShareTheirOwnersStorage(t *testing.T) {
 	if first, last := record(hunts[0], 500, 0), record(hunts[5], 0, 0); first.Budget != 1<<30 ||
 		last.Budget != 14<<20 || last.Version != 2 {
 		t.Errorf("the budgets are %d, and %d in version %d", first.Budget, last.Budget, last.Version)
-	}
-}
-
-func TestOwnersEvictOnlyTheirOwnUploads(t *testing.T) {
-	o := newOwnersTest(t)
-	upload := func(owner string, n int) [32]byte {
-		data := fmt.Append(nil, owner, n)
-		o.must(&catalog.PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
-		return sha256.Sum256(data)
-	}
-	h := o.must(o.create("ada", "a")).Hunt
-	for i := range catalog.MaxUploads {
-		upload(fmt.Sprint("former", i), 0)
-	}
-
-	kept := [][32]byte{upload("bo", 0), upload("bo", 1), upload("", 0)}
-	for i := range 2 * catalog.MaxUploads {
-		upload("ada", -1-i)
-		h = o.must(&catalog.PutHunt{Now: 1, Hunt: h.ID, IfVersion: h.Version, Hash: upload("ada", i)}).Hunt
-	}
-	for i, hash := range kept {
-		if _, stored := o.m.State().InlineDocument(hash); !stored {
-			t.Errorf("upload %d was evicted", i)
-		}
-	}
-}
-
-func TestDeletionErasesEveryVersionOfTheDocument(t *testing.T) {
-	o := newOwnersTest(t)
-	upload := func(owner, text string) [32]byte {
-		data := []byte(text)
-		o.must(&catalog.PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data, Owner: owner})
-		return sha256.Sum256(data)
-	}
-
-	// The last release keeps the document, and its log must have the same result.
-	o.must(o.create("ada", "other"))
-	create := o.create("ada", "early")
-	create.Hash = upload("ada", "deleted before the upgrade")
-	o.must(&catalog.DeleteHunt{Now: 1, Hunt: o.must(create).Hunt.ID})
-	if o.m.State().DocumentSize(create.Hash) == 0 {
-		t.Error("a document is erased below the feature level")
-	}
-
-	member := o.m.State().Members()[0]
-	member.Level = 3
-	o.must(&AddMember{Now: 1, Member: member})
-	o.must(&table.SetFeatureLevel{Level: 3})
-	create = o.create("ada", "a")
-	create.Hash = upload("ada", "first version")
-	h := o.must(create).Hunt
-	o.must(&catalog.PutHunt{Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "second version")})
-	o.rejects(fsm.PreconditionFailed, &catalog.PutHunt{
-		Now: 1, Hunt: h.ID, IfVersion: 1, Hash: upload("ada", "rejected edit"),
-	})
-	upload("bo", "another owner's upload")
-	o.must(&catalog.DeleteHunt{Now: 1, Hunt: h.ID})
-
-	var left []string
-	for content := range o.m.State().Contents() {
-		left = append(left, string(content.Bytes()))
-	}
-	slices.Sort(left)
-	if want := []string{"another owner's upload", "document"}; !slices.Equal(left, want) {
-		t.Errorf("the state holds %q, want %q", left, want)
-	}
-	if use := o.m.State().OwnerUse("ada"); use.DocumentBytes != len("document") {
-		t.Errorf("an erased document still counts toward the quota: %+v", use)
 	}
 }
 

@@ -26,7 +26,6 @@ func TestNothingPrintsSecrets(t *testing.T) {
 		"CreateToken":  catalog.CreateToken{Now: 1, Token: token},
 		"*State":       m.State(), "State": *m.State(), "*Machine": m,
 		"*Table": m.State().Table, "*Catalog": m.State().Catalog,
-		"*PutChunk": &catalog.PutChunk{Data: []byte(secret)}, "PutChunk": catalog.PutChunk{Data: []byte(secret)},
 	} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {
 			out := strings.ToLower(fmt.Sprintf(verb, v))

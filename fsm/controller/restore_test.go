@@ -45,7 +45,8 @@ func TestRestoreRejects(t *testing.T) {
 		"a partition twice":    {twice(tagPartition), "the table violates invariant 3"},
 		"a hunt twice":         {twice(tagHunt), "key out of order"},
 		"a deleted hunt twice": {twice(tagDeleted), "key out of order"},
-		"a hunt missing":       {without(tagHunt), "the catalog violates invariant 4"},
+		"a hunt missing":       {without(tagHunt), "the catalog violates invariant 5"},
+		"a document missing":   {without(tagDocument), "the catalog violates invariant 4"},
 		"a document twice":     {twice(tagDocument), "key out of order"},
 		"a token twice":        {twice(tagToken), "key out of order"},
 		"a snapshot twice":     {twice(tagSnapshot), "key out of order"},
@@ -58,14 +59,10 @@ func TestRestoreRejects(t *testing.T) {
 			token := rs[first(rs, tagToken)]
 			return slices.Insert(without(tagToken)(rs), 1, token)
 		}, "tag 2 after one of tag 7"},
-		"another document": {func(rs [][]byte) [][]byte {
-			for _, r := range rs {
-				if r[0] == tagDocument {
-					r[len(r)-1] ^= 1
-				}
-			}
-			return rs
-		}, "does not match its hash"},
+		"an unused tag": {
+			func(rs [][]byte) [][]byte { return slices.Insert(rs, first(rs, tagWebhook), []byte{9, 0, 0, 0, 0}) },
+			"tag 9",
+		},
 		"a record too long": {func(rs [][]byte) [][]byte {
 			binary.LittleEndian.PutUint32(rs[0][1:], maxRecord+1)
 			return rs

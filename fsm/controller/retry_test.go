@@ -29,7 +29,7 @@ func TestRetryUndoesNothing(t *testing.T) {
 			earlier = slices.DeleteFunc(earlier, func(c Command) bool { return excusesRetry(c, later) })
 			for _, c := range earlier {
 				number := numberOf(c)
-				if !apply(t, newMachine(m.State(), catalog.InMemory), c).Changed {
+				if !apply(t, newMachine(m.State()), c).Changed {
 					continue
 				}
 				if changed[number]++; changed[number] == 1 && RetrySafe(c) {
@@ -56,8 +56,6 @@ func TestRetryUndoesNothing(t *testing.T) {
 // excusesRetry reports whether a retry of c may have an effect after a later command.
 func excusesRetry(c, later Command) bool {
 	switch c := c.(type) {
-	case *catalog.PutChunk:
-		return true // it may upload a document again that was dropped, which changes no hunt
 	case *catalog.DeleteHunt:
 		return c.Incarnation == 0 // nodes always name the incarnation
 	case *catalog.RevokeSession:

@@ -147,11 +147,6 @@ func (s *script) run(l line) string {
 		return "admit " + l.word(0) + ": " + s.apply(c)
 	case "split", "seeded", "restore-row":
 		return l.verb + " " + l.word(0) + ": " + s.apply(splitCommand(l))
-	case "upload": // a whole document in one chunk
-		data := scriptDocument(l.word(0))
-		return "upload " + l.word(0) + ": " + s.apply(&catalog.PutChunk{
-			Hash: sha256.Sum256(data), Total: len(data), Data: data,
-		})
 	case "targets": // changes are separated by "/"
 		c := &table.SetTargets{}
 		for part := range strings.SplitSeq(strings.Join(l.words, " "), "/") {
@@ -222,7 +217,7 @@ func (s *script) token(l line) catalog.Token {
 func scriptMember(l line) table.Member {
 	id := l.word(0)
 	m := table.Member{
-		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: feature.Level(l.num("level", 1)),
+		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: feature.Level(l.num("level", 0)),
 		Zone: l.opts["zone"],
 	}
 	if name, ok := l.opts["name"]; ok {
@@ -284,23 +279,16 @@ func (s *script) command(l line) Command {
 			c.Partitions = append(c.Partitions, fsm.PartitionID(n))
 		}
 		return c
-	case "chunk":
-		data := scriptDocument(l.word(0))
-		off := l.num("off", 0)
-		end := off + l.num("len", len(data)-off)
-		body := append(bytes.Clone(data), make([]byte, 300)...)[min(max(off, 0), len(data)):end]
-		if l.opts["bad"] != "" {
-			body = bytes.Repeat([]byte("x"), len(body))
-		}
-		return &catalog.PutChunk{Hash: sha256.Sum256(data), Total: l.num("total", len(data)), Off: off, Data: body}
 	case "create":
 		return &catalog.CreateHunt{
 			Now: s.now, Hunt: hunt, Hash: sha256.Sum256(scriptDocument(l.opts["doc"])), State: l.opts["state"],
+			File: catalog.FileSize{Stored: uint32(l.num("size", 10))},
 		}
 	case "put":
 		return &catalog.PutHunt{
 			Now: s.now, Hunt: hunt, IfVersion: uint64(l.num("if", 0)),
 			Hash: sha256.Sum256(scriptDocument(l.opts["doc"])),
+			File: catalog.FileSize{Stored: uint32(l.num("size", 10))},
 		}
 	case "switch":
 		return &catalog.SetHuntState{Now: s.now, Hunt: hunt, State: l.word(1), Reason: l.opts["reason"]}

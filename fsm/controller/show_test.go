@@ -49,8 +49,8 @@ func show(s *State, what string) string {
 		}
 		var lines []string
 		for _, d := range documentsOf(s) {
-			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n",
-				names[string(d.Hash[:])], len(d.Data), d.Total, refs[d.Hash], d.Idle))
+			name := names[string(d.Hash[:])]
+			lines = append(lines, fmt.Sprintf("%s size=%d refs=%d\n", name, d.Size.Stored, refs[d.Hash]))
 		}
 		slices.Sort(lines)
 		b.WriteString(strings.Join(lines, ""))

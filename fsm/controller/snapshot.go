@@ -22,8 +22,8 @@ import (
 // checksum.
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
-	recordHeader   = 5                                                // bytes of tag and length
-	maxRecord      = max(catalog.MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document, or the audit log
+	recordHeader   = 5                // bytes of tag and length
+	maxRecord      = audit.MaxEncoded // the largest body is the audit log
 	snapshotBuffer = 64 << 10
 )
 
@@ -37,7 +37,6 @@ const (
 	tagDocument  uint8 = 6
 	tagToken     uint8 = 7
 	tagSnapshot  uint8 = 8
-	tagNotices   uint8 = 9
 	tagWebhook   uint8 = 10
 	tagBackups   uint8 = 11
 	tagAudit     uint8 = 12
@@ -66,10 +65,10 @@ func metadataSection(cluster *table.ClusterHeader, header *catalog.Header) recor
 	}
 }
 
-// sections returns the stored parts of s, indexed by tag. keep is needed only to read them.
-func (s *State) sections(keep catalog.Keeper) []record.Section {
+// sections returns the stored parts of s, indexed by tag.
+func (s *State) sections() []record.Section {
 	t := table.StoredParts(s.Table)
-	c := catalog.StoredParts(s.Catalog, keep)
+	c := catalog.StoredParts(s.Catalog)
 	return []record.Section{
 		tagCluster:   metadataSection(t.Header, c.Header),
 		tagMember:    t.Members,
@@ -79,7 +78,6 @@ func (s *State) sections(keep catalog.Keeper) []record.Section {
 		tagDocument:  c.Documents,
 		tagToken:     c.Tokens,
 		tagSnapshot:  t.Snapshots,
-		tagNotices:   c.Notices,
 		tagWebhook:   c.Webhooks,
 		tagBackups:   t.Backups,
 		tagAudit:     auditSection(&s.audit),
@@ -112,8 +110,7 @@ func auditSection(log *audit.Log) record.Section {
 	}
 }
 
-// WriteTo writes a snapshot of s, including inline documents, and returns the number of bytes written. It
-// buffers one document at a time.
+// WriteTo writes a snapshot of s, and returns the number of bytes written.
 func (s *State) WriteTo(w io.Writer) (int64, error) {
 	buf := bufio.NewWriterSize(w, snapshotBuffer) // errors are sticky, so Flush reports them
 	n, _ := buf.WriteString(snapshotHeader)
@@ -125,7 +122,7 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 		size += int64(headerBytes + bodyBytes)
 	}
 
-	for tag, part := range s.sections(nil) {
+	for tag, part := range s.sections() {
 		if part.Write != nil {
 			part.Write(func(body []byte) { writeRecord(uint8(tag), body) })
 		}
@@ -150,18 +147,15 @@ func (s *State) Hash() [32]byte {
 
 // Restore reads a whole snapshot and returns a machine with its state. It rejects a non-canonical
 // encoding, a state that violates an invariant, and a feature level above feature.Latest.
-func Restore(r io.Reader) (*Machine, error) { return RestoreWith(r, catalog.InMemory) }
-
-// RestoreWith is Restore for a machine whose documents have a Keeper.
-func RestoreWith(r io.Reader, keep catalog.Keeper) (*Machine, error) {
-	s, err := readState(bufio.NewReaderSize(r, snapshotBuffer), keep)
+func Restore(r io.Reader) (*Machine, error) {
+	s, err := readState(bufio.NewReaderSize(r, snapshotBuffer))
 	if err != nil {
 		return nil, fmt.Errorf("restore controller snapshot: %w", err)
 	}
-	return newMachine(s, keep), nil
+	return newMachine(s), nil
 }
 
-func readState(r *bufio.Reader, keep catalog.Keeper) (*State, error) {
+func readState(r *bufio.Reader) (*State, error) {
 	header := make([]byte, len(snapshotHeader))
 	if _, err := io.ReadFull(r, header); err != nil {
 		return nil, err
@@ -171,7 +165,7 @@ func readState(r *bufio.Reader, keep catalog.Keeper) (*State, error) {
 	}
 
 	s := &State{Table: new(table.Table), Catalog: new(catalog.Catalog)}
-	sections := s.sections(keep)
+	sections := s.sections()
 	var last uint8 // the previous record's tag; 0 before the first
 	for {
 		tag, body, err := readRecord(r)
@@ -183,8 +177,9 @@ func readState(r *bufio.Reader, keep catalog.Keeper) (*State, error) {
 		}
 
 		// The first record must be tagCluster, and no other may be.
+		unknown := int(tag) >= len(sections) || sections[tag].Read == nil
 		clusterMisplaced := (tag == tagCluster) != (last == 0)
-		if tag < last || int(tag) >= len(sections) || clusterMisplaced {
+		if tag < last || unknown || clusterMisplaced {
 			return nil, fmt.Errorf("%w: record of tag %d after one of tag %d", wire.ErrMalformed, tag, last)
 		}
 		if err := sections[tag].Read(body); err != nil {

@@ -1,24 +1,17 @@
 package controller
 
 import (
-	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/controller/internal/record"
 	"cairn/fsm/wire"
 )
 
-// The catalog has no method that lists all documents, notices or sessions, so the tests read those from the records of
+// The catalog has no method that lists all documents or sessions, so the tests read those from the records of
 // a snapshot.
 
 type storedDocument struct {
-	Hash  [32]byte `cbor:"1,keyasint,omitzero"`
-	Total int      `cbor:"2,keyasint,omitempty"`
-	Idle  uint64   `cbor:"3,keyasint,omitempty"`
-	Data  []byte   `cbor:"4,keyasint,omitempty"`
-}
-
-type storedNotices struct {
-	Hunt fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+	Hash [32]byte         `cbor:"1,keyasint,omitzero"`
+	Size catalog.FileSize `cbor:"2,keyasint,omitzero"`
 }
 
 type storedSessions struct {
@@ -38,21 +31,13 @@ func decodeRecords[V any](section record.Section) (rows []V) {
 }
 
 func documentsOf(s *State) []storedDocument {
-	return decodeRecords[storedDocument](s.sections(nil)[tagDocument])
-}
-
-func noticesOf(s *State) map[fsm.Incarnation][]fsm.Notice {
-	all := map[fsm.Incarnation][]fsm.Notice{}
-	for _, list := range decodeRecords[storedNotices](s.sections(nil)[tagNotices]) {
-		all[list.Hunt] = s.Notices(list.Hunt)
-	}
-	return all
+	return decodeRecords[storedDocument](s.sections()[tagDocument])
 }
 
 // sessionsOf returns the sessions by the ID of their token.
 func sessionsOf(s *State) map[string][]catalog.Session {
 	all := map[string][]catalog.Session{}
-	for _, list := range decodeRecords[storedSessions](s.sections(nil)[tagSessions]) {
+	for _, list := range decodeRecords[storedSessions](s.sections()[tagSessions]) {
 		all[list.Token] = list.Sessions
 	}
 	return all

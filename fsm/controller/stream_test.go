@@ -95,7 +95,7 @@ func readAll(s *State) {
 		s.PartitionOf(p.Range.First)
 	}
 	for _, h := range s.Hunts() {
-		s.InlineDocument(h.Hash)
+		s.FileOf(&h)
 		s.HuntByIncarnation(h.Incarnation)
 		s.Hunt(h.ID)
 	}

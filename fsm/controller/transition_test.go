@@ -17,16 +17,12 @@ func TestTransitioned(t *testing.T) {
 	f := randomBootstrap(1)
 	m := New()
 	apply(t, m, f)
-	for i := range 3 {
-		doc := randomDocument(i)
-		apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
-	}
 	hash := func(i int) [32]byte { return sha256.Sum256(randomDocument(i)) }
 	for i, c := range []Command{
-		&catalog.CreateHunt{Now: 10, Hunt: "h", Hash: hash(0), State: "open"},
-		&catalog.PutHunt{Now: 20, Hunt: "h", IfVersion: 1, Hash: hash(1)},
+		&catalog.CreateHunt{Now: 10, Hunt: "h", File: smallFile, Hash: hash(0), State: "open"},
+		&catalog.PutHunt{Now: 20, Hunt: "h", IfVersion: 1, File: smallFile, Hash: hash(1)},
 		&catalog.SetHuntState{Now: 30, Hunt: "h", State: "paused"},
-		&catalog.PutHunt{Now: 40, Hunt: "h", IfVersion: 3, Hash: hash(2)},
+		&catalog.PutHunt{Now: 40, Hunt: "h", IfVersion: 3, File: smallFile, Hash: hash(2)},
 		&catalog.SetHuntState{Now: 50, Hunt: "h", State: "closed"},
 		&table.Resume{Now: 60, Node: f.Member.ID, Skip: 5},
 		&catalog.SetHuntState{Now: 70, Hunt: "h", State: "open"},
@@ -43,8 +39,7 @@ func TestTransitioned(t *testing.T) {
 // TestPauseLimit checks that a hunt with the most pauses survives a restore and can still be closed.
 func TestPauseLimit(t *testing.T) {
 	m, doc := bootstrapped(t), randomDocument(0)
-	apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
-	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", File: smallFile, Hash: sha256.Sum256(doc), State: "open"})
 	var want fsm.Pauses
 	for i := range fsm.Time(fsm.MaxPauses) {
 		pause := fsm.Pause{From: 1<<50 + 10*i, Until: 1<<50 + 10*i + 5}
@@ -82,8 +77,7 @@ func TestPauseLimit(t *testing.T) {
 func TestEditPauses(t *testing.T) {
 	m := bootstrapped(t)
 	doc := randomDocument(0)
-	apply(t, m, &catalog.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
-	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	apply(t, m, &catalog.CreateHunt{Now: 1, Hunt: "h", File: smallFile, Hash: sha256.Sum256(doc), State: "open"})
 	h := apply(t, m, &catalog.SetHuntState{Now: 50, Hunt: "h", State: "paused"}).Hunt
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
 	pause := func(from, until fsm.Time) fsm.Pause { return fsm.Pause{From: from, Until: until} }

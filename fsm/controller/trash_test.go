@@ -18,9 +18,8 @@ func withHunts(t *testing.T) *Machine {
 	for _, state := range []string{"draft", "open", "paused", "closed"} {
 		doc := []byte(state)
 		hash := sha256.Sum256(doc)
-		apply(t, m, &catalog.PutChunk{Hash: hash, Total: len(doc), Data: doc})
 		if res := apply(t, m, &catalog.CreateHunt{
-			Now: 10, Hunt: fsm.HuntID(state), Hash: hash, State: state,
+			Now: 10, Hunt: fsm.HuntID(state), Hash: hash, File: smallFile, State: state,
 		}); res.Err != nil {
 			t.Fatal(res.Err)
 		}
@@ -102,10 +101,6 @@ func TestTrashExpires(t *testing.T) {
 
 func TestTrashUnderSlowClock(t *testing.T) {
 	m := withHunts(t)
-	upgraded, _ := m.State().Member("n0")
-	upgraded.Level = catalog.SlowClockLevel
-	apply(t, m, &AddMember{Now: 10, Member: upgraded})
-	apply(t, m, &table.SetFeatureLevel{Level: catalog.SlowClockLevel})
 	wantExpired := func(now fsm.Time, want ...fsm.HuntID) {
 		t.Helper()
 		var got []fsm.HuntID

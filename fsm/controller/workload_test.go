@@ -134,9 +134,6 @@ func inEffect(s *State, c Command) bool {
 			!slices.ContainsFunc(s.Tokens(), func(k catalog.Token) bool { return k.Role == "join" })
 	case *table.SetReplicas:
 		return s.Replicas() == c.Replicas
-	case *catalog.SetListings:
-		h, _ := s.HuntByIncarnation(c.Hunts[0].Hunt)
-		return h.Hash != c.Hunts[0].Hash || h.ID == "" || h.Listing.Known()
 	case *catalog.UpdateOwner:
 		return c.Suspended == catalog.Unset || s.Suspended(c.ID) == (c.Suspended == catalog.On)
 	case *catalog.DeleteOwner:
@@ -178,17 +175,15 @@ func (r *random) anyCommand(s *State) Command {
 	return r.command(s)
 }
 
-// file generates a command that refers to files, whose documents may also be inline.
+// file generates a command that stores a document.
 func (r *random) file(s *State) Command {
 	doc := r.document()
 	size := catalog.FileSize{Stored: uint32(len(doc)), Inflated: uint32(r.n(1000))}
-	switch h, exists := s.Hunt(r.hunt()); {
-	case r.n(10) == 0:
-		return s.NextMove(2, 1000)
-	case exists:
+	listing := catalog.Listing{Public: r.often(2), Title: []byte("title"), Starts: r.now}
+	if h, exists := s.Hunt(r.hunt()); exists {
 		return &catalog.PutHunt{
 			Now: r.now, Hunt: h.ID, Incarnation: h.Incarnation, IfVersion: h.Version,
-			Hash: sha256.Sum256(doc), File: size,
+			Hash: sha256.Sum256(doc), File: size, Listing: listing,
 		}
 	}
 	return &catalog.CreateHunt{Now: r.now, Hunt: r.hunt(), State: "open", Hash: sha256.Sum256(doc), File: size}
@@ -242,16 +237,7 @@ func (r *random) huntCommand(s *State) Command {
 		h.Run = catalog.Run{}
 		h.Backup = fmt.Sprint("b", r.n(2))
 		return &catalog.RestoreHunt{Hunt: h}
-	case 4:
-		return &catalog.SetListings{
-			Hunts: []catalog.HuntListing{
-				{
-					Hunt: h.Incarnation, Hash: h.Hash,
-					Listing: catalog.Listing{Public: r.often(2), Title: []byte("title"), Starts: r.now},
-				},
-			},
-		}
-	case 5:
+	case 4, 5:
 		return &catalog.TrashHunt{Now: r.now, Hunt: ref, IfVersion: h.Version, Undo: r.often(2)}
 	case 6:
 		if s.HasSuspendedPeriods() {
@@ -261,6 +247,7 @@ func (r *random) huntCommand(s *State) Command {
 	default:
 		return &catalog.CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "draft", HasPrizes: r.often(2),
+			File:  r.fileSize(),
 			RunOf: h.Incarnation, RunKey: fmt.Sprint("k", r.n(3)), Owner: h.Owner,
 		}
 	}
@@ -303,6 +290,7 @@ func (r *random) ownerCommand(s *State) Command {
 	default:
 		return &catalog.CreateHunt{
 			Now: r.now, Hunt: r.hunt(), Hash: r.hash(), State: "open", Owner: owner, RequestedID: r.hunt(),
+			File: r.fileSize(),
 		}
 	}
 }
@@ -348,7 +336,7 @@ func (r *random) clusterCommand(s *State) Command {
 		}
 	default:
 		m := r.member()
-		m.Level = feature.Latest
+		m.Level = feature.Latest + 1
 		return &AdmitMember{Now: r.now, Member: m, Token: "join", Replaces: "n1"}
 	}
 }

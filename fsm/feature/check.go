@@ -16,7 +16,7 @@ import (
 type Leveled interface{ FeatureLevel() Level }
 
 // Check returns Conflict if v holds anything that a cluster at the given level cannot store: a
-// nonzero field whose tag, such as level:"2", is higher, or a higher Leveled value. v must have no
+// nonzero field whose tag, such as level:"6", is higher, or a higher Leveled value. v must have no
 // cycles. Unless an upgrade is pending, Check is one comparison.
 func Check(v any, cluster Level) error {
 	if cluster >= Latest {

@@ -54,7 +54,29 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestFeaturesHaveNames requires a name for all that is stored and was added after level 2, which is that of 1.0.0.
+func TestErrorNamesTheFeature(t *testing.T) {
+	released := gated
+	t.Cleanup(func() { gated = released })
+	gated = map[string][]string{
+		"a key":           {"feature.node.Keys", "feature.buyClue"},
+		"the operator %v": {"feature.operator"},
+	}
+
+	for _, tt := range []struct {
+		value node
+		want  string
+	}{
+		{node{Keys: []int{0}}, "a key needs"},
+		{node{command: &buyClue{}}, "a key needs"},
+		{node{operator: 8}, "the operator 8 needs"},
+	} {
+		if err := Check(tt.value, 1); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
+			t.Errorf("%+v: got %v, want %q", tt.value, err, tt.want)
+		}
+	}
+}
+
+// TestFeaturesHaveNames requires a name for all that is stored and was added after the oldest level.
 func TestFeaturesHaveNames(t *testing.T) {
 	formats, err := os.ReadFile("../../testdata/golden/formats.txt")
 	if err != nil {
@@ -71,7 +93,7 @@ func TestFeaturesHaveNames(t *testing.T) {
 	for line := range strings.Lines(items) {
 		columns := strings.Fields(line) // use, owner, key, name, type, level
 		owner, field, typ := columns[1], columns[3], columns[4]
-		if level, _ := strconv.Atoi(columns[5]); level <= 2 || strings.Contains(owner, "/document") {
+		if level, _ := strconv.Atoi(columns[5]); Level(level) <= Oldest || strings.Contains(owner, "/document") {
 			continue
 		}
 		if strings.HasPrefix(owner, "fsm/game/rules.") && strings.Contains(string(settings), "\n\t"+field+" ") {

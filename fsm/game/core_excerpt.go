@@ -24,7 +24,7 @@ type ExcerptClue struct {
 	Removed bool       `cbor:"2,keyasint,omitempty"` // from the hunt
 	Points  int64      `cbor:"3,keyasint,omitempty"` // what a solve of a removed clue is still worth
 
-	NoTieBreak bool `cbor:"120,keyasint,omitempty" level:"3"` // of a removed clue; see rules.Clue
+	NoTieBreak bool `cbor:"120,keyasint,omitempty"` // of a removed clue; see rules.Clue
 }
 
 // removedClue describes a clue of the dictionary to a hunt whose rules lack it.

@@ -19,8 +19,6 @@ func Contents(c *partition.Command) (any, error) {
 			return nil, err
 		}
 		return rules.Decode(in.Rules)
-	case c.Kind == partition.KindAddNotice:
-		return c.Kind, nil
 	case c.ForTeam():
 		return Decode(c)
 	}
@@ -62,3 +60,28 @@ func Unused(kinds map[partition.Kind]bool, records []partition.Record) (missing 
 // level returns the partition's feature level, for decide. It is 0 outside a command: a journal is
 // folded again at later levels, so Fold must depend only on the events that decide chose.
 func (h *hunt) level() feature.Level { return h.scratch.level }
+
+// CheckContents passes the decoded history of the rules, and then the events of each record, to check. It returns the
+// first error. Transfer must have succeeded.
+func (b *Backup) CheckContents(check func(any) error) error {
+	if len(b.History) > 0 {
+		decoded, err := NewHunt(b.History)
+		if err != nil {
+			return err
+		}
+		if err := check(&decoded.(*hunt).Durable); err != nil {
+			return err
+		}
+	}
+
+	for _, j := range b.Journals {
+		for _, part := range j.Parts {
+			for _, stored := range part.Records {
+				if err := check(mustDecode(stored).events); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}

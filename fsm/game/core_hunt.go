@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -82,8 +81,8 @@ type storedState struct {
 	Durable []byte       `cbor:"1,keyasint,omitempty"` // a state.History, which is encoded only when it changes
 	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
 
-	PastVisits view.Visits `cbor:"50,keyasint,omitempty" level:"2"`
-	Gone       gonePrizes  `cbor:"80,keyasint,omitempty" level:"2"`
+	PastVisits view.Visits `cbor:"50,keyasint,omitempty"`
+	Gone       gonePrizes  `cbor:"80,keyasint,omitempty"`
 }
 
 func (h *hunt) decodeState(data []byte) error {
@@ -115,7 +114,7 @@ func (h *hunt) decodeState(data []byte) error {
 
 // Install implements partition.Hunt. Malformed rules are Internal, and rules that
 // would overflow the dictionary or take too long to rank by are TooLarge.
-func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, encoded []byte) (*fsm.Error, error) {
+func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
 	compiled, err := rules.Decode(encoded)
 	if errors.Is(err, wire.ErrUnknownField) {
 		return nil, err
@@ -125,7 +124,7 @@ func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, encode
 	}
 
 	var pastFits func(state.UnlockCost) bool
-	if h.Rules != nil && level >= workLevel {
+	if h.Rules != nil {
 		if rejected := h.checkInstallation(compiled); rejected != nil {
 			return rejected, nil
 		}

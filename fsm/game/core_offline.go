@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -36,12 +35,9 @@ type Contact struct {
 }
 
 // ReceiptPhone is the Contact.Phone of an action that a restore has lost. Contact.At is then the time at which the
-// action first arrived, which the proposer has verified by its receipt. From ReceiptLevel on, the action counts at that
-// time in any hunt, and needs no grace period.
-const (
-	ReceiptPhone               = state.UnknownPhone - 1
-	ReceiptLevel feature.Level = 4
-)
+// action first arrived, which the proposer has verified by its receipt. The action counts at that time in any hunt, and
+// needs no grace period.
+const ReceiptPhone = state.UnknownPhone - 1
 
 func codeContact(c *wire.Codec, contact *Contact) {
 	wire.Signed(c, &contact.At)
@@ -78,7 +74,7 @@ func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.T
 	claimed := c.at
 	if c.hasContact() {
 		timing.Contact = c.contact.At
-		if timing.Proven = c.contact.Phone == ReceiptPhone && h.level() >= ReceiptLevel; timing.Proven {
+		if timing.Proven = c.contact.Phone == ReceiptPhone; timing.Proven {
 			timing.Queued = h.ProvenTime(t, clue, ReceiptPhone, c.earliest(), now)
 		} else {
 			timing.Queued = h.BoundTimeClaim(t, clue, c.contact.Phone, c.earliest(), now)
@@ -87,8 +83,7 @@ func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.T
 	}
 
 	timing.GraceClaim = h.GraceClaim(t, clue, claimed, timing.DeadlineTime(), now)
-	// Older replicas reject every guess after the finish, so all must do so until the feature level is raised.
-	timing.AfterFinish = h.level() >= 2 && h.InFinishGrace(t, clue, claimed, at, now)
+	timing.AfterFinish = h.InFinishGrace(t, clue, claimed, at, now)
 	return timing
 }
 
@@ -97,9 +92,8 @@ func (c timeClaim) acceptedTiming(h *hunt, t *state.Team, clue fsm.ClueID, now f
 	timing := state.Timing{Received: now, Contact: c.contact.At, Accepted: true}
 	timing.Queued = h.AcceptTimeClaim(t, clue, c.contact.Phone, c.earliest(), now)
 
-	// If the other teams count at their arrival, so must this one, or it would gain by reporting late. Older replicas
-	// count it at its claim.
-	if !h.Rules.CountsClaims() && h.level() >= oneClockLevel {
+	// If the other teams count at their arrival, so must this one, or it would gain by reporting late.
+	if !h.Rules.CountsClaims() {
 		timing.Queued = timing.Queued.CountAtArrival(lateArrival(t, c.key, now))
 		timing.AfterFinish = h.FinishedPlay(t) && timing.Played() < h.FinishDeadline(t)
 	}
@@ -108,8 +102,8 @@ func (c timeClaim) acceptedTiming(h *hunt, t *state.Team, clue fsm.ClueID, now f
 
 // unbelieved returns the claim of a hint or a skip that is recorded as played later, or 0. Staff may yet accept the
 // claim; see AcceptClaims.
-func (c timeClaim) unbelieved(h *hunt, timing state.Timing) fsm.Time {
-	if h.level() < oneClockLevel || !c.hasContact() || c.earliest() >= timing.Played() {
+func (c timeClaim) unbelieved(timing state.Timing) fsm.Time {
+	if !c.hasContact() || c.earliest() >= timing.Played() {
 		return 0
 	}
 	return c.earliest()
@@ -130,10 +124,10 @@ func (c timeClaim) timingOnceAvailable(
 }
 
 // checkReset returns Conflict for an action that belongs to the play that a reset has discarded.
-func (c timeClaim) checkReset(h *hunt, t *state.Team) *fsm.Error {
+func (c timeClaim) checkReset(t *state.Team) *fsm.Error {
 	// A phone queues guesses in a hunt without offline play too, and has no contact for them. One that is left over
-	// from a trial must not count in the real hunt. Older replicas accept it.
-	claimsTime := c.hasContact() || c.at > 0 && h.level() >= 3
+	// from a trial must not count in the real hunt.
+	claimsTime := c.hasContact() || c.at > 0
 	if claimsTime && c.earliest() < t.ResetAt {
 		return fsm.Errorf(fsm.Conflict, "this was played before the team was reset at %v", t.ResetAt)
 	}

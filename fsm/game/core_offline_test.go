@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -336,35 +335,6 @@ func TestFalseClaimsGainNothing(t *testing.T) {
 			if got, _ := cheat.Team("h", 1, "red"); !reflect.DeepEqual(got, want) {
 				t.Fatalf("seed %d, after %+v:\n got %+v\nwant %+v", seed, cmd, got, want)
 			}
-		}
-	}
-}
-
-// A node of the first release rejects a guess after the finish, so all nodes must until the upgrade is finalized.
-func TestGraceAfterFinishNeedsLevel2(t *testing.T) {
-	r := &rules.Hunt{
-		Ranking: []rules.Criterion{rules.ByPoints}, Clock: rules.Clock{Enabled: true, Grace: time.Hour},
-		HuntSettings: rules.HuntSettings{FinishClue: "home"}, Clues: []rules.Clue{{ID: "a"}, {ID: "home"}},
-	}
-	guess := func(clue fsm.ClueID) operation {
-		e := to("red", string(clue))
-		e.Version = 1
-		return &Submit{Envelope: e, Clue: clue, Match: Correct, ClaimedAt: epoch}
-	}
-	for level, accepted := range map[feature.Level]bool{1: false, 2: true} {
-		var b partition.Batch
-		for i, op := range []operation{
-			partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0),
-			partition.InstallHunt("h", 1, 1, fsm.Layout{}, uncompressed(r)),
-			&CreateTeam{Envelope: to("red", "k"), Name: "Red"}, guess("home"), guess("a"),
-		} {
-			cmd := encode(op)
-			cmd.Level = level
-			b.Add(epoch+fsm.Time(i), cmd)
-		}
-		out, err := newMachine().run(b.Bytes())
-		if err != nil || out[3].Err != nil || (out[4].Err == nil) != accepted {
-			t.Errorf("level %d: %+v, %v", level, out, err)
 		}
 	}
 }

@@ -35,9 +35,6 @@ func FuzzEvaluate(f *testing.F) {
 	f.Add(EncodeQuery(scope, view.ListFeed{
 		Filter: view.FeedFilter{Verdict: new(view.VerdictIncorrect), Before: &view.FeedPosition{At: 2}}, Limit: 1,
 	}))
-	f.Add(EncodeQuery(scope, PreviewRejudges{Version: 1, Teams: []TeamRejudges{{Team: "red", Clues: []Rejudge{
-		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []RightGuess{{Seq: 2}}},
-	}}}}))
 	f.Add(EncodeQuery(scope, PlanRejudges{Version: 1, Teams: []TeamRejudges{{Team: "red", Clues: []Rejudge{
 		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []RightGuess{{Seq: 2}}},
 	}}}}))

@@ -48,21 +48,5 @@ func (r Reader) valuer() *index.Valuer {
 	for _, clue := range deref(r.scope.Valuation).Clues { // they have also been encoded and decoded
 		r.count(recordSteps * (1 + len(clue.Bonuses)))
 	}
-	v := r.hunt.Valuer(r.scope.Valuation, r.now())
-	if v != nil {
-		v.HidesBackdated = r.hidesBackdated()
-	}
-	return v
-}
-
-// hidesBackdated reports whether a freeze hides the actions that arrive during it with an earlier claim. Older nodes
-// show them, so all do until the feature level is raised.
-func (r Reader) hidesBackdated() bool { return r.m.Level() >= 3 }
-
-// withoutBackdating returns t as a freeze from a cutoff treats it; see state.Ruleset.WithoutBackdating.
-func (r Reader) withoutBackdating(t *state.Team, cutoff fsm.Time) *state.Team {
-	if !r.hidesBackdated() {
-		return t
-	}
-	return r.hunt.WithoutBackdating(t, cutoff)
+	return r.hunt.Valuer(r.scope.Valuation, r.now())
 }

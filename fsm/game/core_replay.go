@@ -30,16 +30,10 @@ type replay struct {
 }
 
 func newReplay(h *hunt, t *state.Team) *replay {
-	r := &replay{h: h, team: *t, decisions: map[uint32]staffDecisions{}}
+	r := &replay{team: *t, decisions: map[uint32]staffDecisions{}}
 	r.team.Clues = t.Clues.Clone()
 	r.work = t.Clues.Len() + len(t.Adjustments)
-
-	// Too much work rejects a command, so all replicas must count the same work. Replicas of an older version count
-	// only the estimate in evaluate, so a command counts more only from workLevel on. A query has no level, and need
-	// not agree with other replicas.
-	if level := h.level(); level == 0 || level >= workLevel {
-		r.h = h.countingUnlocks(&r.work)
-	}
+	r.h = h.countingUnlocks(&r.work)
 
 	for i := range t.Adjustments {
 		if a := &t.Adjustments[i]; a.HasClue {

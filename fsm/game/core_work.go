@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
@@ -20,8 +19,6 @@ import (
 //	scoring all teams again        the storage budget  by every command that stores something
 //	the release times of all       rankingLimit        when a hunt is saved or installed, and when a team registers
 //	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
-//
-// A hunt from before workLevel may exceed them. It stays playable and editable, but cannot become more expensive.
 const (
 	MaxUnlockSteps     = 50_000
 	MaxPastUnlockSteps = 150_000
@@ -29,16 +26,13 @@ const (
 	// MaxRankingSteps is the rankingLimit of a hunt with a small budget.
 	MaxRankingSteps    = 2_000_000
 	budgetBytesPerStep = 16
-
-	workLevel feature.Level = 4
 )
 
 // CheckUnlockCost returns TooLarge if evaluating the unlocks of valid rules for one team can take more than
-// MaxUnlockSteps, and more than under the previous rules, which may be nil. The message names the largest cause.
-func CheckUnlockCost(next, previous *rules.Hunt) error {
-	cost := state.UnlockCostOf(next)
-	hasNotGrown := func() bool { return previous != nil && cost.Steps() <= state.UnlockCostOf(previous).Steps() }
-	if cost.Steps() <= MaxUnlockSteps || hasNotGrown() {
+// MaxUnlockSteps. The message names the largest cause.
+func CheckUnlockCost(r *rules.Hunt) error {
+	cost := state.UnlockCostOf(r)
+	if cost.Steps() <= MaxUnlockSteps {
 		return nil
 	}
 
@@ -118,8 +112,7 @@ func (h *hunt) pastUnlockLimit(next *rules.Hunt) (fits func(state.UnlockCost) bo
 // version of the hunt then drops revisions.
 func (h *hunt) checkScoreHistory(t *state.Team) *fsm.Error {
 	pastScorings := h.Gates.Cost.Scorings - h.Gates.CurrentCost().Scorings
-	if pastScorings == 0 || h.level() < workLevel ||
-		t.ScoreHistorySteps() <= 2*max(MaxPastUnlockSteps/pastScorings, state.ScoringSteps) {
+	if pastScorings == 0 || t.ScoreHistorySteps() <= 2*max(MaxPastUnlockSteps/pastScorings, state.ScoringSteps) {
 		return nil
 	}
 	return fsm.Errorf(fsm.TooLarge, "the team's history is too long for the hunt's earlier conditions on the score; "+
@@ -129,7 +122,7 @@ func (h *hunt) checkScoreHistory(t *state.Team) *fsm.Error {
 // checkRoomToRank returns BudgetExceeded if another team would exceed the rankingLimit, under the installed rules or
 // under the past ones.
 func (h *hunt) checkRoomToRank() *fsm.Error {
-	if !h.UsesUnlockTimes || h.level() < workLevel {
+	if !h.UsesUnlockTimes {
 		return nil
 	}
 	teams := h.Teams.Len() + 1

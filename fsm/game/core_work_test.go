@@ -89,17 +89,15 @@ func TestCheckUnlockCost(t *testing.T) {
 	anchored.Clues[9].Unlock.Of[0] = rules.Cond{Op: rules.SinceUnlock, Delay: time.Second}
 
 	for name, c := range map[string]struct {
-		next, previous *rules.Hunt
-		advice         string // empty if the rules are accepted
+		next   *rules.Hunt
+		advice string // empty if the rules are accepted
 	}{
 		"at the limit":                    {next: wideRules(MaxUnlockSteps, 0)},
 		"a round's condition counts once": {next: chainedRules(200, 1_000)},
 		"over the limit":                  {next: wideRules(MaxUnlockSteps+1, 0), advice: "shorten"},
 		"since_unlock":                    {next: anchored, advice: "since_unlock"},
-		"an old hunt is edited":           {wideRules(MaxUnlockSteps+1, 1), wideRules(MaxUnlockSteps+1, 0), ""},
-		"an old hunt grows":               {wideRules(MaxUnlockSteps+2, 0), wideRules(MaxUnlockSteps+1, 0), "shorten"},
 	} {
-		err := CheckUnlockCost(c.next, c.previous)
+		err := CheckUnlockCost(c.next)
 		if (err == nil) != (c.advice == "") || (err != nil && !strings.Contains(err.Error(), c.advice)) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -142,27 +140,6 @@ func TestRankingLimitStopsInstallation(t *testing.T) {
 	}
 	if err := m.Check(); err != nil {
 		t.Error(err)
-	}
-}
-
-// TestOldHuntMayExceedRankingLimit builds a hunt at the level of version 1.1.0, and goes on at the latest one.
-func TestOldHuntMayExceedRankingLimit(t *testing.T) {
-	r := wideRules(MaxRankingSteps/200, 0, rules.ByReleaseTime)
-	m := newMachine()
-	old := batch{level: workLevel - 1}
-	old.Add(epoch, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	old.Add(epoch, partition.InstallHunt("h", 1, 1, fsm.Layout{}, r.Encode()))
-	for i := range 500 {
-		old.Add(epoch, &CreateTeam{Envelope: to(benchTeam(i), "k"), Name: "A"})
-	}
-	apply(t, m, &old)
-
-	if err := applyOne(t, m, benchSubmit(0, 3)).Err; err != nil {
-		t.Errorf("a guess: %v", err)
-	}
-	r.Clues[0].Points++
-	if err := installNext(t, restored(t, m), r); err != nil {
-		t.Errorf("an edit after a restart: %v", err)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -25,7 +26,7 @@ const (
 	goldenVersion      = 1
 	// goldenLevel is the feature level at which the files were written. Every later release must write the same
 	// bytes at that level.
-	goldenLevel = 2
+	goldenLevel = feature.Oldest
 )
 
 // golden reads testdata/golden/game/v<version>/<name>.hex; with -update it

@@ -131,7 +131,6 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 	c := view.UnlockedClue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
 		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
-		GivesKeys: uint32(rule.GivesKeys),
 	}
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked

@@ -4,7 +4,6 @@ package game
 
 import (
 	"fmt"
-	"reflect"
 	"testing"
 
 	"cairn/fsm"
@@ -28,7 +27,7 @@ func (t *modelTeam) scan(g *generator, c *Rejudge) {
 }
 
 // TestModelRejudges mixes rejudges with random outcomes into long histories. Each must have the
-// effect that its preview showed, and none when it is repeated.
+// effect that it has in the model, and none when it is repeated.
 func TestModelRejudges(t *testing.T) {
 	outcomes := map[string]int{}
 	for seed := range uint64(20) {
@@ -55,18 +54,13 @@ func TestModelRejudges(t *testing.T) {
 				Hunt: ref.ID, Incarnation: h.inc, Team: id, Key: fmt.Sprint("rejudge-", n),
 			}, h.version)
 			h.teams[id].scan(gen, c)
-			preview, _ := m.PreviewRejudges(ref, []TeamRejudges{{Team: id, Clues: []Rejudge{*c}}})
 			got := run(naive.now, c)
 			if got.Err != nil {
 				outcomes[got.Err.Kind.String()]++
 				continue
 			}
-			if got.Change.Changed != (len(preview) > 0) ||
-				(len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change)) {
-				t.Fatalf("seed %d: the preview is %+v, but the change %+v", seed, preview, got.Change)
-			}
 			c.Key += " again"
-			if len(preview) == 1 {
+			if got.Change.Changed {
 				outcomes[got.Change.Before.String()+" to "+got.Change.After.String()]++
 				if again := run(naive.now, c); again.Err != nil || again.Change.Changed {
 					t.Fatalf("seed %d: repeating %+v: %s", seed, c, describe(&again))

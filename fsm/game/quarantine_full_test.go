@@ -27,7 +27,6 @@ type faultyPair struct {
 
 // apply requires the healthy replica's result from the faulty replica, or else an unknown outcome without any change.
 func (p *faultyPair) apply(now fsm.Time, c *partition.Command) {
-	c.Level = partition.QuarantineLevel
 	want := p.healthy.applyOne(now, c)
 	got := p.faulty.applyOne(now, c)
 

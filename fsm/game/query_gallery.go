@@ -137,7 +137,7 @@ func (r Reader) ListLatestSolves(q view.ListLatestSolves) (out view.LatestSolves
 		if !out.Waiting {
 			out.Waiting = h.Start(t) > until && !h.EndedBy(r.now())
 		}
-		for _, row := range r.withoutBackdating(t, cutoff).Clues.Rows {
+		for _, row := range r.hunt.WithoutBackdating(t, cutoff).Clues.Rows {
 			if row.Ranked && row.SolvedAt < cutoff {
 				// Seq carries the clue's number.
 				solves.add(view.FeedPosition{At: row.SolvedAt, Team: t.ID, Seq: uint32(row.Clue)}, q.Limit)

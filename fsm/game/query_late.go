@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -95,11 +94,10 @@ const minClaimDelay = 3 * time.Second
 //   - The hunt counts claimed times, but not theirs. For example, the acceptance of all claims was interrupted.
 func (r Reader) lateSolves(t *state.Team, restored fsm.Time, steps *int) (solves []view.LateAction) {
 	h := r.hunt
-	oneClock := r.m.Level() >= oneClockLevel
 	admitted := t.Admitted(&h.Ruleset)
 	isLate := func(claimed, received fsm.Time) bool {
 		sentAgain := claimed < restored && restored <= received
-		onOtherClock := oneClock && h.Rules.CountsClaims() && received-claimed >= state.Micros(minClaimDelay)
+		onOtherClock := h.Rules.CountsClaims() && received-claimed >= state.Micros(minClaimDelay)
 		return sentAgain || onOtherClock || h.JudgedLate(t, claimed, received)
 	}
 	if t.IsVisitor() || !isLate(admitted, t.LastEvent) {
@@ -110,7 +108,7 @@ func (r Reader) lateSolves(t *state.Team, restored fsm.Time, steps *int) (solves
 	*steps += h.unlockSteps(t)
 	for _, solve := range h.delayedSolves(t, steps) {
 		q := t.QueuedAt(solve.ID).Queued
-		if oneClock && h.isOnClock(q) && !h.awaitsStaff(t, q, solve.ClaimedAt, solve.At) {
+		if h.isOnClock(q) && !h.awaitsStaff(t, q, solve.ClaimedAt, solve.At) {
 			continue
 		}
 
@@ -244,22 +242,14 @@ func (h *hunt) scanClaims(scan *view.LateScan, t *state.Team, steps *int) {
 // Guesses have yet to be matched, and commands of staff have no idempotency key. The query fails with TooLarge if the
 // commands exceed maxPlanBytes.
 type PlanLatePlay struct {
-	Team   fsm.TeamID `cbor:"1,keyasint,omitempty"`
-	IDs    []uint32   `cbor:"2,keyasint,omitempty"` // of view.LateAction
-	Reason string     `cbor:"3,keyasint,omitempty"` // of each Adjust
-
-	// OneClock means that the cluster has reached oneClockLevel. AcceptClaims then replaces the adjustments, which
-	// move solves to their claimed times whatever the hunt's clock.
-	OneClock bool `cbor:"237,keyasint,omitempty" level:"4"`
+	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	IDs  []uint32   `cbor:"2,keyasint,omitempty"` // of view.LateAction
 }
 
 // maxPlanBytes keeps a plan within one message between nodes.
 const maxPlanBytes = 1 << 20
 
 func (PlanLatePlay) Number() view.Number[[]PlannedCommand] { return 152 }
-
-// FeatureLevel implements feature.Leveled.
-func (PlanLatePlay) FeatureLevel() feature.Level { return 3 }
 
 func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 	h, t, err := r.lookup(q.Team, 0)
@@ -300,12 +290,8 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 
 	var guesses []uint32
 	for _, solve := range h.delayedSolves(t, &steps) {
-		if chosen(solve.ID) && q.OneClock {
+		if chosen(solve.ID) {
 			guesses = append(guesses, solve.ID)
-		} else if chosen(solve.ID) {
-			commands = append(commands, timedCommand{solve.ClaimedAt, &Adjust{
-				Kind: view.AdjustSolve, Clue: solve.Clue, At: solve.ClaimedAt, Reason: q.Reason, KeepCharges: true,
-			}})
 		}
 	}
 
@@ -313,7 +299,7 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 	// plan is interrupted after its last late action, the first command of its repetition does that.
 	slices.Sort(guesses)
 	first := slices.IndexFunc(ids, func(id uint32) bool { return hasClaim(t, id) })
-	acceptsClaims := q.OneClock && first >= 0
+	acceptsClaims := first >= 0
 	if acceptsClaims {
 		plan = append(plan, Plan(&AcceptClaims{Guesses: guesses, Since: ids[first]}))
 	}

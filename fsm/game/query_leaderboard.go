@@ -81,6 +81,6 @@ func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
 		if _, excluded := slices.BinarySearch(q.Without, t.ID); excluded {
 			return nil
 		}
-		return r.withoutBackdating(t, cutoff)
+		return r.hunt.WithoutBackdating(t, cutoff)
 	}), nil
 }

@@ -40,10 +40,8 @@ type PreviewTeam struct {
 	Commands []PlannedCommand `cbor:"3,keyasint,omitempty"`
 	// Late means that they are from PlanLatePlay, so a rejection that DoesNotCount is no error.
 	Late bool `cbor:"4,keyasint,omitempty"`
-	// OneClock is that of PlanLatePlay.
-	OneClock bool `cbor:"237,keyasint,omitempty" level:"4"`
 	// ClaimsAccepted turns the hunt's setting of that name on.
-	ClaimsAccepted bool `cbor:"238,keyasint,omitempty" level:"4"`
+	ClaimsAccepted bool `cbor:"238,keyasint,omitempty"`
 }
 
 // TeamPreview is the result of PreviewTeam.
@@ -57,9 +55,6 @@ type TeamPreview struct {
 }
 
 func (PreviewTeam) Number() view.Number[TeamPreview] { return 153 }
-
-// FeatureLevel implements feature.Leveled.
-func (PreviewTeam) FeatureLevel() feature.Level { return 3 }
 
 func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
 	if err := r.checkVersion(q.Version); err != nil {
@@ -76,7 +71,7 @@ func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
 	var t *state.Team
 	startFrom := func(journal *partition.Journal) {
 		copied, t = q.previewedHunt(h).copyJournal(actual.ID, journal, now)
-		copied.scratch.level = q.level()
+		copied.scratch.level = feature.Latest
 		copied.UnlockSteps = &steps
 		steps += entrySteps * journal.Len()
 	}
@@ -105,14 +100,6 @@ func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
 
 	scan := copied.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1}, copied.Valuer(r.scope.Valuation, now))
 	return TeamPreview{Rows: scan.Rows, Solves: copied.Solves(), Changes: h.changedSolves(actual, t)}, nil
-}
-
-// level returns the level at which the commands would be applied. The sender has checked that of the cluster.
-func (q *PreviewTeam) level() feature.Level {
-	if q.Late && !q.OneClock {
-		return oneClockLevel - 1
-	}
-	return feature.Latest
 }
 
 // previewedHunt returns h with the rules under which the commands would be applied. It must only be read.

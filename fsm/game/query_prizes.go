@@ -147,19 +147,6 @@ func (r Reader) ListRecordedWinners(q view.ListRecordedWinners) (list []view.Win
 	return list, nil
 }
 
-func (r Reader) GetTeamNames(q view.GetTeamNames) ([]string, error) {
-	names := make([]string, len(q.Teams))
-	if r.hunt == nil {
-		return names, nil
-	}
-	for i, c := range q.Teams {
-		if t, ok := r.hunt.Teams.Get(c.Team); ok && t.Claimant() == c {
-			names[i] = t.Name
-		}
-	}
-	return names, nil
-}
-
 // PrizeWork is what a partition's leader has to finish for one prize.
 type PrizeWork struct {
 	Prize   string

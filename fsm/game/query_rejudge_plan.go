@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -32,6 +31,29 @@ type PlanRejudges struct {
 	Revoke  bool           `cbor:"4,keyasint,omitempty"`
 }
 
+// TeamRejudges holds the Rejudge commands for one team, without their envelopes. A clue has at most one command.
+type TeamRejudges struct {
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Clues []Rejudge  `cbor:"2,keyasint,omitempty"`
+
+	// Arrivals are in the order of the journal.
+	Arrivals []ScannedArrival `cbor:"180,keyasint,omitempty"`
+}
+
+// ScannedArrival is a recorded guess that matches the station at which a team arrives for a clue.
+type ScannedArrival struct {
+	Seq  uint32     `cbor:"1,keyasint,omitempty"` // position in the journal, from 1
+	Clue fsm.ClueID `cbor:"2,keyasint,omitempty"`
+}
+
+// Of returns the command of a clue, or nil.
+func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
+	if i := slices.IndexFunc(t.Clues, func(cmd Rejudge) bool { return cmd.Clue == clue }); i >= 0 {
+		return &t.Clues[i]
+	}
+	return nil
+}
+
 // PlannedRejudge is a command without its envelope, and its effect.
 type PlannedRejudge struct {
 	Command Rejudge         `cbor:"1,keyasint,omitempty"`
@@ -39,9 +61,6 @@ type PlannedRejudge struct {
 }
 
 func (PlanRejudges) Number() view.Number[[]PlannedRejudge] { return 110 }
-
-// FeatureLevel implements feature.Leveled.
-func (PlanRejudges) FeatureLevel() feature.Level { return 3 }
 
 func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 	if err := r.checkVersion(q.Version); err != nil {
@@ -412,12 +431,11 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 		}
 
 		cmd := Rejudge{
-			Clue:     g.h.Rules.Clues[i].ID,
-			Mark:     mark,
-			Right:    found.right,
-			Revoke:   g.query.Revoke,
-			Replayed: true,
-			Spent:    g.team.Progress(g.h.Numbers[i]).Spent,
+			Clue:   g.h.Rules.Clues[i].ID,
+			Mark:   mark,
+			Right:  found.right,
+			Revoke: g.query.Revoke,
+			Spent:  g.team.Progress(g.h.Numbers[i]).Spent,
 		}
 		was := g.actual.Progress(g.h.Numbers[i])
 		suspended := g.actual.SuspendedGuesses(was)

@@ -27,7 +27,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	var points []view.ScorePoint
 	var last int64
 	steps := scoreChanges(t, l.scoreRecords())
-	if l.cutoff != 0 && r.hidesBackdated() && actual.HasBackdated(l.cutoff) {
+	if l.cutoff != 0 && actual.HasBackdated(l.cutoff) {
 		// A judge or a rejudge may have made a solve of a backdated guess. The public team then lacks that solve.
 		steps = slices.DeleteFunc(steps, func(s scoreChange) bool {
 			solve := find[*solved](s.record)

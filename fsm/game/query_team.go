@@ -29,7 +29,6 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		Closed:        h.Missed(rule.ClosesAt, 0, now),
 		Skipped:       p.Skipped,
 		Spent:         p.Spent != 0 && !p.Solved,
-		GivesKeys:     uint32(rule.GivesKeys),
 	}
 	if skip := h.SkipTerms(rule, p); skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{

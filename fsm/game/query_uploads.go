@@ -15,7 +15,7 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 	now := r.now()
 
 	// A late guess is recorded whatever its clue, so its photo must be stored too.
-	if len(q.Clues) > 0 && q.ClaimedAt != 0 && r.m.Level() >= 3 {
+	if len(q.Clues) > 0 && q.ClaimedAt != 0 {
 		if h.isLate(t, "", q.ClaimedAt, false, now) || h.isLate(t, "", q.ClaimedAt, true, now) {
 			return none, nil
 		}
@@ -31,7 +31,7 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 			continue
 		}
 		rejection = h.checkSolvable(t, i, now)
-		if rejection == nil || r.m.Level() >= 3 && h.isLate(t, clue, q.ClaimedAt, false, now) {
+		if rejection == nil || h.isLate(t, clue, q.ClaimedAt, false, now) {
 			return none, nil
 		}
 	}

@@ -153,7 +153,3 @@ func (q reader) SurveyTimes(ref fsm.HuntRef, horizon fsm.Time) view.TimeSurvey {
 func (q reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, error) {
 	return q.of(ref.ID, ref.Incarnation).ExportTeam(ExportTeam{Team: id, Offset: offset})
 }
-
-func (q reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes []view.ClueChange, err error) {
-	return q.of(ref.ID, ref.Incarnation).PreviewRejudges(PreviewRejudges{Version: q.version(ref), Teams: teams})
-}

@@ -81,10 +81,6 @@ type Adjust struct {
 	Value  int64      `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team
 	At     fsm.Time   `cbor:"5,keyasint,omitempty"` // a past time of an AdjustSolve or AdjustUnlock, or 0
-
-	// KeepCharges is for an AdjustSolve that moves a solve to the time that its guess claims. The clue's hints and
-	// wrong answers preceded that guess, so they remain due although they now count after the solve.
-	KeepCharges bool `cbor:"150,keyasint,omitempty" level:"3"`
 }
 
 func (cmd *Adjust) validate() *fsm.Error {
@@ -111,8 +107,6 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		Change:   state.Change{Kind: cmd.Kind, Value: cmd.Value},
 		reason:   cmd.Reason,
 		playedAt: cmd.At,
-
-		keepsCharges: cmd.KeepCharges,
 	}
 	if cmd.At != 0 {
 		if err := h.CheckRepair(t, cmd.At, now); err != nil {
@@ -203,7 +197,9 @@ type adjusted struct {
 	reason   string
 	playedAt fsm.Time // see Adjust.At
 
-	keepsCharges bool `level:"3"`
+	// keepsCharges occurs only in archives. Version 1.1 accepted a late solve with an AdjustSolve at the time that its
+	// guess claims. The clue's hints and wrong answers preceded that guess, so they remain due after that solve.
+	keepsCharges bool
 }
 
 func (e *adjusted) code(c *wire.Codec) {

@@ -2,7 +2,6 @@ package game
 
 import (
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -22,7 +21,6 @@ type ConfirmPack struct {
 	PackVersion        uint64 `cbor:"1,keyasint,omitempty"` // of the hunt, which introduced the pack's document
 }
 
-func (*ConfirmPack) FeatureLevel() feature.Level { return 2 }
 
 func (*ConfirmPack) validate() *fsm.Error { return nil }
 
@@ -40,7 +38,6 @@ func (*ConfirmPack) result(h *hunt, t *state.Team, rec *record) any { return h.V
 // packStored is not an event of play: it neither starts nor extends the retention period.
 type packStored struct{ version uint64 }
 
-func (*packStored) FeatureLevel() feature.Level { return 2 }
 
 func (e *packStored) code(c *wire.Codec) { wire.Unsigned(c, &e.version) }
 

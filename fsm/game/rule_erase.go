@@ -33,7 +33,7 @@ type Erase struct {
 	// Restored is when the hunt was last restored from a backup, or 0. Phones may hold data that the backup lacked,
 	// and send it again unless the timeline shows an erasure. The first erasure after that time therefore leaves its
 	// event even if it finds nothing.
-	Restored fsm.Time `cbor:"140,keyasint,omitempty" level:"3"`
+	Restored fsm.Time `cbor:"140,keyasint,omitempty"`
 }
 
 func (cmd *Erase) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }

@@ -52,9 +52,9 @@ type TakeHint struct {
 	Player  string     `cbor:"3,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
 	Offline `cbor:"-"`
 
-	VerifiedAt      fsm.Time `cbor:"4,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
-	VerifiedContact Contact  `cbor:"5,keyasint,omitempty" json:"-" level:"2"`
-	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-" level:"3"` // as in Submit
+	VerifiedAt      fsm.Time `cbor:"4,keyasint,omitempty" json:"-"` // as Submit.ClaimedAt, but ignored without a contact
+	VerifiedContact Contact  `cbor:"5,keyasint,omitempty" json:"-"`
+	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-"` // as in Submit
 }
 
 // Inputs implements Move.
@@ -86,7 +86,7 @@ func (cmd *TakeHint) terms(h *hunt, t *state.Team, i int, timing state.Timing) v
 
 func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted, cmd.Key}
-	if err := claim.checkReset(h, t); err != nil {
+	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, timing state.Timing) fsm.Time {
@@ -148,7 +148,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		earlier:     taken,
 		whileClosed: h.ClosedBy(timing.Played()),
 		queued:      queued{timing.Queued},
-		claimedAt:   claim.unbelieved(h, timing),
+		claimedAt:   claim.unbelieved(timing),
 	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.DeadlineTime()) {
 		e.cost = terms.Cost
@@ -161,7 +161,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 // the grace period. It would now be free, although staff may yet accept the guesses that followed it. So it is
 // rejected, and becomes late play like them.
 func (cmd *TakeHint) isLate(h *hunt, t *state.Team, i int, claim timeClaim, timing state.Timing, now fsm.Time) bool {
-	if h.level() < 3 || !claim.hasContact() || t.Kind == view.Test || claim.earliest() >= h.Deadline(t, cmd.Clue, now) {
+	if !claim.hasContact() || t.Kind == view.Test || claim.earliest() >= h.Deadline(t, cmd.Clue, now) {
 		return false
 	}
 	closed := h.Missed(h.Rules.Clues[i].ClosesAt, timing.GraceClaim, timing.DeadlineTime())
@@ -199,12 +199,12 @@ type hintTaken struct {
 	free        bool // under any rules
 	whileClosed bool // see state.Charge.IfSolved
 
-	queued queued `level:"2"`
+	queued queued
 	// earlier means that the team has the hint, but this phone took it first. The event replaces the other charge,
 	// which a solve in between would make free.
-	earlier bool `level:"2"`
+	earlier bool
 
-	claimedAt fsm.Time `level:"4"` // see timeClaim.unbelieved
+	claimedAt fsm.Time // see timeClaim.unbelieved
 }
 
 // charge returns the hint's charge, and whether it can cost anything.

@@ -53,7 +53,7 @@ type Decide struct {
 	Bonus              int64        `cbor:"5,keyasint,omitempty"` // points, for ActionAccept
 
 	// Points is the part of the clue's points that ActionAccept gives. 0 gives all of them.
-	Points int64 `cbor:"240,keyasint,omitempty" level:"4"`
+	Points int64 `cbor:"240,keyasint,omitempty"`
 }
 
 func (cmd *Decide) validate() *fsm.Error {
@@ -267,7 +267,7 @@ type decided struct {
 	bonus   int64 // negative if a reversal takes it back
 	erased  bool  // Erase has removed the text
 
-	credit view.Credit `level:"4"` // a reversal repeats that of the decision
+	credit view.Credit // a reversal repeats that of the decision
 }
 
 func (e *decided) code(c *wire.Codec) {

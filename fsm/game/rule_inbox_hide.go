@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -30,7 +29,6 @@ type HidePhoto struct {
 	Undo               bool         `cbor:"2,keyasint,omitempty"` // shows the photo again
 }
 
-func (*HidePhoto) FeatureLevel() feature.Level { return 4 }
 
 func (*HidePhoto) validate() *fsm.Error { return nil }
 
@@ -63,7 +61,6 @@ type photoHidden struct {
 	undo bool
 }
 
-func (*photoHidden) FeatureLevel() feature.Level { return 4 }
 
 func (e *photoHidden) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.item)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -27,9 +26,6 @@ import (
 // is the time of step 1, unless the hunt counts claimed times. For example, a race ends at 12:00. Red finishes at 11:50
 // and reports at 12:10, within the grace period. Blue finishes at 11:55 and reports at 13:00. The times are 12:10 and
 // 13:00 or, once staff accept the claims of all teams, 11:50 and 11:55; see rule_late_claims.go.
-
-// oneClockLevel is the level from which that holds. Before, accepted play always counted at its claimed time.
-const oneClockLevel feature.Level = 4
 
 func init() {
 	registerCommand[RecordLate](commandKind{number: kindRecordLate, player: true})
@@ -83,7 +79,7 @@ type RecordLate struct {
 	ClaimedAt          fsm.Time      `cbor:"9,keyasint,omitempty"`
 	Contact            Contact       `cbor:"10,keyasint,omitempty"`
 	Address            uint64        `cbor:"13,keyasint,omitempty"`
-	Album              bool          `cbor:"14,keyasint,omitempty" level:"4"`
+	Album              bool          `cbor:"14,keyasint,omitempty"`
 
 	// Locked means that the team lacked the clue or its task. The action is then late only if an earlier one is,
 	// which may have led to that clue.
@@ -91,8 +87,6 @@ type RecordLate struct {
 	// SolutionsAtFinish means that the hunt shows its solutions to a team that has finished.
 	SolutionsAtFinish bool `cbor:"12,keyasint,omitempty"`
 }
-
-func (*RecordLate) FeatureLevel() feature.Level { return 3 }
 
 // NewRecordLate returns the command that follows the rejection of a Submit, a TakeHint or a SkipClue. It returns nil
 // if the action cannot be late, because it claims no time or was rejected for another reason.
@@ -218,7 +212,7 @@ type lateRecorded struct {
 	position view.Position
 	media    string
 	form     view.Form
-	album    bool `level:"4"`
+	album    bool
 	player   string
 
 	claimedAt      fsm.Time // moved forward to the phone's contact
@@ -226,8 +220,6 @@ type lateRecorded struct {
 	address        uint64   // see Submit.Address
 	afterSolutions bool     // see view.LateAction
 }
-
-func (*lateRecorded) FeatureLevel() feature.Level { return 3 }
 
 func (e *lateRecorded) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.kind)
@@ -338,8 +330,6 @@ type DecideLate struct {
 	Accepted           bool     `cbor:"2,keyasint,omitempty"`
 }
 
-func (*DecideLate) FeatureLevel() feature.Level { return 3 }
-
 func (cmd *DecideLate) validate() *fsm.Error { return checkLateIDs(cmd.IDs) }
 
 func checkLateIDs(ids []uint32) *fsm.Error {
@@ -378,8 +368,6 @@ type lateDecided struct {
 	ids      []uint32 // journal positions
 	accepted bool
 }
-
-func (*lateDecided) FeatureLevel() feature.Level { return 3 }
 
 func (e *lateDecided) decision() state.LateDecision {
 	if e.accepted {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -45,7 +44,6 @@ type AcceptClaims struct {
 	Since uint32 `cbor:"2,keyasint,omitempty"`
 }
 
-func (*AcceptClaims) FeatureLevel() feature.Level { return 4 }
 
 func (cmd *AcceptClaims) validate() *fsm.Error {
 	if !slices.IsSorted(cmd.Guesses) {
@@ -313,8 +311,6 @@ type ClaimScan struct {
 
 func (ScanClaims) Number() view.Number[ClaimScan] { return 237 }
 
-// FeatureLevel implements feature.Leveled.
-func (ScanClaims) FeatureLevel() feature.Level { return 4 }
 
 func (r Reader) ScanClaims(q ScanClaims) (scan ClaimScan, _ error) {
 	h := r.hunt

@@ -34,12 +34,12 @@ func sendQueued(t *testing.T, m *machine, now fsm.Time, cmd Command) (late bool)
 
 // planLate returns the ids of a team's late actions, and the commands that accept them. Matching is imitated by looking
 // the guess up in sent.
-func planLate(r Reader, team partition.Envelope, oneClock bool, sent []Command) (ids []uint32, commands []Command) {
+func planLate(r Reader, team partition.Envelope, sent []Command) (ids []uint32, commands []Command) {
 	for _, action := range must(r.ListLateActions(view.ListLateActions{Team: team.Team})) {
 		ids = append(ids, action.ID)
 	}
 
-	q := PlanLatePlay{Team: team.Team, IDs: ids, Reason: "late", OneClock: oneClock}
+	q := PlanLatePlay{Team: team.Team, IDs: ids}
 	for i, planned := range must(r.PlanLatePlay(q)) {
 		team.Key = fmt.Sprint("accept-", i)
 		cmd := must(planned.Decode(team))
@@ -60,8 +60,8 @@ func planLate(r Reader, team partition.Envelope, oneClock bool, sent []Command) 
 // acceptLate accepts all late actions of the team of machineWithTeam. It returns what the preview had predicted.
 func acceptLate(t *testing.T, m *machine, now fsm.Time, sent []Command) TeamPreview {
 	r := m.At(now).of("h", 1)
-	ids, commands := planLate(r, to("red", ""), true, sent)
-	preview := PreviewTeam{Team: "red", Version: r.hunt.Version, Late: true, OneClock: true}
+	ids, commands := planLate(r, to("red", ""), sent)
+	preview := PreviewTeam{Team: "red", Version: r.hunt.Version, Late: true}
 	for _, cmd := range commands {
 		preview.Commands = append(preview.Commands, Plan(cmd))
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -36,7 +35,6 @@ type SetPageState struct {
 	Data               []byte     `cbor:"3,keyasint,omitempty"`
 }
 
-func (*SetPageState) FeatureLevel() feature.Level { return 2 }
 
 func (cmd *SetPageState) validate() *fsm.Error {
 	if len(cmd.Data) == 0 {

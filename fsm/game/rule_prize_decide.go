@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -39,9 +38,6 @@ func init() {
 // ledgerCommand implements the methods that are the same in these commands.
 type ledgerCommand struct{}
 
-// FeatureLevel implements feature.Leveled.
-func (ledgerCommand) FeatureLevel() feature.Level { return 2 }
-
 func (ledgerCommand) validate() *fsm.Error { return nil }
 
 func (ledgerCommand) matches(*hunt, *record) bool { return true }
@@ -72,12 +68,12 @@ type ClaimPrize struct {
 
 	// Addresses is empty, or parallel to Teams; see view.PendingClaim. If a team's address has reached the prize's
 	// limit of wins, the team gets no number, and is held for an organizer's approval.
-	Addresses []uint64 `cbor:"160,keyasint,omitempty" level:"3"`
+	Addresses []uint64 `cbor:"160,keyasint,omitempty"`
 
 	// PendingBefore is empty, or parallel to Teams. It counts the earlier submissions that still wait for a judge.
 	// A unit of the prize is reserved for each of them. For example, with two units left and PendingBefore = 2,
 	// the claim must wait.
-	PendingBefore []uint32 `cbor:"161,keyasint,omitempty" level:"3"`
+	PendingBefore []uint32 `cbor:"161,keyasint,omitempty"`
 }
 
 // valueAt returns list[i], or zero if the list is too short. A sender omits a list whose elements are all zero.
@@ -175,9 +171,6 @@ type AwardPrize struct {
 	Replaces uint32 `cbor:"4,keyasint,omitempty"`
 }
 
-// FeatureLevel implements feature.Leveled.
-func (*AwardPrize) FeatureLevel() feature.Level { return 3 }
-
 // These errors reject a decision by staff while the ledger is suspended or fenced.
 var (
 	ErrPrizeSuspended = fsm.Errorf(fsm.Conflict, "the giveaway is suspended after a restore; resume it first")
@@ -229,9 +222,6 @@ type ForgetAddresses struct {
 	Teams              []fsm.TeamID `cbor:"1,keyasint,omitempty"` // the winners with these ids
 	Before             fsm.Time     `cbor:"2,keyasint,omitempty"` // and the winners up to this time
 }
-
-// FeatureLevel implements feature.Leveled.
-func (*ForgetAddresses) FeatureLevel() feature.Level { return 3 }
 
 func (cmd *ForgetAddresses) validate() *fsm.Error {
 	if len(cmd.Teams) > rules.MaxPrizeBatch {
@@ -328,7 +318,7 @@ type MarkWinner struct {
 	Number             uint32     `cbor:"2,keyasint,omitempty"` // of the win; 0 for the latest win under that team id
 	Revoke             bool       `cbor:"3,keyasint,omitempty"`
 	Collector          uint64     `cbor:"4,keyasint,omitempty"` // identifies the request and its retries, also for Undo
-	Undo               bool       `cbor:"160,keyasint,omitempty" level:"3"`
+	Undo               bool       `cbor:"160,keyasint,omitempty"`
 }
 
 // find returns the win that the command names.

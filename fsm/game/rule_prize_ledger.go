@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -131,8 +130,6 @@ func (l *prizeLedger) record(now fsm.Time, e *ledgerChanged) record {
 	return newRecord(now, e)
 }
 
-func (*ledgerChanged) FeatureLevel() feature.Level { return 2 }
-
 func (e *ledgerChanged) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.issued)
 	wire.Unsigned(c, &e.fenced)
@@ -159,7 +156,7 @@ func (e *ledgerChanged) code(c *wire.Codec) {
 	})
 }
 
-// hasAddedFields reports whether w uses a field of feature level 3.
+// hasAddedFields reports whether w uses a field that most winners lack.
 func hasAddedFields(w view.Winner) bool {
 	return w.Awarded || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -38,11 +37,8 @@ type RecordPrize struct {
 	Winner             view.Winner `cbor:"3,keyasint,omitempty"` // without a Number if the team has missed it
 	// HeldAt is set, in a decision without a Number, if the team has not missed the prize but must wait for approval.
 	// It is the limit per address that the team has reached.
-	HeldAt uint32 `cbor:"160,keyasint,omitempty" level:"3"`
+	HeldAt uint32 `cbor:"160,keyasint,omitempty"`
 }
-
-// FeatureLevel implements feature.Leveled.
-func (*RecordPrize) FeatureLevel() feature.Level { return 2 }
 
 func (cmd *RecordPrize) validate() *fsm.Error {
 	w := &cmd.Winner
@@ -198,12 +194,10 @@ type prizeRecorded struct {
 	collected bool
 	revoked   bool
 
-	awarded bool   `level:"3"`
-	undos   uint32 `level:"3"`
-	heldAt  uint32 `level:"3"`
+	awarded bool
+	undos   uint32
+	heldAt  uint32
 }
-
-func (*prizeRecorded) FeatureLevel() feature.Level { return 2 }
 
 func (e *prizeRecorded) code(c *wire.Codec) {
 	wire.String(c, &e.prize)

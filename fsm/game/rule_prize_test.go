@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -346,27 +345,6 @@ func TestSecondAwardOutlastsTheFirst(t *testing.T) {
 		_ = p.record(1, w)
 		if got := p.prize("red"); got.State != view.PrizeWon || got.Number != 2 || got.Collected {
 			t.Fatalf("after %+v, the team has %+v", w, got)
-		}
-	}
-}
-
-// TestPhotosBeforeLevel3WinAtOnce checks that an upgrade changes no replica's decisions before it is finalized.
-func TestPhotosBeforeLevel3WinAtOnce(t *testing.T) {
-	for level, want := range map[feature.Level]view.PrizeWait{2: view.NoWait, 3: view.WaitForJudge} {
-		m := newMachine()
-		b := &batch{level: level}
-		b.Add(epoch, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
-		b.Add(epoch, partition.InstallHunt("h", 1, 1, fsm.Layout{}, uncompressed(&rules.Hunt{
-			Clues: []rules.Clue{{ID: "a"}}, Prizes: []rules.Prize{{ID: "mug", Clue: "a", Count: 1}},
-		})))
-		b.Add(epoch, &CreateTeam{Envelope: to("red", "create")})
-		guess := &Submit{Envelope: to("red", "k"), Clue: "a", Answer: "Roses", Match: Correct, Form: view.FormText}
-		guess.Version = 1
-		b.Add(epoch, guess)
-		apply(t, m, b)
-
-		if got := (&prizePartition{m, t}).prize("red"); got.ID != "mug" || got.Wait != want {
-			t.Errorf("at level %d the team has %+v", level, got)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -45,8 +44,6 @@ type BuyClue struct {
 // Inputs implements Move.
 func (cmd *BuyClue) Inputs() Inputs { return Inputs{Clue: &cmd.Clue, Player: &cmd.Player} }
 
-// FeatureLevel implements feature.Leveled.
-func (*BuyClue) FeatureLevel() feature.Level { return 2 }
 
 func (cmd *BuyClue) validate() *fsm.Error {
 	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
@@ -106,8 +103,6 @@ type purchased struct {
 	player  string
 }
 
-// FeatureLevel implements feature.Leveled.
-func (*purchased) FeatureLevel() feature.Level { return 2 }
 
 func (e *purchased) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.clue)

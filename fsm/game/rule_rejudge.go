@@ -30,7 +30,7 @@ func init() {
 // describes.
 //
 // A right guess still does not count if it preceded an AdjustUnsolve that is in effect, or missed the clue's closing
-// time. Nor does a code without a clue, if it was sent while the clue was locked or before the team arrived.
+// time. PlanRejudges chooses Right, and has checked that the team had the clue's task at each of those guesses.
 //
 // The command records only what differs from the clue's state, so a preview runs the same code without the commit. It
 // fails with PreconditionFailed if the scan is outdated.
@@ -45,18 +45,10 @@ type Rejudge struct {
 	Revoke bool     `cbor:"4,keyasint,omitempty"`
 	Wrong  []uint32 `cbor:"5,keyasint,omitempty"` // positions in the journal, in ascending order
 
-	// Rivals are the other clues that a code in Right also matches, as when two clues share a station. One scan solves
-	// one clue, so a guess that a rival has accepted does not count for this clue.
-	Rivals []fsm.ClueID `cbor:"6,keyasint,omitempty"`
-
-	// Replayed means that PlanRejudges has chosen Right. Its replay has already checked that the team had the clue's
-	// task at each of those guesses.
-	Replayed bool `cbor:"110,keyasint,omitempty" level:"3"`
-
 	// Spent is for a quiz question. It is the journal position of the wrong answer that used the last attempt in the
 	// replay of PlanRejudges, or 0. A team that loses its solve then keeps the clues that follow, and gets no further
 	// attempt.
-	Spent uint32 `cbor:"190,keyasint,omitempty" level:"3"`
+	Spent uint32 `cbor:"190,keyasint,omitempty"`
 }
 
 // RightGuess is a recorded guess that matches an answer.
@@ -165,38 +157,16 @@ func (r *review) staffDecisions() (d staffDecisions) {
 	return d
 }
 
-// acceptedByRivals returns the journal positions of the guesses that count for one of the Rivals.
-func (r *review) acceptedByRivals() map[uint32]bool {
-	taken := map[uint32]bool{}
-	for _, clue := range r.Rivals {
-		if i, exists := r.h.Index[clue]; exists {
-			for _, a := range r.t.Progress(r.h.Numbers[i]).Accepted.List() {
-				taken[a.Seq] = true
-			}
-		}
-	}
-	return taken
-}
-
 // candidates returns the guesses that may count for the clue, in ascending order. These are the guesses in Right, and
 // the guesses that were accepted before and are not revoked.
 func (r *review) candidates() (list []state.Acceptance) {
 	var d guessDecoder
 	unsolvedAt := r.staffDecisions().unsolvedAt
-	var unlockedAt fsm.Time
-	if !r.Replayed {
-		unlockedAt = r.h.UnlockedAt(r.t, r.i)
-	}
-	taken := r.acceptedByRivals()
-	away := r.t.Away(r.rule, &r.was)
 
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		// A code without a clue is recorded even if its clue is locked, or the team has yet to arrive.
-		tooEarly := !r.Replayed && e.clue != r.was.Clue &&
-			(unlockedAt > e.queued.PlayTime(at) || away || g.Seq < r.was.Arrival)
 		tooLate := r.h.Missed(r.rule.ClosesAt, e.graceClaim, e.queued.DeadlineTime(at))
-		barred := g.Seq < unsolvedAt || taken[g.Seq] || tooEarly || tooLate
+		barred := g.Seq < unsolvedAt || tooLate
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
@@ -381,7 +351,7 @@ type rejudged struct {
 
 	// moved means that a move to another division has suspended the solve, or resumed one. The accepted guesses are
 	// unchanged.
-	moved bool `level:"3"`
+	moved bool
 }
 
 func (e *rejudged) code(c *wire.Codec) {

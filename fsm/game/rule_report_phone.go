@@ -6,7 +6,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -49,7 +48,6 @@ type phoneReport struct {
 	Player string   `cbor:"3,keyasint,omitempty"`
 }
 
-func (*ReportPhone) FeatureLevel() feature.Level { return 3 }
 
 // Inputs implements Move.
 func (cmd *ReportPhone) Inputs() Inputs { return Inputs{Player: &cmd.Player} }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
@@ -39,8 +38,6 @@ type JournalPart struct {
 // ErrRestoreInterrupted means that a hunt got a new version while it was being restored.
 var ErrRestoreInterrupted = fsm.Errorf(fsm.Conflict, "the hunt changed during the restore; repeat it")
 
-// FeatureLevel implements feature.Leveled.
-func (*RestoreTeam) FeatureLevel() feature.Level { return 2 }
 
 func (cmd *RestoreTeam) validate() *fsm.Error {
 	if !fsm.ValidID(string(cmd.Team)) && !rules.IsLedgerID(cmd.Team) {

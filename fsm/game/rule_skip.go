@@ -45,9 +45,9 @@ type SkipClue struct {
 	Player  string     `cbor:"2,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
 	Offline `cbor:"-"`
 
-	VerifiedAt      fsm.Time `cbor:"3,keyasint,omitempty" json:"-" level:"2"` // as Submit.ClaimedAt, but ignored without a contact
-	VerifiedContact Contact  `cbor:"4,keyasint,omitempty" json:"-" level:"2"`
-	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-" level:"3"` // as in Submit
+	VerifiedAt      fsm.Time `cbor:"3,keyasint,omitempty" json:"-"` // as Submit.ClaimedAt, but ignored without a contact
+	VerifiedContact Contact  `cbor:"4,keyasint,omitempty" json:"-"`
+	Accepted        bool     `cbor:"150,keyasint,omitempty" json:"-"` // as in Submit
 }
 
 // Inputs implements Move.
@@ -65,7 +65,7 @@ func (cmd *SkipClue) validate() *fsm.Error {
 
 func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	claim := timeClaim{cmd.VerifiedAt, cmd.VerifiedContact, cmd.Accepted, cmd.Key}
-	if err := claim.checkReset(h, t); err != nil {
+	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
@@ -109,7 +109,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		player:    cmd.Player,
 		free:      t.Kind == view.Test || terms != rule.Skip, // see SkipTerms
 		queued:    queued{timing.Queued},
-		claimedAt: claim.unbelieved(h, timing),
+		claimedAt: claim.unbelieved(timing),
 	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.DeadlineTime()) {
 		e.cost = terms.Cost
@@ -143,8 +143,8 @@ type skipped struct {
 	player   string
 	free     bool // under any rules
 
-	queued    queued   `level:"2"`
-	claimedAt fsm.Time `level:"4"` // see timeClaim.unbelieved
+	queued    queued
+	claimedAt fsm.Time // see timeClaim.unbelieved
 }
 
 func (e *skipped) charge(seq uint32, at fsm.Time) state.Charge {

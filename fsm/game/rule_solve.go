@@ -28,12 +28,12 @@ type solved struct {
 	age        fsm.Time // microseconds from the time at which the solve counts to the time of its record
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 
-	offline     bool `level:"2"` // claimedAt is the time of play, which precedes the receipt; see state.Queued
-	afterFinish bool `level:"2"` // the guess was received after the team's finish, which therefore moves
+	offline     bool // claimedAt is the time of play, which precedes the receipt; see state.Queued
+	afterFinish bool // the guess was received after the team's finish, which therefore moves
 
-	releasedAt fsm.Time `level:"3"` // set only by an export; see state.Unlocks.ExportedRelease
+	releasedAt fsm.Time // set only by an export; see state.Unlocks.ExportedRelease
 
-	acceptedLate bool `level:"4"` // see state.Progress
+	acceptedLate bool // see state.Progress
 
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool

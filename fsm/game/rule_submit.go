@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -65,18 +64,6 @@ const (
 	matchEnd
 )
 
-// FeatureLevel implements feature.Leveled.
-func (m Match) FeatureLevel() feature.Level {
-	switch m {
-	case Arrived:
-		return 2
-	case Typo:
-		return 4
-	default:
-		return 1
-	}
-}
-
 // Submit records a guess; its result is a Submission.
 //
 // Comparing an answer takes Unicode tables, which differ between Go releases, so replicas cannot do it. A node
@@ -107,18 +94,18 @@ type Submit struct {
 	// Others are the further clues that have the code of Target, in the hunt's order.
 	Others []Target
 	// Form is FormVideo if the upload is a video. Matching sets FormText.
-	Form view.Form `level:"2"`
+	Form view.Form
 	// Contact is ignored without ClaimedAt, and with At.
-	Contact Contact `level:"2"`
+	Contact Contact
 	// Accepted marks late play that staff have accepted. It meets deadlines by ClaimedAt.
-	Accepted bool `level:"3"`
+	Accepted bool
 	// CountedFor is the only clue that a code without Clue can count for, or CountedForNone. A phone sets it when it
 	// sends a scan again that a restore has lost, because other clues of the station may have been unlocked since.
-	CountedFor fsm.ClueID `level:"3"`
+	CountedFor fsm.ClueID
 	// Address is a keyed hash of the sender's network address, or 0. Only a prize with a limit per address needs it.
-	Address uint64 `level:"3"`
+	Address uint64
 	// Album means that the player sent Media for the hunt's album; see state.Item.
-	Album bool `level:"4"`
+	Album bool
 }
 
 // CountedForNone is the Submit.CountedFor of a code that matched no open clue. It is not a valid id.
@@ -251,7 +238,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 
 	cmd.setVerdict(h, t, rule, p, timing, e)
-	e.provisional = e.needsReview() && h.level() >= 3
+	e.provisional = e.needsReview()
 	if !p.Solved {
 		e.address = h.addressToKeep(cmd.Address, clue)
 	}
@@ -367,7 +354,7 @@ func (cmd *Submit) checkTeam(h *hunt, t *state.Team, clue fsm.ClueID, timing sta
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
 	if cmd.At == 0 { // an organizer may import the old play again
-		if err := cmd.timeClaim().checkReset(h, t); err != nil {
+		if err := cmd.timeClaim().checkReset(t); err != nil {
 			return err
 		}
 	}

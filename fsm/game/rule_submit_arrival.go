@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -71,7 +70,6 @@ type arrived struct {
 	clues []uint32
 }
 
-func (*arrived) FeatureLevel() feature.Level { return 2 }
 
 func (e *arrived) code(c *wire.Codec) { wire.List(c, &e.clues, rules.MaxClues, wire.Unsigned) }
 

@@ -119,9 +119,6 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 	cooldown := &h.Rules.CodeCooldown
 	e.clue = state.NoClue
 	e.verdict = view.VerdictIncorrect
-	if h.level() < 3 { // see shownPosition
-		e.position = view.Position{}
-	}
 	if repeated, _ := cmd.repeats(h, t, state.NoClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
 		e.startCooldown(h, t, &rules.Clue{Cooldown: *cooldown}, t.Progress(state.NoClue))
@@ -136,8 +133,7 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted, now f
 func (cmd *Submit) awaitsLatePlay(h *hunt, t *state.Team, now fsm.Time) bool {
 	_, isReal := h.Index[cmd.Target]
 	isQueued := cmd.ClaimedAt > 0 && !cmd.Accepted && !cmd.imported() && cmd.CountedFor == ""
-	return isReal && isQueued && h.level() >= oneClockLevel &&
-		h.isLate(t, "", cmd.timeClaim().earliest(), true, now)
+	return isReal && isQueued && h.isLate(t, "", cmd.timeClaim().earliest(), true, now)
 }
 
 // checkCodeCooldown rejects every guess without a clue while the cooldown of

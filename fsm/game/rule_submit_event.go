@@ -34,20 +34,20 @@ type submitted struct {
 	player    string
 	claimedAt fsm.Time // see Submit
 	details
-	form view.Form `level:"2"`
+	form view.Form
 
-	queued      queued   `level:"2"`
-	struckAt    fsm.Time `level:"2"` // of a queued strike; see StrikeTime
-	afterFinish bool     `level:"2"` // see InFinishGrace
+	queued      queued
+	struckAt    fsm.Time // of a queued strike; see StrikeTime
+	afterFinish bool // see InFinishGrace
 
-	provisional bool   `level:"3"` // see state.Item
-	address     uint64 `level:"3"` // see state.Team.Address
+	provisional bool // see state.Item
+	address     uint64 // see state.Team.Address
 
 	// withheld means that Submit.CountedFor has kept a code from a clue that needed it. A rejudge must do the same, or
 	// a team could scan the finish, play on, and have the finish moved back later.
-	withheld bool `level:"3"`
+	withheld bool
 
-	album bool `level:"4"` // see state.Item
+	album bool // see state.Item
 }
 
 // details holds the fields of a submitted event that a text answer to a clue

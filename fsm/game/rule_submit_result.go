@@ -28,7 +28,7 @@ func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	if solves || countsUntilJudged {
 		s.Prizes = h.ViewPrizes(t, s.Clue)
 	}
-	if !rec.replayed && h.level() >= 3 {
+	if !rec.replayed {
 		s.Effect = h.effect(t, cmd.Key, rec)
 	}
 	return s

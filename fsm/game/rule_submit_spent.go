@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -44,7 +43,6 @@ type spent struct {
 	unlocked []uint32 // by a submission, under the rules of that time
 }
 
-func (*spent) FeatureLevel() feature.Level { return 3 }
 
 func (e *spent) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.clue)

@@ -218,9 +218,8 @@ func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *sub
 		return nil
 	}
 	// If the hunt ranks by the time received, a team must not improve a solve by sending its answer again after the
-	// end. Only phones that hold all clues merge their times of play, and only once late play counts at its arrival.
-	merges := h.Rules.OfflineAll && h.level() >= oneClockLevel
-	if timing.Accepted && !h.Rules.CountsClaims() && !merges {
+	// end. Only phones that hold all clues merge their times of play.
+	if timing.Accepted && !h.Rules.CountsClaims() && !h.Rules.OfflineAll {
 		return nil
 	}
 	// The finish may be repeated at any time, so the team's clock has not been checked for it.

@@ -57,9 +57,9 @@ type CreateTeam struct {
 
 	// VisitDay, unless it is 0, makes the team a visitor that is counted on that day. It requires a hunt
 	// that admits visitors. The sender supplies it, because time zones change between releases.
-	VisitDay view.Day `cbor:"50,keyasint,omitempty" level:"2"`
+	VisitDay view.Day `cbor:"50,keyasint,omitempty"`
 
-	Categories rules.CategorySet `cbor:"120,keyasint,omitempty" level:"3"` // the hunt must have each
+	Categories rules.CategorySet `cbor:"120,keyasint,omitempty"` // the hunt must have each
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -118,19 +118,16 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		visitDay:    cmd.VisitDay,
 		categories:  cmd.Categories,
 
-		ignoresDates: h.ignoresDates(cmd.Kind),
-		divisionOnly: cmd.Division != "" && h.level() >= 3,
-		joined:       cmd.Public && h.level() >= 3,
+		// These fields do not follow from the others in an archive, whose teams version 1.0 may have registered.
+		ignoresDates: cmd.Kind == view.Test,
+		divisionOnly: cmd.Division != "",
+		joined:       cmd.Public,
 	})
 	if recreated {
 		rec.rewrite = &rewrite{} // the record replaces the tombstone
 	}
 	return rec, nil
 }
-
-// ignoresDates returns state.Team.IgnoresDates for a team that gets a kind now. It is part of that event, because
-// unlock times are also derived outside commands, where the feature level is not known.
-func (h *hunt) ignoresDates(kind view.TeamKind) bool { return kind == view.Test && h.level() >= 3 }
 
 func (*CreateTeam) matches(*hunt, *record) bool { return true }
 
@@ -156,11 +153,11 @@ type registered struct {
 	opened      fsm.Time // see state.Team.Opened
 	imported    fsm.Time // when an ImportTeam created the team, or 0
 
-	visitDay     view.Day          `level:"2"`
-	ignoresDates bool              `level:"3"`
-	divisionOnly bool              `level:"3"` // see state.Team.DivisionOnly
-	categories   rules.CategorySet `level:"3"`
-	joined       bool              `level:"3"` // see state.Team.CreatorJoined
+	visitDay     view.Day
+	ignoresDates bool
+	divisionOnly bool // see state.Team.DivisionOnly
+	categories   rules.CategorySet
+	joined       bool // see state.Team.CreatorJoined
 }
 
 func (e *registered) code(c *wire.Codec) {

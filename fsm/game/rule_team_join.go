@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -23,7 +22,6 @@ type RecordJoin struct {
 	partition.Envelope `cbor:"-"`
 }
 
-func (*RecordJoin) FeatureLevel() feature.Level { return 3 }
 
 func (*RecordJoin) validate() *fsm.Error { return nil }
 
@@ -41,7 +39,6 @@ func (*RecordJoin) result(h *hunt, t *state.Team, rec *record) any { return h.Vi
 // joined is not an event of play. It outlasts a reset, because the phone stays signed in.
 type joined struct{}
 
-func (*joined) FeatureLevel() feature.Level { return 3 }
 
 func (*joined) code(*wire.Codec) {}
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -25,9 +24,6 @@ import (
 // bought although the new course would not have offered it, or not have given enough keys.
 //
 // A move matches no guess again. A team that has played the new course by mistake gets those solves by a rejudge.
-
-// movedPurchasesLevel is the level from which a move questions purchases.
-const movedPurchasesLevel feature.Level = 4
 
 // movedSolve is the solve that a clue has after a move. It is unsolved if the move only suspends one.
 type movedSolve = state.Progress
@@ -95,7 +91,7 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 
 	// The changes must not fail halfway. Players cannot fill a journal this far; see rules.MaxHistory.
 	nearlyFull := t.Journal.Len() > partition.MaxRecords/4*3 || t.Journal.Size() > partition.MaxJournal/4*3
-	tooSlow := h.level() >= workLevel && len(changes)*h.unlockSteps(t) > state.MaxWork // each lists what it unlocks
+	tooSlow := len(changes)*h.unlockSteps(t) > state.MaxWork // each lists what it unlocks
 	if len(changes) > 0 && nearlyFull || tooSlow {
 		return nil, errMoveTooLarge(t)
 	}
@@ -133,7 +129,7 @@ func (h *hunt) irrevocableActions(t *state.Team) (list []irrevocableAction) {
 		}
 	}
 	for _, n := range h.Numbers {
-		if p, bought := t.Purchases()[n]; bought && h.level() >= movedPurchasesLevel {
+		if p, bought := t.Purchases()[n]; bought {
 			list = append(list, irrevocableAction{clue: n, seq: p.Seq, at: p.At, verb: "bought", isPurchase: true})
 		}
 	}

@@ -34,7 +34,7 @@ type PatchTeam struct {
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
 	TimeLimit *time.Duration `cbor:"8,keyasint,omitempty"` // 0 removes its own limit
 
-	Categories *rules.CategorySet `cbor:"120,keyasint,omitempty" level:"3"` // replaces all that the team has
+	Categories *rules.CategorySet `cbor:"120,keyasint,omitempty"` // replaces all that the team has
 }
 
 func (cmd *PatchTeam) validate() *fsm.Error {
@@ -76,14 +76,14 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 	}
 
 	e := cmd.event()
-	e.ignoresDates = h.ignoresDates(deref(cmd.Kind))
+	e.ignoresDates = deref(cmd.Kind) == view.Test
 	rec := newRecord(now, e)
 	if cmd.Division == nil || *cmd.Division == t.Division {
 		return rec, nil
 	}
 
 	err := h.Rules.CheckDivision(*cmd.Division)
-	if err == nil && h.level() >= 3 {
+	if err == nil {
 		e.divisionOnly = true
 		rec.moved, err = h.planMove(t, e)
 	}
@@ -92,7 +92,7 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 
 func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	e := cmd.event()
-	// These two fields depend on the feature level and on the team, not on the request.
+	// These two fields are set by decide, and are not part of the request.
 	recorded := deref(find[*patched](rec))
 	e.ignoresDates = recorded.ignoresDates
 	e.divisionOnly = recorded.divisionOnly
@@ -110,9 +110,9 @@ type patched struct {
 	startsAt  *fsm.Time
 	timeLimit *time.Duration
 
-	ignoresDates bool               `level:"3"` // applies if kind is set
-	divisionOnly bool               `level:"3"` // the team moves to another division; see state.Team.DivisionOnly
-	categories   *rules.CategorySet `level:"3"`
+	ignoresDates bool // applies if kind is set
+	divisionOnly bool // the team moves to another division; see state.Team.DivisionOnly
+	categories   *rules.CategorySet
 }
 
 func (e *patched) code(c *wire.Codec) {

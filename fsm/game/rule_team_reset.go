@@ -23,7 +23,7 @@ type ResetTeam struct {
 
 	// IfDraft makes the command fail with ErrNotDraft unless the hunt is a draft. A reset of all teams takes many
 	// commands, and one that is delayed must not discard the play of a hunt that has been started again.
-	IfDraft bool `cbor:"190,keyasint,omitempty" level:"3"`
+	IfDraft bool `cbor:"190,keyasint,omitempty"`
 }
 
 // ErrNotDraft rejects the reset of all teams of a hunt that can be played.

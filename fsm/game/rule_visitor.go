@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -73,8 +72,6 @@ type ImportVisits struct {
 	Visits             view.Visits `cbor:"1,keyasint,omitempty"`
 }
 
-// FeatureLevel implements feature.Leveled.
-func (*ImportVisits) FeatureLevel() feature.Level { return 2 }
 
 // maxImportedCount keeps sums of imported counts far from overflow.
 const maxImportedCount = 1 << 30

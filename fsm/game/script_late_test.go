@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -41,7 +40,7 @@ func (s *script) latePlay(w words, inc fsm.Incarnation) string {
 			fmt.Fprintf(b, "%s %s claimed=%s arrived=%s\n", a.Type, a.Clue, since(a.ClaimedAt), since(a.At))
 		}
 	case "accept_late":
-		ids, commands := planLate(r, team, cmp.Or(s.level, feature.Latest) >= oneClockLevel, s.sent)
+		ids, commands := planLate(r, team, s.sent)
 		for _, cmd := range commands {
 			if result := s.apply(cmd); result != "ok\n" { // that of an AcceptClaims
 				b.WriteString(result)

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -81,7 +80,6 @@ type script struct {
 	inc     fsm.Incarnation
 	version uint64
 	hash    [sha256.Size]byte // at the last hash command
-	level   feature.Level     // of the commands; 0 for the latest
 	sent    []Command         // the actions with the option queued
 }
 
@@ -182,9 +180,6 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(&RotateToken{
 			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]},
 		})
-	case "level":
-		s.level = feature.Level(s.number(w.get(1)))
-		return ""
 	case "submit":
 		return s.send(w, s.submit(w, inc, version))
 	case "hint", "skip", "adjust", "undo":
@@ -351,7 +346,7 @@ func (s *script) patch(w words, inc fsm.Incarnation) *PatchTeam {
 func (s *script) apply(op operation) string { return describe(new(s.outcomeOf(op))) }
 
 func (s *script) outcomeOf(op operation) outcome {
-	b := batch{level: s.level}
+	var b batch
 	if !b.Add(s.now, op) {
 		s.t.Fatalf("%T does not fit in an entry", op)
 	}

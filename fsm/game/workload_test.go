@@ -137,7 +137,7 @@ func (h *history) partitionCommand(now fsm.Time) operation {
 	cmds := []operation{
 		partition.AddBlob(h.ref, blob, partition.BlobUsage{Files: 2, Bytes: 2}),
 		partition.AddNotice(h.ref, partition.NewNotice{
-			Notice: fsm.Notice{Key: string(blob.Team), Body: blob.Hash[:1]}, MaxCount: 5, MaxBytes: 100,
+			Notice: fsm.Notice{Key: string(blob.Team), Body: blob.Hash[:1]}, MaxBytes: 100,
 		}),
 		partition.RemoveBlob(h.ref, blob.Team, blob.Hash),
 		partition.Split(uint64(1+g.pick(2)), slots, slots.Last-fsm.Slot(g.pick(2_000))),

@@ -7,11 +7,9 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
-
-// firstLevel is the lowest feature level of an entry.
-const firstLevel = 1
 
 // Timed is a command with the leader's timestamp.
 type Timed struct {
@@ -43,7 +41,7 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 		return false
 	}
 	if b.n == 0 {
-		b.w.B = append(b.w.B[:0], firstLevel)
+		b.w.B = append(b.w.B[:0], uint8(feature.Oldest))
 	}
 
 	// The encoded size is known only afterwards, so a command that does not fit is cut off again.
@@ -72,7 +70,7 @@ func (b *Batch) Len() int { return b.n }
 // Bytes returns the entry. It remains valid after Reset, but not after Add.
 func (b *Batch) Bytes() []byte {
 	if b.n == 0 {
-		return []byte{firstLevel}
+		return []byte{uint8(feature.Oldest)}
 	}
 	return b.w.B
 }

@@ -8,7 +8,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 )
 
 // rulesOnly is a game without commands.
@@ -17,7 +16,7 @@ type rulesOnly struct{ Hunt }
 func (rulesOnly) LastRewind() fsm.Rewind       { return fsm.Rewind{} }
 func (rulesOnly) Deleted(fsm.TeamID) bool      { return false }
 func (rulesOnly) Memory() (used, budget int64) { return 0, 0 }
-func (rulesOnly) Install(fsm.Time, feature.Level, uint64, []byte) (*fsm.Error, error) {
+func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) {
 	return nil, nil
 }
 func (rulesOnly) State() []byte     { return nil }

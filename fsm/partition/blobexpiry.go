@@ -63,13 +63,13 @@ func (m *Machine) ExpireBlobs(h fsm.HuntRef, now fsm.Time) *Command {
 type expireBody struct {
 	Now fsm.Time `cbor:"1,keyasint,omitempty"`
 	// Replace, if set, applies instead of Now.
-	Replace *Replacement `cbor:"2,keyasint,omitempty" level:"3"`
+	Replace *Replacement `cbor:"2,keyasint,omitempty"`
 }
 
 // Replacement removes a team's temporary references, the first to expire first, until another of Size bytes is
 // within MaxTemporaryBytes. The result's body is the removed Blobs, as a list in the tagged encoding.
 type Replacement struct {
-	Size int64 `cbor:"1,keyasint,omitempty" level:"3"`
+	Size int64 `cbor:"1,keyasint,omitempty"`
 }
 
 // Command returns the command for the references of one team.

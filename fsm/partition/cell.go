@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -25,9 +24,6 @@ type Cell struct {
 	Data    []byte   `cbor:"3,keyasint,omitempty"`
 	Writes  []uint64 `cbor:"4,keyasint,omitempty"` // hashes of the latest writes' idempotency keys, oldest first
 }
-
-// FeatureLevel returns the level from which a team may have cells.
-func (Cell) FeatureLevel() feature.Level { return 2 }
 
 // Size returns the bytes that c is charged, which are 0 for an absent cell.
 func (c Cell) Size() int {
@@ -112,7 +108,7 @@ func (tx *Tx) setCells(next *cells, tags Tags) {
 }
 
 // readCells reads the rest of a team's frame in a snapshot.
-func readCells(r *wire.Reader, level feature.Level) *cells {
+func readCells(r *wire.Reader) *cells {
 	if len(r.B) == 0 {
 		return nil
 	}
@@ -122,7 +118,7 @@ func readCells(r *wire.Reader, level feature.Level) *cells {
 		r.Tagged(&c)
 		s.list = append(s.list, c)
 		s.size += c.Size()
-		if c.Name <= last || s.size > MaxCells || len(c.Writes) > MaxCellWrites || level < c.FeatureLevel() {
+		if c.Name <= last || s.size > MaxCells || len(c.Writes) > MaxCellWrites {
 			r.Fail("cell %.64q is out of order or exceeds a limit", c.Name)
 		}
 		last = c.Name

@@ -50,17 +50,6 @@ const (
 	FirstGameKind Kind = 16
 )
 
-// FeatureLevel returns the level from which one of the machine's own kinds may be proposed.
-func (k Kind) FeatureLevel() feature.Level {
-	switch k {
-	case KindUnload, KindLoad:
-		return 3
-	case KindSettleAct, KindAddNotice:
-		return 4
-	}
-	return 1
-}
-
 // Envelope is the part of a command that routing, queueing, installation,
 // salvage and deduplication may read.
 type Envelope struct {
@@ -194,8 +183,8 @@ type reader struct {
 func newReader(b []byte) *reader {
 	r := &reader{Reader: wire.Reader{B: b}, text: string(b)}
 	r.level = feature.Level(r.U8())
-	if r.level < firstLevel {
-		r.Fail("the entry has no feature level")
+	if r.level < feature.Oldest {
+		r.Fail("the entry has the feature level %d, which is below %d", r.level, feature.Oldest)
 	}
 	return r
 }

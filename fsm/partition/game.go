@@ -1,9 +1,6 @@
 package partition
 
-import (
-	"cairn/fsm"
-	"cairn/fsm/feature"
-)
+import "cairn/fsm"
 
 // Game creates the state of one incarnation of a hunt. state is nil for a new
 // hunt, and the result of [Hunt.State] when a snapshot is restored; it must not
@@ -19,8 +16,8 @@ type Game func(state []byte) (Hunt, error)
 // After a panic the machine discards the Hunt, and quarantines that hunt; see Config.
 type Hunt interface {
 	// Install replaces the rules with a later version. Restore calls it once,
-	// before any call of Fold. level is the partition's feature level, or 0 in that call.
-	Install(now fsm.Time, level feature.Level, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
+	// before any call of Fold.
+	Install(now fsm.Time, version uint64, rules []byte) (rejected *fsm.Error, fatal error)
 
 	// Execute handles a command whose idempotency key is new. It changes the team's
 	// journal through tx, which it must not retain.

@@ -297,7 +297,7 @@ func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fat
 	previousTime := h.now
 	previousRewind := h.state.LastRewind().Number
 	h.advance(m.stamp)
-	if rejected, fatal = h.state.Install(h.now, m.level, c.Version, in.Rules); rejected != nil || fatal != nil {
+	if rejected, fatal = h.state.Install(h.now, c.Version, in.Rules); rejected != nil || fatal != nil {
 		return rejected, fatal
 	}
 	h.version = c.Version
@@ -494,7 +494,7 @@ func (m *Machine) recordAct(c *Command, changed bool) {
 
 func (m *Machine) flushActs() {
 	if run := m.acts; run.act != nil {
-		m.audit.Add(*run.act, run.count, run.last, m.level)
+		m.audit.Add(*run.act, run.count, run.last)
 	}
 	m.acts = actRun{}
 }

@@ -23,7 +23,7 @@ type echo struct{ rules []byte }
 
 func newEcho([]byte) (Hunt, error) { return &echo{}, nil }
 
-func (e *echo) Install(_ fsm.Time, _ feature.Level, _ uint64, rules []byte) (*fsm.Error, error) {
+func (e *echo) Install(_ fsm.Time, _ uint64, rules []byte) (*fsm.Error, error) {
 	if len(rules) == 0 {
 		return fsm.Errorf(fsm.Invalid, "no rules"), nil
 	}
@@ -223,11 +223,12 @@ func TestUndecodableEntry(t *testing.T) {
 	unknown.Add(1, &Command{Kind: KindAddNotice + 1})
 	huge.Add(1, InstallHunt("h", 1, 2, fsm.Layout{}, make([]byte, MaxEntry-30)))
 	more.Add(0, InstallHunt("h", 1, 2, fsm.Layout{}, []byte("more than twenty bytes")))
-	overflow := []byte{firstLevel, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
+	overflow := []byte{byte(feature.Oldest), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
 	for name, entry := range map[string][]byte{
 		"empty": nil, "later version": {byte(feature.Latest + 1)}, "unknown kind": unknown.Bytes(),
-		"truncated": more.Bytes()[:4],
-		"too large": append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
+		"version 1.2": append([]byte{byte(feature.Oldest - 1)}, more.Bytes()[1:]...),
+		"truncated":   more.Bytes()[:4],
+		"too large":   append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
 	} {
 		m := populated(t, 1)
 		before := m.Hash()

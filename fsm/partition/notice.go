@@ -13,16 +13,14 @@ import (
 // NewNotice is the body of AddNotice.
 type NewNotice struct {
 	// Notice gets the hunt's log time, unless it has a time already, as in a restore.
-	Notice fsm.Notice `cbor:"1,keyasint,omitempty" level:"4"`
-	// MaxCount and MaxBytes limit the hunt's notices in this partition. The sender computes them, because the budget
-	// and the hunt's earlier notices are in the controller.
-	MaxCount int   `cbor:"2,keyasint,omitempty" level:"4"`
-	MaxBytes int64 `cbor:"3,keyasint,omitempty" level:"4"`
+	Notice fsm.Notice `cbor:"1,keyasint,omitempty"`
+	// MaxBytes limits the hunt's notices. The sender computes it, because the budget is in the controller.
+	MaxBytes int64 `cbor:"3,keyasint,omitempty"`
 }
 
 // AddNotice returns the command that appends a notice to a hunt. Its Result.Body is the tagged fsm.NoticeCursor that
 // ends with the notice. If the hunt has a notice with the key, the result is Replayed, or KeyReused if the body
-// differs. Beyond MaxCount the command is TooLarge, and beyond MaxBytes BudgetExceeded.
+// differs. Beyond fsm.MaxNotices the command is TooLarge, and beyond MaxBytes BudgetExceeded.
 func AddNotice(h fsm.HuntRef, n NewNotice) *Command {
 	return &Command{
 		Kind:     KindAddNotice,
@@ -32,9 +30,6 @@ func AddNotice(h fsm.HuntRef, n NewNotice) *Command {
 }
 
 func (m *Machine) addNotice(h *hunt, c *Command, in NewNotice) Result {
-	if m.level < fsm.NoticeLevel {
-		return Result{Err: fsm.Errorf(fsm.Conflict, "a notice in a partition needs feature level %d", fsm.NoticeLevel)}
-	}
 	n := in.Notice
 	if err := n.Check(); err != nil {
 		return Result{Err: err}
@@ -45,7 +40,7 @@ func (m *Machine) addNotice(h *hunt, c *Command, in NewNotice) Result {
 		return Result{Err: err}
 	case i >= 0:
 		return Result{Body: wire.Marshal(h.notices[:i+1].End()), Replayed: true}
-	case len(h.notices) >= min(in.MaxCount, fsm.MaxNotices):
+	case len(h.notices) >= fsm.MaxNotices:
 		return Result{Err: fsm.ErrNoticeLimit}
 	case int64(h.notices.Size()+n.Size()) > in.MaxBytes:
 		return Result{Err: fsm.ErrNoticeBudget}
@@ -78,7 +73,7 @@ func (s *snapshotReader) notice(h *hunt) error {
 
 	var n fsm.Notice
 	r.Tagged(&n)
-	if n.Check() != nil || s.m.level < fsm.NoticeLevel || !s.m.info.Range.Contains(h.layout.Home) {
+	if n.Check() != nil || !s.m.info.Range.Contains(h.layout.Home) {
 		r.Fail("the notice %.64q is not valid in this partition", n.Key)
 	}
 	h.notices = append(h.notices, n)

@@ -10,14 +10,13 @@ import (
 
 // notify returns a notice for smallHunt, which may have two notices of 20 bytes in total.
 func notify(key, body string) *Command {
-	return AddNotice(smallHunt, NewNotice{Notice: fsm.Notice{Key: key, Body: []byte(body)}, MaxCount: 2, MaxBytes: 20})
+	return AddNotice(smallHunt, NewNotice{Notice: fsm.Notice{Key: key, Body: []byte(body)}, MaxBytes: 20})
 }
 
 func TestAddNotice(t *testing.T) {
 	m := withSmallHunt(t, 0)
-	reject(t, m, notify("a", "first"), fsm.Conflict) // at level 3
 
-	first := do(t, m, atLevel4(notify("a", "first")))
+	first := do(t, m, notify("a", "first"))
 	if want := []Change{{Hunt: smallHunt, Notices: true}}; !reflect.DeepEqual(m.Changes(), want) {
 		t.Errorf("the changes are %+v", m.Changes())
 	}
@@ -25,7 +24,7 @@ func TestAddNotice(t *testing.T) {
 	reject(t, m, notify("", "no key"), fsm.Invalid)
 	reject(t, m, notify("b", strings.Repeat("x", 14)), fsm.BudgetExceeded)
 	accept(t, m, notify("b", strings.Repeat("x", 13)))
-	reject(t, m, notify("c", ""), fsm.TooLarge)
+	reject(t, m, notify("c", ""), fsm.BudgetExceeded)
 
 	// A retry gets its first result, although the hunt is full, and has been in a state file and in a snapshot.
 	content := unloadSmall(t, m)
@@ -45,7 +44,7 @@ func TestNoticesStayInTheHomeSlot(t *testing.T) {
 	for _, at := range []fsm.Slot{smallLayout.Home, smallLayout.Home + 1} {
 		home := withSmallHunt(t, 0)
 		spread := InstallHunt("h", smallHunt.Incarnation, 1, fsm.Layout{Home: smallLayout.Home}, []byte("rules"))
-		accept(t, home, spread, atLevel4(notify("a", "first")), Split(1, home.Info().Range, at))
+		accept(t, home, spread, notify("a", "first"), Split(1, home.Info().Range, at))
 		_, other := home.Child(1, 1)
 		if at == smallLayout.Home {
 			home, other = other, home

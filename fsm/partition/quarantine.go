@@ -18,13 +18,9 @@ import (
 //
 // The whole protocol is described in cluster/internal/replica/quarantine.md.
 
-const (
-	// QuarantineLevel is the feature level from which a snapshot may have a backlog.
-	QuarantineLevel feature.Level = 4
-	// MaxBacklog limits the bytes of a backlog. Beyond it Apply fails. A leader proposes nothing for a hunt that it
-	// has quarantined, and a follower is rebuilt from a leader that has not, so this takes a long failure of rebuilds.
-	MaxBacklog = 256 << 20
-)
+// MaxBacklog limits the bytes of a backlog. Beyond it Apply fails. A leader proposes nothing for a hunt that it
+// has quarantined, and a follower is rebuilt from a leader that has not, so this takes a long failure of rebuilds.
+const MaxBacklog = 256 << 20
 
 // ErrQuarantined fails a query of a quarantined hunt, and a command that has not been proposed.
 var ErrQuarantined = &fsm.Error{
@@ -197,7 +193,7 @@ func (m *Machine) splitQuarantined(child *Machine, id fsm.HuntID, h *hunt, body 
 // applyBacklog adds a hunt of a snapshot to m. past is a machine that has only the hunt's base, and the slots of that
 // time. If the game still panics, past quarantines the hunt again, possibly at a later command.
 func (m *Machine) applyBacklog(id fsm.HuntID, past *Machine, backlog []Timed) error {
-	past.level = firstLevel // each command has the level at which it was committed
+	past.level = feature.Oldest // each command has the level at which it was committed
 	for i := range backlog {
 		past.audit = m.audit
 		past.stamp = backlog[i].Now
@@ -252,20 +248,6 @@ func (q *quarantine) editBacklog(edit func(*Command)) {
 		edit(&c.Command)
 		q.backlog[i] = entryOf(c.Now, &c.Command)
 	}
-}
-
-// checkBacklogs returns an error if a snapshot would have a backlog, which some nodes may be too old to read.
-func (f *Frozen) checkBacklogs() error {
-	if f == nil {
-		return nil
-	}
-	for i := range f.hunts {
-		if q := f.hunts[i].quarantine; q != nil && len(q.backlog) > 0 && f.level < QuarantineLevel {
-			return fsm.Errorf(fsm.Conflict, "hunt %s is quarantined, which a snapshot can hold only from feature "+
-				"level %d: run a version without the fault, or delete the hunt", f.hunts[i].id, QuarantineLevel)
-		}
-	}
-	return f.outgoing.checkBacklogs()
 }
 
 // Quarantine describes a quarantined hunt.

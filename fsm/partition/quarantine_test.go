@@ -2,7 +2,6 @@ package partition
 
 import (
 	"bytes"
-	"io"
 	"testing"
 
 	"cairn/fsm"
@@ -37,29 +36,6 @@ func corrected(t testing.TB, f *Frozen) *Machine {
 	return m
 }
 
-func atLevel4(c *Command) *Command {
-	c.Level = QuarantineLevel
-	return c
-}
-
-func TestBacklogIsNotWrittenForOlderReleases(t *testing.T) {
-	for name, remedy := range map[string]*Command{
-		"finalizing": atLevel4(ConsistencyCheck()),
-		"deletion":   DeleteHunt(smallHunt.ID, smallHunt.Incarnation),
-	} {
-		m := withBrokenGame(t, withSmallHunt(t, 0))
-		reject(t, m, sayToSmall("new", "x"), fsm.OutcomeUnknown)
-		if n, err := m.Freeze().WriteTo(io.Discard); n > 0 || fsm.KindOf(err) != fsm.Conflict {
-			t.Errorf("a snapshot at level 3 has %d bytes: %v", n, err)
-		}
-
-		accept(t, m, remedy)
-		if _, err := m.Freeze().WriteTo(io.Discard); err != nil {
-			t.Errorf("after %s: %v", name, err)
-		}
-	}
-}
-
 func TestAbandonedActsAreSettled(t *testing.T) {
 	for name, leave := range map[string]*Command{
 		"deletion": DeleteHunt(smallHunt.ID, smallHunt.Incarnation),
@@ -67,7 +43,7 @@ func TestAbandonedActsAreSettled(t *testing.T) {
 	} {
 		healthy := withSmallHunt(t, 0)
 		broken := withBrokenGame(t, healthy)
-		staff := atLevel4(sayToSmall("new", "x"))
+		staff := sayToSmall("new", "x")
 		staff.Act = &audit.Act{Key: audit.Key{At: 1, ID: "act"}}
 		for _, c := range []*Command{staff, staff, leave} { // the retry has no effect, and is not counted
 			do(t, healthy, c)
@@ -91,7 +67,7 @@ func TestRecordedActIsNotPostponed(t *testing.T) {
 
 	// The first command quarantines the hunt on one replica, and the deletion drops its backlog.
 	for _, c := range []*Command{
-		atLevel4(sayToSmall("new", "x")),
+		sayToSmall("new", "x"),
 		RecordAct(export),
 		RecordAct(export), // a retry
 		DeleteHunt(smallHunt.ID, smallHunt.Incarnation),
@@ -109,7 +85,7 @@ func TestHuntSpreadsInBacklog(t *testing.T) {
 	healthy := withSmallHunt(t, 0)
 	broken := withBrokenGame(t, healthy)
 	for _, c := range []*Command{
-		atLevel4(sayToSmall("new", "x")),
+		sayToSmall("new", "x"),
 		InstallHunt("h", smallHunt.Incarnation, 1, fsm.Layout{Home: smallLayout.Home}, []byte("rules")),
 		Split(1, fsm.Range{Last: fsm.Slots - 1}, fsm.Slots/2),
 	} {
@@ -126,7 +102,7 @@ func TestRestoredBacklogHasNoObjectsOfOldCluster(t *testing.T) {
 	m := withBrokenGame(t, withSmallHunt(t, 0))
 	second := upload
 	second.Hash[0]++
-	do(t, m, atLevel4(sayToSmall("new", "x")))
+	do(t, m, sayToSmall("new", "x"))
 	do(t, m, AddBlob(smallHunt, second, BlobUsage{Files: 9, Bytes: 9}))
 
 	restored := corrected(t, m.Freeze().ForNewCluster(func(fsm.HuntRef) bool { return true }))
@@ -159,7 +135,7 @@ func TestPanicOutsideGamePropagates(t *testing.T) {
 
 func FuzzBacklog(f *testing.F) {
 	m := withBrokenGame(f, withSmallHunt(f, 0))
-	staff := atLevel4(sayToSmall("new", "x"))
+	staff := sayToSmall("new", "x")
 	staff.Act = &audit.Act{Key: audit.Key{At: 1, ID: "act"}}
 	for _, c := range []*Command{staff, Split(1, fsm.Range{Last: fsm.Slots - 1}, smallLayout.Home)} {
 		do(f, m, c)

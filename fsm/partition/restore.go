@@ -175,9 +175,6 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	s.splitting = header.Splitting
 	s.stubs = header.Stubs
 	s.unsettled = header.Unsettled
-	if s.stubs > 0 && s.m.level < UnloadLevel {
-		r.Fail("unloaded hunts at feature level %d", s.m.level)
-	}
 
 	hasState := info != Info{} || hunts > 0 || s.splitting
 	if !initialized && hasState || info.Range.First > info.Range.Last {
@@ -212,7 +209,7 @@ func (s *snapshotReader) hunt() error {
 		header.Teams > MaxTeams || header.Blobs > MaxBlobs || header.Notices > fsm.MaxNotices {
 		r.Fail("hunt %.64q exceeds a limit", id)
 	}
-	if header.Backlog > 0 && s.m.level < QuarantineLevel || header.Backlog == 0 && header.Slots != (fsm.Range{}) {
+	if header.Backlog == 0 && header.Slots != (fsm.Range{}) {
 		r.Fail("hunt %.64q has an invalid backlog", id)
 	}
 	if err := r.Done(); err != nil {
@@ -350,7 +347,7 @@ func (h *hunt) restoreState(g Game, state []byte) (err error) {
 	if h.state, err = g(state); err != nil {
 		return err
 	}
-	rejected, err := h.state.Install(h.now, 0, h.version, h.rules)
+	rejected, err := h.state.Install(h.now, h.version, h.rules)
 	switch {
 	case err != nil:
 		return err
@@ -370,7 +367,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	}
 	j := &Journal{team: fsm.TeamID(r.String(fsm.MaxID))}
 	log := r.Bytes(MaxJournal)
-	j.cells = readCells(r, s.m.level)
+	j.cells = readCells(r)
 	switch {
 	case len(h.teams) > 0 && j.team <= s.lastTeam:
 		r.Fail("team %q is out of order after %q", j.team, s.lastTeam)

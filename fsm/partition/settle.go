@@ -19,10 +19,6 @@ const maxActFrame = MaxEntry
 
 // abandon notes the acts of a backlog that this partition will not apply.
 func (m *Machine) abandon(q *quarantine) {
-	if m.level < QuarantineLevel {
-		return // a snapshot could not hold them
-	}
-
 	m.unsettled = slices.Clone(m.unsettled) // a snapshot may be reading it
 	index := map[audit.Key]int{}
 	for _, entry := range q.backlog {
@@ -48,8 +44,8 @@ func (m *Machine) SettleAct() *Command {
 	return &Command{Kind: KindSettleAct, Body: wire.Marshal(rec)}
 }
 
-// RecordAct returns the command that records an act which changes nothing, such as an export. It is idempotent, and
-// needs the feature level of KindSettleAct. The act's hunt only selects the partition, and need not be installed.
+// RecordAct returns the command that records an act which changes nothing, such as an export. It is idempotent.
+// The act's hunt only selects the partition, and need not be installed.
 func RecordAct(act audit.Act) *Command {
 	return &Command{
 		Kind:     KindSettleAct,
@@ -59,10 +55,10 @@ func RecordAct(act audit.Act) *Command {
 }
 
 func (m *Machine) settleAct(rec audit.Record) Result {
-	if m.level < QuarantineLevel || rec.Count == 0 {
+	if rec.Count == 0 {
 		return Result{Err: fsm.Errorf(fsm.Internal, "malformed command")}
 	}
-	m.audit.Set(rec.Act, rec.Count, m.stamp, m.level)
+	m.audit.Set(rec.Act, rec.Count, m.stamp)
 	m.unsettled = slices.DeleteFunc(slices.Clone(m.unsettled), func(r audit.Record) bool { return r.Key == rec.Key })
 	return Result{}
 }

@@ -41,8 +41,8 @@ type snapshotHeader struct {
 	Info      Info   `cbor:"1,keyasint,omitempty"`
 	Hunts     uint64 `cbor:"2,keyasint,omitempty"`
 	Splitting bool   `cbor:"3,keyasint,omitempty"`
-	Stubs     uint64 `cbor:"4,keyasint,omitempty" level:"3"`
-	Unsettled uint32 `cbor:"5,keyasint,omitempty" level:"4"`
+	Stubs     uint64 `cbor:"4,keyasint,omitempty"`
+	Unsettled uint32 `cbor:"5,keyasint,omitempty"`
 }
 
 // huntHeader has the fields of a hunt. Without an Incarnation, those that follow it are zero.
@@ -60,9 +60,9 @@ type huntHeader struct {
 	Blobs       uint32          `cbor:"11,keyasint,omitempty"` // likewise
 	Layout      fsm.Layout      `cbor:"12,keyasint,omitempty"`
 
-	Backlog uint32    `cbor:"13,keyasint,omitempty" level:"4"` // frames that follow the notices
-	Slots   fsm.Range `cbor:"14,keyasint,omitempty" level:"4"` // of the partition before the backlog
-	Notices uint32    `cbor:"15,keyasint,omitempty" level:"4"` // frames that follow the blobs
+	Backlog uint32    `cbor:"13,keyasint,omitempty"` // frames that follow the notices
+	Slots   fsm.Range `cbor:"14,keyasint,omitempty"` // of the partition before the backlog
+	Notices uint32    `cbor:"15,keyasint,omitempty"` // frames that follow the blobs
 }
 
 // Size limits of frames.
@@ -198,7 +198,7 @@ func (m *Machine) Hash() [sha256.Size]byte { return m.view().Hash() }
 // Hash returns the SHA-256 of what WriteTo writes.
 func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 	h := sha256.New()
-	if _, err := f.write(h); err != nil {
+	if _, err := f.WriteTo(h); err != nil {
 		panic("partition: writing to a hash: " + err.Error())
 	}
 	h.Sum(sum[:0])
@@ -206,15 +206,8 @@ func (f *Frozen) Hash() (sum [sha256.Size]byte) {
 }
 
 // WriteTo streams the snapshot to w. It returns the number of bytes written and
-// w's first error. It is a Conflict if a hunt has a backlog below QuarantineLevel.
+// w's first error.
 func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
-	if err := f.checkBacklogs(); err != nil {
-		return 0, err
-	}
-	return f.write(w)
-}
-
-func (f *Frozen) write(w io.Writer) (int64, error) {
 	s := &snapshotWriter{out: bufio.NewWriterSize(w, 64<<10)}
 	s.write([]byte(snapshotMagic))
 	s.state(f)

@@ -23,8 +23,6 @@ import (
 const stateMagic = "cairn hunt 1\n"
 
 const (
-	// UnloadLevel is the feature level from which hunts may be unloaded.
-	UnloadLevel feature.Level = 3
 	// MaxStateFile limits the bytes of a state file, because no other entry is applied while a hunt is encoded or
 	// folded. A larger hunt stays loaded.
 	MaxStateFile = 4 << 20
@@ -44,16 +42,16 @@ func (e *UnloadedError) Error() string { return ErrUnloaded.Msg }
 func (e *UnloadedError) Unwrap() error { return ErrUnloaded }
 
 type unloadBody struct {
-	Hash [sha256.Size]byte `cbor:"1,keyasint,omitzero" level:"3"` // of the state file
-	Due  fsm.Time          `cbor:"2,keyasint,omitempty" level:"3"`
-	Size int64             `cbor:"3,keyasint,omitempty" level:"3"` // of the state file; see AdoptStateFile
+	Hash [sha256.Size]byte `cbor:"1,keyasint,omitzero"` // of the state file
+	Due  fsm.Time          `cbor:"2,keyasint,omitempty"`
+	Size int64             `cbor:"3,keyasint,omitempty"` // of the state file; see AdoptStateFile
 }
 
 type loadBody struct {
-	Hash   [sha256.Size]byte `cbor:"1,keyasint,omitzero" level:"3"` // of the whole state file
-	Offset int64             `cbor:"2,keyasint,omitempty" level:"3"`
-	Chunk  []byte            `cbor:"3,keyasint,omitempty" level:"3"`
-	Size   int64             `cbor:"4,keyasint,omitempty" level:"3"` // of the whole state file; see AdoptStateFile
+	Hash   [sha256.Size]byte `cbor:"1,keyasint,omitzero"` // of the whole state file
+	Offset int64             `cbor:"2,keyasint,omitempty"`
+	Chunk  []byte            `cbor:"3,keyasint,omitempty"`
+	Size   int64             `cbor:"4,keyasint,omitempty"` // of the whole state file; see AdoptStateFile
 }
 
 // StateFile encodes a hunt for Unload. The content is nil unless the hunt can be unloaded: it must be loaded, small,
@@ -91,10 +89,6 @@ func Unload(h fsm.HuntRef, file Blob, due fsm.Time) *Command {
 }
 
 func (m *Machine) unload(ref fsm.HuntRef, body unloadBody) *fsm.Error {
-	if m.level < UnloadLevel {
-		return fsm.Errorf(fsm.Conflict, "unloading a hunt needs feature level %d", UnloadLevel)
-	}
-
 	// Any command may have been applied since the leader wrote the file. Each replica therefore encodes the hunt
 	// itself, and discards only a state that the file is proven to hold.
 	file, content := m.StateFile(ref)
@@ -287,19 +281,19 @@ func (m *Machine) splitStubs(child *Machine) {
 
 // stubHeader has the fields of a Stub in a snapshot.
 type stubHeader struct {
-	ID          fsm.HuntID        `cbor:"1,keyasint,omitempty" level:"3"`
-	Deleted     fsm.Incarnation   `cbor:"2,keyasint,omitempty" level:"3"`
-	Incarnation fsm.Incarnation   `cbor:"3,keyasint,omitempty" level:"3"`
-	Version     uint64            `cbor:"4,keyasint,omitempty" level:"3"`
-	Layout      fsm.Layout        `cbor:"5,keyasint,omitempty" level:"3"`
-	Hash        [sha256.Size]byte `cbor:"6,keyasint,omitzero" level:"3"`
-	Size        int64             `cbor:"7,keyasint,omitempty" level:"3"`
-	Due         fsm.Time          `cbor:"8,keyasint,omitempty" level:"3"`
-	Teams       uint32            `cbor:"9,keyasint,omitempty" level:"3"`
-	Records     uint32            `cbor:"10,keyasint,omitempty" level:"3"`
-	Blobs       uint32            `cbor:"11,keyasint,omitempty" level:"3"` // frames that follow
-	Received    []byte            `cbor:"12,keyasint,omitempty" level:"3"`
-	Keys        []uint64          `cbor:"185,keyasint,omitempty" level:"3"`
+	ID          fsm.HuntID        `cbor:"1,keyasint,omitempty"`
+	Deleted     fsm.Incarnation   `cbor:"2,keyasint,omitempty"`
+	Incarnation fsm.Incarnation   `cbor:"3,keyasint,omitempty"`
+	Version     uint64            `cbor:"4,keyasint,omitempty"`
+	Layout      fsm.Layout        `cbor:"5,keyasint,omitempty"`
+	Hash        [sha256.Size]byte `cbor:"6,keyasint,omitzero"`
+	Size        int64             `cbor:"7,keyasint,omitempty"`
+	Due         fsm.Time          `cbor:"8,keyasint,omitempty"`
+	Teams       uint32            `cbor:"9,keyasint,omitempty"`
+	Records     uint32            `cbor:"10,keyasint,omitempty"`
+	Blobs       uint32            `cbor:"11,keyasint,omitempty"` // frames that follow
+	Received    []byte            `cbor:"12,keyasint,omitempty"`
+	Keys        []uint64          `cbor:"185,keyasint,omitempty"`
 }
 
 // maxStubFrame has room for an unfinished load and for the keys, neither of which exceeds the state file.

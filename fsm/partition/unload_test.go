@@ -17,11 +17,6 @@ var (
 	upload      = Blob{Hash: [32]byte{7}, Team: "a", Size: 1, Location: "s3://bucket/key"}
 )
 
-func atLevel3(c *Command) *Command {
-	c.Level = UnloadLevel
-	return c
-}
-
 func sayToSmall(key, body string) *Command {
 	c := say("a", key, body)
 	c.Incarnation = smallHunt.Incarnation
@@ -48,7 +43,7 @@ func reject(t testing.TB, m *Machine, c *Command, want fsm.Kind) {
 func withSmallHunt(t testing.TB, largeRecords int) *Machine {
 	m := New(newEcho)
 	accept(t, m,
-		atLevel3(Init(0, fsm.Range{Last: fsm.Slots - 1}, 1)),
+		Init(0, fsm.Range{Last: fsm.Slots - 1}, 1),
 		InstallHunt("h", smallHunt.Incarnation, 1, smallLayout, []byte("rules")),
 		sayToSmall("k", "hello"),
 		AddBlob(smallHunt, upload, BlobUsage{Files: 9, Bytes: 9}),

@@ -56,9 +56,9 @@ func (c *Codec) Unknown(what string, number uint8) {
 	}
 }
 
-// Added codes a field that was added to a released type. Such fields follow all others, are numbered
-// from 1 in the order of their addition, and are never removed. The type must end its message or a
-// [Codec.Frame].
+// Added codes a field that is usually zero, or that was added to a released type. Such fields follow
+// all others, are numbered from 1 in the order of their addition, and are never removed. The type must
+// end its message or a [Codec.Frame].
 //
 // The field takes no bytes while it is zero, so existing values keep their encoding. Otherwise it is
 // its number and its value. An older reader then stops (Done) or ignores it (Err), so a writer may set

@@ -370,7 +370,7 @@ func statusError(resp *http.Response, after time.Duration) error {
 func ProblemError(p *rest.Problem) *fsm.Error {
 	e := &fsm.Error{
 		Kind:   fsm.KindByCode(p.Code),
-		Reason: cmp.Or(fsm.Reason(p.Reason), legacyReason(p)),
+		Reason: fsm.Reason(p.Reason),
 		Msg:    p.Detail,
 		After:  time.Duration(p.RetryAfterMS) * time.Millisecond,
 	}
@@ -381,21 +381,6 @@ func ProblemError(p *rest.Problem) *fsm.Error {
 		e.At = *at
 	}
 	return e
-}
-
-// legacyReason returns the reason of a problem from version 1.1.0 or earlier, which send none. The texts of those
-// versions can no longer change. Without this, the command line would take such a node that is still starting for one
-// that has lost its quorum, and suggest an unsafe recovery.
-func legacyReason(p *rest.Problem) fsm.Reason {
-	switch kind := fsm.KindByCode(p.Code); {
-	case kind == fsm.Unavailable && strings.HasPrefix(p.Detail, "this node is starting: "):
-		return fsm.ReasonStarting
-	case kind == fsm.Forbidden && strings.Contains(p.Detail, " only at its --admin address"):
-		return fsm.ReasonAdminAddress
-	case kind == fsm.Conflict && strings.Contains(p.Detail, " needs feature level "):
-		return fsm.ReasonUpgradePending
-	}
-	return ""
 }
 
 // tokenSecret matches the secret of a token, which users can mistake for its id.

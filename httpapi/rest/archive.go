@@ -85,7 +85,6 @@ var (
 type RetentionParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	// Count only the teams whose data will expire by then. An idle hunt that has none is not loaded into memory.
-	// It is ignored below feature level 3.
 	Until time.Time `query:"until"`
 }
 

@@ -205,7 +205,7 @@ type BusyEntry struct {
 // ClusterHistory is the cluster's last ten minutes.
 type ClusterHistory struct {
 	// Points has one element for each second, oldest first. Seconds are missing if the controller had no leader
-	// for more than 30 seconds, or a leader of version 1.1.0.
+	// for more than 30 seconds.
 	Points []HistoryPoint `json:"points"`
 	Events []ClusterEvent `json:"events"`          // the last 2,000 at most, oldest first
 	Local  *LocalView     `json:"local,omitempty"` // present if the node cannot reach the controller's leader
@@ -221,7 +221,7 @@ type HistoryPoint struct {
 	MedianMS float64  `json:"median_ms,omitempty"` // the median latency of the guesses with a verdict, to within 19 %; absent if there were none
 	P99MS    float64  `json:"p99_ms,omitempty"`    // the 99th percentile of the same
 	// Unreported is the number of nodes whose guesses and elections are missing, although the nodes were not marked
-	// down. They had just failed, were stalled, or ran version 1.1.0.
+	// down. They had just failed, or were stalled.
 	Unreported int `json:"unreported_nodes,omitempty"`
 }
 

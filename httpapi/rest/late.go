@@ -26,8 +26,7 @@ var (
 			"meet deadlines by those times. They rank as the play of all other teams does: at their arrival, unless " +
 			"the hunt counts claimed times. A guess is rejected if its cooldown would have lasted past the deadline. " +
 			"With a listed solve, the team also pays for the wrong answers, hints and skips that missed the grace " +
-			"period. If the request fails halfway, repeat it. Until the cluster has reached feature level 4, " +
-			"accepted actions always count at their claimed times, and an adjustment moves each accepted solve.",
+			"period. If the request fails halfway, repeat it.",
 		Errors:     []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.Conflict, fsm.BudgetExceeded},
 		Idempotent: true, MaxBody: MaxBody,
 		Sample: `{"decision": "accept", "actions": [3]}`,
@@ -92,14 +91,12 @@ type LatePlay struct {
 type NewLateDecision struct {
 	Decision string   `json:"decision" enum:"accept,dismiss"` // a dismissed action can still be accepted
 	Actions  []uint32 `json:"actions"`                        // their ids; those that name nothing to decide are ignored
-	Reason   string   `json:"reason,omitempty"`               // below feature level 4: what the team reads about a solve that is moved
 }
 
 // LateDecision is the effect of a NewLateDecision. A dismissal has none.
 type LateDecision struct {
-	Counted     int      `json:"counted"`               // actions that now count, right or wrong
-	Rejected    int      `json:"rejected"`              // actions that would have been rejected with a signal too
-	Adjustments []string `json:"adjustments,omitempty"` // below feature level 4: the ids of the adjustments that have moved solves
+	Counted  int `json:"counted"`  // actions that now count, right or wrong
+	Rejected int `json:"rejected"` // actions that would have been rejected with a signal too
 }
 
 // AcceptedClaims is the effect of accepting the claimed times of all teams.

@@ -4,7 +4,6 @@ package simulation
 
 import (
 	"bytes"
-	"compress/flate"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -368,56 +367,5 @@ func TestLostDocumentIsReplaced(t *testing.T) {
 		})
 		s.remembered(h, 2)
 		s.until("the warning ends", func() bool { return !s.warns(0, "hunt_document_lost") })
-	})
-}
-
-// TestDocumentsMigrate stores hunts as version 1.1.0 does, and crashes all nodes while their documents move to files.
-func TestDocumentsMigrate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const hunts = 150
-		s := newSimOf(t, 3, 1)
-		defer s.close()
-		inline := func() int { return s.live(0).Meta.State().InlineDocuments() }
-
-		// The leader looks for inline documents every four seconds. The hunts are created between two such ticks.
-		n := s.live(s.controllerLeader())
-		<-n.Clock.Tick(4 * time.Second)
-		time.Sleep(time.Millisecond)
-		for i := range hunts {
-			id := fmt.Sprint("h", i)
-			hash := upload(t, n, []byte(huntNamed(id)), flate.BestSpeed)
-			create := &catalog.CreateHunt{Now: n.Clock.Time(), Hunt: fsm.HuntID(id), Hash: hash, State: "open"}
-			if _, err := n.Meta.Propose(t.Context(), create); err != nil {
-				t.Fatal(err)
-			}
-		}
-
-		// All links are slow, because a leader with the only slow links would hand the controller over.
-		for _, from := range s.nodes {
-			for _, to := range s.nodes {
-				s.net.delay(from.name, to.name, 100*time.Millisecond)
-			}
-		}
-		s.until("some documents have moved", func() bool { return n.Meta.State().InlineDocuments() < hunts })
-		if inline() == 0 {
-			t.Fatal("the move was not interrupted")
-		}
-
-		s.stopNodes()
-		s.net.repair()
-		for i := range s.nodes {
-			s.start(i)
-		}
-		s.settle()
-		s.until("all documents have moved", func() bool { return inline() == 0 })
-
-		restored := s.restored(s.takeArchive(), 1)
-		defer restored.stopNodes()
-		for i := range hunts {
-			id := fsm.HuntID(fmt.Sprint("h", i))
-			if err := restored.readDocument(0, id); err != nil {
-				t.Fatalf("%s after a restore: %v", id, err)
-			}
-		}
 	})
 }

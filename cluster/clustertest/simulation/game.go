@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -23,7 +22,6 @@ import (
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
-	"cairn/cluster/internal/clock"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller/catalog"
@@ -115,22 +113,20 @@ func seal(n *Node, document []byte, level int) []byte {
 	return n.Auth().Cipher().Seal("hunt document", deflated.Bytes())
 }
 
-// upload stores a small document inline, as version 1.1.0 does, and returns its hash.
-func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
+// upload stores the file of a document on a node, and returns what a command needs to refer to it.
+func upload(t *testing.T, n *Node, document []byte, level int) ([32]byte, catalog.FileSize) {
 	t.Helper()
+	return stage(t, n, seal(n, document, level))
+}
 
-	// Every four seconds the leader drops the inline documents without a hunt, so leave the caller time to create that.
-	if next := clock.Next(4*time.Second, n.Config.Phase); next < 100*time.Millisecond {
-		time.Sleep(next + 100*time.Millisecond)
-	}
-
-	sealed := seal(n, document, level)
-	hash := sha256.Sum256(sealed)
-	chunk := &catalog.PutChunk{Hash: hash, Total: len(sealed), Data: sealed}
-	if _, err := n.Meta.Propose(t.Context(), chunk); err != nil {
+// stage is upload for the bytes as they are stored.
+func stage(t *testing.T, n *Node, content []byte) ([32]byte, catalog.FileSize) {
+	t.Helper()
+	cmd := &catalog.CreateHunt{Hash: sha256.Sum256(content), File: catalog.FileSize{Stored: uint32(len(content))}}
+	if err := n.Engine.Documents().Stage(t.Context(), cmd, content); err != nil {
 		t.Fatal(err)
 	}
-	return hash
+	return cmd.Hash, cmd.File
 }
 
 func (n *Node) CheckTeam(ctx context.Context, p *TeamPrincipal, c Consistency) error {

@@ -51,19 +51,21 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		file := func(source string) (hash [32]byte) {
+		file := func(source string) ([32]byte, catalog.FileSize) {
 			_, stored, err := document.Prepare([]byte(source), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return upload(t, n, stored, flate.HuffmanOnly)
 		}
-		propose(&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "h", State: "open", Hash: file(simHunt)})
+		hash, size := file(simHunt)
+		propose(&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "h", State: "open", Hash: hash, File: size})
 		if _, created, err := n.CreateHunt(t.Context(), []byte(simHunt)); err != nil || created {
 			t.Errorf("posted again: created %t, %v", created, err)
 		}
 		changed := strings.Replace(simHunt, `"H"`, `"I"`, 1)
-		propose(&catalog.PutHunt{Now: n.Clock.Time(), Hunt: "h", IfVersion: 1, Hash: file(changed)})
+		hash, size = file(changed)
+		propose(&catalog.PutHunt{Now: n.Clock.Time(), Hunt: "h", IfVersion: 1, Hash: hash, File: size})
 		if info, err := n.PutHunt(t.Context(), "h", 1, []byte(changed)); err != nil || info.Version != 2 {
 			t.Errorf("put again: %+v, %v", info, err)
 		}
@@ -105,13 +107,13 @@ func TestTokenOfUnreadableHunt(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
 		n := s.nodes[0].node
-		hash := upload(t, n, []byte(`{"id":"newer","of":"tomorrow"}`), flate.BestSpeed)
+		hash, size := upload(t, n, []byte(`{"id":"newer","of":"tomorrow"}`), flate.BestSpeed)
 		token, text, err := n.Auth().Generate(auth.RoleOrganizer, "newer", 0, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, c := range []controller.Command{
-			&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "newer", State: "draft", Hash: hash},
+			&catalog.CreateHunt{Now: n.Clock.Time(), Hunt: "newer", State: "draft", Hash: hash, File: size},
 			&catalog.CreateToken{Now: n.Clock.Time(), Token: token},
 		} {
 			if _, err := n.Meta.Propose(t.Context(), c); err != nil {

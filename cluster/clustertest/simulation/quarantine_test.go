@@ -211,7 +211,7 @@ func TestPanicOnSomeReplicas(t *testing.T) {
 	}
 }
 
-// A leader of an older release knows nothing of quarantines, and hands the partition back to its preferred node.
+// An operator may hand the partition back to a node that has quarantined a hunt.
 func TestQuarantinedLeaderNeverBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newBuggySim(t, nil)

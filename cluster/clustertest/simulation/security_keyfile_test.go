@@ -173,9 +173,10 @@ func TestStolenDisk(t *testing.T) {
 		if bytes.Contains(control, []byte("control-lemur")) {
 			t.Fatal("the control is not compressed")
 		}
-		s.do("upload a document in the clear", func(ctx context.Context) error {
-			_, err := s.live(0).Meta.Propose(ctx, &catalog.PutChunk{
-				Hash: sha256.Sum256(control), Total: len(control), Data: control,
+		hash, size := stage(t, s.live(0), control)
+		s.do("store a document in the clear", func(ctx context.Context) error {
+			_, err := s.live(0).Meta.Propose(ctx, &catalog.CreateHunt{
+				Now: s.live(0).Clock.Time(), Hunt: "control", State: "draft", Hash: hash, File: size,
 			})
 			return err
 		})

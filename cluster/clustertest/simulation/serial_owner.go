@@ -16,7 +16,6 @@ import (
 // manageOwner takes an owner from its first token to its deletion.
 func manageOwner(c *serialClient) {
 	o := newStaff(c, "accounts")
-	o.loseListing()
 
 	var token catalog.Token
 	var secret string
@@ -84,20 +83,5 @@ func (o *staff) expectOwner(owner string, hunt fsm.HuntID, want ownerModel) {
 			return nil, errNotYet
 		}
 		return got, nil
-	})
-}
-
-// loseListing stores the hunt's document again without a listing, as an older release would. It must get one back.
-func (o *staff) loseListing() {
-	o.must("store the document", o.as, func(ctx context.Context, s *gameSession) error {
-		cmd := &catalog.PutHunt{Now: s.Hunt().Created, Hunt: o.as.Hunt, IfVersion: 1, Hash: s.Hunt().Hash}
-		return onlyErr(s.node.Meta.Propose(ctx, cmd))
-	})
-	o.expect("the version with a listing", o.as, 2, func(_ context.Context, s *gameSession) (any, error) {
-		h, _ := s.node.Meta.State().Hunt(o.as.Hunt)
-		if !h.Listing.Known() {
-			return nil, errNotYet
-		}
-		return h.Version, nil
 	})
 }

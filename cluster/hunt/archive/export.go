@@ -17,7 +17,6 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/worker"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -126,11 +125,6 @@ func (s *Service) auditExport(ctx context.Context, session *access.Session, deta
 	act := session.Act().Describe("hunt.export", "", detail)
 	return retry(ctx, func(ctx context.Context) error {
 		record := partition.RecordAct(act)
-		if s.meta.State().Level() < record.Kind.FeatureLevel() {
-			_, err := s.meta.Propose(ctx, &controller.Audited{Act: act})
-			return err
-		}
-
 		record.Class = uint8(admission.Operator)
 		_, err := s.engine.Propose(ctx, record)
 		return err

@@ -19,7 +19,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -144,24 +143,11 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 		added atomic.Int64
 	)
 
-	// The archive may be of a finalized cluster, and this one may not be.
-	var downgrade *rules.Hunt
-	if err := s.meta.CheckLevel(ctx, new(game.RecordJoin)); fsm.KindOf(err) == fsm.Conflict {
-		if downgrade, err = session.Hunt().Document.Rules(rules.Open); err != nil {
-			return nil, err
-		}
-	} else if err != nil {
-		return nil, err
-	}
-
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
 	workers, ctx := engine.NewGroup(ctx)
 	workers.SetLimit(teamWorkers)
 
 	err := a.readBatches(func(b *Batch) error {
-		if downgrade != nil {
-			b.Downgrade(downgrade)
-		}
 		send := func() error {
 			n, err := s.importBatch(ctx, session, b, nonce)
 			added.Add(int64(n))

@@ -160,7 +160,7 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 			`the body must come from "cairn backup restore-hunt" of the cluster's version: %v`, err)
 	}
 	if x.Level > s.meta.State().Level() {
-		if err := s.fitToLevel(ctx, x); err != nil {
+		if err := s.checkLevel(ctx, x); err != nil {
 			return nil, err
 		}
 	}
@@ -204,12 +204,12 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	}, nil
 }
 
-// fitToLevel prepares the extract of a finalized cluster for one that can still be rolled back. It removes what the
-// higher level records of every hunt, and returns Conflict if the hunt uses a feature of that level.
+// checkLevel is for the extract of a finalized cluster, in a cluster that can still be rolled back. It returns Conflict
+// if the hunt uses a feature of the higher level.
 //
 // Journals are stored as bytes, which the check of each proposal does not decode. They are therefore checked here,
 // before any part of the hunt is stored.
-func (s *Service) fitToLevel(ctx context.Context, x *extract) error {
+func (s *Service) checkLevel(ctx context.Context, x *extract) error {
 	doc, err := document.ParseStored(x.Document)
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
@@ -219,16 +219,6 @@ func (s *Service) fitToLevel(ctx context.Context, x *extract) error {
 		return err
 	}
 	if err := s.meta.CheckLevel(ctx, []any{doc, compiled, x.Notices}); err != nil {
-		return err
-	}
-
-	if err := s.meta.CheckLevel(ctx, new(game.RecordJoin)); fsm.KindOf(err) == fsm.Conflict {
-		x.Game.Downgrade(compiled)
-
-		// Such a cluster has no owners, so the hunt becomes the admin's, as it does if its owner was deleted.
-		x.Entry.Owner, x.Entry.RequestedID, x.Entry.Storage = "", "", catalog.Storage{}
-		x.Entry.Restored, x.Entry.FirstIncarnation = 0, 0
-	} else if err != nil {
 		return err
 	}
 	return x.Game.CheckContents(func(v any) error { return s.meta.CheckLevel(ctx, v) })

@@ -36,7 +36,7 @@ func (c *Catalog) checkDocumentBudget(id fsm.HuntID, owner string, document int,
 
 // checkDocumentSize enforces catalog.Quota.DocumentBytes. previous is the size of the version that an edit replaces.
 func checkDocumentSize(st *controller.State, owner string, size, previous int) error {
-	if owner == "" || st.Level() < catalog.AccountLevel {
+	if owner == "" {
 		return nil
 	}
 

@@ -2,7 +2,6 @@ package compiled
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -41,13 +40,15 @@ func BlockParsing(c *Catalog) {
 	c.cache.leases.pool.Acquire(context.Background(), admission.Claim{Units: minLeases})
 }
 
-// Upload stores an inline document that no hunt refers to yet.
-func Upload(ctx context.Context, c *Catalog, raw []byte) ([32]byte, error) {
-	sealed, err := sealDocument(c.cipher, raw)
-	if err == nil {
-		_, err = c.commitInline(ctx, "", sealed, func() (none controller.Result, _ error) { return none, nil })
-	}
-	return sha256.Sum256(sealed), err
+// CreateUnchecked stores a public hunt without parsing its document.
+func CreateUnchecked(ctx context.Context, c *Catalog, id fsm.HuntID, raw []byte) error {
+	_, err := c.store(ctx, audit.Act{}, id, raw, func(stored storedDocument) controller.Command {
+		return &catalog.CreateHunt{
+			Now: c.meta.Now(), Hunt: id, State: "open", Hash: stored.hash, File: stored.file,
+			Listing: catalog.Listing{Public: true},
+		}
+	})
+	return err
 }
 
 // CreateHunts creates hunts h0 to h(n-1) and empties the cache, as a restart would.
@@ -60,28 +61,6 @@ func CreateHunts(t *testing.T, c *Catalog, n int) {
 		}
 	}
 	c.cache = newHuntCache(c.engine.Documents(), c.cipher, 0)
-}
-
-// A deletion erases its owner's unreferenced documents, and so also one that has just been uploaded for another hunt.
-func TestUploadOutlastsDeletionOfAnotherHunt(t *testing.T) {
-	e := hunttest.NewBareEngine()
-	e.Finalize()
-	c := NewForTest(e)
-	CreateHunts(t, c, 1)
-
-	attempts := 0
-	create := &catalog.CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256([]byte(testHunt)), State: "draft"}
-	_, err := c.commitInline(t.Context(), "", []byte(testHunt), func() (controller.Result, error) {
-		if attempts++; attempts == 1 {
-			if err := c.Delete(t.Context(), audit.Act{}, "h0"); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return c.meta.Propose(t.Context(), create)
-	})
-	if err != nil || attempts != 2 {
-		t.Errorf("after %d attempts: %v", attempts, err)
-	}
 }
 
 // TestInstallWaits checks that a request waits for another request's install no

@@ -92,7 +92,7 @@ func (c *Catalog) create(
 	}
 
 	doc := p.doc
-	res, err := c.store(ctx, act, doc.ID, from.owner, p.Stored, func(stored storedDocument) controller.Command {
+	res, err := c.store(ctx, act, doc.ID, p.Stored, func(stored storedDocument) controller.Command {
 		cmd := &catalog.CreateHunt{
 			Now:       c.meta.Now(),
 			Hunt:      doc.ID,
@@ -105,7 +105,7 @@ func (c *Catalog) create(
 			RunOf:     from.runOf,
 			RunKey:    from.runKey,
 			HasPrizes: len(doc.Prizes) > 0,
-			Listing:   c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
+			Listing:   c.listing(doc),
 		}
 		if from.owner != "" {
 			cmd.Creator = ""
@@ -173,22 +173,19 @@ func (c *Catalog) Put(
 	}
 
 	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
-	res, err := c.store(ctx, act, id, entry.Owner, p.Stored, func(stored storedDocument) controller.Command {
-		cmd := &catalog.PutHunt{
+	res, err := c.store(ctx, act, id, p.Stored, func(stored storedDocument) controller.Command {
+		return &catalog.PutHunt{
 			Now:         c.meta.Now(),
 			Hunt:        id,
+			Incarnation: entry.Incarnation,
 			IfVersion:   ifVersion,
 			Hash:        stored.hash,
 			File:        stored.file,
 			HasPrizes:   len(doc.Prizes) > 0,
-			Listing:     c.listing(doc.DisplayTitle(), doc.Public, doc.StartsAt),
+			Listing:     c.listing(doc),
 			IfOtherRuns: otherRuns,
+			OnlyContent: onlyContent,
 		}
-		if c.meta.State().Level() >= catalog.FileLevel {
-			cmd.Incarnation = entry.Incarnation
-			cmd.OnlyContent = onlyContent
-		}
-		return cmd
 	})
 	if err != nil {
 		return nil, err
@@ -239,7 +236,7 @@ func (c *Catalog) prepare(
 		return nil, ErrNoPages
 	}
 
-	// Older nodes parse and compile the stored document themselves.
+	// During an upgrade, older nodes parse and compile the stored document themselves.
 	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
 		return nil, err
 	}
@@ -416,7 +413,7 @@ type storedDocument struct {
 // have another hash for the same document, and be rejected. To keep it idempotent, the command is then proposed again
 // with the hunt's current hash.
 func (c *Catalog) store(
-	ctx context.Context, act audit.Act, id fsm.HuntID, owner string, doc []byte,
+	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte,
 	command func(storedDocument) controller.Command,
 ) (res controller.Result, rejection error) {
 	sealed, err := sealDocument(c.cipher, doc)
@@ -427,17 +424,14 @@ func (c *Catalog) store(
 		return res, catalog.ErrLargeDocument(len(sealed))
 	}
 
-	stored := storedDocument{hash: sha256.Sum256(sealed)}
-	commit := func() (controller.Result, error) { return c.commit(ctx, act, id, command(stored)) }
-	if c.meta.State().Level() < catalog.FileLevel {
-		res, rejection = c.commitInline(ctx, owner, sealed, commit)
-	} else {
-		stored.file = catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))}
-		if err := c.engine.Documents().Stage(ctx, command(stored), sealed); err != nil {
-			return res, err
-		}
-		res, rejection = commit()
+	stored := storedDocument{
+		hash: sha256.Sum256(sealed),
+		file: catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))},
 	}
+	if err := c.engine.Documents().Stage(ctx, command(stored), sealed); err != nil {
+		return res, err
+	}
+	res, rejection = c.commit(ctx, act, id, command(stored))
 
 	kind := fsm.KindOf(rejection)
 	mayBeRetry := rejection != nil && (kind == fsm.Conflict || kind == fsm.PreconditionFailed)
@@ -453,33 +447,6 @@ func (c *Catalog) store(
 		return res, rejection
 	}
 	return c.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
-}
-
-// maxUploadAttempts is how often commitInline uploads a document that the controller drops before it is referenced.
-const maxUploadAttempts = 4
-
-// commitInline puts a document into the controller's log, as older releases expect, and then calls commit.
-func (c *Catalog) commitInline(
-	ctx context.Context, owner string, sealed []byte, commit func() (controller.Result, error),
-) (res controller.Result, err error) {
-	hash := sha256.Sum256(sealed)
-	missing := func() bool { return c.meta.State().DocumentSize(hash) == 0 }
-	for range maxUploadAttempts {
-		for off := 0; off < len(sealed) && missing(); off += catalog.MaxChunk {
-			data := sealed[off:min(off+catalog.MaxChunk, len(sealed))]
-			chunk := &catalog.PutChunk{Hash: hash, Total: len(sealed), Off: off, Data: data, Owner: owner}
-			if _, err := c.meta.Propose(ctx, chunk); err != nil {
-				return controller.Result{}, err
-			}
-		}
-		res, err = commit()
-
-		// Until the command refers to it, the document can be evicted by others, or erased with another hunt.
-		if dropped := fsm.KindOf(err) == fsm.Unavailable && c.meta.ReadIndex(ctx) == nil && missing(); !dropped {
-			break
-		}
-	}
-	return res, err
 }
 
 // commit proposes a change of a hunt, and records it as act unless that is zero.

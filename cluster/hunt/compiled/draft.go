@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/worker"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 )
 
@@ -79,7 +78,6 @@ type completeInput struct {
 	ID       fsm.HuntID // replaces the id in Source
 	Previous []byte     // the stored document that is replaced, or nil
 	Secret   []byte     // of this hunt only
-	Level    feature.Level
 }
 
 // completed is a posted document with its generated values, such as codes.
@@ -108,7 +106,7 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	doc.ID = in.ID
-	if err := doc.Generate(ctx, previous, in.Secret, in.Level); err != nil {
+	if err := doc.Generate(ctx, previous, in.Secret); err != nil {
 		return nil, err
 	}
 	outdated := doc.Outdated
@@ -145,7 +143,7 @@ const smallPrevious = 20 * time.Millisecond
 // complete converts a posted document for the hunt with that id, which need not exist.
 func (c *Catalog) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
 	st := c.meta.State()
-	in := &completeInput{Source: source, ID: id, Level: st.Level()}
+	in := &completeInput{Source: source, ID: id}
 	options := document.DraftOptions(source)
 
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document

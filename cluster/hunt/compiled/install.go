@@ -128,7 +128,7 @@ const MaintainTimeout = 3 * time.Second
 // Maintain finishes interrupted changes. Each partition's leader brings its
 // hunts up to the catalog's version, and the controller's leader removes the
 // tombstone of a deleted hunt once every partition has applied the deletion.
-// It also fills in missing listings, and records the storage of owners' hunts.
+// It also records the storage of owners' hunts.
 // Whatever fails is retried by the next call.
 func (c *Catalog) Maintain(ctx context.Context) {
 	c.measurePressure()
@@ -144,7 +144,6 @@ func (c *Catalog) Maintain(ctx context.Context) {
 		for _, h := range st.Deleted() {
 			c.removeTombstone(ctx, h)
 		}
-		c.fillListings(ctx, st)
 	}
 }
 

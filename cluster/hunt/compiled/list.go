@@ -3,14 +3,11 @@ package compiled
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	"cairn/cluster/engine"
-	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -19,13 +16,10 @@ import (
 // publicIndex lists the public hunts of a catalog. Anyone may ask for them, and they can be few among thousands
 // of private ones, so a request must not have to search for them.
 //
-// After a change that may concern the list, a node goes once through the hunts whose listing is public. For a hunt
-// without a listing, it reads that setting from the document, once.
+// After a change that may concern the list, a node goes once through the hunts whose listing is public.
 type publicIndex struct {
-	list atomic.Pointer[publicList] // nil until the first request
-
-	updating chan struct{}     // a semaphore of capacity 1, which guards settings
-	settings map[[32]byte]bool // Document.Public, by the hash of a document without a listing
+	list     atomic.Pointer[publicList] // nil until the first request
+	updating chan struct{}              // a semaphore of capacity 1, held while the list is rebuilt
 }
 
 // publicList is immutable.
@@ -79,7 +73,7 @@ func InOrder(
 }
 
 func newPublicIndex() *publicIndex {
-	return &publicIndex{updating: make(chan struct{}, 1), settings: map[[32]byte]bool{}}
+	return &publicIndex{updating: make(chan struct{}, 1)}
 }
 
 // PublicHunts yields the public hunts of st that follow after in an order. Unless also is empty, it names one
@@ -143,20 +137,8 @@ func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*public
 	}
 
 	list := &publicList{version: st.PublicVersion()}
-	unlisted := 0
-	for entry := range st.PossiblyPublicHunts() {
-		public := entry.Listing.Public
-		if !entry.Listing.Known() {
-			if ctx.Err() != nil {
-				return nil, ctx.Err()
-			}
-			var err error
-			if public, err = c.isPublic(ctx, st, entry); err != nil {
-				return nil, err
-			}
-			unlisted++
-		}
-		if public && mayBePublic(&entry) && st.MayList(entry.Owner) {
+	for entry := range st.PublicHunts() {
+		if mayBePublic(&entry) && st.MayList(entry.Owner) {
 			list.hunts = append(list.hunts, RefOf(&entry))
 		}
 	}
@@ -165,34 +147,6 @@ func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*public
 	list.newest = sync.OnceValue(func() []fsm.HuntRef {
 		return slices.SortedFunc(slices.Values(list.hunts), NewestFirst.Compare)
 	})
-
-	if len(index.settings) > 2*unlisted { // edits, deletions and new listings have left many behind
-		kept := map[[32]byte]bool{}
-		for entry := range st.HuntsWithoutListing() {
-			kept[entry.Hash] = index.settings[entry.Hash]
-		}
-		index.settings = kept
-	}
 	index.list.Store(list)
 	return list, nil
-}
-
-// isPublic returns the setting of a hunt's document, and caches it. A document that is lost or unreadable is private.
-// It requires publicIndex.updating.
-func (c *Catalog) isPublic(ctx context.Context, st *controller.State, entry catalog.Hunt) (bool, error) {
-	settings := c.cache.public.settings
-	if public, known := settings[entry.Hash]; known {
-		return public, nil
-	}
-
-	raw, err := c.cache.document(ctx, st, entry)
-	if errors.Is(err, engine.ErrDocumentUnavailable) {
-		return false, err
-	} else if errors.Is(err, engine.ErrDocumentLost) {
-		return false, nil // not cached, because it may return
-	} else if err != nil {
-		c.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
-	}
-	settings[entry.Hash] = err == nil && document.StoredVisibility(raw).Public
-	return settings[entry.Hash], nil
 }

@@ -16,7 +16,7 @@ import (
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
-	"cairn/fsm/controller/catalog"
+	"cairn/fsm/audit"
 )
 
 func listHunts(ctx context.Context, e engine.Engine, c *compiled.Catalog, limit int) ([]hunts.View, error) {
@@ -79,12 +79,7 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	e := hunttest.NewBareEngine()
 	c := compiled.NewForTest(e)
 	compiled.CreateHunts(t, c, 1)
-	hash, err := compiled.Upload(t.Context(), c, []byte(`{"id":"bad","from":"a newer release"}`))
-	if err == nil {
-		_, err = e.Metadata().Propose(t.Context(), &catalog.CreateHunt{
-			Now: e.Metadata().Now(), Hunt: "bad", State: "open", Hash: hash,
-		})
-	}
+	err := compiled.CreateUnchecked(t.Context(), c, "bad", []byte(`{"id":"bad","from":"a newer release"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,49 +88,31 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	}
 }
 
-// TestListingsAreFilledIn checks that a search finds a hunt of an older release before and after it gets a listing,
-// and that a restarted node then parses only the documents that it returns.
-func TestListingsAreFilledIn(t *testing.T) {
+// TestSearchUsesListings checks that a restarted node parses only the documents that a search returns.
+func TestSearchUsesListings(t *testing.T) {
 	e := hunttest.NewBareEngine()
 	c := compiled.NewForTest(e)
 	compiled.CreateHunts(t, c, 3)
 	for id, public := range map[fsm.HuntID]bool{"old": true, "secret": false} {
 		doc := fmt.Sprintf(`{"id":%q,"title":"Über Town","public":%v,"clues":[{"id":"a","answers":["x"]}]}`, id, public)
-		hash, err := compiled.Upload(t.Context(), c, []byte(doc))
-		if err == nil {
-			_, err = e.Metadata().Propose(t.Context(), &catalog.CreateHunt{
-				Now: e.Metadata().Now(), Hunt: id, State: "open", Hash: hash,
-			})
-		}
-		if err != nil {
+		if _, _, err := c.Create(t.Context(), audit.Act{}, []byte(doc)); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	search := func(wantParsed int) {
-		t.Helper()
-		c := compiled.NewForTest(e)
-		session, err := access.New(e, c).Authorize(t.Context(), access.Request{Level: permission.List})
-		if err != nil {
-			t.Fatal(err)
-		}
-		sel := hunts.Selection{Search: "üBER", Limit: 10}
-		page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(t.Context(), session, sel)
-		if parsed, _ := compiled.CacheContents(c); err != nil || len(page) != 1 || page[0].ID != "old" ||
-			len(parsed) != wantParsed {
-			t.Errorf("got %d hunts, %v, and parsed %d documents", len(page), err, len(parsed))
-		}
+	c = compiled.NewForTest(e)
+	session, err := access.New(e, c).Authorize(t.Context(), access.Request{Level: permission.List})
+	if err != nil {
+		t.Fatal(err)
 	}
-	search(4) // all public ones
+	sel := hunts.Selection{Search: "üBER", Limit: 10}
+	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(t.Context(), session, sel)
 
-	e.Finalize()
-	c.Maintain(t.Context())
-	st := e.Metadata().State()
-	for entry := range st.HuntsWithoutListing() {
-		t.Errorf("hunt %s has no listing", entry.ID)
+	parsed, _ := compiled.CacheContents(c)
+	if err != nil || len(page) != 1 || page[0].ID != "old" || len(parsed) != 1 {
+		t.Errorf("got %d hunts, %v, and parsed %d documents", len(page), err, len(parsed))
 	}
-	if old, _ := st.Hunt("old"); old.Version != 1 || bytes.Contains(old.Listing.Title, []byte("town")) {
-		t.Errorf("the version has changed, or the title is readable: %+v", old)
+	if entry, _ := e.Metadata().State().Hunt("old"); bytes.Contains(entry.Listing.Title, []byte("town")) {
+		t.Errorf("the title is readable: %+v", entry)
 	}
-	search(1)
 }

@@ -56,7 +56,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 	for i := range h.Document.Prizes {
 		old := &h.Document.Prizes[i]
 		removed := cmp.Or(next.Prize(old.ID), new(document.Prize)).Rule().Count == 0
-		if removed && old.Rule().Count > 0 && st.Level() >= 3 {
+		if removed && old.Rule().Count > 0 {
 			if err := c.ForgetAddresses(ctx, h.Ref(), old.ID, game.ForgetAddresses{Before: fsm.Never}); err != nil {
 				return err
 			}

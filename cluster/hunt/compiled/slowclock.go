@@ -20,7 +20,7 @@ var errPeriodsRunning = &fsm.Error{
 // That needs the controller once for each hunt. The error is Unavailable.
 func (c *Catalog) SuspendPeriods(ctx context.Context, cmd *partition.Command) error {
 	st := c.meta.State()
-	if !game.AddsData(cmd.Kind) || !st.SuspendsPeriods(c.meta.Now()) {
+	if !game.AddsData(cmd.Kind) || !st.ClockBehind(c.meta.Now()) {
 		return nil
 	}
 	if entry, _ := st.HuntByIncarnation(cmd.Incarnation); entry.PeriodsSuspended {

@@ -64,7 +64,7 @@ func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool)
 		return true, nil
 	case entry.Listing.Public && mayBePublic(&entry), c.cache.cached(entry) != nil:
 		return false, nil
-	case entry.Listing.Known() && !preview:
+	case !preview:
 		return true, nil
 	}
 

@@ -18,17 +18,17 @@ const searchByteWork admission.Work = 40 * time.Nanosecond
 // the series has. A code that was issued cannot leave its document (see fencePrizes), so no ledger needs to be read.
 //
 // The result is the edit's catalog.PutHunt.IfOtherRuns, which keeps two concurrent edits from adding the same code.
-// It is zero for an edit that adds no code, and below feature level 3.
+// It is zero for an edit that adds no code.
 func (c *Catalog) checkSeriesCodes(
 	ctx context.Context, version uint64, next *document.Document,
 ) (otherRuns [32]byte, _ error) {
 	st := c.meta.State()
 	entry, exists := st.Hunt(next.ID)
-	if !exists || entry.Version > version || st.Level() < 3 { // the controller rejects an outdated edit
+	if !exists || entry.Version > version { // the controller rejects an outdated edit
 		return otherRuns, nil
 	}
 
-	// Runs may already share codes, from before level 3 or after a restore. They must remain editable, so only the
+	// Runs may already share codes after a restore. They must remain editable, so only the
 	// codes that this edit adds are compared. Most edits add none, and read no other run.
 	before, err := c.replaced(ctx, st, entry)
 	if err != nil {

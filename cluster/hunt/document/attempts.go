@@ -19,7 +19,7 @@ type Attempts struct {
 	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"to allow any number, set the limit to none"`
 	// What follows once the limit is reached. With continue, the clue earns nothing and opens what its solve would,
 	// as in a quiz. The default is stop.
-	Then string `field:"then" enum:"stop continue" level:"3"`
+	Then string `field:"then" enum:"stop continue"`
 	// The wait after repeated wrong answers, or none.
 	Cooldown OrNone[Cooldown] `field:"cooldown"`
 	// The price of each wrong answer in points. An edit applies to the past.

@@ -19,9 +19,9 @@ type Choice struct {
 	Text string `field:"text,required" as:"label" missing:"is empty"`
 	// A picture that players see in place of the text: a relative path, or the id of an upload. The text then describes
 	// it to screen readers, and names the choice in guesses and results.
-	Image string `field:"image" as:"image" level:"4"`
+	Image string `field:"image" as:"image"`
 	// Set by the server if the choices are shuffled. Teams get it instead of the id, which might give the answer away.
-	Alias string `field:"alias" as:"id" level:"4"`
+	Alias string `field:"alias" as:"id"`
 }
 
 // Shuffles reports whether each team sees the choices of a clue in its own order.

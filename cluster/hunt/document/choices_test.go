@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -25,7 +24,7 @@ func quizSource(settings string, texts ...string) string {
 func storeQuiz(t *testing.T, before *Document, settings string, texts ...string) *Document {
 	t.Helper()
 	d := parseValid(t, quizSource(settings, texts...))
-	if err := d.Generate(t.Context(), before, []byte("secret"), feature.Latest); err != nil {
+	if err := d.Generate(t.Context(), before, []byte("secret")); err != nil {
 		t.Fatal(err)
 	}
 	return parseValid(t, string(d.YAML()))
@@ -114,7 +113,7 @@ func TestEditsKeepTheMeaningOfGuesses(t *testing.T) {
 func TestCopiedClueGetsItsOwnAliases(t *testing.T) {
 	const question = "choices: [{id: a, text: A, alias: x1}, {id: b, text: B}], answers: [{kind: choice, value: a}]"
 	d := parseValid(t, "{id: h, shuffle: true, clues: [{id: q, "+question+"}, {id: copy, "+question+"}]}")
-	if err := d.Generate(t.Context(), nil, []byte("secret"), feature.Latest); err != nil {
+	if err := d.Generate(t.Context(), nil, []byte("secret")); err != nil {
 		t.Fatal(err)
 	}
 

@@ -18,7 +18,7 @@ type Clock struct {
 	// Lets teams play on past the limit, at a cost.
 	Late LatePenalty `field:"late_penalty"`
 	// When play without a signal counts: at its arrival, which is the default, or at the time that the phone claims.
-	ClaimedTimes bool `field:"offline_times" enum:"arrival claimed" level:"2"`
+	ClaimedTimes bool `field:"offline_times" enum:"arrival claimed"`
 
 	Enabled bool // the document has a clock, even an empty one
 

@@ -18,15 +18,15 @@ type Clue struct {
 	// Without one, the clue is shown by the first words of its prompt, and by its number to whoever may not see that.
 	Title string `field:"title" as:"title" use:"service"`
 	// Markdown. The way to the clue's place, which a team sees before it has arrived.
-	Directions string `field:"directions" as:"markdown" use:"service" level:"2"`
+	Directions string `field:"directions" as:"markdown" use:"service"`
 	// Withholds the task until the team has scanned a station or checked in.
-	Arrive *Arrive `field:"arrive" use:"matcher" level:"2"`
+	Arrive *Arrive `field:"arrive" use:"matcher"`
 	// Markdown. The task. A team sees it once it has unlocked the clue and, with arrive, has arrived.
 	Prompt string `field:"prompt" as:"markdown" use:"service"`
 	// An interactive page below the prompt: a directory with index.html, or the id of an uploaded zip archive of one.
-	Page string `field:"page" as:"page" use:"service" level:"2"`
+	Page string `field:"page" as:"page" use:"service"`
 	// Markdown. A team sees it once it has solved the clue.
-	After string `field:"after" as:"markdown" use:"service" level:"2"`
+	After string `field:"after" as:"markdown" use:"service"`
 	// Markdown. Teams see it once the hunt is closed, or earlier if the hunt sets solutions.
 	Solution string `field:"solution" as:"markdown" use:"service"`
 
@@ -39,7 +39,7 @@ type Clue struct {
 	// The clue's place on the map.
 	Location *Location `field:"location" use:"matcher"`
 	// Whether each team sees the choices in its own order. The default is the hunt's.
-	Shuffle *bool `field:"shuffle" follows:"choices" use:"service" level:"4"`
+	Shuffle *bool `field:"shuffle" follows:"choices" use:"service"`
 	// The options of a multiple-choice clue.
 	Choices []Choice `field:"choices" items:"MaxChoices" use:"matcher"`
 	// How many of the answers solve the clue. The default is any.
@@ -47,13 +47,13 @@ type Clue struct {
 	// The guesses that are correct.
 	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
 	// The key from which answers of kind per_team are computed. It is generated if this is absent.
-	Secret string `field:"secret" as:"name" use:"matcher" level:"2"`
+	Secret string `field:"secret" as:"name" use:"matcher"`
 	// Near misses, which get their reply and spend no attempt.
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`
 	// Markdown without files. A team sees it with the title while the clue is offered for keys.
-	Teaser string `field:"teaser" as:"reply" use:"service" level:"2"`
+	Teaser string `field:"teaser" as:"reply" use:"service"`
 	// Downloads.
 	Files []File `field:"files" as:"file" items:"100" use:"service"`
 	// Teams take them in any order, unless one requires another.
@@ -65,7 +65,7 @@ type Clue struct {
 	// Up to 4 KiB of any data for your own apps. Teams can read it.
 	Meta string `field:"meta" as:"json" use:"service"`
 	// Why an import asks the organizer to look at the clue. Remove it afterward. It has no effect on play.
-	Review string `field:"review" as:"review" use:"service" level:"4"`
+	Review string `field:"review" as:"review" use:"service"`
 }
 
 // StartTag is the tag of a clue that is the start of a course, and so has no split time in a result list.

@@ -47,23 +47,23 @@ type Document struct {
 	ID fsm.HuntID `field:"id,required" as:"id" use:"service"`
 	// The codes of the languages that players can choose from. The first is the default. With them, any text or
 	// text answer may be an object with a text for each language.
-	Languages []string `field:"languages" as:"language" items:"MaxLanguages" use:"matcher" level:"2"`
+	Languages []string `field:"languages" as:"language" items:"MaxLanguages" use:"matcher"`
 	// The default is the id.
 	Title string `field:"title" as:"title" use:"service"`
 	// What organizers call this run, such as the name of a class. Players do not see it.
-	RunName string `field:"run_name" as:"name" use:"service" level:"4"`
+	RunName string `field:"run_name" as:"name" use:"service"`
 	// Markdown. Players see it before they join.
 	Description string `field:"description" as:"markdown" use:"service"`
 	// Markdown. A team sees it before its first clue.
-	Intro string `field:"intro" as:"markdown" use:"service" level:"2"`
+	Intro string `field:"intro" as:"markdown" use:"service"`
 	// Markdown. A team sees it once it has solved the finish clue or, without one, has no clue left.
-	Ending string `field:"ending" as:"markdown" use:"service" level:"2"`
+	Ending string `field:"ending" as:"markdown" use:"service"`
 	// When a team sees solutions: once the hunt is closed, which is the default, once the team has finished, or as
 	// soon as it has solved each clue.
-	Solutions string `field:"solutions" enum:"on_close on_finish on_solve" use:"service" level:"2"`
+	Solutions string `field:"solutions" enum:"on_close on_finish on_solve" use:"service"`
 	// Whether a clue without a solution shows its accepted answer instead, at the time that solutions says. Codes,
 	// patterns and answers by team are never shown.
-	ShowAnswers bool `field:"show_answers" use:"service" level:"4"`
+	ShowAnswers bool `field:"show_answers" use:"service"`
 	// Whether anyone can read the title, description, times and leaderboard. The default is false,
 	// and a draft is never public.
 	Public bool `field:"public" use:"service"`
@@ -86,7 +86,7 @@ type Document struct {
 	// Whether the freeze ends with the hunt, or when an organizer ends it, which is the default.
 	RevealAtEnd bool `field:"reveal" enum:"manual at_end" use:"service"`
 	// With none, only organizers see ranks and the scores of other teams. The default is shown.
-	NoLeaderboard bool `field:"leaderboard" enum:"shown none" use:"service" level:"2"`
+	NoLeaderboard bool `field:"leaderboard" enum:"shown none" use:"service"`
 	// The criteria that order the leaderboard, most significant first. The default is points, then last_score.
 	Ranking []string `field:"ranking" as:"ranking" items:"-" default:"[\"points\", \"last_score\"]"`
 	// What a team needs for a place once the hunt has ended. The default is finish with a late_penalty and a
@@ -98,44 +98,44 @@ type Document struct {
 	Normalize answer.Normalization `field:"normalize" use:"matcher"`
 	// With forgiving, a text answer accepts what a teacher would, such as an article, a plural, a typo or a number in
 	// words. That follows the hunt's languages, or English without any. The default is strict.
-	Forgiving bool `field:"matching" enum:"strict forgiving" use:"matcher" level:"3"`
+	Forgiving bool `field:"matching" enum:"strict forgiving" use:"matcher"`
 	// What a guess gets that would be right but for a typo. With ask, a team's first typo at a clue costs nothing, and
 	// the team is asked to check the spelling. Its later typos are incorrect. The default is accept, which also lets
 	// another word pass, such as Ireland for Iceland.
-	AskOnTypo bool `field:"on_typo" enum:"accept ask" use:"matcher" level:"4"`
+	AskOnTypo bool `field:"on_typo" enum:"accept ask" use:"matcher"`
 	// Whether each team sees the choices of a clue in its own order. A clue can override it.
-	Shuffle bool `field:"shuffle" use:"service" level:"4"`
+	Shuffle bool `field:"shuffle" use:"service"`
 	// The default of all clues.
 	Attempts Attempts `field:"attempts"`
 	// Lets a team give up any clue but the last, which is the finish clue if there is one. A clue's own skip replaces
 	// these terms.
-	Skip *rules.Skip `field:"skip" level:"4"`
+	Skip *rules.Skip `field:"skip"`
 	// Teams spend keys on the clues that have a key_cost.
-	Keys Keys `field:"keys" level:"2"`
+	Keys Keys `field:"keys"`
 	// Replaces Cairn's logo and color.
-	Brand Brand `field:"brand" use:"service" level:"2"`
+	Brand Brand `field:"brand" use:"service"`
 	// The background of the map.
 	Map *Map `field:"map" use:"service"`
 	// Whether a phone checks in by itself when it reaches a pin, while the app is open.
-	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
+	AutoCheckIn bool `field:"auto_check_in" use:"service"`
 	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
 	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
-	Offline string `field:"offline" enum:"sealed all" level:"2"`
+	Offline string `field:"offline" enum:"sealed all"`
 	// Whether an older code of eight characters is replaced if the document leaves it out. Its sheet stops working.
-	ReplaceOldCodes bool `field:"replace_old_codes" use:"service" level:"2"`
+	ReplaceOldCodes bool `field:"replace_old_codes" use:"service"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
-	Photos Photos `field:"photos" use:"service" level:"2"`
+	Photos Photos `field:"photos" use:"service"`
 	// The groups of teams that have leaderboards of their own. Without them, only organizers can name divisions.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
 	// Further lists of teams with ranks of their own, such as age classes. They do not affect play. Organizers assign
 	// them, and a team can be in several.
-	Categories []Category `field:"categories" items:"MaxCategories" level:"3"`
+	Categories []Category `field:"categories" items:"MaxCategories"`
 	// The physical places, each with one printed sheet. An answer of kind code can name one.
 	Stations []Station `field:"stations" items:"MaxClues" use:"matcher"`
 	// With fixed, the clues that are in no round open one after another. The default is any, which opens them at once.
-	Ordered bool `field:"order" enum:"any fixed" level:"3"`
+	Ordered bool `field:"order" enum:"any fixed"`
 	// Groups of clues.
 	Rounds []Round `field:"rounds" items:"MaxRounds"`
 	// In the order in which teams see them.
@@ -143,10 +143,10 @@ type Document struct {
 	// The ids of deleted clues whose solves and costs no longer count. Otherwise teams keep them.
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 	// What teams win, by their final ranks or by solving a clue first.
-	Prizes []Prize `field:"prizes" items:"MaxPrizes" level:"2"`
+	Prizes []Prize `field:"prizes" items:"MaxPrizes"`
 	// The translations whose original an edit has changed. The server maintains this list, and restores the entries
 	// that a document leaves out.
-	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service" level:"3"`
+	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service"`
 
 	// Series is the id of the first run, to which the sheets link. The catalog sets it for later runs.
 	Series fsm.HuntID

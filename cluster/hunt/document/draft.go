@@ -34,7 +34,7 @@ func ParseDraftYAML(ctx context.Context, data []byte) (*Draft, error) {
 func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Problems) {
 	doc, err := decode(ctx, d.root, false)
 	if err == nil {
-		err = doc.checkStorable(nil)
+		err = doc.checkStorable()
 	}
 
 	if bad, ok := errors.AsType[*Error](err); ok {

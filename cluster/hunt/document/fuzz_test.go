@@ -80,7 +80,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 			}
 		}
 	}
-	d.Generate(t.Context(), again, []byte("secret"), 2)
+	d.Generate(t.Context(), again, []byte("secret"))
 	if _, err := Parse(d.JSON()); err != nil {
 		t.Fatalf("with generated values, %s: %v", d.JSON(), err)
 	}

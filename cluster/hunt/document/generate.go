@@ -12,7 +12,6 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/cluster/worker"
-	"cairn/fsm/feature"
 )
 
 // Generate fills in what the author may leave to the server: the values of codes, secrets, the centers of
@@ -22,13 +21,12 @@ import (
 // Values are copied from before, the document being replaced, wherever they still apply. They are
 // stored with the document, so printed codes survive edits and a change of the secret. New values
 // are derived from the secret, not drawn at random, so that every node and every retry stores the
-// same bytes. level is the cluster's. It returns Unavailable if ctx ends first.
-func (d *Document) Generate(ctx context.Context, before *Document, secret []byte, level feature.Level) error {
+// same bytes. It returns Unavailable if ctx ends first.
+func (d *Document) Generate(ctx context.Context, before *Document, secret []byte) error {
 	g := generator{
 		secret:     secret,
 		codes:      map[string]bool{},
 		aliases:    map[string]bool{},
-		checksum:   level >= 2 || d.Offline != "" || d.ReplaceOldCodes,
 		replaceOld: d.ReplaceOldCodes,
 	}
 	g.fillRegistrationCode(d, before)
@@ -60,16 +58,10 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		if c.Require != 0 && earlier.Require != 0 {
 			answer.KeepParts(c.Answers, earlier.Answers)
 		}
-		if level >= 3 { // a retry through an older node must store the same bytes
-			c.keepHintIDs(earlier)
-		}
+		c.keepHintIDs(earlier)
 	}
 
-	if level >= 3 {
-		d.markOutdated(before)
-	} else { // older nodes cannot read the list, and it is no reason to reject an import
-		d.Outdated = nil
-	}
+	d.markOutdated(before)
 	return nil
 }
 
@@ -122,18 +114,14 @@ type generator struct {
 	codes   map[string]bool // the codes in use, as answer.CodeKey returns them
 	aliases map[string]bool // of the choices of the clues so far
 
-	checksum   bool // new codes have a checksum; a node below feature level 2 does not recognize that form
 	replaceOld bool // earlier codes without a checksum are not kept
 }
 
-// newCode derives the code of a station or an answer. A code with a checksum may replace one without, which must
-// reveal nothing about it. The two forms therefore use different bytes of the hash.
+// newCode derives the code of a station or an answer. It may replace a code from before version 1.0, which has no
+// checksum and must reveal nothing about the new code. Such a code was made of the hash's first bytes.
 func (g *generator) newCode(format string, args ...any) string {
 	random := g.derive(format, args...)
-	if g.checksum {
-		return answer.NewCheckedCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
-	}
-	return answer.NewCode([answer.CodeBytes]byte(random))
+	return answer.NewCheckedCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
 }
 
 // keeps reports whether an earlier code remains if the document leaves it out.

@@ -9,7 +9,6 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
-	"cairn/fsm/feature"
 )
 
 // generated returns the stored form of a hunt with one clue, parsed again.
@@ -19,7 +18,7 @@ func generated(t *testing.T, clue string, before *Document, secret string) *Docu
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Generate(t.Context(), before, []byte(secret), 2)
+	d.Generate(t.Context(), before, []byte(secret))
 	return mustParse(t, string(d.JSON()))
 }
 
@@ -154,28 +153,31 @@ func TestAnswerWarnings(t *testing.T) {
 	golden(t, hunts+"doubtful.warnings", out.Bytes())
 }
 
-// TestOldCodesStay checks that sheets printed at feature level 1 stop working only at the author's request.
+// TestOldCodesStay checks that the sheets of a hunt file from before version 1.0 stop working only at the author's
+// request. Their codes have no checksum.
 func TestOldCodesStay(t *testing.T) {
-	store := func(fields string, before *Document, level feature.Level) *Document {
+	store := func(fields string, before *Document) *Document {
 		d := mustParse(t, `{"id": "h", `+fields+` "stations": [{"id": "s"}],
 			"clues": [{"id": "a", "answers": [{"kind": "code"}, {"kind": "code", "station": "s"}]}]}`)
-		if err := d.Generate(t.Context(), before, []byte("key"), level); err != nil {
+		if err := d.Generate(t.Context(), before, []byte("key")); err != nil {
 			t.Fatal(err)
 		}
 		return d
 	}
 	warns := func(d *Document) bool { return len(d.OldCodeWarnings()) > 0 }
-	old := store("", nil, 1)
-	sealed := store(`"offline": "sealed",`, old, 2)
+	old := store("", nil)
+	old.Stations[0].Code = answer.NewCode([answer.CodeBytes]byte{1, 2, 3})
+	old.Clues[0].Answers[0].Value = answer.NewCode([answer.CodeBytes]byte{4, 5, 6})
+	sealed := store(`"offline": "sealed",`, old)
 	if !slices.Equal(sealed.codes(), old.codes()) || !warns(sealed) {
 		t.Errorf("sealing turned %q into %q, or did not warn", old.codes(), sealed.codes())
 	}
 	const replace = `"offline": "sealed", "replace_old_codes": true,`
-	replaced := store(replace, sealed, 2)
+	replaced := store(replace, sealed)
 	if codes := replaced.codes(); !answer.IsGenerated(codes[0]) || !answer.IsGenerated(codes[1]) || warns(replaced) {
 		t.Errorf("got the codes %q, with the warnings %v", codes, replaced.OldCodeWarnings())
 	}
-	if again := store(replace, replaced, 2); !slices.Equal(again.codes(), replaced.codes()) {
+	if again := store(replace, replaced); !slices.Equal(again.codes(), replaced.codes()) {
 		t.Errorf("the same file turned %q into %q", replaced.codes(), again.codes())
 	}
 }

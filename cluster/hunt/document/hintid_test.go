@@ -3,8 +3,6 @@ package document
 import (
 	"testing"
 
-	"cairn/fsm/feature"
-
 	"cairn/fsm/game/rules"
 )
 
@@ -23,7 +21,7 @@ func TestCorrectedHintKeepsItsID(t *testing.T) {
 			d.Clues[0].Hints = append(d.Clues[0].Hints, hint)
 			previous = ImportedHintID(text)
 		}
-		return storeAt(t, before, d, feature.Latest)
+		return storeAfter(t, before, d)
 	}
 
 	for name, tt := range map[string]struct{ before, after, idsOf []string }{
@@ -45,7 +43,7 @@ func TestCorrectedHintKeepsItsID(t *testing.T) {
 	}
 
 	chosen := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":["x"],"hints":[{"id":"new","text":"`+bench+`"}]}]}`)
-	if id := storeAt(t, imported(nil, bench), chosen, feature.Latest).Clues[0].Hints[0].ID; id != "new" {
+	if id := storeAfter(t, imported(nil, bench), chosen).Clues[0].Hints[0].ID; id != "new" {
 		t.Errorf("the author's id has become %s", id)
 	}
 }

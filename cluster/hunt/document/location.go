@@ -22,7 +22,7 @@ const (
 // It is secret unless Show is ShowExact.
 type Location struct {
 	Point *geo.Point `field:",inline"` // nil if the place is only on a plan
-	Plan  *PlanPoint `field:",inline" level:"2"`
+	Plan  *PlanPoint `field:",inline"`
 	// Whether teams see a pin, which is the default, a search area, or nothing.
 	Show Show `field:"show"`
 	// Every guess needs a position within this many meters.

@@ -23,12 +23,12 @@ type Map struct {
 	// West, south, east and north, in degrees.
 	Bounds []float64 `field:"bounds" as:"degrees" items:"-" schema:"{minItems: 4, maxItems: 4}"`
 	// The top left, top right and bottom left corner of a picture, which may be turned.
-	Corners []geo.Point `field:"corners" items:"3" schema:"{minItems: 3}" level:"2"`
+	Corners []geo.Point `field:"corners" items:"3" schema:"{minItems: 3}"`
 	// The credit that the map's source requires.
 	Attribution string `field:"attribution" as:"title"`
 
-	// Plan is derived when the map is read. It is a field so that feature.Check finds it.
-	Plan bool `level:"2"`
+	// Plan means that the picture has no position on the earth. It is derived when the map is read.
+	Plan bool
 }
 
 func init() {

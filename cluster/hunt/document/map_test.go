@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"cairn/fsm/feature"
 )
 
 const turnedMap = "{image: a.png, corners: [{lat: 2, lon: 1}, {lat: 3, lon: 2}, {lat: 1, lon: 2}]}"
@@ -55,17 +53,6 @@ func TestHiddenPlaceOnPlan(t *testing.T) {
 		if visible := d.Clues[0].Form().Location.Plan != nil; visible != want {
 			t.Errorf("show %s: the pin's visibility is %t", show, visible)
 		}
-	}
-}
-
-// A plan sets no new field of the map, but an older node rejects it.
-func TestPlanNeedsLevel2(t *testing.T) {
-	d, err := parseMapped("{image: a.png}", "{lat: 1, lon: 1}")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if feature.Check(d, 1) == nil {
-		t.Error("a cluster at level 1 accepts a plan")
 	}
 }
 

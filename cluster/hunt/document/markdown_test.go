@@ -82,7 +82,7 @@ func TestChecksEndWithTheContext(t *testing.T) {
 		t.Errorf("ParseContext: %v", err)
 	}
 	d := mustParse(t, string(source))
-	if err := d.Generate(ctx, nil, nil, 2); !errors.Is(err, worker.ErrTimeout) {
+	if err := d.Generate(ctx, nil, nil); !errors.Is(err, worker.ErrTimeout) {
 		t.Errorf("Generate: %v", err)
 	}
 	if len(d.Warnings()) != 1 || len(d.WarningsContext(ctx)) != 0 {

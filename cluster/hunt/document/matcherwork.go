@@ -23,11 +23,9 @@ func (d *Document) MatcherWork() admission.Work {
 	return RegexWork(d.RegexSize()) + time.Microsecond*admission.Work(d.answerText())
 }
 
-// checkAnswerText applies MaxAnswerText. A stored hunt that exceeds it can be edited, as long as it does not grow.
-func (d *Document) checkAnswerText(before *Document) error {
-	size := d.answerText()
-	hasNotGrown := func() bool { return before != nil && size <= before.answerText() }
-	if size <= MaxAnswerText || hasNotGrown() {
+// checkAnswerText applies MaxAnswerText.
+func (d *Document) checkAnswerText() error {
+	if d.answerText() <= MaxAnswerText {
 		return nil
 	}
 	return Problems{{

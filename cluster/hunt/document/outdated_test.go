@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"cairn/fsm/feature"
 )
 
 // storeTranslated returns the stored form of a hunt in German and English that replaces before.
@@ -16,12 +14,12 @@ func storeTranslated(t *testing.T, before *Document, fields string) *Document {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return storeAt(t, before, d, feature.Latest)
+	return storeAfter(t, before, d)
 }
 
-func storeAt(t *testing.T, before, d *Document, level feature.Level) *Document {
+func storeAfter(t *testing.T, before, d *Document) *Document {
 	t.Helper()
-	if err := d.Generate(t.Context(), before, nil, level); err != nil {
+	if err := d.Generate(t.Context(), before, nil); err != nil {
 		t.Fatal(err)
 	}
 	return mustParse(t, string(d.JSON()))
@@ -84,9 +82,6 @@ func TestOutdatedTranslationIsConfirmed(t *testing.T) {
 	if d = storeTranslated(t, d, title("Garten")+checked); describeIssues(d) != "title en" {
 		t.Error("a confirmation that remains in the file has hidden a later change")
 	}
-	if d = storeAt(t, nil, mustParse(t, string(marked.JSON())), 2); len(d.Outdated) != 0 {
-		t.Error("a mark was stored that a node at level 2 cannot read")
-	}
 }
 
 func TestOutdatedTranslationsInCSV(t *testing.T) {
@@ -109,7 +104,7 @@ func TestOutdatedTranslationsInCSV(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := storeAt(t, marked, mustParse(t, string(result.JSON)), feature.Latest)
+		d := storeAfter(t, marked, mustParse(t, string(result.JSON)))
 		if (describeIssues(d) == "title en") != outdated || !outdated && result.Changed != 1 {
 			t.Errorf("%q: %d changes, and the issues %q", file, result.Changed, describeIssues(d))
 		}

@@ -186,7 +186,7 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 //
 // before is the document being replaced, or nil.
 func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
-	if err := d.checkStorable(before); err != nil {
+	if err := d.checkStorable(); err != nil {
 		return nil, err
 	}
 	d.ChooseRanking(before)
@@ -215,21 +215,16 @@ func (d *Document) ChooseRanking(before *Document) {
 }
 
 // checkStorable applies the checks of Stored that do not depend on the stored form.
-func (d *Document) checkStorable(before *Document) error {
+func (d *Document) checkStorable() error {
 	if err := d.requireUploaded(); err != nil {
 		return err
 	}
-	if err := d.checkAnswerText(before); err != nil {
+	if err := d.checkAnswerText(); err != nil {
 		return err
 	}
 	compiled, err := d.Rules(rules.Open)
 	if err != nil {
 		return err
 	}
-
-	var previous *rules.Hunt
-	if before != nil {
-		previous = before.Compile(rules.Open)
-	}
-	return game.CheckUnlockCost(compiled, previous)
+	return game.CheckUnlockCost(compiled)
 }

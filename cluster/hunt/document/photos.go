@@ -15,7 +15,7 @@ type Photos struct {
 	Feed bool `field:"feed" use:"service"`
 	// Whether every team can browse and download them after the end, and until then sees the photos of the clues that
 	// it has solved. Photos that were sent without this setting are left out.
-	Album bool `field:"album" use:"service" level:"4"`
+	Album bool `field:"album" use:"service"`
 }
 
 func (d *Document) warnAlbum(w *Problems) {

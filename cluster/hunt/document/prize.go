@@ -28,7 +28,7 @@ type Prize struct {
 	Codes []string `field:"codes" as:"voucher" items:"MaxPrizeCount" schema:"{type: [array, string]}"`
 	// With a clue: how many teams can win from one network address. Further wins wait for an organizer's approval. By
 	// default there is no limit.
-	PerAddress int `field:"per_address" min:"1" max:"MaxPrizeCount" advice:"leave it out for no limit" level:"3"`
+	PerAddress int `field:"per_address" min:"1" max:"MaxPrizeCount" advice:"leave it out for no limit"`
 }
 
 func init() {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/feature"
 )
 
 // Registration says who can create a team.
@@ -21,15 +20,6 @@ const (
 	RegistrationVisitors Registration = "visitors"
 )
 
-// FeatureLevel implements feature.Leveled.
-func (r Registration) FeatureLevel() feature.Level {
-	switch r {
-	case "visitors":
-		return 2
-	default:
-		return 1
-	}
-}
 
 // IsOpen reports whether players can create teams, with a name or as visitors.
 func (r Registration) IsOpen() bool { return r == RegistrationOpen || r == RegistrationVisitors }

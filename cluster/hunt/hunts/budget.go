@@ -44,7 +44,6 @@ func (s *Service) Budget(ctx context.Context, session *access.Session, c engine.
 
 	h := session.Hunt()
 	b := &Budget{Bytes: h.Budget, Used: int64(len(h.JSON)), visitors: h.Document.HasVisitors()}
-	b.Used += int64(s.meta.State().Notices(h.Incarnation).Size())
 	for _, u := range parts {
 		b.Used += u.Used + u.Notices
 		b.Percent = max(b.Percent, min(u.Percent(), 100))

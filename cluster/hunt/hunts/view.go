@@ -162,7 +162,7 @@ func (s *Service) List(
 		}
 
 		var sum *compiled.Summary
-		matches, err := s.catalog.Matches(ctx, st, entry, search)
+		matches, err := s.catalog.Matches(ctx, entry, search)
 		if matches {
 			sum, err = s.catalog.Summary(ctx, st, entry)
 		}

@@ -71,7 +71,6 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	b.Began = e.now
-	b.Notices = b.Controller.Notices(b.Entry.Incarnation)
 	b.Audit = e.partition.Audit(&audit.Query{Hunt: fsm.HuntRef{ID: id}, Limit: audit.MaxPage}).Records
 	for _, h := range e.partition.Contents() {
 		if h.Hunt.ID == id {

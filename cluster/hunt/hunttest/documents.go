@@ -20,15 +20,12 @@ func (d documents) Stage(_ context.Context, _ controller.Command, content []byte
 }
 
 func (d documents) Read(ctx context.Context, st *controller.State, h *catalog.Hunt) ([]byte, error) {
-	if content, inline := st.InlineDocument(h.Hash); inline {
-		return content, nil
-	}
 	if err := d.e.Begin(context.WithoutCancel(ctx), "ReadDocument"); err != nil {
 		return nil, err
 	}
 
 	content, stored := d.e.documents.Load(h.Hash)
-	if !stored || !st.InFile(h.Hash) {
+	if !stored || !st.Referenced(h.Hash) {
 		return nil, engine.ErrDocumentUnavailable
 	}
 	return content.([]byte), nil

@@ -61,8 +61,6 @@ type Engine struct {
 	OnRead func(c engine.Consistency, resp []byte) []byte
 	// Secret is the key of the keyring.
 	Secret string
-	// Level is the feature level that Metadata.CheckLevel and proposals allow. The default is the latest level.
-	Level feature.Level
 
 	hooks      engine.Hooks
 	controller *controller.Machine
@@ -86,7 +84,7 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster:    "test",
 		Now:        Start,
-		Member:     table.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
+		Member:     table.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest},
 		Partitions: 1,
 		Settings:   table.Settings{NodeTimeout: 1, ReassignAfter: 1},
 	})
@@ -118,19 +116,6 @@ func (bareHooks) Prepare(
 
 // Go implements engine.Engine. This engine never stops.
 func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx) }
-
-// Finalize raises the feature level of the controller's state from 1 to the latest level. It does not change Level.
-func (e *Engine) Finalize() {
-	member := table.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest}
-	for _, cmd := range []controller.Command{
-		&controller.AddMember{Now: Start, Member: member},
-		&table.SetFeatureLevel{Level: feature.Latest},
-	} {
-		if _, err := e.applyController(cmd); err != nil {
-			panic(err)
-		}
-	}
-}
 
 // SetSecret changes Secret while requests may be running.
 func (e *Engine) SetSecret(secret string) {
@@ -228,9 +213,6 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 	}
 
 	decoded, err := game.Decode(cmd)
-	if err == nil {
-		err = e.Metadata().CheckLevel(ctx, decoded)
-	}
 	if err == nil {
 		err = e.Begin(ctx, typeName(decoded))
 	}
@@ -432,9 +414,8 @@ func (metadata) Leads() bool                  { return true }
 func (metadata) Version() string              { return "test" }
 func (m metadata) Now() fsm.Time              { return m.e.Now() }
 
-func (m metadata) CheckLevel(_ context.Context, v any) error {
-	return feature.Check(v, cmp.Or(m.e.Level, feature.Latest))
-}
+// CheckLevel allows everything, because the engine is at the latest level.
+func (metadata) CheckLevel(context.Context, any) error { return nil }
 
 func (m metadata) State() *controller.State {
 	m.e.mu.Lock()
@@ -451,9 +432,6 @@ func (m metadata) ReadIndex(ctx context.Context) error {
 }
 
 func (m metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
-	if err := m.CheckLevel(ctx, cmd); err != nil {
-		return controller.Result{}, err
-	}
 	if err := m.e.Begin(ctx, typeName(controller.Unwrap(cmd))); err != nil {
 		return controller.Result{}, err
 	}

@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 )
 
 // This file follows the home partition of each watched hunt, which reports new notices and new versions. A team of a
@@ -46,13 +45,9 @@ func (h *Hub) watchNotices(ctx context.Context, w *watchedHunt) {
 	})
 }
 
-// subscribeHome subscribes to the home of a hunt, once the upgrade is finalized. Until then the catalog has all
-// notices, and an older leader would take the topic for that of all teams. It requires h.mu.
-func (h *Hub) subscribeHome(st *controller.State, w *watchedHunt) {
-	switch {
-	case st.Level() < fsm.NoticeLevel:
-		w.notices.setLoaded()
-	case !w.notices.subscribed:
+// subscribeHome subscribes to the home of a hunt, unless the node has done so. It requires h.mu.
+func (h *Hub) subscribeHome(w *watchedHunt) {
+	if !w.notices.subscribed {
 		w.notices.subscribed = true
 		h.sub.Add(engine.Topic{Hunt: w.ref, Home: true})
 	}
@@ -163,12 +158,6 @@ func (h *Hub) refreshNotices(ctx context.Context, w *watchedHunt) {
 func (h *Hub) readNotices(ctx context.Context, w *watchedHunt) error {
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
-
-	if h.meta.State().Level() < fsm.NoticeLevel { // the controller's list may still grow
-		if err := h.meta.ReadIndex(ctx); err != nil {
-			return err
-		}
-	}
 	return w.notices.Refresh(ctx, engine.Strong)
 }
 

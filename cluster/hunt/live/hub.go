@@ -221,7 +221,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 			s.team.stateStreams.Add(1)
 		}
 	}
-	h.subscribeHome(h.meta.State(), w)
+	h.subscribeHome(w)
 }
 
 // needBoards sets whether a stream is woken when the standings change. They are read only while one is.
@@ -292,8 +292,8 @@ func (h *Hub) EndStreams(err error) {
 	}
 }
 
-// followCatalog wakes the streams of each hunt that was changed, deleted or given
-// a notice. It wakes organizers and judges at any change, which may have revoked a token.
+// followCatalog wakes the streams of each hunt that was changed or deleted. It wakes organizers and judges at any
+// change, which may have revoked a token.
 func (h *Hub) followCatalog(ctx context.Context) {
 	for ctx.Err() == nil {
 		st := h.meta.State()
@@ -307,9 +307,6 @@ func (h *Hub) followCatalog(ctx context.Context) {
 				w.all.wake()
 			}
 			w.judges.wake()
-
-			h.subscribeHome(st, w)
-			w.announceNotices()
 		}
 		h.mu.Unlock()
 

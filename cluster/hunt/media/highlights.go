@@ -72,12 +72,6 @@ func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Scre
 	}
 	out := &Screen{Notices: general}
 
-	// Until an upgrade is finalized, the aggregator may be an older node that lacks these reads. The screen then has
-	// only notices.
-	if fsm.KindOf(s.engine.Metadata().CheckLevel(ctx, view.ListLatestSolves{})) == fsm.Conflict {
-		return out, nil
-	}
-
 	latest, err := s.solves.Get(ctx, session.Hunt(), s.cutoff(session))
 	if err != nil {
 		return nil, err

@@ -64,10 +64,6 @@ func (s *Service) uploadPhoto(
 	case !mediafile.CanStrip(mediaType):
 		return b, fsm.Errorf(fsm.Invalid,
 			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4, MOV or WebM video")
-	case mediafile.IsVideo(mediaType): // an older node would take it for a photo
-		if err := s.engine.Metadata().CheckLevel(ctx, view.FormVideo); err != nil {
-			return b, err
-		}
 	}
 
 	b, err = s.storePhoto(ctx, body, engine.Upload{
@@ -101,7 +97,7 @@ func (s *Service) uploadPhoto(
 func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Upload) (partition.Blob, error) {
 	mediaType := u.Type
 	if mediaType == mediafile.QuickTime {
-		u.Type = mediafile.MP4 // browsers play it under that type, and older nodes know it as a video
+		u.Type = mediafile.MP4 // browsers play it under that type
 	}
 
 	content := func() io.Reader { return body }

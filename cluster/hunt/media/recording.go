@@ -77,9 +77,6 @@ func (s *Service) replaceAbandoned(ctx context.Context, hunt fsm.HuntRef, team f
 
 	// After any failure, the upload is rejected as it would have been without this attempt.
 	replacement := partition.Replacement{Size: size}
-	if s.meta.CheckLevel(ctx, replacement) != nil {
-		return false
-	}
 	result, err := s.engine.Propose(ctx, replacement.Command(hunt, team))
 	var removed []partition.Blob
 	if err != nil || wire.Unmarshal(result.Body, &removed) != nil || len(removed) == 0 {

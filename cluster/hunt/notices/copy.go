@@ -24,11 +24,9 @@ type Copy struct {
 	users   int           // guarded by Store.mu
 	reading chan struct{} // capacity 1; held during a linearizable read, so that waiting callers share the next
 
-	mu      sync.Mutex
-	home    fsm.Notices      // from the home partition
-	size    int              // of home
-	all     fsm.Notices      // the controller's notices and then home, or nil until List has joined them
-	earlier fsm.NoticeCursor // the controller's part of all
+	mu   sync.Mutex
+	home fsm.Notices // from the home partition
+	size int         // of home
 
 	// Linearizable reads are numbered from 1. started is the last that began, and finished the last that succeeded.
 	started, finished uint64
@@ -37,25 +35,13 @@ type Copy struct {
 
 // List returns the notices that the node has, without waiting. The error is NotFound if the hunt has been deleted.
 func (c *Copy) List() (fsm.Notices, error) {
-	// The state is taken under the lock. An older state could lack some of the notices that precede c.home.
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	st := c.store.meta.State()
-	if _, exists := st.HuntByIncarnation(c.hunt.Incarnation); !exists {
+	if _, exists := c.store.meta.State().HuntByIncarnation(c.hunt.Incarnation); !exists {
 		return nil, compiled.Deleted(c.hunt.ID)
 	}
 
-	earlier := st.Notices(c.hunt.Incarnation)
-	switch {
-	case len(c.home) == 0 || st.Level() < fsm.NoticeLevel:
-		return earlier, nil
-	case len(earlier) == 0:
-		return c.home, nil
-	case c.all == nil || c.earlier != earlier.End():
-		c.all = slices.Concat(earlier, c.home)
-		c.earlier = earlier.End()
-	}
-	return c.all, nil
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.home, nil
 }
 
 // Size estimates the bytes of the notices that the copy has from the home partition.
@@ -75,7 +61,7 @@ func (c *Copy) Refresh(ctx context.Context, consistency engine.Consistency) erro
 		defer c.mu.Unlock()
 		return c.finished > startedBefore || consistency != engine.Strong && time.Since(c.readAt) < cache.MaxAge
 	}
-	if c.store.meta.State().Level() < fsm.NoticeLevel || isCurrent() {
+	if isCurrent() {
 		return nil
 	}
 
@@ -167,7 +153,6 @@ func (c *Copy) nextPage(from engine.ReadFunc, known fsm.Notices) (view.NoticePag
 func (c *Copy) setHome(list fsm.Notices) {
 	c.home = list
 	c.size = Size(list)
-	c.all = nil
 }
 
 // expire makes the next Refresh read, however recent the last read is.

@@ -13,8 +13,6 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/controller"
-	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -29,7 +27,7 @@ const (
 // addWork is the work of a command that adds a notice, which searches and copies its hunt's list on each replica.
 const addWork admission.Work = 200 * time.Microsecond
 
-// Store reads and writes the stored notices of hunts, whether the controller or a partition has them; see DESIGN.md.
+// Store reads and writes the notices of hunts, in their home partitions; see DESIGN.md.
 // It authorizes nothing, and is safe for concurrent use.
 type Store struct {
 	engine engine.Engine
@@ -94,9 +92,8 @@ func (c *Copy) Close() {
 // Maintain drops the copies that have not been used for idleTimeout, such as the copy of a deleted hunt.
 func (s *Store) Maintain(context.Context) { s.idle.RemoveUnused(idleTimeout) }
 
-// Read returns a hunt's notices. With engine.Strong they include every acknowledged notice, provided that the caller
-// has refreshed the catalog. With engine.Default they are at most cache.MaxAge old. With engine.Stale they are
-// whatever this node has, which may be nothing.
+// Read returns a hunt's notices. With engine.Strong they include every acknowledged notice. With engine.Default they
+// are at most cache.MaxAge old. With engine.Stale they are whatever this node has, which may be nothing.
 func (s *Store) Read(ctx context.Context, hunt fsm.HuntRef, consistency engine.Consistency) (fsm.Notices, error) {
 	c := s.Open(hunt)
 	defer c.Close()
@@ -114,66 +111,15 @@ func (s *Store) Read(ctx context.Context, hunt fsm.HuntRef, consistency engine.C
 func (s *Store) Add(
 	ctx context.Context, hunt fsm.HuntRef, n fsm.Notice, act *audit.Act,
 ) (end fsm.NoticeCursor, created bool, err error) {
-	if s.meta.State().Level() < fsm.NoticeLevel {
-		created, err = s.addToController(ctx, hunt, n, act)
-
-		// The upgrade may just have been finalized.
-		finalized := false
-		if fsm.KindOf(err) == fsm.Conflict {
-			if err := s.meta.ReadIndex(ctx); err != nil {
-				return end, false, err
-			}
-			finalized = s.meta.State().Level() >= fsm.NoticeLevel
-		}
-		if err != nil && !finalized {
-			return end, false, err
-		}
-	}
-
-	// Now the controller's list has the notice, or that list is final. It also has the notice if this is the retry of
-	// a request from before the upgrade was finalized.
-	st := s.meta.State()
-	entry, exists := st.HuntByIncarnation(hunt.Incarnation)
-	earlier := st.Notices(hunt.Incarnation)
-	switch i, reused := earlier.Find(n); {
-	case !exists:
+	entry, exists := s.meta.State().HuntByIncarnation(hunt.Incarnation)
+	if !exists {
 		return end, false, compiled.Deleted(hunt.ID)
-	case reused != nil:
-		return end, false, reused
-	case i >= 0:
-		return earlier[:i+1].End(), created, nil
 	}
-
-	in := partition.NewNotice{
-		Notice:   n,
-		MaxCount: fsm.MaxNotices - len(earlier),
-		MaxBytes: entry.NoticeBudget() - int64(earlier.Size()),
-	}
+	in := partition.NewNotice{Notice: n, MaxBytes: entry.NoticeBudget()}
 	if entry.Restoring { // the notices were within a budget when they were sent
 		in.MaxBytes = math.MaxInt64
 	}
-	end, created, err = s.addToPartition(ctx, hunt, in, act)
-	end.Count += len(earlier)
-	return end, created, err
-}
 
-func (s *Store) addToController(
-	ctx context.Context, hunt fsm.HuntRef, n fsm.Notice, act *audit.Act,
-) (created bool, _ error) {
-	if n.At == 0 {
-		n.At = s.meta.Now()
-	}
-	var cmd controller.Command = &catalog.AddNotice{Hunt: hunt, Notice: n}
-	if act != nil {
-		cmd = &controller.Audited{Act: *act, Command: cmd}
-	}
-	res, err := s.meta.Propose(ctx, cmd)
-	return res.Created, err
-}
-
-func (s *Store) addToPartition(
-	ctx context.Context, hunt fsm.HuntRef, in partition.NewNotice, act *audit.Act,
-) (end fsm.NoticeCursor, created bool, _ error) {
 	cmd := partition.AddNotice(hunt, in)
 	cmd.Class = uint8(admission.Operator)
 	cmd.Act = act

@@ -57,7 +57,7 @@ func preparePack(d *document.Document, config packConfig) (*preparedPack, error)
 	c := &preparedPack{
 		sealer:   b.graph.Sealer(config.Secret, b.sections),
 		codeKeys: config.CodeKeys,
-		level:    1,
+		level:    feature.Oldest,
 		public:   public,
 		media:    b.media,
 	}

@@ -62,14 +62,6 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		return err
 	}
 
-	// Until an upgrade is finalized, an erasure that finds nothing cannot leave an event; see game.Erase.Restored.
-	restored := session.RestoredAt()
-	if err := s.meta.CheckLevel(ctx, &game.Erase{Restored: restored}); fsm.KindOf(err) == fsm.Conflict {
-		restored = 0
-	} else if err != nil {
-		return err
-	}
-
 	// An erasure of all teams is one entry in the audit log. One of named teams has an entry for each.
 	typed := session.Hunt().Document.CluesWithPositions()
 	act := session.BulkAct("hunt.erase", e.Kinds())
@@ -90,7 +82,7 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 			Nicknames: e.Nicknames,
 			Questions: e.Questions,
 			Typed:     typed,
-			Restored:  restored,
+			Restored:  session.RestoredAt(),
 		})
 	}
 
@@ -124,10 +116,6 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 // forgetAddresses erases the hashed addresses of some winners from the ledgers of the prizes. nil stands for all,
 // including those of deleted teams.
 func (s *Privacy) forgetAddresses(ctx context.Context, session *access.Session, only []fsm.TeamID) error {
-	if s.meta.State().Level() < 3 { // none has been stored
-		return nil
-	}
-
 	cmd := game.ForgetAddresses{Teams: only}
 	if only == nil {
 		cmd.Before = fsm.Never

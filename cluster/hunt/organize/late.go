@@ -1,7 +1,6 @@
 package organize
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -12,41 +11,25 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
-// defaultLateReason is what a team reads in its timeline about a solve that was moved to its claimed time.
-const defaultLateReason = "Counted at the time that the phone reported"
-
 // AcceptedLatePlay is the result of AcceptLate.
 type AcceptedLatePlay struct {
-	Counted     int      // actions that now count, whatever their verdicts
-	Rejected    int      // actions that would have been rejected with a signal too
-	Adjustments []uint32 // the ids of those that have moved solves, until the cluster has reached level 4
+	Counted  int // actions that now count, whatever their verdicts
+	Rejected int // actions that would have been rejected with a signal too
 }
 
-// AcceptLate lets some late actions of the request's team count, on the hunt's clock; see game.PlanLatePlay. The reason
-// may be empty. After an error some may have been judged, and a repetition judges the rest.
-func (s *Guesses) AcceptLate(
-	ctx context.Context, session *access.Session, ids []uint32, reason string,
-) (*AcceptedLatePlay, error) {
+// AcceptLate lets some late actions of the request's team count, on the hunt's clock; see game.PlanLatePlay. After an
+// error some may have been judged, and a repetition judges the rest.
+func (s *Guesses) AcceptLate(ctx context.Context, session *access.Session, ids []uint32) (*AcceptedLatePlay, error) {
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
-	if err := input.CheckReason(reason); err != nil {
-		return nil, err
-	}
-	oneClock, err := s.hasOneClock(ctx)
-	if err != nil {
-		return nil, err
-	}
-	plan, err := s.planLate(ctx, session, game.PlanLatePlay{
-		Team: session.Team(), IDs: ids, Reason: reason, OneClock: oneClock,
-	})
+	plan, err := s.planLate(ctx, session, game.PlanLatePlay{Team: session.Team(), IDs: ids})
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +43,7 @@ func (s *Guesses) AcceptLate(
 		}
 		cmd.Header().Act = session.BulkAct("team.accept_late", "team "+string(session.Team()))
 
-		switch err := s.proposeLate(ctx, cmd, out); {
+		switch err := s.proposeLate(ctx, cmd); {
 		case err == nil:
 			out.Counted += countedBy(cmd)
 		case game.DoesNotCount(err):
@@ -80,22 +63,14 @@ func countedBy(cmd game.Command) int {
 	return 1
 }
 
-// proposeLate commits a command of game.PlanLatePlay, and adds the id of an adjustment to out.
-func (s *Guesses) proposeLate(ctx context.Context, cmd game.Command, out *AcceptedLatePlay) error {
-	switch cmd := cmd.(type) {
-	case *game.Submit:
-		_, err := play.Propose(ctx, s.engine, s.catalog, admission.Bulk, cmd)
-		return err
-	case *game.Adjust:
-		made, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Bulk, cmd)
-		if err == nil {
-			out.Adjustments = append(out.Adjustments, made.ID)
-		}
-		return err
-	default: // the result is of no interest
-		_, _, err := call.Propose[struct{}](ctx, s.engine, admission.Bulk, cmd)
+// proposeLate commits a command of game.PlanLatePlay, and discards its result.
+func (s *Guesses) proposeLate(ctx context.Context, cmd game.Command) error {
+	if guess, ok := cmd.(*game.Submit); ok {
+		_, err := play.Propose(ctx, s.engine, s.catalog, admission.Bulk, guess)
 		return err
 	}
+	_, _, err := call.Propose[struct{}](ctx, s.engine, admission.Bulk, cmd)
+	return err
 }
 
 // DismissLate records that some late actions of the request's team are not to count.
@@ -115,21 +90,8 @@ func (s *Guesses) decideLate(ctx context.Context, session *access.Session, actio
 func (s *Guesses) planLate(
 	ctx context.Context, session *access.Session, q game.PlanLatePlay,
 ) ([]game.PlannedCommand, error) {
-	q.Reason = cmp.Or(q.Reason, defaultLateReason)
-	if err := s.engine.Metadata().CheckLevel(ctx, q); err != nil {
-		return nil, err
-	}
 	plan, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), q.Team, engine.Default, q)
 	return plan, err
-}
-
-// hasOneClock reports whether the cluster has reached the level from which late play follows the hunt's clock.
-func (s *Guesses) hasOneClock(ctx context.Context) (bool, error) {
-	err := s.engine.Metadata().CheckLevel(ctx, new(game.AcceptClaims))
-	if fsm.KindOf(err) == fsm.Conflict {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 // claimWorkers is the number of teams whose claims are accepted at a time.
@@ -139,12 +101,9 @@ const claimWorkers = 8
 // whose times it has changed. It does not accept late play. The session must be Fresh.
 //
 // The hunt's setting is stored first. If the call is interrupted, the report of late play therefore lists the solves
-// that have yet to move, and a repetition moves them. Until an upgrade is finalized, the error is Conflict.
+// that have yet to move, and a repetition moves them.
 func (s *Guesses) AcceptClaims(ctx context.Context, session *access.Session) (teams int, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
-		return 0, err
-	}
-	if err := s.engine.Metadata().CheckLevel(ctx, new(game.AcceptClaims)); err != nil {
 		return 0, err
 	}
 

@@ -14,11 +14,11 @@ import (
 )
 
 // Each preview finds the commands that its correction would propose, and passes them to standings.Service.Preview.
-// The session must be Fresh. Until an upgrade is finalized, the error is Conflict.
+// The session must be Fresh.
 
 // PreviewRejudge returns the effect of all steps of a rejudge. It ignores the request's cursor.
 func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r Rejudge) (*standings.Preview, error) {
-	if err := s.checkPreview(ctx, session); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	r.DryRun = true
@@ -26,7 +26,6 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 	if err != nil {
 		return nil, err
 	}
-	src.replays = true
 
 	var teams []game.PreviewTeam
 	for after := fsm.TeamID(""); ; {
@@ -62,7 +61,7 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 func (s *Guesses) PreviewMove(
 	ctx context.Context, session *access.Session, team fsm.TeamID, division string,
 ) (*standings.Preview, error) {
-	if err := s.checkPreview(ctx, session); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if !fsm.ValidID(string(team)) {
@@ -88,23 +87,15 @@ type LateActions struct {
 func (s *Guesses) PreviewLate(
 	ctx context.Context, session *access.Session, accepted []LateActions, claimedTimes bool,
 ) (*standings.Preview, error) {
-	if err := s.checkPreview(ctx, session); err != nil {
+	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
 	if len(accepted) > standings.MaxLateRows {
 		return nil, fsm.Errorf(fsm.TooLarge, "late_play: may have at most %d teams", standings.MaxLateRows)
 	}
 
-	oneClock, err := s.hasOneClock(ctx)
-	if err != nil {
-		return nil, err
-	}
-
 	plans := map[fsm.TeamID][]game.PlannedCommand{}
 	if claimedTimes {
-		if err := s.engine.Metadata().CheckLevel(ctx, game.ScanClaims{}); err != nil {
-			return nil, err
-		}
 		claiming, err := s.claimingTeams(ctx, session)
 		if err != nil {
 			return nil, err
@@ -121,7 +112,7 @@ func (s *Guesses) PreviewLate(
 		}
 		seen[each.Team] = true
 
-		plan, err := s.planLate(ctx, session, game.PlanLatePlay{Team: each.Team, IDs: each.Actions, OneClock: oneClock})
+		plan, err := s.planLate(ctx, session, game.PlanLatePlay{Team: each.Team, IDs: each.Actions})
 		if err != nil {
 			return nil, err
 		}
@@ -138,7 +129,6 @@ func (s *Guesses) PreviewLate(
 			Version:        session.Version(),
 			Commands:       plan,
 			Late:           true,
-			OneClock:       oneClock,
 			ClaimsAccepted: claimedTimes,
 		})
 	}
@@ -164,11 +154,4 @@ func (s *Guesses) matchPlan(
 		}
 	}
 	return nil
-}
-
-func (s *Guesses) checkPreview(ctx context.Context, session *access.Session) error {
-	if err := session.Require(permission.Organize); err != nil {
-		return err
-	}
-	return s.engine.Metadata().CheckLevel(ctx, game.PreviewTeam{})
 }

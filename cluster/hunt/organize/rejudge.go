@@ -56,13 +56,6 @@ type RejudgeStep struct {
 // If the step fails after it has made some changes, it returns those changes and the old cursor, and no error. A retry
 // could not report the changes, because they are no longer missing. If the error persists, the retry returns it.
 func (s source) Rejudge(ctx context.Context, o RejudgeOptions, from RejudgeCursor) (*RejudgeStep, error) {
-	// Replaying the guesses in order needs feature level 3. Below that level, a rejudge does what the older nodes do.
-	err := s.Engine.Metadata().CheckLevel(ctx, game.PlanRejudges{})
-	if err != nil && fsm.KindOf(err) != fsm.Conflict {
-		return nil, err
-	}
-	s.replays = err == nil
-
 	b, err := s.nextBatch(ctx, from.After)
 	if err != nil {
 		return nil, err
@@ -129,7 +122,7 @@ type teamPlan struct {
 
 // plan returns a plan for each team of a batch, ordered by team.
 func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPlan, error) {
-	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue, Arrivals: s.replays}
+	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue, Arrivals: true}
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
 	}
@@ -163,6 +156,9 @@ func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
 }
 
 // matchTeam matches a team's guesses. It returns a command for each clue that may change.
+//
+// A code without a clue can match other clues than the clue that is being rejudged, but counts for only one. The
+// partition needs the commands of all those clues to decide which gets the code, and changes only the selected clue.
 func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudges {
 	out := game.TeamRejudges{Team: t.Team}
 	commandFor := func(clue fsm.ClueID) *game.Rejudge {
@@ -173,7 +169,6 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 	}
 
 	firstFree := map[fsm.ClueID]string{}
-	rivalsKnown := map[string]bool{} // by answer
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
 
@@ -189,24 +184,15 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 
 		outcome := s.match(t.Team, g)
 		for _, target := range outcome.Targets() {
-			if s.replays && g.Clue == "" && target.Match == game.Arrived {
+			if g.Clue == "" && target.Match == game.Arrived {
 				out.Arrivals = append(out.Arrivals, game.ScannedArrival{Seq: g.Seq, Clue: target.Clue})
 			}
 		}
 
-		rightFor := s.rightTargets(g, &outcome)
+		rightFor := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
 		for _, target := range rightFor {
 			cmd := commandFor(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
-			if !s.replays && !rivalsKnown[g.Answer] {
-				cmd.Rivals = withRivals(cmd, rightFor)
-			}
-		}
-
-		// The clues that a code matches depend only on the code, if it has neither a clue nor a position. A repetition
-		// of such a code therefore adds no rivals.
-		if g.Clue == "" && g.AcceptedFor == nil && !g.Position.Valid {
-			rivalsKnown[g.Answer] = true
 		}
 
 		// Revoke a guess that was accepted for a clue, and no longer matches it.
@@ -218,41 +204,7 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 			}
 		}
 	}
-
-	// A code without a clue can match other clues than the clue that is being rejudged. A replay needs the commands of
-	// those clues, to decide which clue gets the code, and changes only the selected clue. Without a replay they are
-	// dropped.
-	out.Clues = slices.DeleteFunc(out.Clues, func(cmd game.Rejudge) bool {
-		return o.Clue != "" && cmd.Clue != o.Clue && !s.replays
-	})
 	return out
-}
-
-// withRivals returns cmd.Rivals, sorted, with the other clues that one of cmd's guesses is right for.
-func withRivals(cmd *game.Rejudge, targets []game.Target) []fsm.ClueID {
-	rivals := cmd.Rivals
-	for _, t := range targets {
-		if i, known := slices.BinarySearch(rivals, t.Clue); !known && t.Clue != cmd.Clue {
-			rivals = slices.Insert(rivals, i, t.Clue)
-		}
-	}
-	return rivals
-}
-
-// rightTargets returns the clues that a guess is right for. The code of a station can match several clues, but counts
-// for only one. A replay decides which. Without a replay, a code that has already solved a clue is right only for that
-// clue.
-func (s source) rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
-	right := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
-	if s.replays {
-		return right
-	}
-
-	unused := func(t game.Target) bool { return !slices.Contains(g.AcceptedFor, t.Clue) }
-	if used := slices.DeleteFunc(slices.Clone(right), unused); len(used) > 0 {
-		return used
-	}
-	return right
 }
 
 // decidable reports whether a guess that does not match is known to be wrong. Only such a guess can be revoked.
@@ -279,7 +231,7 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 			p := plans[0]
 			size += len(p.Arrivals)
 			for i := range p.Clues {
-				size += 1 + len(p.Clues[i].Right) + len(p.Clues[i].Rivals)
+				size += 1 + len(p.Clues[i].Right)
 			}
 			if len(p.Clues) > 0 {
 				teams = append(teams, p.TeamRejudges)
@@ -290,7 +242,8 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 			break
 		}
 
-		planned, err := s.askPartition(read, o, teams)
+		query := game.PlanRejudges{Version: s.Version, Teams: teams, Clue: o.Clue, Revoke: o.Revoke}
+		planned, _, err := call.Read(read, s.scope(), query)
 		if err != nil {
 			return asTeamChanged(err)
 		}
@@ -302,26 +255,6 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 		}
 	}
 	return nil
-}
-
-// askPartition returns the commands that would change some teams of one partition, in the order in which to send them.
-func (s source) askPartition(
-	read engine.ReadFunc, o RejudgeOptions, teams []game.TeamRejudges,
-) (planned []game.PlannedRejudge, err error) {
-	if s.replays {
-		query := game.PlanRejudges{Version: s.Version, Teams: teams, Clue: o.Clue, Revoke: o.Revoke}
-		planned, _, err = call.Read(read, s.scope(), query)
-		return planned, err
-	}
-
-	changes, _, err := call.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
-	for _, c := range changes {
-		i := slices.IndexFunc(teams, func(t game.TeamRejudges) bool { return t.Team == c.Team })
-		if i >= 0 && teams[i].Of(c.Clue) != nil {
-			planned = append(planned, game.PlannedRejudge{Command: *teams[i].Of(c.Clue), Change: c})
-		}
-	}
-	return planned, err
 }
 
 // commit replaces the predicted changes of each plan with those that were made.

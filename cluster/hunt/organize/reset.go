@@ -31,11 +31,6 @@ func (s *Privacy) Reset(ctx context.Context, session *access.Session, key string
 	if err := session.Refresh(ctx); err != nil {
 		return err
 	}
-
-	// The level comes first, so that a client can learn of it before it stops a running hunt to make it a draft.
-	if err := s.meta.CheckLevel(ctx, &game.ResetTeam{IfDraft: true}); err != nil {
-		return err
-	}
 	if session.Hunt().State != "draft" {
 		return game.ErrNotDraft
 	}

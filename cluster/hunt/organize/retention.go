@@ -29,10 +29,7 @@ func (s *Privacy) Expiries(
 	}
 
 	st := s.meta.State()
-	query := view.GetExpiries{Restored: st.PeriodStart(session.Ref().ID, s.meta.Now())}
-	if st.Level() >= partition.UnloadLevel { // an older node does not know the field
-		query.Until = until
-	}
+	query := view.GetExpiries{Restored: st.PeriodStart(session.Ref().ID, s.meta.Now()), Until: until}
 	parts, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, query)
 	for _, part := range parts {
 		total.Add(part)

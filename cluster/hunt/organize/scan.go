@@ -22,8 +22,7 @@ type source struct {
 	Act     *audit.Act // that the changes of a rejudge are recorded as
 
 	// Only for Rejudge.
-	Team    fsm.TeamID // if it is set, no other team is read
-	replays bool       // the cluster has the feature level of game.PlanRejudges
+	Team fsm.TeamID // if it is set, no other team is read
 
 	Document *document.Document // only for FindSharedAnswers
 }

@@ -74,7 +74,7 @@ func (s *Service) verifyContact(session *access.Session, claim game.Offline, act
 }
 
 // verifyClaim passes a move's claimed time on to the partition if its stamp is valid. Otherwise the move gets
-// neither a time nor a contact, so that it needs no higher feature level.
+// neither a time nor a contact.
 func (s *Service) verifyClaim(session *access.Session, move game.OfflineMove) error {
 	claim := move.Claim()
 	if err := input.CheckClaim(claim); err != nil {

@@ -24,7 +24,7 @@ func (s *Service) recordLate(ctx context.Context, session *access.Session, actio
 	switch {
 	case call.Unconfirmed(err) || fsm.KindOf(err) == fsm.RateLimited:
 		return err // the phone would take the rejection as final, and the action might be lost
-	case err != nil || !recorded: // such as a full quota, or an upgrade that is not finalized
+	case err != nil || !recorded: // such as a full quota
 		return rejection
 	}
 	return &input.LateError{Rejection: fsm.AsError(rejection)}

@@ -64,7 +64,7 @@ func (s *Service) addReceipt(
 func (s *Service) receipt(
 	ctx context.Context, session *access.Session, claim game.Offline, action string, at fsm.Time,
 ) string {
-	if session.IsStaff() || s.meta.State().Level() < game.ReceiptLevel {
+	if session.IsStaff() {
 		return ""
 	}
 
@@ -85,7 +85,7 @@ func (s *Service) receipt(
 // verifyReceipt returns zero unless stamp is the receipt of an action that a restore may have lost.
 func (s *Service) verifyReceipt(session *access.Session, stamp, action string) game.Contact {
 	at, valid := s.verifyStamp(session, stamp, action)
-	if !valid || at >= session.RestoredAt() || s.meta.State().Level() < game.ReceiptLevel {
+	if !valid || at >= session.RestoredAt() {
 		return game.Contact{}
 	}
 	return game.Contact{At: at, Phone: game.ReceiptPhone}

@@ -97,10 +97,6 @@ func (ledger ledgerClient) entrant(ctx context.Context, team fsm.TeamID) (view.E
 		return view.Entrant{}, input.Invalid("team", "must be the id of a team")
 	}
 	q := view.GetEntrants{Prize: ledger.prize, Teams: []fsm.TeamID{team}}
-	if err := ledger.engine.Metadata().CheckLevel(ctx, q); err != nil {
-		return view.Entrant{}, err
-	}
-
 	found, _, err := call.ReadTeam(ctx, ledger.engine, view.Scope{Hunt: ledger.hunt}, team, engine.Default, q)
 	if err != nil {
 		return view.Entrant{}, err
@@ -172,9 +168,6 @@ func (s *Service) Approve(
 	ledger, err := s.authorize(ctx, session, permission.Organize, prize)
 	if err != nil {
 		return 0, 0, err
-	}
-	if err := s.engine.Metadata().CheckLevel(ctx, view.ListHeldGroups{}); err != nil {
-		return 0, 0, err // an older node would return the claims that are not held
 	}
 
 	q := view.ListPendingClaims{Prize: prize, Version: session.Version(), Held: true}

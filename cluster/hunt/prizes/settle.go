@@ -28,7 +28,7 @@ const (
 // address. The hash is keyed, because there are few enough addresses to try them all. It differs between hunts.
 func (s *Service) HashAddress(session *access.Session, address string) uint64 {
 	st := s.engine.Metadata().State()
-	if entry, _ := st.Hunt(session.Ref().ID); !entry.HasPrizes || address == "" || session.IsStaff() || st.Level() < 3 {
+	if entry, _ := st.Hunt(session.Ref().ID); !entry.HasPrizes || address == "" || session.IsStaff() {
 		return 0
 	}
 	sum := s.engine.Keyring().KeyedHash(fmt.Appendf(nil, "prize address %d %s", session.Ref().Incarnation, address))
@@ -67,7 +67,7 @@ func (s *Service) SettleClue(ctx context.Context, h *compiled.Hunt, clue fsm.Clu
 // submission may be in any partition, so only a sweep of all partitions can decide the claim.
 func (s *Service) keepsTurns(h *compiled.Hunt, prize string) bool {
 	p := h.Document.Prize(prize)
-	return p != nil && h.Document.NeedsJudge(p) && s.engine.Metadata().State().Level() >= 3
+	return p != nil && h.Document.NeedsJudge(p)
 }
 
 // withinResponse returns the context for settling prizes after a request's own command.
@@ -237,7 +237,7 @@ func newClaim(version uint64, claims []view.PendingClaim, perAddress int) *game.
 		}
 	}
 
-	// Both lists need feature level 3. Below it their elements are all zero, and the lists must be omitted.
+	// Usually all elements are zero, and the log need not hold them.
 	cmd.Addresses = unlessZero(cmd.Addresses)
 	cmd.PendingBefore = unlessZero(cmd.PendingBefore)
 	return cmd

@@ -141,12 +141,7 @@ func (s *Service) describe(
 	// The ledger has already decided, so a team that cannot be read gets a warning instead of an error.
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	checksTeams := s.engine.Metadata().State().Level() >= 3
-	read := s.ledgerOf(session.Ref(), p.ID).entrantsOf
-	if !checksTeams {
-		read = s.ledgerOf(session.Ref(), p.ID).namesOf
-	}
-	entrants, err := read(ctx, list)
+	entrants, err := s.ledgerOf(session.Ref(), p.ID).entrantsOf(ctx, list)
 
 	out := make([]show.Winner, len(list))
 	for i, w := range list {
@@ -165,7 +160,7 @@ func (s *Service) describe(
 		}
 
 		warn := func(applies bool, warning string) {
-			if applies && checksTeams && !w.Revoked {
+			if applies && !w.Revoked {
 				out[i].Warnings = append(out[i].Warnings, warning)
 			}
 		}
@@ -192,7 +187,7 @@ func readWinners[R any](ctx context.Context, ledger ledgerClient, list []view.Wi
 	return parts, err
 }
 
-// entrantsOf returns the teams that have the ids of the winners. It needs feature level 3.
+// entrantsOf returns the teams that have the ids of the winners.
 func (ledger ledgerClient) entrantsOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
 	found := map[view.Claimant]view.Entrant{}
 	for page := range slices.Chunk(list, view.MaxPage) {
@@ -210,26 +205,6 @@ func (ledger ledgerClient) entrantsOf(ctx context.Context, list []view.Winner) (
 		}
 	}
 	return found, nil
-}
-
-// namesOf replaces entrantsOf while the cluster is below feature level 3. It sets only the teams' names.
-func (ledger ledgerClient) namesOf(ctx context.Context, list []view.Winner) (map[view.Claimant]view.Entrant, error) {
-	var q view.GetTeamNames
-	for _, w := range list {
-		q.Teams = append(q.Teams, w.Claimant)
-	}
-	parts, err := readWinners(ctx, ledger, list, q)
-
-	// Each partition returns a list parallel to q.Teams, in which only its own teams have names.
-	found := map[view.Claimant]view.Entrant{}
-	for _, names := range parts {
-		for i, name := range names {
-			if name != "" {
-				found[q.Teams[i]] = view.Entrant{Name: name}
-			}
-		}
-	}
-	return found, err
 }
 
 // Winners returns up to limit winners with numbers above after. It needs permission.Organize.

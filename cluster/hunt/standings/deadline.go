@@ -25,13 +25,6 @@ func (s *Service) SharedDeadline(ctx context.Context, session *access.Session) (
 		return 0, nil
 	}
 
-	// Until an upgrade is finalized, a node may know neither the query nor the shared read.
-	if err := s.meta.CheckLevel(ctx, view.GetDeadlines{}); fsm.KindOf(err) == fsm.Conflict {
-		return 0, nil
-	} else if err != nil {
-		return 0, err
-	}
-
 	deadlines, err := s.deadlines.Get(ctx, h, struct{}{})
 	if err != nil || deadlines.Differ() {
 		return 0, err

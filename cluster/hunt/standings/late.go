@@ -9,8 +9,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
@@ -42,10 +40,8 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 		return nil, err
 	}
 
-	// Until the upgrade that brings AcceptClaims is finalized, accepted play counts at its claimed times in any hunt.
 	doc := session.Hunt().Document
-	report.ClaimedTimes = doc.Clock.ClaimedTimes || doc.ClaimsAccepted ||
-		s.meta.CheckLevel(ctx, new(game.AcceptClaims)) != nil
+	report.ClaimedTimes = doc.Clock.ClaimedTimes || doc.ClaimsAccepted
 
 	var reads engine.Group
 	reads.SetLimit(scanReaders)
@@ -77,16 +73,10 @@ func (s *Service) scanLatePlay(ctx context.Context, session *access.Session) (*L
 		return nil, err
 	}
 
-	// Until an upgrade is finalized no late play is recorded, and an older node would fail the query.
 	all := &LatePlay{
 		Teams:        []view.LateTeam{},
 		SilentPhones: []view.SilentPhone{},
 		Implausible:  []view.ImplausibleSolve{},
-	}
-	if err := s.meta.CheckLevel(ctx, new(game.RecordLate)); fsm.KindOf(err) == fsm.Conflict {
-		return all, nil
-	} else if err != nil {
-		return nil, err
 	}
 
 	scanPartition := func(read engine.ReadFunc) (part LatePlay, _ error) {

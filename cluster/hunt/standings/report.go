@@ -97,12 +97,9 @@ func (s *Service) ReadOutcomes(
 	return nil
 }
 
-// reportScope checks the caller's role and the feature level, and returns a scope with the clues' current values.
+// reportScope checks the caller's role, and returns a scope with the clues' current values.
 func (s *Service) reportScope(ctx context.Context, session *access.Session) (view.Scope, error) {
 	if err := session.Require(permission.Organize); err != nil {
-		return view.Scope{}, err
-	}
-	if err := s.meta.CheckLevel(ctx, view.ScanOutcomes{}); err != nil {
 		return view.Scope{}, err
 	}
 

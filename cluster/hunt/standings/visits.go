@@ -8,7 +8,6 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -28,18 +27,12 @@ func (s *Service) Visits(
 func ReadVisits(
 	ctx context.Context, e engine.Engine, ref fsm.HuntRef, c engine.Consistency, q view.GetVisits,
 ) (*view.Visits, engine.Staleness, error) {
-	total := new(view.Visits)
-	// Until the cluster's level allows visitors, a hunt has none, and a node may not know the query.
-	if err := e.Metadata().CheckLevel(ctx, &rules.Hunt{Visitors: true}); fsm.KindOf(err) == fsm.Conflict {
-		return total, 0, nil
-	} else if err != nil {
-		return nil, 0, err
-	}
-
 	parts, age, err := call.ReadAll(ctx, e, view.Scope{Hunt: ref}, c, q)
 	if err != nil {
 		return nil, 0, err
 	}
+
+	total := new(view.Visits)
 	for i := range parts {
 		total.Add(&parts[i])
 	}

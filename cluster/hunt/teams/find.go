@@ -16,8 +16,8 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// MaxSearchedHunts is the number of recent hunts in which FindHunt looks for a join code if it cannot search all:
-// below feature level 3, or while a partition is unavailable.
+// MaxSearchedHunts is the number of recent hunts in which FindHunt looks for a join code while a partition is
+// unavailable.
 const MaxSearchedHunts = 32
 
 // searchedHuntWork is what a search is charged for each hunt that takes a read of its own.
@@ -38,9 +38,6 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
 	query := view.FindHuntsByJoinCode{Code: encryptJoinCode(s.engine, code)}
-	if st.Level() < query.FeatureLevel() {
-		return s.huntWithCode(ctx, recentHunts(st), code)
-	}
 
 	// The zero scope names no hunt, so the query goes to all partitions. Stale reads add nothing to their logs, and a
 	// code reaches the replicas long before it reaches a player.

@@ -165,7 +165,7 @@ func (s *Service) RecordJoin(ctx context.Context, session *access.Session, t *vi
 		Team:        t.ID,
 		Generation:  t.Generation,
 	}}
-	if t.JoinedAt != 0 || s.meta.CheckLevel(ctx, cmd) != nil {
+	if t.JoinedAt != 0 {
 		return
 	}
 

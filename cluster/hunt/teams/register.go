@@ -299,9 +299,8 @@ func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 	}
 
 	// The rules check the divisions that are declared. Without any, they accept every name, which is meant for
-	// organizers: a stranger could create a leaderboard of its own, and win it. Until level 3, older nodes serve a
-	// player app that offers such divisions.
-	if r.cmd.Division != "" && len(doc.Divisions) == 0 && r.service.meta.State().Level() >= 3 {
+	// organizers: a stranger could create a leaderboard of its own, and win it.
+	if r.cmd.Division != "" && len(doc.Divisions) == 0 {
 		return nil, input.Invalid("division", "must be left out, because the hunt declares no divisions")
 	}
 	return r.in.Charge()
@@ -369,10 +368,7 @@ func (r *selfRegistration) nameIsTaken(ctx context.Context) bool {
 	defer cancel()
 	query := view.ListTeams{Search: r.cmd.Name, WholeName: true, Limit: 1}
 	lists, _, _ := call.ReadAll(ctx, r.service.engine, r.session.Scope(), engine.Default, query)
-
-	// An older node also returns a team whose name only contains the text.
-	hasName := func(t view.Team) bool { return strings.EqualFold(t.Name, r.cmd.Name) }
-	return slices.ContainsFunc(slices.Concat(lists...), hasName)
+	return len(slices.Concat(lists...)) > 0
 }
 
 // replay returns the team if this very command created it earlier, and otherwise rejection.

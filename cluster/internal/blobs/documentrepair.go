@@ -73,9 +73,6 @@ func (d *Documents) missing(limit int) []*catalog.Hunt {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	st := d.conf.Meta.State()
-	if st.Level() < catalog.FileLevel {
-		return nil
-	}
 
 	lostBefore := v.lost
 	holdings := d.holdings(st)

@@ -55,16 +55,13 @@ func openDocuments(ctx context.Context, conf Config) (d *Documents, err error) {
 			"hash", hex.EncodeToString(hash[:]), "err", cause)
 	})
 
-	storeDocumentsMethod.Handle(conf.Router, d.serveStore)
+	storeDocumentMethod.Handle(conf.Router, d.serveStore)
 	holdDocumentsMethod.Handle(conf.Router, d.serveHold)
 	return d, err
 }
 
 // Read implements engine.Documents. A node without a copy writes nothing, because its caller caches the compiled hunt.
 func (d *Documents) Read(ctx context.Context, st *controller.State, h *catalog.Hunt) ([]byte, error) {
-	if content, inline := st.InlineDocument(h.Hash); inline {
-		return content, nil
-	}
 	file := st.FileOf(h)
 	if file.Size == 0 { // h is from another state
 		return nil, engine.ErrDocumentUnavailable
@@ -177,12 +174,9 @@ func (d *Documents) likelyHolders(h *catalog.Hunt) (nodes []fsm.NodeID) {
 	return nodes
 }
 
-// fetch makes a file durable on this node, from its inline document or else from one of the nodes.
+// fetch makes a file durable on this node, from one of the nodes.
 func (d *Documents) fetch(ctx context.Context, holder admission.Holder, file catalog.File, nodes []fsm.NodeID) error {
 	sources := d.fetcher.peers(blobOf(file), nodes)
-	if content, inline := d.conf.Meta.State().InlineDocument(file.Hash); inline {
-		sources = []source{fromMemory(content)}
-	}
 	return d.fetcher.fetch(ctx, holder, d.store, blobOf(file), sources)
 }
 

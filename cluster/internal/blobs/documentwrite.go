@@ -25,10 +25,6 @@ const (
 	// replicateTimeout bounds one attempt of Replicate. It is shorter than rpc.AttemptTimeout, so the proposer learns
 	// that its command was not applied, and can repeat it. The transfers continue meanwhile.
 	replicateTimeout = 2 * time.Second
-
-	// One catalog.MoveDocuments has at most this many documents, and no more once they have this many bytes.
-	moveFiles = 64
-	moveBytes = 4 << 20
 )
 
 var (
@@ -43,12 +39,11 @@ var (
 
 // Stage implements engine.Documents.
 func (d *Documents) Stage(ctx context.Context, cmd controller.Command, content []byte) error {
-	files, payer := d.conf.Meta.State().NewFiles(cmd)
-	if err := d.charge(payer, files); err != nil {
+	file, payer := d.conf.Meta.State().NewFile(cmd)
+	if err := d.charge(payer, file); err != nil {
 		return err
 	}
 
-	file := files[0]
 	if d.store.Verify(file.Hash, file.Size) == nil {
 		return nil
 	}
@@ -61,11 +56,9 @@ func (d *Documents) Stage(ctx context.Context, cmd controller.Command, content [
 }
 
 // charge enforces MaxRecentDocuments. Both the proposer and the leader do so, because each writes the file.
-func (d *Documents) charge(payer string, files []catalog.File) error {
-	for _, file := range files {
-		if payer != "" && !d.accounts.charge(payer, blobOf(file), MaxRecentDocuments) {
-			return errManyEdits
-		}
+func (d *Documents) charge(payer string, file catalog.File) error {
+	if payer != "" && !d.accounts.charge(payer, blobOf(file), MaxRecentDocuments) {
+		return errManyEdits
 	}
 	return nil
 }
@@ -74,8 +67,8 @@ func (d *Documents) charge(payer string, files []catalog.File) error {
 func (d *Documents) Replicate(
 	ctx context.Context, from fsm.NodeID, cmd controller.Command, propose func() error,
 ) error {
-	files, payer := d.conf.Meta.State().NewFiles(cmd)
-	if len(files) == 0 {
+	file, payer := d.conf.Meta.State().NewFile(cmd)
+	if file.Size == 0 {
 		return propose()
 	}
 
@@ -85,26 +78,24 @@ func (d *Documents) Replicate(
 	if err != nil || !group.LeadsIn(term) {
 		return group.NotLeader()
 	}
-	if err := d.charge(payer, files); err != nil {
+	if err := d.charge(payer, file); err != nil {
 		return err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	req := storeDocumentsRequest{Files: files, Sources: []fsm.NodeID{from, d.conf.Router.Self()}, Payer: payer}
+	req := storeDocumentRequest{File: file, Sources: []fsm.NodeID{from, d.conf.Router.Self()}, Payer: payer}
 	if err := d.storeOnMajority(ctx, voters, req); err != nil {
 		d.conf.Log.Warn("a document is not yet stored on a majority of the controller's voters", "err", err)
 		return errNotStored
 	}
 
 	// This process may be paused for longer than the grace period before it proposes. An open file is not collected.
-	for _, file := range files {
-		r, err := d.store.Open(file.Hash, file.Size)
-		if err != nil {
-			return errNotStored
-		}
-		defer r.Close()
+	r, err := d.store.Open(file.Hash, file.Size)
+	if err != nil {
+		return errNotStored
 	}
+	defer r.Close()
 
 	// Guard takes the same lock. So either a new voter is seen here, or Guard's check includes this command.
 	if d.voters.Acquire(ctx, 1) != nil {
@@ -117,8 +108,8 @@ func (d *Documents) Replicate(
 	return propose()
 }
 
-// storeOnMajority asks all voters to store the files, and returns once a majority has them, including this node.
-func (d *Documents) storeOnMajority(ctx context.Context, voters []fsm.NodeID, req storeDocumentsRequest) error {
+// storeOnMajority asks all voters to store the file, and returns once a majority has it, including this node.
+func (d *Documents) storeOnMajority(ctx context.Context, voters []fsm.NodeID, req storeDocumentRequest) error {
 	self := d.conf.Router.Self()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id fsm.NodeID) bool { return id == self })
 	results := make(chan error, len(others))
@@ -126,7 +117,7 @@ func (d *Documents) storeOnMajority(ctx context.Context, voters []fsm.NodeID, re
 		go func() {
 			ctx, cancel := context.WithTimeout(d.ctx, replicateTimeout) // the slower voters continue
 			defer cancel()
-			_, err := storeDocumentsMethod.Send(ctx, d.conf.Router, node, rpc.ControllerGroup, req)
+			_, err := storeDocumentMethod.Send(ctx, d.conf.Router, node, rpc.ControllerGroup, req)
 			results <- err
 		}()
 	}
@@ -148,32 +139,24 @@ func (d *Documents) storeOnMajority(ctx context.Context, voters []fsm.NodeID, re
 	return nil
 }
 
-// storeDocumentsRequest asks a node to make files durable.
-type storeDocumentsRequest struct {
-	Files   []catalog.File `cbor:"1,keyasint,omitempty"`
-	Sources []fsm.NodeID   `cbor:"2,keyasint,omitempty"`
-	Payer   string         `cbor:"3,keyasint,omitempty"` // whose share of the node's transfers they use
+// storeDocumentRequest asks a node to make a file durable.
+type storeDocumentRequest struct {
+	File    catalog.File `cbor:"1,keyasint,omitzero"`
+	Sources []fsm.NodeID `cbor:"2,keyasint,omitempty"`
+	Payer   string       `cbor:"3,keyasint,omitempty"` // whose share of the node's transfers it uses
 }
 
-var storeDocumentsMethod = rpc.Method[storeDocumentsRequest, struct{}]{ID: rpc.IDStoreDocuments}
+var storeDocumentMethod = rpc.Method[storeDocumentRequest, struct{}]{ID: rpc.IDStoreDocument}
 
 func (d *Documents) serveStore(
-	ctx context.Context, _ fsm.NodeID, _ uint32, req storeDocumentsRequest,
+	ctx context.Context, _ fsm.NodeID, _ uint32, req storeDocumentRequest,
 ) (none struct{}, _ error) {
-	var workers errgroup.Group
-	workers.SetLimit(catchUpWorkers)
-	for _, file := range req.Files {
-		workers.Go(func() error {
-			// An edit that undoes an earlier edit names a file that may be about to be collected. Verifying the file
-			// restarts its grace period.
-			if d.store.Verify(file.Hash, file.Size) == nil {
-				return nil
-			}
-			return d.fetch(ctx, admission.Holder{Tenant: req.Payer}, file, req.Sources)
-		})
+	// An edit that undoes an earlier edit names a file that may be about to be collected. Verifying the file restarts
+	// its grace period.
+	if d.store.Verify(req.File.Hash, req.File.Size) == nil {
+		return none, nil
 	}
-
-	if err := workers.Wait(); err != nil {
+	if err := d.fetch(ctx, admission.Holder{Tenant: req.Payer}, req.File, req.Sources); err != nil {
 		return none, fsm.Errorf(fsm.Unavailable, "cannot store the file: %v", err)
 	}
 	return none, nil
@@ -209,7 +192,7 @@ func (d *Documents) Guard(ctx context.Context, holders []fsm.NodeID, change func
 
 // awaitHolders returns nil once each of the nodes has the documents of all entries that were committed before the call.
 func (d *Documents) awaitHolders(ctx context.Context, nodes []fsm.NodeID) error {
-	if st := d.conf.Meta.State(); st.Level() < catalog.FileLevel || st.HuntCount() == 0 {
+	if d.conf.Meta.State().HuntCount() == 0 {
 		return nil
 	}
 
@@ -245,21 +228,4 @@ func (d *Documents) serveHold(ctx context.Context, _ fsm.NodeID, _ uint32, _ str
 		return none, fsm.Errorf(fsm.Unavailable, "%v", err)
 	}
 	return none, nil
-}
-
-// migrate replaces the inline documents by files, once an upgrade is finalized. It acts on the controller's leader.
-// The catalog shows what is left, so the next call, or the next leader, continues after any failure.
-func (d *Documents) migrate(ctx context.Context) {
-	meta := d.conf.Meta
-	for st := meta.State(); st.Level() >= catalog.FileLevel && st.InlineDocuments() > 0; st = meta.State() {
-		if ctx.Err() != nil || !meta.Synced() || !meta.Raft().Leads() {
-			return
-		}
-		if _, res, err := meta.ProposeLocal(st.NextMove(moveFiles, moveBytes)); err != nil || !res.Changed {
-			return
-		}
-		if meta.State().InlineDocuments() == 0 {
-			d.conf.Log.Info("moved the documents of all hunts from the controller's state to files")
-		}
-	}
 }

@@ -64,7 +64,6 @@ func (s *Service) Run(ctx context.Context) {
 	d := s.Documents
 	loops.Go(func() { d.repair(ctx) })
 	every(repairInterval, d.retryLost)
-	every(repairInterval, d.migrate)
 	every(collectInterval, (&documentCollector{Documents: d, pinnedBy: new(catalog.Catalog)}).collect)
 	every(collectInterval, (&documentScrubber{Documents: d}).scrub)
 	loops.Wait()

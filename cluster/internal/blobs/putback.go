@@ -117,7 +117,7 @@ func (d *Documents) putBack(ctx context.Context, from fsm.NodeID, req putBackReq
 		return nil
 	}
 
-	store := storeDocumentsRequest{Files: []catalog.File{{Hash: f.Hash, Size: f.Size}}, Sources: []fsm.NodeID{from}}
+	store := storeDocumentRequest{File: catalog.File{Hash: f.Hash, Size: f.Size}, Sources: []fsm.NodeID{from}}
 	if _, err := d.serveStore(ctx, from, rpc.ControllerGroup, store); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.T
 	}
 
 	// Heartbeats carry each node's --replicas. After a change st is out of date, so planning waits for the next
-	// round. The command is rejected until an upgrade is finalized, which the cluster's status explains.
+	// round.
 	heartbeats := c.Heartbeats()
 	if n := heartbeats.WantReplicas(st); n != st.Replicas() && c.commit(&table.SetReplicas{Replicas: n}) == nil {
 		c.conf.Log.Info("changed the number of replicas per partition", "from", st.Replicas(), "to", n)

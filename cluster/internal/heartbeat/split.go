@@ -1,7 +1,6 @@
 package heartbeat
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -52,12 +51,6 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 		fullyReplicated := len(row.Target) == placement.RowSize(st.Replicas(), staying) &&
 			leader.Converged(row.Target) && !slices.ContainsFunc(leader.Members, impaired)
 
-		// Version 1.0.0 reports neither Cores nor SustainedRate, and a Median only above 1,000 commands per second.
-		sustained := leader.SustainedRate
-		if t[leader.Replica.Node].Message.Cores == 0 {
-			sustained = leader.Rate
-		}
-
 		var ownerRate float64
 		if owners := leader.Busiest.Owners; len(owners) > 0 {
 			ownerRate = owners[0].Rate
@@ -70,7 +63,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			Bytes:         leader.Bytes,
 			Teams:         leader.Teams,
 			Rate:          leader.Operations(),
-			SustainedRate: sustained,
+			SustainedRate: leader.SustainedRate,
 			OwnerRate:     ownerRate,
 			Utilization:   utilization[leader.Replica.Node],
 			Median:        leader.Median,
@@ -85,16 +78,10 @@ const maxCores = 8
 
 // utilizations returns the share of its CPU that each node has used in the last seconds.
 func (t Table) utilizations() map[fsm.NodeID]float64 {
-	mostCores := 1
-	for _, h := range t {
-		mostCores = max(mostCores, h.Message.Cores)
-	}
-
 	out := make(map[fsm.NodeID]float64, len(t))
 	for id, h := range t {
-		// Version 1.0.0 reports only the mean of a minute, and is assumed to be as large as the largest other node.
-		m := h.Message
-		out[id] = cmp.Or(m.RecentCPU, m.Load) / float64(min(cmp.Or(m.Cores, mostCores), maxCores))
+		cores := min(max(h.Message.Cores, 1), maxCores) // a node may have sent no heartbeat yet
+		out[id] = h.Message.RecentCPU / float64(cores)
 	}
 	return out
 }

@@ -64,14 +64,13 @@ func TestSplitView(t *testing.T) {
 	}
 }
 
-// TestUtilizations includes a node of version 1.0.0, which reports neither Cores nor RecentCPU.
 func TestUtilizations(t *testing.T) {
 	got := Table{
-		"small": {Message: Message{RecentCPU: 1, Load: 0.1, Cores: 2}},
-		"large": {Message: Message{RecentCPU: 4, Cores: 64}},
-		"old":   {Message: Message{Load: 2}},
+		"small":  {Message: Message{RecentCPU: 1, Load: 0.1, Cores: 2}},
+		"large":  {Message: Message{RecentCPU: 4, Cores: 64}},
+		"silent": {},
 	}.utilizations()
-	if fmt.Sprint(got) != "map[large:0.5 old:0.25 small:0.5]" {
+	if fmt.Sprint(got) != "map[large:0.5 silent:0 small:0.5]" {
 		t.Error(got)
 	}
 }

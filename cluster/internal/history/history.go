@@ -13,9 +13,6 @@
 // A sample is repeated until its point has come back. So when the controller's leader fails, its successor gets
 // the samples of the seconds without a leader, and the history has no gap there. Only the failed node's own last
 // samples are lost, which [Point.Unreported] shows.
-//
-// A node of version 1.1.0 sends no report, so it counts as unreported too. While such a node leads the controller,
-// no points are made.
 package history
 
 import (
@@ -196,11 +193,6 @@ func (r *Recorder) Report() Report {
 
 // Missing returns the points that the sender of a report lacks.
 func (r *Recorder) Missing(report Report) []Point {
-	// An older version sends no report and ignores the points. It would get all of them in every response.
-	if len(report.Samples) == 0 {
-		return nil
-	}
-
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	first := len(r.points)

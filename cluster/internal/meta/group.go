@@ -80,7 +80,7 @@ func New(ctx context.Context, conf Config) *Group {
 		changed: make(chan struct{}, 1),
 	}
 	g.next.Store(new(make(chan struct{})))
-	g.machine = newMachine(conf.Dir, func() {
+	g.machine = newMachine(func() {
 		signal(g.changed)
 		close(*g.next.Swap(new(make(chan struct{}))))
 	})

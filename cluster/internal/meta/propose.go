@@ -54,7 +54,7 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 // CheckLevel is feature.Check at the cluster's level. An upgrade may have been finalized a moment ago, so the
 // local state is brought up to date before anything is rejected.
 func (g *Group) CheckLevel(ctx context.Context, v any) error {
-	if feature.Check(v, max(g.State().Level(), 1)) == nil {
+	if feature.Check(v, max(g.State().Level(), feature.Oldest)) == nil {
 		return nil
 	}
 	if err := g.ReadIndex(ctx); err != nil {

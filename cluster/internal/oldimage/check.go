@@ -68,7 +68,7 @@ func (c *Checker) Ask(ctx context.Context) []raftgroup.Watermark {
 	for i, peer := range peers {
 		wg.Go(func() {
 			addr, _ := c.conf.Book.Resolve(peer)
-			resp, _ := watermarksMethod.SendAt(ctx, c.conf.Link, peer, addr, req) // it may be down, or run 1.1.0
+			resp, _ := watermarksMethod.SendAt(ctx, c.conf.Link, peer, addr, req) // it may be down
 			known[i] = resp.Watermarks
 		})
 	}

@@ -1,7 +1,6 @@
 package raftgroup
 
 import (
-	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -63,9 +62,6 @@ func (t *Transport) callChecked(
 	var w wire.Writer
 	w.Tagged(&check)
 	r, e, err := t.call(to, KindCheckedAppend, timeout, append(w.B, body...))
-	if remote, ok := errors.AsType[*fsm.Error](err); ok && remote.Kind == fsm.Internal {
-		r, e, err = t.call(to, KindAppend, timeout, body) // version 1.1.0 does not know the kind
-	}
 
 	t.progress.update(term, string(to), func(p *Peer) {
 		switch {

@@ -118,7 +118,7 @@ func (g *Group) loadTerms() {
 	}
 
 	// The summary is not saved atomically with the log. In a copy of a running node's files it can be the newer of
-	// the two, and an older release changes the log without it. The log then decides.
+	// the two. The log then decides.
 	if saved.newest().Last > g.Last() || saved.Conflicts(g.extend(nil, g.Last())) {
 		saved = nil
 	}
@@ -139,7 +139,7 @@ func (g *Group) loggedCommit() uint64 {
 	var l raft.Log
 	for index := g.Last(); g.log.GetLog(index, &l) == nil; index-- {
 		if l.Type == raft.LogCommand {
-			commit, _ := binary.Uvarint(l.Extensions) // version 1.1.0 writes no extension
+			commit, _ := binary.Uvarint(l.Extensions)
 			return min(commit, index)
 		}
 	}

@@ -253,8 +253,8 @@ func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, 
 	}
 
 	// A file on which the game panics is loaded all the same, so that the hunt is quarantined, or served by another
-	// replica. But it would stop the nodes of a release without quarantines.
-	if err == nil || errors.Is(err, partition.ErrQuarantined) && r.meta.State().Level() >= partition.QuarantineLevel {
+	// replica.
+	if err == nil || errors.Is(err, partition.ErrQuarantined) {
 		return content, nil
 	}
 

@@ -136,12 +136,10 @@ func (b *Rebuilder) commitIfNeeded(ctx context.Context, r *Replica) {
 		return
 	}
 
-	// A partition learns only from an entry that its snapshots may now hold a backlog, and a purge begins with an
-	// entry too. An idle partition therefore gets one without an effect.
+	// A purge begins with an entry, so an idle partition gets an entry without an effect.
 	var cmd *partition.Command
-	level := r.meta.State().Level()
 	r.View(func(m *partition.Machine) {
-		if cmd = m.SettleAct(); cmd == nil && (q.needsPurge.Load() || m.Level() < level) {
+		if cmd = m.SettleAct(); cmd == nil && q.needsPurge.Load() {
 			cmd = partition.ConsistencyCheck()
 		}
 	})
@@ -151,7 +149,7 @@ func (b *Rebuilder) commitIfNeeded(ctx context.Context, r *Replica) {
 
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
-	cmd.Level = level
+	cmd.Level = r.meta.State().Level()
 	_, _ = b.client.Propose(ctx, r.id, cmd)
 }
 

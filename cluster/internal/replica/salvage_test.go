@@ -21,7 +21,6 @@ func TestSalvageLoadsAfterGap(t *testing.T) {
 		m := &salvageMachine{Machine: NewMachine(partition.Config{Game: game.NewHunt})}
 		apply := func(c *partition.Command) {
 			var b partition.Batch
-			c.Level = partition.UnloadLevel
 			b.Add(1, c)
 			if _, err := m.Apply(1, b.Bytes()); err != nil {
 				t.Fatal(err)
@@ -52,7 +51,6 @@ func TestSalvageAdoptsLaterStateFile(t *testing.T) {
 	var log [][]byte
 	commit := func(c *partition.Command) {
 		var b partition.Batch
-		c.Level = partition.UnloadLevel
 		b.Add(1, c)
 		log = append(log, b.Bytes())
 		if results, err := original.m.Apply(b.Bytes()); err != nil || results[0].Err != nil {

@@ -169,9 +169,6 @@ func (r *Replica) checkSplit(st *controller.State, slots fsm.Range) error {
 	case row.Splitting():
 		return fsm.Errorf(fsm.Conflict,
 			"partition %d has not finished the split that created it; retry in a few seconds", r.id)
-	case len(r.machine.quarantine.hunts()) > 0 && st.Level() < partition.QuarantineLevel:
-		// The child begins with a snapshot, which cannot hold a backlog yet.
-		return fsm.Errorf(fsm.Conflict, "partition %d has a quarantined hunt, and the upgrade is not finalized", r.id)
 	case !atTarget:
 		return fsm.Errorf(fsm.Conflict,
 			"partition %d has a replica that is moving, down or behind; retry once its state is ok", r.id)

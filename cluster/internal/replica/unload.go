@@ -108,7 +108,7 @@ func (s *Set) UnloadIdle(ctx context.Context, after time.Duration) {
 		case <-s.conf.Clock.Tick(interval):
 		}
 
-		unloads := after > 0 && s.conf.Meta.State().Level() >= partition.UnloadLevel
+		unloads := after > 0
 		idleTime := after
 		if s.hooks.LacksMemory() {
 			idleTime = min(after, idleWithoutMemory)

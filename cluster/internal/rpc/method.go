@@ -53,7 +53,7 @@ const (
 	IDInterest         ID = 47 // add or remove the topics of a session
 	IDAggregate        ID = 48 // call a hunt's aggregator
 	IDQuarantines      ID = 49 // list the hunts that a replica has quarantined
-	IDStoreDocuments   ID = 50 // make the files of documents durable on a node
+	IDStoreDocument    ID = 50 // make the file of a document durable on a node
 	IDHoldDocuments    ID = 51 // fetch all documents, as a voter of the controller must
 	IDWatermarks       ID = 56 // read what a node has seen on the caller's disk
 

@@ -15,7 +15,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // TestFrameGolden pins the encoding of every frame type. Any change requires a new protocol
@@ -202,24 +201,12 @@ func TestDeadlineIn(t *testing.T) {
 	}
 }
 
-// TestErrorKeepsItsArguments checks that a message can be translated on the node that receives it, and that nodes of
-// version 1.1.0, which know no arguments, can exchange errors with this one.
+// TestErrorKeepsItsArguments checks that a message can be translated on the node that receives it.
 func TestErrorKeepsItsArguments(t *testing.T) {
 	sent := fsm.Errorf(fsm.ClueClosed, "clue %s has closed", "harbor")
 	sent.Reason = fsm.ReasonUpgradePending
 	if got, err := decodeError(encodeError(sent)); err != nil || *got != *sent {
 		t.Errorf("got %+v, %v", got, err)
-	}
-
-	var old struct {
-		Kind fsm.Kind `cbor:"1,keyasint,omitempty"`
-		Msg  string   `cbor:"2,keyasint,omitempty"`
-	}
-	if err := wire.Unmarshal(encodeError(sent), &old); err != nil || old.Msg != sent.Msg {
-		t.Errorf("an old node got %+v, %v", old, err)
-	}
-	if got, err := decodeError(wire.Marshal(old)); err != nil || *got != (fsm.Error{Kind: sent.Kind, Msg: sent.Msg}) {
-		t.Errorf("from an old node: got %+v, %v", got, err)
 	}
 
 	long := fsm.Errorf(fsm.Invalid, "has %s", strings.Repeat("x", maxErrorMsg))

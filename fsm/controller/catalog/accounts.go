@@ -7,7 +7,6 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
 )
 
 // MaxAccounts limits the tokens that SignIn creates, so that a large organization cannot use up MaxTokens.
@@ -27,14 +26,12 @@ type SignIn struct {
 	Hash    [32]byte `cbor:"4,keyasint,omitzero"`  // of a new token; random, because it has no secret
 	Session Session  `cbor:"5,keyasint,omitzero"`
 	// NewOwner must be set for a creator. It is the ID of the owner to create if the account has none.
-	NewOwner string `cbor:"150,keyasint,omitempty" level:"3"`
+	NewOwner string `cbor:"150,keyasint,omitempty"`
 }
 
 // Kind implements Command.
 func (*SignIn) Kind() command.Kind { return command.Kind{Number: 47} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*SignIn) FeatureLevel() feature.Level { return 2 }
 
 func (c *SignIn) apply(t *Tx) Result {
 	validCreator := c.Role == RoleCreator && c.NewOwner != ""
@@ -73,7 +70,7 @@ func (c *SignIn) apply(t *Tx) Result {
 		token.Hash = old.Hash
 		token.Created = old.Created
 		t.putToken(&token)
-	case token.Owner == "" && countAccounts(&t.Catalog) >= t.capacity(MaxAccounts, token.createdByAdmin()):
+	case token.Owner == "" && countAccounts(&t.Catalog) >= capacity(MaxAccounts, token.createdByAdmin()):
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d accounts: an admin must revoke one",
 			MaxAccounts)
 	default:

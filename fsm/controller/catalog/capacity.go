@@ -1,23 +1,17 @@
 package catalog
 
-import (
-	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
-)
+import "cairn/fsm/controller/internal/sorted"
 
 // Organizers without an owner's quota share the cluster's limits with the admins. If organizers could reach
 // MaxTokens, for example, an admin could no longer create the token that a new node or an emergency needs. Admins
 // therefore have a reserve beyond each shared limit.
-const (
-	// ReservePercent is the size of the reserve, relative to its limit.
-	ReservePercent = 10
-	// reserveLevel introduced the reserve. An older node would reject the commands that use the reserve.
-	reserveLevel feature.Level = 3
-)
+//
+// ReservePercent is the size of the reserve, relative to its limit.
+const ReservePercent = 10
 
 // capacity returns how much of a cluster-wide limit an admin, or anyone else, may use.
-func (cat *Catalog) capacity(limit int, admin bool) int {
-	if admin && cat.table.Level() >= reserveLevel {
+func capacity(limit int, admin bool) int {
+	if admin {
 		return limit + limit/100*ReservePercent
 	}
 	return limit
@@ -46,9 +40,8 @@ func (cat *Catalog) Uses() []Use {
 	shared := cat.sharedUse()
 	_, ownedWebhooks := cat.countWebhooks("")
 	return []Use{
-		{"hunts", shared.Hunts, cat.huntLimit(), deleteHunts},
+		{"hunts", shared.Hunts, MaxHunts, deleteHunts},
 		{"MiB of hunt files", shared.DocumentBytes >> 20, MaxDocuments >> 20, deleteHunts},
-		{"MiB of notices", shared.NoticeBytes >> 20, MaxNoticeBytes >> 20, deleteHunts},
 		{"tokens", shared.Tokens, MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(cat), MaxAccounts, "Revoke the tokens of people who have left."},
 		{"owners", sorted.Len(cat.owners), MaxOwners, "Find unused ones in the console, and delete them."},

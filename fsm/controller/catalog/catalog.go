@@ -10,12 +10,10 @@ import (
 
 // Limits. A command that exceeds one is rejected with the same result on every replica.
 const (
-	MaxHunts     = 1_000_000 // excluding deleted hunts; see huntLimit
+	MaxHunts     = 1_000_000 // excluding deleted hunts
 	MaxDeleted   = 10_000    // deleted hunts not yet confirmed by every partition
 	MaxDocument  = 16 << 20  // bytes per hunt document, deflated
 	MaxDocuments = 1 << 30   // total bytes of referenced documents
-	MaxChunk     = 200 << 10 // bytes per document chunk
-	MaxUploads   = 16        // unreferenced documents, complete or partial; see evictUpload
 	MaxTokens    = 10_000
 	MaxReason    = 1_000 // bytes in the reason for a state change
 )
@@ -29,32 +27,27 @@ const (
 //  2. CatalogVersion is the state's version at the last change of a hunt.
 //  3. Hunt incarnations, including those of deleted hunts, are distinct and below NextHunt. Hunt.Document is at most
 //     Hunt.Version. byIncarnation indexes the hunts.
-//  4. Every hunt's document is complete. A document counts the hunts that reference it, and is idle exactly when that
-//     count is 0. At most MaxUploads documents are idle. A document that is a file is not idle, and has no bytes.
-//  5. documentBytes is the total size of the referenced documents.
-//  6. A list of notices belongs to an existing hunt, and has 1 to fsm.MaxNotices notices. noticeBytes is their size.
+//  4. Every hunt has its document.
+//  5. A document has a valid size, and counts the hunts that reference it. That count is not 0.
+//  6. documentBytes is the total size of the documents.
 //  7. A webhook belongs to an existing hunt. Their number is at most MaxWebhooks, its reserve and MaxOwnedWebhooks.
 //  8. Tokens are valid, and their hashes are distinct.
 //  9. A list of sessions belongs to a token, and has 1 to MaxSessions sessions.
 //  10. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
-//  11. The indexes of hunts, tokens and documents match their rows; see index.go.
+//  11. The indexes of hunts and tokens match their rows; see index.go.
 //  12. The Owner of a hunt or token, if set, exists, and a hunt's tokens have the hunt's owner. Owners are valid, and
 //     their accounts are distinct. uses and owned match the rows.
 type Catalog struct {
 	table *table.Table // after the same log entry; the package comment lists what is read from it
 	meta  Header
 
-	hunts           sorted.Map[fsm.HuntID, Hunt]
-	byIncarnation   sorted.Map[fsm.Incarnation, Hunt] // derived from hunts
-	huntIndexes     [huntIndexCount]sorted.Map[string, Hunt]
-	deleted         sorted.Map[fsm.Incarnation, Hunt]
-	documents       sorted.Map[string, document] // by hash
-	idleDocuments   sorted.Map[string, document] // derived: the unreferenced ones, oldest first
-	inlineDocuments sorted.Map[string, document] // derived: those that are not files
-	documentBytes   int                          // derived: the total size of the referenced documents
-	notices         sorted.Map[fsm.Incarnation, noticeList]
-	noticeBytes     int // derived: the total size of the notices
-	webhooks        sorted.Map[string, Webhook]
+	hunts         sorted.Map[fsm.HuntID, Hunt]
+	byIncarnation sorted.Map[fsm.Incarnation, Hunt] // derived from hunts
+	huntIndexes   [huntIndexCount]sorted.Map[string, Hunt]
+	deleted       sorted.Map[fsm.Incarnation, Hunt]
+	documents     sorted.Map[string, document] // by hash
+	documentBytes int                          // derived: the total size of the referenced documents
+	webhooks      sorted.Map[string, Webhook]
 
 	tokens       sorted.Map[string, Token]
 	tokenIndexes [tokenIndexCount]sorted.Map[string, Token]
@@ -75,8 +68,8 @@ type Header struct {
 	CatalogVersion uint64          `cbor:"4,keyasint,omitempty"`
 	NextHunt       fsm.Incarnation `cbor:"12,keyasint,omitempty"` // next hunt incarnation to allocate
 
-	Quota Quota `cbor:"150,keyasint,omitempty" level:"3"` // see Catalog.DefaultQuota
-	Site  Site  `cbor:"205,keyasint,omitempty" level:"3"`
+	Quota Quota `cbor:"150,keyasint,omitempty"` // see Catalog.DefaultQuota
+	Site  Site  `cbor:"205,keyasint,omitempty"`
 }
 
 // New returns the empty catalog that belongs to a table.

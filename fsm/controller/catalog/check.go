@@ -19,7 +19,6 @@ func Check(cat *Catalog) error {
 		cat.checkHunts,
 		cat.checkDocuments,
 		cat.checkTokens,
-		cat.checkNotices,
 		cat.checkWebhooks,
 		cat.checkSessions,
 		cat.checkIndexes,
@@ -38,7 +37,7 @@ func violation(invariant int, format string, args ...any) error {
 }
 
 func (cat *Catalog) checkEmpty() error {
-	rows := sorted.Len(cat.hunts) + sorted.Len(cat.deleted) + sorted.Len(cat.documents) + sorted.Len(cat.notices)
+	rows := sorted.Len(cat.hunts) + sorted.Len(cat.deleted) + sorted.Len(cat.documents)
 	rows += sorted.Len(cat.tokens) + sorted.Len(cat.sessions) + sorted.Len(cat.webhooks) + sorted.Len(cat.owners)
 	if rows > 0 || cat.meta != New(cat.table).meta {
 		return violation(1, "it is not empty before bootstrap")
@@ -74,7 +73,7 @@ func (cat *Catalog) checkHunts() error {
 	}
 
 	use := cat.sharedUse()
-	overLimit := use.Hunts > cat.capacity(cat.huntLimit(), true) || use.Deleting > MaxDeleted
+	overLimit := use.Hunts > capacity(MaxHunts, true) || use.Deleting > MaxDeleted
 	if sorted.Len(cat.byIncarnation) != sorted.Len(cat.hunts) || overLimit {
 		return violation(3, "%d hunts, %d deleted, %d by incarnation",
 			sorted.Len(cat.hunts), sorted.Len(cat.deleted), sorted.Len(cat.byIncarnation))
@@ -87,32 +86,21 @@ func (cat *Catalog) checkDocuments() error {
 	for _, h := range sorted.All(cat.hunts) {
 		refs[h.Hash]++
 		if cat.DocumentSize(h.Hash) == 0 {
-			return violation(4, "the document of hunt %s is incomplete", h.ID)
+			return violation(4, "the document of hunt %s is missing", h.ID)
 		}
 	}
 
 	held := 0
-	var idle []uint64
-	for hash, d := range sorted.All(cat.documents) {
-		validSize := d.Total >= 1 && d.Total <= MaxDocument && d.uploaded() > 0 && d.uploaded() <= d.Total
-		validRefs := d.refs == refs[[32]byte([]byte(hash))] && (d.refs == 0) == (d.Idle > 0)
-		validFile := !d.InFile || d.refs > 0 && d.content == nil && d.Data == nil
-		if !validSize || !validRefs || !validFile {
-			return violation(4, "document %x: %d of %d bytes, %d references, idle since %d",
-				hash, d.uploaded(), d.Total, d.refs, d.Idle)
+	for _, d := range sorted.All(cat.documents) {
+		validSize := d.Size.Stored >= 1 && d.Size.Stored <= MaxDocument
+		if !validSize || d.refs == 0 || d.refs != refs[d.Hash] {
+			return violation(5, "document %x has %d bytes and %d references", d.Hash, d.Size.Stored, d.refs)
 		}
-		if d.refs > 0 {
-			held += d.Total
-		} else {
-			idle = append(idle, d.Idle)
-		}
+		held += int(d.Size.Stored)
 	}
 
-	if len(idle) > MaxUploads || !valid.DistinctBelow(idle, cat.table.Version()+1) {
-		return violation(4, "%d idle documents: too many, or their idle versions are invalid", len(idle))
-	}
-	if held != cat.documentBytes || cat.sharedUse().DocumentBytes > cat.capacity(MaxDocuments, true) {
-		return violation(5, "%d bytes of documents are held, %d counted", held, cat.documentBytes)
+	if held != cat.documentBytes || cat.sharedUse().DocumentBytes > capacity(MaxDocuments, true) {
+		return violation(6, "%d bytes of documents are held, %d counted", held, cat.documentBytes)
 	}
 	return nil
 }
@@ -128,7 +116,7 @@ func (cat *Catalog) checkTokens() error {
 			return violation(10, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
-	if cat.sharedUse().Tokens > cat.capacity(MaxTokens, true) {
+	if cat.sharedUse().Tokens > capacity(MaxTokens, true) {
 		return violation(8, "%d tokens", sorted.Len(cat.tokens))
 	}
 	return nil

@@ -14,18 +14,18 @@ type Command interface {
 
 // Commands has a value of each type of Command.
 var Commands = []command.Command{
-	// The life of a hunt: documents.go, files.go, hunts.go and trash.go.
-	&PutChunk{}, &MoveDocuments{}, &CreateHunt{}, &PutHunt{}, &SetHuntState{}, &EditPauses{}, &SetFreeze{},
+	// The life of a hunt: hunts.go and trash.go.
+	&CreateHunt{}, &PutHunt{}, &SetHuntState{}, &EditPauses{}, &SetFreeze{},
 	&TrashHunt{}, &DeleteHunt{}, &ForgetDeleted{},
 
-	// What the nodes record about a hunt: layout.go, listing.go and storage.go.
-	&SpreadHunt{}, &SetListings{}, &RecordStorage{},
+	// What the nodes record about a hunt: layout.go and storage.go.
+	&SpreadHunt{}, &RecordStorage{},
 
 	// Repairs: restorehunt.go, recovery.go, rewind.go and slowclock.go.
 	&RestoreHunt{}, &AdvanceHunt{}, &RewindHunt{}, &SuspendPeriods{}, &RestartPeriods{},
 
-	// Messages to players and to other programs: notices.go and webhooks.go.
-	&AddNotice{}, &AddWebhook{}, &RemoveWebhook{}, &SetWebhookProgress{},
+	// Messages to other programs: webhooks.go.
+	&AddWebhook{}, &RemoveWebhook{}, &SetWebhookProgress{},
 
 	// Who may do what: tokens.go, invitations.go, accounts.go and sessions.go.
 	&CreateToken{}, &RevokeToken{}, &AcceptInvitation{}, &SignIn{},
@@ -35,13 +35,12 @@ var Commands = []command.Command{
 	&UpdateOwner{}, &DeleteOwner{}, &TransferHunt{}, &SetDefaultQuota{}, &SetBudget{}, &SetSite{},
 }
 
-// Result is the outcome of a command: either Err, or the fields that apply to the command. Only PutChunk can set both
-// Err and Changed.
+// Result is the outcome of a command: either Err, or the fields that apply to the command.
 type Result struct {
 	Err     *fsm.Error
 	Changed bool
 	Hunt    *Hunt // set by commands on a hunt; after DeleteHunt, nil once the hunt is forgotten
-	Created bool  // CreateHunt, AddNotice, AddWebhook
+	Created bool  // CreateHunt, AddWebhook
 }
 
 // reject returns the result of a command that violates a rule.
@@ -56,12 +55,11 @@ func rejected(err *fsm.Error) Result { return Result{Err: err} }
 // replace what they change, and never write through a slice or pointer.
 type Tx struct {
 	Catalog
-	keep Keeper
 }
 
 // Begin starts the next version of a catalog, for the log entry that next is under construction for.
-func Begin(before *Catalog, next *table.Tx, keep Keeper) *Tx {
-	t := &Tx{Catalog: *before, keep: keep}
+func Begin(before *Catalog, next *table.Tx) *Tx {
+	t := &Tx{Catalog: *before}
 	t.table = &next.Table
 	return t
 }

@@ -1,4 +1,4 @@
-// Package catalog is the part of the controller's state that organizers fill: the hunts with their documents, notices
+// Package catalog is the part of the controller's state that organizers fill: the hunts with their documents
 // and webhooks, the owners with their quotas, and the staff's tokens and sessions. [Commands] lists the changes by
 // subject, with their files.
 //
@@ -9,7 +9,7 @@
 //
 // The catalog reads the table of the same log entry, and never changes it. It reads:
 //
-//   - the state's version, and the feature level, which decides whether a newer rule applies;
+//   - the state's version;
 //   - the partitions' ranges, to choose the home of a new hunt (layout.go);
 //   - whether a node is a member and whether the keys are being rotated, for join tokens;
 //   - when the cluster was restored from a backup.

@@ -35,41 +35,41 @@ type Hunt struct {
 
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 	// FirstSlots are those of the home partition when the hunt was created or restored; see Catalog.OnlyPartition.
-	FirstSlots fsm.Range `cbor:"19,keyasint,omitempty" level:"4"`
+	FirstSlots fsm.Range `cbor:"19,keyasint,omitempty"`
 	Opened     fsm.Time  `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
 
-	Listing Listing `cbor:"185,keyasint,omitempty" level:"3"`
+	Listing Listing `cbor:"185,keyasint,omitempty"`
 
-	Run Run `cbor:"50,keyasint,omitzero" level:"2"` // zero for a first run
+	Run Run `cbor:"50,keyasint,omitzero"` // zero for a first run
 
-	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"` // in its document
+	HasPrizes bool `cbor:"80,keyasint,omitempty"` // in its document
 	// Recovered is the Version that followed the last possible loss of winners, or 0. It suspends the prizes.
-	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
+	Recovered uint64 `cbor:"81,keyasint,omitempty"`
 
-	Backup string `cbor:"100,keyasint,omitempty" level:"2"` // the id of the backup of its RestoreHunt, if any
+	Backup string `cbor:"100,keyasint,omitempty"` // the id of the backup of its RestoreHunt, if any
 	// Restoring is set while the data of that backup is incomplete. Nothing else may then write to the hunt.
-	Restoring bool `cbor:"101,keyasint,omitempty" level:"2"`
+	Restoring bool `cbor:"101,keyasint,omitempty"`
 	// Restored is the time of its RestoreHunt, if any. See also Catalog.RestoredAt.
-	Restored fsm.Time `cbor:"140,keyasint,omitempty" level:"3"`
+	Restored fsm.Time `cbor:"140,keyasint,omitempty"`
 	// FirstIncarnation is the Incarnation that a restored hunt had when it was created. It is 0 for any other.
-	FirstIncarnation fsm.Incarnation `cbor:"141,keyasint,omitempty" level:"3"`
+	FirstIncarnation fsm.Incarnation `cbor:"141,keyasint,omitempty"`
 
 	// Owner is the ID of the hunt's owner, which all runs of a series share. It is empty for the admin.
-	Owner string `cbor:"150,keyasint,omitempty" level:"3"`
+	Owner string `cbor:"150,keyasint,omitempty"`
 	// RequestedID is the id that the owner asked for, to which ID adds a random suffix. It is unique among the
 	// owner's hunts, so that a retry of the creation finds the hunt. It is empty for a run, and after a transfer.
-	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty" level:"3"`
+	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty"`
 	// Storage is what was last measured of an owner's hunt; see RecordStorage.
-	Storage Storage `cbor:"152,keyasint,omitempty" level:"3"`
+	Storage Storage `cbor:"152,keyasint,omitempty"`
 
 	// Trashed is when the hunt was moved to the trash, or 0; see TrashHunt.
-	Trashed       fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
-	PausedByTrash bool     `cbor:"166,keyasint,omitempty" level:"3"` // it was open until then
+	Trashed       fsm.Time `cbor:"165,keyasint,omitempty"`
+	PausedByTrash bool     `cbor:"166,keyasint,omitempty"` // it was open until then
 
 	// PeriodsSuspended is set if the hunt was used under a clock that was behind, until that clock is corrected.
 	// PeriodsRestarted is the time of the last such correction, or 0. See Catalog.PeriodStart.
-	PeriodsSuspended bool     `cbor:"167,keyasint,omitempty" level:"4"`
-	PeriodsRestarted fsm.Time `cbor:"168,keyasint,omitempty" level:"4"`
+	PeriodsSuspended bool     `cbor:"167,keyasint,omitempty"`
+	PeriodsRestarted fsm.Time `cbor:"168,keyasint,omitempty"`
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

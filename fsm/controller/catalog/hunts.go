@@ -12,8 +12,7 @@ import (
 
 // CreateHunt adds a document to the catalog as version 1 of a new incarnation. If the ID
 // exists with the same hash, it returns the existing hunt with Created false; with another hash it
-// returns Conflict. If an inline document is incomplete or was evicted, it returns Unavailable, and the
-// caller must upload it again.
+// returns Conflict. If File is zero and the catalog lacks the document, it returns Unavailable.
 type CreateHunt struct {
 	Now   fsm.Time   `cbor:"1,keyasint,omitempty"`
 	Hunt  fsm.HuntID `cbor:"2,keyasint,omitempty"`
@@ -24,23 +23,23 @@ type CreateHunt struct {
 	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
 	Spread  bool   `cbor:"7,keyasint,omitempty"` // the hunt is never small; see fsm.Layout
 
-	Listing Listing  `cbor:"185,keyasint,omitempty" level:"3"`
-	File    FileSize `cbor:"8,keyasint,omitempty" level:"4"`
+	Listing Listing  `cbor:"185,keyasint,omitempty"`
+	File    FileSize `cbor:"8,keyasint,omitempty"`
 
 	// RunOf, unless it is 0, makes the hunt the next run of that hunt's series. If a run of the series was
 	// created with RunKey, the command returns that one.
-	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty" level:"2"`
-	RunKey string          `cbor:"51,keyasint,omitempty" level:"2"`
+	RunOf  fsm.Incarnation `cbor:"50,keyasint,omitempty"`
+	RunKey string          `cbor:"51,keyasint,omitempty"`
 
-	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+	HasPrizes bool `cbor:"80,keyasint,omitempty"`
 
-	Owner       string     `cbor:"150,keyasint,omitempty" level:"3"` // of a run, it must be that of its series
-	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty" level:"3"` // see Hunt.RequestedID
+	Owner       string     `cbor:"150,keyasint,omitempty"` // of a run, it must be that of its series
+	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty"` // see Hunt.RequestedID
 
 	// Homes lists the partitions that the proposer has chosen by their load, the best first. HomesAt is the
 	// Catalog.NextHunt of the state from which it chose. See homePartition.
-	Homes   []fsm.PartitionID `cbor:"230,keyasint,omitempty" level:"3"`
-	HomesAt fsm.Incarnation   `cbor:"231,keyasint,omitempty" level:"3"`
+	Homes   []fsm.PartitionID `cbor:"230,keyasint,omitempty"`
+	HomesAt fsm.Incarnation   `cbor:"231,keyasint,omitempty"`
 }
 
 // Kind implements Command.
@@ -90,8 +89,8 @@ func (c *CreateHunt) apply(t *Tx) Result {
 	if err := c.checkNewHunt(&t.Catalog); err != nil {
 		return rejected(err)
 	}
-	if c.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), byAdmin) {
-		return rejected(t.errTooManyHunts())
+	if c.Owner == "" && t.sharedUse().Hunts >= capacity(MaxHunts, byAdmin) {
+		return rejected(errTooManyHunts())
 	}
 	if err := checkCreator(&t.Catalog, c.Creator); err != nil {
 		return rejected(err)
@@ -142,22 +141,22 @@ type PutHunt struct {
 	IfVersion uint64     `cbor:"3,keyasint,omitempty"`
 	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
 
-	Listing Listing  `cbor:"185,keyasint,omitempty" level:"3"`
-	File    FileSize `cbor:"8,keyasint,omitempty" level:"4"`
+	Listing Listing  `cbor:"185,keyasint,omitempty"`
+	File    FileSize `cbor:"8,keyasint,omitempty"`
 
-	HasPrizes bool `cbor:"80,keyasint,omitempty" level:"2"`
+	HasPrizes bool `cbor:"80,keyasint,omitempty"`
 
 	// Incarnation, unless it is 0, must be the hunt's (NotFound). A late retry could otherwise replace the document of
-	// a new hunt with the same id and version. An inline document is erased with its hunt, unlike a file.
-	Incarnation fsm.Incarnation `cbor:"10,keyasint,omitempty" level:"4"`
+	// a new hunt with the same id and version.
+	Incarnation fsm.Incarnation `cbor:"10,keyasint,omitempty"`
 
 	// OnlyContent says that the edit changes no setting of the hunt, and removes no file. It has no effect on the
 	// state; see controller.Urgent.
-	OnlyContent bool `cbor:"9,keyasint,omitempty" level:"4"`
+	OnlyContent bool `cbor:"9,keyasint,omitempty"`
 
 	// IfOtherRuns, unless it is zero, must equal the digest of Catalog.OtherRunsWithPrizes (Unavailable). The proposer
 	// has compared the voucher codes with those of these runs. Apply cannot, because documents are encrypted.
-	IfOtherRuns [32]byte `cbor:"130,keyasint,omitzero" level:"3"`
+	IfOtherRuns [32]byte `cbor:"130,keyasint,omitzero"`
 }
 
 // Kind allows a retry, because IfVersion rejects a late retry.
@@ -195,7 +194,7 @@ func (c *PutHunt) apply(t *Tx) Result {
 		}
 	}
 
-	// Releasing a document can evict an unreferenced one, so the new document is retained first.
+	// The new document may be the old one, so it is retained before the old document is released.
 	if err := t.retainDocument(c.Hash, c.File, old.Owner, old.Creator == ""); err != nil {
 		return rejected(err)
 	}
@@ -207,9 +206,9 @@ func (c *PutHunt) apply(t *Tx) Result {
 	h.Version++
 	h.Document = h.Version
 
-	before := t.OwnerUse(h.Owner).textBytes()
+	before := t.OwnerUse(h.Owner).InflatedBytes
 	t.storeHunt(&h) // it needs the old document's size to lower the owner's use
-	t.releaseDocument(old.Hash, old.Owner)
+	t.releaseDocument(old.Hash)
 	if err := t.checkDocumentQuota(h.Owner, before); err != nil {
 		return rejected(err)
 	}
@@ -318,7 +317,7 @@ func (c *EditPauses) apply(t *Tx) Result {
 func (t *Tx) transition(h *Hunt, state string, now fsm.Time) {
 	const open = "open"
 	if (h.State == open) != (state == open) {
-		if t.SuspendsPeriods(now) {
+		if t.ClockBehind(now) {
 			h.PeriodsSuspended = true
 			h.Transitioned = max(h.Transitioned, now) // its last date may be all that shows the clock to be behind
 		} else {
@@ -349,7 +348,7 @@ type DeleteHunt struct {
 
 	// IfTrashed, unless it is 0, must equal Hunt.Trashed (PreconditionFailed). It protects a hunt that an organizer
 	// restores just as its time in the trash ends.
-	IfTrashed fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
+	IfTrashed fsm.Time `cbor:"165,keyasint,omitempty"`
 }
 
 // Kind allows a retry, because nodes name the incarnation.
@@ -383,9 +382,7 @@ func (c *DeleteHunt) apply(t *Tx) Result {
 	}
 
 	t.setHunt(old.ID, nil) // first, because it needs the document's size to lower the owner's use
-	t.releaseDocument(old.Hash, old.Owner)
-	t.eraseDocuments(old.Owner)
-	t.dropNotices(old.Incarnation)
+	t.releaseDocument(old.Hash)
 	for id, w := range sorted.All(t.webhooks) {
 		if w.Hunt == old.Incarnation {
 			t.webhooks = sorted.Without(t.webhooks, id)
@@ -441,19 +438,8 @@ func copyOf(h *Hunt) *Hunt {
 	return &out
 }
 
-// MaxHuntsAtLevel2 is the limit that applies in place of MaxHunts while older nodes may be members.
-const MaxHuntsAtLevel2 = 10_000
-
-// huntLimit returns the most hunts that the catalog may hold, without the reserve.
-func (cat *Catalog) huntLimit() int {
-	if cat.table.Level() < ListingLevel {
-		return MaxHuntsAtLevel2
-	}
-	return MaxHunts
-}
-
-func (cat *Catalog) errTooManyHunts() *fsm.Error {
-	return fsm.Errorf(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", cat.huntLimit())
+func errTooManyHunts() *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
 }
 
 func errNoHunt(id fsm.HuntID) *fsm.Error {

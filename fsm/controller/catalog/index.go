@@ -1,8 +1,6 @@
 package catalog
 
 import (
-	"encoding/binary"
-
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
 )
@@ -17,9 +15,8 @@ const (
 	huntsByCreator huntIndex = iota
 	huntsByExpectedPlay
 	huntsByTenant
-	huntsWithoutListing
-	possiblyPublicHunts // the admin's
-	possiblyPublicByOwner
+	publicHunts // the admin's
+	publicByOwner
 	recentHunts
 	laterRunsBySeries
 	trashByID
@@ -36,14 +33,9 @@ const (
 var huntKeys = [huntIndexCount]func(*Hunt) string{
 	huntsByExpectedPlay: expectedPlayKey,
 	huntsByTenant:       tenantKey,
-	huntsWithoutListing: func(h *Hunt) string { return keyIf(!h.Listing.Known(), string(h.ID)) },
-	possiblyPublicHunts: func(h *Hunt) string {
-		return keyIf(h.Listing.possiblyPublic() && h.Owner == "", string(h.ID))
-	},
-	possiblyPublicByOwner: func(h *Hunt) string {
-		return keyIf(h.Listing.possiblyPublic(), sorted.GroupKey(h.Owner, h.ID))
-	},
-	recentHunts: recentKey,
+	publicHunts:         func(h *Hunt) string { return keyIf(h.Listing.Public && h.Owner == "", string(h.ID)) },
+	publicByOwner:       func(h *Hunt) string { return keyIf(h.Listing.Public, sorted.GroupKey(h.Owner, h.ID)) },
+	recentHunts:         recentKey,
 
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
@@ -98,16 +90,6 @@ func keyIf(indexed bool, key string) string {
 	return key
 }
 
-// idleKey orders the unreferenced documents by when they became so, and omits the others.
-func idleKey(d *document) string {
-	if d.Idle == 0 {
-		return ""
-	}
-	return string(binary.BigEndian.AppendUint64(nil, d.Idle)) + string(d.Hash[:])
-}
-
-func inlineKey(d *document) string { return keyIf(!d.InFile, string(d.Hash[:])) }
-
 func incarnationOf(h *Hunt) fsm.Incarnation { return h.Incarnation }
 
 // buildIndexes computes all indexes from their rows.
@@ -119,8 +101,6 @@ func (cat *Catalog) buildIndexes() {
 	for i, key := range tokenKeys {
 		cat.tokenIndexes[i] = sorted.By(cat.tokens, key)
 	}
-	cat.idleDocuments = sorted.By(cat.documents, idleKey)
-	cat.inlineDocuments = sorted.By(cat.documents, inlineKey)
 	cat.ownersByAccount = sorted.By(cat.owners, accountOf)
 	cat.listedOwners = sorted.By(cat.owners, listedKey)
 }
@@ -150,19 +130,8 @@ func (t *Tx) setToken(id string, k *Token) {
 	}
 }
 
-// setDocument replaces the document with a hash, or removes it if d is nil. Nothing else changes the documents.
-func (t *Tx) setDocument(hash [32]byte, d *document) {
-	old := sorted.Get(t.documents, string(hash[:]))
-	t.documents = sorted.Reindex(t.documents, func(d *document) string { return string(d.Hash[:]) }, old, d)
-	t.idleDocuments = sorted.Reindex(t.idleDocuments, idleKey, old, d)
-	t.inlineDocuments = sorted.Reindex(t.inlineDocuments, inlineKey, old, d)
-}
-
 // checkIndexes verifies invariant 11.
 func (cat *Catalog) checkIndexes() error {
-	if !isIndex(cat.idleDocuments, cat.documents, idleKey) || !isIndex(cat.inlineDocuments, cat.documents, inlineKey) {
-		return violation(11, "an index differs from the documents")
-	}
 	for i, key := range huntKeys {
 		if !isIndex(cat.huntIndexes[i], cat.hunts, key) {
 			return violation(11, "index %d differs from the catalog", i)

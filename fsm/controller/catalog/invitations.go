@@ -5,7 +5,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // MaxInvitedOrganizers limits the invited organizers of one hunt, including those who have not accepted.
@@ -54,8 +53,6 @@ type AcceptInvitation struct {
 // Kind allows a retry, because an invitation is accepted only once.
 func (*AcceptInvitation) Kind() command.Kind { return command.Kind{Number: 46, RetrySafe: true} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*AcceptInvitation) FeatureLevel() feature.Level { return 2 }
 
 // Find returns the token that the command would accept or has accepted, or the command's error.
 func (c *AcceptInvitation) Find(cat *Catalog) (Token, *fsm.Error) {

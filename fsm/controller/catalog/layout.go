@@ -9,7 +9,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/controller/table"
 )
 
 // SpreadHunt records the layout of a hunt whose home slot is full; see fsm.Layout. It is a no-op unless the
@@ -54,20 +53,17 @@ func (cat *Catalog) SlotOf(ref fsm.HuntRef, team fsm.TeamID) fsm.Slot {
 	return cat.Layout(ref).Slot(fsm.SlotOf(ref.ID, team))
 }
 
-// firstSlots returns the Hunt.FirstSlots of a new hunt, which are zero below feature level 4.
+// firstSlots returns the Hunt.FirstSlots of a new hunt.
 func (cat *Catalog) firstSlots(h *Hunt) fsm.Range {
-	if cat.table.Level() < 4 {
-		return fsm.Range{}
-	}
 	home, _ := cat.table.Partition(cat.table.PartitionOf(h.Layout.Home))
 	return home.Range
 }
 
 // OnlyPartition returns the first slot of a hunt's partition, if no other partition has ever held the hunt. That is not
-// so if the hunt has spread or a split has moved it, and is unknown for a hunt from before feature level 4.
+// so if the hunt has spread or a split has moved it.
 func (cat *Catalog) OnlyPartition(hunt fsm.Incarnation) (first fsm.Slot, ok bool) {
 	h := sorted.Get(cat.byIncarnation, hunt)
-	if h == nil || !h.Layout.Small || h.FirstSlots == (fsm.Range{}) {
+	if h == nil || !h.Layout.Small {
 		return 0, false
 	}
 
@@ -136,11 +132,7 @@ func latestFirst(t fsm.Time) string {
 
 // chooseHome returns the home slot of the new hunt h.
 func (cat *Catalog) chooseHome(h *Hunt, c *CreateHunt) fsm.Slot {
-	id, ok := cat.homePartition(h, c)
-	if !ok {
-		id = cat.partitionWithFewestHunts(h)
-	}
-	row, _ := cat.table.Partition(id)
+	row, _ := cat.table.Partition(cat.homePartition(h, c))
 	slots := row.Range
 
 	// The product wraps to a 32-bit fraction of 1, which is then scaled to the range.
@@ -148,14 +140,17 @@ func (cat *Catalog) chooseHome(h *Hunt, c *CreateHunt) fsm.Slot {
 	return slots.First + fsm.Slot(fraction*uint64(slots.Width())>>32)
 }
 
-// homePartition picks one of the command's Homes, and returns false if it has none that exists. Only the proposer
-// knows the load, but only Apply knows the hunts that were created at the same time.
-func (cat *Catalog) homePartition(h *Hunt, c *CreateHunt) (_ fsm.PartitionID, ok bool) {
-	// An unsafe recovery of the controller can have lost a partition that the proposer knew.
+// homePartition picks one of the command's Homes. Only the proposer knows the load, but only Apply knows the hunts
+// that were created at the same time.
+func (cat *Catalog) homePartition(h *Hunt, c *CreateHunt) fsm.PartitionID {
+	// An unsafe recovery of the controller can have lost partitions that the proposer knew. If that leaves no choice,
+	// any partition will do.
 	unknown := func(id fsm.PartitionID) bool { return int(id) >= cat.table.PartitionCount() }
 	homes := slices.DeleteFunc(slices.Clone(c.Homes[:min(len(c.Homes), MaxHomes)]), unknown)
 	if len(homes) == 0 {
-		return 0, false
+		for id := range cat.table.PartitionCount() {
+			homes = append(homes, fsm.PartitionID(id))
+		}
 	}
 
 	// Concurrent proposers all make the same choice. Each hunt that was created since therefore moves this one
@@ -166,7 +161,7 @@ func (cat *Catalog) homePartition(h *Hunt, c *CreateHunt) (_ fsm.PartitionID, ok
 	// An organizer must keep a hunt in each of these partitions to get a second one into any, whichever hunts it
 	// deletes. Closed hunts count, because they can be opened again.
 	own := cat.tenantHunts(h)
-	return slices.MinFunc(homes, func(a, b fsm.PartitionID) int { return cmp.Compare(own[a], own[b]) }), true
+	return slices.MinFunc(homes, func(a, b fsm.PartitionID) int { return cmp.Compare(own[a], own[b]) })
 }
 
 // tenantHunts counts, by partition, the hunts of the organizer of h. It is empty for an admin, and for an organizer
@@ -189,27 +184,4 @@ func tenantKey(h *Hunt) string {
 		return ""
 	}
 	return sorted.GroupKey(h.Tenant(), h.ID)
-}
-
-// partitionWithFewestHunts returns the partition that has the fewest hunts of the creator of h, and then the fewest
-// of all. This is the rule for commands without Homes, which were written below feature level 3. It visits every
-// hunt, and must not change.
-func (cat *Catalog) partitionWithFewestHunts(h *Hunt) fsm.PartitionID {
-	if cat.table.PartitionCount() == 1 {
-		return 0
-	}
-
-	own := make([]int, cat.table.PartitionCount())
-	all := make([]int, cat.table.PartitionCount())
-	for _, other := range sorted.All(cat.hunts) {
-		p := cat.table.PartitionOf(other.Layout.Home)
-		all[p]++
-		if h.Creator != "" && other.Creator == h.Creator {
-			own[p]++
-		}
-	}
-
-	return slices.MinFunc(cat.table.Partitions(), func(a, b table.Partition) int {
-		return cmp.Or(cmp.Compare(own[a.ID], own[b.ID]), cmp.Compare(all[a.ID], all[b.ID]))
-	}).ID
 }

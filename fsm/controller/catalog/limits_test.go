@@ -17,7 +17,7 @@ func emptyTx() *Tx {
 	next := table.Begin(empty)
 	cluster := table.NewCluster{ID: "c", Now: 1, Member: table.Member{ID: "n", Name: "n", Address: "n:1"}}
 	next.Bootstrap(cluster, 1, table.Settings{NodeTimeout: 1, ReassignAfter: 1})
-	return Begin(New(empty), next, InMemory)
+	return Begin(New(empty), next)
 }
 
 func TestAccountsAreBounded(t *testing.T) {
@@ -40,16 +40,25 @@ func TestAccountsAreBounded(t *testing.T) {
 	}
 }
 
-func TestDocumentsAreBounded(t *testing.T) {
-	tx := emptyTx()
-	data := []byte("ten bytes.")
-	hash := sha256.Sum256(data)
-	tx.Apply(&PutChunk{Hash: hash, Total: len(data), Data: data})
-	tx.documentBytes = MaxDocuments - len(data) + 1
+func TestHuntsAndDocumentsAreBounded(t *testing.T) {
+	// The shared use is all use minus that of the owners, so a negative number there stands for a full catalog.
+	for name, leaveRoomForOne := range map[string]func(*Tx){
+		"hunts":     func(tx *Tx) { tx.owned.Hunts = 1 - capacity(MaxHunts, true) },
+		"documents": func(tx *Tx) { tx.documentBytes = capacity(MaxDocuments, true) - 10 },
+	} {
+		tx := emptyTx()
+		leaveRoomForOne(tx)
+		create := func(id fsm.HuntID) *fsm.Error {
+			hash := sha256.Sum256([]byte(id))
+			return tx.Apply(&CreateHunt{Now: 2, Hunt: id, Hash: hash, File: FileSize{Stored: 10}, State: "open"}).Err
+		}
 
-	err := tx.Apply(&CreateHunt{Now: 2, Hunt: "h", Hash: hash, State: "open"}).Err
-	if err == nil || err.Kind != fsm.TooLarge {
-		t.Errorf("got %v, want TooLarge", err)
+		if err := create("last"); err != nil {
+			t.Errorf("at the limit of %s: %v", name, err)
+		}
+		if err := create("extra"); err == nil || err.Kind != fsm.TooLarge {
+			t.Errorf("beyond the limit of %s: got %v, want TooLarge", name, err)
+		}
 	}
 }
 
@@ -61,9 +70,7 @@ func TestOwnersUseNoSharedLimit(t *testing.T) {
 
 	for _, c := range []Command{
 		&CreateToken{Now: 1, NewOwner: true, Token: token},
-		&PutChunk{Hash: hash, Total: len(data), Data: data, Owner: "a"},
-		&CreateHunt{Now: 1, Hunt: "h", Hash: hash, State: "open", Owner: "a"},
-		&AddNotice{Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Notice: fsm.Notice{At: 1, Key: "k", Body: data}},
+		&CreateHunt{Now: 1, Hunt: "h", Hash: hash, File: FileSize{Stored: 10}, State: "open", Owner: "a"},
 	} {
 		if res := tx.Apply(c); res.Err != nil {
 			t.Fatalf("%T: %v", c, res.Err)

@@ -6,86 +6,32 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
 )
 
-const (
-	// ListingLevel introduced Listing.
-	ListingLevel feature.Level = 3
-	// maxListingTitle limits Listing.Title, in bytes.
-	maxListingTitle = 512
-)
+// maxListingTitle limits Listing.Title, in bytes.
+const maxListingTitle = 512
 
 // Listing is what decides whether a list has a hunt. It is copied from the document, so that a list need not read the
-// documents of the hunts that it omits. A hunt that was stored before ListingLevel, or restored, has the zero value
-// until SetListings fills it in.
+// documents of the hunts that it omits.
 type Listing struct {
 	Public bool   `cbor:"1,keyasint,omitempty"` // the document's setting
-	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document, and so never empty
+	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document
 	// Starts is the scheduled start, or 0. It decides no list, but where new hunts go; see Catalog.Upcoming.
 	Starts fsm.Time `cbor:"230,keyasint,omitempty"`
 }
 
-// Known reports whether l has been filled in.
-func (l Listing) Known() bool { return len(l.Title) > 0 }
-
-func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle && (l.Known() || !l.Public) }
-
-func (l Listing) possiblyPublic() bool { return l.Public || !l.Known() }
+func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle }
 
 func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title), l.Starts} }
 
 var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
 
-// SetListings fills in the listings of hunts. It skips a hunt that has one, has another document or is deleted, so it
-// is idempotent. The hunts keep their versions, because their documents are unchanged.
-type SetListings struct {
-	Hunts []HuntListing `cbor:"1,keyasint,omitempty"`
-}
-
-// Kind implements Command.
-func (*SetListings) Kind() command.Kind { return command.Kind{Number: 185} }
-
-// HuntListing is the listing of a hunt's document.
-type HuntListing struct {
-	Hunt    fsm.Incarnation `cbor:"1,keyasint,omitempty"`
-	Hash    [32]byte        `cbor:"2,keyasint,omitzero"`
-	Listing Listing         `cbor:"3,keyasint,omitempty"`
-}
-
-// FeatureLevel implements feature.Leveled.
-func (*SetListings) FeatureLevel() feature.Level { return 3 }
-
-func (c *SetListings) apply(t *Tx) (res Result) {
-	for _, l := range c.Hunts {
-		if !l.Listing.valid() || !l.Listing.Known() {
-			return rejected(errListing)
-		}
-		old := sorted.Get(t.byIncarnation, l.Hunt)
-		if old == nil || old.Hash != l.Hash || old.Listing.Known() {
-			continue
-		}
-
-		h := *old
-		h.Listing = l.Listing.clone()
-		t.storeHunt(&h)
-		res.Changed = true
-	}
-	return res
-}
-
-// HuntsWithoutListing yields the hunts whose Listing is not known, in order of id.
-func (cat *Catalog) HuntsWithoutListing() iter.Seq[Hunt] {
-	return copies(sorted.All(cat.huntIndexes[huntsWithoutListing]))
-}
-
-// PossiblyPublicHunts yields the hunts whose Listing is public or not known. Unless all owners' hunts are listed by
-// default, it visits only those of the admin, and of the owners for which an admin has allowed that.
-func (cat *Catalog) PossiblyPublicHunts() iter.Seq[Hunt] {
-	byOwner := cat.huntIndexes[possiblyPublicByOwner]
-	lists := []iter.Seq[Hunt]{copies(sorted.All(cat.huntIndexes[possiblyPublicHunts]))}
+// PublicHunts yields the hunts whose Listing is public. Unless all owners' hunts are listed by default, it visits
+// only those of the admin, and of the owners for which an admin has allowed that.
+func (cat *Catalog) PublicHunts() iter.Seq[Hunt] {
+	byOwner := cat.huntIndexes[publicByOwner]
+	lists := []iter.Seq[Hunt]{copies(sorted.All(cat.huntIndexes[publicHunts]))}
 	if cat.DefaultQuota().Listed == On {
 		lists = append(lists, copies(sorted.All(byOwner)))
 	} else {
@@ -111,15 +57,12 @@ func (cat *Catalog) PublicVersion() uint64 { return cat.publicVersion }
 
 // notePublic advances PublicVersion if the change of a hunt from old to h matters to it. Either may be nil.
 func (t *Tx) notePublic(old, h *Hunt) {
-	mayBeListed := func(h *Hunt) bool {
-		return h != nil && h.Listing.possiblyPublic() && t.MayList(h.Owner) &&
+	isListed := func(h *Hunt) bool {
+		return h != nil && h.Listing.Public && t.MayList(h.Owner) &&
 			h.State != "draft" && !h.Restoring && !h.InTrash()
 	}
 
-	was, is := mayBeListed(old), mayBeListed(h)
-	// Without a listing, it is the document that says whether the hunt is public.
-	undecided := was && is && !(old.Listing.Known() && h.Listing.Known())
-	if was != is || undecided {
+	if isListed(old) != isListed(h) {
 		t.publicVersion = t.table.Version()
 	}
 }

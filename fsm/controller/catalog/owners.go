@@ -8,7 +8,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // RoleCreator is the role of the tokens with which an owner signs in.
@@ -28,9 +27,6 @@ type Owner struct {
 	Suspended fsm.Time `cbor:"5,keyasint,omitempty"` // since when; zero if it is not
 	Quota     Quota    `cbor:"6,keyasint,omitempty"` // overrides the defaults; see Catalog.Quota
 }
-
-// FeatureLevel returns the level that introduced owners.
-func (*Owner) FeatureLevel() feature.Level { return 3 }
 
 func (o *Owner) valid() bool {
 	validAccount := o.Account == "" || valid.Name(o.Account)
@@ -86,7 +82,7 @@ func (cat *Catalog) HuntSuspended(id fsm.HuntID) bool {
 // AuditOwner returns the Owner of an act: that of the actor's token, or else that of the hunt. An admin's act has no
 // owner, so that an owner cannot displace its record.
 func (cat *Catalog) AuditOwner(act *audit.Act) string {
-	if cat.table.Level() < AccountLevel || act.Actor.Role == "admin" {
+	if act.Actor.Role == "admin" {
 		return ""
 	}
 	if k := sorted.Get(cat.tokens, act.Actor.Token); k != nil {
@@ -168,7 +164,7 @@ func (t *Tx) addOwner(o *Owner) *fsm.Error {
 		return errOwnerName
 	case sorted.Get(t.owners, o.ID) != nil:
 		return fsm.Errorf(fsm.Conflict, "the owner id %s is in use", o.ID)
-	case sorted.Len(t.owners) >= t.capacity(MaxOwners, o.Account == ""):
+	case sorted.Len(t.owners) >= capacity(MaxOwners, o.Account == ""):
 		return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d owners: an admin must delete one",
 			MaxOwners)
 	}
@@ -207,9 +203,6 @@ type UpdateOwner struct {
 
 // Kind implements Command.
 func (*UpdateOwner) Kind() command.Kind { return command.Kind{Number: 150} }
-
-// FeatureLevel returns the level that introduced the command.
-func (*UpdateOwner) FeatureLevel() feature.Level { return 3 }
 
 func (c *UpdateOwner) apply(t *Tx) Result {
 	old, exists := t.Owner(c.ID)
@@ -256,9 +249,6 @@ type DeleteOwner struct {
 // Kind implements Command.
 func (*DeleteOwner) Kind() command.Kind { return command.Kind{Number: 151} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*DeleteOwner) FeatureLevel() feature.Level { return 3 }
-
 func (c *DeleteOwner) apply(t *Tx) Result {
 	if sorted.Get(t.owners, c.ID) == nil {
 		return Result{}
@@ -287,9 +277,6 @@ type TransferHunt struct {
 
 // Kind implements Command.
 func (*TransferHunt) Kind() command.Kind { return command.Kind{Number: 152} }
-
-// FeatureLevel returns the level that introduced the command.
-func (*TransferHunt) FeatureLevel() feature.Level { return 3 }
 
 func (c *TransferHunt) apply(t *Tx) Result {
 	old := sorted.Get(t.hunts, c.Hunt.ID)

@@ -2,23 +2,17 @@ package catalog
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
 )
 
 // A cluster has limits that all of the admin's hunts and tokens share, such as MaxTokens. If owners shared those limits
 // too, one owner could use up what another owner or an admin needs. So what an owner creates counts only toward that
 // owner's quota. This file has the quota, and counts what the controller stores for each owner. storage.go adds what
 // the partitions store.
-
-// AccountLevel introduced Quota.Rate, Quota.DocumentBytes, FileSize.Inflated and audit.Act.Owner. Below this level the
-// rate and the size of a document are not limited, because an admin could not yet store a higher limit.
-const AccountLevel feature.Level = 4
 
 // Switch is a yes-or-no setting that can also be unset, so that a default or the previous value applies. Values are
 // persisted: append only.
@@ -46,9 +40,9 @@ type Quota struct {
 	Webhooks    Switch `cbor:"7,keyasint,omitempty"`
 
 	// Rate limits the requests per second of all the owner's tokens together, on each node.
-	Rate int `cbor:"8,keyasint,omitempty" level:"4"`
+	Rate int `cbor:"8,keyasint,omitempty"`
 	// DocumentBytes limits the document of one hunt, before it is deflated.
-	DocumentBytes int64 `cbor:"9,keyasint,omitempty" level:"4"`
+	DocumentBytes int64 `cbor:"9,keyasint,omitempty"`
 }
 
 // DefaultQuota suits a teacher with several classes: a hunt a week for some years, and a few hunts with about
@@ -97,7 +91,7 @@ func (q Quota) or(defaults Quota) Quota {
 
 // huntBytes returns a quarter of StateBytes, and at least MinBudget. It is the largest Budget of one hunt, so that
 // strangers who fill one hunt with teams leave room for the owner's other hunts. The same number limits the sum of the
-// owner's documents and notices, which every node holds.
+// owner's documents.
 func (q Quota) huntBytes() int64 { return max(q.StateBytes/4, MinBudget) }
 
 func (q Quota) check() *fsm.Error {
@@ -130,7 +124,7 @@ func (cat *Catalog) Quota(owner string) Quota {
 // if no such limit applies, as for an admin's token.
 func (cat *Catalog) OwnerRate(token string) (owner string, rate int) {
 	k := sorted.Get(cat.tokens, token)
-	if k == nil || k.Owner == "" || cat.table.Level() < AccountLevel {
+	if k == nil || k.Owner == "" {
 		return "", 0
 	}
 	return k.Owner, cat.Quota(k.Owner).Rate
@@ -170,9 +164,6 @@ type SetDefaultQuota struct {
 // Kind implements Command.
 func (*SetDefaultQuota) Kind() command.Kind { return command.Kind{Number: 153} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*SetDefaultQuota) FeatureLevel() feature.Level { return 3 }
-
 func (c *SetDefaultQuota) apply(t *Tx) Result {
 	if err := c.Quota.check(); err != nil {
 		return rejected(err)
@@ -195,14 +186,10 @@ type OwnerUse struct {
 	Hunts, Tokens int
 	DocumentBytes int // of the owner's documents, deflated
 	InflatedBytes int // of the same documents before deflating; see Catalog.inflatedSize
-	NoticeBytes   int
 	Deleting      int // deleted hunts that not every partition has confirmed
 
 	StateBytes, FileBytes int64 // as recorded in Hunt.Storage
 }
-
-// textBytes returns the size of the documents and notices.
-func (u OwnerUse) textBytes() int { return u.InflatedBytes + u.NoticeBytes }
 
 // plus returns u with n times v added.
 func (u OwnerUse) plus(n int, v OwnerUse) OwnerUse {
@@ -211,7 +198,6 @@ func (u OwnerUse) plus(n int, v OwnerUse) OwnerUse {
 		Tokens:        u.Tokens + n*v.Tokens,
 		DocumentBytes: u.DocumentBytes + n*v.DocumentBytes,
 		InflatedBytes: u.InflatedBytes + n*v.InflatedBytes,
-		NoticeBytes:   u.NoticeBytes + n*v.NoticeBytes,
 		Deleting:      u.Deleting + n*v.Deleting,
 		StateBytes:    u.StateBytes + int64(n)*v.StateBytes,
 		FileBytes:     u.FileBytes + int64(n)*v.FileBytes,
@@ -240,16 +226,13 @@ func (cat *Catalog) addUse(owner string, n int, change OwnerUse) {
 
 // countHunt is addUse for all that a hunt counts toward its owner's quota. h may be nil.
 //
-// The hunt's notices and its document must still be stored, because their sizes are looked up. PutHunt releases the
-// old document before this call. That document is then the newest unreferenced document, which is never evicted.
+// The hunt's document must not have been released yet, because its sizes are looked up.
 func (cat *Catalog) countHunt(h *Hunt, n int) {
 	if h != nil && h.Owner != "" {
-		notices, _ := sorted.Lookup(cat.notices, h.Incarnation)
 		cat.addUse(h.Owner, n, OwnerUse{
 			Hunts:         1,
 			DocumentBytes: cat.DocumentSize(h.Hash),
 			InflatedBytes: cat.inflatedSize(h.Hash),
-			NoticeBytes:   notices.size,
 			StateBytes:    h.stateBytes(),
 			FileBytes:     h.fileBytes(),
 		})
@@ -285,7 +268,6 @@ func (cat *Catalog) sharedUse() OwnerUse {
 		Tokens:        sorted.Len(cat.tokens),
 		DocumentBytes: cat.documentBytes,
 		InflatedBytes: cat.owned.InflatedBytes, // no shared limit counts them
-		NoticeBytes:   cat.noticeBytes,
 		Deleting:      sorted.Len(cat.deleted),
 	}
 	return all.plus(-1, cat.owned)
@@ -294,7 +276,7 @@ func (cat *Catalog) sharedUse() OwnerUse {
 // withinSharedLimits reports whether the admin's hunts fit the limits of the cluster and their reserve.
 func (cat *Catalog) withinSharedLimits() bool {
 	use := cat.sharedUse()
-	return use.Hunts <= cat.capacity(cat.huntLimit(), true) && use.DocumentBytes <= cat.capacity(MaxDocuments, true)
+	return use.Hunts <= capacity(MaxHunts, true) && use.DocumentBytes <= capacity(MaxDocuments, true)
 }
 
 // checkNewHunt returns why the command's owner cannot have the new hunt, or nil.
@@ -331,11 +313,11 @@ func (c *CreateHunt) checkNewHunt(cat *Catalog) *fsm.Error {
 	return nil
 }
 
-// checkDocumentQuota returns BudgetExceeded if a command has grown an owner's documents and notices beyond the quota.
+// checkDocumentQuota returns BudgetExceeded if a command has grown an owner's documents beyond the quota.
 // before is their size in bytes before the command. An edit that does not grow them is always allowed, so an owner
 // whose quota was lowered can still correct or shorten a hunt.
 func (cat *Catalog) checkDocumentQuota(owner string, before int) *fsm.Error {
-	used := cat.OwnerUse(owner).textBytes()
+	used := cat.OwnerUse(owner).InflatedBytes
 	if limit := cat.Quota(owner).huntBytes(); used > before && int64(used) > limit {
 		return fsm.Errorf(fsm.BudgetExceeded,
 			"your quota allows %d MiB for the texts of all your hunts; delete one, or ask an admin to raise it",
@@ -344,30 +326,10 @@ func (cat *Catalog) checkDocumentQuota(owner string, before int) *fsm.Error {
 	return nil
 }
 
-// evictUpload evicts one unreferenced document if there are more than MaxUploads.
-//
-// An upload is unreferenced until its CreateHunt or PutHunt arrives, so an owner who edits quickly could evict other
-// owners' uploads before then. If an owner has more than a quarter of the places, that owner's oldest document is
-// therefore evicted. Otherwise the oldest document of all is.
-func (t *Tx) evictUpload() {
-	const ownerShare = MaxUploads / 4
-	if sorted.Len(t.idleDocuments) <= MaxUploads {
-		return
-	}
-
-	idle := sorted.Values(t.idleDocuments)
-	held := map[string]int{}
-	for _, d := range idle {
-		held[d.Owner]++
-	}
-	excess := slices.IndexFunc(idle, func(d document) bool { return d.Owner != "" && held[d.Owner] > ownerShare })
-	t.setDocument(idle[max(excess, 0)].Hash, nil)
-}
-
 // checkTokenLimit returns why there is no room for a new token, or nil.
 func (cat *Catalog) checkTokenLimit(k *Token) *fsm.Error {
 	if k.Owner == "" {
-		if cat.sharedUse().Tokens >= cat.capacity(MaxTokens, k.createdByAdmin()) {
+		if cat.sharedUse().Tokens >= capacity(MaxTokens, k.createdByAdmin()) {
 			return fsm.Errorf(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first",
 				MaxTokens)
 		}
@@ -407,7 +369,7 @@ func (cat *Catalog) checkWebhookLimit(owner string, byAdmin bool) *fsm.Error {
 
 	own, owned := cat.countWebhooks(owner)
 	switch {
-	case owner == "" && sorted.Len(cat.webhooks)-owned >= cat.capacity(MaxWebhooks, byAdmin):
+	case owner == "" && sorted.Len(cat.webhooks)-owned >= capacity(MaxWebhooks, byAdmin):
 		return errLimit(MaxWebhooks)
 	case owner == "":
 		return nil

@@ -4,7 +4,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
 )
 
 // This file has what the catalog does when acknowledged writes may have been lost: after an unsafe recovery of a
@@ -43,9 +42,6 @@ type AdvanceHunt struct {
 
 // Kind implements Command.
 func (*AdvanceHunt) Kind() command.Kind { return command.Kind{Number: 80} }
-
-// FeatureLevel implements feature.Leveled.
-func (*AdvanceHunt) FeatureLevel() feature.Level { return 2 }
 
 func (c *AdvanceHunt) apply(t *Tx) Result {
 	old := sorted.Get(t.hunts, c.Hunt.ID)
@@ -93,11 +89,6 @@ func (t *Tx) LeaveOldCluster(keepWebhooks bool) {
 
 	t.deleted = sorted.Map[fsm.Incarnation, Hunt]{}
 	t.countUses()
-	for _, d := range sorted.All(t.documents) {
-		if d.refs == 0 {
-			t.setDocument(d.Hash, nil)
-		}
-	}
 
 	if !keepWebhooks {
 		t.webhooks = sorted.Map[string, Webhook]{}

@@ -7,7 +7,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // RestoreHunt adds an entry of a backup's catalog as a new incarnation, which is Restoring until an AdvanceHunt
@@ -15,14 +14,12 @@ import (
 // has the same Backup, and otherwise Conflict.
 type RestoreHunt struct {
 	Hunt Hunt     `cbor:"1,keyasint,omitzero"`
-	File FileSize `cbor:"8,keyasint,omitempty" level:"4"`
+	File FileSize `cbor:"8,keyasint,omitempty"`
 }
 
 // Kind implements Command.
 func (*RestoreHunt) Kind() command.Kind { return command.Kind{Number: 81} }
 
-// FeatureLevel implements feature.Leveled.
-func (*RestoreHunt) FeatureLevel() feature.Level { return 2 }
 
 func (c *RestoreHunt) apply(t *Tx) Result {
 	h := copyOf(&c.Hunt)
@@ -55,8 +52,8 @@ func (c *RestoreHunt) apply(t *Tx) Result {
 	case unrelated >= 0:
 		return reject(fsm.Conflict, "hunt %s would share its printed links with the unrelated hunt %s: "+
 			"delete that first", h.ID, linked[unrelated].ID)
-	case h.Owner == "" && t.sharedUse().Hunts >= t.capacity(t.huntLimit(), true): // only admins restore
-		return rejected(t.errTooManyHunts())
+	case h.Owner == "" && t.sharedUse().Hunts >= capacity(MaxHunts, true): // only admins restore
+		return rejected(errTooManyHunts())
 	}
 
 	if err := t.retainDocument(h.Hash, c.File, h.Owner, true); err != nil {

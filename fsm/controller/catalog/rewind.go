@@ -6,7 +6,7 @@ import (
 	"cairn/fsm/controller/internal/sorted"
 )
 
-// RewindHunt moves back the times that a wrong clock has left in a hunt's entry and notices. It
+// RewindHunt moves back the times that a wrong clock has left in a hunt's entry. It
 // stores the moves as the Rewind of a new version, with which they reach the partitions. It is
 // PreconditionFailed unless the hunt has version IfVersion, so a retry moves nothing twice.
 type RewindHunt struct {
@@ -39,12 +39,6 @@ func (r *RewindHunt) apply(t *Tx) Result {
 	h.Rewind = rewind
 	h.Version++
 	t.storeHunt(h)
-
-	if sent := sorted.Get(t.notices, h.Incarnation); sent != nil {
-		moved := *sent
-		moved.Notices = fsm.Notices(sent.Notices).Retime(rewind.Apply)
-		t.notices = sorted.With(t.notices, h.Incarnation, &moved)
-	}
 	return huntResult(h, true)
 }
 
@@ -70,11 +64,6 @@ func (h *Hunt) timestamps() []*fsm.Time {
 func (cat *Catalog) Timestamps(h Hunt) (all []fsm.Time) {
 	for _, at := range h.timestamps() {
 		all = append(all, *at)
-	}
-	if sent := sorted.Get(cat.notices, h.Incarnation); sent != nil {
-		for _, n := range sent.Notices {
-			all = append(all, n.At)
-		}
 	}
 	return all
 }

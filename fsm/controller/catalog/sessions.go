@@ -20,7 +20,7 @@ type Session struct {
 	KeyHash [32]byte `cbor:"2,keyasint,omitzero"`
 	Renewed fsm.Time `cbor:"3,keyasint,omitempty"`
 	// Expires is when the session of an account ends, even if it is used; zero for other sessions.
-	Expires fsm.Time `cbor:"4,keyasint,omitempty" level:"2"`
+	Expires fsm.Time `cbor:"4,keyasint,omitempty"`
 }
 
 // sessionList holds the sessions of one token, least recently renewed first.

@@ -5,7 +5,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/valid"
 	"cairn/fsm/controller/table"
-	"cairn/fsm/feature"
 )
 
 // Site holds the settings that an admin changes while the cluster runs. A node's flag for the same purpose takes
@@ -31,8 +30,6 @@ type SetSite struct {
 // Kind implements Command.
 func (*SetSite) Kind() command.Kind { return command.Kind{Number: 205} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*SetSite) FeatureLevel() feature.Level { return 3 }
 
 func (c *SetSite) apply(t *Tx) Result {
 	switch {

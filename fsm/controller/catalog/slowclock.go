@@ -8,7 +8,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // Some periods end with a deletion, such as privacy.retain and the time in the trash. If such a period begins while
@@ -18,12 +17,8 @@ import (
 // Other hunts keep their dates. Otherwise a machine that has a wrong clock for a minute after each boot would never
 // erase anything.
 
-const (
-	// SlowClockLevel is the feature level from which periods are suspended.
-	SlowClockLevel feature.Level = 4
-	// clockTolerance is how far a clock may be behind LatestTime before it counts as wrong.
-	clockTolerance = fsm.Time(time.Hour / time.Microsecond)
-)
+// clockTolerance is how far a clock may be behind LatestTime before it counts as wrong.
+const clockTolerance = fsm.Time(time.Hour / time.Microsecond)
 
 // LatestTime returns the latest time at which a hunt was created, opened, closed or moved to the trash, and that hunt.
 // If the cluster was created later, it returns that time and no hunt.
@@ -48,11 +43,6 @@ func latestTimeKey(h *Hunt) string {
 func (cat *Catalog) ClockBehind(now fsm.Time) bool {
 	latest, _ := cat.LatestTime()
 	return latest-now > clockTolerance
-}
-
-// SuspendsPeriods reports whether a hunt that is used at now must have its periods suspended.
-func (cat *Catalog) SuspendsPeriods(now fsm.Time) bool {
-	return cat.table.Level() >= SlowClockLevel && cat.ClockBehind(now)
 }
 
 // HasSuspendedPeriods reports whether any hunt awaits RestartPeriods.
@@ -84,9 +74,6 @@ type SuspendPeriods struct {
 // Kind implements Command.
 func (*SuspendPeriods) Kind() command.Kind { return command.Kind{Number: 166} }
 
-// FeatureLevel implements feature.Leveled.
-func (*SuspendPeriods) FeatureLevel() feature.Level { return 4 }
-
 func (c *SuspendPeriods) apply(t *Tx) Result {
 	h, ok := t.HuntByIncarnation(c.Hunt)
 	if !ok || h.PeriodsSuspended {
@@ -104,9 +91,6 @@ type RestartPeriods struct {
 
 // Kind implements Command.
 func (*RestartPeriods) Kind() command.Kind { return command.Kind{Number: 167} }
-
-// FeatureLevel implements feature.Leveled.
-func (*RestartPeriods) FeatureLevel() feature.Level { return 4 }
 
 func (c *RestartPeriods) apply(t *Tx) Result {
 	if c.Now <= 0 {

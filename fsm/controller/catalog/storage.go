@@ -6,7 +6,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
-	"cairn/fsm/feature"
 )
 
 // An owner's teams and files are spread over partitions, which cannot consult each other while they apply a command.
@@ -88,8 +87,6 @@ type HuntStorage struct {
 	Storage Storage         `cbor:"2,keyasint,omitempty"`
 }
 
-// FeatureLevel implements feature.Leveled.
-func (*RecordStorage) FeatureLevel() feature.Level { return 3 }
 
 func (c *RecordStorage) apply(t *Tx) (res Result) {
 	for _, measured := range c.Hunts {

@@ -25,12 +25,12 @@ type Token struct {
 	// Creator is the ID of the token with which this one is revoked and expires; may be empty.
 	Creator string `cbor:"11,keyasint,omitempty"`
 	// AcceptBy is when the token's invitation expires; zero if it had none.
-	AcceptBy fsm.Time `cbor:"12,keyasint,omitempty" level:"2"`
-	Accepted fsm.Time `cbor:"13,keyasint,omitempty" level:"2"` // zero until the invitation is accepted
+	AcceptBy fsm.Time `cbor:"12,keyasint,omitempty"`
+	Accepted fsm.Time `cbor:"13,keyasint,omitempty"` // zero until the invitation is accepted
 	// Account identifies a person at an identity provider. Such a token has no secret, only sessions.
-	Account string `cbor:"14,keyasint,omitempty" level:"2"`
+	Account string `cbor:"14,keyasint,omitempty"`
 	// Owner is the owner that a creator's token signs in as, or the owner of Hunt. It is empty for the admin.
-	Owner string `cbor:"150,keyasint,omitempty" level:"3"`
+	Owner string `cbor:"150,keyasint,omitempty"`
 }
 
 // Format prints the token's permissions without its hash.

@@ -51,7 +51,7 @@ type CreateToken struct {
 	Now   fsm.Time `cbor:"1,keyasint,omitempty"`
 	Token Token    `cbor:"2,keyasint,omitzero"` // Apply sets Created, and limits Expires to that of the Creator
 	// NewOwner also creates the Owner of a creator's token, with the token's name.
-	NewOwner bool `cbor:"150,keyasint,omitempty" level:"3"`
+	NewOwner bool `cbor:"150,keyasint,omitempty"`
 }
 
 // Kind implements Command.

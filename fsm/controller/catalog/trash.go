@@ -9,7 +9,6 @@ import (
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // TrashPeriod is how long a hunt stays in the trash before it is deleted.
@@ -31,8 +30,6 @@ type TrashHunt struct {
 // Kind allows a retry, because IfVersion rejects a late retry.
 func (*TrashHunt) Kind() command.Kind { return command.Kind{Number: 165, RetrySafe: true} }
 
-// FeatureLevel implements feature.Leveled.
-func (*TrashHunt) FeatureLevel() feature.Level { return 3 }
 
 func (c *TrashHunt) apply(t *Tx) Result {
 	old := sorted.Get(t.hunts, c.Hunt.ID)
@@ -56,7 +53,7 @@ func (c *TrashHunt) apply(t *Tx) Result {
 		h.PausedByTrash = false
 	} else {
 		h.Trashed = c.Now
-		h.PeriodsSuspended = h.PeriodsSuspended || t.SuspendsPeriods(c.Now)
+		h.PeriodsSuspended = h.PeriodsSuspended || t.ClockBehind(c.Now)
 		h.PausedByTrash = h.State == "open"
 		if h.PausedByTrash {
 			t.transition(&h, "paused", c.Now)

@@ -115,7 +115,7 @@ func (c *SetWebhookProgress) apply(t *Tx) Result {
 }
 
 func (cat *Catalog) checkWebhooks() error {
-	limit := cat.capacity(MaxWebhooks, true) + MaxOwnedWebhooks
+	limit := capacity(MaxWebhooks, true) + MaxOwnedWebhooks
 	for id, w := range sorted.All(cat.webhooks) {
 		if sorted.Get(cat.byIncarnation, w.Hunt) == nil || sorted.Len(cat.webhooks) > limit {
 			return violation(7, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, sorted.Len(cat.webhooks))

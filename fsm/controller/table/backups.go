@@ -6,7 +6,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/feature"
 )
 
 // Limits of the backup history.
@@ -14,9 +13,6 @@ const (
 	MaxBackups    = 100     // entries; see RecordBackup for the eviction
 	MaxBackupText = 1 << 10 // bytes in a destination or in the cause of a failure
 )
-
-// IncrementalBackupLevel is the feature level from which scheduled backups are incremental.
-const IncrementalBackupLevel feature.Level = 4
 
 // Backup describes a backup that was written completely.
 type Backup struct {
@@ -36,7 +32,7 @@ type Backup struct {
 	Partitions  []BackupPartition `cbor:"11,keyasint,omitempty"`
 	// Sequence is that of an incremental backup, and 0 for an archive. Size then counts what the backup has added to
 	// its destination, and Hash is that of its manifest.
-	Sequence uint64 `cbor:"12,keyasint,omitempty" level:"4"`
+	Sequence uint64 `cbor:"12,keyasint,omitempty"`
 }
 
 // BackupPartition is the position in a partition's log up to which a backup has all entries.
@@ -61,7 +57,7 @@ type Backups struct {
 	LastFailure BackupFailure `cbor:"3,keyasint,omitempty"`
 	Origin      Origin        `cbor:"4,keyasint,omitempty"`
 
-	Verification BackupVerification `cbor:"5,keyasint,omitzero" level:"4"`
+	Verification BackupVerification `cbor:"5,keyasint,omitzero"`
 }
 
 // BackupVerification is the progress of reading the incremental backups back from their destination.
@@ -79,9 +75,6 @@ type RecordBackupVerification struct {
 
 // Kind implements Command.
 func (*RecordBackupVerification) Kind() command.Kind { return command.Kind{Number: 60} }
-
-// FeatureLevel implements feature.Leveled.
-func (*RecordBackupVerification) FeatureLevel() feature.Level { return 4 }
 
 func (r *RecordBackupVerification) apply(t *Tx) Result {
 	changed := t.backups.Verification != r.Verification

@@ -1,16 +1,19 @@
 package table
 
 import (
+	"cmp"
+
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
 	"cairn/fsm/controller/internal/valid"
+	"cairn/fsm/feature"
 )
 
 // NewCluster describes a cluster that starts with one member.
 type NewCluster struct {
 	ID  string // ULID
 	Now fsm.Time
-	// Member has ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1).
+	// Member has ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means feature.Oldest).
 	Member Member
 	Keys   Keys
 }
@@ -27,7 +30,7 @@ func (t *Tx) Bootstrap(c NewCluster, partitions int, settings Settings) Result {
 	}
 
 	m := c.Member
-	m.Level = max(m.Level, 1)
+	m.Level = cmp.Or(m.Level, feature.Oldest)
 	t.meta.Cluster = c.ID
 	t.meta.Created = c.Now
 	t.meta.Settings = settings

@@ -2,9 +2,11 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
+	"cairn/fsm/feature"
 )
 
 // A node joins in two steps, CheckMember and AddMember, between which package controller checks the node's credential.
@@ -16,7 +18,7 @@ func (t *Tx) CheckMember(m Member) (Member, *fsm.Error) {
 	if err := m.validate(); err != nil {
 		return Member{}, err
 	}
-	m.Level = max(m.Level, 1)
+	m.Level = cmp.Or(m.Level, feature.Oldest)
 	if m.Level < t.meta.Level {
 		return Member{}, fsm.Errorf(fsm.Conflict,
 			"node %s supports only feature level %d, but the cluster is at %d: upgrade it",

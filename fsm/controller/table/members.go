@@ -56,7 +56,7 @@ type Member struct {
 	HTTP        string        `cbor:"4,keyasint,omitempty"` // host:port of the API
 	Zone        string        `cbor:"5,keyasint,omitempty"`
 	Version     string        `cbor:"6,keyasint,omitempty"` // build version
-	Level       feature.Level `cbor:"7,keyasint,omitempty"` // highest supported feature level, at least 1
+	Level       feature.Level `cbor:"7,keyasint,omitempty"` // highest supported feature level
 	State       MemberState   `cbor:"8,keyasint,omitempty"`
 	Since       fsm.Time      `cbor:"9,keyasint,omitempty"` // when State last changed
 	AdminState  AdminState    `cbor:"10,keyasint,omitempty"`

@@ -5,7 +5,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
-	"cairn/fsm/feature"
 )
 
 // DefaultReplicas is the number of replicas per partition until SetReplicas changes it.
@@ -27,8 +26,6 @@ type SetReplicas struct {
 // Kind implements Command.
 func (*SetReplicas) Kind() command.Kind { return command.Kind{Number: 110} }
 
-// FeatureLevel returns the level that introduced the command.
-func (*SetReplicas) FeatureLevel() feature.Level { return 2 }
 
 func (c *SetReplicas) apply(t *Tx) Result {
 	if !ValidReplicas(c.Replicas) {

@@ -65,7 +65,7 @@ type ClusterHeader struct {
 	NextReplica   uint64        `cbor:"11,keyasint,omitempty"` // next replica incarnation to allocate
 	UpgradeWaited time.Duration `cbor:"13,keyasint,omitempty"` // see Upgrade
 
-	Replicas int `cbor:"110,keyasint,omitempty" level:"2"` // see Table.Replicas
+	Replicas int `cbor:"110,keyasint,omitempty"` // see Table.Replicas
 }
 
 // Settings are cluster-wide and fixed at bootstrap. Durations are in microseconds.

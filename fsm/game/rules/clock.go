@@ -17,7 +17,7 @@ type Clock struct {
 	LateMax    time.Duration `cbor:"7,keyasint,omitempty"` // a team that is later has no rank; 0 means unlimited
 
 	// ClaimedTimes ranks an action that a phone queued at its time of play, instead of the time it was received.
-	ClaimedTimes bool `cbor:"8,keyasint,omitempty" level:"2"`
+	ClaimedTimes bool `cbor:"8,keyasint,omitempty"`
 }
 
 // CountsClaims reports whether queued play ranks at its time of play, because the hunt says so or staff have decided

@@ -29,10 +29,10 @@ type Clue struct {
 	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
 	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
 
-	Arrive Arrival `cbor:"20,keyasint,omitempty" level:"2"`
+	Arrive Arrival `cbor:"20,keyasint,omitempty"`
 
 	// Continues makes the wrong answer that reaches Limit unlock what a solve would, as in a quiz.
-	Continues bool `cbor:"190,keyasint,omitempty" level:"3"`
+	Continues bool `cbor:"190,keyasint,omitempty"`
 }
 
 // Arrival is how a team shows that it has reached a clue, before it gets the task. Values are stored: append only.

@@ -33,7 +33,7 @@ type Prize struct {
 	// cannot go to another team.
 	Codes bool `cbor:"4,keyasint,omitempty"`
 	// PerAddress is the number of wins from one network address beyond which staff must approve. 0 means no limit.
-	PerAddress uint32 `cbor:"161,keyasint,omitempty" level:"3"`
+	PerAddress uint32 `cbor:"161,keyasint,omitempty"`
 }
 
 // LimitsAddresses reports whether a clue wins a prize that has a limit per address. An empty clue stands for any.

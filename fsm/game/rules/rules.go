@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 )
 
 // Hunt is the part of a hunt's document that partitions need. It contains no
@@ -29,11 +28,11 @@ type Hunt struct {
 	// Budget is the bytes that all partitions together may use; 0 means unlimited.
 	Budget int64 `cbor:"15,keyasint,omitempty"`
 	// StartKeys is the number of keys that each team begins with.
-	StartKeys uint32 `cbor:"95,keyasint,omitempty" level:"2"`
+	StartKeys uint32 `cbor:"95,keyasint,omitempty"`
 	// Visitors admits teams without a name, which are deleted when they are idle.
-	Visitors bool `cbor:"50,keyasint,omitempty" level:"2"`
+	Visitors bool `cbor:"50,keyasint,omitempty"`
 	// OfflineAll means that phones hold every clue, answer and hint.
-	OfflineAll bool `cbor:"61,keyasint,omitempty" level:"2"`
+	OfflineAll bool `cbor:"61,keyasint,omitempty"`
 
 	// Opened is when the hunt was created or last left draft. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`
@@ -43,11 +42,11 @@ type Hunt struct {
 	Revoked        []fsm.ClueID `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
 
 	// Categories are the sorted ids of the categories that teams can be in.
-	Categories []string `cbor:"120,keyasint,omitempty" level:"3"`
+	Categories []string `cbor:"120,keyasint,omitempty"`
 
-	Prizes []Prize `cbor:"80,keyasint,omitempty" level:"2"`
+	Prizes []Prize `cbor:"80,keyasint,omitempty"`
 	// Recovered comes from the catalog; see catalog.Hunt.
-	Recovered uint64 `cbor:"81,keyasint,omitempty" level:"2"`
+	Recovered uint64 `cbor:"81,keyasint,omitempty"`
 }
 
 // Division is a declared group of teams.
@@ -199,15 +198,6 @@ const (
 	criterionEnd
 )
 
-// FeatureLevel implements feature.Leveled.
-func (c Criterion) FeatureLevel() feature.Level {
-	switch c {
-	case ByReleaseTime:
-		return 3
-	default:
-		return 1
-	}
-}
 
 // MaxCriteria limits the length of a ranking. It is the length of the rank keys that nodes exchange, so it
 // must not grow with a new criterion.

@@ -13,7 +13,7 @@ import (
 //   - The tag "field" is its name in the document. cluster/hunt/document/field.go explains the tags for its range.
 //   - The tag "follows" is its position in the document, if it should not stand with the struct's first field.
 //   - The tag "cbor" is its key in the rules, which the embedding struct must not use either.
-//   - The tag "level" is the feature level that has introduced it.
+//   - The tag "level" is the feature level that has introduced it, if that is above feature.Oldest.
 //
 // The document checks a value against the tags. A replica does not trust its input, so Hunt.Validate checks again
 // whatever the rules depend on. Phones that play offline get the settings of all clues, also of locked ones, so a
@@ -30,10 +30,10 @@ type HuntSettings struct {
 	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
 	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h" follows:"ranking" cbor:"18,keyasint,omitempty"`
 	// This much of each clue's time is left out of the ranking key release_time. It does not affect points.
-	ReleaseGrace time.Duration `field:"release_grace" follows:"time_precision" cbor:"230,keyasint,omitempty" level:"4"`
+	ReleaseGrace time.Duration `field:"release_grace" follows:"time_precision" cbor:"230,keyasint,omitempty"`
 	// Staff have accepted the times that phones claim, so all queued play counts at them, even without a contact. The
 	// server sets this, keeps it if an edit leaves it out, and removes it from copies and later runs.
-	ClaimsAccepted bool `field:"claims_accepted" follows:"clock" cbor:"237,keyasint,omitempty" level:"4"`
+	ClaimsAccepted bool `field:"claims_accepted" follows:"clock" cbor:"237,keyasint,omitempty"`
 	// The clue whose solve is the finish. With a clock, it ends a team's play.
 	FinishClue fsm.ClueID `field:"finish_clue" as:"clue" follows:"release_grace" cbor:"7,keyasint,omitempty"`
 }
@@ -43,14 +43,14 @@ type ClueSettings struct {
 	// The clue's value, or with scoring its initial value. An edit applies to past solves.
 	Points int64 `field:"points" max:"MaxPoints" cbor:"3,keyasint,omitempty"`
 	// Makes the points fall with the time that a team takes. It cannot be combined with scoring.
-	TimeDecay *TimeDecay `field:"time_decay" follows:"scoring" cbor:"230,keyasint,omitempty" level:"4"`
+	TimeDecay *TimeDecay `field:"time_decay" follows:"scoring" cbor:"230,keyasint,omitempty"`
 	// With false, its points count, but the time of its solve counts for no ranking key, as for a survey. The default
 	// is true.
-	NoTieBreak bool `field:"tie_break" as:"negated" follows:"first_solves" cbor:"120,keyasint,omitempty" level:"3"`
+	NoTieBreak bool `field:"tie_break" as:"negated" follows:"first_solves" cbor:"120,keyasint,omitempty"`
 	// The keys that a team pays for the clue. Its unlock then only offers it.
-	KeyCost int `field:"key_cost" max:"MaxKeys" follows:"unlock" cbor:"95,keyasint,omitempty" level:"2"`
+	KeyCost int `field:"key_cost" max:"MaxKeys" follows:"unlock" cbor:"95,keyasint,omitempty"`
 	// The keys that a team gets for solving or skipping the clue.
-	GivesKeys int `field:"gives_keys" max:"MaxKeys" follows:"teaser" cbor:"96,keyasint,omitempty" level:"2"`
+	GivesKeys int `field:"gives_keys" max:"MaxKeys" follows:"teaser" cbor:"96,keyasint,omitempty"`
 	// From then on, the clue takes no guesses.
 	ClosesAt fsm.Time `field:"closes_at" follows:"attempts" cbor:"9,keyasint,omitempty"`
 	// Lets a team give up the clue and unlock what its solve would.

@@ -2,7 +2,6 @@ package view
 
 import (
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
 
@@ -20,14 +19,6 @@ const (
 // String returns the form's name in the API.
 func (f Form) String() string { return nameOf(f, "photo", "video", "text") }
 
-// FeatureLevel returns the level that introduced the form.
-func (f Form) FeatureLevel() feature.Level {
-	switch f {
-	case FormVideo, FormText:
-		return 2
-	}
-	return 1
-}
 
 // ListGallery returns the items of KindPhoto by team, oldest first. Decisions do not change that order.
 type ListGallery struct {
@@ -39,7 +30,6 @@ type ListGallery struct {
 }
 
 func (ListGallery) Number() Number[[]Item]      { return 60 }
-func (ListGallery) FeatureLevel() feature.Level { return 2 }
 func (q ListGallery) InRange() bool             { return validLimit(q.Limit) }
 
 // Highlight is a solve or an accepted photo of a team that is on the leaderboard.
@@ -59,7 +49,6 @@ type ListAcceptedPhotos struct {
 }
 
 func (ListAcceptedPhotos) Number() Number[[]Highlight] { return 61 }
-func (ListAcceptedPhotos) FeatureLevel() feature.Level { return 2 }
 func (q ListAcceptedPhotos) InRange() bool             { return validLimit(q.PerClue) }
 
 // ListAlbum returns the photos and videos that were sent for the album, with the exclusions of ListAcceptedPhotos. It
@@ -71,7 +60,6 @@ type ListAlbum struct {
 }
 
 func (ListAlbum) Number() Number[Album]       { return 63 }
-func (ListAlbum) FeatureLevel() feature.Level { return 4 }
 func (q ListAlbum) InRange() bool             { return validLimit(q.Limit) }
 
 // Album is the response to ListAlbum.
@@ -87,7 +75,6 @@ type ListLatestSolves struct {
 }
 
 func (ListLatestSolves) Number() Number[LatestSolves] { return 62 }
-func (ListLatestSolves) FeatureLevel() feature.Level  { return 2 }
 func (q ListLatestSolves) InRange() bool              { return validLimit(q.Limit) }
 
 // LatestSolves is the response to ListLatestSolves.

@@ -21,8 +21,8 @@ type Item struct {
 	Media    string     `cbor:"9,keyasint,omitempty"`  // of a photo
 	Counted  bool       `cbor:"10,keyasint,omitempty"` // the photo counts before it is reviewed
 	Form     Form       `cbor:"16,keyasint,omitempty"`
-	Album    bool       `cbor:"240,keyasint,omitempty" level:"4"` // the photo was sent for the album
-	Hidden   bool       `cbor:"241,keyasint,omitempty" level:"4"` // see game.HidePhoto
+	Album    bool       `cbor:"240,keyasint,omitempty"` // the photo was sent for the album
+	Hidden   bool       `cbor:"241,keyasint,omitempty"` // see game.HidePhoto
 
 	// Judge is the holder of the claim on an open item, or the author of the decision.
 	Judge        Judge    `cbor:"11,keyasint,omitempty"`

@@ -1,9 +1,6 @@
 package view
 
-import (
-	"cairn/fsm"
-	"cairn/fsm/feature"
-)
+import "cairn/fsm"
 
 // ListNotices returns the next notices of a hunt's home partition. If the partition's list does not continue After,
 // the page begins with the first notice.
@@ -13,8 +10,6 @@ type ListNotices struct {
 
 func (ListNotices) Number() Number[NoticePage] { return 194 }
 
-// FeatureLevel implements feature.Leveled.
-func (ListNotices) FeatureLevel() feature.Level { return 4 }
 
 // NoticePage is the result of ListNotices.
 type NoticePage struct {

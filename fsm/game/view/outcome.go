@@ -1,9 +1,6 @@
 package view
 
-import (
-	"cairn/fsm"
-	"cairn/fsm/feature"
-)
+import "cairn/fsm"
 
 // ClueOutcome is how a team has done at a clue. Values are sent between nodes: append only.
 type ClueOutcome uint8
@@ -78,7 +75,6 @@ type ScanOutcomes struct {
 }
 
 func (ScanOutcomes) Number() Number[OutcomeScan] { return 210 }
-func (ScanOutcomes) FeatureLevel() feature.Level { return 4 }
 func (q ScanOutcomes) InRange() bool             { return validLimit(q.Limit) }
 
 // ListOutcomes returns the rows of those of the teams that the partition has. A test team has no row. The error is
@@ -88,5 +84,4 @@ type ListOutcomes struct {
 }
 
 func (ListOutcomes) Number() Number[[]TeamOutcomes] { return 211 }
-func (ListOutcomes) FeatureLevel() feature.Level    { return 4 }
 func (q ListOutcomes) InRange() bool                { return validLimit(len(q.Teams)) }

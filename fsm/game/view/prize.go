@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 )
 
@@ -72,11 +71,11 @@ type Winner struct {
 	Released    bool     `cbor:"8,keyasint,omitempty"` // the team's journal has the revocation too
 
 	// Awarded means that staff gave the prize, so that it depends on no solve.
-	Awarded bool   `cbor:"160,keyasint,omitempty" level:"3"`
-	Address uint64 `cbor:"162,keyasint,omitempty" level:"3"` // see PendingClaim; 0 once it is erased
+	Awarded bool   `cbor:"160,keyasint,omitempty"`
+	Address uint64 `cbor:"162,keyasint,omitempty"` // see PendingClaim; 0 once it is erased
 	// Undos counts the collections that were undone. Of two copies of a win, the copy with more undos is newer.
-	Undos  uint32 `cbor:"163,keyasint,omitempty" level:"3"`
-	Undoer uint64 `cbor:"164,keyasint,omitempty" level:"3"` // identifies the request of the last undo
+	Undos  uint32 `cbor:"163,keyasint,omitempty"`
+	Undoer uint64 `cbor:"164,keyasint,omitempty"` // identifies the request of the last undo
 }
 
 // PrizeStatus is the state of a prize's ledger. It is zero until the ledger's first change.
@@ -166,14 +165,6 @@ type ListRecordedWinners struct {
 
 func (ListRecordedWinners) Number() Number[[]Winner] { return 82 }
 
-// GetTeamNames returns the name of each team, or "" for a team that is not in the partition.
-type GetTeamNames struct {
-	Teams []Claimant `cbor:"1,keyasint,omitempty"`
-}
-
-func (GetTeamNames) Number() Number[[]string] { return 83 }
-func (q GetTeamNames) InRange() bool          { return validLimit(len(q.Teams)) }
-
 // Entrant is a team with the facts that decide whether staff should give it a prize.
 type Entrant struct {
 	PendingClaim `cbor:"1,keyasint,omitempty"` // with a SolvedAt only if Solved, and a Wait only if it is pending
@@ -192,9 +183,8 @@ type GetEntrants struct {
 	Teams []fsm.TeamID `cbor:"2,keyasint,omitempty"`
 }
 
-func (GetEntrants) Number() Number[[]Entrant]   { return 160 }
-func (GetEntrants) FeatureLevel() feature.Level { return 3 }
-func (q GetEntrants) InRange() bool             { return validLimit(len(q.Teams)) }
+func (GetEntrants) Number() Number[[]Entrant] { return 160 }
+func (q GetEntrants) InRange() bool           { return validLimit(len(q.Teams)) }
 
 // ListRunnersUp returns the first competing teams that have an accepted solve of a prize's clue, and have never
 // won the prize.
@@ -203,9 +193,8 @@ type ListRunnersUp struct {
 	Limit int    `cbor:"2,keyasint,omitempty"`
 }
 
-func (ListRunnersUp) Number() Number[[]Entrant]   { return 161 }
-func (ListRunnersUp) FeatureLevel() feature.Level { return 3 }
-func (q ListRunnersUp) InRange() bool             { return validLimit(q.Limit) }
+func (ListRunnersUp) Number() Number[[]Entrant] { return 161 }
+func (q ListRunnersUp) InRange() bool           { return validLimit(q.Limit) }
 
 // HeldGroup stands for the claims from one address that wait for approval.
 type HeldGroup struct {
@@ -219,4 +208,3 @@ type ListHeldGroups struct {
 }
 
 func (ListHeldGroups) Number() Number[[]HeldGroup] { return 162 }
-func (ListHeldGroups) FeatureLevel() feature.Level { return 3 }

@@ -3,7 +3,6 @@ package view
 import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
 
@@ -66,8 +65,6 @@ type GetStorage struct{}
 
 func (GetStorage) Number() Number[Storage] { return 154 }
 
-// FeatureLevel implements feature.Leveled.
-func (GetStorage) FeatureLevel() feature.Level { return 3 }
 
 // Storage is the result of GetStorage, in bytes.
 type Storage struct {
@@ -86,7 +83,7 @@ type GetExpiries struct {
 	Restored fsm.Time `cbor:"1,keyasint,omitempty"` // no period begins earlier; see catalog.Catalog.PeriodStart
 	// Until, unless it is 0, selects the teams that have not expired and are due by then. An unloaded hunt that has
 	// no work by then has none of them, and is not loaded.
-	Until fsm.Time `cbor:"165,keyasint,omitempty" level:"3"`
+	Until fsm.Time `cbor:"165,keyasint,omitempty"`
 }
 
 func (GetExpiries) Number() Number[Expiries] { return 30 }

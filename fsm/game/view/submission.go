@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 )
 
 // Submission is a recorded answer.
@@ -67,15 +66,6 @@ const (
 	verdictEnd
 )
 
-// FeatureLevel implements feature.Leveled.
-func (v Verdict) FeatureLevel() feature.Level {
-	switch v {
-	case VerdictArrived:
-		return 2
-	default:
-		return 1
-	}
-}
 
 // String returns the verdict's name in the API.
 func (v Verdict) String() string {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 )
@@ -167,9 +166,6 @@ type UnlockedClue struct {
 	// attempts again.
 	Spent bool `cbor:"190,keyasint,omitempty"`
 
-	// GivesKeys is sent for the nodes of version 1.1.0. Later versions show it from the clue's settings.
-	GivesKeys uint32 `cbor:"95,keyasint,omitempty"`
-
 	// Away means that the team has yet to arrive. It must not see the task, nor anything about it.
 	Away bool `cbor:"20,keyasint,omitempty"`
 
@@ -281,7 +277,7 @@ type ListTeams struct {
 	Search string     `cbor:"1,keyasint,omitempty"` // a part of the id, name or division, in any case
 	After  fsm.TeamID `cbor:"2,keyasint,omitempty"`
 	Limit  int        `cbor:"3,keyasint,omitempty"`
-	// WholeName lists only the teams whose name equals Search, in any case. Nodes below level 3 ignore it.
+	// WholeName lists only the teams whose name equals Search, in any case.
 	WholeName bool `cbor:"215,keyasint,omitempty"`
 }
 
@@ -303,9 +299,6 @@ type FindHuntsByJoinCode struct {
 }
 
 func (FindHuntsByJoinCode) Number() Number[[]fsm.HuntRef] { return 185 }
-
-// FeatureLevel implements feature.Leveled.
-func (FindHuntsByJoinCode) FeatureLevel() feature.Level { return 3 }
 
 // GetStarts returns the assigned starts of the teams that have not played. It visits every team.
 type GetStarts struct{}
@@ -332,9 +325,6 @@ func (s *Starts) Add(other Starts) {
 type GetDeadlines struct{}
 
 func (GetDeadlines) Number() Number[Deadlines] { return 190 }
-
-// FeatureLevel implements feature.Leveled.
-func (GetDeadlines) FeatureLevel() feature.Level { return 3 }
 
 // Deadlines is the range of the times at which the clocks of some teams end. The zero value is that of no teams.
 type Deadlines struct {

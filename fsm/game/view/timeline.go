@@ -7,7 +7,6 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -168,17 +167,6 @@ const (
 	AdjustmentKinds                           // the number of kinds
 )
 
-// FeatureLevel implements feature.Leveled.
-func (k AdjustmentKind) FeatureLevel() feature.Level {
-	switch k {
-	case AdjustArrive, AdjustKeys:
-		return 2
-	case AdjustFastForward:
-		return 3
-	default:
-		return 1
-	}
-}
 
 // String returns the kind's name in the API.
 func (k AdjustmentKind) String() string {

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
 
@@ -73,9 +72,9 @@ func (h *hunt) Fold(now fsm.Time, team fsm.TeamID, j *partition.Journal) error {
 	return h.Hunt.Fold(now, team, j)
 }
 
-func (h *hunt) Install(now fsm.Time, level feature.Level, version uint64, rules []byte) (*fsm.Error, error) {
+func (h *hunt) Install(now fsm.Time, version uint64, rules []byte) (*fsm.Error, error) {
 	defer h.pass(Install)
-	return h.Hunt.Install(now, level, version, rules)
+	return h.Hunt.Install(now, version, rules)
 }
 
 func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {

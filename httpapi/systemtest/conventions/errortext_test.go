@@ -15,7 +15,6 @@ var textReaders = map[string]string{
 	"cluster/hunt/document/json.go endsEarly":             "encoding/json has one type for all syntax errors",
 	"cluster/hunt/document/importer/xml.go decodeXML":     "so has encoding/xml",
 	"cluster/hunt/document/yamlsyntax.go locateYAMLError": "the YAML library's errors have no type",
-	"httpapi/client/do.go legacyReason":                   "version 1.1.0 sends no reason",
 
 	// These only ask whether two texts are the same, whatever they say.
 	"cluster/hunt/play/submit.go withArguments":           "the log has only the text of a reply",

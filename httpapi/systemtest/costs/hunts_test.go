@@ -36,8 +36,8 @@ type hunt struct {
 const (
 	heavyTeam = "heavy" // the team that has made itself expensive
 	manyTeams = 3000
-	// manyHunts and manyTokens leave room below the limits, for the requests that create a hunt or a token.
-	manyHunts  = catalog.MaxHuntsAtLevel2 - 100
+	manyHunts = 9_900
+	// manyTokens leaves room below the limit, for the requests that create a token.
 	manyTokens = catalog.MaxTokens / 2
 )
 

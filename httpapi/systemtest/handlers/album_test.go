@@ -66,7 +66,6 @@ func (h *testHunt) wantAlbum(team, want string) {
 // withAlbum starts with three accepted photos: 1 of red and 2 of blue for the first clue, and 3 of red for the second.
 func withAlbum(t *testing.T, test func(t *testing.T, h *testHunt, first string)) {
 	withRally(t, func(t *testing.T, h *testHunt) {
-		h.cluster.Finalize()
 		h.edit(albumRally)
 		first := h.sendForAlbum("red", "pose", photo(1))
 		h.decide(first, "accept")
@@ -178,7 +177,6 @@ func TestAlbumIsOnlyForTheHuntsTeams(t *testing.T) {
 
 func TestAlbumLeavesOutEarlierPhotos(t *testing.T) {
 	withRally(t, func(_ *testing.T, h *testHunt) {
-		h.cluster.Finalize()
 		h.decide(h.sendPhoto("red", "pose", 1), "accept")
 		judgedLater := h.sendForAlbum("blue", "pose", photo(2)) // the hunt has no album yet
 
@@ -236,7 +234,6 @@ func TestHiddenPhoto(t *testing.T) {
 
 		// An archive keeps both what is hidden and what was sent for the album.
 		imported := &testHunt{server: newServer(t), t: t}
-		imported.cluster.Finalize()
 		imported.advance(time.Hour)
 		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
 		imported.must(t, nil, "POST", "/v1/archives?results=true", apitest.Organizer, archive)
@@ -350,20 +347,6 @@ func TestAlbumThumbnailIsDrawnOnce(t *testing.T) {
 		h.decide(item, "hide")
 		expire()
 		h.do(t, "GET", "/v1/hunts/h"+path, h.tokens["red"], "").is(t, 404, "the cached thumbnail of a hidden photo")
-	})
-}
-
-// TestAlbumNeedsLevel4 checks that an older node gets nothing that it could not decode.
-func TestAlbumNeedsLevel4(t *testing.T) {
-	withRally(t, func(t *testing.T, h *testHunt) {
-		h.cluster.Level = 3
-		h.do(t, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(albumRally), "If-Match", "*").
-			is(t, 409, "an album")
-
-		item := h.sendForAlbum("red", "pose", photo(1))
-		h.decide(item, "accept")
-		h.wantAlbum("red", "")
-		h.do(t, "POST", "/v1/hunts/h/inbox/"+item+"/hide", apitest.Organizer, "").is(t, 409, "hiding a photo")
 	})
 }
 

@@ -240,10 +240,9 @@ func TestExportFailsWithoutItsRecord(t *testing.T) {
 	}
 }
 
-func TestFinalizedClusterRecordsExportInPartition(t *testing.T) {
+func TestExportIsRecordedInPartition(t *testing.T) {
 	const export = "/v1/hunts/maze/export?results=true"
 	s := newServer(t)
-	s.cluster.Finalize()
 	s.withMaze(t)
 
 	before := s.cluster.Metadata().State()

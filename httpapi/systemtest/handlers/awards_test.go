@@ -157,14 +157,8 @@ func TestStaffGivePrize(t *testing.T) {
 }
 
 func newPoetryHunt(t *testing.T, review, stock string) prizeHunt {
-	return finalized(newTestHunt(t, `"clues":[{"id":"a","answers":[{"kind":"open","review":"`+review+`"}]}],
-		"prizes":[{"id":"mug","clue":"a",`+stock+`}]`, "red", "blue", "green", "pink"))
-}
-
-// finalized raises the feature level that the services find in the metadata.
-func finalized(h *testHunt) prizeHunt {
-	h.cluster.Finalize()
-	return prizeHunt{h}
+	return prizeHunt{newTestHunt(t, `"clues":[{"id":"a","answers":[{"kind":"open","review":"`+review+`"}]}],
+		"prizes":[{"id":"mug","clue":"a",`+stock+`}]`, "red", "blue", "green", "pink")}
 }
 
 // write submits an open answer, whose prize must wait for a judge. It returns the id of the inbox item.
@@ -263,7 +257,7 @@ func (h prizeHunt) solveFrom(address, team, want string) {
 }
 
 func TestPrizePerAddress(t *testing.T) {
-	h := finalized(newTestHunt(t, withPrize(`"count":12,"per_address":5`)))
+	h := prizeHunt{newTestHunt(t, withPrize(`"count":12,"per_address":5`))}
 	for i := range 20 {
 		want := "won"
 		if i >= 5 {
@@ -309,7 +303,7 @@ func TestPrizePerAddress(t *testing.T) {
 func TestPrivacyNoticeMentionsAddress(t *testing.T) {
 	for settings, want := range map[string]bool{`"count":9`: false, `"count":9,"per_address":1`: true} {
 		var hunt rest.Hunt
-		finalized(newTestHunt(t, withPrize(settings))).get(&hunt, "", apitest.Organizer)
+		prizeHunt{newTestHunt(t, withPrize(settings))}.get(&hunt, "", apitest.Organizer)
 		if hunt.Privacy.Address != want {
 			t.Errorf("with %s, privacy.address is %t", settings, hunt.Privacy.Address)
 		}
@@ -317,7 +311,7 @@ func TestPrivacyNoticeMentionsAddress(t *testing.T) {
 }
 
 func TestLimitPerAddressChanges(t *testing.T) {
-	h := finalized(newTestHunt(t, withPrize(`"count":9,"per_address":1`)))
+	h := prizeHunt{newTestHunt(t, withPrize(`"count":9,"per_address":1`))}
 	h.solveFrom("192.0.2.7", "red", "won")
 	h.solveFrom("192.0.2.7", "blue", "pending")
 	h.solveFrom("192.0.2.7", "green", "pending")
@@ -334,7 +328,7 @@ func TestLimitPerAddressChanges(t *testing.T) {
 
 func TestAddressesExpireByAConfirmedClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := finalized(newTestHunt(t, `"privacy":{"retain":"24h"},`+withPrize(`"count":9,"per_address":1`)))
+		h := prizeHunt{newTestHunt(t, `"privacy":{"retain":"24h"},`+withPrize(`"count":9,"per_address":1`))}
 		h.solveFrom("192.0.2.7", "red", "won")
 
 		h.advance(48 * time.Hour)
@@ -416,7 +410,7 @@ func (h prizeHunt) ref() fsm.HuntRef {
 func TestLatePlayIsLimitedPerAddress(t *testing.T) {
 	fields := offlineRace("all", "claimed") + `,"prizes":[{"id":"mug","clue":"gate","count":9,"per_address":1}]`
 	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
-		prizes := finalized(h.testHunt)
+		prizes := prizeHunt{h.testHunt}
 		h.add("red", "blue")
 		phone := h.at("1m").disconnect("red", "a")
 		h.at("10m").wantText(h.play("blue", "/submissions", `{"clue":"gate","answer":"x"}`), `"won"`)

@@ -55,7 +55,6 @@ func TestDefaultBudgetStopsAnArchive(t *testing.T) {
 // The hunts are created while they are all empty, so each has the largest budget. Maintain never runs.
 func TestImportsIntoManyHuntsShareTheQuota(t *testing.T) {
 	s := newServer(t)
-	s.cluster.Finalize()
 	ada := s.creator(t, "Ada")
 	hunts := make([]string, 12)
 	for i := range hunts {

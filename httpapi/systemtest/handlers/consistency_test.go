@@ -40,11 +40,11 @@ func TestConsistencyCheck(t *testing.T) {
 	}
 	s.cluster.Fault = func(method string) error {
 		if method == "CheckConsistency" {
-			return fsm.Errorf(fsm.Conflict, "the cluster's feature level is 1")
+			return fsm.Errorf(fsm.Conflict, "injected")
 		}
 		return nil
 	}
-	if a := s.do(t, "POST", "/v1/cluster/consistency-checks", apitest.Admin, `{}`); a.status != http.StatusConflict || a.code(t) != "conflict" || !strings.Contains(a.body, "feature level") {
-		t.Errorf("below the level: %d %s", a.status, a.body)
+	if a := s.do(t, "POST", "/v1/cluster/consistency-checks", apitest.Admin, `{}`); a.status != http.StatusConflict || a.code(t) != "conflict" || !strings.Contains(a.body, "injected") {
+		t.Errorf("a rejected check: %d %s", a.status, a.body)
 	}
 }

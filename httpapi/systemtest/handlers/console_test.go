@@ -49,7 +49,6 @@ func withVersions(t *testing.T, versions []map[string]any, test func(t *testing.
 
 		base := &testHunt{server: newServer(t), t: t, tokens: map[string]string{}}
 		h := &consoleHunt{timedHunt: &timedHunt{testHunt: base}, unsaved: versions}
-		h.cluster.Finalize()
 		h.cluster.Clock = func() fsm.Time { return h.now }
 		h.at("-1h")
 

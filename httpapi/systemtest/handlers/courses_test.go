@@ -300,7 +300,6 @@ func TestGuessesFromTooFarDoNotEscapeTheLimit(t *testing.T) {
 
 func TestOnlyOrganizersNameUndeclaredDivisions(t *testing.T) {
 	h := newTestHunt(t, `"registration":"open"`)
-	h.cluster.Finalize()
 	register := func(token, body string) response { return h.do(t, "POST", "/v1/hunts/h/teams", token, body) }
 
 	register(apitest.Organizer, `{"name":"A","division":"junior"}`).is(t, 201, "an organizer's division")

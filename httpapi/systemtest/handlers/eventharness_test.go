@@ -44,16 +44,6 @@ func (p *pipeServer) Addr() net.Addr { return &net.TCPAddr{} }
 func withStreams(
 	t *testing.T, major int, test func(t *testing.T, s *pipeServer, red, blue string), edit ...func(*httpapi.Config),
 ) {
-	withStreamsBeforeFinalizing(t, major, func(t *testing.T, s *pipeServer, red, blue string) {
-		s.cluster.Finalize()
-		test(t, s, red, blue)
-	}, edit...)
-}
-
-// withStreamsBeforeFinalizing is withStreams with a controller that is still at the first feature level.
-func withStreamsBeforeFinalizing(
-	t *testing.T, major int, test func(t *testing.T, s *pipeServer, red, blue string), edit ...func(*httpapi.Config),
-) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // a shared read continues after its requests have ended
 		p := &pipeServer{server: newServer(t, edit...), t: t, conns: make(chan net.Conn)}

@@ -45,22 +45,6 @@ func (h *testHunt) wantGallery(query string, want ...string) {
 	}
 }
 
-func TestGalleryAndVideosNeedLevel2(t *testing.T) {
-	h := newTestHunt(t, `"clues":[{"id":"pose","answers":[{"kind":"photo"}]},{"id":"a","answers":["x"]}]`, "red")
-	h.cluster.Level = 1
-	h.guess("red", "a", "x")
-	h.post(nil, "/notices", apitest.Organizer, `{"text":"Lunch"}`)
-	h.post(nil, "/media", h.tokens["red"], photo(1))
-	h.do(t, "POST", "/v1/hunts/h/media", h.tokens["red"], clip).is(t, 409, "a video")
-	h.do(t, "GET", "/v1/hunts/h/gallery", apitest.Organizer, "").is(t, 409, "the gallery")
-	h.do(t, "GET", "/v1/hunts/h/photos.zip", apitest.Organizer, "").is(t, 409, "the zip")
-	var screen rest.Screen
-	h.get(&screen, "/screen", apitest.Organizer)
-	if len(screen.Solves) != 0 || len(screen.Notices) != 1 {
-		t.Errorf("the screen is %+v, want only the notice", screen)
-	}
-}
-
 func TestOpenAndVideoAnswers(t *testing.T) {
 	h := newTestHunt(t, rallyClues, "red")
 	red := h.tokens["red"]

@@ -11,7 +11,6 @@ import (
 
 func TestListHuntsSearchesAndOrders(t *testing.T) {
 	s := newServer(t)
-	s.cluster.Finalize()
 	for _, h := range []struct {
 		id, title string
 		public    bool

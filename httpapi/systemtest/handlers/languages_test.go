@@ -192,7 +192,6 @@ func TestEditMarksOutdatedTranslations(t *testing.T) {
 			"answers":[{"de":"` + answer + `","en":"oak"}]}]`
 	}
 	h := newTestHunt(t, tree("Am Tor?", "Eiche"))
-	h.cluster.Finalize()
 
 	var edited rest.Hunt
 	h.must(t, &edited, "PUT", "/v1/hunts/h", apitest.Organizer, testDocument(tree("Am Teich?", "Weide")),

@@ -332,15 +332,6 @@ func TestClaimedTimesApplyWheneverPlayArrives(t *testing.T) {
 	})
 }
 
-func TestClaimedTimesNeedAFinalizedUpgrade(t *testing.T) {
-	withTimedHunt(t, shortRace, func(_ *testing.T, h *timedHunt) {
-		h.cluster.Level = 3
-		const pending = "one clock for late play needs feature level 4"
-		h.wantText(h.try("POST", "/claimed_times", ""), pending)
-		h.wantText(h.try("POST", "/results/preview", `{"claimed_times":true}`), pending)
-	})
-}
-
 func TestSilentPhones(t *testing.T) {
 	withTimedHunt(t, offlineRace("sealed", "arrival"), func(t *testing.T, h *timedHunt) {
 		report := func(player string) {

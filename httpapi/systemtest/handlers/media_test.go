@@ -131,7 +131,6 @@ func TestFileOfAVersionThatTheNodeLacks(t *testing.T) {
 
 func TestFilesOfNotices(t *testing.T) {
 	s, red, blue := newGallery(t, "")
-	s.cluster.Finalize()
 	send := func(content, audience string) {
 		s.must(t, nil, "POST", "/v1/hunts/g/notices", apitest.Organizer, `{"text":"![](media:`+mediaID(content)+`)"`+audience+`}`)
 	}

@@ -3,7 +3,6 @@ package handlers
 import (
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -78,18 +77,10 @@ func TestNoticeAudience(t *testing.T) {
 }
 
 func TestSendNotice(t *testing.T) {
-	t.Run("controller", func(t *testing.T) { testSendNotice(t, false) })
-	t.Run("partition", func(t *testing.T) { testSendNotice(t, true) })
-}
-
-func testSendNotice(t *testing.T, finalized bool) {
 	s := newServer(t)
 	s.withMaze(t)
-	if finalized {
-		s.cluster.Finalize()
-		now := s.cluster.Now()
-		s.cluster.Clock = func() fsm.Time { return now } // so that the notice gets the same time in both tests
-	}
+	now := s.cluster.Now()
+	s.cluster.Clock = func() fsm.Time { return now }
 	send := func(key, body string) response {
 		return s.do(t, "POST", noticesPath, apitest.Organizer, body, "Idempotency-Key", key)
 	}
@@ -117,10 +108,6 @@ func testSendNotice(t *testing.T, finalized bool) {
 	}
 	if a := send("full", `{"text":"x"}`); a.code(t) != "too_large" {
 		t.Errorf("notice 1,001: %s", a.body)
-	}
-	s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
-	if n := len(s.cluster.Metadata().State().Notices(1)); n != 0 {
-		t.Errorf("%d notices outlive their hunt", n)
 	}
 }
 
@@ -167,22 +154,14 @@ func (s *server) notify(t *testing.T, text string, status int, id string) {
 	}
 }
 
-func TestNoticesAcrossFinalization(t *testing.T) {
-	withStreamsBeforeFinalizing(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
+func TestNoticesAreRetriedAndRestored(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
 		stream := s.subscribe(red, "")
 		connected, away := s.phone("maze", "red", red).connect(), s.phone("maze", "blue", blue).connect()
 		s.notify(t, "before", 201, "1")
-		s.requireFresh(away, "before finalizing")
+		s.requireFresh(away, "before its absence")
 		away.disconnect()
 
-		// The upgrade is finalized while a notice is on its way to the controller.
-		finalize := sync.OnceFunc(s.cluster.Finalize)
-		s.cluster.Fault = func(op string) error {
-			if op == "AddNotice" {
-				finalize()
-			}
-			return nil
-		}
 		s.notify(t, "during", 201, "2")
 
 		controller := s.cluster.Metadata().State()
@@ -191,24 +170,21 @@ func TestNoticesAcrossFinalization(t *testing.T) {
 		s.notify(t, "after", 201, "3")
 
 		stream.expect("hunt open", "notice before", "notice during", "notice after")
-		s.requireFresh(connected, "after finalizing")
+		s.requireFresh(connected, "while connected")
 		s.requireFresh(away.connect(), "after a reconnection")
-		if s.cluster.Metadata().State() != controller || len(controller.Notices(1)) != 1 {
-			t.Error("a notice has changed the finalized controller")
+		if s.cluster.Metadata().State() != controller {
+			t.Error("a notice has changed the controller")
 		}
 		if log := s.audit(t, apitest.Admin, "action=notice.send"); len(log.Records) != 3 {
 			t.Errorf("the audit log has %q", summarize(log))
 		}
 
-		// A restore keeps the ids and times of both parts, whether or not the cluster is finalized.
+		// A restore keeps the ids and times.
 		want := s.must(t, nil, "GET", noticesPath, apitest.Admin, "").body
-		older, finalized := newServer(t), newServer(t)
-		finalized.cluster.Finalize()
-		for _, to := range []*server{older, finalized} {
-			to.must(t, nil, "POST", restores, apitest.Admin, s.extract(t, "maze"))
-			if got := to.must(t, nil, "GET", noticesPath, apitest.Admin, "").body; got != want {
-				t.Errorf("the restored notices are %s, want %s", got, want)
-			}
+		to := newServer(t)
+		to.must(t, nil, "POST", restores, apitest.Admin, s.extract(t, "maze"))
+		if got := to.must(t, nil, "GET", noticesPath, apitest.Admin, "").body; got != want {
+			t.Errorf("the restored notices are %s, want %s", got, want)
 		}
 	})
 }
@@ -262,7 +238,6 @@ func TestNoticesAreReadOncePerNode(t *testing.T) {
 
 func TestRepairMovesNotices(t *testing.T) {
 	s, _, advance := newForest(t)
-	s.cluster.Finalize()
 	const hunt = "/v1/hunts/forest"
 	var before, after rest.Notices
 	advance(3 * time.Hour)

@@ -192,7 +192,6 @@ func TestRetention(t *testing.T) {
 		}
 
 		// The console's list of hunts asks only for the erasures that are near.
-		h.cluster.Finalize()
 		for margin, want := range map[time.Duration]int{-day: 0, day: 1} {
 			var near rest.Retention
 			h.get(&near, "/retention?until="+fsm.TimeOf(r.First.Std().Add(margin)).String(), apitest.Organizer)
@@ -270,10 +269,8 @@ func TestWrongClockErasesNothing(t *testing.T) {
 	})
 }
 
-// setClock sets the offset of the cluster's clock, which may move it backward. It also finalizes the upgrade, because
-// periods are suspended only from feature level 4.
+// setClock sets the offset of the cluster's clock, which may move it backward.
 func (h *agingHunt) setClock(skew time.Duration) {
-	h.cluster.Finalize()
 	h.skew = skew
 	h.cluster.SetBack()
 }

@@ -173,7 +173,6 @@ func TestTrialsFollowTheHuntsMatching(t *testing.T) {
 func TestFirstTypoIsNudged(t *testing.T) {
 	h := newTestHunt(t, `"matching":"forgiving","on_typo":"ask","clues":[{"id":"a","points":5,"answers":["Iceland"]}]`,
 		"red")
-	h.cluster.Finalize()
 
 	first := h.guess("red", "a", "Ireland")
 	if first.Verdict != "nudge" || !first.Typo || first.Reply != "Almost: check the spelling" || first.Attempts != 0 {
@@ -186,29 +185,6 @@ func TestFirstTypoIsNudged(t *testing.T) {
 	// The organizer can still accept a typo.
 	if changes := h.rejudge(`{"clue":"a","accept":"Icelnad"}`).Changes; len(changes) != 1 {
 		t.Errorf("accepting the second typo changed %+v", changes)
-	}
-}
-
-// Old nodes may judge the same team's next guess.
-func TestShapesWaitForTheUpgradeToBeFinalized(t *testing.T) {
-	const fields = `"matching":"forgiving","clues":[{"id":"a","points":5,"answers":["egg"]}]`
-	h := newTestHunt(t, fields, "red")
-	verdicts := func() string {
-		var trial rest.Trial
-		h.must(t, &trial, "POST", "/v1/hunts:try", apitest.Organizer,
-			`{"clue":"a","answer":"eggs","document":`+testDocument(fields)+`}`)
-		return trial.Verdict + " " + h.guess("red", "a", "eggs").Verdict
-	}
-
-	h.cluster.Level = 3
-	if got := verdicts(); got != "incorrect incorrect" {
-		t.Errorf("at level 3, the trial and the guess are %s", got)
-	}
-	h.wantRejudge(`{}`)
-
-	h.cluster.Finalize()
-	if got := verdicts(); got != "correct correct" {
-		t.Errorf("after the upgrade, the trial and the guess are %s", got)
 	}
 }
 

@@ -57,7 +57,6 @@ func (a response) exceeds(t *testing.T, limit string) {
 
 func TestQuotaCountsInflatedDocuments(t *testing.T) {
 	s := newServer(t)
-	s.cluster.Finalize()
 	ada := s.creator(t, "Ada")
 	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"state_bytes":4194304}`)
 
@@ -76,7 +75,6 @@ func testLimitOfOneDocument(t *testing.T) {
 	s := newServer(t)
 	ada := s.creator(t, "Ada")
 	old := s.ownHunt(t, ada.Secret, repetitiveHunt("old", 22))
-	s.cluster.Finalize()
 	const limit = "1 MiB for the texts of one"
 
 	// A hunt from before the limit can be played and corrected, but not doubled.
@@ -92,29 +90,23 @@ func testLimitOfOneDocument(t *testing.T) {
 
 // TestAnOwnersHuntsShareItsRecords in package audit checks what follows from the owner of a record.
 func TestAuditRecordsNameTheirOwner(t *testing.T) {
-	for _, finalized := range []bool{false, true} {
-		s := newServer(t)
-		ada := s.creator(t, "Ada")
-		want := map[string]string{} // by role; an older node could not read an owner
-		if finalized {
-			s.cluster.Finalize()
-			want["creator"] = ada.Owner
-		}
+	s := newServer(t)
+	ada := s.creator(t, "Ada")
+	want := map[string]string{"creator": ada.Owner} // by role
 
-		hunt := s.ownHunt(t, ada.Secret, maze)
-		s.must(t, nil, "POST", hunt+"/teams", ada.Secret, `{"name":"Owls"}`)
-		s.must(t, nil, "POST", hunt+"/teams", apitest.Admin, `{"name":"Bats"}`)
-		inPartition := s.cluster.HuntBackup(fsm.HuntID(path.Base(hunt))).Audit
-		s.must(t, nil, "DELETE", hunt, ada.Secret, "")
-		inController := controller.Audit(s.cluster.Metadata().State(), &audit.Query{HuntsOnly: true, Limit: 10}).Records
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	s.must(t, nil, "POST", hunt+"/teams", ada.Secret, `{"name":"Owls"}`)
+	s.must(t, nil, "POST", hunt+"/teams", apitest.Admin, `{"name":"Bats"}`)
+	inPartition := s.cluster.HuntBackup(fsm.HuntID(path.Base(hunt))).Audit
+	s.must(t, nil, "DELETE", hunt, ada.Secret, "")
+	inController := controller.Audit(s.cluster.Metadata().State(), &audit.Query{HuntsOnly: true, Limit: 10}).Records
 
-		if len(inPartition) != 2 || len(inController) != 2 {
-			t.Fatalf("the records are %+v and %+v", inPartition, inController)
-		}
-		for _, rec := range append(inPartition, inController...) {
-			if rec.Owner != want[rec.Actor.Role] {
-				t.Errorf("finalized %t: %s by %s has the owner %q", finalized, rec.Action, rec.Actor.Role, rec.Owner)
-			}
+	if len(inPartition) != 2 || len(inController) != 2 {
+		t.Fatalf("the records are %+v and %+v", inPartition, inController)
+	}
+	for _, rec := range append(inPartition, inController...) {
+		if rec.Owner != want[rec.Actor.Role] {
+			t.Errorf("%s by %s has the owner %q", rec.Action, rec.Actor.Role, rec.Owner)
 		}
 	}
 }

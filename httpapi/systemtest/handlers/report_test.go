@@ -191,21 +191,6 @@ func TestPartOfThePoints(t *testing.T) {
 	}
 }
 
-func TestReportNeedsLevel4(t *testing.T) {
-	h := newTestHunt(t, photoClues, "red")
-	accept := "/v1/hunts/h/inbox/" + h.sendPhoto("red", "pose", 1) + "/accept"
-	h.cluster.Level = 3
-
-	for feature, r := range map[string]string{
-		"the report":                h.do(t, "GET", "/v1/hunts/h/report", apitest.Admin, "").body,
-		"giving part of the points": h.do(t, "POST", accept, apitest.Admin, `{"points":1}`).body,
-	} {
-		if !strings.Contains(r, feature+" needs") {
-			t.Errorf("%s: got %s", feature, r)
-		}
-	}
-}
-
 func TestReportNamesOtherRuns(t *testing.T) {
 	withTimedHunt(t, `"run_name":"Class 7a","clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
 		h.add("ada")

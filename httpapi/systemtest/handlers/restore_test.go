@@ -393,7 +393,6 @@ const raceWithPenalties = `"starts_at":"@0m","clock":{"limit":"1h"},"ranking":["
 func TestReceiptsRestoreTheResults(t *testing.T) {
 	for _, restoredAt := range []string{"30m", "3h"} { // before and after the teams' time has run out
 		withTimedHunt(t, raceWithPenalties, func(t *testing.T, h *timedHunt) {
-			h.cluster.Finalize()
 			results := func() string {
 				var board map[string]any
 				h.get(&board, "/leaderboard?consistency=strong", apitest.Organizer)
@@ -436,7 +435,6 @@ func TestReceiptsRestoreTheResults(t *testing.T) {
 
 func TestReceiptsAwaitTheFirstStart(t *testing.T) {
 	withTimedHunt(t, `"clock":{"start":"team"},"clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
-		h.cluster.Finalize()
 		h.add("red")
 		extract := h.at("0m").extract(t, "h")
 		h.at("1m").play("red", "/start", "{}")
@@ -456,7 +454,6 @@ func TestReceiptsOfTwoPhones(t *testing.T) {
 	const clues = `"clues":[{"id":"a","points":10,"answers":["x"],"hints":[{"id":"h","text":"Up.","cost":3}]}]`
 	const takeHint, solve = `"clue":"a","hint":"h"`, `"clue":"a","answer":"x"`
 	withTimedHunt(t, clues, func(t *testing.T, h *timedHunt) {
-		h.cluster.Finalize()
 		h.add("helped", "unaided")
 		extract := h.at("0m").extract(t, "h")
 		hint := h.at("1m").playAndKeep("helped", "/hints", takeHint)
@@ -478,7 +475,6 @@ func TestReceiptsOfLimitedAttempts(t *testing.T) {
 	const quiz = `"ends_at":"@1h","order":"fixed","clues":[
 		{"id":"a","answers":["x"],"attempts":{"limit":2,"then":"continue"}},{"id":"b","points":10,"answers":["x"]}]`
 	withTimedHunt(t, quiz, func(t *testing.T, h *timedHunt) {
-		h.cluster.Finalize()
 		h.add("red")
 		extract := h.at("0m").extract(t, "h")
 		first := h.at("1m").playAndKeep("red", "/submissions", `"clue":"a","answer":"one"`)
@@ -494,7 +490,6 @@ func TestReceiptsOfLimitedAttempts(t *testing.T) {
 
 func TestReceiptCoversOneGuess(t *testing.T) {
 	withTimedHunt(t, raceWithPenalties, func(t *testing.T, h *timedHunt) {
-		h.cluster.Finalize()
 		h.add("red", "blue", "green", "pink")
 		extract := h.at("0m").extract(t, "h")
 		const right = `"clue":"gate","answer":"x"`

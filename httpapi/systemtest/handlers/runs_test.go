@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -161,12 +162,17 @@ func (s *server) setCodes(t *testing.T, hunt, codes string) response {
 }
 
 func TestRunsShareNoVoucher(t *testing.T) {
+	// Two runs come to share a code, because the later run is restored after the first run has taken that code.
 	h := newPrizeHunt(t, twoVouchers)
+	h.runAgain(t, "h", "")
+	h.runAgain(t, "h", "")
+	h.setCodes(t, "h", `"SECRET-2"`).is(t, 200, "giving up a code")
+	h.setCodes(t, "h-3", `"SECRET-1"`).is(t, 200, "taking that code")
+	backup := h.extract(t, "h-3")
+	h.must(t, nil, "DELETE", "/v1/hunts/h-3", apitest.Admin, "")
+	h.setCodes(t, "h", `"SECRET-1","SECRET-2"`).is(t, 200, "taking the code of a deleted run")
+	h.must(t, nil, "POST", restores, apitest.Admin, backup)
 	h.solve("red", "won SECRET-1")
-	h.runAgain(t, "h", "")
-	h.runAgain(t, "h", "")
-	h.setCodes(t, "h-3", `"SECRET-1"`).is(t, 200, "a shared code before the upgrade is finalized")
-	h.cluster.Finalize()
 
 	for _, code := range []string{"SECRET-1", "SECRET-2", "secret-1 "} {
 		a := h.setCodes(t, "h-2", `"NEW","`+code+`"`)
@@ -185,7 +191,6 @@ func TestRunsShareNoVoucher(t *testing.T) {
 
 func TestConcurrentEditsShareNoVoucher(t *testing.T) {
 	h := newPrizeHunt(t, twoVouchers)
-	h.cluster.Finalize()
 	h.runAgain(t, "h", "")
 	h.runAgain(t, "h", "")
 
@@ -229,18 +234,25 @@ func TestJoinCodeFindsItsHunt(t *testing.T) {
 	want("7KQ2-M9XD-40TB", 404)
 	want("owls", 400)
 
-	// One more hunt displaces the oldest, until a hunt is closed.
+	// A hunt is found however many are newer.
 	create("last")
-	want(code, 404)
-	setState("last", "closed")
 	want(code, 200)
 
-	// From level 3, a hunt is found however many are newer.
-	create("newest")
-	want(code, 404)
-	s.cluster.Finalize()
+	// While a partition is unavailable, only recent hunts are searched. The newest has displaced the oldest of them.
+	failSearchOfAll := func() {
+		s.cluster.Fault = func(op string) error {
+			if op != "Scatter" {
+				return nil
+			}
+			s.cluster.Fault = nil
+			return fsm.Errorf(fsm.Unavailable, "injected")
+		}
+	}
+	failSearchOfAll()
+	want(code, 503)
+	setState("last", "closed")
+	failSearchOfAll()
 	want(code, 200)
-	want("7KQ2-M9XD-40TB", 404)
 
 	setState("secret", "closed")
 	want(code, 404)

@@ -134,7 +134,6 @@ func (tr *trial) newWorld(name string, hunt object) *world {
 		outcomes: map[fsm.Time]outcome{},
 	}
 	w.cluster.Clock = func() fsm.Time { return w.now }
-	w.cluster.Finalize()
 	w.handler = httpapi.New(httpapi.Config{Cluster: w.cluster, Version: "test"})
 
 	w.mustSend("POST", "/v1/hunts", hunt)

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/geo"
-	"cairn/fsm/feature"
 )
 
 // Kind is the type of an answer.
@@ -32,16 +31,6 @@ const (
 	Open
 	PerTeam
 )
-
-// FeatureLevel implements feature.Leveled.
-func (k Kind) FeatureLevel() feature.Level {
-	switch k {
-	case Continue, Video, Open, PerTeam:
-		return 2
-	default:
-		return 1
-	}
-}
 
 // kind is a row of the registry.
 type kind struct {
@@ -107,11 +96,11 @@ type Answer struct {
 	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
 	// For text: 1 forgives one wrong, missing, extra or swapped letter in a word of five letters or more.
 	// In a hunt with forgiving matching that is the default, and 0 turns it off.
-	Typos int `field:"typos" max:"1" kinds:"text" level:"2"`
+	Typos int `field:"typos" max:"1" kinds:"text"`
 	// For text: whole words that do not count in the answer or in a guess, such as articles.
-	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text" level:"2"`
+	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text"`
 	// For per_team: the answer, in which %s stands for 16 hex digits that depend on the team and the clue's secret.
-	Template string `field:"template" as:"name" kinds:"per_team" level:"2"`
+	Template string `field:"template" as:"name" kinds:"per_team"`
 	// For regex.
 	IgnoreCase bool `field:"ignore_case" kinds:"regex"`
 	// For number: how far a correct guess may be from the value.

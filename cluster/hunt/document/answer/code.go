@@ -24,7 +24,7 @@ func NewCode(random [CodeBytes]byte) string {
 }
 
 // NewCheckedCode returns a code such as 7KQ4M-9XDWT. Its last two characters are a checksum, which distinguishes it
-// from a code that an author chose, also in an exported file. Nodes at feature level 1 do not recognize it.
+// from a code that an author chose, also in an exported file.
 func NewCheckedCode(random [CodeBytes]byte) string {
 	s := base32.NewEncoding(crockford).EncodeToString(random[:])
 	return s[:5] + "-" + s[5:] + checksum(s)

@@ -23,6 +23,6 @@ func Inherit(cmd *exec.Cmd, file *os.File) (uintptr, error) {
 
 // lowerPriority names the group, because on Linux the priority of a process is only that of its first thread.
 func lowerPriority() {
-	// A sandbox may forbid the call, as the systemd unit of version 1.1.0 does. The other limits still apply.
+	// A sandbox may forbid the call. The other limits still apply.
 	_ = syscall.Setpriority(syscall.PRIO_PGRP, os.Getpid(), niceness)
 }

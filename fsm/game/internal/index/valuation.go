@@ -17,9 +17,6 @@ import (
 // query. A frozen leaderboard is the same with a cutoff, which hides later events and teams that registered later.
 // The indexes know of neither, so a leaderboard is then a scan of all teams.
 type Valuer struct {
-	// HidesBackdated makes Public hide what arrives from the cutoff on, whatever time it claims.
-	HidesBackdated bool
-
 	h       *Hunt
 	cutoff  fsm.Time // or never
 	ended   bool     // play has ended, as far as the cutoff shows
@@ -105,12 +102,9 @@ func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	return c
 }
 
-// Public returns t as others see it.
+// Public returns t as others see it. It hides what arrives from the cutoff on, whatever time that claims.
 func (v *Valuer) Public(t *state.Team) *state.Team {
-	if v.HidesBackdated {
-		t = v.h.WithoutBackdating(t, v.cutoff)
-	}
-	return v.TeamBefore(t, v.cutoff)
+	return v.TeamBefore(v.h.WithoutBackdating(t, v.cutoff), v.cutoff)
 }
 
 // PublicProgress returns the progress from which the awards of Public(t) are derived. Unlike that of Public(t), it has
@@ -119,9 +113,7 @@ func (v *Valuer) PublicProgress(t *state.Team) state.ProgressTable {
 	if v == nil || !v.h.HasTimeDecay {
 		return t.Clues
 	}
-	if v.HidesBackdated {
-		t = v.h.WithoutBackdating(t, v.cutoff)
-	}
+	t = v.h.WithoutBackdating(t, v.cutoff)
 	return v.h.WithFrozenAwards(t, v.cutoff).Clues
 }
 

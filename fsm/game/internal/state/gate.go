@@ -38,7 +38,7 @@ type gate struct {
 	// unlocked in between.
 	Pauses uint16 `cbor:"4,keyasint,omitempty"`
 	// Priced means that the gate offers the clue for keys, instead of unlocking it.
-	Priced bool `cbor:"95,keyasint,omitempty" level:"2"`
+	Priced bool `cbor:"95,keyasint,omitempty"`
 }
 
 // revision is a set of gates, with everything else of their version that they depend on.

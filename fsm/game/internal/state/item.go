@@ -15,7 +15,7 @@ type Item struct {
 	At          fsm.Time
 	Kind        view.ItemKind
 	Counted     bool           // a photo that counts before it is reviewed
-	Provisional bool           // see Team.Unjudged; false for a photo from before feature level 3
+	Provisional bool           // see Team.Unjudged; false for an imported photo that version 1.0 recorded
 	Album       bool           // the player was told, before sending the photo, that all teams will get it
 	HideChanges uint8          // how often staff have hidden the photo or shown it again
 	Decisions   uint8          // including reversals

@@ -29,7 +29,7 @@ type Queued struct {
 
 	// ArrivedAt is the counted time of late play that staff have accepted in a hunt that ranks by arrival, and
 	// otherwise 0. Such an action is treated as if the grace period had lasted until then.
-	ArrivedAt fsm.Time `level:"4"`
+	ArrivedAt fsm.Time
 }
 
 // UnknownPhone is the Queued.Phone of an action whose claim counts although it came without a contact.

@@ -47,8 +47,8 @@ func (u *Unlocks) releasedAt(clue uint16, solvedAt fsm.Time) fsm.Time {
 
 	// A rejudge dates a solve back to its guess, and with it the unlock of the next clue. The team must not lose that
 	// clue's points for the time in which it could not see it. The earlier unlock stays if the solve precedes the later
-	// one, as for a code that was scanned while its clue was locked. It also stays in a hunt with fixed points, which
-	// must rank as at feature level 3; there, the times of the two clues keep their sum.
+	// one, as for a code that was scanned while its clue was locked. It also stays in a hunt with fixed points, where
+	// the times of the two clues keep their sum.
 	if u.H.HasTimeDecay {
 		if wentOn := u.wentOnAt(at); wentOn <= solvedAt {
 			at = wentOn

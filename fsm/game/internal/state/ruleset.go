@@ -132,5 +132,5 @@ type History struct {
 	// unlocked through them stays unlocked.
 	Revisions []revision `cbor:"5,keyasint,omitempty"`
 	// NoTieBreak has the sorted numbers of the clues with that setting. A removed clue keeps it, like its points.
-	NoTieBreak []uint32 `cbor:"120,keyasint,omitempty" level:"3"`
+	NoTieBreak []uint32 `cbor:"120,keyasint,omitempty"`
 }

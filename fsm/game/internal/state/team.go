@@ -30,8 +30,8 @@ type Team struct {
 	Retained         int32 // bytes that events have added outside the lists that EstimateMemory counts
 	ChargeNeedsSolve bool  // a charge has IfSolved, or is a ChargeWithheld
 	LostSolve        bool  // one of its solves was revoked
-	// DivisionOnly means that only the clues of its division count. It is false for a team that got its division
-	// before feature level 3, whose result an upgrade must not change.
+	// DivisionOnly means that only the clues of its division count. It is false for a team of an archive that got its
+	// division under version 1.0, whose result an import must not change.
 	DivisionOnly bool
 	Memory       int64 // the result of EstimateMemory
 
@@ -56,7 +56,7 @@ type Team struct {
 	JoinCode      joincode.Sealed
 	Position      uint32   // see CreateTeam.Position
 	VisitDay      view.Day // see CreateTeam.VisitDay
-	IgnoresDates  bool     // it plays in a draft, and conditions on the date hold for it; a test team of level 3
+	IgnoresDates  bool     // it plays in a draft, and conditions on the date hold for it; only a test team
 	CreatorJoined bool     // it was registered by one of its own phones; see JoinedAt
 	StartedAt     fsm.Time // StartsAt if the team took it, else 0
 
@@ -149,7 +149,7 @@ type Adjustment struct {
 	Seq    uint32   // position in the journal, from 1
 	Undone bool
 
-	KeepsCharges bool // see game.Adjust
+	KeepsCharges bool // see the event adjusted
 
 	Before []Progress // the clues that it has reset, unsolved or solved earlier, as they were
 }

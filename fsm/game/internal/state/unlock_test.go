@@ -11,8 +11,8 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// TestUnlocksMatchRelaxation compares Unlocks with the algorithm of version 1.1.0, whose nodes must reach the same
-// results during an upgrade. The rules are full of cycles and shared conditions, and have been edited and paused.
+// TestUnlocksMatchRelaxation compares Unlocks with a naive algorithm. The rules are full of cycles and shared
+// conditions, and have been edited and paused.
 func TestUnlocksMatchRelaxation(t *testing.T) {
 	throughAnchor := 0
 	for seed := range uint64(3_000) {

@@ -48,9 +48,9 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 		return Hunt{}, fmt.Errorf("create the benchmark's hunt: %w", err)
 	}
 
-	// An organizer's load has the default budget, and an older server has none.
+	// An organizer's load has the default budget.
 	_, err = client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: id}, rest.NewBudget{Bytes: budget})
-	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
+	if err != nil && fsm.KindOf(err) != fsm.Forbidden {
 		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}
 

@@ -54,9 +54,6 @@ func TestNoticesFollowTheirHome(t *testing.T) {
 		r.notify(1, "Dinner", "2")
 
 		r.requireCurrent(p, "after the split")
-		if stored := r.NodeAt(1).Meta.State().Notices(quiz.Incarnation); len(stored) > 0 {
-			t.Errorf("the controller has %d notices", len(stored))
-		}
 	})
 }
 
