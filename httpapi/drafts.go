@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
@@ -98,9 +100,13 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 		return nil, err
 	}
 
-	doc, errs, warnings := draft.Check(ctx)
+	doc, errs := draft.Check(ctx)
+	var warnings document.Problems
+	if doc != nil {
+		warnings = draft.Locate(lint.Warnings(ctx, doc))
+	}
 	if doc != nil && lacksHTTPS {
-		warnings = append(warnings, draft.Locate(doc.WarningsWithoutHTTPS())...)
+		warnings = append(warnings, draft.Locate(lint.WithoutHTTPS(doc))...)
 	}
 
 	out := &rest.Validation{}
@@ -108,7 +114,7 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 		out.Document = doc.JSON()
 		out.YAML = string(doc.YAML())
 		out.Offline = rehearse.OfflineClues(doc)
-		issues := doc.TranslationIssues()
+		issues := translation.Issues(doc)
 		out.Translations = show.List(issues[:min(len(issues), document.MaxOutdated)], restTranslationIssue)
 	} else {
 		out.Document = draft.JSON()
@@ -133,7 +139,7 @@ func restDocumentProblem(p *document.Problem) rest.DocumentProblem {
 	return rest.DocumentProblem{Path: p.Path, Detail: p.Detail.Text, Line: p.Line, Spans: p.Detail.Spans}
 }
 
-func restTranslationIssue(i *document.TranslationIssue) rest.TranslationIssue {
+func restTranslationIssue(i *translation.Issue) rest.TranslationIssue {
 	return rest.TranslationIssue(*i)
 }
 

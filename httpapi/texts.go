@@ -3,7 +3,7 @@ package httpapi
 import (
 	"io"
 
-	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/hunt/show"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
@@ -42,7 +42,7 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 	if err != nil {
 		return nil, err
 	}
-	warnings := show.List(result.Warnings, func(w *document.TextWarning) rest.TextWarning {
+	warnings := show.List(result.Warnings, func(w *translation.RowWarning) rest.TextWarning {
 		return rest.TextWarning(*w)
 	})
 	return &rest.ImportedTexts{Changed: result.Changed, Version: version, Warnings: warnings}, nil

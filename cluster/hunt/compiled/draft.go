@@ -9,6 +9,9 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/document/pairing"
+	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -101,14 +104,20 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	// A program may put a fresh import into a hunt. With its new ids, teams would be paid again for every solve.
-	if previous != nil && doc.ReplacesCluesWithRows(previous) {
-		doc.KeepClueIDs(previous, document.ChangedNew)
+	if previous != nil && pairing.ReplacesCluesWithRows(doc, previous) {
+		pairing.KeepClueIDs(doc, previous, pairing.ChangedNew)
+	}
+	if previous != nil {
+		if err := pairing.KeepHintIDs(ctx, doc, previous); err != nil {
+			return nil, err
+		}
 	}
 
 	doc.ID = in.ID
 	if err := doc.Generate(ctx, previous, in.Secret); err != nil {
 		return nil, err
 	}
+	translation.MarkOutdated(doc, previous)
 	outdated := doc.Outdated
 	stored, err := doc.Stored(ctx, previous)
 	if err != nil {
@@ -122,8 +131,8 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 	posted.Outdated = outdated
 	return &completed{Stored: stored, Advice: Advice{
-		Warnings:     posted.WarningsContext(ctx),
-		WithoutHTTPS: posted.WarningsWithoutHTTPS(),
+		Warnings:     lint.Warnings(ctx, posted),
+		WithoutHTTPS: lint.WithoutHTTPS(posted),
 		Files:        slices.Collect(posted.Media()),
 	}}, nil
 }

@@ -1,7 +1,6 @@
 package document
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -52,6 +52,19 @@ func (d *Document) Guessable(c *Clue) *answer.Guessable {
 		}
 	}
 	return out
+}
+
+// Alternatives groups the clue's answers that can stand in for each other. A clue that needs several parts has a group
+// for each part, and any other clue has a single group.
+func (c *Clue) Alternatives() []answer.Part {
+	parts, _ := c.parts()
+	if parts == nil {
+		parts = make([]answer.Part, 1)
+		for i := range c.Answers {
+			parts[0].Answers = append(parts[0].Answers, i)
+		}
+	}
+	return parts
 }
 
 // parts returns the clue's parts and how many are needed, or nil if any answer solves it.
@@ -131,7 +144,7 @@ func readAnswer(in inputValue, a *answer.Answer) {
 		i := slices.Index(answer.KindNames(), kind.text)
 		if i < 0 {
 			in.problems.add(kind.line, in.path, "has the unknown kind %s; the kinds are %s",
-				quote(kind.text), strings.Join(answer.KindNames(), ", "))
+				display.Quote(kind.text), strings.Join(answer.KindNames(), ", "))
 			return
 		}
 		a.Kind = answer.Kind(i)
@@ -307,7 +320,7 @@ func (v *validator) checkUniqueCode(path, field, code string) {
 	normalized := answer.CodeKey(code)
 	if first, twice := v.codes[normalized]; twice {
 		v.problem(under(path, field), "is the same code as %s; codes ignore case, punctuation, O for 0, and I or L "+
-			"for 1. To use one code for several clues, make it a shared station", v.doc.inWords(first))
+			"for 1. To use one code for several clues, make it a shared station", v.doc.InWords(first))
 		return
 	}
 	v.codes[normalized] = path
@@ -427,7 +440,7 @@ func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Guessab
 		}
 		if shadows(accepts, &nudge) {
 			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so it cannot be a near miss",
-				quote(nudge.Value))
+				display.Quote(nudge.Value))
 		}
 	}
 
@@ -442,38 +455,6 @@ func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Guessab
 				v.problem(at(under(path, "answers"), i), "a guess of it counts as answer %d, which is another part; "+
 					"make them differ, or give both the same part", result.Index+1)
 			}
-		}
-	}
-}
-
-// warnAnswers reports likely mistakes in a clue's answers.
-func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c *Clue) {
-	guessable := d.Guessable(c)
-	guessable.Nudges = nil
-	var accepts *answer.Matcher // built on demand: few clues need it
-	for i := range c.Answers {
-		if ctx.Err() != nil {
-			return
-		}
-
-		a := &c.Answers[i]
-		where := at(under(path, "answers"), i)
-		a.Warn(guessable, w.reporter(where))
-		if a.Kind == answer.Code && a.Value != "" && d.needsClue(c, a.Value) {
-			w.add(0, where, "is short and attempts are restricted, so outside its clue it works only as %s; "+
-				"print its sheet again if that shows another code", quote(answer.QualifyCode(string(c.ID), a.Value)))
-		}
-		if a.Part != "" && c.Require == 0 {
-			w.add(0, under(where, "part"),
-				"has no effect, because any answer solves the clue; require all of the answers")
-		}
-
-		other := a.OtherSpelling()
-		if other != "" && accepts == nil {
-			accepts = answer.NewMatcher(guessable)
-		}
-		if other != "" && accepts.Match(answer.Guess{Text: other}).Match != game.Correct {
-			w.add(0, where, "%s does not accept %s; list that too if teams may write it", quote(a.Value), quote(other))
 		}
 	}
 }

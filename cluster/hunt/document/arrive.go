@@ -57,14 +57,6 @@ func (v *validator) checkArrival(path string, c *Clue) {
 	}
 }
 
-func warnArrival(w *Problems, path string, c *Clue) {
-	if c.Arrive.rule() == rules.ArriveByPosition && c.Arrive.WithinM < answer.TypicalAccuracyM {
-		w.add(0, under(path, "arrive.within_m"),
-			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
-			c.Arrive.WithinM, answer.TypicalAccuracyM)
-	}
-}
-
 // ArrivalForm is Form for a team that has yet to arrive. It reveals nothing about the task.
 func (c *Clue) ArrivalForm() content.Form {
 	f := (&Clue{Location: c.Location}).Form()

@@ -90,29 +90,14 @@ func (d *Document) attemptLimit(c *Clue) uint32 {
 	return uint32(cmp.Or(c.Attempts.Limit.Value, d.Attempts.Limit.Value))
 }
 
-// continues reports whether a team goes on once it has used up its attempts at a clue. Only a wrong answer uses an
+// Continues reports whether a team goes on once it has used up its attempts at a clue. Only a wrong answer uses an
 // attempt, so that cannot happen at a clue that staff judge, or that has only a button.
-func (d *Document) continues(c *Clue) bool {
+func (d *Document) Continues(c *Clue) bool {
 	canBeWrong := func(a answer.Answer) bool {
 		return !a.Kind.Judged() && a.Kind != answer.Staff && a.Kind != answer.Continue
 	}
 	return cmp.Or(c.Attempts.Then, d.Attempts.Then) == "continue" && d.attemptLimit(c) > 0 &&
 		slices.ContainsFunc(c.Answers, canBeWrong)
-}
-
-// warnQuiz reports likely mistakes with clues that continue.
-func (d *Document) warnQuiz(w *Problems) {
-	for i := range d.Clues {
-		if c := &d.Clues[i]; c.Attempts.Then == "continue" && d.attemptLimit(c) == 0 {
-			w.add(0, under(at("clues", i), "attempts.then"), "has no effect, because the attempts are not limited")
-		}
-	}
-
-	revealsSolution := func(c Clue) bool { return d.continues(&c) && d.solution(&c) != "" }
-	if d.Solutions == "on_solve" && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
-		w.add(0, "solutions", "are also shown after a wrong answer to a quiz question, so a player can register a "+
-			"second team to read them; add the teams yourself, or show the solutions once the hunt is closed")
-	}
 }
 
 func init() {

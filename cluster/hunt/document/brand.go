@@ -1,6 +1,10 @@
 package document
 
-import "regexp"
+import (
+	"regexp"
+
+	"cairn/cluster/hunt/document/internal/display"
+)
 
 // Brand is the look of a hunt's player app, big screen, icon and printed sheets.
 type Brand struct {
@@ -32,6 +36,6 @@ func readColor(in inputValue, to *string) {
 
 func checkColor(v *validator, path string, color *string) {
 	if !hexColor.MatchString(*color) {
-		v.problem(path, "%s is not a color such as #0057b8", quote(*color))
+		v.problem(path, "%s is not a color such as #0057b8", display.Quote(*color))
 	}
 }

@@ -20,7 +20,7 @@ func KeepsOrder(options []string) bool {
 	for i, option := range options {
 		folded[i] = foldOption(option)
 	}
-	return slices.ContainsFunc(folded, refersToOthers) || isYesAndNo(folded) || isLettered(folded) ||
+	return slices.ContainsFunc(options, RefersToOthers) || isYesAndNo(folded) || isLettered(folded) ||
 		hasSortedNumbers(folded)
 }
 
@@ -71,7 +71,9 @@ var aboutLabels = regexp.MustCompile(
 		`(,? (and|or|nor|und|oder|noch|als auch|y|o|como|et|ou|ni|او) | ?[&とو] ?)` + optionLabel +
 		`( (only|both|are|sind|son|sont|correct|correctas|correctes|right|richtig|معا|صحيحتان)|の両方)*$`)
 
-func refersToOthers(option string) bool {
+// RefersToOthers reports whether an option is about the other options of its question, as "all of the above" is.
+func RefersToOthers(option string) bool {
+	option = foldOption(option)
 	return aboutOtherOptions.MatchString(option) || aboutLabels.MatchString(option)
 }
 

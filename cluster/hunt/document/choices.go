@@ -155,22 +155,3 @@ func (g *generator) fillAliases(c, earlier *Clue, needed bool) {
 		}
 	}
 }
-
-// warnShuffle reports shuffled choices that should keep their order. A clue that itself asks for shuffling may give up
-// a natural order.
-func (d *Document) warnShuffle(w *Problems, path string, c *Clue) {
-	if !d.Shuffles(c) {
-		return
-	}
-
-	var texts []string
-	for _, choice := range c.Choices {
-		texts = append(texts, choice.Text)
-	}
-	switch {
-	case slices.ContainsFunc(texts, func(text string) bool { return refersToOthers(foldOption(text)) }):
-		w.add(0, under(path, "shuffle"), "one of the choices refers to the others; do not shuffle them")
-	case c.Shuffle == nil && KeepsOrder(texts):
-		w.add(0, under(path, "shuffle"), "the choices have a natural order, and are easier to read if not shuffled")
-	}
-}

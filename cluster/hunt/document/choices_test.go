@@ -127,23 +127,3 @@ func TestUnshuffledChoicesKeepTheirIDs(t *testing.T) {
 		t.Errorf("teams get the id %q", id)
 	}
 }
-
-func TestShuffleWarnings(t *testing.T) {
-	onClue := func(value, source string) string {
-		return strings.Replace(source, "id: q,", "id: q, shuffle: "+value+",", 1)
-	}
-	both := quizSource("shuffle: true", "Oslo", "Bergen", "Both")
-	years := quizSource("shuffle: true", "1814", "1905", "1945")
-
-	for source, want := range map[string]bool{
-		quizSource("shuffle: true", "Oslo", "Bergen"): false,
-
-		both: true, onClue("true", both): true, onClue("false", both): false,
-		years: true, onClue("true", years): false,
-	} {
-		warnings := parseValid(t, source).Warnings()
-		if slices.ContainsFunc(warnings, func(p Problem) bool { return p.Path == "clues[0].shuffle" }) != want {
-			t.Errorf("%s has the warnings %v", source, warnings)
-		}
-	}
-}

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"slices"
 	"time"
 
 	"cairn/fsm/game/rules"
@@ -88,22 +89,7 @@ func readLatePenalty(in inputValue, p *LatePenalty) {
 	}
 }
 
-func (d *Document) warnClock(w *Problems) {
-	c := &d.Clock
-	startsOnCreation := !c.TeamStart && d.StartsAt == 0 && d.State == states[rules.Open]
-	if c.Limit != 0 && startsOnCreation {
-		w.add(0, "clock.limit", "counts from the moment that each team is added; "+
-			"set a start time, let teams start their own clocks, or keep the hunt a draft")
-	}
-
-	if c.Limit != 0 && d.StartsAt != 0 && d.EndsAt != 0 {
-		switch window := d.EndsAt.Std().Sub(d.StartsAt.Std()); {
-		case c.Limit > window:
-			w.add(0, "clock.limit", "is longer than the %s from the hunt's start to its end, when all play ends",
-				formatDuration(window))
-		case c.Limit == window && c.Late.Per != 0:
-			w.add(0, "clock.late_penalty",
-				"never applies, because all play ends with the limit; let the hunt end later")
-		}
-	}
+// HasTimeLimit reports whether the hunt or one of its divisions limits the time of teams.
+func (d *Document) HasTimeLimit() bool {
+	return d.Clock.Limit != 0 || slices.ContainsFunc(d.Divisions, func(v Division) bool { return v.Limit != 0 })
 }

@@ -35,8 +35,7 @@ func TestClockIsStoredAndCompiled(t *testing.T) {
 	}
 }
 
-func TestClockProblemsAndWarnings(t *testing.T) {
-	const hour = `"starts_at":"2026-01-01T10:00:00Z","ends_at":"2026-01-01T11:00:00Z",`
+func TestClockProblems(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"clock":{"start":"now"}`:                           `clock.start: must be "hunt" or "team"`,
 		`"clock":{"limit":90}`:                              "clock.limit: must be a duration with a unit",
@@ -46,17 +45,9 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 		`"clock":{"late_penalty":{"points":1}}`:             "needs both the points and the time",
 		`"clock":{"late_penalty":{"points":-1,"per":"1m"}}`: "clock.late_penalty.points: is -1",
 		`"ranking":["elapsed"]`:                             "by the time to the finish needs it",
-
-		`"clock":{"limit":"1h"}`:        "counts from the moment that each team is added",
-		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from the hunt's start to its end",
-		hour + `"clock":{"limit":"1h","late_penalty":{"points":1,"per":"1m"}}`: "never applies",
 	} {
-		d, err := Parse(withFields(fields))
-		got := fmt.Sprint(err)
-		if err == nil {
-			got = fmt.Sprint(d.Warnings())
-		}
-		if !strings.Contains(got, want) {
+		_, err := Parse(withFields(fields))
+		if got := fmt.Sprint(err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %q", fields, got, want)
 		}
 	}

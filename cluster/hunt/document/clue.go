@@ -1,10 +1,13 @@
 package document
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
+	"sync"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -93,7 +96,7 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		Wrong:     d.WrongAnswer(c),
 		Staff:     c.HasKind(answer.Staff),
 		Arrive:    c.Arrive.rule(),
-		Continues: d.continues(c),
+		Continues: d.Continues(c),
 	}
 	rule.Skip = d.SkipOf(c)
 	for _, h := range c.Hints {
@@ -132,7 +135,7 @@ func (v *validator) checkHints(path string, hints []Hint) {
 
 		where := under(at(under(path, "hints"), i), "requires")
 		if _, exists := requires[h.Requires]; h.Requires != "" && !exists {
-			v.problem(where, "the clue has no hint %s", quote(h.Requires))
+			v.problem(where, "the clue has no hint %s", display.Quote(h.Requires))
 		} else if ancestor != "" {
 			v.problem(where, "leads to hints that require each other, so no team could take this one")
 		}
@@ -189,7 +192,7 @@ func checkClueReference(v *validator, path string, id *fsm.ClueID) {
 	if *id == "" {
 		v.problem(path, "names no clue")
 	} else if !v.clues[*id] {
-		v.problem(path, "there is no clue %s", quote(string(*id)))
+		v.problem(path, "there is no clue %s", display.Quote(string(*id)))
 	}
 }
 
@@ -224,4 +227,31 @@ func (c *Clue) Remove(name string, index int) bool {
 		value.Set(reflect.AppendSlice(value.Slice(0, index), value.Slice(index+1, value.Len())))
 	}
 	return true
+}
+
+// RenameClues replaces the ids of clues, and the references to them. renamed has the new id by the old id.
+//
+// It must be called before the document is shared between goroutines.
+func (d *Document) RenameClues(renamed map[fsm.ClueID]fsm.ClueID) {
+	rename := func(id *fsm.ClueID) { *id = cmp.Or(renamed[*id], *id) }
+	var renameIn func(c *Condition)
+	renameIn = func(c *Condition) {
+		rename(&c.Clue)
+		for i := range c.Of {
+			renameIn(&c.Of[i])
+		}
+	}
+
+	rename(&d.FinishClue)
+	for i := range d.Clues {
+		rename(&d.Clues[i].ID)
+		renameIn(&d.Clues[i].Unlock)
+	}
+	for i := range d.Rounds {
+		renameIn(&d.Rounds[i].Unlock)
+	}
+	for i := range d.Prizes {
+		rename(&d.Prizes[i].Clue)
+	}
+	d.indexOnce = sync.Once{}
 }

@@ -107,7 +107,7 @@ func (d *Document) derivedTexts(c *Clue) derivedTexts {
 		return cached.(derivedTexts)
 	}
 
-	texts := derivedTexts{solution: d.solution(c)}
+	texts := derivedTexts{solution: d.SolutionOf(c)}
 	if needsWords {
 		texts.firstWords = c.titleFromTask()
 	}

@@ -21,4 +21,11 @@
 // Replicas must compute identical results, but matching needs floating point, and Unicode tables that change between
 // Go releases. It therefore runs before a submission is proposed, and the command carries its outcome. Package answer
 // has the kinds of answer.
+//
+// These subpackages build on this package:
+//
+//	importer     converts spreadsheets, maps and the files of other programs into documents
+//	pairing      keeps the ids of clues, options and hints when a hunt is imported again
+//	translation  the table of texts for translators, and the translations that are outdated or missing
+//	lint         warnings about likely mistakes in a valid document
 package document

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -30,8 +31,8 @@ func ParseDraftYAML(ctx context.Context, data []byte) (*Draft, error) {
 }
 
 // Check returns the problems that would keep the draft from being stored. If there are none, it
-// returns the document and its warnings. All problems have the lines of the draft's source.
-func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Problems) {
+// returns the document. The problems have the lines of the draft's source.
+func (d *Draft) Check(ctx context.Context) (doc *Document, errs Problems) {
 	doc, err := decode(ctx, d.root, false)
 	if err == nil {
 		err = doc.checkStorable()
@@ -41,11 +42,11 @@ func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Proble
 		for i, p := range bad.Problems {
 			bad.Problems[i].Line = cmp.Or(p.Line, d.root.lineOf(p.Path))
 		}
-		return nil, bad.Problems, nil
+		return nil, bad.Problems
 	} else if err != nil {
-		return nil, Problems{{Detail: message.Of(err)}}, nil
+		return nil, Problems{{Detail: message.Of(err)}}
 	}
-	return doc, nil, d.Locate(doc.WarningsContext(ctx))
+	return doc, nil
 }
 
 // Locate returns the problems with the lines that their paths have in the draft's source.
@@ -134,7 +135,7 @@ func (d *Draft) clue(id fsm.ClueID) (index int, clue *node, err error) {
 			}
 		}
 	}
-	return 0, nil, fsm.Errorf(fsm.NotFound, "the document has no clue %s", quote(string(id)))
+	return 0, nil, fsm.Errorf(fsm.NotFound, "the document has no clue %s", display.Quote(string(id)))
 }
 
 // only returns a copy of an object without its other fields.

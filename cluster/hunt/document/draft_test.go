@@ -22,7 +22,7 @@ func FuzzDraft(f *testing.F) {
 		if !json.Valid(draft.JSON()) {
 			t.Fatalf("not JSON: %s", draft.JSON())
 		}
-		if doc, errs, _ := draft.Check(t.Context()); (doc == nil) == (len(errs) == 0) {
+		if doc, errs := draft.Check(t.Context()); (doc == nil) == (len(errs) == 0) {
 			t.Fatalf("document %v with errors %v", doc, errs)
 		}
 		if again, err := ParseDraftYAML(t.Context(), draft.YAML()); err != nil ||

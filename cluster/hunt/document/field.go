@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm/game/rules"
 )
 
@@ -271,7 +272,7 @@ func (in inputValue) variant(to any, kind string) {
 			value.rejectRemoved(key)
 		case j < 0:
 			in.problems.addKind(UnknownField, value.line, in.path,
-				"unknown field %s; known fields: %v", quote(key), fieldNames(known))
+				"unknown field %s; known fields: %v", display.Quote(key), fieldNames(known))
 		case seen[j]:
 			value.problem("is given twice")
 		default:

@@ -71,7 +71,6 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 		t.Fatalf("the rules of %s: %v", canonical, err)
 	}
 	NewMatcher(d) // must not panic
-	d.Warnings()
 	for _, clue := range d.Clues {
 		for _, a := range clue.Answers {
 			g, ok := a.Example()

@@ -15,8 +15,8 @@ import (
 )
 
 // Generate fills in what the author may leave to the server: the values of codes, secrets, the centers of
-// search areas, the aliases of choices, the identities of edited parts and hints, and the list of outdated
-// translations. It must be called before the document is shared between goroutines.
+// search areas, the aliases of choices, and the identities of edited parts. It must be called before the
+// document is shared between goroutines.
 //
 // Values are copied from before, the document being replaced, wherever they still apply. They are
 // stored with the document, so printed codes survive edits and a change of the secret. New values
@@ -58,10 +58,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		if c.Require != 0 && earlier.Require != 0 {
 			answer.KeepParts(c.Answers, earlier.Answers)
 		}
-		c.keepHintIDs(earlier)
 	}
-
-	d.markOutdated(before)
 	return nil
 }
 
@@ -77,7 +74,7 @@ func (d *Document) PrepareCopy() {
 
 	d.RemovePrizeCodes()
 	if d.RegistrationCode != "" {
-		d.RegistrationCode = generateCode
+		d.RegistrationCode = GenerateCode
 	}
 
 	wasGenerated := (&generator{replaceOld: d.ReplaceOldCodes}).keeps

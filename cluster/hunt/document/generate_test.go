@@ -140,19 +140,6 @@ func TestPartsSurviveEdits(t *testing.T) {
 	}
 }
 
-// TestAnswerWarnings compares the warnings about a valid hunt with a golden file.
-func TestAnswerWarnings(t *testing.T) {
-	d, err := parseFile(t, hunts+"doubtful.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out bytes.Buffer
-	for _, w := range d.Warnings() {
-		fmt.Fprintln(&out, w)
-	}
-	golden(t, hunts+"doubtful.warnings", out.Bytes())
-}
-
 // TestOldCodesStay checks that the sheets of a hunt file from before version 1.0 stop working only at the author's
 // request. Their codes have no checksum.
 func TestOldCodesStay(t *testing.T) {
@@ -164,18 +151,18 @@ func TestOldCodesStay(t *testing.T) {
 		}
 		return d
 	}
-	warns := func(d *Document) bool { return len(d.OldCodeWarnings()) > 0 }
 	old := store("", nil)
 	old.Stations[0].Code = answer.NewCode([answer.CodeBytes]byte{1, 2, 3})
 	old.Clues[0].Answers[0].Value = answer.NewCode([answer.CodeBytes]byte{4, 5, 6})
 	sealed := store(`"offline": "sealed",`, old)
-	if !slices.Equal(sealed.codes(), old.codes()) || !warns(sealed) {
-		t.Errorf("sealing turned %q into %q, or did not warn", old.codes(), sealed.codes())
+	if !slices.Equal(sealed.codes(), old.codes()) || !sealed.HasOldCodes() {
+		t.Errorf("sealing turned %q into %q, or hid that they are old", old.codes(), sealed.codes())
 	}
 	const replace = `"offline": "sealed", "replace_old_codes": true,`
 	replaced := store(replace, sealed)
-	if codes := replaced.codes(); !answer.IsGenerated(codes[0]) || !answer.IsGenerated(codes[1]) || warns(replaced) {
-		t.Errorf("got the codes %q, with the warnings %v", codes, replaced.OldCodeWarnings())
+	codes := replaced.codes()
+	if !answer.IsGenerated(codes[0]) || !answer.IsGenerated(codes[1]) || replaced.HasOldCodes() {
+		t.Errorf("got the codes %q", codes)
 	}
 	if again := store(replace, replaced); !slices.Equal(again.codes(), replaced.codes()) {
 		t.Errorf("the same file turned %q into %q", replaced.codes(), again.codes())

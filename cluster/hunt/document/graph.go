@@ -242,7 +242,7 @@ func (g *unlockGraph) traverse(s scenario) *reach {
 				r.opens[next.gate] = next.at
 				continue
 			}
-			if !s.idle || clue.needsOnlyPress() { // a skip earns no points
+			if !s.idle || clue.NeedsOnlyPress() { // a skip earns no points
 				r.score += clue.Points
 			}
 			r.solves++

@@ -16,10 +16,6 @@ func (d *Document) HasKeyCosts() bool {
 	return slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.KeyCost > 0 })
 }
 
-func (d *Document) givesKeys() bool {
-	return d.Keys.Start > 0 || slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.GivesKeys > 0 })
-}
-
 // KeyLoss returns how many keys fewer a team has after buying and solving the clue, or 0.
 func (c *Clue) KeyLoss() int { return max(c.KeyCost-c.GivesKeys, 0) }
 
@@ -106,15 +102,4 @@ func (b *keyBudget) open(i int, retry func(clue int)) bool {
 
 func (b *keyBudget) affords(clue int) bool {
 	return b.spent[clue]+b.graph.doc.Clues[clue].KeyCost <= b.available
-}
-
-func (d *Document) warnKeys(w *Problems) {
-	if d.givesKeys() && !d.HasKeyCosts() {
-		w.add(0, "keys", "teams get keys, but no clue costs any")
-	}
-	for i := range d.Clues {
-		if c := &d.Clues[i]; c.Teaser != "" && c.KeyCost == 0 {
-			w.add(0, under(at("clues", i), "teaser"), "is never shown, because the clue costs no keys")
-		}
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/language"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 )
 
@@ -36,8 +37,8 @@ func init() {
 	define(format[string]{name: "language", check: checkLanguage, schema: "examples: [de, pt-BR]"})
 }
 
-// canonicalLanguage returns the usual spelling of a BCP 47 tag, or "" if it names no language.
-func canonicalLanguage(code string) string {
+// CanonicalLanguage returns the usual spelling of a BCP 47 tag, or "" if it names no language.
+func CanonicalLanguage(code string) string {
 	if len(code) > maxLanguageTag {
 		return ""
 	}
@@ -52,9 +53,9 @@ func checkLanguage(v *validator, path string, code *string) {
 	if v.stored { // the registry of languages changes between releases
 		return
 	}
-	switch canonical := canonicalLanguage(*code); {
+	switch canonical := CanonicalLanguage(*code); {
 	case canonical == "":
-		v.problem(path, "%s is not the code of a language, such as de or pt-BR", quote(*code))
+		v.problem(path, "%s is not the code of a language, such as de or pt-BR", display.Quote(*code))
 	case canonical != *code:
 		v.problem(path, "must be written as %s", canonical)
 	case path != at("languages", slices.Index(v.doc.Languages, *code)):
@@ -105,7 +106,7 @@ func readTextAt(in inputValue, path string, to *string) {
 		value := inputValue{node: &in.elems[i], path: under(in.path, code), problems: in.problems}
 		switch j := slices.Index(languages, code); {
 		case j < 0:
-			in.problem("has a text in %s, which is not one of the hunt's languages", quote(code))
+			in.problem("has a text in %s, which is not one of the hunt's languages", display.Quote(code))
 		case texts[j].language != "":
 			value.problem("is given twice")
 		default:
@@ -310,26 +311,4 @@ func (d *Document) Replies() map[Reply]string {
 		add(under(at("clues", i), "nudges"), c.Nudges, Reply{Clue: c.ID, Nudge: true})
 	}
 	return replies
-}
-
-// warnLanguages reports the first Markdown text that lacks each language. Names are often the same in all
-// languages, so they do not count.
-func (d *Document) warnLanguages(w *Problems) {
-	if len(d.Languages) < 2 {
-		return
-	}
-
-	texts := d.texts()
-	for _, code := range d.Languages {
-		var missing []string
-		for _, t := range texts {
-			if (t.format == "markdown" || t.format == "reply") && t.in(code) == "" {
-				missing = append(missing, t.path)
-			}
-		}
-		if len(missing) > 0 {
-			w.add(0, missing[0], "has no translation into %s, so players see another language (%d missing in all)",
-				code, len(missing))
-		}
-	}
 }

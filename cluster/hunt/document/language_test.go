@@ -2,15 +2,11 @@ package document
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"cairn/fsm"
 	"cairn/fsm/game"
 )
 
@@ -123,77 +119,4 @@ func TestLanguagesAndBrandProblems(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", fields, err, want)
 		}
 	}
-	if w := fmt.Sprint(parseYard(t).Warnings()); !strings.Contains(w, "into id") || strings.Contains(w, "into es") {
-		t.Errorf("warnings: %s", w)
-	}
-}
-
-func TestTextsCSV(t *testing.T) {
-	result, err := parseYard(t).ImportTexts(t.Context(), []byte(`"key";de;es;FR
-title;Alter Hof;;Cour
-description;Neu;;
-clues/oak/prompt;'- Welcher?;;'- Lequel ?
-clues/oak/nudges/#1/value;Buche;haya;
-clues/oak/nudges/#2/value;Linde;tilo;
-clues/elm/title;Ulme;Olmo;
-;;;
-`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if result.Changed != 4 || len(result.Warnings) != 3 {
-		t.Errorf("%d changes, and the warnings %v", result.Changed, result.Warnings)
-	}
-	d, err := Parse(result.JSON)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, _ := d.ExportTexts()
-	want := byteOrderMark + `key,de,es,id,fr,status
-title,Hof,Patio,,Cour,outdated: fr
-description,Neu,Solo español,,,
-map/attribution,Karte,Mapa,,,
-clues/oak/title,Baum,,,,
-clues/oak/prompt,'- Welcher?,![](roble.png),,'- Lequel ?,
-clues/oak/answers/#1/value,Eiche,roble,,,missing: id fr
-clues/oak/nudges/#1/value,Buche,haya,,,
-clues/oak/nudges/#1/reply,Daneben,Al lado,,,
-clues/oak/nudges/#2/value,Baum,árbol,,,
-clues/oak/nudges/#2/reply,Genauer,Más exacto,,,
-clues/oak/hints/leaf/text,Blatt,Hoja,,,
-clues/oak/tags/#1,Natur,,Alam,,
-`
-	if string(got) != strings.ReplaceAll(want, "\n", "\r\n") {
-		t.Errorf("got\n%s", got)
-	}
-	for _, file := range []string{"", "name,de", "key,Spanish", "key,es,es", "key,es\ntitle,a,b", "key,es\n\xe4,"} {
-		if _, err := d.ImportTexts(t.Context(), []byte(file)); err == nil || fsm.KindOf(err) != fsm.Invalid {
-			t.Errorf("%q: got %v", file, err)
-		}
-	}
-}
-
-func TestTextsCSVKeepsAnyText(t *testing.T) {
-	const hunt = `{"id":"h","languages":["de","es"],"description":{"de":"a","es":%s}}`
-	bare, _ := Parse(fmt.Appendf(nil, hunt, `""`))
-	rapid.Check(t, func(t *rapid.T) {
-		text, _ := json.Marshal(rapid.StringMatching(`[-=;,'" \n\tä]{0,12}x`).Draw(t, "text"))
-		d, _ := Parse(fmt.Appendf(nil, hunt, text))
-		file, _ := d.ExportTexts()
-		result, err := bare.ImportTexts(t.Context(), file)
-		if err != nil || !bytes.Equal(result.JSON, d.JSON()) {
-			t.Fatalf("%q is not read back: %v", file, err)
-		}
-	})
-}
-
-func FuzzImportTexts(f *testing.F) {
-	d := parseYard(f)
-	file, _ := d.ExportTexts()
-	f.Add(file)
-	f.Fuzz(func(t *testing.T, file []byte) {
-		if result, err := d.ImportTexts(t.Context(), file); err == nil && !json.Valid(result.JSON) {
-			t.Fatalf("invalid JSON: %s", result.JSON)
-		}
-	})
 }

@@ -114,11 +114,11 @@ var htmlPicture = regexp.MustCompile(`(?i:src)\s*=\s*["']?(media:[0-9a-f]{64})`)
 // shownIn returns the destinations of a text's images and players, the latter without the fragment that marks them.
 func shownIn(markdown string) map[string]Use {
 	shown := map[string]Use{}
-	for _, l := range linksIn(markdown) {
-		if target, fragment, _ := strings.Cut(l.destination, "#"); fragment == "audio" || fragment == "video" {
+	for _, l := range LinksIn(markdown) {
+		if target, fragment, _ := strings.Cut(l.Destination, "#"); fragment == "audio" || fragment == "video" {
 			shown[target] = UseRecording
-		} else if l.use == UseImage {
-			shown[l.destination] = UseImage
+		} else if l.Use == UseImage {
+			shown[l.Destination] = UseImage
 		}
 	}
 	for _, m := range htmlPicture.FindAllStringSubmatch(markdown, -1) {
@@ -131,12 +131,12 @@ func shownIn(markdown string) map[string]Use {
 // destination that replace returns for it, unless that is empty.
 func ReplaceLinks(markdown string, replace func(file string, use Use) string) string {
 	targets := map[string]string{}
-	for _, l := range linksIn(markdown) {
-		if l.file == "" {
+	for _, l := range LinksIn(markdown) {
+		if l.File == "" {
 			continue
 		}
-		if target := replace(l.file, l.use); target != "" && (l.use == UseImage || targets[l.destination] == "") {
-			targets[l.destination] = target + l.fragment
+		if target := replace(l.File, l.Use); target != "" && (l.Use == UseImage || targets[l.Destination] == "") {
+			targets[l.Destination] = target + l.fragment
 		}
 	}
 
@@ -150,17 +150,17 @@ func ReplaceLinks(markdown string, replace func(file string, use Use) string) st
 // definition. The parser decides which of them are, but does not report their positions.
 var destination = regexp.MustCompile(`(\][(:]\s*)(<[^<>\n]*>|(?:\\.|[^\s()]|\([^\s()]*\))+)`)
 
-// link is a link or image in Markdown.
-type link struct {
-	destination string // as written
-	use         Use
-	file        string // the decoded path, unless it is a URL or starts with a slash
+// Link is a link or image in Markdown.
+type Link struct {
+	Destination string // as written
+	Use         Use
+	File        string // the decoded path, unless it is a URL or starts with a slash
 	fragment    string // empty, or starts with #
 }
 
-// linksIn parses CommonMark, so that code which merely looks like a link is left alone. It finds
-// nothing in a text that CheckMarkdown rejects.
-func linksIn(markdown string) (links []link) {
+// LinksIn returns the links and images of a text. It parses CommonMark, so that code which merely looks like a link
+// is left alone. It finds nothing in a text that CheckMarkdown rejects.
+func LinksIn(markdown string) (links []Link) {
 	if !strings.Contains(markdown, "](") && !strings.Contains(markdown, "]:") {
 		return nil
 	}
@@ -169,19 +169,19 @@ func linksIn(markdown string) (links []link) {
 	}
 
 	add := func(destination []byte, use Use) {
-		l := link{destination: string(destination), use: use}
+		l := Link{Destination: string(destination), Use: use}
 		target := string(util.ResolveEntityNames(util.UnescapePunctuations(destination)))
 		if u, err := url.Parse(target); err != nil && !strings.Contains(target, ":") { // a bare percent sign
-			l.file = target
+			l.File = target
 		} else if err == nil && u.Scheme == "" && u.Host == "" && !strings.HasPrefix(u.Path, "/") {
-			l.file = u.Path
+			l.File = u.Path
 			if u.Fragment != "" {
 				l.fragment = "#" + u.EscapedFragment()
 			}
 		}
 
-		if playerFragment(l.file) != "" {
-			l.use = UseRecording // it is no picture, even if it is written like one
+		if playerFragment(l.File) != "" {
+			l.Use = UseRecording // it is no picture, even if it is written like one
 		}
 		links = append(links, l)
 	}
@@ -196,47 +196,4 @@ func linksIn(markdown string) (links []link) {
 		return ast.WalkContinue, nil
 	})
 	return links
-}
-
-// imageWithSpace matches an image whose file name has a space, which CommonMark treats as plain text.
-var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
-
-// warnLinks reports images and links that will not work in the player app.
-func (d *Document) warnLinks(ctx context.Context, w *Problems) {
-	each(d, "markdown", func(path string, markdown *string) {
-		if ctx.Err() != nil {
-			return
-		}
-		if m := imageWithSpace.FindStringSubmatch(*markdown); m != nil {
-			w.add(0, path,
-				"the image %s is shown as text because its name has a space; put the name between < and >, or "+
-					"rename the file", quote(m[1]))
-		}
-		for _, l := range linksIn(*markdown) {
-			isExternal := !strings.HasPrefix(l.destination, "media:") && !strings.HasPrefix(l.destination, "data:")
-			switch {
-			case l.file != "":
-				w.add(0, path,
-					"%s is a relative path; upload the file, or give a full web address",
-					quote(l.destination))
-			case l.use == UseImage && isExternal:
-				w.add(0, path,
-					"the player app does not load the image %s from another site; add the picture "+
-						"to the hunt instead", quote(l.destination))
-			}
-		}
-	})
-
-	each(d, "reply", func(path string, markdown *string) {
-		if ctx.Err() != nil {
-			return
-		}
-		for _, l := range linksIn(*markdown) {
-			isImage := l.use == UseImage && !strings.HasPrefix(l.destination, "data:")
-			if l.file != "" || isImage || strings.HasPrefix(l.destination, "media:") {
-				w.add(0, path, "a reply cannot show the file %s; put it in the task of a clue that this one unlocks",
-					quote(l.destination))
-			}
-		}
-	})
 }

@@ -20,23 +20,14 @@ func TestMapProblems(t *testing.T) {
 		{"{image: a.png}", "{x: 50, y: 0}", "of the plan's size"},
 		{"{image: a.png}", "{x: 0, y: 0, show: area}", "no scale"},
 		{"{image: a.png}", "{x: 0, y: 0, required_within_m: 30}", "needs coordinates"},
-		{"{image: a.png}", "{lat: 1, lon: 1}", "not marked on the plan"},
-		{turnedMap, "{x: 0, y: 0}", "is not a plan"},
 		{turnedMap, "{lat: 2, lon: 2.9}", ""},
-		{turnedMap, "{lat: 2.9, lon: 2.9}", "outside the bounds"},
 		{strings.Replace(turnedMap, "lon: 1", "lon: 3", 1), "{lat: 2, lon: 2}", "mirror"},
 		{strings.Replace(turnedMap, "image", "pmtiles", 1), "{lat: 2, lon: 2}", "only for a picture"},
 		{"{image: a.png, corners: [{lat: 1, lon: 1}]}", "{lat: 2, lon: 2}", "three places"},
 	} {
 		var got string
-		if d, err := parseMapped(tt.background, tt.location); err != nil {
+		if _, err := parseMapped(tt.background, tt.location); err != nil {
 			got = err.Error()
-		} else {
-			var warnings Problems
-			d.warnPlaces(t.Context(), &warnings)
-			for _, w := range warnings {
-				got += w.Detail.Text
-			}
 		}
 		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%s, %s: got %q, want %q", tt.background, tt.location, got, tt.want)

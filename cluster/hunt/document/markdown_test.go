@@ -85,9 +85,6 @@ func TestChecksEndWithTheContext(t *testing.T) {
 	if err := d.Generate(ctx, nil, nil); !errors.Is(err, worker.ErrTimeout) {
 		t.Errorf("Generate: %v", err)
 	}
-	if len(d.Warnings()) != 1 || len(d.WarningsContext(ctx)) != 0 {
-		t.Error("only a live context should find the relative link")
-	}
 	d.Clues[0].Points = -1
 	if len(d.validate(t.Context(), false)) != 1 || len(d.validate(ctx, false)) != 0 {
 		t.Error("only a live context should find the negative points")

@@ -48,7 +48,7 @@ func (d *Document) matchableClue(c *Clue) *match.Matchable {
 			continue
 		}
 		m.HasShortCode = m.HasShortCode || answer.IsShortCode(a.Value)
-		if !d.needsClue(c, a.Value) {
+		if !d.CodeNeedsClue(c, a.Value) {
 			m.Codes = append(m.Codes, answer.CodeKey(a.Value))
 		}
 	}
@@ -60,9 +60,9 @@ func (d *Document) matchableClue(c *Clue) *match.Matchable {
 	return m
 }
 
-// needsClue reports whether a code is accepted only together with its clue. An unknown code counts
+// CodeNeedsClue reports whether a code is accepted only together with its clue. An unknown code counts
 // against no clue, so a team could otherwise search for a short one despite the clue's limits.
-func (d *Document) needsClue(c *Clue, code string) bool {
+func (d *Document) CodeNeedsClue(c *Clue, code string) bool {
 	restricted := d.attemptLimit(c) > 0 || c.Attempts.Cooldown.Value != Cooldown{}
 	return restricted && answer.IsShortCode(code)
 }
@@ -72,7 +72,7 @@ func (d *Document) PrintedCodes(c *Clue) []string {
 	var codes []string
 	for _, a := range codesOf(c.Answers) {
 		code := a.Value
-		if d.needsClue(c, code) {
+		if d.CodeNeedsClue(c, code) {
 			code = answer.QualifyCode(string(c.ID), code)
 		}
 		codes = append(codes, code)

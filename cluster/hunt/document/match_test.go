@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -199,5 +200,29 @@ func TestMatchAllocates(t *testing.T) {
 	m := NewMatcher(mustParse(t, riddles))
 	if n := testing.AllocsPerRun(100, func() { matchText(m, "mixed", "A fairly long wrong answer, 42") }); n != 0 {
 		t.Errorf("%v allocations to match an ASCII answer", n)
+	}
+}
+
+// TestTemplatesTellNumbersApart checks the default that each template gives to the answers that an organizer adds.
+func TestTemplatesTellNumbersApart(t *testing.T) {
+	files, _ := filepath.Glob("../../../docs/examples/*/hunt.yaml")
+	if len(files) == 0 {
+		t.Fatal("found no templates")
+	}
+
+	for _, name := range files {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		doc, err := ParseYAML(source)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for right, wrong := range map[string]string{"Apollo 13": "Apollo 11", "3.5 km": "35 km", "-5": "5"} {
+			if doc.Normalize.Apply(right) == doc.Normalize.Apply(wrong) {
+				t.Errorf("%s: %s is correct for %s", name, wrong, right)
+			}
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
 )
 
@@ -98,7 +99,7 @@ func (d *Document) requireUploaded() error {
 	d.eachFile(func(path, _ string, media *string, _ Use) {
 		if !IsMediaID(*media) {
 			p.add(0, path, "%s is not the id of an upload; upload the file first, or let cairn hunt create do it",
-				quote(*media))
+				display.Quote(*media))
 		}
 	})
 	return p.err()

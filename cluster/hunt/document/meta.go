@@ -3,6 +3,8 @@ package document
 import (
 	"encoding/json"
 	"slices"
+
+	"cairn/cluster/hunt/document/internal/display"
 )
 
 const (
@@ -37,12 +39,12 @@ func writeMeta(w *writer, meta *string) node {
 // checkJSON reports what would not survive the conversion between JSON and YAML.
 func checkJSON(in inputValue) {
 	if in.kind == numberNode && !json.Valid([]byte(in.text)) {
-		in.problem("is %s, which is not a number in JSON; use plain digits or quotes", quote(in.text))
+		in.problem("is %s, which is not a number in JSON; use plain digits or quotes", display.Quote(in.text))
 	}
 	for i, key := range in.keys {
 		line := in.elems[i].line
 		if slices.Contains(in.keys[:i], key) {
-			in.problems.add(line, in.path, "has the field %s twice", quote(key))
+			in.problems.add(line, in.path, "has the field %s twice", display.Quote(key))
 		}
 		if len(key) > maxMetaKey {
 			in.problems.add(line, in.path, "has a field name of more than %d bytes", maxMetaKey)

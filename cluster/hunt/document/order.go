@@ -82,9 +82,3 @@ func (v *validator) checkOrder() bool {
 	}
 	return true
 }
-
-func (d *Document) warnOrder(w *Problems) {
-	if d.Ordered && len(d.Clues) > 0 && d.countOutsideRounds() == 0 {
-		w.add(0, "order", "has no effect, because every clue is in a round; give the rounds an order")
-	}
-}

@@ -19,7 +19,6 @@ const (
 	teamPlaceholder   = "{{signed_team}}"
 
 	secretBytes = 16 // the entropy of a generated secret
-	minSecret   = 16 // a secret of fewer characters gets a warning
 
 	// maxPlaceholders bounds the growth of a team's list of clues to about 1 MiB.
 	maxPlaceholders = 10_000
@@ -158,26 +157,7 @@ func (v *validator) checkPlaceholders(d *Document) {
 	}
 }
 
-func (d *Document) warnPerTeam(w *Problems) {
-	bySecret := map[string]*Clue{} // by secret
-	for i := range d.Clues {
-		c := &d.Clues[i]
-		switch {
-		case !c.HasKind(answer.PerTeam):
-			if strings.Contains(c.Prompt, answerPlaceholder) || strings.Contains(c.Prompt, teamPlaceholder) {
-				w.add(0, under(at("clues", i), "prompt"),
-					"teams see the placeholder as it is written, because the clue has no answer that differs by team")
-			}
-		case c.Secret == "":
-		case len(c.Secret) < minSecret:
-			w.add(0, under(at("clues", i), "secret"),
-				"is short, so a team may work it out from its own answer; use at least %d random characters", minSecret)
-		case bySecret[c.Secret] != nil:
-			w.add(0, under(at("clues", i), "secret"),
-				"is also that of %s, so a team's answer to one clue reveals its answer to the other",
-				quote(d.ClueTitle(bySecret[c.Secret])))
-		default:
-			bySecret[c.Secret] = c
-		}
-	}
+// HasPlaceholder reports whether a text has a placeholder for a value that differs by team, such as {{answer}}.
+func HasPlaceholder(text string) bool {
+	return strings.Contains(text, answerPlaceholder) || strings.Contains(text, teamPlaceholder)
 }

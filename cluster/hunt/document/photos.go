@@ -18,13 +18,6 @@ type Photos struct {
 	Album bool `field:"album" use:"service"`
 }
 
-func (d *Document) warnAlbum(w *Problems) {
-	if d.Photos.Album && d.OpenRegistration() && d.RegistrationCode == "" {
-		w.add(0, "photos.album", "anyone can register, and can then download all photos of the album; "+
-			"set a registration code, or create the teams yourself")
-	}
-}
-
 // TakesUpload reports whether the clue asks for a photo or a video.
 func (c *Clue) TakesUpload() bool { return c.HasKind(answer.Photo) || c.HasKind(answer.Video) }
 

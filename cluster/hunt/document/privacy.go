@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -78,7 +79,7 @@ func (r Retention) String() string {
 	case r.Period%day == 0:
 		return strconv.Itoa(int(r.Period/day)) + "d"
 	}
-	return formatDuration(r.Period)
+	return display.Duration(r.Period)
 }
 
 // HasKind reports whether an answer or a nudge of the clue is of the given kind.
@@ -90,19 +91,6 @@ func (c *Clue) HasKind(kind answer.Kind) bool {
 // UsesPosition reports whether a verdict can depend on the position of the player's device.
 func (c *Clue) UsesPosition() bool {
 	return c.maxAccuracyM() > 0 || c.HasKind(answer.Geo) || c.Arrive.rule() == rules.ArriveByPosition
-}
-
-func (d *Document) warnPrivacy(w *Problems) {
-	warnStrayField(w, "privacy.notice", d.Privacy.Notice)
-	personal := func(c Clue) bool { return c.UsesPosition() || c.TakesUpload() || c.HasKind(answer.Open) }
-	switch retain := d.Privacy.Retain.String(); {
-	case retain == "" && slices.ContainsFunc(d.Clues, personal):
-		w.add(0, "privacy.retain", "is not set, so players' photos and positions are kept until you erase them; "+
-			"choose how long to keep them")
-	case d.Privacy.Retain.Period > 0 && d.Privacy.Retain.Period < day:
-		w.add(0, "privacy.retain", "%s is less than a day (m is minutes), so teams may be signed out "+
-			"and their photos erased before you have judged them", retain)
-	}
 }
 
 // CluesWithPositions returns the clues for which a typed guess can be a position.

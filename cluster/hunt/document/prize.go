@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -122,105 +123,10 @@ func (v *validator) checkPrizes(d *Document) {
 			}
 			if repeated {
 				v.problem(at(under(path, "codes"), j), "repeats code %d of giveaway %s",
-					first.code+1, quote(d.Prizes[first.prize].ID))
+					first.code+1, display.Quote(d.Prizes[first.prize].ID))
 				break
 			}
 			seen[code] = position{i, j}
-		}
-	}
-}
-
-func (d *Document) warnPrizes(w *Problems) {
-	for i := range d.Prizes {
-		if d.Prizes[i].Rule().Count == 0 {
-			w.add(0, at("prizes", i), "has neither a count nor codes, so no team can win it yet")
-		}
-	}
-	unlimited := func(p Prize) bool { return p.Clue != "" && p.PerAddress == 0 }
-	if d.OpenRegistration() && slices.ContainsFunc(d.Prizes, unlimited) {
-		w.add(0, "prizes", "can all go to one person, because a player can register several teams; "+
-			"limit the wins per address")
-	}
-	d.warnFinishPrizes(w)
-	d.warnUnearnedPrizes(w)
-	d.warnSharedPrizeClues(w)
-
-	for i := range d.Prizes {
-		if d.Offline == OfflineAll && d.Prizes[i].Clue != "" && len(d.Prizes[i].Codes) > 0 {
-			w.add(0, under(at("prizes", i), "codes"), "can go to a player who reads the answers from the phone, "+
-				"because everything works without a signal; let only QR codes work without one, "+
-				"or have staff hand out the giveaway")
-		}
-	}
-}
-
-// warnFinishPrizes reports the prizes on the finish. Organizers put a prize there for the winner of the hunt, but the
-// team that finishes first may have the fewest points, or may just have started first.
-func (d *Document) warnFinishPrizes(w *Problems) {
-	for i := range d.Prizes {
-		if d.FinishClue != "" && d.Prizes[i].Clue == d.FinishClue {
-			w.add(0, under(at("prizes", i), "clue"), "is the finish, but a giveaway ignores ranks: the first teams to "+
-				"finish get it, whatever their scores. For the winner of the hunt, use a giveaway without a clue, and "+
-				"give it to that team yourself")
-		}
-	}
-}
-
-// warnUnearnedPrizes reports the prizes that a team can win without playing the hunt. A prize on a puzzle that is open
-// from the start is not reported, because it rewards only that puzzle. A prize on the finish is meant to reward the
-// whole hunt.
-func (d *Document) warnUnearnedPrizes(w *Problems) {
-	if len(d.Prizes) == 0 {
-		return
-	}
-	g := newUnlockGraph(d)
-	idle := g.traverse(scenario{idle: true})
-
-	for i := range d.Prizes {
-		n, known := g.index[d.Prizes[i].Clue]
-		if !known || !idle.isOpen(n) || d.Clues[n].KeyCost > d.Keys.Start {
-			continue
-		}
-
-		path := under(at("prizes", i), "clue")
-		switch c := &d.Clues[n]; {
-		case c.needsOnlyPress():
-			w.add(0, path, "can be won without playing the hunt, because a team gets to %s and past it by pressing "+
-				"buttons. Choose a clue that has a task", quote(d.ClueTitle(c)))
-		case c.ID == d.FinishClue && len(d.Clues) > 1:
-			w.add(0, path, "can be won without playing the hunt: the first team at %s need not have solved another "+
-				"clue. Let the finish open only after clues that cannot be skipped",
-				quote(d.ClueTitle(c)))
-		}
-	}
-}
-
-// needsOnlyPress reports whether a team can solve the clue from anywhere by pressing Continue.
-func (c *Clue) needsOnlyPress() bool { return c.HasKind(answer.Continue) && !c.needsPresence() }
-
-// passesIdle reports whether a team can get past a clue without an effort. The clue must also return the keys that it
-// costs, so that the team is sure to afford the next clue.
-func (d *Document) passesIdle(c *Clue) bool {
-	affordable := c.KeyCost <= d.Keys.Start && c.KeyLoss() == 0
-	guessesPast := d.continues(c) && !c.needsPresence()
-	return affordable && (d.SkipOf(c) != nil || c.needsOnlyPress() || guessesPast)
-}
-
-// warnSharedPrizeClues reports each prize whose clue also wins an earlier prize. Organizers list gold, silver and
-// bronze that way, and expect three winners.
-func (d *Document) warnSharedPrizeClues(w *Problems) {
-	first := map[fsm.ClueID]*Prize{}
-	for i := range d.Prizes {
-		p := &d.Prizes[i]
-		if p.Clue == "" {
-			continue
-		}
-		if earlier := first[p.Clue]; earlier != nil {
-			w.add(0, under(at("prizes", i), "clue"), "also wins %s, so the first team to solve it gets both. "+
-				"For different winners, use a single giveaway with a higher count, or choose the teams yourself",
-				quote(earlier.DisplayTitle()))
-		} else {
-			first[p.Clue] = p
 		}
 	}
 }

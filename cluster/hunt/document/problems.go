@@ -2,12 +2,11 @@ package document
 
 import (
 	"cmp"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -126,9 +125,9 @@ var elementNames = map[string]string{
 	"stations":   "station %d",
 }
 
-// inWords names the list element at a path for use in a message: clues[2].answers[0] is `answer 1 of clue "Tower"`, or
+// InWords names the list element at a path for use in a message: clues[2].answers[0] is `answer 1 of clue "Tower"`, or
 // "answer 1 of clue 3" if the clue has no title.
-func (d *Document) inWords(path string) message.Message {
+func (d *Document) InWords(path string) message.Message {
 	var parts []message.Message
 	for _, m := range slices.Backward(listElement.FindAllStringSubmatch(path, -1)) {
 		index, _ := strconv.Atoi(m[2]) // at wrote it
@@ -148,10 +147,10 @@ func (d *Document) inWords(path string) message.Message {
 // ClueTitle it caches nothing, because an importer goes on editing the document.
 func (c *Clue) name() string {
 	if c.Title != "" {
-		return quote(c.Title)
+		return display.Quote(c.Title)
 	}
 	if words := FirstWords(c.Prompt, titleWidth); words != "" {
-		return quote(words)
+		return display.Quote(words)
 	}
 	return string(c.ID)
 }
@@ -164,13 +163,4 @@ func (d *Document) clueName(id fsm.ClueID) string {
 		}
 	}
 	return string(id)
-}
-
-// quote quotes user input, truncated for use in a message.
-func quote(s string) string {
-	const shown = 64
-	if len(s) > shown {
-		s = strings.ToValidUTF8(s[:shown], "") + "…"
-	}
-	return fmt.Sprintf("%q", s)
 }

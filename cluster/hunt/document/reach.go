@@ -1,10 +1,9 @@
 package document
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/message"
@@ -156,68 +155,37 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 	}
 }
 
-// deadline is a time after which a clue is of no use, in the time of one scenario.
-type deadline struct {
-	at    fsm.Time // zero: none
-	name  string
-	reach *reach
-	show  func(fsm.Time) message.Message
-}
-
-// warnLate reports clues, hints and skips that even a team that solves every clue at once gets
-// too late. They are not errors, because an organizer may end a hunt early or give a team more time.
-func (d *Document) warnLate(w *Problems) {
+// EarliestUnlocks returns when a team that solves every clue at once gets each clue, in the order of d.Clues.
+//
+// The dated times are for a team that starts with the hunt. The undated times count from the start of a team that
+// begins after all the dates in conditions.
+func (d *Document) EarliestUnlocks() (dated, undated []fsm.Time) {
 	g := newUnlockGraph(d)
-	dated := g.traverse(scenario{start: d.StartsAt})
-	limit := fsm.Time(d.Clock.Limit.Microseconds())
-	if slices.ContainsFunc(d.Divisions, func(division Division) bool { return division.Limit > d.Clock.Limit }) {
-		limit = 0 // some teams have more time
-	}
-
-	// If all teams start at a known time, the time limit is a date. Otherwise it is relative to a team's start, and
-	// the best case is a team that starts after all the dates in conditions.
-	date := func(t fsm.Time) message.Message { return message.Plain(t.Std().Format(time.RFC3339)) }
-	sinceStart := func(t fsm.Time) message.Message {
-		return message.New("%s after the start", formatDuration(time.Duration(t)*time.Microsecond))
-	}
-	common := []deadline{{d.EndsAt, "the hunt's end", dated, date}}
-	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
-		common = append(common, deadline{d.StartsAt + limit, "the time limit", dated, date})
-	} else if limit != 0 {
-		undated := g.traverse(scenario{undated: true})
-		common = append(common, deadline{limit, "the time limit", undated, sinceStart})
-	}
-
-	for i := range d.Clues {
-		c := &d.Clues[i]
-		path := at("clues", i)
-		deadlines := append([]deadline{{c.ClosesAt, "the clue's closing time", dated, date}}, common...)
-		// late warns, and returns true, if the time that long after the clue's unlock is past a deadline.
-		late := func(path, problem string, after time.Duration) bool {
-			for _, end := range deadlines {
-				if at := end.reach.opens[i] + fsm.Time(after.Microseconds()); end.at != 0 && at >= end.at {
-					w.add(0, path, "%s: the earliest time is %s, and %s is %s",
-						problem, end.show(at), end.name, end.show(end.at))
-					return true
-				}
-			}
-			return false
-		}
-
-		if late(path, "no team can unlock it in time", 0) {
-			continue
-		}
-		for j, hint := range c.Hints {
-			where := at(under(path, "hints"), j)
-			late(under(where, "after"), "no team can take the hint in time", hint.After)
-			if end := min(cmp.Or(c.ClosesAt, fsm.Never), cmp.Or(d.EndsAt, fsm.Never)); hint.At >= end {
-				w.add(0, under(where, "at"),
-					"no team can take the hint in time: the clue takes answers until %s", date(end))
-			}
-		}
-		// The hunt's skip is not checked, because it is no mistake if only the first clues have time for it.
-		if c.Skip != nil {
-			late(under(path, "skip.after"), "no team can skip the clue in time", c.Skip.After)
-		}
-	}
+	unlocks := func(s scenario) []fsm.Time { return g.traverse(s).opens[:len(d.Clues)] }
+	return unlocks(scenario{start: d.StartsAt}), unlocks(scenario{undated: true})
 }
+
+// UnlockedWithoutEffort returns the clues that a team can reach by only waiting, skipping, guessing wrongly and
+// pressing Continue.
+func (d *Document) UnlockedWithoutEffort() map[fsm.ClueID]bool {
+	idle := newUnlockGraph(d).traverse(scenario{idle: true})
+
+	unlocked := map[fsm.ClueID]bool{}
+	for i := range d.Clues {
+		if c := &d.Clues[i]; idle.isOpen(i) && c.KeyCost <= d.Keys.Start {
+			unlocked[c.ID] = true
+		}
+	}
+	return unlocked
+}
+
+// passesIdle reports whether a team can get past a clue without an effort. The clue must also return the keys that it
+// costs, so that the team is sure to afford the next clue.
+func (d *Document) passesIdle(c *Clue) bool {
+	affordable := c.KeyCost <= d.Keys.Start && c.KeyLoss() == 0
+	guessesPast := d.Continues(c) && !c.needsPresence()
+	return affordable && (d.SkipOf(c) != nil || c.NeedsOnlyPress() || guessesPast)
+}
+
+// NeedsOnlyPress reports whether a team can solve the clue from anywhere by pressing Continue.
+func (c *Clue) NeedsOnlyPress() bool { return c.HasKind(answer.Continue) && !c.needsPresence() }

@@ -16,10 +16,9 @@ func trail(top string, clues ...string) []byte {
 }
 
 const (
-	fixed   = "rounds: [{id: r, order: fixed}]"
-	spread  = "rounds: [{id: r, order: spread}, {id: s, order: spread}]"
-	morning = "starts_at: 2026-05-01T10:00:00Z\n"
-	noon    = "2026-05-01T12:00:00Z"
+	fixed  = "rounds: [{id: r, order: fixed}]"
+	spread = "rounds: [{id: r, order: spread}, {id: s, order: spread}]"
+	noon   = "2026-05-01T12:00:00Z"
 )
 
 func TestUnlockProblems(t *testing.T) {
@@ -111,64 +110,6 @@ func TestUnlockProblems(t *testing.T) {
 		}
 		if rules, err := d.Rules(0); err != nil || rules.Validate() != nil {
 			t.Errorf("%s: the rules are invalid: %v", name, err)
-		}
-	}
-}
-
-func TestLateWarnings(t *testing.T) {
-	const team = "clock: {start: team, limit: 1h}"
-	for name, c := range map[string]struct {
-		doc  []byte
-		want string // the only warning, if any
-	}{
-		"chain within the limit": {trail(team, "a, unlock: {after: 30m}", "b, unlock: {after: 29m, since: a}"), ""},
-		"chain past the limit": {
-			trail(team, "a, unlock: {after: 30m}", "b, unlock: {after: 30m, since_unlock: a}"),
-			"clues[1]: no team can unlock it in time: the earliest time is 1h after the start, and the time limit is 1h after the start",
-		},
-		"faster alternative": {trail(team, "a", "b, unlock: {any: [a, {after: 2h}]}"), ""},
-		"late starter":       {trail(morning+team, "a, unlock: {at: "+noon+"}"), ""},
-		"common start": {
-			trail(morning+"clock: {limit: 1h}", "a, unlock: {at: "+noon+"}"), "the time limit is 2026-05-01T11:00:00Z",
-		},
-		"at after the end": {
-			trail("ends_at: 2026-05-01T11:00:00Z", "a, unlock: {at: "+noon+"}"),
-			"the earliest time is " + noon + ", and the hunt's end is",
-		},
-		"after past the end": {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "end is " + noon},
-		"closes before it": {
-			trail(morning, "a, unlock: {after: 3h}", "b, unlock: a, closes_at: "+noon),
-			"clues[1]: no team can unlock it in time",
-		},
-		"behind on the route": {
-			trail(morning+fixed, "a, round: r, unlock: {after: 3h}", "b, round: r, closes_at: "+noon),
-			"closing time is " + noon,
-		},
-		"late score": {
-			trail(team, "a, points: 1, unlock: {after: 50m}", "b, unlock: {score: 1}, skip: {after: 10m}"),
-			"clues[1].skip.after: no team can skip",
-		},
-		"dated hint": {
-			trail("ends_at: "+noon, "a, hints: [{id: h, text: t, at: "+noon+"}]"),
-			"clues[0].hints[0].at: no team can take",
-		},
-		"longer division": {trail(team+"\ndivisions: [{id: d, limit: 3h}]", "a, unlock: {after: 2h}"), ""},
-		"hint": {
-			trail(morning, "a, closes_at: "+noon+", hints: [{id: h, text: t, after: 2h}]"),
-			"clues[0].hints[0].after: no team can take",
-		},
-	} {
-		d, err := ParseYAML(c.doc)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		var got Problems
-		d.warnLate(&got)
-		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
-			t.Errorf("%s: got %v, want %q", name, got, c.want)
-		}
-		if c.want != "" && !strings.Contains(fmt.Sprint(d.Warnings()), c.want) {
-			t.Errorf("%s: Warnings lacks it", name)
 		}
 	}
 }

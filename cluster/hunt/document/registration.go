@@ -20,7 +20,6 @@ const (
 	RegistrationVisitors Registration = "visitors"
 )
 
-
 // IsOpen reports whether players can create teams, with a name or as visitors.
 func (r Registration) IsOpen() bool { return r == RegistrationOpen || r == RegistrationVisitors }
 
@@ -56,10 +55,8 @@ func (v *validator) checkVisitors(d *Document) {
 func (d *Document) TeamLimit() int { return cmp.Or(d.MaxTeams, DefaultMaxTeams) }
 
 const (
-	// generateCode is the registration code that Generate replaces with one of 60 random bits.
-	generateCode = "generate"
-	// minRegistrationCode is the length below which a registration code gets a warning.
-	minRegistrationCode = 8
+	// GenerateCode is the registration code that Generate replaces with one of 60 random bits.
+	GenerateCode = "generate"
 )
 
 var generatedRegistrationCode = regexp.MustCompile(`^[0-9A-HJKMNP-TV-Z]{4}(-[0-9A-HJKMNP-TV-Z]{4}){2}$`)
@@ -72,7 +69,7 @@ func (d *Document) HasGeneratedCode() bool {
 // fillRegistrationCode keeps the generated code of before, which may be nil. A new code depends on
 // the one that it replaces, so that a revoked code does not return.
 func (g *generator) fillRegistrationCode(d, before *Document) {
-	if !strings.EqualFold(strings.TrimSpace(d.RegistrationCode), generateCode) {
+	if !strings.EqualFold(strings.TrimSpace(d.RegistrationCode), GenerateCode) {
 		return
 	}
 	if before == nil {
@@ -87,14 +84,6 @@ func (g *generator) fillRegistrationCode(d, before *Document) {
 	first := answer.NewCode([answer.CodeBytes]byte(random))
 	second := answer.NewCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
 	d.RegistrationCode = first + "-" + second[:4]
-}
-
-func (d *Document) warnRegistrationCode(w *Problems) {
-	code := d.RegistrationCode
-	isShort := code != "" && len(code) < minRegistrationCode
-	if isShort || code == "change-me" {
-		w.add(0, "registration_code", "the code is easy to guess; write %q to get a random one", generateCode)
-	}
 }
 
 // AcceptsCode reports whether code is the hunt's registration code, ignoring

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strconv"
+
+	"cairn/cluster/hunt/document/internal/display"
 )
 
 // Up to version 1.2, Cairn awarded prizes by the final ranks. This file has what remains of those settings. A hunt file
@@ -55,7 +57,7 @@ func (d *Draft) WithoutRemovedSettings(ctx context.Context) (_ *Document, droppe
 			// A team could win such a prize in each of its categories, but it can hold a giveaway only once.
 			case prize.child("each") != nil:
 				dropped.add(0, "prizes", "the prize %s for each division or category was dropped, because Cairn 2.0 "+
-					"has no prizes by rank. Its wins remain only in the teams' timelines", quote(id.text))
+					"has no prizes by rank. Its wins remain only in the teams' timelines", display.Quote(id.text))
 
 			// An archive has no codes, so the prize had one unit for each rank.
 			default:
@@ -64,7 +66,7 @@ func (d *Draft) WithoutRemovedSettings(ctx context.Context) (_ *Document, droppe
 				kept = append(kept, giveaway)
 				dropped.add(0, "prizes", "the rank of the prize %s was dropped, with any division or category, "+
 					"because Cairn 2.0 has no prizes by rank. It is now a giveaway for teams of your choice, and "+
-					"imported winners keep it", quote(id.text))
+					"imported winners keep it", display.Quote(id.text))
 			}
 		}
 		prizes.elems = kept

@@ -37,9 +37,3 @@ func ExplainReview(reason string) message.Message {
 	}
 	return message.Message{}
 }
-
-func warnReview(w *Problems, path string, c *Clue) {
-	if c.Review != "" {
-		w.add(0, under(path, "review"), "%s", ExplainReview(c.Review))
-	}
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/content"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm/game/rules"
 )
 
@@ -48,7 +49,7 @@ func readRound(in inputValue, r *Round) {
 
 func checkRoundReference(v *validator, path string, id *string) {
 	if _, ok := v.rounds[*id]; !ok {
-		v.problem(path, "there is no round %s", quote(*id))
+		v.problem(path, "there is no round %s", display.Quote(*id))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -84,9 +85,9 @@ func checkID(v *validator, path string, id *string) {
 	case !fsm.ValidID(*id):
 		v.problem(path,
 			"%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
-			quote(*id), fsm.MaxID)
+			display.Quote(*id), fsm.MaxID)
 	case twice:
-		v.problem(path, "%s is already the id of %s", *id, v.doc.inWords(first))
+		v.problem(path, "%s is already the id of %s", *id, v.doc.InWords(first))
 	default:
 		v.ids[key] = path
 	}
@@ -157,7 +158,7 @@ func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
 		}
 		n, err := strconv.ParseInt(in.text, 10, 64)
 		if err != nil || strconv.FormatInt(n, 10) != in.text { // YAML has 010 and 0x10
-			in.problem("is %s; it must be a whole number in plain digits", quote(in.text))
+			in.problem("is %s; it must be a whole number in plain digits", display.Quote(in.text))
 			n = 0
 		}
 		// In the struct, zero also means an absent field, so the minimum can be checked only while reading.
@@ -193,7 +194,8 @@ func (in inputValue) float(low, high float64, unit string) float64 {
 	}
 	f, err := strconv.ParseFloat(in.text, 64)
 	if err != nil || !decimalFloat.MatchString(in.text) || f < low || f > high {
-		in.problem("is %s; it must be from %s to %s %s", quote(in.text), formatFloat(low), formatFloat(high), unit)
+		in.problem("is %s; it must be from %s to %s %s", display.Quote(in.text), formatFloat(low), formatFloat(high),
+			unit)
 		return low
 	}
 	return f
@@ -229,10 +231,11 @@ func durationFormat(tag reflect.StructTag) format[time.Duration] {
 			}
 			*to = d
 		},
-		write: func(_ *writer, d *time.Duration) node { return textOf(cmp.Or(formatDuration(*d), "0")) },
+		write: func(_ *writer, d *time.Duration) node { return textOf(cmp.Or(display.Duration(*d), "0")) },
 		check: func(v *validator, path string, d *time.Duration) {
 			if most != 0 && *d > most {
-				v.problem(path, "must be at most %s: %s", formatDuration(most), cmp.Or(tag.Get("advice"), "shorten it"))
+				v.problem(path, "must be at most %s: %s", display.Duration(most),
+					cmp.Or(tag.Get("advice"), "shorten it"))
 				return
 			}
 			v.checkDuration(path, *d)
@@ -249,20 +252,8 @@ examples: [1h30m]`,
 func (v *validator) checkDuration(path string, d time.Duration) {
 	if d < 0 || d > rules.MaxDuration || d%time.Millisecond != 0 {
 		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
-			d, formatDuration(rules.MaxDuration))
+			d, display.Duration(rules.MaxDuration))
 	}
-}
-
-// formatDuration omits trailing zero units: 5m instead of 5m0s.
-func formatDuration(d time.Duration) string {
-	s := d.String()
-	if d%time.Minute == 0 {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if d%time.Hour == 0 {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }
 
 func readTime(in inputValue, to *fsm.Time) {

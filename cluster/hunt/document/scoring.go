@@ -109,13 +109,3 @@ func (v *validator) checkBonuses(d *Document) {
 		v.problem("clues", "have %d bonuses for first teams in total; at most %d are allowed", total, maxHuntBonuses)
 	}
 }
-
-func (d *Document) warnFreeze(w *Problems) {
-	switch {
-	case d.FreezeAt == 0:
-	case d.EndsAt != 0 && d.FreezeAt >= d.EndsAt:
-		w.add(0, "freeze_at", "is not before the end, so the freeze hides nothing")
-	case d.FreezeAt <= d.StartsAt:
-		w.add(0, "freeze_at", "is not after the start, so the leaderboard stays empty until it is revealed")
-	}
-}

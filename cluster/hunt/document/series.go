@@ -30,3 +30,9 @@ func (d *Document) codes() (all []string) {
 	}
 	return all
 }
+
+// HasOldCodes reports whether the document has a generated code of the older form, which lacks a checksum.
+func (d *Document) HasOldCodes() bool {
+	isOld := func(code string) bool { return answer.LooksGenerated(code) && !answer.IsGenerated(code) }
+	return slices.ContainsFunc(d.codes(), isOld)
+}

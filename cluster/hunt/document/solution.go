@@ -12,24 +12,16 @@ import (
 // The size of the file does not bound that length, because every part may repeat the texts of the same choices.
 const maxShownAnswers = 4 << 10
 
-// solution returns the Markdown that teams see as the solution of a clue: the written one, or with show_answers the
+// SolutionOf returns the Markdown that teams see as the solution of a clue: the written one, or with show_answers the
 // first accepted answer that can be shown. A clue that needs several parts has an answer for each.
-func (d *Document) solution(c *Clue) string {
+func (d *Document) SolutionOf(c *Clue) string {
 	if c.Solution != "" || !d.ShowAnswers {
 		return c.Solution
 	}
 
-	parts, _ := c.parts()
-	if parts == nil {
-		parts = make([]answer.Part, 1)
-		for i := range c.Answers {
-			parts[0].Answers = append(parts[0].Answers, i)
-		}
-	}
-
 	var lines []string
 	size := 0
-	for _, part := range parts {
+	for _, part := range c.Alternatives() {
 		if size > maxShownAnswers {
 			lines = append(lines, "…")
 			break

@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm/game/rules"
 )
 
@@ -81,7 +82,7 @@ func checkStation(v *validator, path string, s *Station) {
 
 func checkStationReference(v *validator, path string, id *string) {
 	if v.doc.Station(*id) == nil {
-		v.problem(path, "there is no station %s", quote(*id))
+		v.problem(path, "there is no station %s", display.Quote(*id))
 	}
 }
 
@@ -109,22 +110,6 @@ func (v *validator) checkStationUses(d *Document) {
 			v.problem(at("stations", i), "is named by too many answers: at most %d, with %d KiB of replies",
 				rules.MaxTargets, maxStationReplies>>10)
 		}
-	}
-}
-
-func (d *Document) warnStations(w *Problems) {
-	used := map[string]bool{}
-	for i := range d.Clues {
-		for _, id := range d.Clues[i].Stations() {
-			used[id] = true
-		}
-	}
-	for i, s := range d.Stations {
-		if !used[s.ID] {
-			w.add(0, at("stations", i), "solves no clue; make its code the answer of one")
-		}
-		code := answer.Answer{Kind: answer.Code, Value: s.Code}
-		code.Warn(nil, w.reporter(under(at("stations", i), "code")))
 	}
 }
 

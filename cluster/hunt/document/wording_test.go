@@ -58,7 +58,7 @@ func TestMessagesQuoteNoFileSyntax(t *testing.T) {
 		}
 		return true
 	}
-	for _, dir := range []string{".", "answer", "../rehearsal"} {
+	for _, dir := range []string{".", "answer", "lint", "translation", "../rehearsal"} {
 		names, _ := filepath.Glob(dir + "/*.go")
 		for _, name := range names {
 			if strings.HasSuffix(name, "_test.go") || slices.Contains(sourceFiles, name) {

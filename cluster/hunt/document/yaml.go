@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm/message"
 )
 
@@ -170,7 +171,8 @@ func (b *yamlBuilder) checkUnquoted(n *yaml.Node) *Problem {
 	rest := skipSpace(source[len(text):])
 	if len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
 		return &Problem{Line: line, Detail: message.New("the text ends before %s, which YAML treats as a comment; "+
-			"quote the text, or add a space after the # if it is a comment", quote(strings.TrimSpace(string(rest))))}
+			"quote the text, or add a space after the # if it is a comment",
+			display.Quote(strings.TrimSpace(string(rest))))}
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -95,7 +96,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		view.warn(s.warnMovedStart(ctx, session, current, h))
 		view.warn(s.warnEarlierSolves(ctx, session, current, h))
 	}
-	view.warn(h.Document.OldCodeWarnings())
+	view.warn(lint.OldCodes(h.Document))
 	view.warn(warnBudget(h))
 	return view, nil
 }

@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 )
@@ -21,11 +22,11 @@ func exportTexts(_ context.Context, stored *[]byte, _ worker.Streams) (*[]byte, 
 	if err != nil {
 		return nil, err
 	}
-	table, err := doc.ExportTexts()
+	table, err := translation.Export(doc)
 	return &table, err
 }
 
-func importTexts(ctx context.Context, stored *[]byte, s worker.Streams) (*document.TextImport, error) {
+func importTexts(ctx context.Context, stored *[]byte, s worker.Streams) (*translation.Imported, error) {
 	doc, err := document.ParseStored(*stored)
 	if err != nil {
 		return nil, err
@@ -34,10 +35,10 @@ func importTexts(ctx context.Context, stored *[]byte, s worker.Streams) (*docume
 	if err != nil {
 		return nil, err
 	}
-	return doc.ImportTexts(ctx, table)
+	return translation.Import(ctx, doc, table)
 }
 
-// ExportTexts returns the hunt's texts as CSV; see document.Document.ExportTexts. It needs permission.Organize.
+// ExportTexts returns the hunt's texts as CSV; see translation.Export. It needs permission.Organize.
 func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]byte, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
@@ -50,10 +51,10 @@ func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]b
 }
 
 // ImportTexts stores the translations in a CSV file, and returns the hunt's version afterwards. That is a new one
-// only if a translation has changed. See document.Document.ImportTexts. It needs permission.Organize.
+// only if a translation has changed. See translation.Import. It needs permission.Organize.
 func (s *Service) ImportTexts(
 	ctx context.Context, session *access.Session, file *worker.File,
-) (result *document.TextImport, version uint64, err error) {
+) (result *translation.Imported, version uint64, err error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, 0, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/lint"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -125,7 +126,7 @@ func TestProblemsOfRealHunts(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		} else {
-			problems = doc.Warnings()
+			problems = lint.Warnings(t.Context(), doc)
 		}
 
 		for _, p := range problems {

@@ -19,6 +19,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -169,7 +170,7 @@ func (c *clue) addHint(key, text string, cost int64) bool {
 	if c.hintIDs == nil {
 		c.hintIDs = ids{}
 	}
-	id := c.hintIDs.unique(document.ImportedHintID(cmp.Or(key, oneLine(text))), "")
+	id := c.hintIDs.unique(pairing.ImportedHintID(cmp.Or(key, oneLine(text))), "")
 	c.Hints = append(c.Hints, document.Hint{Hint: rules.Hint{ID: id, Cost: cost}, Text: text})
 	return true
 }

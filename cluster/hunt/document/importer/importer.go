@@ -14,7 +14,7 @@
 //     what that rejects, with a note. A clue that is left without an answer is awarded by staff.
 //  3. The result depends only on the source and the options. Ids derive from ids and titles, so they
 //     survive edits and reordering of the source. Rows with a task are the exception: an update
-//     recognizes them by their content; see document.KeepClueIDs.
+//     recognizes them by their content; see pairing.KeepClueIDs.
 //
 // Lists and tables consist of rows, which share one way to a clue (rows.go) and the settings for what
 // is being made (making.go). Whatever was guessed about a row is in its clue's field review.
@@ -68,7 +68,7 @@ type Options struct {
 	Points int
 	// Replaces is the stored document of a hunt whose ids the rows keep, if there is one.
 	Replaces []byte
-	// Changed says what a row is that only resembles a clue of that hunt; see document.KeepClueIDs.
+	// Changed says what a row is that only resembles a clue of that hunt; see pairing.KeepClueIDs.
 	Changed string
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm/game/rules"
 )
 
@@ -62,7 +63,7 @@ func (o Options) check() error {
 		{"making", o.Making, []string{Riddles, Quiz, Photos, Walk}},
 		{"order", o.Order, []string{FixedOrder, FreeOrder}},
 		{"kind", o.Kind, Kinds},
-		{"changed", o.Changed, []string{document.ChangedSame, document.ChangedNew}},
+		{"changed", o.Changed, []string{pairing.ChangedSame, pairing.ChangedNew}},
 	} {
 		if option.value != "" && !slices.Contains(option.allowed, option.value) {
 			return invalid("%s must be one of %s", option.name, strings.Join(option.allowed, ", "))

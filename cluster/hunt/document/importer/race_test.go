@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/document/lint"
 	"cairn/fsm/game/rules"
 )
 
@@ -45,7 +46,7 @@ func TestPointCourses(t *testing.T) {
 
 func TestLoopHasNoWarning(t *testing.T) {
 	files, _ := example(t, "kml-maprun")
-	for _, w := range mustRead(t, string(files[0].Data)).Document.Warnings() {
+	for _, w := range lint.Warnings(t.Context(), mustRead(t, string(files[0].Data)).Document) {
 		t.Errorf("%s %s", w.Path, w.Detail)
 	}
 }

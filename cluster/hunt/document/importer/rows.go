@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -286,7 +287,7 @@ func (b *builder) completeRows() {
 		}
 	}
 
-	for i, id := range document.ImportedClueIDs(tasks) {
+	for i, id := range pairing.ImportedClueIDs(tasks) {
 		c := b.clues[i]
 		switch {
 		case fsm.ValidID(string(c.row.Clue)) && c.row.Clue != c.ID:
@@ -380,7 +381,7 @@ func (b *builder) describeRows(doc *document.Document) (rows []Row, _ error) {
 			return nil, err
 		}
 		doc.ID = before.ID
-		for _, r := range doc.KeepClueIDs(before, b.options.Changed) {
+		for _, r := range pairing.KeepClueIDs(doc, before, b.options.Changed) {
 			resembles[r.Clue.ID] = r.Earlier
 		}
 	}

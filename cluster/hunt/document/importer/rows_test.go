@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm"
 )
 
@@ -79,8 +81,9 @@ func TestDefaults(t *testing.T) {
 		}
 
 		isReview := func(w document.Problem) bool { return w.Path == "clues[1].review" }
-		if warns := slices.ContainsFunc(d.Warnings(), isReview); warns != (r.Rows[1].Unsure != "") {
-			t.Errorf("%+v: the warnings are %v, but the row says %q", tt.options, d.Warnings(), r.Rows[1].Unsure)
+		if warns := slices.ContainsFunc(lint.Warnings(t.Context(), d), isReview); warns != (r.Rows[1].Unsure != "") {
+			t.Errorf("%+v: the warnings are %v, but the row says %q",
+				tt.options, lint.Warnings(t.Context(), d), r.Rows[1].Unsure)
 		}
 	}
 }
@@ -226,8 +229,8 @@ func TestUpdateKeepsIDs(t *testing.T) {
 		{"similar", "What is the capital of Australia?,Canberra", "", "line-2?"},
 		{"same answer", "Half of sixteen?,8", "", "line-3?"},
 		{"repeated task", "Name this bird,owl\nName this bird,crow", "", "owl wren?"},
-		{"confirmed", "Half of sixteen?,8", document.ChangedSame, "line-3"},
-		{"denied", "Half of sixteen?,8", document.ChangedNew, "new"},
+		{"confirmed", "Half of sixteen?,8", pairing.ChangedSame, "line-3"},
+		{"denied", "Half of sixteen?,8", pairing.ChangedNew, "new"},
 	} {
 		r := mustReadWith(t, "question,answer\n"+tt.rows, Options{Replaces: earlier.JSON(), Changed: tt.changed})
 

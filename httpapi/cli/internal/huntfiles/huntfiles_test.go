@@ -17,6 +17,7 @@ import (
 	"testing/fstest"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
 	"cairn/httpapi"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/apitest"
@@ -61,8 +62,9 @@ func TestMarkdown(t *testing.T) {
 			want = in
 		}
 		doc, _, err := resolve(t, withPrompt(in), files)
-		if got := doc.Clues[0].Prompt; err != nil || got != ids.Replace(want) || len(doc.Warnings()) > 0 {
-			t.Errorf("%q: got %q, %v, %v, want %q", in, got, err, doc.Warnings(), want)
+		warnings := lint.Warnings(t.Context(), doc)
+		if got := doc.Clues[0].Prompt; err != nil || got != ids.Replace(want) || len(warnings) > 0 {
+			t.Errorf("%q: got %q, %v, %v, want %q", in, got, err, warnings, want)
 		}
 	}
 	for in, want := range map[string]string{
@@ -74,8 +76,8 @@ func TestMarkdown(t *testing.T) {
 		}
 	}
 	doc, _, _ := resolve(t, withPrompt("![](https://example.org/a.png)"), nil)
-	if !strings.Contains(fmt.Sprint(doc.Warnings()), "another site") {
-		t.Errorf("a remote image: %v", doc.Warnings())
+	if !strings.Contains(fmt.Sprint(lint.Warnings(t.Context(), doc)), "another site") {
+		t.Errorf("a remote image: %v", lint.Warnings(t.Context(), doc))
 	}
 }
 

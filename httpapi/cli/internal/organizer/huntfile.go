@@ -16,6 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/document/pairing"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/fsm"
@@ -112,7 +114,7 @@ hunt. If a row may be either a correction or a new clue, the command changes not
 and asks for --changed.`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			if changed != "" && changed != document.ChangedSame && changed != document.ChangedNew {
+			if changed != "" && changed != pairing.ChangedSame && changed != pairing.ChangedNew {
 				return command.Usagef("--changed must be same or new")
 			}
 			return updateHunt(ctx, a, c, file, ifMatch, changed)
@@ -142,7 +144,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 			return err
 		}
 	}
-	if doc.HasImportedClueIDs() {
+	if pairing.HasImportedClueIDs(doc) {
 		if err := keepClueIDs(ctx, a, c, doc, before, changed); err != nil {
 			return err
 		}
@@ -187,7 +189,7 @@ func keepClueIDs(
 		return err
 	}
 
-	unsure := doc.KeepClueIDs(before, changed)
+	unsure := pairing.KeepClueIDs(doc, before, changed)
 	for _, r := range unsure {
 		fmt.Fprintln(a.Stderr, term.Printable(fmt.Sprintf("Is %s a correction of clue %s, %s?",
 			quoteStart(r.Clue.Prompt), r.Earlier.ID, quoteStart(cmp.Or(r.Earlier.Prompt, r.Earlier.Title)))))
@@ -211,7 +213,7 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document, files *huntf
 		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n",
 			doc.State, h.ID, h.State)
 	}
-	printed := append(doc.Warnings(), files.Warnings...)
+	printed := append(lint.Warnings(context.Background(), doc), files.Warnings...)
 	printWarnings(a, slices.DeleteFunc(slices.Clone(h.Warnings), func(w rest.FieldError) bool {
 		return slices.ContainsFunc(printed, func(p document.Problem) bool {
 			return p.Path == w.Path && p.Detail.Text == w.Detail
@@ -266,7 +268,7 @@ play, it shows which clues need a signal, and what to change.`,
 				Files    []huntfiles.Entry  `json:"files,omitempty"`
 				Offline  []rest.OfflineClue `json:"offline,omitempty"`
 			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing, rehearse.OfflineClues(doc)}
-			for _, w := range append(doc.Warnings(), files.Warnings...) {
+			for _, w := range append(lint.Warnings(context.Background(), doc), files.Warnings...) {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail.Text})
 			}
 
@@ -339,7 +341,7 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 			path, term.Count(len(bad.Problems), "problem"))
 	}
 	if err == nil {
-		for _, w := range append(doc.Warnings(), files.Warnings...) {
+		for _, w := range append(lint.Warnings(context.Background(), doc), files.Warnings...) {
 			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, term.Printable(w.String()))
 		}
 		listFiles(a, files)

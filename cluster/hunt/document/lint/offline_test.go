@@ -1,10 +1,10 @@
-package document
+package lint
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"cairn/cluster/hunt/document"
 )
 
 func TestOfflineWarnings(t *testing.T) {
@@ -33,60 +33,16 @@ func TestOfflineWarnings(t *testing.T) {
 		{fields: claimed + "ranking: [points, solves]"},
 	} {
 		source := "id: h; clues: [{id: a, points: 1, answers: [acorn], " + tt.clue + "}]; " + tt.fields
-		doc, err := ParseYAML([]byte(strings.ReplaceAll(source, "; ", "\n")))
+		doc, err := document.ParseYAML([]byte(strings.ReplaceAll(source, "; ", "\n")))
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}
-		got := doc.Warnings()
+		got := Warnings(t.Context(), doc)
 		if tt.path == "" && len(got) == 0 {
 			continue
 		}
 		if len(got) != 1 || got[0].Path != tt.path || !strings.Contains(got[0].Detail.Text, tt.detail) {
 			t.Errorf("%s: got %v, want a warning at %q with %q", source, got, tt.path, tt.detail)
-		}
-	}
-}
-
-func TestWarningOfAnotherNumber(t *testing.T) {
-	for answer, want := range map[string]string{
-		"Apollo 13":                              "",
-		"{value: Apollo 13, typos: 1}":           "",
-		"{value: Apollo 13, normalize: letters}": "with any other number",
-		"Henry V":                                "",
-		"{value: Henry V, typos: 1}":             `also accepts "Henry IV"`,
-		"{value: Leo X, typos: 1}":               "",
-	} {
-		doc, err := ParseYAML([]byte("{id: h, clues: [{id: a, answers: [" + answer + "]}]}"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := doc.Warnings()
-		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Detail.Text, want)) {
-			t.Errorf("%s: got %v, want %q", answer, got, want)
-		}
-	}
-}
-
-// TestTemplatesTellNumbersApart checks the default that each template gives to the answers that an organizer adds.
-func TestTemplatesTellNumbersApart(t *testing.T) {
-	files, _ := filepath.Glob("../../../docs/examples/*/hunt.yaml")
-	if len(files) == 0 {
-		t.Fatal("found no templates")
-	}
-
-	for _, name := range files {
-		source, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		doc, err := ParseYAML(source)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for right, wrong := range map[string]string{"Apollo 13": "Apollo 11", "3.5 km": "35 km", "-5": "5"} {
-			if doc.Normalize.Apply(right) == doc.Normalize.Apply(wrong) {
-				t.Errorf("%s: %s is correct for %s", name, wrong, right)
-			}
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package document
+package pairing
 
 import (
 	"cmp"
@@ -6,10 +6,6 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 )
-
-// An import does not know the hunt that it will replace, so it makes up the ids of its clues, options and hints. But
-// teams keep their play by id. An update therefore pairs what is new in the document with what has gone from it, by
-// the similarity of their texts.
 
 const (
 	// minCorrection is the similarity that separates a corrected text from a new one. One typo in a dozen letters

@@ -1,4 +1,4 @@
-package document
+package pairing
 
 import (
 	"cmp"
@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"unicode"
 
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 )
@@ -33,15 +33,17 @@ func ImportedClueIDs(tasks []string) []fsm.ClueID {
 var importedClueID = regexp.MustCompile(`^row-[0-9a-f]{8}(-\d+)?$`)
 
 // HasImportedClueIDs reports whether KeepClueIDs may change the document.
-func (d *Document) HasImportedClueIDs() bool {
-	return slices.ContainsFunc(d.Clues, func(c Clue) bool { return importedClueID.MatchString(string(c.ID)) })
+func HasImportedClueIDs(d *document.Document) bool {
+	return slices.ContainsFunc(d.Clues, func(c document.Clue) bool { return importedClueID.MatchString(string(c.ID)) })
 }
 
 // ReplacesCluesWithRows reports whether d has lost a clue of before, and has gained an imported row. That row may be
 // the same clue under another id. It is false for a document that was only edited, in which every id is meant.
-func (d *Document) ReplacesCluesWithRows(before *Document) bool {
-	isNewRow := func(c Clue) bool { return importedClueID.MatchString(string(c.ID)) && before.Clue(c.ID) == nil }
-	isLost := func(c Clue) bool { return d.Clue(c.ID) == nil }
+func ReplacesCluesWithRows(d, before *document.Document) bool {
+	isNewRow := func(c document.Clue) bool {
+		return importedClueID.MatchString(string(c.ID)) && before.Clue(c.ID) == nil
+	}
+	isLost := func(c document.Clue) bool { return d.Clue(c.ID) == nil }
 	return slices.ContainsFunc(d.Clues, isNewRow) && slices.ContainsFunc(before.Clues, isLost)
 }
 
@@ -53,7 +55,7 @@ const (
 
 // Resemblance is a clue that may or may not be a correction of a clue of the earlier version.
 type Resemblance struct {
-	Clue, Earlier *Clue
+	Clue, Earlier *document.Clue
 }
 
 // KeepClueIDs gives the rows of an import that were moved or corrected the ids that they have in before, the document
@@ -63,7 +65,7 @@ type Resemblance struct {
 // changed says. If changed is empty, the row is a new clue, and is returned so that the organizer can be asked.
 //
 // It must be called before the document is shared between goroutines.
-func (d *Document) KeepClueIDs(before *Document, changed string) (unsure []Resemblance) {
+func KeepClueIDs(d, before *document.Document, changed string) (unsure []Resemblance) {
 	var m rowMatcher
 	chosen := map[fsm.ClueID]bool{}
 	for i := range d.Clues {
@@ -115,16 +117,16 @@ func (d *Document) KeepClueIDs(before *Document, changed string) (unsure []Resem
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		if earlier := before.Clue(m.kept[c.ID]); earlier != nil {
-			c.keepChoiceIDs(earlier)
+			keepChoiceIDs(c, earlier)
 		}
 	}
-	d.renameClues(m.kept)
+	d.RenameClues(m.kept)
 	return unsure
 }
 
 // comparedClue is a clue with the parts by which it is recognized.
 type comparedClue struct {
-	*Clue
+	*document.Clue
 	index   int      // in its document
 	task    string   // on one line
 	letters string   // of the task, and its digits
@@ -133,7 +135,7 @@ type comparedClue struct {
 	answers []string // that are typed, chosen or reached; sorted
 }
 
-func newComparedClue(c *Clue, index int) comparedClue {
+func newComparedClue(c *document.Clue, index int) comparedClue {
 	task := strings.Join(strings.Fields(cmp.Or(c.Prompt, c.Title)), " ")
 	compared := comparedClue{
 		Clue:    c,
@@ -261,7 +263,7 @@ func (m *rowMatcher) pairSimilar(related func(c, earlier comparedClue, similarit
 
 // keepChoiceIDs gives the options the ids that they have in earlier, because guesses are recorded by id. An option
 // that replaces another takes no id that a team may have guessed.
-func (c *Clue) keepChoiceIDs(earlier *Clue) {
+func keepChoiceIDs(c, earlier *document.Clue) {
 	used := map[string]bool{}
 	oldBigrams := make([][]uint16, len(earlier.Choices))
 	for i, old := range earlier.Choices {
@@ -306,29 +308,4 @@ func (c *Clue) keepChoiceIDs(earlier *Clue) {
 			}
 		}
 	}
-}
-
-// renameClues replaces the ids of clues, and the references to them.
-func (d *Document) renameClues(renamed map[fsm.ClueID]fsm.ClueID) {
-	rename := func(id *fsm.ClueID) { *id = cmp.Or(renamed[*id], *id) }
-	var renameIn func(c *Condition)
-	renameIn = func(c *Condition) {
-		rename(&c.Clue)
-		for i := range c.Of {
-			renameIn(&c.Of[i])
-		}
-	}
-
-	rename(&d.FinishClue)
-	for i := range d.Clues {
-		rename(&d.Clues[i].ID)
-		renameIn(&d.Clues[i].Unlock)
-	}
-	for i := range d.Rounds {
-		renameIn(&d.Rounds[i].Unlock)
-	}
-	for i := range d.Prizes {
-		rename(&d.Prizes[i].Clue)
-	}
-	d.indexOnce = sync.Once{}
 }

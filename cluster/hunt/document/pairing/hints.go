@@ -1,11 +1,15 @@
-package document
+package pairing
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/worker"
 )
 
 // ImportedHintID returns the id of an imported hint. source is its id in the imported file or, if it has none, its
@@ -17,15 +21,30 @@ func ImportedHintID(source string) string {
 
 const importedHintPrefix = "hint-"
 
-// keepHintIDs gives a corrected hint the id that it has in earlier, the clue's previous version.
+// KeepHintIDs gives each corrected hint of d the id that it has in before, the document being replaced.
 //
 // Teams keep the hints that they took by id. An importer derives the id from the text, so correcting the source would
 // take the hint from its buyers. A new hint with such an id therefore inherits that of a similar one which this edit
 // removes. An id that an author chose is never replaced.
-func (c *Clue) keepHintIDs(earlier *Clue) {
+//
+// It must be called after KeepClueIDs, and before d is shared between goroutines. It returns Unavailable if ctx ends
+// first.
+func KeepHintIDs(ctx context.Context, d, before *document.Document) error {
+	for i := range d.Clues {
+		if ctx.Err() != nil {
+			return worker.ErrTimeout
+		}
+		if earlier := before.Clue(d.Clues[i].ID); earlier != nil {
+			keepHintsOfClue(&d.Clues[i], earlier)
+		}
+	}
+	return nil
+}
+
+func keepHintsOfClue(c, earlier *document.Clue) {
 	removed := map[string][]uint16{}
 	for _, h := range earlier.Hints {
-		if strings.HasPrefix(h.ID, importedHintPrefix) && !c.hasHint(h.ID) {
+		if strings.HasPrefix(h.ID, importedHintPrefix) && !hasHint(c, h.ID) {
 			removed[h.ID] = bigrams(h.Text)
 		}
 	}
@@ -35,7 +54,7 @@ func (c *Clue) keepHintIDs(earlier *Clue) {
 
 	var candidates []pair
 	for _, h := range c.Hints {
-		if earlier.hasHint(h.ID) || h.ID != ImportedHintID(strings.Join(strings.Fields(h.Text), " ")) {
+		if hasHint(earlier, h.ID) || h.ID != ImportedHintID(strings.Join(strings.Fields(h.Text), " ")) {
 			continue
 		}
 		own := bigrams(h.Text)
@@ -54,6 +73,6 @@ func (c *Clue) keepHintIDs(earlier *Clue) {
 	}
 }
 
-func (c *Clue) hasHint(id string) bool {
-	return slices.ContainsFunc(c.Hints, func(h Hint) bool { return h.ID == id })
+func hasHint(c *document.Clue, id string) bool {
+	return slices.ContainsFunc(c.Hints, func(h document.Hint) bool { return h.ID == id })
 }

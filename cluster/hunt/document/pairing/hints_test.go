@@ -1,10 +1,30 @@
-package document
+package pairing
 
 import (
+	"cmp"
 	"testing"
 
+	"cairn/cluster/hunt/document"
 	"cairn/fsm/game/rules"
 )
+
+func mustParse(t testing.TB, source string) *document.Document {
+	t.Helper()
+	d, err := document.ParseYAML([]byte(source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// update pairs the hints of d with those of before, which may be nil, and checks that d is still valid.
+func update(t *testing.T, before, d *document.Document) *document.Document {
+	t.Helper()
+	if err := KeepHintIDs(t.Context(), d, cmp.Or(before, document.New())); err != nil {
+		t.Fatal(err)
+	}
+	return mustParse(t, string(d.JSON()))
+}
 
 func TestCorrectedHintKeepsItsID(t *testing.T) {
 	const (
@@ -13,15 +33,15 @@ func TestCorrectedHintKeepsItsID(t *testing.T) {
 		right = "Count the windows on the right"
 	)
 	// Each hint requires the one before it, so a reference that is not renamed makes the document invalid.
-	imported := func(before *Document, texts ...string) *Document {
+	imported := func(before *document.Document, texts ...string) *document.Document {
 		d := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":["x"]}]}`)
 		var previous string
 		for _, text := range texts {
-			hint := Hint{Hint: rules.Hint{ID: ImportedHintID(text), Requires: previous}, Text: text}
+			hint := document.Hint{Hint: rules.Hint{ID: ImportedHintID(text), Requires: previous}, Text: text}
 			d.Clues[0].Hints = append(d.Clues[0].Hints, hint)
 			previous = ImportedHintID(text)
 		}
-		return storeAfter(t, before, d)
+		return update(t, before, d)
 	}
 
 	for name, tt := range map[string]struct{ before, after, idsOf []string }{
@@ -43,7 +63,7 @@ func TestCorrectedHintKeepsItsID(t *testing.T) {
 	}
 
 	chosen := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":["x"],"hints":[{"id":"new","text":"`+bench+`"}]}]}`)
-	if id := storeAfter(t, imported(nil, bench), chosen).Clues[0].Hints[0].ID; id != "new" {
+	if id := update(t, imported(nil, bench), chosen).Clues[0].Hints[0].ID; id != "new" {
 		t.Errorf("the author's id has become %s", id)
 	}
 }

@@ -1,10 +1,11 @@
-package document
+package lint
 
 import (
 	"context"
 	"math"
 	"slices"
 
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
 )
@@ -21,14 +22,14 @@ const (
 // place is a location, a station or a geo answer: somewhere that teams must go.
 type place struct {
 	path   string
-	clue   *Clue          // a station has an empty one of its own, so that it differs from all others
+	clue   *document.Clue // a station has an empty one of its own, so that it differs from all others
 	point  geo.Point      // for a polygon, its first corner
 	answer *answer.Answer // nil for a location
 }
 
-// places returns the first maxComparedPlaces places of the hunt.
-func (d *Document) places() (list []place) {
-	visited := map[*Station]bool{} // the clues of a station share its check-in, and do not overlap
+// placesOf returns the first maxComparedPlaces places of the hunt.
+func placesOf(d *document.Document) (list []place) {
+	visited := map[*document.Station]bool{} // the clues of a station share its check-in, and do not overlap
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
@@ -38,7 +39,7 @@ func (d *Document) places() (list []place) {
 
 		for j := range c.Answers {
 			a := &c.Answers[j]
-			if s := d.stationAt(c, a.Center); s != nil && visited[s] {
+			if s := stationAt(d, c, a.Center); s != nil && visited[s] {
 				continue
 			} else if s != nil {
 				visited[s] = true
@@ -54,14 +55,14 @@ func (d *Document) places() (list []place) {
 
 	for i, s := range d.Stations {
 		if s.Point != nil {
-			list = append(list, place{path: at("stations", i), clue: new(Clue), point: *s.Point})
+			list = append(list, place{path: at("stations", i), clue: new(document.Clue), point: *s.Point})
 		}
 	}
 	return list[:min(len(list), maxComparedPlaces)]
 }
 
 // stationAt returns the station of a clue that is at a point, or nil. The point may be nil.
-func (d *Document) stationAt(c *Clue, point *geo.Point) *Station {
+func stationAt(d *document.Document, c *document.Clue, point *geo.Point) *document.Station {
 	for i := 0; point != nil && i < len(c.Answers); i++ {
 		if s := d.Station(c.Answers[i].Station); s != nil && s.Point != nil && *s.Point == *point {
 			return s
@@ -71,10 +72,10 @@ func (d *Document) stationAt(c *Clue, point *geo.Point) *Station {
 }
 
 // warnPlaces reports places that are probably not where their author meant them to be.
-func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
-	d.warnPlan(w)
+func warnPlaces(ctx context.Context, w *report, d *document.Document) {
+	warnPlan(w, d)
 
-	places := d.places()
+	places := placesOf(d)
 	gaps := make([]float64, len(places))
 	for i, p := range places {
 		if ctx.Err() != nil {
@@ -94,35 +95,35 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 		median := sorted[(len(sorted)-1)/2]
 		switch {
 		case p.point == geo.Point{}:
-			w.add(0, p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
-		case far && swapped.Valid() && p.gap(swapped, places) <= outlierM, d.offMap(p.point) && !d.offMap(swapped):
-			w.add(0, p.path,
+			w.add(p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
+		case far && swapped.Valid() && p.gap(swapped, places) <= outlierM, offMap(d, p.point) && !offMap(d, swapped):
+			w.add(p.path,
 				"has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not",
 				swapped, p.point)
 		case far && gaps[i] > outlierFactor*median:
-			w.add(0, p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v",
+			w.add(p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v",
 				gaps[i]/1000, p.point)
-		case d.offMap(p.point):
-			w.add(0, p.path, "is outside the bounds of the map")
+		case offMap(d, p.point):
+			w.add(p.path, "is outside the bounds of the map")
 		}
 
 		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
-			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
-				d.inWords(places[j].path))
+			w.add(p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
+				d.InWords(places[j].path))
 		}
 	}
 }
 
 // warnPlan reports pins that the hunt's kind of map cannot show.
-func (d *Document) warnPlan(w *Problems) {
+func warnPlan(w *report, d *document.Document) {
 	plan := d.Map != nil && d.Map.Plan
 	for i := range d.Clues {
 		switch l := d.Clues[i].Location; {
-		case l == nil || l.Show == ShowNone:
+		case l == nil || l.Show == document.ShowNone:
 		case plan && l.Plan == nil:
-			w.add(0, under(at("clues", i), "location"), "is not marked on the plan, so teams see no pin")
+			w.add(under(at("clues", i), "location"), "is not marked on the plan, so teams see no pin")
 		case !plan && l.Point == nil:
-			w.add(0, under(at("clues", i), "location"), "is a place on a plan, but the hunt's map is not a plan")
+			w.add(under(at("clues", i), "location"), "is a place on a plan, but the hunt's map is not a plan")
 		}
 	}
 }
@@ -160,7 +161,7 @@ func (p place) overlaps(q place) bool {
 }
 
 // offMap reports whether the hunt's map has bounds or corners that exclude p.
-func (d *Document) offMap(p geo.Point) bool {
+func offMap(d *document.Document, p geo.Point) bool {
 	if d.Map != nil && len(d.Map.Corners) > 0 {
 		return !geo.Frame(d.Map.Corners).Contains(p)
 	}
@@ -177,13 +178,13 @@ func (d *Document) offMap(p geo.Point) bool {
 }
 
 // warnLocation reports contradictions between a clue's location and its answers.
-func warnLocation(w *Problems, path string, c *Clue) {
+func warnLocation(w *report, path string, c *document.Clue) {
 	l := c.Location
 	if l == nil || l.Point == nil {
 		return
 	}
 	if l.RequiredWithinM != 0 && l.RequiredWithinM < answer.TypicalAccuracyM {
-		w.add(0, under(path, "location.required_within_m"),
+		w.add(under(path, "location.required_within_m"),
 			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
 			l.RequiredWithinM, answer.TypicalAccuracyM)
 	}
@@ -196,12 +197,21 @@ func warnLocation(w *Problems, path string, c *Clue) {
 		}
 		switch gap := geo.Distance(*a.Center, *l.Point) - a.Radius(); {
 		case a.Kind == answer.Geo && l.RequiredWithinM != 0 && gap > l.RequiredWithinM:
-			w.add(0, where,
+			w.add(where,
 				"is beyond the distance within which the clue accepts guesses, so no check-in can be correct")
 		case a.Kind == answer.Geo && gap > outlierM:
-			w.add(0, where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
-		case a.Kind == answer.Coordinates && l.Show == ShowExact && gap <= 0:
-			w.add(0, where, "accepts the coordinates of the clue's pin, which teams can see; show an area or nothing")
+			w.add(where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
+		case a.Kind == answer.Coordinates && l.Show == document.ShowExact && gap <= 0:
+			w.add(where, "accepts the coordinates of the clue's pin, which teams can see; show an area or nothing")
 		}
+	}
+}
+
+func warnArrival(w *report, path string, c *document.Clue) {
+	byPosition := c.Arrive != nil && c.Arrive.Station == ""
+	if byPosition && c.Arrive.WithinM < answer.TypicalAccuracyM {
+		w.add(under(path, "arrive.within_m"),
+			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
+			c.Arrive.WithinM, answer.TypicalAccuracyM)
 	}
 }

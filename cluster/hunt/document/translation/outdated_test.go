@@ -1,33 +1,35 @@
-package document
+package translation_test
 
 import (
 	"bytes"
 	"fmt"
 	"strings"
 	"testing"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/document/translation"
 )
 
 // storeTranslated returns the stored form of a hunt in German and English that replaces before.
-func storeTranslated(t *testing.T, before *Document, fields string) *Document {
+func storeTranslated(t *testing.T, before *document.Document, fields string) *document.Document {
 	t.Helper()
-	d, err := ParseYAML([]byte("{id: h, languages: [de, en], " + fields + "}"))
+	d, err := document.ParseYAML([]byte("{id: h, languages: [de, en], " + fields + "}"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return storeAfter(t, before, d)
+	return store(t, before, d)
 }
 
-func storeAfter(t *testing.T, before, d *Document) *Document {
+func store(t *testing.T, before, d *document.Document) *document.Document {
 	t.Helper()
-	if err := d.Generate(t.Context(), before, nil); err != nil {
-		t.Fatal(err)
-	}
+	translation.MarkOutdated(d, before)
 	return mustParse(t, string(d.JSON()))
 }
 
-func describeIssues(d *Document) string {
+func describeIssues(d *document.Document) string {
 	var list []string
-	for _, issue := range d.TranslationIssues() {
+	for _, issue := range translation.Issues(d) {
 		list = append(list, issue.Path+" "+issue.Language)
 	}
 	return strings.Join(list, ", ")
@@ -57,15 +59,16 @@ func TestOutdatedTranslations(t *testing.T) {
 		"an added synonym":     {[]string{oak, oak + ", {de: Stieleiche, en: oak}"}, ""},
 		"a removed synonym":    {[]string{oak + ", {de: Stieleiche, en: oak}", oak}, ""},
 	} {
-		var d *Document
+		var d *document.Document
 		for _, answers := range tt.versions {
 			d = storeTranslated(t, d, "clues: [{id: a, answers: ["+answers+"]}]")
 		}
 		if got := describeIssues(d); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
-		if warned := strings.Contains(fmt.Sprint(d.Warnings()), "has changed since"); warned != (tt.want != "") {
-			t.Errorf("%s: the warnings are %v", name, d.Warnings())
+		warned := strings.Contains(fmt.Sprint(lint.Warnings(t.Context(), d)), "has changed since")
+		if warned != (tt.want != "") {
+			t.Errorf("%s: the warnings are %v", name, lint.Warnings(t.Context(), d))
 		}
 	}
 }
@@ -86,7 +89,7 @@ func TestOutdatedTranslationIsConfirmed(t *testing.T) {
 
 func TestOutdatedTranslationsInCSV(t *testing.T) {
 	marked := storeTranslated(t, storeTranslated(t, nil, "title: {de: Hoff, en: Yard}"), "title: {de: Hof, en: Yard}")
-	exported, _ := marked.ExportTexts()
+	exported, _ := translation.Export(marked)
 	if !bytes.HasSuffix(exported, []byte("key,de,en,status\r\ntitle,Hof,Yard,outdated: en\r\n")) {
 		t.Fatalf("the export is %q", exported)
 	}
@@ -100,11 +103,11 @@ func TestOutdatedTranslationsInCSV(t *testing.T) {
 		"key,de,en,status\ntitle,Hoff,Yard,":             true, // exported before the edit
 		"key,de,en\ntitle,Hoff,Court":                    true, // a new translation of the old original
 	} {
-		result, err := marked.ImportTexts(t.Context(), []byte(file))
+		result, err := translation.Import(t.Context(), marked, []byte(file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := storeAfter(t, marked, mustParse(t, string(result.JSON)))
+		d := store(t, marked, mustParse(t, string(result.JSON)))
 		if (describeIssues(d) == "title en") != outdated || !outdated && result.Changed != 1 {
 			t.Errorf("%q: %d changes, and the issues %q", file, result.Changed, describeIssues(d))
 		}
@@ -121,9 +124,9 @@ func TestUntranslatedAnswers(t *testing.T) {
 		"answers: [{de: Eiche, en: oak}, Esche], require: all": "clues[0].answers[1].value en",
 	} {
 		d := storeTranslated(t, nil, "clues: [{id: a, "+clue+"}]")
-		warned := strings.Contains(fmt.Sprint(d.Warnings()), "must answer in another language")
+		warned := strings.Contains(fmt.Sprint(lint.Warnings(t.Context(), d)), "must answer in another language")
 		if got := describeIssues(d); got != want || warned != (want != "") {
-			t.Errorf("%s: got %q and the warnings %v, want %q", clue, got, d.Warnings(), want)
+			t.Errorf("%s: got %q and the warnings %v, want %q", clue, got, lint.Warnings(t.Context(), d), want)
 		}
 	}
 }

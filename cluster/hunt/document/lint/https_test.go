@@ -1,8 +1,10 @@
-package document
+package lint
 
 import (
 	"strings"
 	"testing"
+
+	"cairn/cluster/hunt/document"
 )
 
 func TestWarningsWithoutHTTPS(t *testing.T) {
@@ -29,11 +31,11 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 		{fields: "offline: all", clue: "answers: [x]", path: "offline", detail: "stays open"},
 	} {
 		source := "id: h\nclues: [{id: a, " + tt.clue + "}]\n" + tt.fields
-		doc, err := ParseYAML([]byte(source))
+		doc, err := document.ParseYAML([]byte(source))
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}
-		got := doc.WarningsWithoutHTTPS()
+		got := WithoutHTTPS(doc)
 		if tt.path == "" && len(got) == 0 {
 			continue
 		}

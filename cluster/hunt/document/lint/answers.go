@@ -1,0 +1,138 @@
+package lint
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/internal/display"
+	"cairn/fsm/game"
+)
+
+// warnAnswers reports likely mistakes in a clue's answers.
+func warnAnswers(ctx context.Context, w *report, d *document.Document, path string, c *document.Clue) {
+	guessable := d.Guessable(c)
+	guessable.Nudges = nil
+	var accepts *answer.Matcher // built on demand: few clues need it
+	for i := range c.Answers {
+		if ctx.Err() != nil {
+			return
+		}
+
+		a := &c.Answers[i]
+		where := at(under(path, "answers"), i)
+		a.Warn(guessable, w.reporter(where))
+		if a.Kind == answer.Code && a.Value != "" && d.CodeNeedsClue(c, a.Value) {
+			w.add(where, "is short and attempts are restricted, so outside its clue it works only as %s; "+
+				"print its sheet again if that shows another code",
+				display.Quote(answer.QualifyCode(string(c.ID), a.Value)))
+		}
+		if a.Part != "" && c.Require == 0 {
+			w.add(under(where, "part"),
+				"has no effect, because any answer solves the clue; require all of the answers")
+		}
+
+		other := a.OtherSpelling()
+		if other != "" && accepts == nil {
+			accepts = answer.NewMatcher(guessable)
+		}
+		if other != "" && accepts.Match(answer.Guess{Text: other}).Match != game.Correct {
+			w.add(where, "%s does not accept %s; list that too if teams may write it",
+				display.Quote(a.Value), display.Quote(other))
+		}
+	}
+}
+
+// warnShuffle reports shuffled choices that should keep their order. A clue that itself asks for shuffling may give up
+// a natural order.
+func warnShuffle(w *report, d *document.Document, path string, c *document.Clue) {
+	if !d.Shuffles(c) {
+		return
+	}
+
+	var texts []string
+	for _, choice := range c.Choices {
+		texts = append(texts, choice.Text)
+	}
+	switch {
+	case slices.ContainsFunc(texts, document.RefersToOthers):
+		w.add(under(path, "shuffle"), "one of the choices refers to the others; do not shuffle them")
+	case c.Shuffle == nil && document.KeepsOrder(texts):
+		w.add(under(path, "shuffle"), "the choices have a natural order, and are easier to read if not shuffled")
+	}
+}
+
+func limitsAttempts(d *document.Document, c *document.Clue) bool {
+	attempts, _ := d.Allowance(c)
+	return attempts > 0
+}
+
+// warnQuiz reports likely mistakes with clues that continue.
+func warnQuiz(w *report, d *document.Document) {
+	for i := range d.Clues {
+		if c := &d.Clues[i]; c.Attempts.Then == "continue" && !limitsAttempts(d, c) {
+			w.add(under(at("clues", i), "attempts.then"), "has no effect, because the attempts are not limited")
+		}
+	}
+
+	revealsSolution := func(c document.Clue) bool { return d.Continues(&c) && d.SolutionOf(&c) != "" }
+	if d.Solutions == "on_solve" && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
+		w.add("solutions", "are also shown after a wrong answer to a quiz question, so a player can register a "+
+			"second team to read them; add the teams yourself, or show the solutions once the hunt is closed")
+	}
+}
+
+// minSecret is the length below which the secret of a clue gets a warning.
+const minSecret = 16
+
+func warnPerTeam(w *report, d *document.Document) {
+	bySecret := map[string]*document.Clue{}
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		switch {
+		case !c.HasKind(answer.PerTeam):
+			if document.HasPlaceholder(c.Prompt) {
+				w.add(under(at("clues", i), "prompt"),
+					"teams see the placeholder as it is written, because the clue has no answer that differs by team")
+			}
+		case c.Secret == "":
+		case len(c.Secret) < minSecret:
+			w.add(under(at("clues", i), "secret"),
+				"is short, so a team may work it out from its own answer; use at least %d random characters", minSecret)
+		case bySecret[c.Secret] != nil:
+			w.add(under(at("clues", i), "secret"),
+				"is also that of %s, so a team's answer to one clue reveals its answer to the other",
+				display.Quote(d.ClueTitle(bySecret[c.Secret])))
+		default:
+			bySecret[c.Secret] = c
+		}
+	}
+}
+
+func warnStations(w *report, d *document.Document) {
+	used := map[string]bool{}
+	for i := range d.Clues {
+		for _, id := range d.Clues[i].Stations() {
+			used[id] = true
+		}
+	}
+	for i, s := range d.Stations {
+		if !used[s.ID] {
+			w.add(at("stations", i), "solves no clue; make its code the answer of one")
+		}
+		code := answer.Answer{Kind: answer.Code, Value: s.Code}
+		code.Warn(nil, w.reporter(under(at("stations", i), "code")))
+	}
+}
+
+// OldCodes reports the codes of the older form, which a sealed hunt cannot check offline. It needs the stored
+// document, because a hunt file may omit the generated codes that it keeps.
+func OldCodes(d *document.Document) document.Problems {
+	var w report
+	if d.Offline == document.OfflineSealed && d.HasOldCodes() {
+		w.add("offline", "does not cover the older codes of eight characters, which still need a signal; "+
+			"replace the old codes and print their sheets again, or put all answers on the phones")
+	}
+	return document.Problems(w)
+}

@@ -1,0 +1,79 @@
+package lint
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+)
+
+func TestWarningOfAnotherNumber(t *testing.T) {
+	for answer, want := range map[string]string{
+		"Apollo 13":                              "",
+		"{value: Apollo 13, typos: 1}":           "",
+		"{value: Apollo 13, normalize: letters}": "with any other number",
+		"Henry V":                                "",
+		"{value: Henry V, typos: 1}":             `also accepts "Henry IV"`,
+		"{value: Leo X, typos: 1}":               "",
+	} {
+		doc, err := document.ParseYAML([]byte("{id: h, clues: [{id: a, answers: [" + answer + "]}]}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := Warnings(t.Context(), doc)
+		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Detail.Text, want)) {
+			t.Errorf("%s: got %v, want %q", answer, got, want)
+		}
+	}
+}
+
+func TestShuffleWarnings(t *testing.T) {
+	quiz := func(texts ...string) string {
+		var choices []string
+		for i, text := range texts {
+			choices = append(choices, fmt.Sprintf("{id: %c, text: %q}", 'a'+i, text))
+		}
+		return "{id: h, shuffle: true, clues: [{id: q, choices: [" + strings.Join(choices, ", ") +
+			"], answers: [{kind: choice, value: a}]}]}"
+	}
+	isAboutShuffle := func(p document.Problem) bool { return p.Path == "clues[0].shuffle" }
+	onClue := func(value, source string) string {
+		return strings.Replace(source, "id: q,", "id: q, shuffle: "+value+",", 1)
+	}
+	both := quiz("Oslo", "Bergen", "Both")
+	years := quiz("1814", "1905", "1945")
+
+	for source, want := range map[string]bool{
+		quiz("Oslo", "Bergen"): false,
+
+		both: true, onClue("true", both): true, onClue("false", both): false,
+		years: true, onClue("true", years): false,
+	} {
+		warnings := Warnings(t.Context(), mustParse(t, source))
+		if slices.ContainsFunc(warnings, isAboutShuffle) != want {
+			t.Errorf("%s has the warnings %v", source, warnings)
+		}
+	}
+}
+
+func TestOldCodes(t *testing.T) {
+	const old = "7K3M-9QXD"
+	current := answer.NewCheckedCode([answer.CodeBytes]byte{1, 2, 3})
+
+	for _, tt := range []struct {
+		offline, code string
+		want          int
+	}{
+		{"sealed", old, 1},
+		{"sealed", current, 0},
+		{"all", old, 0},
+	} {
+		d := mustParse(t, "{id: h, offline: "+tt.offline+", stations: [{id: s, code: "+tt.code+"}]}")
+		if got := OldCodes(d); len(got) != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package lint
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestPlacesOnMap(t *testing.T) {
+	const turnedMap = "{image: a.png, corners: [{lat: 2, lon: 1}, {lat: 3, lon: 2}, {lat: 1, lon: 2}]}"
+
+	for _, tt := range []struct{ background, location, want string }{
+		{"{image: a.png}", "{x: 0, y: 1}", ""},
+		{"{image: a.png}", "{lat: 1, lon: 1}", "not marked on the plan"},
+		{turnedMap, "{x: 0, y: 0}", "is not a plan"},
+		{turnedMap, "{lat: 2, lon: 2.9}", ""},
+		{turnedMap, "{lat: 2.9, lon: 2.9}", "outside the bounds"},
+	} {
+		d := mustParse(t, "id: h\nmap: "+tt.background+"\nclues: [{id: a, location: "+tt.location+", answers: [oak]}]")
+
+		var got report
+		warnPlaces(t.Context(), &got, d)
+		if (len(got) > 0) != (tt.want != "") || !strings.Contains(fmt.Sprint(got), tt.want) {
+			t.Errorf("%s, %s: got %v, want %q", tt.background, tt.location, got, tt.want)
+		}
+	}
+}
