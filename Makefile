@@ -108,7 +108,7 @@ test-engines: build ## run the main browser tests in Firefox and WebKit (make de
 mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack)
 	MUTANT=$(or $(MUTANT),every) CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
 
-test-upgrade: web ## upgrade from the last release, roll back and finalize, with open pages and under faults (needs a full clone)
+test-upgrade: web ## upgrade a cluster, roll back and finalize, with open pages and under faults (needs a full clone)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^Test(Baseline|Upgrade|Fixtures)' ./httpapi/systemtest/e2e
 	$(MAKE) jepsen NEMESIS=upgrade
 

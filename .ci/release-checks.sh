@@ -22,7 +22,6 @@ full            make test-full
 security        make security
 engines         make test-engines
 upgrade         make test-upgrade
-upgrade-oldest  make test-upgrade CAIRN_OLD_COMMIT=71bab820
 seeds           make seeds SEEDS=200
 long            make test-long
 long-processes  make test-long-processes

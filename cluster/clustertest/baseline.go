@@ -9,10 +9,18 @@ import (
 	"strings"
 )
 
-// BaselineCommit is the commit of the baseline, which is the last release, version 1.1.0. The upgrade tests start from
-// the baseline's program, and the benchmarks compare with it. The tests ask the program for its feature level, so they
-// can also start from an earlier release.
-const BaselineCommit = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
+// BaselineCommit is the commit of the baseline, which is the last release. The benchmarks compare with the baseline's
+// program, and the upgrade tests start from it if CanUpgradeBaseline.
+const BaselineCommit = lastCommitOf1x
+
+// lastCommitOf1x is version 1.2.0.
+const lastCommitOf1x = "6c44ea109f348e14f92c3cff994679ea71c60c0e"
+
+func selectedBaseline() string { return cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit) }
+
+// CanUpgradeBaseline reports whether a cluster of the baseline can be upgraded to this tree, which a cluster of 1.x
+// cannot. If not, the tests upgrade from this tree to NextRelease instead.
+func CanUpgradeBaseline() bool { return selectedBaseline() != lastCommitOf1x }
 
 // BuildBaseline extracts the baseline's sources from the repository at root into dir, which must be absolute, and
 // returns the path of its program. The program has the web pages, so building it needs Node.js and takes minutes. It
@@ -21,7 +29,7 @@ const BaselineCommit = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
 // CAIRN_OLD_COMMIT selects another commit. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
 // the commit, such as that of a published release, and saves the build.
 func BuildBaseline(root, dir string) (string, error) {
-	commit := cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit)
+	commit := selectedBaseline()
 	hash, err := exec.Command("git", "-C", root, "rev-parse", "--verify", "--short=12", commit+"^{commit}").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the baseline %s, which needs a full clone: %w", commit, err)

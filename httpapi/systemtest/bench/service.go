@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"os/exec"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -155,11 +153,7 @@ func (s *serviceBench) run(ctx context.Context) (*table, error) {
 
 // newHistory starts a cluster, plays hunts on it, and waits until they have left memory.
 func (s *serviceBench) newHistory(ctx context.Context, of build, size int) (*history, error) {
-	flags := []string{"--debug", "127.0.0.1:0"}
-	help, _ := exec.CommandContext(ctx, of.binary, "serve", "--help").CombinedOutput() // start reports a bad binary
-	if bytes.Contains(help, []byte("--unload-after")) {
-		flags = append(flags, "--unload-after", unloadAfter.String())
-	}
+	flags := []string{"--debug", "127.0.0.1:0", "--unload-after", unloadAfter.String()}
 	b, err := s.optionsOf(of).start(ctx, s.nodes, nil, flags...)
 	if err != nil {
 		return nil, err

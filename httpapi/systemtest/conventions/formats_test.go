@@ -18,30 +18,8 @@ var updateFormats = flag.Bool("update", false, "rewrite testdata/golden/formats.
 // renamed maps the Go names in the lists of released versions to today's. Names are not encoded, so a
 // rename is compatible, but the test cannot tell it from the reuse of a key. An old name that is a prefix of its new
 // name ends with a space, because later versions' lists already have the new name.
-var renamed = strings.NewReplacer(
-	// A document stores the words, whatever their Go type.
-	"registration OpenRegistration bool", "registration Registration string",
-	// The names of the API went to the fields that the client sets.
-	"SkipClue 3 ClaimedAt", "SkipClue 3 VerifiedAt", "SkipClue 4 Contact", "SkipClue 4 VerifiedContact",
-	"TakeHint 4 ClaimedAt", "TakeHint 4 VerifiedAt", "TakeHint 5 Contact", "TakeHint 5 VerifiedContact",
-	"Purchase 2 Cost", "Purchase 2 KeyCost", "Purchase 3 Balance", "Purchase 3 Keys",
-	// The rules took the declarations of the settings that they share with the document. CBOR has one encoding for a
-	// number that is not negative, whatever its Go type.
-	"rules.Hunt 2 Starts ", "rules.Hunt 2 StartsAt ", "rules.Hunt 3 Ends ", "rules.Hunt 3 EndsAt ",
-	"rules.Hunt 4 Unranked ", "rules.Hunt 4 UnrankedAfterEnd ", "rules.Hunt 7 Finish ", "rules.Hunt 7 FinishClue ",
-	"rules.Hunt 18 Precision", "rules.Hunt 18 TimePrecision", "rules.Clue 9 Closes ", "rules.Clue 9 ClosesAt ",
-	"rules.Clue 95 KeyCost uint32", "rules.Clue 95 KeyCost int",
-	"rules.Clue 96 GivesKeys uint32", "rules.Clue 96 GivesKeys int",
-	"cluster/hunt/document.Skip", "fsm/game/rules.Skip", "view.Clue ", "view.UnlockedClue ",
-	"ClaimPrize 161 Ahead", "ClaimPrize 161 PendingBefore",
-	// An owner is an account.
-	"Blob 2 Owner", "Blob 2 Team", "GetBlob 1 Owner", "GetBlob 1 Team",
-	// The table knows no word of the game, and the catalog is a part of the controller.
-	"Generation 5 TeamTokens", "Generation 5 NewSigningKey",
-	"cluster/hunt/catalog.", "cluster/hunt/compiled.",
-	// The controller and the partitions store the same type of notice.
-	"fsm/controller.Notice ", "fsm.Notice ",
-)
+// For example, the pair "rules.Hunt 2 Starts ", "rules.Hunt 2 StartsAt " renames a field.
+var renamed = strings.NewReplacer()
 
 // item is a line of the list of formats: a field, a row of a registry or a value of an enumeration.
 type item struct {
@@ -68,9 +46,6 @@ func (f formats) String() string {
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
-
-// withoutParts names the types of the controller's parts as version 1.1.0 did, which had them in one package.
-var withoutParts = strings.NewReplacer("controller/table.", "controller.", "controller/catalog.", "controller.")
 
 func parseFormats(t *testing.T, text string) (f formats) {
 	header, body, _ := strings.Cut(text, "\n")
@@ -118,7 +93,7 @@ func (f formats) breaks(released formats) (problems []string) {
 }
 
 // TestFormats compares what is stored and sent with the golden list, and with the list of every
-// released version, which -update does not change.
+// 2.x release, which -update does not change.
 func TestFormats(t *testing.T) {
 	now := formats{int(feature.Latest), listFormats(t)}
 	for _, i := range now.items {
@@ -126,15 +101,14 @@ func TestFormats(t *testing.T) {
 			t.Errorf("%q has a level that package feature does not list", i)
 		}
 	}
-	current := parseFormats(t, withoutParts.Replace(now.String()))
-	lists, _ := filepath.Glob(filepath.Join(repository, "testdata/compat/*/formats.txt"))
+	lists, _ := filepath.Glob(filepath.Join(repository, "testdata/compat/2.*/formats.txt"))
 	for _, path := range lists {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		released := parseFormats(t, withoutParts.Replace(renamed.Replace(string(text))))
-		for _, problem := range current.breaks(released) {
+		released := parseFormats(t, renamed.Replace(string(text)))
+		for _, problem := range now.breaks(released) {
 			t.Errorf("%s: %s; see docs/internals/compatibility.md", path, problem)
 		}
 	}

@@ -9,12 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
@@ -23,26 +21,41 @@ import (
 	"cairn/httpapi/cli/demo/local"
 )
 
+// upgradePrograms are the two versions of an upgrade.
+type upgradePrograms struct {
+	old, newer string
+	oldTree    string // the sources of old
+}
+
+// buildUpgrade returns the baseline and this tree. While the baseline cannot be upgraded, this tree takes its place,
+// and is upgraded to the next release.
+func buildUpgrade(t *testing.T) upgradePrograms {
+	if !longForm {
+		t.Skip("builds another version; runs in make test-upgrade")
+	}
+	if !clustertest.CanUpgradeBaseline() {
+		return upgradePrograms{old: binary, newer: noError(nextBinary())(t), oldTree: moduleRoot}
+	}
+
+	tree := t.TempDir()
+	return upgradePrograms{old: noError(clustertest.BuildBaseline(moduleRoot, tree))(t), newer: binary, oldTree: tree}
+}
+
 // baselineRun is an upgrade from the baseline.
 type baselineRun struct {
 	*cluster
-	old   string            // the baseline's program
-	level int               // its feature level
+	upgradePrograms
+	level int               // the feature level of old
 	files map[string]string // of testdata/baseline.txtar
 }
 
 // TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program.
 // The Jepsen-style tests take the same steps with NEMESIS=upgrade.
 func TestBaseline(t *testing.T) {
-	if !longForm {
-		t.Skip("builds the baseline; runs in make test-upgrade")
-	}
-	oldTree := t.TempDir()
-	old := noError(clustertest.BuildBaseline(moduleRoot, oldTree))(t)
 	flags := append(exactly(3), "--spread-hunts", "--staff-rate=0", "--address-rate=0")
-	b := startBaseline(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
+	b := startBaseline(t, flags)
 	c := b.cluster
-	reads := c.playScript(oldTree, "before")
+	reads := c.playScript(b.oldTree, "before")
 	b.mustSend("POST", "/v1/hunts", b.files["answers"])
 	printed := b.generatedCodes("answers")
 	u := startUpgrade(c)
@@ -52,57 +65,52 @@ func TestBaseline(t *testing.T) {
 	erased := b.eraseAfterBackup()
 
 	// The first node, which receives the script, is the only new one, and later the only old one.
-	u.replace(binary, 0)
-	b.record(1, c.playScript(oldTree, "up")).compare(c, everyPath)
+	u.replace(b.newer, 0)
+	b.record(1, c.playScript(b.oldTree, "up")).compare(c, everyPath)
 	b.compareDocuments(printed)
 	b.compareVerdicts("answers", printed)
-	if b.level >= 3 {
-		b.mustSend("POST", "/v1/hunts", b.files["forgiving"])
-		b.compareVerdicts("forgiving", nil)
-	}
+	b.mustSend("POST", "/v1/hunts", b.files["forgiving"])
+	b.compareVerdicts("forgiving", nil)
 	b.guessAfterFinish("mixed")
 	b.wantPagesServed()
 	erased.restore("among-old")
 	u.verify()
-	u.replace(binary, 1, 2)
+	u.replace(b.newer, 1, 2)
 	before.compare(c, everyPath)
 	b.wantPagesServed()
 	c.awaitText("/v1/cluster", fmt.Sprintf(`"feature_level":%d`, b.level))
 	erased.restore("among-new")
-	b.wantFeaturesNamed()
 	b.upgradeSingleNode(before)
 	archive := c.mustSend("GET", "/v1/hunts/up/export?results=true", "")
 
-	u.replace(old, 0)
-	reads = c.playScript(oldTree, "down")
-	u.replace(old, 1, 2)
+	u.replace(b.old, 0)
+	reads = c.playScript(b.oldTree, "down")
+	u.replace(b.old, 1, 2)
 	before.compare(c, everyPath)
 	erased.check("among-old")
 	erased.check("among-new")
 	down := b.record(0, reads)
 	c.mustSend("POST", "/v1/archives?id=copy&results=true", archive)
 
-	u.replace(binary, 2, 1, 0)
+	u.replace(b.newer, 2, 1, 0)
 	c.mustCLI("operator", "finalize")
-	b.awaitDocumentFiles()
-	u.replace(binary, 0) // it has no compiled hunts now, and reads the files
 	before.compare(c, everyPath)
 	down.compare(c, everyPath)
 	c.playScript(moduleRoot, "after")
 	b.guessAfterFinish("finalized")
 	b.wantSheetsWork(printed)
-	b.restoreFromFinalized()
 	c.Kill(2)
-	if out, err := runBinary(t, old, "serve", "--data", c.Data(2)); err == nil || !strings.Contains(out, "too new") {
+	if out, err := runBinary(t, b.old, "serve", "--data", c.Data(2)); err == nil || !strings.Contains(out, "too new") {
 		t.Errorf("the baseline opened a finalized directory: %v: %s", err, out)
 	}
-	u.replace(binary, 2)
+	u.replace(b.newer, 2)
 	u.finish()
 }
 
-// startBaseline starts a cluster whose program is the baseline's.
-func startBaseline(t *testing.T, conf local.Config) *baselineRun {
-	b := &baselineRun{cluster: launchWith(t, conf), old: conf.Binary, files: map[string]string{}}
+// startBaseline starts three nodes with the old program.
+func startBaseline(t *testing.T, flags []string) *baselineRun {
+	b := &baselineRun{upgradePrograms: buildUpgrade(t), files: map[string]string{}}
+	b.cluster = launchWith(t, local.Config{Binary: b.old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
 	b.level = int(b.object(0, "GET", "/v1/cluster", "")["feature_level"].(float64))
 	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
 		b.files[file.Name] = strings.TrimSpace(string(file.Data))
@@ -206,13 +214,6 @@ func (b *baselineRun) compareVerdict(paths [2]string, guess string) map[string]a
 	want := b.object(1, "POST", paths[1], guess)
 	ignored := []string{"key", "at", "instance", "request_id"}
 
-	// Version 1.0.0 checks a position before it checks whether the clue can judge the guess at all, so it gives
-	// another reason for rejecting a guess that has both faults. The changelog has this change.
-	const unjudgeable = "this clue takes only an answer"
-	if b.level < 3 && got["detail"] == unjudgeable && want["code"] != nil && strings.Contains(guess, `"position"`) {
-		return got
-	}
-
 	if err := errors.Join(compareJSON("new", got, want, ignored), compareJSON("old", want, got, ignored)); err != nil {
 		b.t.Fatalf("%s: %v", guess, err)
 	}
@@ -245,14 +246,15 @@ func (b *baselineRun) wantPagesServed() {
 	}
 }
 
-// upgradeSingleNode has the baseline restore a backup that this tree took, and upgrades that node. Its directory
+// upgradeSingleNode has the baseline restore a backup that the newer program took, and upgrades that node. Its directory
 // is encrypted, so it waits for an operator to finalize.
 func (b *baselineRun) upgradeSingleNode(want *fixture) {
 	t := b.t
 	backup := filepath.Join(t.TempDir(), "pending.backup")
 	b.download("POST", "/v1/cluster/backups", "{}", backup)
 	version := firstString(b.mustSend("GET", "/v1/cluster", ""), "version")
-	for _, out := range []string{b.mustCLI("version"), b.mustCLI("status"), b.mustCLI("backup", "inspect", backup)} {
+	printed := noError(runBinary(t, b.newer, "version"))(t)
+	for _, out := range []string{printed, b.mustCLI("status"), b.mustCLI("backup", "inspect", backup)} {
 		if version == "" || !strings.Contains(out, version) {
 			t.Errorf("the version %q is not in:\n%s", version, out)
 		}
@@ -264,11 +266,11 @@ func (b *baselineRun) upgradeSingleNode(want *fixture) {
 		t.Fatalf("restore: %v: %s", err, out)
 	}
 	c := launchWith(t, local.Config{Binary: b.old, Dir: dir, Nodes: 1, Flags: []string{key}})
-	want.compare(c, everyPath, "version")
+	want.compare(c, everyPath, "version", "restored_at")
 	c.Terminate(0)
 
 	provider, flags := startProvider(t)
-	c = launchIn(t, dir, 1, append(flags, key)...)
+	c = launchWith(t, local.Config{Binary: b.newer, Dir: dir, Nodes: 1, Flags: append(flags, key)})
 	defer c.Terminate(0)
 	c.mustSend("DELETE", "/v1/hunts/again", "")
 	c.mustCLI("backup", "restore-hunt", backup, "again")
@@ -284,16 +286,4 @@ func (b *baselineRun) wantSheetsWork(printed []string) {
 		b.wantResponse(0, "POST", "/v1/hunts/answers/teams/t0-0/submissions", `{"answer": "`+code+`"}`,
 			http.StatusOK, `"correct"`)
 	}
-}
-
-// awaitDocumentFiles waits until the documents that the baseline has stored have left the controller's state.
-func (b *baselineRun) awaitDocumentFiles() {
-	eventually(b.t, time.Minute, "the documents have moved to files", func() error {
-		for i := range 3 {
-			if log, _ := os.ReadFile(b.Log(i)); strings.Contains(string(log), "moved the documents of all hunts") {
-				return nil
-			}
-		}
-		return errors.New("no node has logged it")
-	})
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/clustertest"
 	"cairn/httpapi/cli/demo/local"
 )
 
@@ -29,28 +28,24 @@ type backupRun struct {
 // TestBaselineBackups takes the baseline's scheduled backups, and the state files of its idle hunts, through an
 // upgrade, a rollback and finalizing.
 func TestBaselineBackups(t *testing.T) {
-	if !longForm {
-		t.Skip("builds the baseline; runs in make test-upgrade")
-	}
-	oldTree := t.TempDir()
-	b := startBackupRun(t, noError(clustertest.BuildBaseline(moduleRoot, oldTree))(t))
+	b := startBackupRun(t)
 	c := b.cluster
-	reads := c.playScript(oldTree, "before")
+	reads := c.playScript(b.oldTree, "before")
 	c.open(quiz("deleted", 1), 2)
 	u := startUpgrade(c)
 	defer u.stop()
-	b.awaitArchivesReplaced()
+	b.awaitBackupsReplaced()
 	before := b.record(0, reads)
 	b.awaitIdle("idle-old")
 
-	// New nodes load the baseline's hunts, and prune its archives.
-	u.replace(binary, 0)
+	// New nodes load the baseline's hunts, and prune its backups.
+	u.replace(b.newer, 0)
 	before.compare(c, everyPath)
 	b.awaitIdle("idle-mixed")
-	u.replace(binary, 1, 2)
+	u.replace(b.newer, 1, 2)
 	before.compare(c, everyPath)
 	b.awaitIdle("idle-new")
-	b.awaitArchivesReplaced()
+	b.awaitBackupsReplaced()
 	b.wantRestored(b.old, b.destination, before)
 
 	// After a rollback, the baseline loads the hunts that new nodes have unloaded, and continues the schedule.
@@ -58,44 +53,40 @@ func TestBaselineBackups(t *testing.T) {
 	u.replace(b.old, 0, 1, 2)
 	before.compare(c, everyPath)
 	b.awaitIdle("idle-again")
-	oldArchive := c.awaitBackup("team", "add", "deleted", "last").Location
+	oldBackup := c.awaitBackup("team", "add", "deleted", "last").Location
 	c.mustSend("DELETE", "/v1/hunts/deleted", "")
 
-	// After finalizing, the destination has both kinds of backups. The baseline sees only the archives.
-	u.replace(binary, 2, 1, 0)
+	// After finalizing, both versions still restore the backups from before.
+	u.replace(b.newer, 2, 1, 0)
 	c.mustCLI("operator", "finalize")
-	b.awaitDocumentFiles()
-	incremental := c.awaitBackup("notice", "send", "load", "The upgrade is finalized.").Location
-	b.wantListed(incremental, oldArchive)
-	b.wantRestored(binary, oldArchive, before)
-	b.wantRestored(b.old, b.destination, before)
-	c.mustCLI("backup", "restore-hunt", b.destination, "deleted", "--identity", b.identity)
+	newBackup := c.awaitBackup("notice", "send", "load", "The upgrade is finalized.").Location
+	b.wantListed(newBackup, oldBackup)
+	b.wantRestored(b.newer, oldBackup, before)
+	b.wantRestored(b.old, oldBackup, before)
+	c.mustCLI("backup", "restore-hunt", oldBackup, "deleted", "--identity", b.identity)
 	c.mustSend("GET", "/v1/hunts/deleted/teams/last", "")
 
-	// The archives expire, and the incremental backups do not depend on them.
+	// Those backups expire, but not the objects that they share with later backups.
 	b.keep(keepFew)
-	u.replace(binary, 0, 1, 2)
-	b.awaitArchives("all archives have expired", func(paths []string) bool { return len(paths) == 0 })
+	u.replace(b.newer, 0, 1, 2)
+	b.awaitBackupsReplaced()
 	before.compare(c, everyPath)
 	for _, id := range []string{"idle-old", "idle-mixed", "idle-new", "idle-again"} {
 		c.wantResponse(0, "GET", "/v1/hunts/"+id+"/teams/red", "", http.StatusOK, id)
 	}
 	u.finish()
 	c.KillAll()
-	b.wantRestored(binary, b.destination, before)
+	b.wantRestored(b.newer, b.destination, before)
 }
 
-func startBackupRun(t *testing.T, old string) *backupRun {
+func startBackupRun(t *testing.T) *backupRun {
 	identity, recipient := ageKey(t)
 	b := &backupRun{destination: t.TempDir(), identity: identity, config: filepath.Join(t.TempDir(), "node.yaml")}
 	failOn(t, writeBackupKeep(b.config, keepFew))
 
-	flags := append(exactly(3), "--staff-rate=0", "--address-rate=0", "--config", b.config,
+	flags := append(exactly(3), "--staff-rate=0", "--address-rate=0", "--unload-after=1s", "--config", b.config,
 		"--backup-to", b.destination, "--backup-every=3s", "--backup-recipient", recipient)
-	place := func(int) local.Place { // version 1.0.0 would reject the flag --unload-after
-		return local.Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Env: []string{"CAIRN_UNLOAD_AFTER=1s"}}
-	}
-	b.baselineRun = startBaseline(t, local.Config{Binary: old, Dir: t.TempDir(), Nodes: 3, Flags: flags, Place: place})
+	b.baselineRun = startBaseline(t, flags)
 	return b
 }
 
@@ -106,44 +97,28 @@ func writeBackupKeep(config string, count int) error {
 // keep sets --backup-keep for the next start of each node.
 func (b *backupRun) keep(count int) { failOn(b.t, writeBackupKeep(b.config, count)) }
 
-// awaitIdle creates a hunt, and waits until the idle hunts are unloaded. Below level 3, no hunt is unloaded.
-func (b *backupRun) awaitIdle(id string) {
-	team := b.createIdleHunt(id)
-	if b.level >= 3 {
-		b.awaitUnloading(team)
-	}
-}
+// awaitIdle creates a hunt, and waits until the idle hunts are unloaded.
+func (b *backupRun) awaitIdle(id string) { b.awaitUnloading(b.createIdleHunt(id)) }
 
-// awaitArchives waits until the complete archives in the destination meet a condition, and returns their paths.
-func (b *backupRun) awaitArchives(what string, done func(paths []string) bool) (paths []string) {
+// awaitBackupsReplaced takes a backup, and waits until that backup and all earlier ones have expired.
+func (b *backupRun) awaitBackupsReplaced() {
 	b.t.Helper()
-	eventually(b.t, settleWithin, what, func() error {
-		paths = noError(filepath.Glob(filepath.Join(b.destination, "*.backup.age")))(b.t)
-		if !done(paths) {
+	last := b.awaitBackup("token", "create", "--role", "organizer").Location
+	eventually(b.t, settleWithin, "the backups are replaced", func() error {
+		paths := noError(filepath.Glob(filepath.Join(b.destination, "*.manifest")))(b.t)
+		if len(paths) == 0 || slices.Min(paths) <= last { // a name has the time
 			return fmt.Errorf("the destination has %q", paths)
 		}
 		return nil
 	})
-	return paths
 }
 
-// awaitArchivesReplaced waits until the destination has as many archives as it keeps, and then until newer archives
-// have replaced them all.
-func (b *backupRun) awaitArchivesReplaced() {
-	b.t.Helper()
-	first := b.awaitArchives("the destination is full", func(paths []string) bool { return len(paths) == keepFew })
-	b.awaitArchives("the archives are replaced", func(paths []string) bool {
-		return len(paths) == keepFew && slices.Min(paths) > slices.Max(first) // a name has the time
-	})
-}
-
-// wantListed checks that both the cluster and the destination list an incremental backup above an older archive.
-func (b *backupRun) wantListed(incremental, archive string) {
+// wantListed checks that both the cluster and the destination list a newer backup above an older backup.
+func (b *backupRun) wantListed(newer, older string) {
 	b.t.Helper()
 	for _, list := range []string{b.mustCLI("backup", "list"), b.mustCLI("backup", "list", b.destination)} {
-		_, older, _ := strings.Cut(list, incremental)
-		if !strings.HasSuffix(incremental, ".manifest") || !strings.Contains(older, archive) {
-			b.t.Errorf("%s is not listed above %s:\n%s", incremental, archive, list)
+		if _, below, _ := strings.Cut(list, newer); !strings.Contains(below, older) {
+			b.t.Errorf("%s is not listed above %s:\n%s", newer, older, list)
 		}
 	}
 }
@@ -161,5 +136,5 @@ func (b *backupRun) wantRestored(program, from string, want *fixture) {
 
 	c := launchWith(t, local.Config{Binary: program, Dir: dir, Nodes: 1})
 	defer c.Terminate(0)
-	want.compare(c, everyPath, "version")
+	want.compare(c, everyPath, "version", "restored_at")
 }

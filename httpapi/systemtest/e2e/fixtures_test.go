@@ -16,23 +16,25 @@ import (
 	"cairn/httpapi/cli/demo/local"
 )
 
-// TestFixtures opens the fixtures of every released version, and those of this tree.
+// TestFixtures opens the fixtures of every 2.x release, and those of this tree. For 1.x, see moving_test.go.
 func TestFixtures(t *testing.T) {
 	parallel(t)
-	for _, e := range noError(os.ReadDir(fixturesDir))(t) {
-		if e.IsDir() {
-			t.Run(e.Name(), func(t *testing.T) { openFixture(t, filepath.Join(fixturesDir, e.Name())) })
-		}
+	for _, dir := range noError(filepath.Glob(fixturesDir + "/2.*"))(t) {
+		t.Run(filepath.Base(dir), func(t *testing.T) { openFixture(t, dir) })
 	}
 	t.Run("unreleased", func(t *testing.T) { openFixture(t, makeFixture(t)) })
+}
+
+func readFixture(t *testing.T, dir string) *fixture {
+	f := new(fixture)
+	failOn(t, json.Unmarshal(noError(os.ReadFile(filepath.Join(dir, "fixture.json")))(t), f))
+	return f
 }
 
 // openFixture opens a version's fixtures with this tree. The long form also opens them with the next release in twenty
 // years, when the certificates in them have expired.
 func openFixture(t *testing.T, dir string) {
-	var f fixture
-	failOn(t, json.Unmarshal(noError(os.ReadFile(filepath.Join(dir, "fixture.json")))(t), &f))
-
+	f := readFixture(t, dir)
 	programs := map[string]local.Config{"now": {Nodes: 1, Binary: binary}}
 	if longForm {
 		later := func(int) local.Place {
@@ -44,9 +46,7 @@ func openFixture(t *testing.T, dir string) {
 	for when, conf := range programs {
 		t.Run(when+"/directory", func(t *testing.T) { f.serveDirectory(t, dir, conf) })
 		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, conf, filepath.Join(dir, "cluster.backup")) })
-		if f.BackupKey != "" {
-			t.Run(when+"/incremental", func(t *testing.T) { f.restoreIncremental(t, dir, conf) })
-		}
+		t.Run(when+"/incremental", func(t *testing.T) { f.restoreIncremental(t, dir, conf) })
 		t.Run(when+"/archive", func(t *testing.T) { f.importArchive(t, dir, conf) })
 	}
 	t.Run("now/hunts", func(t *testing.T) { f.restoreHunts(t, dir) })

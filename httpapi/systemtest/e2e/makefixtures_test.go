@@ -42,13 +42,16 @@ type fixture struct {
 	TeamToken  string         `json:"team_token"` // of team red in the hunt log-open
 	JoinCode   string         `json:"join_code"`  // likewise
 	Responses  map[string]any `json:"responses"`  // by path
-	BackupKey  string         `json:"backup_key"` // the age identity of backups.zip, which exists from 1.2.0 on
+	BackupKey  string         `json:"backup_key"` // the age identity of backups.zip
 }
 
 // TestMakeFixtures is "make fixtures".
 func TestMakeFixtures(t *testing.T) {
 	if *fixturesVersion == "" {
 		t.Skip("runs in make fixtures")
+	}
+	if strings.Contains(*fixturesVersion, "-") {
+		t.Fatalf("%s is not a release: set the version in httpapi/cli/version.go first", *fixturesVersion)
 	}
 	to := filepath.Join(fixturesDir, *fixturesVersion)
 	if _, err := os.Stat(to); err == nil {

@@ -52,8 +52,6 @@ type Phone struct {
 	Polls bool
 	// Skewed means that clocks may be wrong, so that the time of an unlock is not checked.
 	Skewed bool
-	// MixedWithLevel2 means that some nodes run version 1.0.0, which omits some fields of a hunt.
-	MixedWithLevel2 bool
 
 	mu         sync.Mutex
 	shown      *screen // nil until the first state is complete
@@ -215,10 +213,6 @@ func (p *Phone) readFresh(ctx context.Context, node int) (*screen, error) {
 // encode returns the form in which a copy is compared with a fresh read.
 func (p *Phone) encode(s screen) ([]byte, error) {
 	s.Version = "" // a fresh read has no version
-	if p.MixedWithLevel2 {
-		// Version 1.0.0 does not send these fields, and the fresh read may come from another version than the copy.
-		s.Hunt.UsesCamera, s.Hunt.UsesLocation = false, false
-	}
 	return json.Marshal(s)
 }
 
@@ -404,13 +398,12 @@ func StartPhones(ctx context.Context, model *Phone, teams []fsm.TeamID, pause, s
 	add := func(live *LiveUpdates, team fsm.TeamID) {
 		polls, roams := len(ps.list)%4 >= 2, len(ps.list)%2
 		p := &Phone{
-			Name:            fmt.Sprintf("a phone of %s (polls: %t, roams: %t)", team, polls, roams == 1),
-			Client:          model.Client,
-			Team:            team,
-			Live:            live,
-			Polls:           polls,
-			Skewed:          model.Skewed,
-			MixedWithLevel2: model.MixedWithLevel2,
+			Name:   fmt.Sprintf("a phone of %s (polls: %t, roams: %t)", team, polls, roams == 1),
+			Client: model.Client,
+			Team:   team,
+			Live:   live,
+			Polls:  polls,
+			Skewed: model.Skewed,
 		}
 		ps.list = append(ps.list, p)
 		ps.roaming.Go(func() { p.Roam(ctx, pause, stay*time.Duration(roams)) })

@@ -11,7 +11,6 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/rest"
 )
 
@@ -20,7 +19,7 @@ import (
 type Scripts struct {
 	Live   *LiveUpdates
 	Claims *PrizeClaims
-	Staff  *StaffPrizes // nil below feature level 3
+	Staff  *StaffPrizes
 
 	client  *Client
 	timeout time.Duration
@@ -29,10 +28,10 @@ type Scripts struct {
 	errs    [5]error // of each script
 }
 
-// OpenScripts creates the hunts that must exist before the faults begin. level is the cluster's feature level.
-func OpenScripts(ctx context.Context, w Workload, c *Client, log *Log, level feature.Level) (*Scripts, error) {
+// OpenScripts creates the hunts that must exist before the faults begin.
+func OpenScripts(ctx context.Context, w Workload, c *Client, log *Log) (*Scripts, error) {
 	s := &Scripts{Live: NewLiveUpdates(c, w.Seed), Claims: NewPrizeClaims(w, c, log), client: c, timeout: w.Timeout}
-	if err := s.Claims.Open(ctx); err != nil || level < staffPrizesLevel {
+	if err := s.Claims.Open(ctx); err != nil {
 		return s, err
 	}
 
@@ -48,9 +47,7 @@ func (s *Scripts) Start(ctx context.Context, d, faults time.Duration) {
 	s.playing.Go(func() { s.errs[1] = PlayTiming(ctx, s.client, s.timeout, d) })
 	s.playing.Go(func() { s.errs[2] = PlayOffline(ctx, s.client, s.timeout, d) })
 	s.playing.Go(func() { s.errs[3] = s.Claims.Play(ctx, faults) })
-	if s.Staff != nil {
-		s.playing.Go(func() { s.errs[4] = s.Staff.Play(ctx, d) })
-	}
+	s.playing.Go(func() { s.errs[4] = s.Staff.Play(ctx, d) })
 }
 
 // Await waits for the steps that the faults have delayed, and stops the scripts after the given time. It returns an
@@ -65,9 +62,7 @@ func (s *Scripts) Await(within time.Duration) error {
 // Audit reads the final state of the prizes, through the given nodes in turn. The cluster must be healthy.
 func (s *Scripts) Audit(ctx context.Context, nodes []int) {
 	s.Claims.Audit(ctx, nodes)
-	if s.Staff != nil {
-		s.Staff.Audit(ctx, nodes)
-	}
+	s.Staff.Audit(ctx, nodes)
 }
 
 // script is a sequence of changes to a hunt that has no other client.

@@ -18,8 +18,6 @@ import (
 const (
 	// StaffPrizesID is the id of the hunt of StaffPrizes.
 	StaffPrizesID fsm.HuntID = "staff-prizes"
-	// staffPrizesLevel is the feature level that the hunt needs. A run that starts from version 1.0.0 is below it.
-	staffPrizesLevel = 3
 )
 
 // staffTeams are in the order of their ranks. Each team solves the clue that has the team's id.

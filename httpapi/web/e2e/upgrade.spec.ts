@@ -22,7 +22,6 @@ const clues = Array.from({ length: CLUES }, (_, i) => ({
   title: `Station ${i + 1}`,
   points: 10,
   unlock: i > 0 ? `c${i}` : undefined,
-  // Only from 1.2 on does a pack have the unit, so old and new nodes build different packs for this hunt.
   prompt: 'Find the word, or how many meters away it is.',
   answers: [`word${i + 1}`, { kind: 'number', value: 500 }] as const,
   hints: [{ id: 'h', text: 'Look up.', cost: HINT_COST }],
@@ -163,16 +162,10 @@ async function expectTeamsPage(desk: Device, page: Page): Promise<void> {
   desk.problems.splice(0, Infinity, ...desk.problems.filter((problem) => !missingFile.test(problem)));
 }
 
-const featureLevel = async (cluster: Cluster) =>
-  (await cluster.api<Schemas['Cluster']>('GET', '/cluster')).feature_level;
-
-test('until an upgrade is finalized, the console works or says what to do', async ({ cluster, organizer }) => {
+test('until an upgrade is finalized, the console makes hunts that the baseline reads', async ({ cluster, organizer }) => {
   test.slow();
-  const level = await featureLevel(cluster);
-  const inOrder = level >= 3 ? 'order' : 'clues.1.unlock';
   await cluster.replace(binary, 0, 1, 2);
   const { page } = await organizer();
-  const notice = page.getByText('saved without the newest settings');
   const created = async () => {
     await page.waitForURL(/\/build/);
     const id = page.url().match(/h\/([^/]+)\/build/)![1];
@@ -184,14 +177,13 @@ test('until an upgrade is finalized, the console works or says what to do', asyn
   await paste(page, '1. What has keys? - piano\n2. What has a neck? - bottle');
   await expect(page.getByText('The text became 2 clues.')).toBeVisible();
   await button(page, 'Make my hunt').click();
-  await expect(notice).toBeVisible();
-  expect(await created()).toHaveProperty(inOrder);
+  expect(await created()).toHaveProperty('order');
 
   await page.goto(`${cluster.url}/admin/new`);
   await page.getByRole('button', { name: /^A hunt from hiding places/ }).click();
   for (const name of ['Fridge', 'Bed', 'Write the clues', 'Make my hunt']) await button(page, name).click();
   await page.getByRole('link', { name: 'Build', exact: true }).click();
-  expect(await created()).toHaveProperty(inOrder);
+  expect(await created()).toHaveProperty('order');
 
   const upload = async (name: string, text: string) => {
     await page.goto(`${cluster.url}/admin/new`);
@@ -202,32 +194,12 @@ test('until an upgrade is finalized, the console works or says what to do', asyn
   await page.getByRole('textbox', { name: 'Name of the hunt' }).fill('table.csv');
   await button(page, 'Make my hunt').click();
   await page.waitForURL(/\/build/);
-  const tableHunt = page.url().match(/h\/([^/]+)\/build/)![1]!;
   expect((await created()).clues).toHaveLength(1);
-
-  // The author of a file has asked for its settings, so none is dropped.
-  await upload('own.yaml', 'id: own\nshow_answers: true\nclues: [{id: a, answers: [x]}]\n');
-  await page.getByRole('dialog').getByRole('textbox', { name: 'Title', exact: true }).fill('Own');
-  await button(page, 'Create hunt').click();
-  await expect(page.getByRole('alert')).toContainText(/new feature[^]*The field show_answers needs/);
-
-  const hasTrash = level >= 3;
-  if (!hasTrash) {
-    await page.goto(`${cluster.url}/admin`);
-    await button(page, 'Actions for table.csv').click();
-    await page.getByRole('menuitem', { name: 'Delete hunt' }).click();
-    await button(page, 'Move to trash').click();
-    await expect(page.getByRole('alert')).toContainText('keep the hunt, or choose “Delete now”');
-    await button(page, 'Delete now').click();
-    await page.getByRole('dialog').getByRole('textbox').fill(tableHunt);
-    await button(page.getByRole('dialog'), 'Delete hunt').click();
-    await expect(button(page, 'Actions for table.csv')).toBeHidden();
-  }
 
   // The baseline can read the hunts that were made.
   await cluster.replace(baseline, 0, 1, 2);
   const { hunts } = await cluster.api<Schemas['Hunts']>('GET', '/hunts');
-  expect(hunts).toHaveLength(hasTrash ? 3 : 2);
+  expect(hunts).toHaveLength(3);
   for (const { id } of hunts) expect(await cluster.api('GET', `/hunts/${id}`)).toHaveProperty('document.clues');
 });
 
@@ -238,8 +210,7 @@ test('open pages and offline packs outlast an upgrade, a rollback and finalizing
 }) => {
   test.setTimeout(1_800_000);
   const attempts = { cooldown: 'none' };
-  const matching = (await featureLevel(cluster)) >= 3 ? 'forgiving' : undefined; // its rules change at level 4
-  const settings = { public: true, offline: 'all', attempts, matching };
+  const settings = { public: true, offline: 'all', attempts, matching: 'forgiving' };
   await cluster.api('POST', '/hunts', { id: 'walk', title: 'The Walk', ...settings, clues });
 
   // The herons never reload, so they keep the app of the baseline. The otters lose their signal again and again.

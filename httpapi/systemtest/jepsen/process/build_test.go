@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"cairn/cluster/clustertest"
+	"cairn/fsm/feature"
 )
 
 // root is the module root.
@@ -23,7 +24,10 @@ const root = "../../../.."
 type programs struct {
 	dir     string
 	current string // the program of this tree
-	old     string // the program of the last release; empty unless a nemesis needs it
+
+	// old and newer are the two versions of an upgrade. They are empty unless a nemesis needs them.
+	old, newer string
+	newerLevel feature.Level
 
 	always []clustertest.Change // applied to every build of this tree; includes the mutants if MUTANT is set
 
@@ -47,9 +51,20 @@ func (p *programs) make(dir string) error {
 	if !askedForOld() {
 		return nil
 	}
-	old, err := clustertest.BuildBaseline(root, filepath.Join(dir, "old"))
-	p.old = old
-	return err
+	return p.makeUpgrade()
+}
+
+// makeUpgrade provides the last release and this tree, or else this tree and the next release.
+func (p *programs) makeUpgrade() (err error) {
+	if clustertest.CanUpgradeBaseline() {
+		p.newer, p.newerLevel = p.current, feature.Latest
+		p.old, err = clustertest.BuildBaseline(root, filepath.Join(p.dir, "old"))
+		return err
+	}
+
+	p.old = p.current
+	p.newer, p.newerLevel = filepath.Join(p.dir, "cairn-next"), feature.Latest+1
+	return build(context.Background(), root, p.newer, slices.Concat(p.always, clustertest.NextRelease()))
 }
 
 // build builds the module at root with changes applied, and writes the binary to the path to.

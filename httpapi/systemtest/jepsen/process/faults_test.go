@@ -20,7 +20,6 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/jepsen"
@@ -159,7 +158,6 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.eventually(startWithin, "the initial teams are placed", func() error {
 		return r.checkPlacement(len(r.clusterInfo.Tokens), w.Layout != jepsen.Spread)
 	})
-	r.readFirstLevel()
 	r.openScripts(w)
 	r.idle = r.startIdleHunts(p)
 	if p.soak {
@@ -249,7 +247,7 @@ func (r *rig) open(w jepsen.Workload) {
 func (r *rig) openScripts(w jepsen.Workload) {
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
-	scripts, err := jepsen.OpenScripts(ctx, w, r.client, r.log, feature.Level(r.firstLevel))
+	scripts, err := jepsen.OpenScripts(ctx, w, r.client, r.log)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -263,9 +261,7 @@ func (r *rig) startPhones(p *plan) {
 	for _, sub := range r.streams.subscribers {
 		teams = append(teams, sub.team)
 	}
-	model := &jepsen.Phone{
-		Client: r.client, Live: r.scripts.Live, Skewed: p.needs&clocks != 0, MixedWithLevel2: r.staysAtLevel2(p),
-	}
+	model := &jepsen.Phone{Client: r.client, Live: r.scripts.Live, Skewed: p.needs&clocks != 0}
 	r.phones = jepsen.StartPhones(r.ctx, model, teams, p.slowed(movePause), p.slowed(maxConnection))
 	r.t.Cleanup(func() { r.phones.Stop() })
 }

@@ -15,13 +15,15 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/jepsen"
+	"cairn/store"
 )
 
 const (
-	// unloadAfter is the nodes' --unload-after. It is set in the environment, because version 1.0.0 lacks the flag.
+	// unloadAfter is the nodes' --unload-after.
 	unloadAfter = 500 * time.Millisecond
 	// Of idleHuntCount hunts, the first busyHunts are played throughout a run. Each other hunt gets one guess, and then
 	// stays unloaded until the audit. There are enough hunts that almost every partition has an unloaded hunt.
@@ -198,6 +200,9 @@ func (w *idleHunts) backUp(ctx context.Context, rng *rand.Rand) {
 		}
 
 		archive, err := clustertest.ReadArchive(content.Bytes())
+		if errors.Is(err, store.ErrIncompatible) && w.plan.name == "upgrade" && builds.newerLevel > feature.Latest {
+			return // the cluster has been finalized at the level of the next release, which this test cannot decode
+		}
 		if err != nil {
 			w.report("a backup cannot be read: %v", err)
 			return
@@ -243,10 +248,7 @@ func (w *idleHunts) finish(p *plan, within time.Duration, report reportFunc) {
 	}
 
 	r := w.rig
-	needed := []string{"idle erasures"}
-	if !r.staysAtLevel2(p) { // at that level, no hunt is unloaded
-		needed = append(needed, "backups of unloaded hunts", huntLoads)
-	}
+	needed := []string{"idle erasures", "backups of unloaded hunts", huntLoads}
 	if p.name == "short" {
 		needed = append(needed, "idle splits")
 	}

@@ -152,7 +152,7 @@ func (r *rig) leave(rng *rand.Rand, target int) {
 	r.logf("%s left after %v", name, time.Since(begin).Round(100*time.Millisecond))
 }
 
-// changeProgram restarts a node with the other program: the last release's, or this tree's. All nodes start with the
+// changeProgram restarts a node with the other program of an upgrade. All nodes start with the
 // older program. At least one node keeps it, so that the upgrade is never finalized and every node can still go back.
 func changeProgram(r *rig, rng *rand.Rand) (string, func(), error) {
 	list := r.some(rng, len(r.nodes))
@@ -171,7 +171,7 @@ func changeProgram(r *rig, rng *rand.Rand) (string, func(), error) {
 		r.newer[i] = !r.newer[i]
 		program, what := builds.old, "the older"
 		if r.newer[i] {
-			program, what = builds.current, "the newer"
+			program, what = builds.newer, "the newer"
 		}
 		r.Use(i, program)
 		r.restart(i)

@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"cairn/cluster/delay"
-	"cairn/fsm/feature"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
-// upgradeNemesis injects faults during a whole upgrade from the baseline.
+// upgradeNemesis injects faults during a whole upgrade.
 func upgradeNemesis(list []nemesis) nemesis {
 	n := anyOf("upgrade", list, "kill-one", "kill-leader", "kill-controller", "pause-leader", "halves",
 		"isolate-leader", "powercut-one", "split")
@@ -25,11 +24,11 @@ func upgradeNemesis(list []nemesis) nemesis {
 	return n
 }
 
-// upgrade restarts every node with this tree's program, then with the baseline, and then with this tree's program
+// upgrade restarts every node with the newer program, then with the older one, and then with the newer program
 // again. It then finalizes the upgrade, which leaves about a third of the run for play at the new feature level.
 func upgrade(r *rig, rng *rand.Rand, end time.Duration) error {
 	rounds := []struct{ name, program string }{
-		{"upgraded", builds.current}, {"rolled back", builds.old}, {"upgraded again", builds.current},
+		{"upgraded", builds.newer}, {"rolled back", builds.old}, {"upgraded again", builds.newer},
 	}
 
 	next := r.log.Now()
@@ -54,7 +53,7 @@ func upgrade(r *rig, rng *rand.Rand, end time.Duration) error {
 
 	if err := r.poll(healWithin, func() error {
 		done, err := client.Call(r.ctx, r.admin(1, rng.IntN(len(r.nodes))), rest.FinalizeUpgrade, nil, nil)
-		if err == nil && done.FeatureLevel != uint32(feature.Latest) {
+		if err == nil && done.FeatureLevel != uint32(builds.newerLevel) {
 			return fmt.Errorf("the cluster is at feature level %d", done.FeatureLevel)
 		}
 		return err
@@ -69,17 +68,3 @@ func upgrade(r *rig, rng *rand.Rand, end time.Duration) error {
 	}
 	return nil
 }
-
-// readFirstLevel sets r.firstLevel, which depends on the release that the run starts from.
-func (r *rig) readFirstLevel() {
-	r.eventually(startWithin, "the cluster reports its feature level", func() error {
-		cluster, err := client.Call(r.ctx, r.admin(1, 0), rest.GetCluster, rest.Read{}, nil)
-		if err == nil {
-			r.firstLevel = cluster.FeatureLevel
-		}
-		return err
-	})
-}
-
-// staysAtLevel2 reports whether the run has nodes of version 1.0.0 until its end.
-func (r *rig) staysAtLevel2(p *plan) bool { return p.staysMixed() && r.firstLevel == 2 }

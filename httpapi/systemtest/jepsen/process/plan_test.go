@@ -110,9 +110,6 @@ func plansOf(names, mutant string) (plans []*plan, err error) {
 	return plans, err
 }
 
-// staysMixed reports whether the run has nodes of the baseline until its end, and so is never finalized.
-func (p *plan) staysMixed() bool { return p.needs&older != 0 && p.name != "upgrade" }
-
 // chooseLayout sets the named layout, or else a default:
 //
 //   - A run that must unload hunts has Spreading, because Spread would spread all hunts, and only small hunts are

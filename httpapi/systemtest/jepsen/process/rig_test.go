@@ -107,7 +107,6 @@ type rig struct {
 	scripts     *jepsen.Scripts
 	periods     jepsen.Periods
 	phones      *jepsen.Phones
-	firstLevel  uint32 // the feature level at which the run has started
 	archives    archives
 	disks       []*disk // empty without disk faults
 

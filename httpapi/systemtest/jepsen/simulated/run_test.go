@@ -18,7 +18,6 @@ import (
 
 	"cairn/cluster/clustertest/simulation"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/systemtest/jepsen"
 )
 
@@ -128,7 +127,7 @@ func (r *run) startScripts(ctx context.Context) {
 	w := r.plan.workload
 	opening, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	scripts, err := jepsen.OpenScripts(opening, w, r.client, r.log, feature.Latest)
+	scripts, err := jepsen.OpenScripts(opening, w, r.client, r.log)
 	r.check(err)
 	r.scripts = scripts
 	r.scripts.Start(ctx, r.plan.faultTime(), r.plan.faultTime())
