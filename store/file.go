@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -108,11 +109,15 @@ func (d *Dir) ReadFile(name string) ([]byte, error) {
 }
 
 // ReadFile is Dir.ReadFile for a directory that another process may have open. That is safe
-// because small files are replaced atomically.
+// because small files are replaced atomically. It returns ErrTooOld for a directory of Cairn 1.x.
 func ReadFile(dir string, keys Keys, name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
+	if _, err := checkStamp(dir, math.MaxUint32); errors.Is(err, ErrTooOld) {
+		return nil, err
+	}
+
 	data, _, err := keys.read(dir, name)
 	return data, err
 }

@@ -8,11 +8,25 @@ import (
 	"strings"
 )
 
-// Format is the version of the directory layout and file formats. Lower ones were never released.
-const Format = 3
+// Format is the version of the directory layout and file formats. Cairn 1.x has format 3.
+const Format = 4
 
 // ErrIncompatible reports data that is intact, but too old or too new for this build.
 var ErrIncompatible = errors.New("incompatible version")
+
+// ErrTooOld is the ErrIncompatible for data of Cairn 1.x. Version 2.0 raised every format, so a lower format shows
+// such data, even before it has a feature level.
+var ErrTooOld = fmt.Errorf("%w", ErrIncompatible)
+
+// MovingAdvice ends every error about a data directory, a backup or a node of Cairn 1.x.
+const MovingAdvice = `to move from 1.x, export each hunt with Cairn 1.2.0 ("cairn hunt export --results"), and ` +
+	`import it into a new installation of this version; see "Moving from 1.x" in docs/operate/operations.md`
+
+// TooOld returns an ErrTooOld that says how to move. what names the data.
+func TooOld(what string) error {
+	return fmt.Errorf("%w: %s is too old: it was written by Cairn 1.x, and has not been changed; %s",
+		ErrTooOld, what, MovingAdvice)
+}
 
 // Stamp says which builds can read a data directory or a backup.
 type Stamp struct {
@@ -30,8 +44,7 @@ func (s Stamp) Check(what string, format int, level uint32) error {
 	}
 	switch {
 	case s.Format < format:
-		return fmt.Errorf("%w: %s is too old: it has the pre-release format %d, and this build reads format %d; "+
-			"export its hunts with %s, and import them", ErrIncompatible, what, s.Format, format, writer)
+		return TooOld(what)
 	case s.Format > format:
 		return fmt.Errorf("%w: %s is too new: it has format %d, and this build reads format %d; use %s or a later one",
 			ErrIncompatible, what, s.Format, format, writer)

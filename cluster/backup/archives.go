@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"slices"
 	"time"
 
 	"cairn/fsm/controller/table"
@@ -44,47 +42,25 @@ func (s *Service) takeArchive(ctx context.Context, schedule Schedule, id string)
 		return err
 	}
 
-	// The archive is recorded only once it has been read back, and older ones are deleted only after that
-	// (invariant 4).
-	if err := s.verifyStored(ctx, schedule.To, name, entry); err != nil {
+	// The archive is recorded only once it has been read back (invariant 4).
+	if err := verifyStored(ctx, schedule.To, name, entry); err != nil {
 		return fmt.Errorf("read %s back: %w", name, err)
 	}
 	entry.Destination = schedule.To.URL()
-	if err := s.propose(ctx, &table.RecordBackup{Backup: entry}); err != nil {
+	return s.propose(ctx, &table.RecordBackup{Backup: entry})
+}
+
+// verifyStored reads an archive back. It deletes a damaged archive, which a restore could select. An archive that
+// cannot be read is probably intact, and stays until it expires.
+func verifyStored(ctx context.Context, to Destination, name string, written table.Backup) error {
+	err := readBack(ctx, to, name, written)
+	if !errors.Is(err, errDamaged) {
 		return err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
 	defer cancel()
-	st := s.conf.Meta.State()
-	if err := pruneArchives(ctx, schedule, st.Cluster(), st.Backups(), entry.ID); err != nil {
-		return fmt.Errorf("backup %s is complete, but older backups cannot be deleted: %w", entry.ID, err)
-	}
-	return nil
-}
-
-// verifyStored reads an archive back. It deletes a damaged one, which a restore would select and retention would
-// count. One that cannot be read is probably intact, and may be the only recent one, so it stays until the next.
-func (s *Service) verifyStored(ctx context.Context, to Destination, name string, written table.Backup) error {
-	err := readBack(ctx, to, name, written)
-	obsolete := s.unread
-	switch {
-	case err == nil:
-		s.unread = ""
-	case errors.Is(err, errDamaged), errors.Is(err, fs.ErrNotExist):
-		obsolete = name
-	default:
-		s.unread = name
-	}
-
-	if obsolete != "" {
-		ctx, cancel := context.WithTimeout(ctx, destinationTimeout)
-		defer cancel()
-		if err := to.Delete(ctx, obsolete); err != nil {
-			s.conf.Log.Warn("cannot delete an unverified backup", "name", obsolete, "err", err)
-		}
-	}
-	return err
+	return errors.Join(err, to.Delete(ctx, name))
 }
 
 var (
@@ -136,30 +112,4 @@ func (w watchedReader) Read(p []byte) (int, error) {
 	w.timer.Stop()
 	defer w.timer.Reset(partTimeout)
 	return w.r.Read(p)
-}
-
-// pruneArchives deletes the cluster's oldest archives beyond Schedule.Keep. It deletes neither the one just
-// written, which a clock that was set back makes look old, nor the last one without lost files.
-// It lists the destination, because the catalog is bounded and a directory differs between nodes.
-func pruneArchives(
-	ctx context.Context, schedule Schedule, cluster string, catalog table.Backups, written string,
-) error {
-	complete, _ := catalog.Last(func(b *table.Backup) bool {
-		return b.Destination == schedule.To.URL() && b.Lost == 0
-	})
-
-	byCluster, err := listArchives(ctx, schedule.To, newStored("", cluster, written, false).Started)
-	if err != nil {
-		return err
-	}
-	older := slices.DeleteFunc(byCluster[cluster], func(a Stored) bool { return a.ID == written })
-
-	excess := max(0, len(older)-(schedule.Keep-1)) // the archive just written counts toward Keep
-	var errs []error
-	for _, a := range older[:excess] {
-		if a.ID != complete.ID {
-			errs = append(errs, schedule.To.Delete(ctx, a.Name))
-		}
-	}
-	return errors.Join(errs...)
 }

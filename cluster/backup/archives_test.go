@@ -29,51 +29,44 @@ func names(t *testing.T, d Directory) (all []string) {
 	return all
 }
 
-func TestPrune(t *testing.T) {
-	id := func(day rune) string { return "2026010" + string(day) + "T000000Z-abcdef" }
-	foreign := []string{
-		"notes.txt", archiveName("OTHER", id('0'), false), archiveName("C", id('0'), false) + ".copy",
-		"cairn-C-before-the-final.backup", "old-" + archiveName("C", id('0'), true),
-	}
-	for name, tt := range map[string]struct {
-		keep              int
-		written, complete rune // the last backup, and the last one without lost files
-		want              string
-	}{
-		"the newest":             {2, '5', '5', "45"},
-		"only the last":          {1, '5', '5', "5"},
-		"fewer than the limit":   {9, '5', '5', "12345"},
-		"after files were lost":  {2, '5', '2', "245"},
-		"a clock set back":       {2, '1', '1', "15"},
-		"a clock that was ahead": {3, '3', '3', "123"},
+// TestListArchives checks which files count as archives, because those are deleted when they expire.
+func TestListArchives(t *testing.T) {
+	const id = "20260101T000000Z-abcdef"
+	own := archiveName("C", id, true)
+	d := Directory(t.TempDir())
+	for _, name := range []string{
+		own, own + ".copy", "old-" + own, archiveName("OTHER", id, false), "cairn-C-before-the-final.backup",
 	} {
-		t.Run(name, func(t *testing.T) {
-			d, present, want := Directory(t.TempDir()), slices.Clone(foreign), slices.Clone(foreign)
-			for _, day := range "12345" {
-				present = append(present, archiveName("C", id(day), day == '2'))
-			}
-			for _, day := range tt.want {
-				want = append(want, archiveName("C", id(day), day == '2'))
-			}
-			for _, name := range present {
-				if err := os.WriteFile(filepath.Join(string(d), name), nil, 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			catalog := table.Backups{Entries: []table.Backup{
-				{ID: id(tt.complete), Destination: d.URL(), Encrypted: tt.complete == '2'},
-				{ID: id('3'), Destination: d.URL(), Lost: 1},
-				{ID: "downloaded"},
-			}}
-			err := pruneArchives(t.Context(), Schedule{To: d, Keep: tt.keep}, "C", catalog, id(tt.written))
-			if err != nil {
-				t.Fatal(err)
-			}
-			slices.Sort(want)
-			if !slices.Equal(names(t, d), want) {
-				t.Errorf("the directory has %q, not %q", names(t, d), want)
-			}
-		})
+		if err := d.Upload(t.Context(), name, strings.NewReader("")); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	byCluster, err := listArchives(t.Context(), d, time.Now())
+	if got := byCluster["C"]; err != nil || len(got) != 1 || got[0].Name != own {
+		t.Errorf("the cluster's archives are %v (%v), want only %s", got, err, own)
+	}
+}
+
+func TestInsertArchives(t *testing.T) {
+	onDays := func(days string) (list []Stored) {
+		for _, day := range days {
+			list = append(list, newStored("", "C", "2026010"+string(day)+"T000000Z-abcdef", false))
+		}
+		return list
+	}
+	now := onDays("7")[0].Started
+
+	for name, tt := range map[string]struct{ incremental, archives, want string }{
+		"two upgrades":           {"135", "24", "12345"},
+		"just after an upgrade":  {"12", "3", "123"},
+		"no schedule":            {"", "12", "12"},
+		"a clock that was ahead": {"13", "92", "9123"},
+	} {
+		got := insertArchives(onDays(tt.incremental), onDays(tt.archives), now)
+		if !slices.Equal(got, onDays(tt.want)) {
+			t.Errorf("%s: got %v, want the days %s", name, got, tt.want)
+		}
 	}
 }
 
@@ -83,10 +76,9 @@ func (unreadableDirectory) Open(context.Context, string) (io.ReadSeekCloser, err
 	return nil, errBroken
 }
 
-func TestNewestUnreadableArchiveIsKept(t *testing.T) {
+func TestOnlyDamagedArchivesAreDeleted(t *testing.T) {
 	d := Directory(t.TempDir())
 	written := table.Backup{Size: 4, Hash: sha256.Sum256([]byte("good"))}
-	var s Service
 	for _, step := range []struct {
 		name, content string
 		to            Destination
@@ -95,15 +87,13 @@ func TestNewestUnreadableArchiveIsKept(t *testing.T) {
 	}{
 		{"1", "good", d, true, "1"},
 		{"2", "good", unreadableDirectory{d}, false, "12"},
-		{"3", "good", unreadableDirectory{d}, false, "13"},
-		{"4", "bad", d, false, "13"},
-		{"5", "good", d, true, "15"},
-		{"6", "good", d, true, "156"},
+		{"3", "bad", d, false, "12"},
+		{"4", "good", d, true, "124"},
 	} {
 		if err := d.Upload(t.Context(), step.name, strings.NewReader(step.content)); err != nil {
 			t.Fatal(err)
 		}
-		err := s.verifyStored(t.Context(), step.to, step.name, written)
+		err := verifyStored(t.Context(), step.to, step.name, written)
 		if got := strings.Join(names(t, d), ""); got != step.want || (err == nil) != step.ok {
 			t.Fatalf("archive %s: %v; the directory has %s, not %s", step.name, err, got, step.want)
 		}

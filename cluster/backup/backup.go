@@ -90,8 +90,6 @@ type Service struct {
 	writing chan struct{}          // semaphore of capacity 1
 	health  atomic.Pointer[health] // never nil
 	pending atomic.Pointer[pendingChange]
-	// unread is the name of the archive that was kept although it could not be read back, if any. Only Run uses it.
-	unread string
 }
 
 // New returns a Service and registers its methods. Its streams end with ctx.

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -9,6 +10,9 @@ import (
 	"time"
 
 	"cairn/fsm/controller/table"
+	"cairn/fsm/feature"
+	"cairn/store"
+	format "cairn/store/backup"
 	"cairn/store/backup/repository"
 )
 
@@ -98,25 +102,81 @@ func (l Lineage) Before(at, now time.Time) (before []Stored) {
 // listSkew allows for a machine that lists the backups with its clock in the wrong time zone.
 const listSkew = 24 * time.Hour
 
-// List returns the scheduled backups in a destination. It has several lineages if unrelated clusters write to it.
-func List(ctx context.Context, d Destination, now time.Time) ([]Lineage, error) {
-	byCluster, err := listArchives(ctx, d, now.Add(listSkew))
+// Listing is the scheduled backups in a destination.
+type Listing struct {
+	// Lineages has several elements if unrelated clusters write to the destination.
+	Lineages []Lineage
+	// HasTooOld means that there are also backups of Cairn 1.x, which are in no lineage. An operator who has moved
+	// from 1.x may have kept the destination, and the old backups must not get in the way of a restore.
+	HasTooOld bool
+}
+
+// List returns the scheduled backups in a destination.
+func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
+	now = now.Add(listSkew)
+	archives, err := listArchives(ctx, d, now)
 	if err != nil {
-		return nil, err
+		return Listing{}, err
 	}
 	series, err := repository.List(ctx, d)
 	if err != nil {
-		return nil, err
+		return Listing{}, err
 	}
 
-	origins := map[string]repository.Origin{}
-	for cluster, s := range series {
-		origins[cluster] = s.Origin
-		for _, name := range s.Backups {
-			byCluster[cluster] = append(byCluster[cluster], newStored(name.String(), cluster, name.ID, name.Encrypted))
+	// Before version 1.2.0, all scheduled backups were archives, so no manifest shows such a cluster's version.
+	for cluster, stored := range archives {
+		if _, hasManifests := series[cluster]; !hasManifests {
+			series[cluster] = repository.Series{TooOld: isTooOld(ctx, d, stored[len(stored)-1])}
 		}
 	}
-	return lineages(byCluster, origins), nil
+
+	var listing Listing
+	byCluster := map[string][]Stored{}
+	origins := map[string]repository.Origin{}
+	for cluster, s := range series {
+		if s.TooOld {
+			listing.HasTooOld = true
+			continue
+		}
+
+		var incremental []Stored
+		for _, name := range s.Backups {
+			incremental = append(incremental, newStored(name.String(), cluster, name.ID, name.Encrypted))
+		}
+		byCluster[cluster] = insertArchives(incremental, archives[cluster], now)
+		origins[cluster] = s.Origin
+	}
+	listing.Lineages = lineages(byCluster, origins)
+	return listing, nil
+}
+
+// isTooOld reports whether an archive is known to be of Cairn 1.x. An encrypted or unreadable archive is listed, and
+// the command that reads it reports the problem.
+func isTooOld(ctx context.Context, d Destination, archive Stored) bool {
+	content, err := d.Open(ctx, archive.Name)
+	if err != nil {
+		return false
+	}
+	defer content.Close()
+
+	_, err = format.NewReader(content, uint32(feature.Latest))
+	return errors.Is(err, store.ErrTooOld)
+}
+
+// insertArchives adds the archives from before upgrades to a cluster's incremental backups. An archive has no sequence
+// number, so it goes before the first backup that is not dated earlier. As in listArchives, an archive that is dated
+// after now counts as the oldest.
+func insertArchives(backups, archives []Stored, now time.Time) []Stored {
+	for _, archive := range slices.Backward(archives) {
+		at := slices.IndexFunc(backups, func(b Stored) bool { return !b.Started.Before(archive.Started) })
+		if archive.Started.After(now) {
+			at = 0
+		} else if at < 0 {
+			at = len(backups)
+		}
+		backups = slices.Insert(backups, at, archive)
+	}
+	return backups
 }
 
 // lineages appends each restored cluster to the lineage from which it was restored, in the order of the restores. So a

@@ -98,10 +98,8 @@ func (s *scheduler) policy(backups []repository.Description) []bool {
 
 // archiveExpired decides on one of s.archives.
 func (s *scheduler) archiveExpired(archive Stored) bool {
-	// The last copy of a lost file is in the archive that pruneArchives has spared, which is the oldest, or else in the
-	// newest.
-	mayHaveLastCopy := archive == s.archives[0] || archive == s.archives[len(s.archives)-1]
-	if s.last.ID == "" || mayHaveLastCopy && s.repo.LacksFiles() {
+	// While the incremental backups lack a file, the archive may have its last copy.
+	if s.last.ID == "" || s.repo.LacksFiles() {
 		return false
 	}
 

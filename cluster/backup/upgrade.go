@@ -28,7 +28,7 @@ func (s *Service) SaveForUpgrade(ctx context.Context) (location string, err erro
 		if err := local.Check(ctx); err != nil {
 			return "", err
 		}
-		schedule = Schedule{To: local, Keep: 1}
+		schedule = Schedule{To: local}
 	}
 	id := s.newID()
 	name := archiveName(s.conf.Meta.State().Cluster(), id, len(schedule.Recipients) > 0)

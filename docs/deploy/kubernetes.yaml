@@ -90,7 +90,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: cairn}
       containers:
         - name: cairn
-          image: registry.example.org/cairn:1.2.0
+          image: registry.example.org/cairn:2.0.0
           args:
             - serve
             - --data=/var/lib/cairn/data

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/backup"
 	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
+	"cairn/store"
 	format "cairn/store/backup"
 	"cairn/store/backup/repository"
 	"cairn/store/blob/s3"
@@ -102,17 +103,21 @@ func (b Backups) destination() (destination, error) {
 	return backup.Directory(dir), err
 }
 
-// List returns the scheduled backups in To.
-func (b Backups) List(ctx context.Context) ([]backup.Lineage, error) {
+// List returns the scheduled backups in To. The error is store.ErrTooOld if all of them are of Cairn 1.x.
+func (b Backups) List(ctx context.Context) (listing backup.Listing, _ error) {
 	d, err := b.destination()
 	if err != nil {
-		return nil, err
+		return listing, err
 	}
-	lineages, err := backup.List(ctx, d, time.Now())
+
+	listing, err = backup.List(ctx, d, time.Now())
 	if _, isBucket := b.bucket(); isBucket && err != nil {
-		return nil, fmt.Errorf("list %s: %w; check the bucket, --backup-endpoint and the credentials", d.URL(), err)
+		err = fmt.Errorf("list %s: %w; check the bucket, --backup-endpoint and the credentials", d.URL(), err)
 	}
-	return lineages, err
+	if listing.HasTooOld && len(listing.Lineages) == 0 {
+		err = store.TooOld("every backup in " + d.URL())
+	}
+	return listing, err
 }
 
 // NamesSeveral reports whether To is a directory or a prefix, and not one backup. In S3 the name decides, because a key
@@ -130,10 +135,12 @@ func (b Backups) NamesSeveral() bool {
 // The zero time selects all. It fails if To has backups of unrelated clusters: nodes that have lost their data may have
 // formed an empty cluster, whose backups are the newest.
 func (b Backups) Until(ctx context.Context, at time.Time) (locations []string, _ error) {
-	lineages, err := b.List(ctx)
+	listing, err := b.List(ctx)
 	if err != nil {
 		return nil, err
 	}
+
+	lineages := listing.Lineages
 	if len(lineages) == 0 {
 		return nil, fmt.Errorf(
 			"%s has no scheduled backups; name any other archive in full, ending in .backup or .age", b.To,

@@ -265,9 +265,9 @@ func TestIncompatible(t *testing.T) {
 		format, level int
 		want          string
 	}{
-		{Format - 1, 0, "too old"},
-		{Format + 1, 1, "too new"},
-		{Format, 2, "finalized at feature level 2"},
+		{Format - 1, 0, store.MovingAdvice},
+		{Format + 1, 1, `use the version that wrote it ("v7")`},
+		{Format, 2, `level 2, and this build supports level 1; use the version that wrote it ("v7")`},
 	} {
 		var b bytes.Buffer
 		w := &Writer{out: bufio.NewWriter(&b)}
@@ -275,7 +275,7 @@ func TestIncompatible(t *testing.T) {
 		w.frame(frameManifest, fmt.Appendf(nil, `{"version":"v7","feature_level":%d}`, tt.level))
 		w.out.Flush()
 		_, err := NewReader(&b, 1)
-		named := strings.Contains(fmt.Sprint(err), tt.want) && strings.Contains(fmt.Sprint(err), "v7")
+		named := strings.Contains(fmt.Sprint(err), tt.want)
 		if !errors.Is(err, store.ErrIncompatible) || errors.Is(err, ErrCorrupt) || !named {
 			t.Errorf("%+v: got %v", tt, err)
 		}

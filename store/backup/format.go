@@ -1,7 +1,7 @@
 // Package backup is the format of a backup archive. It treats the states in an archive as opaque.
 //
 // An archive is written and read as a stream, in constant memory. It is the magic string
-// "cairn backup 2\n" followed by frames:
+// "cairn backup 3\n" followed by frames:
 //
 //	type uint8, length uint32, payload, checksum uint32
 //
@@ -42,7 +42,7 @@ const (
 	magicPrefix = "cairn backup "
 	// Format is the digit in the magic string. Every format keeps the frame of the manifest, so that
 	// any build can name the version that it needs.
-	Format = 2
+	Format = 3
 	magic  = magicPrefix + string('0'+Format) + "\n"
 
 	frameHeader = 5

@@ -88,11 +88,11 @@ func (s *scheduledSim) guess(node int) {
 func (s *sim) storedBackups(d backup.Destination) backup.Lineage {
 	s.t.Helper()
 	synctest.Wait() // the leader must not prune meanwhile
-	lineages, err := backup.List(s.t.Context(), d, time.Now())
-	if err != nil || len(lineages) != 1 {
-		s.t.Fatalf("the backups are %v: %v", lineages, err)
+	listing, err := backup.List(s.t.Context(), d, time.Now())
+	if err != nil || len(listing.Lineages) != 1 {
+		s.t.Fatalf("the backups are %v: %v", listing, err)
 	}
-	return lineages[0]
+	return listing.Lineages[0]
 }
 
 func (s *scheduledSim) source(stored backup.Stored) restore.Source {

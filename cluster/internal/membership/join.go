@@ -52,7 +52,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	})
 	defer stop()
 
-	foreign := map[string]error{} // addresses of other clusters
+	foreign := map[string]error{} // addresses of other clusters, or of incompatible versions
 	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {
 		addr := c.Join[attempt%len(c.Join)]
@@ -67,7 +67,11 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 		}
 
 		err = fmt.Errorf("join at %s: %w", addr, err)
-		switch fsm.KindOf(err) {
+		kind := fsm.KindOf(err)
+		if errors.Is(err, transport.ErrWireVersion) { // waiting helps as little as with another cluster
+			kind = fsm.Forbidden
+		}
+		switch kind {
 		case fsm.Forbidden:
 			// If the request was sent, a member has rejected it. Otherwise this node rejected the server as
 			// one of another cluster, and the remaining addresses may still be right.

@@ -26,6 +26,9 @@ func (p *progress) report(reason string, failures ...error) {
 	if slices.ContainsFunc(failures, func(err error) bool { return errors.Is(err, transport.ErrWrongSecret) }) {
 		reason += "; a peer has a different secret"
 	}
+	if slices.ContainsFunc(failures, func(err error) bool { return errors.Is(err, transport.ErrWireVersion) }) {
+		reason += "; a peer runs an incompatible version"
+	}
 	if reason != p.reason {
 		p.reason = reason
 		p.conf.Waiting(reason)

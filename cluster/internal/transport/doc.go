@@ -54,5 +54,5 @@
 // request and one response of at most 1 MiB each.
 //
 // An invalid frame closes its connection. An incompatible change needs a new ALPN protocol name,
-// such as "cairn/2".
+// such as "cairn/3".
 package transport

@@ -7,6 +7,8 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"cairn/store"
 )
 
 // The wire version is negotiated by ALPN (RFC 7301), so TLS protects the choice. A client offers
@@ -19,10 +21,17 @@ const (
 
 // wireVersions are the versions that this build speaks. Messages are tagged, so a new field or method
 // needs no new version. A change to the framing or to a compact message does.
-var wireVersions = versionRange{oldest: 2, newest: 2}
+var wireVersions = versionRange{oldest: 3, newest: 3}
+
+// wireVersionOf1x is the version that Cairn 1.x speaks.
+const wireVersionOf1x = 2
 
 // ErrWireVersion means that two nodes have no wire version in common. The peer is not authenticated.
 var ErrWireVersion = errors.New("no common wire version")
+
+// errPeerTooOld replaces the advice to upgrade a peer, because a node of Cairn 1.x cannot be upgraded.
+var errPeerTooOld = fmt.Errorf("%w: the peer runs Cairn 1.x, and cannot be in a cluster with this node; %s",
+	ErrWireVersion, store.MovingAdvice)
 
 type versionRange struct{ oldest, newest int }
 
@@ -76,6 +85,9 @@ func connectTLS(raw net.Conn, conf *tls.Config) (*tls.Conn, error) {
 	switch tc.ConnectionState().NegotiatedProtocol {
 	case serverIsOlder:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only older ones; upgrade the peer", ErrWireVersion, own)
+		if own.oldest == wireVersionOf1x+1 {
+			err = errPeerTooOld
+		}
 	case serverIsNewer:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only newer ones; upgrade this node", ErrWireVersion, own)
 	}
@@ -102,6 +114,9 @@ func acceptTLS(raw net.Conn, configFor func(proto string) *tls.Config) (*tls.Con
 		}
 		mismatch = fmt.Errorf("%w: this node speaks %v and the peer %v; upgrade the older one",
 			ErrWireVersion, own, peer)
+		if peer.newest <= wireVersionOf1x {
+			mismatch = errPeerTooOld
+		}
 		return conf, nil
 	}
 

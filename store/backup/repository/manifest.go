@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -16,7 +17,7 @@ import (
 
 const (
 	// Format is the version of the layout of manifests and objects.
-	Format = 1
+	Format = 2
 	// Extension ends the name of every manifest.
 	Extension = ".manifest"
 
@@ -141,6 +142,7 @@ const anyLevel = 1<<32 - 1
 type Series struct {
 	Origin  Origin
 	Backups []Name // the oldest first
+	TooOld  bool   // the cluster ran Cairn 1.x, and the other fields are empty
 }
 
 // List returns the backups in a store, by cluster. It includes a backup whose manifest is damaged, so that an older
@@ -153,16 +155,24 @@ func List(ctx context.Context, s Store) (map[string]Series, error) {
 
 	all := map[string]Series{}
 	for cluster, names := range byCluster {
-		newest := new(manifest)
-		for _, name := range slices.Backward(names) {
-			if m, err := readManifest(ctx, s, name, anyLevel); err == nil {
-				newest = m
-				break
-			} else if !isCorrupt(err) {
-				return nil, err
-			}
+		if all[cluster], err = readSeries(ctx, s, names); err != nil {
+			return nil, err
 		}
-		all[cluster] = Series{Origin: newest.Origin, Backups: slices.DeleteFunc(names, newest.supersedes)}
 	}
 	return all, nil
+}
+
+// readSeries describes a cluster's backups by the newest manifest that is intact.
+func readSeries(ctx context.Context, s Store, names []Name) (Series, error) {
+	for _, name := range slices.Backward(names) {
+		switch m, err := readManifest(ctx, s, name, anyLevel); {
+		case err == nil:
+			return Series{Origin: m.Origin, Backups: slices.DeleteFunc(names, m.supersedes)}, nil
+		case errors.Is(err, store.ErrTooOld):
+			return Series{TooOld: true}, nil
+		case !isCorrupt(err):
+			return Series{}, err
+		}
+	}
+	return Series{Backups: names}, nil
 }

@@ -225,11 +225,16 @@ func catalogText(p *term.Page, catalog *rest.Backups, name map[fsm.NodeID]string
 }
 
 func listDestination(ctx context.Context, a *command.App, stored server.Backups) error {
-	lineages, err := stored.List(ctx)
+	listing, err := stored.List(ctx)
 	if err != nil {
 		return err
 	}
-	archives := append(scheduled.Lineage{}, slices.Concat(lineages...)...) // not null in JSON
+	if listing.HasTooOld {
+		fmt.Fprintln(a.Stderr, "Warning: the destination also has backups of Cairn 1.x, which are not listed. "+
+			"This version neither restores nor deletes them.")
+	}
+
+	archives := append(scheduled.Lineage{}, slices.Concat(listing.Lineages...)...) // not null in JSON
 	slices.Reverse(archives)
 	return a.Print(map[string]any{"backups": archives}, func(p *term.Page) {
 		t := term.NewTable("=ID", "ENCRYPTED", "=LOCATION")
