@@ -391,7 +391,7 @@ type Phones struct {
 
 // StartPhones starts four phones that follow LiveTeam, and one phone each for up to twelve of the given teams of the
 // quiz. Half of the phones poll. Half stay connected, and the others leave each node within stay; see Phone.Roam.
-// The phones take Client, Live, Skewed and MixedWithLevel2 from model.
+// The phones take Client, Live and Skewed from model.
 func StartPhones(ctx context.Context, model *Phone, teams []fsm.TeamID, pause, stay time.Duration) *Phones {
 	ps := new(Phones)
 	ctx, ps.stop = context.WithCancel(ctx)

@@ -20,6 +20,7 @@ import (
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/jepsen"
 	"cairn/store"
+	"cairn/store/backup"
 )
 
 const (
@@ -199,10 +200,13 @@ func (w *idleHunts) backUp(ctx context.Context, rng *rand.Rand) {
 			continue
 		}
 
-		archive, err := clustertest.ReadArchive(content.Bytes())
+		// Once an upgrade to the next release is finalized, this tree cannot decode the cluster's states.
+		_, err = backup.NewReader(bytes.NewReader(content.Bytes()), uint32(feature.Latest))
 		if errors.Is(err, store.ErrIncompatible) && w.plan.name == "upgrade" && builds.newerLevel > feature.Latest {
-			return // the cluster has been finalized at the level of the next release, which this test cannot decode
+			return
 		}
+
+		archive, err := clustertest.ReadArchive(content.Bytes())
 		if err != nil {
 			w.report("a backup cannot be read: %v", err)
 			return
