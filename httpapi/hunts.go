@@ -51,7 +51,7 @@ func (c *call) documentJSON(body []byte) ([]byte, error) {
 	if err != nil || !isYAML {
 		return body, err
 	}
-	return c.game.Catalog.Canonical(c.Ctx, body, true)
+	return c.game.Editor.Canonical(c.Ctx, body, true)
 }
 
 // presentHunt sets the headers for a hunt and returns its body. That varies with the token, because

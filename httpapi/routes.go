@@ -110,9 +110,9 @@ func bindBatch[Params, In, Out, Line any](
 		// The body can take hours, during which the request must not keep a version of the hunt in memory.
 		c.session.Unload()
 		reload := func(ctx context.Context) error {
-			h, err := c.game.Catalog.Load(ctx, c.session.Ref())
+			h, err := c.game.Cache.Load(ctx, c.session.Ref())
 			if err != nil {
-				return cmp.Or(c.game.Catalog.CheckRecreated(ctx, c.session.Ref()), err)
+				return cmp.Or(c.game.Cache.CheckRecreated(ctx, c.session.Ref()), err)
 			}
 			c.session.SetHunt(h)
 			return nil

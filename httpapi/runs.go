@@ -3,8 +3,8 @@ package httpapi
 import (
 	"context"
 
-	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -24,7 +24,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := compiled.NewRun{ID: in.ID, Name: in.Name, StartsAt: startsAt, Key: c.key}
+	run := editor.NewRun{ID: in.ID, Name: in.Name, StartsAt: startsAt, Key: c.key}
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
 		return c.game.Archives.CreateRun(ctx, c.session, run)
 	})
@@ -35,7 +35,7 @@ func createCopy(c *call, _ rest.HuntPath, in rest.NewCopy) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	newCopy := compiled.NewCopy{ID: in.ID, Title: in.Title, StartsAt: startsAt, Key: c.key}
+	newCopy := editor.NewCopy{ID: in.ID, Title: in.Title, StartsAt: startsAt, Key: c.key}
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
 		return c.game.Archives.CreateCopy(ctx, c.session, newCopy)
 	})

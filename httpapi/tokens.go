@@ -64,7 +64,7 @@ func delegatedTokens(c *call, roles ...string) ([]catalog.Token, error) {
 		return nil, err
 	}
 	// Tokens name only the id of their hunt, which a later hunt may have taken since the request was authorized.
-	if !c.game.Catalog.Exists(c.session.Ref().Incarnation) {
+	if !c.game.Cache.Exists(c.session.Ref().Incarnation) {
 		return nil, compiled.Deleted(c.session.Ref().ID)
 	}
 

@@ -309,8 +309,8 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 	{
 		"hasty-change", "a change of a hunt returns before the partitions have installed it",
 		[]Change{{
-			"cluster/hunt/compiled/change.go", "	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
-			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := c.engine.Broadcast(ctx, partition.InstallHunt(",
+			"cluster/hunt/editor/commit.go", "	err := e.engine.Broadcast(ctx, partition.InstallHunt(",
+			"	if mutant.On(\"hasty-change\") {\n		return h, nil\n	}\n	err := e.engine.Broadcast(ctx, partition.InstallHunt(",
 		}},
 	},
 	{

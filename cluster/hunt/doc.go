@@ -5,7 +5,7 @@
 //
 // Definitions and helpers, which need no running cluster:
 //
-//	document   a hunt's definition: its format, its validation, and the matching of answers
+//	document   a hunt's definition: its format, its validation and warnings, imports, and the matching of answers
 //	input      validation of the texts and guesses that clients send
 //	show       what a viewer sees of a team, as the types of the API
 //	rehearsal  plays a document with simulated teams, to find what would go wrong
@@ -13,14 +13,15 @@
 // What all services build on:
 //
 //	call       sends typed commands and queries to partitions
-//	catalog    stores the versions of hunts, compiles them, and installs them in partitions
+//	compiled   reads hunts from the controller's catalog, compiles them, and caches the result
+//	editor     creates, changes and deletes the hunts in the catalog
 //	access     roles, sessions, teams' tokens and audit records
-//	internal   bounded caches, and the reads that run on a hunt's aggregator
+//	internal   bounded caches, the reads on a hunt's aggregator, and the installation of hunts by partitions' leaders
 //
 // The services, each of which imports only those above it:
 //
 //	standings  leaderboards, clue values, statistics and progress
-//	hunts      creates, shows and edits hunts
+//	hunts      shows hunts, and authorizes and reports an organizer's edits
 //	prizes     awards prizes exactly once across partitions
 //	teams      registers, reads and corrects teams
 //	play       a team's clues, submissions and other moves

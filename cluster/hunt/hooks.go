@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/leader"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -19,7 +20,10 @@ import (
 // hooks implements engine.Hooks: the part of the game that runs next to a replica.
 type hooks struct {
 	meta        engine.Metadata
-	catalog     *compiled.Catalog
+	huntCache   *compiled.Cache
+	installer   *leader.Installer
+	storage     *leader.StorageMeter
+	periods     *leader.Periods
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
 	maintenance []func(context.Context)
@@ -30,16 +34,22 @@ type hooks struct {
 func (s *Service) Hooks() engine.Hooks {
 	return &hooks{
 		meta:       s.meta,
-		catalog:    s.Catalog,
+		huntCache:  s.Cache,
+		installer:  s.installer,
+		storage:    s.storage,
+		periods:    s.periods,
 		aggregates: s.aggregates,
 		snapshots:  s.snapshots,
 		log:        s.log,
 		maintenance: []func(context.Context){
 			s.Webhooks.Maintain,
-			s.Catalog.Maintain,
+			s.Cache.Maintain,
+			s.installer.Reconcile,
+			s.storage.Record,
+			s.installer.RemoveTombstones,
 			s.Media.Maintain,
 			s.Hunts.Maintain,
-			s.Catalog.RestartPeriods,
+			s.periods.Restart,
 			s.Privacy.Maintain,
 			s.Privacy.EmptyTrash,
 			s.snapshots.Maintain,
@@ -87,23 +97,23 @@ func (k *hooks) prepare(
 	// The broadcast of an edit names only the version, and each leader adds the rules.
 	ref := cmd.Ref()
 	if cmd.Kind == partition.KindInstallHunt {
-		return k.catalog.PrepareInstall(p.Lookup, ref, cmd.Version)
+		return k.installer.PrepareInstall(p.Lookup, ref, cmd.Version)
 	}
-	if sheds(k.catalog.Pressure(), cmd.Kind) {
+	if sheds(k.huntCache.Pressure(), cmd.Kind) {
 		return nil, compiled.ErrMemory
 	}
 	if !cmd.NeedsHunt() {
 		return cmd, nil
 	}
 
-	h, err := k.catalog.LoadForCommand(p.Lookup, ref)
+	h, err := k.huntCache.LoadForCommand(p.Lookup, ref)
 	if err != nil {
 		return nil, err
 	}
-	if h, err = k.catalog.AdmitGrowth(p.Lookup, h, cmd); err != nil {
+	if h, err = k.storage.AdmitGrowth(p.Lookup, h, cmd); err != nil {
 		return nil, err
 	}
-	if err := k.catalog.SuspendPeriods(p.Lookup, cmd); err != nil {
+	if err := k.periods.Suspend(p.Lookup, cmd); err != nil {
 		return nil, err
 	}
 	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) { // the common case
@@ -111,10 +121,10 @@ func (k *hooks) prepare(
 	}
 
 	// Install the hunt, unless it belongs in another partition or this one has the version already.
-	if h, err = k.catalog.LoadFor(p.Lookup, r, h); err != nil {
+	if h, err = k.installer.LoadFor(p.Lookup, r, h); err != nil {
 		return nil, err
 	}
-	if err := k.catalog.Install(ctx, r, h); err != nil {
+	if err := k.installer.Install(ctx, r, h); err != nil {
 		return cmd, err
 	}
 	if !cmd.ForTeam() {
@@ -148,7 +158,7 @@ func (k *hooks) prepare(
 func (k *hooks) prepareSubmit(
 	r engine.Replica, h *compiled.Hunt, s *game.Submit, p engine.Preparation,
 ) (*partition.Command, error) {
-	err := k.catalog.MatchOnLeader(h, s)
+	err := k.huntCache.MatchOnLeader(h, s)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +176,7 @@ func isPrepared(r engine.Replica, h *compiled.Hunt, cmd *partition.Command) (ok 
 		return false
 	}
 	r.View(func(m *partition.Machine) {
-		ok = compiled.VersionIn(m, &h.Hunt) == h.Version && !game.NewReader(m, h.Ref()).NearQuota(&cmd.Envelope)
+		ok = leader.VersionIn(m, &h.Hunt) == h.Version && !game.NewReader(m, h.Ref()).NearQuota(&cmd.Envelope)
 	})
 	return ok
 }
@@ -201,7 +211,7 @@ func (k *hooks) Rules(ref fsm.HuntRef) (rules []byte, retry error) {
 	}
 
 	engine.Completes(k.log, ref.ID, func() {
-		if h, err := k.catalog.Compile(context.Background(), st, entry); err == nil {
+		if h, err := k.huntCache.Compile(context.Background(), st, entry); err == nil {
 			rules = h.Rules
 		} else if errors.Is(err, engine.ErrDocumentUnavailable) {
 			retry = err
@@ -218,13 +228,13 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 
 	// A deletion, a restore or an edit is under way.
 	entry, ok := st.Hunt(ref.ID)
-	if !ok || entry.Restoring || compiled.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
+	if !ok || entry.Restoring || leader.VersionIn(m, &entry) != entry.Version || !entry.Layout.Small {
 		return now
 	}
 
 	next := now // after a panic, the hunt stays loaded
 	engine.Completes(k.log, ref.ID, func() {
-		if !compiled.StorageUnrecorded(m, &entry) {
+		if !leader.StorageUnrecorded(m, &entry) {
 			next = game.NewReader(m, ref).NextWork(now, st.PeriodStart(ref.ID, now))
 		}
 	})

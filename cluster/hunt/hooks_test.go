@@ -19,7 +19,7 @@ import (
 // withTeam returns a service with testHunt and one team, and that team's submission of "yes".
 func withTeam(t testing.TB) (*Service, *hunttest.Engine, *game.Submit) {
 	s, e := newTestService()
-	h, _, err := s.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
+	h, _, err := s.Editor.Create(t.Context(), audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,13 +39,13 @@ func TestMatchedAgain(t *testing.T) {
 		if cmd.Version != 1 {
 			t.Errorf("the receiving node matched against version %d", cmd.Version)
 		}
-		_, err := s.Catalog.Put(t.Context(), audit.Act{}, "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
+		_, err := s.Editor.Put(t.Context(), audit.Act{}, "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
 		if err != nil {
 			t.Error(err)
 		}
 		return nil
 	}
-	got, err := play.Propose(t.Context(), e, s.Catalog, admission.Player, in)
+	got, err := play.Propose(t.Context(), e, s.Cache, admission.Player, in)
 	if err != nil || got.Version != 2 || got.Verdict != view.VerdictIncorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -61,7 +61,7 @@ func TestMatchedByLeader(t *testing.T) {
 		}
 		return nil
 	}
-	got, err := play.Propose(t.Context(), e, s.Catalog, admission.Player, in)
+	got, err := play.Propose(t.Context(), e, s.Cache, admission.Player, in)
 	if err != nil || got.Verdict != view.VerdictCorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -72,7 +72,7 @@ func preparer(t testing.TB, matched bool) func() bool {
 	s, e, in := withTeam(t)
 	hooks := s.Hooks()
 	if matched {
-		s.Catalog.Match(s.Catalog.Cached(fsm.HuntRef{ID: in.Hunt, Incarnation: in.Incarnation}), in)
+		s.Cache.Match(s.Cache.Cached(fsm.HuntRef{ID: in.Hunt, Incarnation: in.Incarnation}), in)
 	}
 	ctx, cmd, r := t.Context(), game.Encode(in), e.Replicas()[0]
 	return func() bool {

@@ -13,7 +13,7 @@ const overflowWarning = 5 * time.Minute
 
 // LacksMemory implements engine.Hooks.
 func (k *hooks) LacksMemory() bool {
-	return k.catalog.Pressure() >= compiled.MemoryLow || time.Since(k.catalog.LastOverflow()) < overflowWarning
+	return k.huntCache.Pressure() >= compiled.MemoryLow || time.Since(k.huntCache.LastOverflow()) < overflowWarning
 }
 
 var kindCreateTeam = game.Encode(&game.CreateTeam{}).Kind

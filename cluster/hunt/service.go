@@ -9,8 +9,10 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/leader"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
@@ -46,7 +48,8 @@ type Config struct {
 // Service holds the game's services on one node. Each depends only on those above it. It is safe for concurrent use.
 type Service struct {
 	Workers    *worker.Pool
-	Catalog    *compiled.Catalog // authorizes nothing, so adapters use Hunts
+	Cache      *compiled.Cache // authorizes nothing, so adapters use Hunts
+	Editor     *editor.Editor  // likewise
 	Access     *access.Authorizer
 	Standings  *standings.Service
 	Hunts      *hunts.Service
@@ -67,6 +70,9 @@ type Service struct {
 
 	meta       engine.Metadata
 	log        *slog.Logger
+	installer  *leader.Installer
+	storage    *leader.StorageMeter
+	periods    *leader.Periods
 	aggregates *aggregate.Server
 	snapshots  *standings.Snapshots
 	notices    *notices.Store
@@ -89,31 +95,36 @@ func New(e engine.Engine, conf Config) *Service {
 		Logger:    conf.Logger,
 		Rejected:  conf.Rejected,
 	})
-	s.Catalog = compiled.New(e, s.Workers, conf.Logger, admission.Memory(conf.Memory), conf.SpreadHunts)
-	s.Access = access.New(e, s.Catalog)
+	s.Cache = compiled.NewCache(e, conf.Logger, admission.Memory(conf.Memory))
+	s.Editor = editor.New(e, s.Cache, s.Workers, conf.SpreadHunts)
+	s.installer = leader.NewInstaller(e, s.Cache, conf.Logger)
+	s.storage = leader.NewStorageMeter(e, s.Cache, conf.Logger)
+	s.periods = leader.NewPeriods(s.meta, conf.Logger)
+	s.Access = access.New(e, s.Cache)
 
-	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)
-	s.snapshots = standings.NewSnapshots(e, s.Catalog, s.aggregates, conf.Rejected)
+	s.aggregates = aggregate.NewServer(e, s.Cache, conf.Rejected)
+	s.snapshots = standings.NewSnapshots(e, s.Cache, s.aggregates, conf.Rejected)
 	values := standings.NewValueCache(e, s.snapshots)
-	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
+	s.Standings = standings.New(e, s.Cache, s.aggregates, s.snapshots, values)
 
-	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
-	s.Prizes = prizes.New(e, s.Catalog, s.aggregates, conf.Logger)
-	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
-	s.Play = play.New(e, s.Catalog, values, s.Teams, s.Prizes)
-	s.notices = notices.NewStore(e, s.Catalog.Memory())
+	s.Hunts = hunts.New(e, s.Cache, s.Editor, s.Workers, conf.Logger)
+	s.Prizes = prizes.New(e, s.Cache, s.Editor, s.aggregates, conf.Logger)
+	s.Teams = teams.New(e, s.Cache, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
+	s.Play = play.New(e, s.Cache, values, s.Teams, s.Prizes)
+	s.notices = notices.NewStore(e, s.Cache.Memory())
 	s.Notices = notices.New(e, s.notices, s.Teams)
-	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts, s.notices, conf.Logger)
+	s.Live = live.NewHub(e, s.Cache, s.Access, values, s.Standings, s.Teams, s.Hunts, s.notices, conf.Logger)
 
-	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
+	s.Media = media.New(e, s.Cache, s.Workers, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota,
+		conf.Rejected)
 	s.Pages = media.NewPages(e, s.Teams, s.Media)
 	s.Highlights = media.NewHighlights(e, s.Teams, s.notices, s.aggregates)
-	s.Offline = offline.New(e, s.Catalog, values, s.Teams, s.aggregates, conf.Rejected)
+	s.Offline = offline.New(e, s.Cache, values, s.Teams, s.aggregates, conf.Rejected)
 
 	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
-	s.Privacy = organize.NewPrivacy(e, s.Catalog, s.Access, s.Teams, conf.Logger)
-	s.Guesses = organize.NewGuesses(e, s.Catalog, s.Standings, conf.Rejected)
-	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media, s.Highlights, s.notices)
+	s.Privacy = organize.NewPrivacy(e, s.Cache, s.Editor, s.Access, s.Teams, conf.Logger)
+	s.Guesses = organize.NewGuesses(e, s.Cache, s.Editor, s.Standings, conf.Rejected)
+	s.Archives = archive.New(e, s.Editor, s.Workers, s.Hunts, s.Media, s.Highlights, s.notices)
 	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s
 }

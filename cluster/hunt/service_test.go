@@ -35,7 +35,7 @@ func newTestService() (s *Service, e *hunttest.Engine) {
 func TestOperationsCheckRoles(t *testing.T) {
 	s, _ := newTestService()
 	ctx := t.Context()
-	h, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(testHunt))
+	h, _, err := s.Editor.Create(ctx, audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 	s, _ := newTestService()
 	ctx := t.Context()
 	private := strings.Replace(testHunt, `"public":true`, `"registration":"open"`, 1)
-	if _, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(private)); err != nil {
+	if _, _, err := s.Editor.Create(ctx, audit.Act{}, []byte(private)); err != nil {
 		t.Fatal(err)
 	}
 	session, err := s.Access.Authorize(ctx, access.Request{Level: permission.Preview, Hunt: "h"})
@@ -117,7 +117,7 @@ func TestReadsCheckVisibility(t *testing.T) {
 // TestStrangerPaysForCompiling opens hunts on a node that has never compiled them.
 func TestStrangerPaysForCompiling(t *testing.T) {
 	first, e := newTestService()
-	h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
+	h, _, err := first.Editor.Create(t.Context(), audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,14 +157,14 @@ func TestStrangerCompilesOnlyVisibleHunts(t *testing.T) {
 	} {
 		first, e := newTestService()
 		source := `{"id":"h",` + tt.settings + `,"clues":[{"id":"a","answers":["yes"]}]}`
-		h, _, err := first.Catalog.Create(t.Context(), audit.Act{}, []byte(source))
+		h, _, err := first.Editor.Create(t.Context(), audit.Act{}, []byte(source))
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		s := New(e, Config{})
 		_, err = s.Access.Authorize(t.Context(), access.Request{Level: tt.level, Hunt: "h"})
-		compiled := s.Catalog.Cached(h.Ref()) != nil
+		compiled := s.Cache.Cached(h.Ref()) != nil
 		if (err == nil) != tt.visible || compiled != tt.visible {
 			t.Errorf("%+v: error %v, compiled %t", tt, err, compiled)
 		}
@@ -178,20 +178,20 @@ func TestNodeWithoutMemoryShedsNewData(t *testing.T) {
 		return s.Hooks()
 	})
 	ctx := t.Context()
-	h, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(testHunt))
+	h, _, err := s.Editor.Create(ctx, audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	runtime.GC() // it measures the live heap
-	s.Catalog.Maintain(ctx)
-	_, _, huntErr := s.Catalog.Create(ctx, audit.Act{}, []byte(strings.Replace(testHunt, `"h"`, `"other"`, 1)))
+	s.Cache.Maintain(ctx)
+	_, _, huntErr := s.Editor.Create(ctx, audit.Act{}, []byte(strings.Replace(testHunt, `"h"`, `"other"`, 1)))
 	team := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "red", Key: "k"}
 	_, teamErr := e.Propose(ctx, game.Encode(&game.CreateTeam{Envelope: team, Name: "Red"}))
 	if !s.Hooks().LacksMemory() || fsm.KindOf(huntErr) != fsm.Overloaded || fsm.KindOf(teamErr) != fsm.Overloaded {
 		t.Errorf("the warning is %t; a new hunt: %v; a new team: %v", s.Hooks().LacksMemory(), huntErr, teamErr)
 	}
-	if err := s.Catalog.Delete(ctx, audit.Act{}, h.ID); err != nil {
+	if err := s.Editor.Delete(ctx, audit.Act{}, h.ID); err != nil {
 		t.Errorf("deleting a hunt: %v", err)
 	}
 

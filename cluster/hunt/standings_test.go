@@ -23,14 +23,14 @@ func TestDelayedRoundUsesCurrentVersion(t *testing.T) {
 		version := uint64(1)
 		setPoints := func(points int) *compiled.Hunt {
 			const source = `{"id":"h","clues":[{"id":"a","answers":["yes"],"points":%d,"first_solves":[3]}]}`
-			h, err := aggregator.Catalog.Put(t.Context(), audit.Act{}, "h", version, fmt.Appendf(nil, source, points))
+			h, err := aggregator.Editor.Put(t.Context(), audit.Act{}, "h", version, fmt.Appendf(nil, source, points))
 			if err != nil {
 				t.Fatal(err)
 			}
 			version = h.Version
-			return h
+			return h.Hunt
 		}
-		if _, err := play.Propose(t.Context(), e, aggregator.Catalog, admission.Player, guess); err != nil {
+		if _, err := play.Propose(t.Context(), e, aggregator.Cache, admission.Player, guess); err != nil {
 			t.Fatal(err)
 		}
 

@@ -34,7 +34,7 @@ func TestStreamYieldsBeforeItShowsATeam(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // the hub's goroutines end some time after its last stream
 		s, e := newTestService()
-		h, _, err := s.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
+		h, _, err := s.Editor.Create(t.Context(), audit.Act{}, []byte(testHunt))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -148,7 +148,7 @@ type Submission struct {
 }
 
 func (n *Node) Submit(ctx context.Context, in Submission) (*view.Submission, error) {
-	return play.Propose(ctx, n.engine(), n.game().Catalog, in.Class, &game.Submit{
+	return play.Propose(ctx, n.engine(), n.game().Cache, in.Class, &game.Submit{
 		Envelope: partition.Envelope{
 			Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key,
 		},
@@ -206,31 +206,39 @@ func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, 
 }
 
 func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*view.Stats, Staleness, error) {
-	return standings.ReadStats(ctx, n.engine(), n.game().Catalog, ref, c)
+	return standings.ReadStats(ctx, n.engine(), n.game().Cache, ref, c)
 }
 
 func (n *Node) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().Catalog.Get(ctx, id)
+	return n.game().Cache.Get(ctx, id)
 }
 
 func (n *Node) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().Catalog.Fresh(ctx, id)
+	return n.game().Cache.Fresh(ctx, id)
 }
 
 func (n *Node) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
-	return n.game().Catalog.Create(ctx, audit.Act{}, document)
+	result, created, err := n.game().Editor.Create(ctx, audit.Act{}, document)
+	if err != nil {
+		return nil, created, err
+	}
+	return result.Hunt, created, nil
 }
 
 func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
-	return n.game().Catalog.Put(ctx, audit.Act{}, id, ifVersion, document)
+	result, err := n.game().Editor.Put(ctx, audit.Act{}, id, ifVersion, document)
+	if err != nil {
+		return nil, err
+	}
+	return result.Hunt, nil
 }
 
 func (n *Node) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
-	return n.game().Catalog.SetState(ctx, audit.Act{}, id, state, reason)
+	return n.game().Editor.SetState(ctx, audit.Act{}, id, state, reason)
 }
 
 func (n *Node) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
-	return n.game().Catalog.Delete(ctx, audit.Act{}, id)
+	return n.game().Editor.Delete(ctx, audit.Act{}, id)
 }
 
 // noAct is for changes whose audit records a test does not need.

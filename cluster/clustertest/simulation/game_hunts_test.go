@@ -194,7 +194,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		h, n := s.create(1), s.nodes[0].node
-		// Install the earlier versions directly, which is faster than through the catalog.
+		// Install the earlier versions directly, which is faster than through the editor.
 		version := uint64(1)
 		for ; version*rules.MaxClues < rules.MaxClueIDs; version++ {
 			compiled := &rules.Hunt{Clues: []rules.Clue{{ID: "a"}}}

@@ -41,7 +41,7 @@ func TestVisitorsCountOnceUnderFaults(t *testing.T) {
 			"clues":[{"id":"a","answers":["yes"]}]}`, 0)
 		s.do("lower the budget", func(ctx context.Context) error {
 			cmd := &catalog.SetBudget{Hunt: h, Bytes: catalog.MinBudget}
-			return onlyErr(s.live(0).game().Catalog.Change(ctx, audit.Act{}, h.ID, cmd))
+			return onlyErr(s.live(0).game().Editor.Change(ctx, audit.Act{}, h.ID, cmd))
 		})
 		visitors := 0
 		visitDuring := func(n *Node, fault func()) {

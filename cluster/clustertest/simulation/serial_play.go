@@ -339,7 +339,7 @@ const visitorsDocument = `{"id":"visitors","registration":"visitors","privacy":{
 // playVisitors requires that each visitor counts once, after its eviction, an import and its expiry.
 func playVisitors(c *serialClient) {
 	c.must("create a small hunt", asAdmin(""), func(ctx context.Context, s *gameSession) error {
-		hunts := hunt.New(s.node.engine(), hunt.Config{}).Catalog // so that no split divides the budget
+		hunts := hunt.New(s.node.engine(), hunt.Config{}).Editor // so that no split divides the budget
 		_, _, err := hunts.Create(ctx, noAct, fmt.Appendf(nil, visitorsDocument, "24h"))
 		return err
 	})

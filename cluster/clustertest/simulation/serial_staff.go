@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/teams"
@@ -166,7 +166,7 @@ func (o *staff) subscribe() {
 
 func (o *staff) runAgain() {
 	o.keyed("run", o.as, func(ctx context.Context, s *gameSession, key string) error {
-		return onlyErr(s.game.Archives.CreateRun(ctx, s.Session, compiled.NewRun{Key: key}))
+		return onlyErr(s.game.Archives.CreateRun(ctx, s.Session, editor.NewRun{Key: key}))
 	})
 	o.runs++
 	o.expect("the number of runs", o.as, o.runs, func(_ context.Context, s *gameSession) (any, error) {

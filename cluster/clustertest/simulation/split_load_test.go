@@ -110,7 +110,7 @@ func TestHotHuntsAreSeparated(t *testing.T) {
 		for i := range 12 {
 			wg.Go(func() {
 				n := s.live(i)
-				h, _, err := n.game().Catalog.Create(t.Context(), audit.Act{}, []byte(huntWithID(fmt.Sprint("new", i))))
+				h, _, err := n.game().Editor.Create(t.Context(), audit.Act{}, []byte(huntWithID(fmt.Sprint("new", i))))
 				if err != nil {
 					t.Error(err)
 					return

@@ -51,16 +51,16 @@ type Request struct {
 
 // Authorizer opens sessions and verifies teams' tokens. It is safe for concurrent use.
 type Authorizer struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	keys    engine.Keyring
-	catalog *compiled.Catalog
-	bulk    bulkActs
+	engine    engine.Engine
+	meta      engine.Metadata
+	keys      engine.Keyring
+	huntCache *compiled.Cache
+	bulk      bulkActs
 }
 
 // New returns the authorizer of a node.
-func New(e engine.Engine, catalog *compiled.Catalog) *Authorizer {
-	return &Authorizer{engine: e, meta: e.Metadata(), keys: e.Keyring(), catalog: catalog}
+func New(e engine.Engine, huntCache *compiled.Cache) *Authorizer {
+	return &Authorizer{engine: e, meta: e.Metadata(), keys: e.Keyring(), huntCache: huntCache}
 }
 
 // Session is an authorized Request, bound to one incarnation of its hunt. It is not safe for
@@ -202,7 +202,7 @@ func (s *Session) CheckToken(ctx context.Context, c engine.Consistency) error {
 func (s *Session) AuthorizeReader(ctx context.Context) error {
 	// A stranger must not make the node compile a hunt only to be rejected.
 	if s.hunt == nil && !s.req.Who.Can(permission.Read, s.ref.ID, "") {
-		hidden, err := s.authorizer.catalog.Hides(ctx, s.ref.ID, s.req.Level == permission.Preview)
+		hidden, err := s.authorizer.huntCache.Hides(ctx, s.ref.ID, s.req.Level == permission.Preview)
 		if err != nil {
 			return err
 		}
@@ -244,11 +244,11 @@ func (s *Session) Load(ctx context.Context) error {
 	case s.hunt != nil:
 		return nil
 	case s.req.Deletes:
-		return s.bind(ctx, s.authorizer.catalog.Uncompiled)
+		return s.bind(ctx, s.authorizer.huntCache.Uncompiled)
 	case s.fresh():
 		return s.Refresh(ctx)
 	}
-	return s.bind(ctx, s.authorizer.catalog.Get)
+	return s.bind(ctx, s.authorizer.huntCache.Get)
 }
 
 // Unload drops the session's hunt until the next Load. A request calls it before it waits for its client, which
@@ -256,7 +256,9 @@ func (s *Session) Load(ctx context.Context) error {
 func (s *Session) Unload() { s.hunt = nil }
 
 // Refresh loads a version of the hunt that includes every acknowledged change.
-func (s *Session) Refresh(ctx context.Context) error { return s.bind(ctx, s.authorizer.catalog.Fresh) }
+func (s *Session) Refresh(ctx context.Context) error {
+	return s.bind(ctx, s.authorizer.huntCache.Fresh)
+}
 
 // bind looks the hunt up and makes it the session's. Only its organizers learn why that fails.
 func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.HuntID) (*compiled.Hunt, error)) error {
@@ -265,17 +267,17 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 	}
 
 	if !s.req.Who.Can(permission.Read, s.ref.ID, "") {
-		s.authorizer.catalog.ChargeStranger(ctx, s.ref.ID)
+		s.authorizer.huntCache.ChargeStranger(ctx, s.ref.ID)
 	}
 
 	// This node's catalog may lag: a restore may have finished, or the hunt may be a newer one than it knows. The
 	// request must not be rejected for that.
 	h, err := lookup(ctx, s.ref.ID)
 	if err == nil && !s.req.Deletes && (h.Restoring || h.InTrash() || h.Incarnation < s.ref.Incarnation) {
-		h, err = s.authorizer.catalog.Fresh(ctx, s.ref.ID)
+		h, err = s.authorizer.huntCache.Fresh(ctx, s.ref.ID)
 	}
 	if s.req.Replaces && errors.Is(err, engine.ErrDocumentLost) {
-		h, err = s.authorizer.catalog.Uncompiled(ctx, s.ref.ID)
+		h, err = s.authorizer.huntCache.Uncompiled(ctx, s.ref.ID)
 	}
 
 	switch missing := fsm.KindOf(err) == fsm.NotFound; {
@@ -389,7 +391,7 @@ func (s *Session) Recheck(ctx context.Context, err error) error {
 	if err == nil || fsm.KindOf(err) != fsm.NotFound || s.hunt == nil || s.req.Fresh {
 		return err
 	}
-	if recreated := s.authorizer.catalog.CheckRecreated(ctx, s.ref); recreated != nil {
+	if recreated := s.authorizer.huntCache.CheckRecreated(ctx, s.ref); recreated != nil {
 		return recreated
 	}
 	return err

@@ -94,7 +94,7 @@ func (s *Service) suspendPrizes(ctx context.Context, session *access.Session) er
 	}
 	return retry(ctx, func(ctx context.Context) error {
 		cmd := &catalog.AdvanceHunt{Hunt: session.Ref(), Suspend: true}
-		_, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+		_, err := s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
 		return err
 	})
 }
@@ -129,7 +129,7 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		Pauses: want.Pauses,
 		Opened: want.Opened,
 	}
-	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
+	if _, err = s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
 		archived := func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false }
 		_, err = s.hunts.SetFreeze(ctx, session, archived)
 	}

@@ -167,7 +167,7 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 
 	var h *compiled.Hunt
 	if err := retry(ctx, func(ctx context.Context) (err error) {
-		h, err = s.catalog.BeginRestore(ctx, session.Act(), x.Entry, x.Document)
+		h, err = s.editor.BeginRestore(ctx, session.Act(), x.Entry, x.Document)
 		return err
 	}); err != nil {
 		return nil, err
@@ -259,7 +259,7 @@ func (s *Service) completeRestore(ctx context.Context, session *access.Session, 
 	// as being restored.
 	return retry(ctx, func(ctx context.Context) error {
 		finish := &catalog.AdvanceHunt{Hunt: h.Ref(), Past: h.Version, Restored: true}
-		after, err := s.catalog.Change(ctx, session.Act(), h.ID, finish)
+		after, err := s.editor.Change(ctx, session.Act(), h.ID, finish)
 		if err == nil && after.Restoring {
 			return game.ErrRestoreInterrupted
 		}

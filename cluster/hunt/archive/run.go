@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -20,7 +21,7 @@ import (
 //
 // It needs permission.Organize for all hunts, or as the owner. An organizer of only this one could not open the run,
 // and must not be able to redirect the sheets of the other runs.
-func (s *Service) CreateRun(ctx context.Context, session *access.Session, run compiled.NewRun) (created bool, _ error) {
+func (s *Service) CreateRun(ctx context.Context, session *access.Session, run editor.NewRun) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
 	}
@@ -30,7 +31,7 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run co
 	}
 
 	return s.createFrom(ctx, session, func(ctx context.Context, source *compiled.Hunt) (*compiled.Hunt, bool, error) {
-		return s.catalog.CreateRun(ctx, session.Act(), source, run)
+		return s.editor.CreateRun(ctx, session.Act(), source, run)
 	})
 }
 
@@ -38,7 +39,7 @@ func (s *Service) CreateRun(ctx context.Context, session *access.Session, run co
 // call it too, because it could as well export the hunt and import it. A creator's copy is its own. Any other copy has
 // the owner of the source.
 func (s *Service) CreateCopy(
-	ctx context.Context, session *access.Session, in compiled.NewCopy,
+	ctx context.Context, session *access.Session, in editor.NewCopy,
 ) (created bool, _ error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return false, err
@@ -52,7 +53,7 @@ func (s *Service) CreateCopy(
 	}
 
 	return s.createFrom(ctx, session, func(ctx context.Context, source *compiled.Hunt) (*compiled.Hunt, bool, error) {
-		return s.catalog.CreateCopy(ctx, session.Act(), source, cmp.Or(who.Owner, source.Owner), in)
+		return s.editor.CreateCopy(ctx, session.Act(), source, cmp.Or(who.Owner, source.Owner), in)
 	})
 }
 
@@ -89,7 +90,7 @@ func (s *Service) createFrom(
 		// After most failures, a retry completes the hunt. But if the files exceed a quota, the caller gives up, and
 		// would be left with a draft whose pictures are missing.
 		if created && fsm.KindOf(err) == fsm.TooLarge {
-			discard := func(ctx context.Context) error { return s.catalog.Delete(ctx, session.Act(), session.Ref().ID) }
+			discard := func(ctx context.Context) error { return s.editor.Delete(ctx, session.Act(), session.Ref().ID) }
 			err = cmp.Or(retry(ctx, discard), err)
 		}
 		return false, fmt.Errorf("copy the files to %s: %w", session.Ref().ID, err)

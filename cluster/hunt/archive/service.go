@@ -2,7 +2,7 @@ package archive
 
 import (
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
@@ -15,7 +15,7 @@ import (
 type Service struct {
 	engine  engine.Engine
 	meta    engine.Metadata
-	catalog *compiled.Catalog
+	editor  *editor.Editor
 	hunts   *hunts.Service
 	media   *media.Service
 	notices *notices.Store
@@ -26,17 +26,17 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, hunts *hunts.Service, media *media.Service,
+	e engine.Engine, editor *editor.Editor, workers *worker.Pool, hunts *hunts.Service, media *media.Service,
 	highlights *media.Highlights, notices *notices.Store,
 ) *Service {
 	return &Service{
 		engine:  e,
 		meta:    e.Metadata(),
-		catalog: catalog,
+		editor:  editor,
 		hunts:   hunts,
 		media:   media,
 		notices: notices,
-		workers: catalog.Workers(),
+		workers: workers,
 
 		highlights: highlights,
 	}

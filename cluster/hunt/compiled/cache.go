@@ -2,11 +2,12 @@ package compiled
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -33,18 +34,25 @@ const (
 // fit into the cache, the node thus rejects requests for some of them, and goes on serving the others.
 const quotasPerCore = 4
 
-// huntCache holds the newest compiled version of recently used hunts. Every
-// submission needs one, and compiling takes milliseconds.
-type huntCache struct {
+// Cache holds the newest compiled version of recently used hunts. Every
+// submission needs one, and compiling takes milliseconds. It is safe for concurrent use.
+type Cache struct {
+	engine    engine.Engine
+	meta      engine.Metadata
 	documents engine.Documents
 	cipher    *atrest.Cipher
-	lru       cache.LRU[fsm.Incarnation, *Hunt]
-	leases    *leases
+	log       *slog.Logger
+	memory    admission.Memory
+
+	lru      cache.LRU[fsm.Incarnation, *Hunt]
+	leases   *leases
+	warmups  warmups
+	pressure atomic.Int32 // a Pressure
 
 	// Listing the catalog needs only summaries. They are cached separately, so that
 	// a list does not evict the hunts that are being played.
 	summaries  cache.LRU[[32]byte, *Summary]             // by document hash
-	visibility cache.LRU[[32]byte, *document.Visibility] // by document hash; see Catalog.Hides
+	visibility cache.LRU[[32]byte, *document.Visibility] // by document hash; see Cache.Hides
 	public     *publicIndex
 
 	compiled sync.Map               // of compilation, by fsm.Incarnation; it outlasts an eviction
@@ -58,18 +66,25 @@ type compilation struct {
 	at      time.Time
 }
 
-func newHuntCache(documents engine.Documents, cipher *atrest.Cipher, memory admission.Memory) *huntCache {
+// NewCache returns the empty cache of a node.
+func NewCache(e engine.Engine, log *slog.Logger, memory admission.Memory) *Cache {
 	// Every value has a size, so the caches need no limit on their number.
 	const unlimited = math.MaxInt
 	hunts := cache.NewLRU[fsm.Incarnation](unlimited, memory.Scale(admission.CompiledHuntBytes), (*Hunt).Memory)
 	visibilitySize := func(*document.Visibility) int { return visibilityOverhead }
 	summarySize := func(s *Summary) int { return summaryOverhead + s.memory }
 
-	return &huntCache{
-		documents:  documents,
-		cipher:     cipher,
+	return &Cache{
+		engine:    e,
+		meta:      e.Metadata(),
+		documents: e.Documents(),
+		cipher:    e.Keyring().Cipher(),
+		log:       log,
+		memory:    memory,
+
 		lru:        hunts.SharedBy((*Hunt).Tenant),
 		leases:     newLeases(memory),
+		warmups:    warmups{tenants: map[string]*warmup{}},
 		summaries:  cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.SummaryBytes), summarySize),
 		visibility: cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.VisibilityBytes), visibilitySize),
 		public:     newPublicIndex(),
@@ -86,56 +101,39 @@ const (
 )
 
 // Memory returns the node's memory, by which the game's services size their caches.
-func (c *Catalog) Memory() admission.Memory { return c.memory }
+func (c *Cache) Memory() admission.Memory { return c.memory }
 
 // LastOverflow returns when the node last lacked the memory for the compiled hunts in play. It is zero if it never did.
-func (c *Catalog) LastOverflow() time.Time { return c.cache.lru.LastOverflow() }
+func (c *Cache) LastOverflow() time.Time { return c.lru.LastOverflow() }
 
 // Compile returns the compiled hunt for an entry of st. If that is not cached, it waits for a lease, and returns
 // Unavailable if ctx ends first.
-func (c *Catalog) Compile(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
-	doc := c.cache.source(st, entry)
-	return c.cache.load(ctx, doc, func() (*Hunt, error) { return doc.compile(ctx) })
+func (c *Cache) Compile(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
+	doc := c.source(st, entry)
+	return c.load(ctx, doc, func() (*Hunt, error) { return doc.compile(ctx) })
 }
 
-// compileCommitted is Compile for the result of a change that has been committed, and its document.
-func (c *Catalog) compileCommitted(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
-	cached := func() *Hunt { return c.cache.cached(entry) }
-	compile := func() (*Hunt, error) { return c.cache.compile(entry, raw) }
-	h, err := load(ctx, c.cache.leases, entry.Tenant(), cached, compile)
-	return h, afterCommit(err)
+// CompileFrom is Compile for a caller that has the entry's document, because it has just stored that.
+func (c *Cache) CompileFrom(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
+	cached := func() *Hunt { return c.cached(entry) }
+	compile := func() (*Hunt, error) { return c.compile(entry, raw) }
+	return load(ctx, c.leases, entry.Tenant(), cached, compile)
 }
 
-// afterCommit replaces an error which says that the request was not applied.
-func afterCommit(err error) error {
-	if isUnavailable(err) {
-		return errUnconfirmed
-	}
-	return err
-}
-
-// isUnavailable reports whether a document could not be read now, as opposed to being unreadable.
-func isUnavailable(err error) bool {
-	return errors.Is(err, errNoLease) || errors.Is(err, engine.ErrDocumentLost)
-}
-
-// replaced returns the version of a hunt that an edit replaces. It is empty if this node cannot read the document,
-// which must not prevent its replacement.
-func (c *Catalog) replaced(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
-	h, err := c.Compile(ctx, st, entry)
-	if err != nil && !errors.Is(err, errNoLease) {
-		return new(Hunt), nil
-	}
-	return h, err
+// CompileUncached is CompileFrom for an entry that is not in the catalog, such as that of a backup. If ctx ends during
+// the wait for a lease, the error is engine.ErrDocumentUnavailable. Any other error is about the document.
+func (c *Cache) CompileUncached(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
+	uncached := func() *Hunt { return nil }
+	return load(ctx, c.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, raw) })
 }
 
 // load returns the cached hunt for an entry, or else calls compile with a lease.
-func (c *huntCache) load(ctx context.Context, doc *source, compile func() (*Hunt, error)) (*Hunt, error) {
+func (c *Cache) load(ctx context.Context, doc *source, compile func() (*Hunt, error)) (*Hunt, error) {
 	return loadFrom(ctx, doc, func() *Hunt { return c.cached(doc.entry) }, compile)
 }
 
 // compile compiles a hunt and caches it. It requires a lease.
-func (c *huntCache) compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
+func (c *Cache) compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	h, err := compile(entry, raw)
 	if err != nil {
 		return nil, errUnreadable(entry, err)
@@ -158,13 +156,13 @@ func errUnreadable(entry catalog.Hunt, err error) error {
 }
 
 // wasCompiled reports whether this node has recently compiled the entry's version.
-func (c *huntCache) wasCompiled(entry catalog.Hunt) bool {
+func (c *Cache) wasCompiled(entry catalog.Hunt) bool {
 	last, ok := c.compiled.Load(entry.Incarnation)
 	return ok && last.(compilation).version == entry.Version
 }
 
 // inUse reports whether any version of a hunt is cached, or has recently been compiled.
-func (c *huntCache) inUse(hunt fsm.Incarnation) bool {
+func (c *Cache) inUse(hunt fsm.Incarnation) bool {
 	if _, cached := c.lru.Get(hunt); cached {
 		return true
 	}
@@ -174,7 +172,7 @@ func (c *huntCache) inUse(hunt fsm.Incarnation) bool {
 
 // admit returns Overloaded if a hunt would have to be compiled again, and its tenant or the node has used up its quota
 // for that. An admin is always admitted, and can thus delete such a hunt.
-func (c *huntCache) admit(ctx context.Context, entry catalog.Hunt) error {
+func (c *Cache) admit(ctx context.Context, entry catalog.Hunt) error {
 	if !c.wasCompiled(entry) || admission.IsOperator(ctx) {
 		return nil
 	}
@@ -193,7 +191,7 @@ func (c *huntCache) admit(ctx context.Context, entry catalog.Hunt) error {
 }
 
 // cached returns the compiled form of exactly this entry, or nil.
-func (c *huntCache) cached(entry catalog.Hunt) *Hunt {
+func (c *Cache) cached(entry catalog.Hunt) *Hunt {
 	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version && !spreadSince(h, entry) {
 		return h
 	}
@@ -204,42 +202,27 @@ func (c *huntCache) cached(entry catalog.Hunt) *Hunt {
 func spreadSince(h *Hunt, entry catalog.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
 
 // put caches h, unless the cache has a later form of its hunt.
-func (c *huntCache) put(h *Hunt) {
+func (c *Cache) put(h *Hunt) {
 	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
 }
 
-// expire evicts the hunts that are unused, or that st does not have.
-func (c *huntCache) expire(st *controller.State) {
-	c.lru.RemoveUnused(unusedAfter)
-	c.lru.RemoveFunc(func(inc fsm.Incarnation) bool {
-		_, exists := st.HuntByIncarnation(inc)
-		return !exists
-	})
-
-	for inc, last := range c.compiled.Range {
-		if time.Since(last.(compilation).at) >= unusedAfter {
-			c.compiled.Delete(inc)
-		}
-	}
-}
-
 // Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
-func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Summary, error) {
+func (c *Cache) Summary(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Summary, error) {
 	cached := func() *Summary {
-		if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+		if s, ok := c.summaries.Get(entry.Hash); ok {
 			return s
 		}
-		if h := c.cache.cached(entry); h != nil {
+		if h := c.cached(entry); h != nil {
 			return h.Summary
 		}
 		return nil
 	}
-	doc := c.cache.source(st, entry)
+	doc := c.source(st, entry)
 	return loadFrom(ctx, doc, cached, func() (*Summary, error) { return c.readSummary(ctx, doc) })
 }
 
 // readSummary parses a hunt's summary and caches it. It requires a lease.
-func (c *Catalog) readSummary(ctx context.Context, from *source) (*Summary, error) {
+func (c *Cache) readSummary(ctx context.Context, from *source) (*Summary, error) {
 	raw, err := from.read(ctx)
 	if err != nil {
 		return nil, err
@@ -252,11 +235,6 @@ func (c *Catalog) readSummary(ctx context.Context, from *source) (*Summary, erro
 	admission.Spend(ctx, document.RegexWork(doc.RegexSize()))
 
 	s := summarizeAll(doc)
-	c.cache.summaries.Put(from.entry.Hash, s, func(*Summary) bool { return true })
+	c.summaries.Put(from.entry.Hash, s, func(*Summary) bool { return true })
 	return s, nil
-}
-
-// document returns a hunt's JSON without compiling it.
-func (c *huntCache) document(ctx context.Context, st *controller.State, entry catalog.Hunt) ([]byte, error) {
-	return c.source(st, entry).read(ctx)
 }

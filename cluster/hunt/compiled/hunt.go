@@ -8,13 +8,13 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/message"
-	"cairn/fsm/partition"
 )
 
 // Hunt is one version of a hunt: its catalog entry and its compiled document.
@@ -23,7 +23,6 @@ type Hunt struct {
 	catalog.Hunt
 	JSON     []byte // the stored document, including its answers
 	Document *document.Document
-	Advice   *Advice // only in the results of Catalog.Create, Existing and Put
 
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
@@ -55,7 +54,7 @@ func (h *Hunt) RanksFinalAt() fsm.Time {
 
 // Match compares a submission with the answers of h, and writes the outcome into it. It also sets its Version,
 // which tells the partition's leader that the answer need not be matched again. It returns s.Reply as a message.
-func (c *Catalog) Match(h *Hunt, s *game.Submit) message.Message {
+func (c *Cache) Match(h *Hunt, s *game.Submit) message.Message {
 	reply := h.Matcher.Match(s)
 	h.dropUnusedAddress(s)
 
@@ -69,10 +68,10 @@ func (c *Catalog) Match(h *Hunt, s *game.Submit) message.Message {
 
 // MatchOnLeader is Match on the partition's leader. It always sets the Version, and drops a position that the clue does
 // not use. The error is Overloaded.
-func (c *Catalog) MatchOnLeader(h *Hunt, s *game.Submit) error {
+func (c *Cache) MatchOnLeader(h *Hunt, s *game.Submit) error {
 	// The sender's account may be on another node, so the hunt's tenant pays for an expensive guess.
 	if cost := h.Matcher.Cost(s.Answer); cost > admission.RequestWork {
-		quota := c.cache.tenants.Quota(h.Tenant())
+		quota := c.tenants.Quota(h.Tenant())
 		if debt := quota.Debt(); debt > 0 {
 			const msg = "this organizer's answers take too long to check; retry later"
 			return &fsm.Error{Kind: fsm.Overloaded, Msg: msg, After: debt}
@@ -94,10 +93,6 @@ func (h *Hunt) dropUnusedAddress(s *game.Submit) {
 	if s.Address != 0 && !h.Document.LimitsAddresses() {
 		s.Address = 0
 	}
-}
-
-func (h *Hunt) installCommand() *partition.Command {
-	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Layout, h.Rules)
 }
 
 // Public is IsPublic for a compiled hunt.
@@ -147,7 +142,7 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	rules.Opened = entry.Opened
 	rules.Rewind = entry.Rewind
 	rules.Recovered = entry.Recovered
-	rules.Budget = partitionsBudget(&entry, len(raw)+winnersMemory(rules))
+	rules.Budget = PartitionsBudget(&entry, ReservedBytes(len(raw), rules))
 	if entry.Restoring { // all data must fit, and background work must not write to the journals
 		rules.Budget = 0
 		rules.Retain = 0
@@ -180,5 +175,5 @@ func compiledMemory(h *Hunt) int {
 	}
 
 	derived := perIndexEntry*entries + variantsMemory(doc) + doc.DerivedMemory()
-	return perHunt + heapSize(h.JSON, doc, h.Matcher, h.Rules) + h.Summary.memory + derived
+	return perHunt + cache.HeapSize(h.JSON, doc, h.Matcher, h.Rules) + h.Summary.memory + derived
 }

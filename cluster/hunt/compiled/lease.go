@@ -85,3 +85,11 @@ func withLease[T any](ctx context.Context, l *leases, tenant string, read func()
 	}
 	return read()
 }
+
+// WithLease calls parse with a lease for compiling. It is for work on a private copy of a stored document.
+func (c *Cache) WithLease(ctx context.Context, parse func() error) error {
+	uncached := func() *Hunt { return nil }
+	read := func() (*Hunt, error) { return nil, parse() }
+	_, err := load(ctx, c.leases, admission.HolderOf(ctx).Tenant, uncached, read)
+	return err
+}

@@ -78,7 +78,7 @@ func newPublicIndex() *publicIndex {
 
 // PublicHunts yields the public hunts of st that follow after in an order. Unless also is empty, it names one
 // more hunt to yield, which may be private. If ctx ends first, it returns that error, and the next call continues.
-func (c *Catalog) PublicHunts(
+func (c *Cache) PublicHunts(
 	ctx context.Context, st *controller.State, order Order, after fsm.HuntRef, also fsm.HuntID,
 ) (iter.Seq[catalog.Hunt], error) {
 	list, err := c.publicList(ctx, st)
@@ -118,8 +118,8 @@ func (c *Catalog) PublicHunts(
 }
 
 // publicList returns the list of st or of a later state.
-func (c *Catalog) publicList(ctx context.Context, st *controller.State) (*publicList, error) {
-	index := c.cache.public
+func (c *Cache) publicList(ctx context.Context, st *controller.State) (*publicList, error) {
+	index := c.public
 	if list := index.list.Load(); list != nil && list.version == st.PublicVersion() {
 		return list, nil
 	}

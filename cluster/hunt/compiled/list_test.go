@@ -19,12 +19,13 @@ import (
 	"cairn/fsm/audit"
 )
 
-func listHunts(ctx context.Context, e engine.Engine, c *compiled.Catalog, limit int) ([]hunts.View, error) {
+func listHunts(ctx context.Context, e engine.Engine, c *compiled.Cache, limit int) ([]hunts.View, error) {
 	session, err := access.New(e, c).Authorize(ctx, access.Request{Level: permission.List})
 	if err != nil {
 		return nil, err
 	}
-	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(ctx, session, hunts.Selection{Limit: limit})
+	page, _, err := hunts.New(e, c, nil, nil, slog.New(slog.DiscardHandler)).List(ctx, session,
+		hunts.Selection{Limit: limit})
 	return page, err
 }
 
@@ -95,7 +96,7 @@ func TestSearchUsesListings(t *testing.T) {
 	compiled.CreateHunts(t, c, 3)
 	for id, public := range map[fsm.HuntID]bool{"old": true, "secret": false} {
 		doc := fmt.Sprintf(`{"id":%q,"title":"Über Town","public":%v,"clues":[{"id":"a","answers":["x"]}]}`, id, public)
-		if _, _, err := c.Create(t.Context(), audit.Act{}, []byte(doc)); err != nil {
+		if _, _, err := newEditor(e, c).Create(t.Context(), audit.Act{}, []byte(doc)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -106,7 +107,7 @@ func TestSearchUsesListings(t *testing.T) {
 		t.Fatal(err)
 	}
 	sel := hunts.Selection{Search: "üBER", Limit: 10}
-	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(t.Context(), session, sel)
+	page, _, err := hunts.New(e, c, nil, nil, slog.New(slog.DiscardHandler)).List(t.Context(), session, sel)
 
 	parsed, _ := compiled.CacheContents(c)
 	if err != nil || len(page) != 1 || page[0].ID != "old" || len(parsed) != 1 {

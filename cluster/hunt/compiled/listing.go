@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/atrest"
 	"cairn/fsm/controller/catalog"
 )
 
@@ -25,15 +26,15 @@ func searchedTitle(title string) string {
 	return title[:min(len(title), maxSearchedTitle)]
 }
 
-// listing returns the catalog.Listing of a document.
-func (c *Catalog) listing(doc *document.Document) catalog.Listing {
-	sealed := c.cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
+// ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads.
+func ListingOf(cipher *atrest.Cipher, doc *document.Document) catalog.Listing {
+	sealed := cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
 	return catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt}
 }
 
 // Matches reports whether a hunt's id or title contains text, which must be in lower case. It charges the caller, and
 // does not read the document.
-func (c *Catalog) Matches(ctx context.Context, entry catalog.Hunt, text string) (bool, error) {
+func (c *Cache) Matches(ctx context.Context, entry catalog.Hunt, text string) (bool, error) {
 	if strings.Contains(string(entry.ID), text) {
 		return true, nil
 	}

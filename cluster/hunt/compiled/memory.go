@@ -39,9 +39,9 @@ func pressureOf(live, memory int64) Pressure {
 }
 
 // Pressure returns the node's pressure as of the last Maintain.
-func (c *Catalog) Pressure() Pressure { return Pressure(c.pressure.Load()) }
+func (c *Cache) Pressure() Pressure { return Pressure(c.pressure.Load()) }
 
-func (c *Catalog) measurePressure() {
+func (c *Cache) measurePressure() {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
 	c.pressure.Store(int32(pressureOf(int64(live[0].Value.Uint64()), int64(c.memory))))

@@ -15,9 +15,9 @@ const documentPurpose = "hunt document"
 // maxInflated is the size limit, in bytes, of a document that is read from the catalog.
 const maxInflated = 20 << 20
 
-// sealDocument returns the form in which the catalog stores a document: deflated, then encrypted.
+// SealDocument returns the form in which the catalog stores a document: deflated, then encrypted.
 // The catalog's hash covers the ciphertext, so it cannot confirm a guessed answer.
-func sealDocument(c *atrest.Cipher, raw []byte) ([]byte, error) {
+func SealDocument(c *atrest.Cipher, raw []byte) ([]byte, error) {
 	var out bytes.Buffer
 	w, err := flate.NewWriter(&out, flate.BestSpeed)
 	if err != nil {

@@ -2,7 +2,11 @@ package compiled
 
 import (
 	"context"
+	"time"
 
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 )
@@ -13,13 +17,13 @@ const maxPrefetched = 256 << 10
 
 // source reads the document of an entry, which may be on another node. It is not safe for concurrent use.
 type source struct {
-	cache  *huntCache
+	cache  *Cache
 	state  *controller.State
 	entry  catalog.Hunt
 	sealed []byte // nil until it is read
 }
 
-func (c *huntCache) source(st *controller.State, entry catalog.Hunt) *source {
+func (c *Cache) source(st *controller.State, entry catalog.Hunt) *source {
 	return &source{cache: c, state: st, entry: entry}
 }
 
@@ -67,4 +71,28 @@ func (s *source) compile(ctx context.Context) (*Hunt, error) {
 		return nil, err
 	}
 	return s.cache.compile(s.entry, raw)
+}
+
+// Document returns a hunt's JSON without compiling it.
+func (c *Cache) Document(ctx context.Context, st *controller.State, entry catalog.Hunt) ([]byte, error) {
+	return c.source(st, entry).read(ctx)
+}
+
+// searchByteWork is for decrypting, inflating and searching a byte of a stored document.
+const searchByteWork admission.Work = 40 * time.Nanosecond
+
+// PrizeCodes returns the voucher codes of a run, at the caller's expense. It does not compile the run, so a long
+// series evicts no hunt that is being played.
+func (c *Cache) PrizeCodes(ctx context.Context, st *controller.State, run catalog.Hunt) ([]string, error) {
+	if ctx.Err() != nil {
+		return nil, fsm.Errorf(fsm.Unavailable,
+			"the codes could not be compared with the other runs in time; repeat the request with a longer timeout")
+	}
+
+	raw, err := c.Document(ctx, st, run)
+	if err != nil {
+		return nil, err
+	}
+	admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
+	return document.StoredPrizeCodes(raw)
 }

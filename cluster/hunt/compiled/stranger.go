@@ -17,17 +17,17 @@ import (
 // ChargeStranger must be called before a hunt is loaded for a stranger. If the hunt is not in use on this node, it
 // compiles it at the caller's expense. A walk through the ids of old hunts would otherwise be free. The hunt's own
 // teams and staff do not pay, because a large hunt would use up their rate limit.
-func (c *Catalog) ChargeStranger(ctx context.Context, id fsm.HuntID) {
+func (c *Cache) ChargeStranger(ctx context.Context, id fsm.HuntID) {
 	st := c.meta.State()
 	entry, exists := st.Hunt(id)
-	if !exists || c.cache.inUse(entry.Incarnation) {
+	if !exists || c.inUse(entry.Incarnation) {
 		return
 	}
 
 	// Of concurrent callers, only the first compiles and pays. The load that follows reports any error.
-	doc := c.cache.source(st, entry)
-	_, _ = c.cache.load(ctx, doc, func() (*Hunt, error) {
-		if c.cache.inUse(entry.Incarnation) {
+	doc := c.source(st, entry)
+	_, _ = c.load(ctx, doc, func() (*Hunt, error) {
+		if c.inUse(entry.Incarnation) {
 			return nil, nil
 		}
 		h, err := doc.compile(ctx)
@@ -40,7 +40,7 @@ func (c *Catalog) ChargeStranger(ctx context.Context, id fsm.HuntID) {
 
 // Hides reports whether a hunt can be seen to be hidden from strangers without compiling it. With preview, a hunt
 // whose registration is open is not hidden. False grants nothing: the caller must then load the hunt, and check that.
-func (c *Catalog) Hides(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
+func (c *Cache) Hides(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
 	if hidden, err := c.hidesLocally(ctx, id, preview); !hidden {
 		return false, err
 	}
@@ -54,7 +54,7 @@ func (c *Catalog) Hides(ctx context.Context, id fsm.HuntID, preview bool) (bool,
 }
 
 // hidesLocally is Hides for this node's copy of the catalog.
-func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
+func (c *Cache) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
 	st := c.meta.State()
 	entry, exists := st.Hunt(id)
 	switch {
@@ -62,13 +62,13 @@ func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool)
 		return false, nil
 	case entry.Restoring || entry.InTrash() || st.Suspended(entry.Owner):
 		return true, nil
-	case entry.Listing.Public && mayBePublic(&entry), c.cache.cached(entry) != nil:
+	case entry.Listing.Public && mayBePublic(&entry), c.cached(entry) != nil:
 		return false, nil
 	case !preview:
 		return true, nil
 	}
 
-	v, err := c.visibility(ctx, st, entry)
+	v, err := c.visibilityOf(ctx, st, entry)
 	if errors.Is(err, engine.ErrDocumentLost) { // that error would show that a private hunt exists
 		return true, nil
 	} else if err != nil {
@@ -78,17 +78,17 @@ func (c *Catalog) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool)
 	return !visible, nil
 }
 
-// visibility returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for
+// visibilityOf returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for
 // searching the document.
-func (c *Catalog) visibility(
+func (c *Cache) visibilityOf(
 	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*document.Visibility, error) {
 	cached := func() *document.Visibility {
-		v, _ := c.cache.visibility.Get(entry.Hash)
+		v, _ := c.visibility.Get(entry.Hash)
 		return v
 	}
 
-	doc := c.cache.source(st, entry)
+	doc := c.source(st, entry)
 	return loadFrom(ctx, doc, cached, func() (*document.Visibility, error) {
 		raw, err := doc.read(ctx)
 		if err != nil {
@@ -97,7 +97,7 @@ func (c *Catalog) visibility(
 		admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
 
 		v := new(document.StoredVisibility(raw))
-		c.cache.visibility.Put(entry.Hash, v, func(*document.Visibility) bool { return true })
+		c.visibility.Put(entry.Hash, v, func(*document.Visibility) bool { return true })
 		return v, nil
 	})
 }

@@ -48,11 +48,11 @@ type pendingHunt struct {
 // LoadForCommand is Load on a partition's leader. A leader prepares the commands of many tenants one after another, so
 // the hunt is compiled in the background, also if ctx has ended. The error is Overloaded if too many commands have
 // waited for too long.
-func (c *Catalog) LoadForCommand(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
+func (c *Cache) LoadForCommand(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	return c.loadWith(ctx, ref, c.awaitWarmup)
 }
 
-func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
+func (c *Cache) awaitWarmup(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	w, p := c.joinWarmup(ctx, st, entry)
 	isExcessive := func() bool {
 		c.warmups.mu.Lock()
@@ -74,7 +74,7 @@ func (c *Catalog) awaitWarmup(ctx context.Context, st *controller.State, entry c
 }
 
 // joinWarmup counts a wait for a hunt, and starts to compile the hunt unless that is pending.
-func (c *Catalog) joinWarmup(
+func (c *Cache) joinWarmup(
 	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*warmup, *pendingHunt) {
 	all := &c.warmups

@@ -17,7 +17,7 @@ func TestWarmupReleasesPermits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewForTest(hunttest.NewBareEngine())
 		CreateHunts(t, c, 2)
-		all, _ := c.cache.leases.pool.Acquire(t.Context(), admission.Claim{Units: minLeases})
+		all, _ := c.leases.pool.Acquire(t.Context(), admission.Claim{Units: minLeases})
 
 		var rejected, loaded atomic.Int32
 		command := func(id fsm.HuntID) {

@@ -148,7 +148,7 @@ type Document struct {
 	// that a document leaves out.
 	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service"`
 
-	// Series is the id of the first run, to which the sheets link. The catalog sets it for later runs.
+	// Series is the id of the first run, to which the sheets link. Package compiled sets it for later runs.
 	Series fsm.HuntID
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
@@ -233,7 +233,7 @@ func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
 	return compiled, nil
 }
 
-// maxInflatedRules leaves room for the pauses and the rewind, which the catalog adds.
+// maxInflatedRules leaves room for the pauses and the rewind, which package compiled adds.
 const maxInflatedRules = rules.MaxInflated - 64<<10
 
 func errRulesTooLarge(size, limit int) error {

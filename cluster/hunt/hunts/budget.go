@@ -56,7 +56,7 @@ func (s *Service) SetBudget(ctx context.Context, session *access.Session, bytes 
 	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
-	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID,
+	h, err := s.editor.Change(ctx, session.Act(), session.Ref().ID,
 		&catalog.SetBudget{Hunt: session.Ref(), Bytes: bytes})
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 		return nil
 	}
 
-	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Stale)
+	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, session.Ref(), engine.Stale)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (s *Service) FitBudget(ctx context.Context, session *access.Session) error 
 	}
 
 	cmd := &catalog.SetBudget{Hunt: session.Ref(), Bytes: 1 << bits.Len64(uint64(need)), AtLeast: true}
-	_, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	_, err = s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	return err
 }
 

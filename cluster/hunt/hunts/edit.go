@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -30,17 +31,17 @@ func (s *Service) Create(
 
 	// The hunt's id is in the document, so only now can the token of one hunt's organizer be checked against it. A
 	// creator's hunt gets an id of its own.
-	id, err := s.catalog.IDOf(ctx, source)
+	id, err := s.editor.IDOf(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
-	var h *compiled.Hunt
+	var result *editor.Result
 	switch who := session.Who(); {
 	case who.CreatesHunts():
-		h, created, err = s.catalog.Create(ctx, session.Act(), source)
+		result, created, err = s.editor.Create(ctx, session.Act(), source)
 	case who.Can(permission.Organize, id, ""):
 		// Its hunt may be deleted during the request. A new one would take the printed links, and have no owner.
-		h, err = s.catalog.Existing(ctx, session.Act(), who.Hunt, source)
+		result, err = s.editor.Existing(ctx, session.Act(), who.Hunt, source)
 	default:
 		err = fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", who.Hunt.ID)
 	}
@@ -48,9 +49,9 @@ func (s *Service) Create(
 		return nil, false, err
 	}
 
-	view = s.fullView(session, h)
-	view.advise(h.Advice)
-	view.warn(warnBudget(h))
+	view = s.fullView(session, result.Hunt)
+	view.advise(&result.Advice)
+	view.warn(warnBudget(result.Hunt))
 	return view, created, nil
 }
 
@@ -61,7 +62,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 		return nil, err
 	}
 
-	id, err := s.catalog.IDOf(ctx, source)
+	id, err := s.editor.IDOf(ctx, source)
 	if err != nil {
 		return nil, err
 	}
@@ -72,10 +73,10 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 
 	// The upload may have been slow. If the hunt was deleted and created again meanwhile, ifVersion is a version of the
 	// old one, and could match the new one by accident.
-	current, err := s.catalog.Fresh(ctx, session.Ref().ID)
+	current, err := s.huntCache.Fresh(ctx, session.Ref().ID)
 	lost := errors.Is(err, engine.ErrDocumentLost) // the organizer's own copy repairs the hunt
 	if lost {
-		current, err = s.catalog.Uncompiled(ctx, session.Ref().ID)
+		current, err = s.huntCache.Uncompiled(ctx, session.Ref().ID)
 	}
 	if err != nil {
 		return nil, err
@@ -84,13 +85,14 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 			session.Ref().ID)
 	}
 
-	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, ifVersion, source)
+	result, err := s.editor.Put(ctx, session.Act(), session.Ref().ID, ifVersion, source)
 	if err != nil {
 		return nil, err
 	}
 
+	h := result.Hunt
 	view := s.fullView(session, h)
-	view.advise(h.Advice)
+	view.advise(&result.Advice)
 	if !lost {
 		view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 		view.warn(s.warnMovedStart(ctx, session, current, h))
@@ -114,7 +116,7 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 		return nil, err
 	}
 
-	h, err := s.catalog.SetState(ctx, session.Act(), session.Ref().ID, state, reason)
+	h, err := s.editor.SetState(ctx, session.Act(), session.Ref().ID, state, reason)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +140,7 @@ func (s *Service) Delete(ctx context.Context, session *access.Session) error {
 	if h, _ := s.meta.State().Hunt(session.Ref().ID); h.Owner != "" && !session.Who().CreatesHunts() {
 		return fsm.Errorf(fsm.Forbidden, "only the hunt's owner can delete it at once; you can move it to the trash")
 	}
-	return s.catalog.Delete(ctx, session.Act(), session.Ref().ID)
+	return s.editor.Delete(ctx, session.Act(), session.Ref().ID)
 }
 
 // DeleteOwned deletes a hunt as part of the deletion of its owner. It leaves one alone that has been deleted or
@@ -150,7 +152,7 @@ func (s *Service) DeleteOwned(ctx context.Context, session *access.Session, id f
 	if h, exists := s.meta.State().Hunt(id); !exists || h.Owner != owner {
 		return nil
 	}
-	return s.catalog.Delete(ctx, session.Act(), id)
+	return s.editor.Delete(ctx, session.Act(), id)
 }
 
 // Transfer gives the hunt and all of its runs to an owner, or to the admin if that is empty. It needs permission.Admin.
@@ -159,7 +161,7 @@ func (s *Service) Transfer(ctx context.Context, session *access.Session, owner s
 		return nil, err
 	}
 	cmd := &catalog.TransferHunt{Hunt: session.Ref(), Owner: owner}
-	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	h, err := s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +181,7 @@ func (s *Service) warnEarlierSolves(
 
 	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
 	defer cancel()
-	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Default)
+	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, session.Ref(), engine.Default)
 	if err != nil {
 		return nil
 	}
@@ -209,7 +211,7 @@ func (s *Service) warnKeptUnlocks(
 	// A hunt without teams needs no warning. If their number cannot be read, the warning is given.
 	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
 	defer cancel()
-	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Default)
+	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, session.Ref(), engine.Default)
 	if err == nil && stats.Teams == 0 {
 		return nil
 	}

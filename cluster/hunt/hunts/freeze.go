@@ -78,7 +78,7 @@ func (s *Service) SetFreeze(
 			set = catalog.Freeze{}
 		}
 
-		h, err := s.catalog.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
+		h, err := s.editor.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
 		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
 			if delay.Backoff(ctx, attempt) {
 				continue

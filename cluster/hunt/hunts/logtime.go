@@ -123,11 +123,11 @@ func (r timeRepair) publish(ctx context.Context) (*compiled.Hunt, error) {
 	if err := r.service.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	h, err := r.service.catalog.Load(ctx, r.hunt)
+	h, err := r.service.huntCache.Load(ctx, r.hunt)
 	if err != nil {
 		return nil, err
 	}
-	return r.service.catalog.Publish(ctx, h)
+	return r.service.editor.Publish(ctx, h)
 }
 
 // plan returns the moves for the times in the catalog and in all partitions, or none.

@@ -24,7 +24,7 @@ func (s *Service) EditPauses(ctx context.Context, session *access.Session, p fsm
 		return nil, err
 	}
 	cmd := &catalog.EditPauses{Now: s.meta.Now(), Hunt: session.Ref(), Pause: p, Remove: remove}
-	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	h, err := s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	if err != nil {
 		return nil, err
 	}

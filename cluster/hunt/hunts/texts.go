@@ -43,7 +43,7 @@ func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]b
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	table, err := exportTextsTask.Run(ctx, s.catalog.Workers(), &session.Hunt().JSON, worker.Options{})
+	table, err := exportTextsTask.Run(ctx, s.workers, &session.Hunt().JSON, worker.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (s *Service) ImportTexts(
 		return nil, 0, err
 	}
 
-	result, err = importTextsTask.Run(ctx, s.catalog.Workers(), &session.Hunt().JSON, worker.Options{File: file})
+	result, err = importTextsTask.Run(ctx, s.workers, &session.Hunt().JSON, worker.Options{File: file})
 	if err != nil || result.Changed == 0 {
 		return result, session.Version(), err
 	}

@@ -38,7 +38,7 @@ func (s *Service) Trash(ctx context.Context, session *access.Session) (Trashed, 
 	if err := session.Require(permission.Organize); err != nil {
 		return Trashed{}, err
 	}
-	h, err := s.catalog.Trash(ctx, session.Act(), session.Hunt(), false)
+	h, err := s.editor.Trash(ctx, session.Act(), session.Hunt(), false)
 	if err != nil {
 		return Trashed{}, err
 	}
@@ -50,7 +50,7 @@ func (s *Service) Untrash(ctx context.Context, session *access.Session) (*View, 
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	h, err := s.catalog.Trash(ctx, session.Act(), session.Hunt(), true)
+	h, err := s.editor.Trash(ctx, session.Act(), session.Hunt(), true)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (s *Service) ListTrash(
 		}
 
 		title := string(entry.ID) // a hunt with an unreadable document can still be deleted
-		if sum, err := s.catalog.Summary(ctx, st, entry); err == nil {
+		if sum, err := s.huntCache.Summary(ctx, st, entry); err == nil {
 			title = sum.Title
 		} else if ctx.Err() != nil {
 			return nil, false, errListTimeout

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -37,7 +38,7 @@ type View struct {
 }
 
 // advise adds the warnings about a posted document.
-func (v *View) advise(a *compiled.Advice) {
+func (v *View) advise(a *editor.Advice) {
 	v.withoutHTTPS = a.WithoutHTTPS
 	v.files = a.Files
 	v.warn(a.Warnings)
@@ -162,9 +163,9 @@ func (s *Service) List(
 		}
 
 		var sum *compiled.Summary
-		matches, err := s.catalog.Matches(ctx, entry, search)
+		matches, err := s.huntCache.Matches(ctx, entry, search)
 		if matches {
-			sum, err = s.catalog.Summary(ctx, st, entry)
+			sum, err = s.huntCache.Summary(ctx, st, entry)
 		}
 		if ctx.Err() != nil || errors.Is(err, engine.ErrDocumentUnavailable) {
 			return nil, fsm.HuntRef{}, errListTimeout
@@ -205,9 +206,9 @@ func (s *Service) candidates(
 	case who.IsCreator():
 		return session.CreatorHunts(st, order, after), nil
 	case who == nil:
-		return s.catalog.PublicHunts(ctx, st, order, after, "")
+		return s.huntCache.PublicHunts(ctx, st, order, after, "")
 	case who.Hunt.ID != "":
-		return s.catalog.PublicHunts(ctx, st, order, after, who.Hunt.ID)
+		return s.huntCache.PublicHunts(ctx, st, order, after, who.Hunt.ID)
 	}
 
 	// An admin, or an organizer of all hunts.

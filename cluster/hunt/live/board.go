@@ -100,7 +100,7 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
 
-	if r.hunt, err = h.catalog.Load(ctx, w.ref); err != nil {
+	if r.hunt, err = h.huntCache.Load(ctx, w.ref); err != nil {
 		return r, err
 	}
 	now := h.meta.Now()
@@ -110,7 +110,7 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 
 	// If the partitions have a later version of the hunt than this node, it may set a freeze that the read ignored.
 	if r.public.Version > r.hunt.Version {
-		if r.hunt, err = h.catalog.LoadVersion(ctx, w.ref, r.public.Version); err != nil {
+		if r.hunt, err = h.huntCache.LoadVersion(ctx, w.ref, r.public.Version); err != nil {
 			return r, err
 		}
 		if r.hunt.FreezeInterval().At(now) != r.public.Visibility {

@@ -244,7 +244,7 @@ func (h *Hub) readTails(
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
 
-	hunt, err := h.catalog.Load(ctx, w.ref)
+	hunt, err := h.huntCache.Load(ctx, w.ref)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -30,7 +30,7 @@ const maxTeamReads = 64
 type Hub struct {
 	engine    engine.Engine
 	meta      engine.Metadata
-	catalog   *compiled.Catalog
+	huntCache *compiled.Cache
 	access    *access.Authorizer
 	values    *standings.ValueCache
 	standings *standings.Service
@@ -49,13 +49,13 @@ type Hub struct {
 
 // NewHub returns a hub without streams.
 func NewHub(
-	e engine.Engine, catalog *compiled.Catalog, access *access.Authorizer, values *standings.ValueCache,
+	e engine.Engine, huntCache *compiled.Cache, access *access.Authorizer, values *standings.ValueCache,
 	standings *standings.Service, teams *teams.Service, views *hunts.Service, notices *notices.Store, log *slog.Logger,
 ) *Hub {
 	h := &Hub{
 		engine:    e,
 		meta:      e.Metadata(),
-		catalog:   catalog,
+		huntCache: huntCache,
 		access:    access,
 		values:    values,
 		standings: standings,
@@ -66,7 +66,7 @@ func NewHub(
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
-		versions: newVersions(catalog.Memory().Scale(admission.StreamedHuntBytes)),
+		versions: newVersions(huntCache.Memory().Scale(admission.StreamedHuntBytes)),
 		hunts:    map[fsm.HuntRef]*watchedHunt{},
 	}
 	h.sub = e.Subscribe(0, h.dispatch)
@@ -102,7 +102,7 @@ func (s *subscriber) followHunt(ctx context.Context) error {
 		return nil
 	}
 
-	h, err := s.hub.catalog.Load(ctx, s.session.Ref())
+	h, err := s.hub.huntCache.Load(ctx, s.session.Ref())
 	if err != nil {
 		return err
 	}

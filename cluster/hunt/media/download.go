@@ -154,7 +154,7 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 // are in one partition, so each node reads one at most once in cache.MaxAge. It authorizes nothing.
 func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash compiled.MediaHash) ([]partition.Blob, error) {
 	key := huntFile{ref.Incarnation, hash}
-	holder := s.catalog.Holder(ref.ID)
+	holder := s.huntCache.Holder(ref.ID)
 	f, _, err := s.files.Get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
 		found, err := call.ReadBlob(ctx, s.engine, ref, "", hash)
 		if err == nil && len(found) == 0 {

@@ -39,7 +39,7 @@ func (s *Service) receiveDrawing(ctx context.Context, body io.Reader) ([]byte, e
 
 	// A slow upload may have outlasted the deadline of ctx, so the worker gets its default timeout.
 	options := worker.Options{Small: len(svg) <= smallDrawing}
-	cleaned, err := cleanDrawingTask.Run(context.WithoutCancel(ctx), s.catalog.Workers(), &svg, options)
+	cleaned, err := cleanDrawingTask.Run(context.WithoutCancel(ctx), s.workers, &svg, options)
 	if err != nil {
 		return nil, err
 	}

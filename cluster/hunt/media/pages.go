@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -80,7 +80,7 @@ func (s *Pages) Preview(ctx context.Context, session *access.Session, id string)
 		return nil, err
 	}
 	if !s.meta.State().MayRunPages(session.Hunt().Owner) {
-		return nil, compiled.ErrNoPages
+		return nil, editor.ErrNoPages
 	}
 	if _, err := s.media.Find(ctx, session, id); err != nil {
 		return nil, err

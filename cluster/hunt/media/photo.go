@@ -171,7 +171,7 @@ func (s *Service) admitPhoto(
 		return quota, nil, err
 	}
 
-	h, err := s.catalog.Load(ctx, session.Ref())
+	h, err := s.huntCache.Load(ctx, session.Ref())
 	if err != nil {
 		return quota, nil, err
 	}

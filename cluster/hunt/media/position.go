@@ -55,7 +55,7 @@ func (s *Service) WarnOfPositions(
 	defer cancel()
 
 	// The token of a deleted hunt must learn nothing of a new one with the same id.
-	h, err := s.catalog.Get(ctx, id)
+	h, err := s.huntCache.Get(ctx, id)
 	if err != nil {
 		return nil
 	}

@@ -16,17 +16,19 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/worker"
 	"cairn/fsm/partition"
 )
 
 // Service stores and serves files. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	catalog *compiled.Catalog
-	play    *play.Service
-	notices *notices.Service
-	log     *slog.Logger
+	engine    engine.Engine
+	meta      engine.Metadata
+	huntCache *compiled.Cache
+	workers   *worker.Pool
+	play      *play.Service
+	notices   *notices.Service
+	log       *slog.Logger
 
 	photoQuota int64
 	usage      *aggregate.Shared[struct{}, photoUsage]
@@ -43,20 +45,21 @@ type Service struct {
 // New returns the service of a node. A photoQuota of zero means DefaultPhotoQuota. For rejected, see
 // admission.PoolConfig.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, play *play.Service, notices *notices.Service,
+	e engine.Engine, huntCache *compiled.Cache, workers *worker.Pool, play *play.Service, notices *notices.Service,
 	aggregates *aggregate.Server, log *slog.Logger, photoQuota int64, rejected func(reason string),
 ) *Service {
 	s := &Service{
 		engine:     e,
 		meta:       e.Metadata(),
-		catalog:    catalog,
+		huntCache:  huntCache,
+		workers:    workers,
 		play:       play,
 		notices:    notices,
 		log:        log,
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
 		files:      cache.NewRecent[huntFile, []partition.Blob](e.Go, rejected),
-		icons:      newIconCache(catalog.Memory()),
-		thumbnails: newThumbnailCache(catalog.Memory()),
+		icons:      newIconCache(huntCache.Memory()),
+		thumbnails: newThumbnailCache(huntCache.Memory()),
 		positions:  newPositionCache(),
 		active:     map[engine.Key]int{},
 		receiving:  map[string]int64{},

@@ -71,7 +71,7 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 
 	charge := func(work admission.Work) { admission.Spend(ctx, work) }
 	if f.Shared {
-		quota := s.thumbnails.tenants.Quota(s.catalog.Holder(session.Ref().ID).Tenant)
+		quota := s.thumbnails.tenants.Quota(s.huntCache.Holder(session.Ref().ID).Tenant)
 		charge = quota.Spend
 		mayDraw = quota.Debt() == 0
 	}

@@ -107,7 +107,7 @@ func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) 
 			return 0
 		}
 		for len(k.Missing) > 0 {
-			if ctx.Err() != nil || s.preparing.run(ctx, s.catalog.Holder(h.ID), deriveNext) != nil {
+			if ctx.Err() != nil || s.preparing.run(ctx, s.huntCache.Holder(h.ID), deriveNext) != nil {
 				percent := 100 * len(k.Keys) / (len(k.Keys) + len(k.Missing))
 				return admission.Reject(fmt.Sprintf("the hunt is being prepared (%d %% done); try again", percent))
 			}

@@ -173,7 +173,7 @@ func (s *Service) loadContents(ctx context.Context, h *compiled.Hunt) (contents,
 		if err != nil {
 			return err
 		}
-		// The document is retained even after the catalog has evicted it.
+		// The document is retained even after the cache of compiled hunts has evicted it.
 		*c = contents{index: index, prepared: prepared, size: index.Size() + prepared.Size() + h.Memory()}
 		return nil
 	})
@@ -193,7 +193,7 @@ func (s *Service) prepare(ctx context.Context, h *compiled.Hunt, index fileIndex
 
 	var prepared *preparedPack
 	var prepareErr error
-	err = s.preparing.run(ctx, s.catalog.Holder(h.ID), func() time.Duration {
+	err = s.preparing.run(ctx, s.huntCache.Holder(h.ID), func() time.Duration {
 		prepared, prepareErr = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
 		return 0
 	})

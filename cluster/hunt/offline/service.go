@@ -25,10 +25,10 @@ import (
 // Its operations need permission.Team. They return NotFound for a hunt without offline play, and HuntNotOpen for a
 // draft. After Overloaded or Unavailable, a retry continues the work.
 type Service struct {
-	engine  engine.Engine
-	catalog *compiled.Catalog
-	values  *standings.ValueCache
-	teams   *teams.Service
+	engine    engine.Engine
+	huntCache *compiled.Cache
+	values    *standings.ValueCache
+	teams     *teams.Service
 
 	derive    func(code string, salt []byte) seal.Key
 	fetchKeys aggregate.Method[struct{}, codeKeys]
@@ -42,22 +42,22 @@ type Service struct {
 
 // New returns the service of a node. For rejected, see admission.PoolConfig.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, values *standings.ValueCache, teams *teams.Service,
+	e engine.Engine, huntCache *compiled.Cache, values *standings.ValueCache, teams *teams.Service,
 	aggregates *aggregate.Server, rejected func(reason string),
 ) *Service {
 	cpus := runtime.GOMAXPROCS(0)
 	s := &Service{
-		engine:  e,
-		catalog: catalog,
-		values:  values,
-		teams:   teams,
-		derive:  seal.DeriveCode,
+		engine:    e,
+		huntCache: huntCache,
+		values:    values,
+		teams:     teams,
+		derive:    seal.DeriveCode,
 
 		// The caches are separate, so that contents do not evict the keys of codes, which cost far more CPU time
 		// per byte.
-		keys:      cache.NewFair[fsm.Incarnation, codeKeys](catalog.Memory().Scale(admission.PackKeyBytes)),
-		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](catalog.Memory().Scale(admission.PackIndexBytes)),
-		contents:  cache.NewFair[contentsKey, contents](catalog.Memory().Scale(admission.PackContentBytes)),
+		keys:      cache.NewFair[fsm.Incarnation, codeKeys](huntCache.Memory().Scale(admission.PackKeyBytes)),
+		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](huntCache.Memory().Scale(admission.PackIndexBytes)),
+		contents:  cache.NewFair[contentsKey, contents](huntCache.Memory().Scale(admission.PackContentBytes)),
 		preparing: newThrottle("hunts being prepared for offline play", cpus, 3*time.Second, rejected),
 		packing:   newThrottle("packs", cpus, 100*time.Millisecond, rejected),
 		sending:   newThrottle("files of packs", cpus, 20*time.Millisecond, rejected),
@@ -68,7 +68,7 @@ func New(
 
 // Maintain drops what is cached of deleted hunts.
 func (s *Service) Maintain(context.Context) {
-	deleted := func(hunt fsm.Incarnation) bool { return !s.catalog.Exists(hunt) }
+	deleted := func(hunt fsm.Incarnation) bool { return !s.huntCache.Exists(hunt) }
 	s.keys.RemoveFunc(deleted)
 	s.indexes.RemoveFunc(deleted)
 	s.contents.RemoveFunc(func(key contentsKey) bool { return deleted(key.hunt) })

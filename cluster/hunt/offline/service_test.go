@@ -93,7 +93,7 @@ func trail(id fsm.HuntID, prompt string, codes int) []byte {
 }
 
 func (c *cluster) create(id fsm.HuntID, prompt string, codes int) {
-	if _, _, err := c.nodes[0].Catalog.Create(c.t.Context(), audit.Act{}, trail(id, prompt, codes)); err != nil {
+	if _, _, err := c.nodes[0].Editor.Create(c.t.Context(), audit.Act{}, trail(id, prompt, codes)); err != nil {
 		c.t.Fatal(err)
 	}
 	red := teams.Registration{NewTeam: teams.NewTeam{ID: "red", Name: "Red"}, Key: "key"}

@@ -121,7 +121,7 @@ func (s *Privacy) forgetAddresses(ctx context.Context, session *access.Session, 
 		cmd.Before = fsm.Never
 	}
 	for _, p := range session.Hunt().Document.Prizes {
-		if err := s.catalog.ForgetAddresses(ctx, session.Ref(), p.ID, cmd); err != nil {
+		if err := s.editor.ForgetAddresses(ctx, session.Ref(), p.ID, cmd); err != nil {
 			return err
 		}
 	}

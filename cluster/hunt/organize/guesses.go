@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
@@ -28,7 +29,8 @@ import (
 // partition table.
 type Guesses struct {
 	engine    engine.Engine
-	catalog   *compiled.Catalog
+	huntCache *compiled.Cache
+	editor    *editor.Editor
 	standings *standings.Service
 
 	wrongAnswers  *countCache[WrongAnswers]
@@ -37,13 +39,14 @@ type Guesses struct {
 
 // NewGuesses returns the service of a node. For rejected, see admission.PoolConfig.
 func NewGuesses(
-	e engine.Engine, catalog *compiled.Catalog, standings *standings.Service, rejected func(reason string),
+	e engine.Engine, huntCache *compiled.Cache, editor *editor.Editor, standings *standings.Service,
+	rejected func(reason string),
 ) *Guesses {
 	running := admission.NewPool(admission.PoolConfig{
 		Name: "counts of wrong answers", Size: maxRunningCounts, Rejected: rejected,
 	})
 	return &Guesses{
-		engine: e, catalog: catalog, standings: standings,
+		engine: e, huntCache: huntCache, editor: editor, standings: standings,
 		wrongAnswers:  newCountCache(e.Go, running, source.CountWrongAnswers),
 		sharedAnswers: newCountCache(e.Go, running, source.FindSharedAnswers),
 	}
@@ -126,7 +129,7 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 	}
 
 	var doc *document.Document
-	err := s.catalog.WithLease(ctx, func() (err error) {
+	err := s.huntCache.WithLease(ctx, func() (err error) {
 		if doc, err = document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept); err != nil {
 			return input.Invalid("accept", "%v", err)
 		}
@@ -142,7 +145,7 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 		return document.NewMatcher(doc), nil
 	}
 
-	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON())
+	result, err := s.editor.Put(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return nil, fsm.Errorf(fsm.Conflict,
 			"the hunt was edited at the same time, and the answer was not added; repeat the request")
@@ -150,8 +153,8 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 	if err != nil {
 		return nil, err
 	}
-	session.SetHunt(h)
-	return h.Matcher, nil
+	session.SetHunt(result.Hunt)
+	return result.Matcher, nil
 }
 
 // Feed returns a page of the submissions of all teams; see source.Feed. The filter's clue

@@ -66,7 +66,7 @@ func countedBy(cmd game.Command) int {
 // proposeLate commits a command of game.PlanLatePlay, and discards its result.
 func (s *Guesses) proposeLate(ctx context.Context, cmd game.Command) error {
 	if guess, ok := cmd.(*game.Submit); ok {
-		_, err := play.Propose(ctx, s.engine, s.catalog, admission.Bulk, guess)
+		_, err := play.Propose(ctx, s.engine, s.huntCache, admission.Bulk, guess)
 		return err
 	}
 	_, _, err := call.Propose[struct{}](ctx, s.engine, admission.Bulk, cmd)
@@ -107,7 +107,7 @@ func (s *Guesses) AcceptClaims(ctx context.Context, session *access.Session) (te
 		return 0, err
 	}
 
-	h, err := s.catalog.AcceptClaims(ctx, session.Act(), session.Hunt())
+	h, err := s.editor.AcceptClaims(ctx, session.Act(), session.Hunt())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return 0, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time; repeat the request")
 	}

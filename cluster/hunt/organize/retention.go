@@ -109,7 +109,7 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 
 	// An edit that the partition lacks may have extended the period. Once this node's catalog has that edit, the
 	// Prepare hook installs it before the commands below, which then apply the new period.
-	h, err := s.catalog.Fresh(ctx, ref.ID)
+	h, err := s.huntCache.Fresh(ctx, ref.ID)
 	if err != nil {
 		return false, call.IgnoreNotFound(err)
 	}

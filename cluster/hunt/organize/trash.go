@@ -36,7 +36,7 @@ func (s *Privacy) EmptyTrash(ctx context.Context) {
 			Hunt:   fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 			Detail: "trash",
 		}
-		err := s.catalog.DeleteExpired(ctx, act, &entry)
+		err := s.editor.DeleteExpired(ctx, act, &entry)
 		if restored := fsm.KindOf(err) == fsm.PreconditionFailed; err != nil && !restored {
 			s.log.Warn("failed to delete a hunt from the trash; will retry", "hunt", entry.ID, "err", err)
 			return

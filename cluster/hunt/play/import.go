@@ -29,7 +29,7 @@ const (
 type Import struct {
 	service *Service
 	session *access.Session
-	// recreated memoizes Catalog.CheckRecreated.
+	// recreated memoizes Cache.CheckRecreated.
 	recreated func() error
 	// pending holds the idempotency key of each team's first line without a definite result.
 	pending map[fsm.TeamID]string
@@ -42,7 +42,7 @@ func (s *Service) Import(ctx context.Context, session *access.Session) (*Import,
 	}
 	im := &Import{service: s, session: session, pending: map[fsm.TeamID]string{}}
 	im.recreated = sync.OnceValue(func() error {
-		return s.catalog.CheckRecreated(context.WithoutCancel(ctx), im.session.Ref())
+		return s.huntCache.CheckRecreated(context.WithoutCancel(ctx), im.session.Ref())
 	})
 	return im, nil
 }
@@ -110,7 +110,7 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 // match returns the commands of the first lines, and at least one. A regular expression can take
 // milliseconds for one answer, so it stops early enough to leave most of ctx's time for the commit.
 func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*partition.Command {
-	h, _ := im.service.catalog.Load(ctx, im.session.Ref()) // without it, the leader matches or reports the error
+	h, _ := im.service.huntCache.Load(ctx, im.session.Ref()) // without it, the leader matches or reports the error
 
 	began := time.Now()
 	limit := maxMatchTime
@@ -126,7 +126,7 @@ func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*par
 		cmd.Act = act
 		if h != nil {
 			admission.Spend(ctx, h.Matcher.Cost(cmd.Answer))
-			im.service.catalog.Match(h, cmd)
+			im.service.huntCache.Match(h, cmd)
 		}
 		cmds = append(cmds, call.Encode(admission.Bulk, cmd))
 		if time.Since(began) >= limit {

@@ -118,7 +118,7 @@ func (s *Service) TakeHint(
 	}
 
 	// The partition knows a hint that this node does not, so an edit has added it and the node's catalog lags.
-	h, err := s.catalog.Fresh(ctx, session.Ref().ID)
+	h, err := s.huntCache.Fresh(ctx, session.Ref().ID)
 	if err != nil { // the team has been charged, so no error may claim otherwise
 		return nil, fsm.Errorf(fsm.OutcomeUnknown,
 			"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")

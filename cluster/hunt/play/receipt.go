@@ -40,7 +40,7 @@ func (s *Service) timeMatters(session *access.Session, result *view.Submission) 
 	}
 
 	// The result shows neither a time penalty, nor a price that is due only with the solve.
-	h := s.catalog.Cached(session.Ref())
+	h := s.huntCache.Cached(session.Ref())
 	if h == nil {
 		return false
 	}

@@ -25,18 +25,18 @@ import (
 
 // Service holds the operations of a team at play. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	catalog *compiled.Catalog
-	values  *standings.ValueCache
-	teams   *teams.Service
-	prizes  *prizes.Service
+	engine    engine.Engine
+	meta      engine.Metadata
+	huntCache *compiled.Cache
+	values    *standings.ValueCache
+	teams     *teams.Service
+	prizes    *prizes.Service
 }
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, values *standings.ValueCache, teams *teams.Service,
+	e engine.Engine, huntCache *compiled.Cache, values *standings.ValueCache, teams *teams.Service,
 	prizes *prizes.Service,
 ) *Service {
-	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, values: values, teams: teams, prizes: prizes}
+	return &Service{engine: e, meta: e.Metadata(), huntCache: huntCache, values: values, teams: teams, prizes: prizes}
 }

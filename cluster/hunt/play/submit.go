@@ -60,7 +60,7 @@ func (s *Service) Submit(
 	cmd.Address = address
 	cmd.Album = album
 
-	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
+	result, err := Propose(ctx, s.engine, s.huntCache, admission.Player, &cmd)
 	if err != nil {
 		return result, s.recordLate(ctx, session, &cmd, err)
 	}
@@ -99,7 +99,7 @@ func (s *Service) translateReply(ctx context.Context, session *access.Session, r
 // A guess that missed its location without being wrong is recorded too, so that it can be rejudged, but its result
 // comes with the error PoorFix or NotThere.
 func Propose(
-	ctx context.Context, e engine.Engine, hunts *compiled.Catalog, class admission.Class, cmd *game.Submit,
+	ctx context.Context, e engine.Engine, hunts *compiled.Cache, class admission.Class, cmd *game.Submit,
 ) (*view.Submission, error) {
 	if cmd.Media != "" {
 		if err := checkPicture(ctx, e, cmd); err != nil {

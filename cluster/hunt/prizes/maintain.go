@@ -146,7 +146,7 @@ func (s *Service) finish(
 ) (mayWait bool, _ error) {
 	var h *compiled.Hunt
 	err := withTimeout(ctx, stepTimeout, func(ctx context.Context) (err error) {
-		h, err = s.catalog.LoadVersion(ctx, ref, work.Version)
+		h, err = s.huntCache.LoadVersion(ctx, ref, work.Version)
 		return err
 	})
 	if err != nil {
@@ -180,7 +180,7 @@ func (s *Service) finish(
 
 	if work.ForgetBefore != 0 {
 		step(func(ctx context.Context) error {
-			return s.catalog.ForgetAddresses(ctx, ref, work.Prize, game.ForgetAddresses{Before: work.ForgetBefore})
+			return s.editor.ForgetAddresses(ctx, ref, work.Prize, game.ForgetAddresses{Before: work.ForgetBefore})
 		})
 	}
 
@@ -218,9 +218,9 @@ func (s *Service) liftFence(ctx context.Context, ref fsm.HuntRef, fenced uint64)
 	if _, err := s.engine.Metadata().Propose(ctx, &catalog.AdvanceHunt{Hunt: ref, Past: fenced}); err != nil {
 		return err
 	}
-	h, err := s.catalog.LoadVersion(ctx, ref, fenced+1)
+	h, err := s.huntCache.LoadVersion(ctx, ref, fenced+1)
 	if err == nil {
-		_, err = s.catalog.Publish(ctx, h)
+		_, err = s.editor.Publish(ctx, h)
 	}
 	return err
 }
@@ -388,7 +388,7 @@ func (s *Service) reconcile(ctx context.Context, h *compiled.Hunt, ledger ledger
 	// it has the new version. The version is therefore installed everywhere first, so that no old win can be recorded
 	// after the scan below.
 	err := withTimeout(ctx, compiled.MaintainTimeout, func(ctx context.Context) error {
-		_, err := s.catalog.Publish(ctx, h)
+		_, err := s.editor.Publish(ctx, h)
 		return err
 	})
 	if err != nil {

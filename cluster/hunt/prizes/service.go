@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/worker"
 	"cairn/fsm"
@@ -24,9 +25,10 @@ import (
 
 // Service holds the operations on prizes. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	catalog *compiled.Catalog
-	log     *slog.Logger
+	engine    engine.Engine
+	huntCache *compiled.Cache
+	editor    *editor.Editor
+	log       *slog.Logger
 
 	statuses  *aggregate.Shared[string, view.Ledger] // by prize
 	callSweep aggregate.Method[string, struct{}]
@@ -39,8 +41,10 @@ type Service struct {
 }
 
 // New returns the service of a node.
-func New(e engine.Engine, hunts *compiled.Catalog, aggregates *aggregate.Server, log *slog.Logger) *Service {
-	s := &Service{engine: e, catalog: hunts, log: log, batches: map[batchKey]*batch{}}
+func New(
+	e engine.Engine, hunts *compiled.Cache, editor *editor.Editor, aggregates *aggregate.Server, log *slog.Logger,
+) *Service {
+	s := &Service{engine: e, huntCache: hunts, editor: editor, log: log, batches: map[batchKey]*batch{}}
 	s.callSweep = aggregate.NewMethod(aggregates, aggregate.IDSweepPrize, s.serveSweep)
 	s.statuses = aggregate.NewShared(aggregates, aggregate.IDPrizeStatus,
 		func(ctx context.Context, h *compiled.Hunt, prize string) (*view.Ledger, error) {

@@ -95,7 +95,7 @@ func (s *Service) claimAll(
 		if !isReady(p) || ctx.Err() != nil {
 			continue
 		}
-		h, err := s.catalog.LoadVersion(ctx, hunt, p.Version)
+		h, err := s.huntCache.LoadVersion(ctx, hunt, p.Version)
 		if err != nil || s.keepsTurns(h, p.ID) {
 			continue
 		}
@@ -126,7 +126,7 @@ func (s *Service) Complete(
 			version = max(version, p.Version)
 		}
 	}
-	h, err := s.catalog.LoadVersion(ctx, hunt, version)
+	h, err := s.huntCache.LoadVersion(ctx, hunt, version)
 	if err != nil {
 		return fsm.Errorf(fsm.OutcomeUnknown, "cannot load the hunt's prizes; repeat the request with the same key")
 	}

@@ -109,7 +109,7 @@ func (s *Service) lookup(
 	ctx context.Context, session *access.Session, prize string, version uint64,
 ) (*document.Prize, error) {
 	if session.Hunt() == nil || session.Version() < version {
-		h, err := s.catalog.LoadVersion(ctx, session.Ref(), version)
+		h, err := s.huntCache.LoadVersion(ctx, session.Ref(), version)
 		if err != nil {
 			return nil, err
 		}

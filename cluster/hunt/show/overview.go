@@ -6,7 +6,7 @@ import (
 	"cairn/fsm"
 )
 
-// Overview is a hunt as one caller may see it. The catalog fills in what every reader may see of the document, and
+// Overview is a hunt as one caller may see it. Package compiled fills in what every reader may see of the document, and
 // the hunts service adds what depends on the hunt's state and on the caller.
 type Overview struct {
 	ID          fsm.HuntID      `json:"id"`                                       // chosen by the organizer

@@ -48,7 +48,7 @@ func (s *Snapshots) serve(
 		err := s.aggregations.Update(ctx, h.Incarnation, req.Cutoff, key.stale, func(a *aggregation) (int, error) {
 			// The hunt may have been edited while this round waited for another one. Rounds of all versions write the
 			// same log, so the old version's clue values would replace those that a later request has been promised.
-			h, err := s.catalog.Load(ctx, h.Ref())
+			h, err := s.huntCache.Load(ctx, h.Ref())
 			if err != nil {
 				return a.size(), err
 			}
@@ -62,7 +62,7 @@ func (s *Snapshots) serve(
 		return m, err
 	}
 
-	m, age, err := s.rounds.Serve(ctx, s.catalog.Holder(h.ID), fetchKey{key, h.Version}, round)
+	m, age, err := s.rounds.Serve(ctx, s.huntCache.Holder(h.ID), fetchKey{key, h.Version}, round)
 	if err != nil {
 		return standingsResponse{}, err
 	}

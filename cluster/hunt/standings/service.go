@@ -14,7 +14,7 @@ import (
 type Service struct {
 	engine    engine.Engine
 	meta      engine.Metadata
-	catalog   *compiled.Catalog
+	huntCache *compiled.Cache
 	snapshots *Snapshots
 	values    *ValueCache
 
@@ -25,9 +25,9 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, aggregates *aggregate.Server, snapshots *Snapshots, values *ValueCache,
+	e engine.Engine, huntCache *compiled.Cache, aggregates *aggregate.Server, snapshots *Snapshots, values *ValueCache,
 ) *Service {
-	s := &Service{engine: e, meta: e.Metadata(), catalog: catalog, snapshots: snapshots, values: values}
+	s := &Service{engine: e, meta: e.Metadata(), huntCache: huntCache, snapshots: snapshots, values: values}
 	s.histories = aggregate.NewShared(aggregates, aggregate.IDHistory, s.readHistory)
 	s.stats = aggregate.NewShared(aggregates, aggregate.IDStats, s.readSharedStats)
 	s.deadlines = aggregate.NewShared(aggregates, aggregate.IDDeadlines, s.readDeadlines)

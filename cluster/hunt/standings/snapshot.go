@@ -28,8 +28,8 @@ const (
 // node's part in all three roles: a partition's replica, a hunt's aggregator, and the server of requests.
 // It is safe for concurrent use.
 type Snapshots struct {
-	engine  engine.Engine
-	catalog *compiled.Catalog
+	engine    engine.Engine
+	huntCache *compiled.Cache
 
 	// As a partition's replica.
 	logs cache.States[fsm.Slot, rowLog] // by the first slot of the partition
@@ -63,11 +63,11 @@ type fetchKey struct {
 
 // NewSnapshots returns the snapshots of a node. For rejected, see admission.PoolConfig.
 func NewSnapshots(
-	e engine.Engine, hunts *compiled.Catalog, server *aggregate.Server, rejected func(reason string),
+	e engine.Engine, hunts *compiled.Cache, server *aggregate.Server, rejected func(reason string),
 ) *Snapshots {
 	s := &Snapshots{
 		engine:       e,
-		catalog:      hunts,
+		huntCache:    hunts,
 		logs:         cache.NewStates[fsm.Slot, rowLog](hunts.Memory()),
 		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
 		aggregations: cache.NewStates[bool, aggregation](hunts.Memory()),
@@ -89,9 +89,9 @@ func (s *Snapshots) server(c engine.Consistency) aggregate.Method[standingsReque
 
 // Maintain drops the state of hunts that are deleted or no longer read.
 func (s *Snapshots) Maintain(context.Context) {
-	s.logs.Expire(s.catalog.Exists)
-	s.aggregations.Expire(s.catalog.Exists)
-	s.copies.Expire(s.catalog.Exists)
+	s.logs.Expire(s.huntCache.Exists)
+	s.aggregations.Expire(s.huntCache.Exists)
+	s.copies.Expire(s.huntCache.Exists)
 }
 
 // snapshot is an immutable state of a hunt's standings. It is reused for as long as nothing changes.
@@ -129,7 +129,7 @@ func (s *Snapshots) get(
 		get = s.fetches.Next
 	}
 
-	return get(ctx, s.catalog.Holder(h.ID), key, func(ctx context.Context) (*fetched, time.Duration, error) {
+	return get(ctx, s.huntCache.Holder(h.ID), key, func(ctx context.Context) (*fetched, time.Duration, error) {
 		if c != engine.Stale {
 			return s.fetch(ctx, h, key.stateKey, s.callStandings)
 		}

@@ -30,7 +30,7 @@ func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.C
 	if err != nil {
 		return nil, err
 	}
-	h, err := s.catalog.Load(ctx, session.Ref())
+	h, err := s.huntCache.Load(ctx, session.Ref())
 	if err != nil {
 		return nil, err
 	}
@@ -49,20 +49,20 @@ func (s *Service) readStats(ctx context.Context, session *access.Session, c engi
 	if c == engine.Default {
 		return s.stats.Next(ctx, session.Hunt(), struct{}{})
 	}
-	stats, age, err := ReadStats(ctx, s.engine, s.catalog, session.Ref(), c)
+	stats, age, err := ReadStats(ctx, s.engine, s.huntCache, session.Ref(), c)
 	session.Observe(age)
 	return stats, err
 }
 
 func (s *Service) readSharedStats(ctx context.Context, h *compiled.Hunt, _ struct{}) (*view.Stats, error) {
-	stats, _, err := ReadStats(ctx, s.engine, s.catalog, h.Ref(), engine.Default)
+	stats, _, err := ReadStats(ctx, s.engine, s.huntCache, h.Ref(), engine.Default)
 	return stats, err
 }
 
 // ReadStats sums a hunt's counters over all partitions. Clues are in document order,
 // followed by removed clues in order of id.
 func ReadStats(
-	ctx context.Context, e engine.Engine, hunts *compiled.Catalog, ref fsm.HuntRef, c engine.Consistency,
+	ctx context.Context, e engine.Engine, hunts *compiled.Cache, ref fsm.HuntRef, c engine.Consistency,
 ) (*view.Stats, engine.Staleness, error) {
 	parts, age, err := call.ReadAll(ctx, e, view.Scope{Hunt: ref}, c, view.GetStats{})
 	if err != nil {

@@ -115,7 +115,7 @@ type knownValues struct {
 
 // NewValueCache returns an empty cache.
 func NewValueCache(e engine.Engine, snapshots *Snapshots) *ValueCache {
-	memory := snapshots.catalog.Memory()
+	memory := snapshots.huntCache.Memory()
 	return &ValueCache{
 		engine: e, snapshots: snapshots,
 		known: cache.NewLRU[stateKey](

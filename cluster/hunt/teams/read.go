@@ -88,7 +88,7 @@ func (s *Service) GetTail(
 var ErrRevoked = fsm.Errorf(fsm.Unauthenticated, "the team's token was revoked; use the latest one")
 
 // Complete returns a copy of a partition's view of a team, as Get would return it: with the join code and the
-// details of prizes, which only a node's keys and catalog can supply.
+// details of prizes, which only a node's keys and compiled hunts can supply.
 func (s *Service) Complete(session *access.Session, t *view.Team) *view.Team {
 	complete := *t
 	decryptJoinCode(s.engine, &complete)
@@ -120,7 +120,7 @@ func (s *Service) readCurrent(
 	// If the partition has a later version of the hunt than this node, the team may have clues whose texts the
 	// session lacks.
 	if t.Version > session.Version() && c != engine.Stale {
-		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
+		h, err := s.huntCache.Fresh(ctx, session.Ref().ID)
 		if err != nil {
 			return nil, nil, err
 		}

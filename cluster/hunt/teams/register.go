@@ -400,9 +400,9 @@ func (c *teamCount) add(n int64) int64 { return atomic.AddInt64(&c.Teams, n) }
 func (s *Service) countTeams(ctx context.Context, h *compiled.Hunt, _ struct{}) (*teamCount, error) {
 	short, cancel := context.WithTimeout(ctx, teamCountTimeout)
 	defer cancel()
-	stats, _, err := standings.ReadStats(short, s.engine, s.catalog, h.Ref(), engine.Default)
+	stats, _, err := standings.ReadStats(short, s.engine, s.huntCache, h.Ref(), engine.Default)
 	if err != nil { // a partition without a leader gains no teams, and must not block the others
-		stats, _, err = standings.ReadStats(ctx, s.engine, s.catalog, h.Ref(), engine.Stale)
+		stats, _, err = standings.ReadStats(ctx, s.engine, s.huntCache, h.Ref(), engine.Stale)
 	}
 	if err != nil {
 		return nil, err

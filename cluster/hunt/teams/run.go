@@ -30,8 +30,8 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	if err != nil || open == nil {
 		return id, err
 	}
-	s.catalog.ChargeStranger(ctx, open.ID)
-	h, err := s.catalog.Load(ctx, fsm.HuntRef{ID: open.ID, Incarnation: open.Incarnation})
+	s.huntCache.ChargeStranger(ctx, open.ID)
+	h, err := s.huntCache.Load(ctx, fsm.HuntRef{ID: open.ID, Incarnation: open.Incarnation})
 	if err != nil {
 		return "", err
 	}
@@ -64,7 +64,7 @@ func (s *Service) newestOpen(
 			continue
 		}
 
-		sum, err := s.catalog.Summary(ctx, st, run)
+		sum, err := s.huntCache.Summary(ctx, st, run)
 		switch {
 		case err != nil:
 			return nil, err

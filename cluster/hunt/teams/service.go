@@ -19,13 +19,13 @@ import (
 
 // Service holds the operations on teams. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	catalog *compiled.Catalog
-	access  *access.Authorizer
-	values  *standings.ValueCache
-	hunts   *hunts.Service
-	log     *slog.Logger
+	engine    engine.Engine
+	meta      engine.Metadata
+	huntCache *compiled.Cache
+	access    *access.Authorizer
+	values    *standings.ValueCache
+	hunts     *hunts.Service
+	log       *slog.Logger
 
 	teamCounts *aggregate.Shared[struct{}, teamCount]
 	wrongCodes *admission.RateLimiter // see maxWrongCodes
@@ -33,13 +33,13 @@ type Service struct {
 
 // New returns the service of a node.
 func New(
-	e engine.Engine, catalog *compiled.Catalog, access *access.Authorizer, values *standings.ValueCache,
+	e engine.Engine, huntCache *compiled.Cache, access *access.Authorizer, values *standings.ValueCache,
 	hunts *hunts.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
 	s := &Service{
 		engine:     e,
 		meta:       e.Metadata(),
-		catalog:    catalog,
+		huntCache:  huntCache,
 		access:     access,
 		values:     values,
 		hunts:      hunts,

@@ -34,7 +34,7 @@ var faultsOfFirstRelease = []struct {
 		"cluster", "listHunts",
 		[]string{`/v1/hunts\?.* as stranger.*admission.Spend`},
 		[]clustertest.Change{
-			{File: "cluster/hunt/hunts/view.go", Old: `return s.catalog.PublicHunts(ctx, st, order, after, "")`},
+			{File: "cluster/hunt/hunts/view.go", Old: `return s.huntCache.PublicHunts(ctx, st, order, after, "")`},
 			{File: "cluster/hunt/compiled/cache.go", Old: "admission.Spend(ctx, document.ReadWork(raw))", New: ""},
 		},
 	},

@@ -37,16 +37,16 @@ const (
 
 // Server holds the methods of a node. They must be declared before its first request.
 type Server struct {
-	engine   engine.Engine
-	catalog  *compiled.Catalog
-	rejected func(reason string)
-	handlers map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error)
+	engine    engine.Engine
+	huntCache *compiled.Cache
+	rejected  func(reason string)
+	handlers  map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error)
 }
 
 // NewServer returns a server without methods. For rejected, see admission.PoolConfig.
-func NewServer(e engine.Engine, hunts *compiled.Catalog, rejected func(reason string)) *Server {
+func NewServer(e engine.Engine, hunts *compiled.Cache, rejected func(reason string)) *Server {
 	return &Server{
-		engine: e, catalog: hunts, rejected: rejected,
+		engine: e, huntCache: hunts, rejected: rejected,
 		handlers: map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error){},
 	}
 }
@@ -68,7 +68,7 @@ func (s *Server) Serve(ctx context.Context, encoded []byte) ([]byte, error) {
 	if handle == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "unknown method %d: this node may be older than its caller", req.Method)
 	}
-	h, err := s.catalog.LoadVersion(ctx, req.Hunt, req.Version)
+	h, err := s.huntCache.LoadVersion(ctx, req.Hunt, req.Version)
 	if err != nil {
 		return nil, err
 	}

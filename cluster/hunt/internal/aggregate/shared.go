@@ -81,8 +81,8 @@ func newSharedRead(s *Server) *sharedRead {
 		computed: cache.NewRecent[sharedKey, encoded](s.engine.Go, s.rejected),
 		fetched:  cache.NewRecent[sharedKey, any](s.engine.Go, s.rejected),
 		kept: cache.NewLRU[sharedKey](
-			s.catalog.Memory().Scale(maxKept),
-			s.catalog.Memory().Scale(admission.AggregateBytes),
+			s.huntCache.Memory().Scale(maxKept),
+			s.huntCache.Memory().Scale(admission.AggregateBytes),
 			func(e encoded) int { return len(e.body) },
 		),
 	}
@@ -112,7 +112,7 @@ type lookup func(context.Context, admission.Holder, sharedKey, cache.AgedFetch[a
 
 func (s *sharedRead) get(ctx context.Context, h *compiled.Hunt, args any, lookup lookup) (any, error) {
 	key := sharedKey{h.Incarnation, h.Version, args}
-	f, _, err := lookup(ctx, s.server.catalog.Holder(h.ID), key, s.fetcher(h, key))
+	f, _, err := lookup(ctx, s.server.huntCache.Holder(h.ID), key, s.fetcher(h, key))
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (s *sharedRead) serve(ctx context.Context, h *compiled.Hunt, args any, have
 		body := wire.Marshal(value)
 		return encoded{body, xxhash.Sum64(body)}, nil
 	}
-	result, age, err := s.computed.Serve(ctx, s.server.catalog.Holder(h.ID), key, compute)
+	result, age, err := s.computed.Serve(ctx, s.server.huntCache.Holder(h.ID), key, compute)
 	if err != nil || result.hash == have {
 		return sharedResponse{Age: age}, err
 	}

@@ -2,6 +2,7 @@ package compiled
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,78 +16,67 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunttest"
-	"cairn/cluster/worker"
 	"cairn/fsm"
-	"cairn/fsm/audit"
-	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 )
 
-const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]}`
+// The exported functions of this file serve the tests of package compiled_test, which import packages above this one.
 
-// The exported functions of this file serve list_test.go, which imports packages above this one.
-
-func NewForTest(e engine.Engine) *Catalog {
-	return New(e, worker.NewPool(worker.Config{}), slog.New(slog.DiscardHandler), 0, false)
+func NewForTest(e engine.Engine) *Cache {
+	return NewCache(e, slog.New(slog.DiscardHandler), 0)
 }
 
-func CacheContents(c *Catalog) ([]*Summary, []*Hunt) {
-	return c.cache.summaries.Values(), c.cache.lru.Values()
+func CacheContents(c *Cache) ([]*Summary, []*Hunt) {
+	return c.summaries.Values(), c.lru.Values()
 }
 
 // BlockParsing takes all leases.
-func BlockParsing(c *Catalog) {
-	c.cache.leases.pool.Acquire(context.Background(), admission.Claim{Units: minLeases})
+func BlockParsing(c *Cache) {
+	c.leases.pool.Acquire(context.Background(), admission.Claim{Units: minLeases})
 }
 
-// CreateUnchecked stores a public hunt without parsing its document.
-func CreateUnchecked(ctx context.Context, c *Catalog, id fsm.HuntID, raw []byte) error {
-	_, err := c.store(ctx, audit.Act{}, id, raw, func(stored storedDocument) controller.Command {
-		return &catalog.CreateHunt{
-			Now: c.meta.Now(), Hunt: id, State: "open", Hash: stored.hash, File: stored.file,
-			Listing: catalog.Listing{Public: true},
-		}
-	})
+// CreateUnchecked adds a public hunt to the catalog, without parsing or caching its document.
+func CreateUnchecked(ctx context.Context, c *Cache, id fsm.HuntID, raw []byte) error {
+	sealed, err := SealDocument(c.cipher, raw)
+	if err != nil {
+		return err
+	}
+
+	cmd := &catalog.CreateHunt{
+		Now:     c.meta.Now(),
+		Hunt:    id,
+		State:   "open",
+		Hash:    sha256.Sum256(sealed),
+		File:    catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(raw))},
+		Listing: ListingOf(c.cipher, &document.Document{ID: id, Public: true}),
+	}
+	if err := c.documents.Stage(ctx, cmd, sealed); err != nil {
+		return err
+	}
+	_, err = c.meta.Propose(ctx, cmd)
 	return err
 }
 
-// CreateHunts creates hunts h0 to h(n-1) and empties the cache, as a restart would.
-func CreateHunts(t *testing.T, c *Catalog, n int) {
+// CreateHunts creates hunts h0 to h(n-1). They are not cached, as after a restart.
+func CreateHunts(t *testing.T, c *Cache, n int) {
 	t.Helper()
 	for i := range n {
-		document := strings.Replace(testHunt, `"h"`, fmt.Sprintf(`"h%d"`, i), 1)
-		if _, _, err := c.Create(t.Context(), audit.Act{}, []byte(document)); err != nil {
+		id := fsm.HuntID(fmt.Sprint("h", i))
+		source := fmt.Appendf(nil, `{"id":%q,"public":true,"clues":[{"id":"a","answers":["yes"]}]}`, id)
+		if err := CreateUnchecked(t.Context(), c, id, source); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.cache = newHuntCache(c.engine.Documents(), c.cipher, 0)
 }
 
-// TestInstallWaits checks that a request waits for another request's install no
-// longer than its own deadline.
-func TestInstallWaits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		e := hunttest.NewBareEngine()
-		c := NewForTest(e)
-		h, _, err := c.Create(t.Context(), audit.Act{}, []byte(testHunt))
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, sem := e.Replicas()[0], make(chan struct{}, 1)
-		c.installing.Store(r.ID(), sem)
-		sem <- struct{}{}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		start := time.Now()
-		if err := c.Install(ctx, r, h); fsm.KindOf(err) != fsm.Unavailable || time.Since(start) != time.Second {
-			t.Errorf("got %v after %v, want Unavailable at the deadline", err, time.Since(start))
-		}
-		<-sem
-		if err := c.Install(t.Context(), r, h); err != nil || installedVersion(r, h.Hunt) != 1 {
-			t.Errorf("after the other install: %v", err)
-		}
-	})
+// createAndGet creates hunt h, and compiles it.
+func createAndGet(ctx context.Context, c *Cache, source string) (*Hunt, error) {
+	if err := CreateUnchecked(ctx, c, "h", []byte(source)); err != nil {
+		return nil, err
+	}
+	return c.Get(ctx, "h")
 }
 
 func TestConcurrentRequestsCompileOnce(t *testing.T) {
@@ -119,7 +109,7 @@ func TestCacheFollowsMemory(t *testing.T) {
 		{admission.BaseMemory * 3 / 2, 16 << 20, 12},
 		{0, admission.CompiledHuntBytes + 1, 1},
 	} {
-		c := newHuntCache(nil, nil, tt.memory)
+		c := NewCache(hunttest.NewBareEngine(), nil, tt.memory)
 		for i := range uint64(4 * tt.want) {
 			entry := catalog.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
 			c.put(&Hunt{Hunt: entry, memory: tt.size})
@@ -156,15 +146,15 @@ func TestNodeShedsCompilations(t *testing.T) {
 		}
 
 		evicted, _ := c.meta.State().Hunt("h0")
-		c.cache.lru.RemoveFunc(func(inc fsm.Incarnation) bool { return inc == evicted.Incarnation })
-		c.cache.node.Quota("").Spend(time.Duration(runtime.GOMAXPROCS(0)) * time.Hour)
+		c.lru.RemoveFunc(func(inc fsm.Incarnation) bool { return inc == evicted.Incarnation })
+		c.node.Quota("").Spend(time.Duration(runtime.GOMAXPROCS(0)) * time.Hour)
 		if evicted, cached := get("h0"), get("h1"); fsm.KindOf(evicted) != fsm.Overloaded || cached != nil {
 			t.Errorf("the evicted hunt: %v; the cached one: %v", evicted, cached)
 		}
 
 		time.Sleep(unusedAfter)
 		c.Maintain(t.Context())
-		if n := len(c.cache.lru.Values()); n != 0 {
+		if n := len(c.lru.Values()); n != 0 {
 			t.Errorf("%d unused hunts are cached", n)
 		}
 		if err := get("h1"); err != nil {
@@ -198,13 +188,14 @@ func TestCacheCountsCompiledSize(t *testing.T) {
 	} {
 		c := NewForTest(hunttest.NewBareEngine())
 		source := `{"id":"h","clues":` + list(`{"id":"c%d",`+fields+`}`, 100) + `}`
-		h, _, err := c.Create(t.Context(), audit.Act{}, []byte(source))
+		h, err := createAndGet(t.Context(), c, source)
 		if err != nil {
 			t.Fatal(err)
 		}
 		counted := h.memory
+		deletion := &catalog.DeleteHunt{Now: c.meta.Now(), Hunt: "h", Incarnation: h.Incarnation}
 		before := heap()
-		if err := c.Delete(t.Context(), audit.Act{}, "h"); err != nil {
+		if _, err := c.meta.Propose(t.Context(), deletion); err != nil {
 			t.Fatal(err)
 		}
 		c.Maintain(t.Context())
@@ -221,7 +212,7 @@ func TestCacheCountsDerivedSolutions(t *testing.T) {
 		const format = `{"id": "h", "languages": ["en", "de", "es", "fr", "it", "nl"], "show_answers": %t,
 			"clues": [{"id": "c", "title": "Gate", "answers": [%q]}]}`
 		source := fmt.Sprintf(format, showAnswers, strings.Repeat("a", 200))
-		h, _, err := NewForTest(hunttest.NewBareEngine()).Create(t.Context(), audit.Act{}, []byte(source))
+		h, err := createAndGet(t.Context(), NewForTest(hunttest.NewBareEngine()), source)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package compiled
+package editor
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -21,36 +22,40 @@ type NewCopy struct {
 
 // CreateCopy adds a draft with the document of source and new codes. Unlike a run, it begins a series of its own.
 // Repeating the call with the same key returns created false. It copies no files. An empty owner is the admin.
-func (c *Catalog) CreateCopy(
-	ctx context.Context, act audit.Act, source *Hunt, owner string, in NewCopy,
-) (h *Hunt, created bool, _ error) {
-	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
+func (e *Editor) CreateCopy(
+	ctx context.Context, act audit.Act, source *compiled.Hunt, owner string, in NewCopy,
+) (h *compiled.Hunt, created bool, _ error) {
+	draft, err := e.rewrite(ctx, source, func(doc *document.Document) {
 		doc.ID = cmp.Or(in.ID, copyID(source, owner, in.Key))
 		doc.Title = cmp.Or(in.Title, doc.Title)
 		doc.PrepareCopy()
 		if in.StartsAt != 0 {
-			doc.Reschedule(in.StartsAt, source.assumedStart())
+			doc.Reschedule(in.StartsAt, assumedStart(source))
 		}
 	})
 	if err != nil {
 		return nil, false, err
 	}
 
-	if err := c.meta.ReadIndex(ctx); err != nil {
+	if err := e.meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
 	}
 
 	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
 	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
-	h, created, err = c.createFor(ctx, act, draft, owner)
-	if err == nil && h.Series() == source.Series() {
+	result, created, err := e.createFor(ctx, act, draft, owner)
+	if err != nil {
+		return nil, created, err
+	}
+	h = result.Hunt
+	if h.Series() == source.Series() {
 		return nil, false, fsm.Errorf(fsm.Conflict, "hunt %s already exists: choose another id for the copy", h.ID)
 	}
-	return h, created, err
+	return h, created, nil
 }
 
 // copyID returns an id such as city-3fa91c, which is the same for every attempt with one key.
-func copyID(source *Hunt, owner, key string) fsm.HuntID {
+func copyID(source *compiled.Hunt, owner, key string) fsm.HuntID {
 	if owner != "" {
 		return withSuffix(source.ID, key) // chooseID replaces this suffix by a random one
 	}

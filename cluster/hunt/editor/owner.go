@@ -1,4 +1,4 @@
-package compiled
+package editor
 
 import (
 	"crypto/rand"
@@ -23,11 +23,11 @@ type origin struct {
 }
 
 // ownerOf returns the owner of the hunts that an actor creates from a document.
-func (c *Catalog) ownerOf(actor audit.Actor) (string, error) {
+func (e *Editor) ownerOf(actor audit.Actor) (string, error) {
 	if actor.Role != catalog.RoleCreator {
 		return "", nil
 	}
-	token, _ := c.meta.State().Token(actor.Token)
+	token, _ := e.meta.State().Token(actor.Token)
 	if token.Owner == "" {
 		return "", fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
 	}
@@ -45,7 +45,7 @@ const (
 )
 
 // chooseID returns the id of a new hunt whose document declares an id, and its catalog.Hunt.RequestedID.
-func (c *Catalog) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.HuntID) {
+func (e *Editor) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.HuntID) {
 	if from.owner == "" {
 		return declared, ""
 	}
@@ -53,7 +53,7 @@ func (c *Catalog) chooseID(declared fsm.HuntID, from origin) (id, requested fsm.
 	// A retry must name the hunt of the first attempt. The retry of a run finds the hunt by its key instead.
 	if from.runOf == 0 {
 		requested = declared
-		if h, exists := c.meta.State().RequestedHunt(from.owner, requested); exists {
+		if h, exists := e.meta.State().RequestedHunt(from.owner, requested); exists {
 			return h.ID, requested
 		}
 	}

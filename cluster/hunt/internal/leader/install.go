@@ -1,39 +1,72 @@
-package compiled
+package leader
 
 import (
 	"context"
 	"errors"
-	"iter"
+	"log/slog"
+	"sync"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/partition"
 )
 
+// Installer brings the partitions' copies of hunts up to the catalog's versions. It is safe for concurrent use.
+type Installer struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	cache  *compiled.Cache
+	log    *slog.Logger
+
+	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
+	// that concurrent requests do not each propose the same rules.
+	installing sync.Map
+	// tooLarge holds the latest maxTooLarge rejections of installations. It is an interface, like lowBudgets.
+	tooLarge interface {
+		Get(installation) (*fsm.Error, bool)
+		Add(installation, *fsm.Error) (evicted bool)
+	}
+	// lowBudgets holds the warnings that were logged. Its type is an interface for the reason given in package ordered.
+	lowBudgets interface {
+		ContainsOrAdd(lowBudget, struct{}) (found, evicted bool)
+	}
+}
+
+// NewInstaller returns the installer of a node.
+func NewInstaller(e engine.Engine, cache *compiled.Cache, log *slog.Logger) *Installer {
+	in := &Installer{engine: e, meta: e.Metadata(), cache: cache, log: log}
+	in.lowBudgets, _ = lru.New[lowBudget, struct{}](maxLowBudgets) // the size is valid
+	in.tooLarge, _ = lru.New[installation, *fsm.Error](maxTooLarge)
+	return in
+}
+
 // PrepareInstall returns the command that installs the given version of a hunt or a later one.
-func (c *Catalog) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
-	h, err := c.LoadVersion(ctx, ref, version)
+func (in *Installer) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
+	h, err := in.cache.LoadVersion(ctx, ref, version)
 	if err != nil {
 		return nil, err
 	}
-	return h.installCommand(), nil
+	return installCommand(h), nil
 }
 
 // LoadFor returns h or a later version that the replica can install. A small hunt lives in one partition (see
 // fsm.Layout); if that is another one, the error is Moved.
-func (c *Catalog) LoadFor(ctx context.Context, r engine.Replica, h *Hunt) (*Hunt, error) {
+func (in *Installer) LoadFor(ctx context.Context, r engine.Replica, h *compiled.Hunt) (*compiled.Hunt, error) {
 	if belongs(r, h) {
 		return h, nil
 	}
 
 	// The node that has routed the command here may know that the hunt has spread, while this one does not yet.
-	if err := c.meta.ReadIndex(ctx); err != nil {
+	if err := in.meta.ReadIndex(ctx); err != nil {
 		return nil, err
 	}
-	h, err := c.Load(ctx, h.Ref())
+	h, err := in.cache.Load(ctx, h.Ref())
 	if err == nil && !belongs(r, h) {
 		return nil, partition.ErrMoved
 	}
@@ -41,7 +74,7 @@ func (c *Catalog) LoadFor(ctx context.Context, r engine.Replica, h *Hunt) (*Hunt
 }
 
 // belongs reports whether the replica's partition may hold teams of h.
-func belongs(r engine.Replica, h *Hunt) (ok bool) {
+func belongs(r engine.Replica, h *compiled.Hunt) (ok bool) {
 	r.View(func(m *partition.Machine) {
 		_, installed := m.Layout(h.Ref())
 		ok = installed || !h.Layout.Small || m.Info().Range.Contains(h.Layout.Home)
@@ -50,13 +83,13 @@ func belongs(r engine.Replica, h *Hunt) (ok bool) {
 }
 
 // Install proposes a hunt's version unless the replica has it already.
-func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error {
+func (in *Installer) Install(ctx context.Context, r engine.Replica, h *compiled.Hunt) error {
 	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
 
 	// After an edit, every waiting command finds the version missing. The first proposes it, and the others wait here.
-	entry, _ := c.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
+	entry, _ := in.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
 	sem := entry.(chan struct{})
 	select {
 	case sem <- struct{}{}:
@@ -75,12 +108,12 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 	// A version that is too large for the partition stays so until the hunt is edited. Proposing it again for each
 	// guess would hold up the partition's other hunts.
 	attempt := installation{r.ID(), h.Incarnation, h.Version}
-	if rejection, known := c.tooLarge.Get(attempt); known {
+	if rejection, known := in.tooLarge.Get(attempt); known {
 		return rejection
 	}
-	res, err := r.Propose(ctx, h.installCommand())
+	res, err := r.Propose(ctx, installCommand(h))
 	if res.Err != nil && res.Err.Kind == fsm.TooLarge {
-		c.tooLarge.Add(attempt, res.Err)
+		in.tooLarge.Add(attempt, res.Err)
 	}
 	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
 		return res.Err
@@ -122,71 +155,36 @@ func VersionIn(m *partition.Machine, h *catalog.Hunt) uint64 {
 	return 0
 }
 
-// MaintainTimeout bounds the work of background maintenance for one partition or one deleted hunt.
-const MaintainTimeout = 3 * time.Second
-
-// Maintain finishes interrupted changes. Each partition's leader brings its
-// hunts up to the catalog's version, and the controller's leader removes the
-// tombstone of a deleted hunt once every partition has applied the deletion.
-// It also records the storage of owners' hunts.
-// Whatever fails is retried by the next call.
-func (c *Catalog) Maintain(ctx context.Context) {
-	c.measurePressure()
-	st := c.meta.State()
-	c.cache.expire(st)
-	for _, r := range c.engine.Replicas() {
+// Reconcile finishes interrupted changes in the partitions that this node leads. The next call retries what fails.
+func (in *Installer) Reconcile(ctx context.Context) {
+	st := in.meta.State()
+	for _, r := range in.engine.Replicas() {
 		if r.Leads() {
-			c.reconcile(ctx, r, st)
-		}
-	}
-	c.recordStorage(ctx, st)
-	if c.meta.Leads() {
-		for _, h := range st.Deleted() {
-			c.removeTombstone(ctx, h)
-		}
-	}
-}
-
-// LoadedHunts yields the entries in st of the hunts that a replica has in memory. Periodic work goes through these
-// and never through the catalog, which also holds years of history. The replica is not locked during the loop.
-func LoadedHunts(r engine.Replica, st *controller.State) iter.Seq2[fsm.HuntRef, catalog.Hunt] {
-	return func(yield func(fsm.HuntRef, catalog.Hunt) bool) {
-		var refs []fsm.HuntRef
-		r.View(func(m *partition.Machine) {
-			for ref := range m.Layouts() {
-				refs = append(refs, ref)
-			}
-		})
-
-		for _, ref := range refs {
-			entry, exists := st.HuntByIncarnation(ref.Incarnation)
-			if exists && entry.ID == ref.ID && !yield(ref, entry) {
-				return
-			}
+			in.reconcile(ctx, r, st)
 		}
 	}
 }
 
 // reconcile applies to a partition that this node leads the edits and deletions that it has missed.
-func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
-	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
+func (in *Installer) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
 	// A hunt that the partition has not loaded is installed by the first command that needs it.
-	for _, entry := range LoadedHunts(r, st) {
-		c.logLowBudget(r, &entry)
+	for _, entry := range compiled.LoadedHunts(r, st) {
+		in.logLowBudget(r, &entry)
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
-		err := engine.Contain(c.log, entry.ID, func() error {
-			h, err := c.Compile(ctx, st, entry)
+		err := engine.Contain(in.log, entry.ID, func() error {
+			h, err := in.cache.Compile(ctx, st, entry)
 			if err != nil {
 				return err
 			}
-			return c.Install(ctx, r, h)
+			return in.Install(ctx, r, h)
 		})
 		if err != nil && !errors.Is(err, context.Canceled) {
-			c.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
+			in.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
 				"partition", r.ID(), "err", err)
 		}
 	}
@@ -195,24 +193,35 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 		if installedVersion(r, entry) == 0 {
 			continue
 		}
-		res, err := r.Propose(ctx, deleteCommand(entry))
+		res, err := r.Propose(ctx, partition.DeleteHunt(entry.ID, entry.Incarnation))
 		if err == nil && res.Err != nil {
 			err = res.Err
 		}
 		if err != nil {
-			c.log.Warn("failed to delete a hunt; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
+			in.log.Warn("failed to delete a hunt; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
 		}
 	}
 }
 
-func (c *Catalog) removeTombstone(ctx context.Context, h catalog.Hunt) {
-	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
-	defer cancel()
-	if c.engine.Broadcast(ctx, deleteCommand(h)) == nil {
-		_, _ = c.meta.Propose(ctx, &catalog.ForgetDeleted{Incarnation: h.Incarnation})
+// RemoveTombstones removes each deleted hunt from the catalog once every partition has applied the deletion, if this
+// node leads the controller. The next call retries what fails.
+func (in *Installer) RemoveTombstones(ctx context.Context) {
+	if !in.meta.Leads() {
+		return
+	}
+	for _, h := range in.meta.State().Deleted() {
+		in.removeTombstone(ctx, h)
 	}
 }
 
-func deleteCommand(h catalog.Hunt) *partition.Command {
-	return partition.DeleteHunt(h.ID, h.Incarnation)
+func (in *Installer) removeTombstone(ctx context.Context, h catalog.Hunt) {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+	defer cancel()
+	if in.engine.Broadcast(ctx, partition.DeleteHunt(h.ID, h.Incarnation)) == nil {
+		_, _ = in.meta.Propose(ctx, &catalog.ForgetDeleted{Incarnation: h.Incarnation})
+	}
+}
+
+func installCommand(h *compiled.Hunt) *partition.Command {
+	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Layout, h.Rules)
 }

@@ -1,4 +1,4 @@
-package compiled
+package editor
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -24,22 +25,22 @@ type NewRun struct {
 
 // CreateRun adds a draft with the document of source to its series. Repeating the call with the same key
 // returns created false. It copies no files.
-func (c *Catalog) CreateRun(
-	ctx context.Context, act audit.Act, source *Hunt, run NewRun,
-) (h *Hunt, created bool, _ error) {
-	draft, err := c.rewrite(ctx, source, func(doc *document.Document) {
-		doc.ID = cmp.Or(run.ID, nextRunID(c.meta.State(), source.Series()))
+func (e *Editor) CreateRun(
+	ctx context.Context, act audit.Act, source *compiled.Hunt, run NewRun,
+) (h *compiled.Hunt, created bool, _ error) {
+	draft, err := e.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = cmp.Or(run.ID, nextRunID(e.meta.State(), source.Series()))
 		if source.Owner != "" && run.ID == "" {
-			doc.ID = ownedRunID(c.meta.State(), source.Series())
+			doc.ID = ownedRunID(e.meta.State(), source.Series())
 		}
 		doc.RunName = run.Name
 		doc.State = "draft"
 		doc.ClaimsAccepted = false
 		doc.RemovePrizeCodes()
 
-		newStart := cmp.Or(run.StartsAt, max(cmp.Or(doc.StartsAt, source.assumedStart()), wholeMinute(c.meta.Now())))
+		newStart := cmp.Or(run.StartsAt, max(cmp.Or(doc.StartsAt, assumedStart(source)), wholeMinute(e.meta.Now())))
 		startsByHand := doc.StartsAt == 0 && run.StartsAt == 0
-		doc.Reschedule(newStart, source.assumedStart())
+		doc.Reschedule(newStart, assumedStart(source))
 		if startsByHand {
 			doc.StartsAt = 0
 		}
@@ -50,15 +51,19 @@ func (c *Catalog) CreateRun(
 
 	key := sha256.Sum256([]byte(run.Key))
 	from := origin{owner: source.Owner, runOf: source.Incarnation, runKey: hex.EncodeToString(key[:16])}
-	h, created, err = c.create(ctx, act, draft, from)
-	if err == nil && run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID) {
+	result, created, err := e.create(ctx, act, draft, from)
+	if err != nil {
+		return nil, created, err
+	}
+	h = result.Hunt
+	if run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID) {
 		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key has created %s; choose a new one", h.ID)
 	}
-	return h, created, err
+	return h, created, nil
 }
 
 // assumedStart returns the start of a hunt whose document has none: when it was last opened, or else created.
-func (h *Hunt) assumedStart() fsm.Time { return wholeMinute(h.Opened) }
+func assumedStart(h *compiled.Hunt) fsm.Time { return wholeMinute(h.Opened) }
 
 // wholeMinute rounds a time down.
 func wholeMinute(t fsm.Time) fsm.Time { return t - t%fsm.Time(time.Minute.Microseconds()) }
@@ -97,26 +102,27 @@ func organizesOneHunt(st *controller.State, actor audit.Actor) bool {
 	if token, stored := st.Token(actor.Token); stored {
 		return token.Hunt != ""
 	}
-	return actor.Role == RoleOrganizer && actor.Name != "" // a colleague can revoke its own token during a request
+	// A colleague can revoke its own token during a request.
+	return actor.Role == compiled.RoleOrganizer && actor.Name != ""
 }
 
 // checkSchedule keeps the organizer of only one run from taking the scans of another. All runs have the same sheets,
 // which lead to the newest one that is under way. Such an organizer may therefore not open its run, or extend its
 // schedule, into the time of another. An empty state, or a nil document, keeps the hunt's.
-func (c *Catalog) checkSchedule(
+func (e *Editor) checkSchedule(
 	ctx context.Context, act audit.Act, id fsm.HuntID, state string, doc *document.Document,
 ) error {
-	st := c.meta.State()
+	st := e.meta.State()
 	entry, exists := st.Hunt(id)
 	if !exists || !organizesOneHunt(st, act.Actor) {
 		return nil
 	}
-	sum, err := c.Summary(ctx, st, entry)
+	sum, err := e.cache.Summary(ctx, st, entry)
 	if err != nil {
 		return err
 	}
 
-	now := c.meta.Now()
+	now := e.meta.Now()
 	wanted := periodOf(sum.StartsAt, sum.EndsAt, now)
 	wasOpen := receivesScans(entry.State) && !entry.InTrash()
 	gainsTime := !wasOpen && receivesScans(cmp.Or(state, entry.State))
@@ -132,10 +138,10 @@ func (c *Catalog) checkSchedule(
 
 	for _, run := range st.Runs(id) {
 		older := run.RunNumber() < entry.RunNumber()
-		if run.ID == id || run.InTrash() || run.State == "closed" || IsDraft(&run) && !older {
+		if run.ID == id || run.InTrash() || run.State == "closed" || compiled.IsDraft(&run) && !older {
 			continue
 		}
-		sum, err := c.Summary(ctx, st, run)
+		sum, err := e.cache.Summary(ctx, st, run)
 		if err != nil {
 			return err
 		}

@@ -1,27 +1,30 @@
-package compiled
+package editor
 
 import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/document/pairing"
 	"cairn/cluster/hunt/document/translation"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/worker"
 	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
 )
 
 // This file has the work on a posted document, which runs in a worker unless the document is small. The node itself
 // parses only the stored form that a worker has produced.
-
-// Workers returns the node's workers.
-func (c *Catalog) Workers() *worker.Pool { return c.workers }
 
 type canonicalInput struct {
 	Source []byte
@@ -43,8 +46,8 @@ func canonical(ctx context.Context, in *canonicalInput, _ worker.Streams) (*[]by
 }
 
 // Canonical returns a posted document as canonical JSON. The errors are those of document.Parse and worker.Task.Run.
-func (c *Catalog) Canonical(ctx context.Context, source []byte, isYAML bool) ([]byte, error) {
-	out, err := canonicalTask.Run(ctx, c.workers, &canonicalInput{source, isYAML}, document.DraftOptions(source))
+func (e *Editor) Canonical(ctx context.Context, source []byte, isYAML bool) ([]byte, error) {
+	out, err := canonicalTask.Run(ctx, e.workers, &canonicalInput{source, isYAML}, document.DraftOptions(source))
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +56,7 @@ func (c *Catalog) Canonical(ctx context.Context, source []byte, isYAML bool) ([]
 
 // IDOf returns the id in a posted document of JSON, which it only scans. If there is no valid id, the error lists all
 // of the document's problems.
-func (c *Catalog) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
+func (e *Editor) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
 	var head struct {
 		ID fsm.HuntID `json:"id"`
 	}
@@ -61,7 +64,7 @@ func (c *Catalog) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
 		return head.ID, nil
 	}
 
-	source, err := c.Canonical(ctx, source, false)
+	source, err := e.Canonical(ctx, source, false)
 	if err == nil {
 		err = json.Unmarshal(source, &head)
 	}
@@ -73,6 +76,12 @@ type Advice struct {
 	Warnings     document.Problems
 	WithoutHTTPS document.Problems   // further warnings, if players reach the server over plain HTTP
 	Files        []document.MediaRef // which may deserve warnings of their own
+}
+
+// Result is the version of a hunt that has a posted document.
+type Result struct {
+	*compiled.Hunt
+	Advice Advice
 }
 
 // completeInput holds a posted document, and the arguments of document.Document.Generate.
@@ -143,63 +152,48 @@ type prepared struct {
 	doc      *document.Document // of Stored
 	rules    *rules.Hunt
 	salt     [32]byte
-	previous *Hunt // empty for a new hunt; see Catalog.replaced
+	previous *compiled.Hunt // empty for a new hunt; see Editor.replaced
 }
 
 // smallPrevious is the most work of a replaced document that the node parses itself for an edit.
 const smallPrevious = 20 * time.Millisecond
 
 // complete converts a posted document for the hunt with that id, which need not exist.
-func (c *Catalog) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
-	st := c.meta.State()
+func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
+	st := e.meta.State()
 	in := &completeInput{Source: source, ID: id}
 	options := document.DraftOptions(source)
 
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
 	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
-	p := prepared{previous: new(Hunt)}
+	p := prepared{previous: new(compiled.Hunt)}
 	if entry, exists := st.Hunt(id); exists {
 		p.salt = entry.Salt
-		if p.previous, err = c.replaced(ctx, st, entry); err != nil {
+		if p.previous, err = e.replaced(ctx, st, entry); err != nil {
 			return nil, err
 		}
 		in.Previous = p.previous.JSON
-		options.Small = options.Small && p.previous.work <= smallPrevious
+		options.Small = options.Small && p.previous.Work() <= smallPrevious
 	} else {
 		rand.Read(p.salt[:])
 	}
-	in.Secret = c.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
+	in.Secret = e.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
 
-	if p.completed, err = completeTask.Run(ctx, c.workers, in, options); err != nil {
+	if p.completed, err = completeTask.Run(ctx, e.workers, in, options); err != nil {
 		return nil, err
 	}
-	return &p, c.parseStored(ctx, p.Stored, func(doc *document.Document) (err error) {
+	return &p, e.parseStored(ctx, p.Stored, func(doc *document.Document) (err error) {
 		p.doc = doc
 		if p.rules, err = doc.Rules(rules.Open); err != nil {
 			return err
 		}
-		return admission.Hold(ctx, heapSize(doc, p.rules))
+		return admission.Hold(ctx, cache.HeapSize(doc, p.rules))
 	})
 }
 
-// advise returns h with the advice about the document. It makes a copy, because h is shared.
-func (p *prepared) advise(h *Hunt) *Hunt {
-	advised := *h
-	advised.Advice = &p.Advice
-	return &advised
-}
-
-// WithLease calls parse with a lease for compiling. It is for work on a private copy of a stored document.
-func (c *Catalog) WithLease(ctx context.Context, parse func() error) error {
-	uncached := func() *Hunt { return nil }
-	read := func() (*Hunt, error) { return nil, parse() }
-	_, err := load(ctx, c.cache.leases, admission.HolderOf(ctx).Tenant, uncached, read)
-	return err
-}
-
 // parseStored calls use with a lease and a document that it may modify. The caller pays for parsing that.
-func (c *Catalog) parseStored(ctx context.Context, stored []byte, use func(*document.Document) error) error {
-	return c.WithLease(ctx, func() error {
+func (e *Editor) parseStored(ctx context.Context, stored []byte, use func(*document.Document) error) error {
+	return e.cache.WithLease(ctx, func() error {
 		doc, err := document.ParseStored(stored)
 		if err != nil {
 			return err
@@ -210,11 +204,23 @@ func (c *Catalog) parseStored(ctx context.Context, stored []byte, use func(*docu
 }
 
 // rewrite returns the document of h as JSON, after edit has changed it.
-func (c *Catalog) rewrite(ctx context.Context, h *Hunt, edit func(*document.Document)) (source []byte, _ error) {
-	err := c.parseStored(ctx, h.JSON, func(doc *document.Document) error {
+func (e *Editor) rewrite(
+	ctx context.Context, h *compiled.Hunt, edit func(*document.Document),
+) (source []byte, _ error) {
+	err := e.parseStored(ctx, h.JSON, func(doc *document.Document) error {
 		edit(doc)
 		source = doc.JSON()
 		return admission.Hold(ctx, cap(source))
 	})
 	return source, err
+}
+
+// replaced returns the version of a hunt that an edit replaces. It is empty if this node cannot read the document,
+// which must not prevent its replacement.
+func (e *Editor) replaced(ctx context.Context, st *controller.State, entry catalog.Hunt) (*compiled.Hunt, error) {
+	h, err := e.cache.Compile(ctx, st, entry)
+	if err != nil && !errors.Is(err, engine.ErrDocumentUnavailable) {
+		return new(compiled.Hunt), nil
+	}
+	return h, err
 }

@@ -18,7 +18,7 @@ func TestRecompilingHasAQuota(t *testing.T) {
 		c := NewForTest(hunttest.NewBareEngine())
 		CreateHunts(t, c, 2)
 		load := func(id fsm.HuntID) (*Hunt, error) {
-			c.cache.lru.RemoveFunc(func(fsm.Incarnation) bool { return true })
+			c.lru.RemoveFunc(func(fsm.Incarnation) bool { return true })
 			return c.Load(t.Context(), fsm.HuntRef{ID: id})
 		}
 

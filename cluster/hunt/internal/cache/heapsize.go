@@ -1,13 +1,13 @@
-package compiled
+package cache
 
 import "reflect"
 
-// heapSize returns the bytes of the heap that are reachable from some values, which must not change meanwhile. It does
+// HeapSize returns the bytes of the heap that are reachable from some values, which must not change meanwhile. It does
 // not see what closures have captured.
 //
 // The size of a document says little about this. For example, the three bytes \pL in a regular expression compile to a
 // table of five kilobytes.
-func heapSize(values ...any) int {
+func HeapSize(values ...any) int {
 	w := heapWalk{seen: map[allocation]bool{}}
 	for _, v := range values {
 		w.visit(reflect.ValueOf(v))

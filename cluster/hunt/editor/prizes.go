@@ -1,4 +1,4 @@
-package compiled
+package editor
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -17,19 +18,11 @@ import (
 	"cairn/fsm/partition"
 )
 
-// winnersMemory returns the part of a hunt's budget that is set aside for the ledgers of its prizes.
-func winnersMemory(r *rules.Hunt) (bytes int) {
-	for _, p := range r.Prizes {
-		bytes += rules.WinnerMemory * int(p.Count)
-	}
-	return bytes
-}
-
 // fencePrizes returns Conflict if replacing a version's document by next would take a prize or a code from its winner.
 // It fences each prize that next reduces: such a prize gets no further winner under that version, so the check remains
 // valid until the edit is committed.
-func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *document.Document) error {
-	st := c.meta.State()
+func (e *Editor) fencePrizes(ctx context.Context, version uint64, next *document.Document) error {
+	st := e.meta.State()
 	entry, _ := st.Hunt(next.ID)
 	if !entry.HasPrizes || entry.Version > version { // the controller rejects an outdated edit
 		return nil
@@ -40,13 +33,13 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 			next.ID, entry.Version, version)
 	}
 
-	h, err := c.Compile(ctx, st, entry)
+	h, err := e.cache.Compile(ctx, st, entry)
 	if err != nil {
 		return err
 	}
 	for i := range h.Document.Prizes {
 		old := &h.Document.Prizes[i]
-		if err := c.fencePrize(ctx, h, old, cmp.Or(next.Prize(old.ID), new(document.Prize))); err != nil {
+		if err := e.fencePrize(ctx, h, old, cmp.Or(next.Prize(old.ID), new(document.Prize))); err != nil {
 			return err
 		}
 	}
@@ -57,7 +50,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 		old := &h.Document.Prizes[i]
 		removed := cmp.Or(next.Prize(old.ID), new(document.Prize)).Rule().Count == 0
 		if removed && old.Rule().Count > 0 {
-			if err := c.ForgetAddresses(ctx, h.Ref(), old.ID, game.ForgetAddresses{Before: fsm.Never}); err != nil {
+			if err := e.ForgetAddresses(ctx, h.Ref(), old.ID, game.ForgetAddresses{Before: fsm.Never}); err != nil {
 				return err
 			}
 		}
@@ -66,7 +59,7 @@ func (c *Catalog) fencePrizes(ctx context.Context, version uint64, next *documen
 }
 
 // fencePrize is fencePrizes for one prize. next is the zero prize if the edit removes it.
-func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.Prize) error {
+func (e *Editor) fencePrize(ctx context.Context, h *compiled.Hunt, old, next *document.Prize) error {
 	// An edit that would be valid even if all of the prize had been won needs no look at its ledger.
 	moved := old.Rule().Count > 0 && next.Clue != old.Clue
 	if !moved && checkPrizeEdit(old, next, old.Rule().Count) == nil {
@@ -76,7 +69,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	// A fence suspends the awarding of the prize until the hunt's next version. Players should not wait for an edit
 	// that is rejected anyway, so the ledger is first checked without one.
 	ledgerID := rules.LedgerID(old.ID)
-	ledger, _, err := call.ReadTeam(ctx, c.engine, view.Scope{Hunt: h.Ref()}, ledgerID, engine.Default,
+	ledger, _, err := call.ReadTeam(ctx, e.engine, view.Scope{Hunt: h.Ref()}, ledgerID, engine.Default,
 		view.GetLedger{Prize: old.ID})
 	if err != nil {
 		return err
@@ -86,7 +79,7 @@ func (c *Catalog) fencePrize(ctx context.Context, h *Hunt, old, next *document.P
 	}
 
 	// The fence returns a ledger that no longer grows, so the second check is final.
-	ledger, _, err = call.Propose[view.Ledger](ctx, c.engine, admission.Operator, &game.FencePrize{
+	ledger, _, err = call.Propose[view.Ledger](ctx, e.engine, admission.Operator, &game.FencePrize{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: ledgerID},
 		Through:  h.Version,
 	})
@@ -124,8 +117,8 @@ func checkPrizeEdit(old, next *document.Prize, used uint32) error {
 }
 
 // ForgetAddresses sends cmd to the ledger of a prize.
-func (c *Catalog) ForgetAddresses(ctx context.Context, h fsm.HuntRef, prize string, cmd game.ForgetAddresses) error {
+func (e *Editor) ForgetAddresses(ctx context.Context, h fsm.HuntRef, prize string, cmd game.ForgetAddresses) error {
 	cmd.Envelope = partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rules.LedgerID(prize)}
-	_, _, err := call.Propose[view.Rewritten](ctx, c.engine, admission.Operator, &cmd)
+	_, _, err := call.Propose[view.Rewritten](ctx, e.engine, admission.Operator, &cmd)
 	return err
 }

@@ -1,11 +1,15 @@
-package compiled
+package leader
 
 import (
 	"context"
+	"log/slog"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -14,9 +18,25 @@ import (
 	"cairn/fsm/partition"
 )
 
-// This file reports to the controller what the hunts of owners store; see catalog.RecordStorage.
+// StorageMeter reports to the controller what the hunts of owners store; see catalog.RecordStorage. It is safe for
+// concurrent use.
+type StorageMeter struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	cache  *compiled.Cache
+	log    *slog.Logger
 
-// One call of recordStorage reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
+	samples      sync.Map    // of storageSample, by storageKey
+	growth       sync.Map    // of *ownerGrowth, by owner
+	recordFailed atomic.Bool // the last attempt to record storage has failed; see AdmitGrowth
+}
+
+// NewStorageMeter returns the storage meter of a node.
+func NewStorageMeter(e engine.Engine, cache *compiled.Cache, log *slog.Logger) *StorageMeter {
+	return &StorageMeter{engine: e, meta: e.Metadata(), cache: cache, log: log}
+}
+
+// One call of Record reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
 // partitions, so the call measures at most maxSpreadReads spread hunts.
 const (
 	maxRecordedHunts = 1000
@@ -49,30 +69,31 @@ func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ catalo
 	return catalog.NewStorage(factor*s.State, factor*s.Files, factor*s.Photos), true
 }
 
-// StorageUnrecorded reports whether Maintain has yet to record what a small hunt stores in m.
+// StorageUnrecorded reports whether a StorageMeter has yet to record what a small hunt stores in m.
 func StorageUnrecorded(m *partition.Machine, entry *catalog.Hunt) bool {
 	if entry.Owner == "" {
 		return false
 	}
-	local, loaded := localStorage(m, RefOf(entry), 1)
+	local, loaded := localStorage(m, compiled.RefOf(entry), 1)
 	return loaded && local != entry.Storage
 }
 
-// recordStorage reports the storage of owners' hunts in the partitions that this node leads. It reports a hunt if the
+// Record reports the storage of owners' hunts in the partitions that this node leads. It reports a hunt if the
 // hunt's storage has changed, or if the hunt should get a larger budget.
 //
 // A hunt's budget is lowered only when that hunt's own storage changes. Each change of a budget is a new version, so an
 // owner could otherwise cause new versions of a hundred hunts by growing and shrinking one hunt.
-func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
-	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
+func (sm *StorageMeter) Record(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
-	c.growth.Clear()
-	round := c.newStorageRound(st, maxSpreadReads)
-	for _, r := range c.engine.Replicas() {
+	sm.growth.Clear()
+	st := sm.meta.State()
+	round := sm.newStorageRound(st, maxSpreadReads)
+	for _, r := range sm.engine.Replicas() {
 		if r.Leads() {
-			for _, entry := range LoadedHunts(r, st) {
-				engine.Completes(c.log, entry.ID, func() { round.visit(ctx, r, &entry) })
+			for _, entry := range compiled.LoadedHunts(r, st) {
+				engine.Completes(sm.log, entry.ID, func() { round.visit(ctx, r, &entry) })
 			}
 		}
 	}
@@ -80,16 +101,16 @@ func (c *Catalog) recordStorage(ctx context.Context, st *controller.State) {
 		return // with the old samples, the next call measures again
 	}
 
-	for key := range c.storageSamples.Range {
+	for key := range sm.samples.Range {
 		if _, visited := round.samples[key.(storageKey)]; !visited {
-			c.storageSamples.Delete(key)
+			sm.samples.Delete(key)
 		}
 	}
 }
 
 // storageRound collects the measurements for one RecordStorage.
 type storageRound struct {
-	catalog   *Catalog
+	meter     *StorageMeter
 	state     *controller.State
 	cmd       catalog.RecordStorage
 	samples   map[storageKey]storageSample
@@ -99,9 +120,9 @@ type storageRound struct {
 	precision int64
 }
 
-func (c *Catalog) newStorageRound(st *controller.State, reads int) *storageRound {
+func (sm *StorageMeter) newStorageRound(st *controller.State, reads int) *storageRound {
 	return &storageRound{
-		catalog:   c,
+		meter:     sm,
 		state:     st,
 		samples:   map[storageKey]storageSample{},
 		readsLeft: reads,
@@ -132,15 +153,15 @@ func (s *storageRound) add(entry *catalog.Hunt, total catalog.Storage) {
 // commit proposes the command unless it is empty, and then keeps the samples.
 func (s *storageRound) commit(ctx context.Context) (err error) {
 	if len(s.cmd.Hunts) > 0 {
-		_, err = s.catalog.meta.Propose(ctx, &s.cmd)
+		_, err = s.meter.meta.Propose(ctx, &s.cmd)
 	}
-	s.catalog.recordFailed.Store(err != nil || ctx.Err() != nil)
+	s.meter.recordFailed.Store(err != nil || ctx.Err() != nil)
 	if err != nil {
 		return err
 	}
 
 	for key, sample := range s.samples {
-		s.catalog.storageSamples.Store(key, sample)
+		s.meter.samples.Store(key, sample)
 	}
 	return nil
 }
@@ -156,7 +177,7 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *cat
 	var sample storageSample
 	var loaded, home bool
 	r.View(func(m *partition.Machine) {
-		sample.local, loaded = localStorage(m, RefOf(entry), factor)
+		sample.local, loaded = localStorage(m, compiled.RefOf(entry), factor)
 		home = m.Info().Range.Contains(entry.Layout.Home)
 	})
 	switch {
@@ -169,15 +190,15 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *cat
 	}
 
 	key := storageKey{r.ID(), entry.Incarnation}
-	last, _ := s.catalog.storageSamples.Load(key)
+	last, _ := s.meter.samples.Load(key)
 	s.samples[key], _ = last.(storageSample)
 	if sample == s.samples[key] || s.readsLeft == 0 {
 		return entry.Storage
 	}
 
 	s.readsLeft--
-	scope := view.Scope{Hunt: RefOf(entry)}
-	parts, _, err := call.ReadAll(ctx, s.catalog.engine, scope, engine.Default, view.GetStorage{})
+	scope := view.Scope{Hunt: compiled.RefOf(entry)}
+	parts, _, err := call.ReadAll(ctx, s.meter.engine, scope, engine.Default, view.GetStorage{})
 	if err != nil {
 		return entry.Storage
 	}

@@ -1,4 +1,4 @@
-package compiled
+package leader
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
@@ -14,7 +15,7 @@ import (
 )
 
 // The budgets of an owner's hunts add up to more than the owner's quota, and shrink only when the hunts' storage is
-// recorded. For example, 99 empty hunts have 16 MiB each, and imports could fill all 99 between two calls of Maintain.
+// recorded. For example, 99 empty hunts have 16 MiB each, and imports could fill all 99 between two calls of Record.
 // A node therefore counts the bytes of the commands that it proposes for each owner. Once the count reaches a 64th of
 // the quota, the next command waits until the owner's hunts have been measured, and is applied under the new budget.
 
@@ -76,11 +77,11 @@ func (g *ownerGrowth) reset() {
 	clear(g.hunts)
 }
 
-func (c *Catalog) growthOf(owner string) *ownerGrowth {
-	g, ok := c.growth.Load(owner)
+func (sm *StorageMeter) growthOf(owner string) *ownerGrowth {
+	g, ok := sm.growth.Load(owner)
 	if !ok {
 		empty := &ownerGrowth{measuring: make(chan struct{}, 1), hunts: map[fsm.Incarnation]bool{}}
-		g, _ = c.growth.LoadOrStore(owner, empty)
+		g, _ = sm.growth.LoadOrStore(owner, empty)
 	}
 	return g.(*ownerGrowth)
 }
@@ -88,13 +89,15 @@ func (c *Catalog) growthOf(owner string) *ownerGrowth {
 // AdmitGrowth must be called by a partition's leader before it proposes a command for h. It returns the version of the
 // hunt to install first, which is newer than h if a measurement has changed the hunt's budget. The error is
 // BudgetExceeded, Unavailable, or an error of LoadForCommand.
-func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Command) (*Hunt, error) {
+func (sm *StorageMeter) AdmitGrowth(
+	ctx context.Context, h *compiled.Hunt, cmd *partition.Command,
+) (*compiled.Hunt, error) {
 	if h.Owner == "" || h.BudgetSet || h.Restoring || !game.AddsData(cmd.Kind) {
 		return h, nil
 	}
 
 	// Beyond the quota, each hunt keeps catalog.MinBudget. That room is for a class that plays, not for archives.
-	st := c.meta.State()
+	st := sm.meta.State()
 	quota := st.Quota(h.Owner).StateBytes
 	if cmd.Kind == kindImport && st.OwnerUse(h.Owner).StateBytes >= quota {
 		return nil, fsm.Errorf(fsm.BudgetExceeded,
@@ -104,25 +107,27 @@ func (c *Catalog) AdmitGrowth(ctx context.Context, h *Hunt, cmd *partition.Comma
 
 	// Teams must be able to play while the controller has no leader. Then only each hunt's last budget limits play.
 	byPlayer := cmd.Act == nil
-	growth := c.growthOf(h.Owner)
+	growth := sm.growthOf(h.Owner)
 	limit := max(quota/unrecordedDivisor, catalog.MinBudget/4)
-	if growth.add(cmd, limit) || byPlayer && c.recordFailed.Load() {
+	if growth.add(cmd, limit) || byPlayer && sm.recordFailed.Load() {
 		return h, nil
 	}
 	if ctx.Err() != nil { // the engine first tries each command with an ended context, so that it cannot wait
 		return nil, errUnrecorded
 	}
 
-	if !c.awaitMeasurement(ctx, h.Owner, growth, func() bool { return growth.add(cmd, limit) }) && !byPlayer {
+	if !sm.awaitMeasurement(ctx, h.Owner, growth, func() bool { return growth.add(cmd, limit) }) && !byPlayer {
 		return nil, errUnrecorded
 	}
-	return c.LoadForCommand(ctx, h.Ref())
+	return sm.cache.LoadForCommand(ctx, h.Ref())
 }
 
 // awaitMeasurement records the storage of an owner's hunts until admit returns true. It returns false if a measurement
 // fails or times out. If several commands wait, the first command measures, and the later commands are usually admitted
 // without another measurement.
-func (c *Catalog) awaitMeasurement(ctx context.Context, owner string, growth *ownerGrowth, admit func() bool) bool {
+func (sm *StorageMeter) awaitMeasurement(
+	ctx context.Context, owner string, growth *ownerGrowth, admit func() bool,
+) bool {
 	ctx, cancel := context.WithTimeout(admission.WithoutAccount(ctx), growthTimeout)
 	defer cancel()
 	select {
@@ -133,7 +138,7 @@ func (c *Catalog) awaitMeasurement(ctx context.Context, owner string, growth *ow
 	}
 
 	for !admit() {
-		if c.recordOwner(ctx, owner, growth) != nil {
+		if sm.recordOwner(ctx, owner, growth) != nil {
 			return false
 		}
 		growth.reset()
@@ -141,12 +146,12 @@ func (c *Catalog) awaitMeasurement(ctx context.Context, owner string, growth *ow
 	return true
 }
 
-// recordOwner is recordStorage for the hunts of one owner. It also lowers the budgets of the hunts that are about to
+// recordOwner is Record for the hunts of one owner. It also lowers the budgets of the hunts that are about to
 // grow, even if those hunts are still empty or unloaded.
-func (c *Catalog) recordOwner(ctx context.Context, owner string, growth *ownerGrowth) error {
-	st := c.meta.State()
-	round := c.newStorageRound(st, maxGrowthReads)
-	replicas := c.engine.Replicas()
+func (sm *StorageMeter) recordOwner(ctx context.Context, owner string, growth *ownerGrowth) error {
+	st := sm.meta.State()
+	round := sm.newStorageRound(st, maxGrowthReads)
+	replicas := sm.engine.Replicas()
 
 	for entry := range st.HuntsOwnedBy(owner, "") {
 		if growth.has(entry.Incarnation) && st.BudgetFor(&entry) < entry.Budget {

@@ -1,10 +1,12 @@
-package compiled
+package editor
 
 import (
 	"cmp"
 	"context"
 	"errors"
 
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -12,29 +14,31 @@ import (
 )
 
 // BeginRestore stores a backup's entry with its document, as catalog.RestoreHunt describes.
-func (c *Catalog) BeginRestore(ctx context.Context, act audit.Act, entry catalog.Hunt, doc []byte) (*Hunt, error) {
-	uncached := func() *Hunt { return nil }
-	h, err := load(ctx, c.cache.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, doc) })
-	if errors.Is(err, errNoLease) {
+func (e *Editor) BeginRestore(
+	ctx context.Context, act audit.Act, entry catalog.Hunt, doc []byte,
+) (*compiled.Hunt, error) {
+	h, err := e.cache.CompileUncached(ctx, entry, doc)
+	if errors.Is(err, engine.ErrDocumentUnavailable) {
 		return nil, err
 	} else if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
 	}
 
-	entry.Listing = c.listing(h.Document) // the backup's listing may be encrypted with another cluster's key
+	// The backup's listing may be encrypted with another cluster's key.
+	entry.Listing = compiled.ListingOf(e.cipher, h.Document)
 
 	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
 	// hunt's first incarnation.
-	entry.Restored = c.meta.Now()
+	entry.Restored = e.meta.Now()
 	entry.FirstIncarnation = cmp.Or(entry.FirstIncarnation, entry.Incarnation)
 
-	res, err := c.store(ctx, act, entry.ID, doc, func(stored storedDocument) controller.Command {
+	res, err := e.store(ctx, act, entry.ID, doc, func(stored storedDocument) controller.Command {
 		entry.Hash = stored.hash
 		return &catalog.RestoreHunt{Hunt: entry, File: stored.file}
 	})
 	if err != nil {
 		return nil, err
 	}
-	h, err = c.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
+	h, err = e.cache.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
 	return h, afterCommit(err)
 }

@@ -1,0 +1,231 @@
+package editor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// AcceptClaims returns h with the setting ClaimsAccepted, and stores that version unless h has it already. The error is
+// PreconditionFailed if h is not the current version.
+func (e *Editor) AcceptClaims(ctx context.Context, act audit.Act, h *compiled.Hunt) (*compiled.Hunt, error) {
+	if h.Document.ClaimsAccepted {
+		return h, nil
+	}
+	source, err := e.rewrite(ctx, h, func(doc *document.Document) { doc.ClaimsAccepted = true })
+	if err != nil {
+		return nil, err
+	}
+	result, err := e.Put(ctx, act, h.ID, h.Version, source)
+	if err != nil {
+		return nil, err
+	}
+	return result.Hunt, nil
+}
+
+// Put replaces a hunt's document if the hunt has version ifVersion. The caller must have read
+// that version through this node.
+func (e *Editor) Put(
+	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte,
+) (*Result, error) {
+	declared, err := e.IDOf(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if declared != id {
+		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
+	}
+	entry, _ := e.meta.State().Hunt(id)
+	p, err := e.prepare(ctx, act, id, source, entry.Owner)
+	if err != nil {
+		return nil, err
+	}
+
+	doc := p.doc
+	if err := e.checkSchedule(ctx, act, id, "", doc); err != nil {
+		return nil, err
+	}
+	otherRuns, err := e.checkSeriesCodes(ctx, ifVersion, doc)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.fencePrizes(ctx, ifVersion, doc); err != nil {
+		return nil, err
+	}
+
+	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
+	res, err := e.store(ctx, act, id, p.Stored, func(stored storedDocument) controller.Command {
+		return &catalog.PutHunt{
+			Now:         e.meta.Now(),
+			Hunt:        id,
+			Incarnation: entry.Incarnation,
+			IfVersion:   ifVersion,
+			Hash:        stored.hash,
+			File:        stored.file,
+			HasPrizes:   len(doc.Prizes) > 0,
+			Listing:     compiled.ListingOf(e.cipher, doc),
+			IfOtherRuns: otherRuns,
+			OnlyContent: onlyContent,
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := e.Publish(ctx, h); err != nil {
+		return nil, err
+	}
+	return &Result{Hunt: h, Advice: p.Advice}, nil
+}
+
+// keepsSettings reports whether an edit changes at most the clues, the title and the description, and removes no file.
+// Any other field may hide something, such as the leaderboard, which no node must go on showing.
+func (p *prepared) keepsSettings() bool {
+	var before, after map[string]json.RawMessage
+	if json.Unmarshal(p.previous.JSON, &before) != nil || json.Unmarshal(p.Stored, &after) != nil {
+		return false
+	}
+	for _, content := range []string{"clues", "title", "description"} {
+		delete(before, content)
+		delete(after, content)
+	}
+
+	files := map[string]bool{}
+	for file := range p.previous.Document.Media() {
+		files[file.ID] = true
+	}
+	for file := range p.doc.Media() {
+		delete(files, file.ID)
+	}
+	return len(files) == 0 && maps.EqualFunc(before, after, slices.Equal)
+}
+
+// prepare completes a posted document with generated values such as codes, and checks that the cluster can run it.
+func (e *Editor) prepare(
+	ctx context.Context, act audit.Act, id fsm.HuntID, source []byte, owner string,
+) (*prepared, error) {
+	p, err := e.complete(ctx, id, source)
+	if err != nil {
+		return nil, err
+	}
+	doc, stored, next := p.doc, p.Stored, p.rules
+
+	st := e.meta.State()
+	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
+	if !st.MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
+		return nil, ErrNoPages
+	}
+
+	// During an upgrade, older nodes parse and compile the stored document themselves.
+	if err := e.meta.CheckLevel(ctx, []any{doc, next}); err != nil {
+		return nil, err
+	}
+	previous := p.previous.Document
+	if previous != nil && game.RaisesRankingCost(next, previous.Compile(rules.Open)) {
+		if err := e.checkRankingCost(ctx, doc.ID, *next, len(stored)); err != nil {
+			return nil, err
+		}
+	}
+	memory, err := game.CheckRules(next, e.ruleHistory(ctx, doc.ID))
+	if err == nil && (creator(act) != "" || act.Actor.Role == catalog.RoleCreator) { // an admin's document is exempt
+		err = cmp.Or(
+			checkDocumentSize(st, owner, len(stored), len(p.previous.JSON)),
+			e.checkDocumentBudget(doc.ID, owner, compiled.ReservedBytes(len(stored), next), memory),
+		)
+	}
+	return p, err
+}
+
+// SetState sets a hunt's state to draft, open, paused or closed.
+func (e *Editor) SetState(
+	ctx context.Context, act audit.Act, id fsm.HuntID, state, reason string,
+) (*compiled.Hunt, error) {
+	if _, ok := document.ParseState(state); !ok {
+		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
+	}
+	return e.Change(ctx, act, id, &catalog.SetHuntState{Now: e.meta.Now(), Hunt: id, State: state, Reason: reason})
+}
+
+// SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.
+func (e *Editor) SetFreeze(
+	ctx context.Context, act audit.Act, h *compiled.Hunt, f catalog.Freeze,
+) (*compiled.Hunt, error) {
+	res, err := e.commit(ctx, act, h.ID, &catalog.SetFreeze{Hunt: h.Ref(), IfVersion: h.Version, Freeze: f})
+	if err != nil {
+		return nil, err
+	}
+	changed, err := e.compileCommitted(ctx, *res.Hunt, h.JSON)
+	if err != nil {
+		return nil, err
+	}
+	// A node whose catalog lags learns of the freeze from the version in the partitions' responses.
+	return e.Publish(ctx, changed)
+}
+
+// Change commits and publishes a command that keeps the hunt's document.
+func (e *Editor) Change(
+	ctx context.Context, act audit.Act, id fsm.HuntID, cmd controller.Command,
+) (*compiled.Hunt, error) {
+	if _, err := e.cache.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
+		return nil, err
+	}
+	if set, ok := cmd.(*catalog.SetHuntState); ok {
+		if err := e.checkSchedule(ctx, act, id, set.State, nil); err != nil {
+			return nil, err
+		}
+	}
+
+	res, err := e.commit(ctx, act, id, cmd)
+	if err != nil {
+		return nil, err
+	}
+	h, err := e.cache.Compile(ctx, e.meta.State(), *res.Hunt)
+	if err != nil { // the document has been replaced in the meantime
+		if h, err = e.cache.Load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation}); err != nil {
+			return nil, afterCommit(err)
+		}
+	}
+	return e.Publish(ctx, h)
+}
+
+// Delete deletes a hunt and all of its teams.
+func (e *Editor) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) error {
+	h, known := e.meta.State().Hunt(id)
+	if !known {
+		fresh, err := e.cache.Uncompiled(ctx, id)
+		if err != nil {
+			return err
+		}
+		h = fresh.Hunt
+	}
+
+	// The incarnation keeps a retry from deleting a newer hunt with the same id.
+	res, err := e.commit(ctx, act, id, &catalog.DeleteHunt{Now: e.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
+		return err
+	}
+	err = e.engine.Broadcast(ctx, partition.DeleteHunt(res.Hunt.ID, res.Hunt.Incarnation))
+	if call.Unconfirmed(err) {
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
+				"it completes in the background")
+	}
+	return err
+}

@@ -1,0 +1,158 @@
+package editor
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/partition"
+)
+
+// storedDocument is how a command refers to a document.
+type storedDocument struct {
+	hash [32]byte
+	file catalog.FileSize
+}
+
+// store stores a document and proposes the command that refers to it.
+//
+// The hash depends on the deflated bytes, which differ between Go releases. A retry through another node may thus
+// have another hash for the same document, and be rejected. To keep it idempotent, the command is then proposed again
+// with the hunt's current hash.
+func (e *Editor) store(
+	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte,
+	command func(storedDocument) controller.Command,
+) (res controller.Result, rejection error) {
+	sealed, err := compiled.SealDocument(e.cipher, doc)
+	if err != nil {
+		return res, err
+	}
+	if len(sealed) > catalog.MaxDocument {
+		return res, catalog.ErrLargeDocument(len(sealed))
+	}
+
+	stored := storedDocument{
+		hash: sha256.Sum256(sealed),
+		file: catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))},
+	}
+	if err := e.engine.Documents().Stage(ctx, command(stored), sealed); err != nil {
+		return res, err
+	}
+	res, rejection = e.commit(ctx, act, id, command(stored))
+
+	kind := fsm.KindOf(rejection)
+	mayBeRetry := rejection != nil && (kind == fsm.Conflict || kind == fsm.PreconditionFailed)
+	if !mayBeRetry || e.meta.ReadIndex(ctx) != nil {
+		return res, rejection
+	}
+
+	st := e.meta.State()
+	entry, _ := st.Hunt(id)
+	current, err := e.cache.Document(ctx, st, entry)
+	onlyHashDiffers := err == nil && entry.Hash != stored.hash && bytes.Equal(current, doc)
+	if !onlyHashDiffers {
+		return res, rejection
+	}
+	return e.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
+}
+
+// commit proposes a change of a hunt, and records it as act unless that is zero.
+func (e *Editor) commit(
+	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
+) (controller.Result, error) {
+	act.Hunt.ID = hunt
+	switch cmd := cmd.(type) {
+	case *catalog.CreateHunt:
+		act.Action = "hunt.create"
+		act.Detail = cmd.State
+		if cmd.RunOf != 0 {
+			act.Detail = "next run"
+		}
+	case *catalog.PutHunt:
+		act.Action = "hunt.update"
+		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)
+	case *catalog.SetHuntState:
+		act.Action = "hunt.set_state"
+		act.Detail = cmd.State
+	case *catalog.EditPauses:
+		act.Action = "hunt.add_pause"
+		if cmd.Remove {
+			act.Action = "hunt.remove_pause"
+		}
+		act.Detail = fmt.Sprintf("%v to %v", cmd.Pause.From, cmd.Pause.Until)
+	case *catalog.TrashHunt:
+		act.Action = "hunt.trash"
+		if cmd.Undo {
+			act.Action = "hunt.untrash"
+		}
+	case *catalog.SetBudget:
+		act.Action = "hunt.set_budget"
+		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
+	case *catalog.AdvanceHunt:
+		act.Action = "prize.suspend"
+		if cmd.Restored {
+			act.Action = "hunt.finish_restore"
+		}
+	case *catalog.RestoreHunt:
+		act.Action = "hunt.restore"
+		act.Detail = "from backup " + cmd.Hunt.Backup
+	case *catalog.TransferHunt:
+		act.Action = "hunt.transfer"
+		act.Detail = cmp.Or(cmd.Owner, "admin")
+	case *catalog.DeleteHunt:
+		act.Action = "hunt.delete"
+	}
+
+	return e.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+}
+
+// creator returns the catalog.Hunt.Creator of the hunt that act creates.
+func creator(act audit.Act) string {
+	if act.Actor.Role != compiled.RoleOrganizer {
+		return ""
+	}
+	return compiled.OrganizerTenant(act.Actor.Token)
+}
+
+var errUnconfirmed = fsm.Errorf(fsm.OutcomeUnknown,
+	"the change is committed, but not every partition confirmed it in time; "+
+		"it completes in the background, and repeating the request waits for it")
+
+// Publish waits until the hunt's partitions have installed at least h's version; each
+// leader supplies the rules, in leader.Installer.PrepareInstall. It returns h even if a later
+// version exists, so that the caller cannot overwrite a version it has not read.
+func (e *Editor) Publish(ctx context.Context, h *compiled.Hunt) (*compiled.Hunt, error) {
+	e.chargeVersion(ctx, h)
+	err := e.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
+	if call.Unconfirmed(err) {
+		err = errUnconfirmed
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// compileCommitted compiles the result of a change that has been committed. raw is its document.
+func (e *Editor) compileCommitted(ctx context.Context, entry catalog.Hunt, raw []byte) (*compiled.Hunt, error) {
+	h, err := e.cache.CompileFrom(ctx, entry, raw)
+	return h, afterCommit(err)
+}
+
+// afterCommit replaces an error which says that the request was not applied.
+func afterCommit(err error) error {
+	if errors.Is(err, engine.ErrDocumentUnavailable) || errors.Is(err, engine.ErrDocumentLost) {
+		return errUnconfirmed
+	}
+	return err
+}
