@@ -49,33 +49,33 @@ func (n Node) CreateBackup(ctx context.Context, req backup.Request, w io.Writer)
 
 // ListBackups implements Backups.
 func (n Node) ListBackups(ctx context.Context) (*rest.Backups, error) {
-	catalog, err := n.Backups().Catalog(ctx)
+	history, err := n.Backups().History(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	out := &rest.Backups{Backups: []rest.Backup{}, Failures: catalog.Failures, VerifiedAt: verifiedAt(catalog)}
-	for _, b := range slices.Backward(catalog.Entries) {
+	out := &rest.Backups{Backups: []rest.Backup{}, Failures: history.Failures, VerifiedAt: verifiedAt(history)}
+	for _, b := range slices.Backward(history.Entries) {
 		row := restBackup(n.Node.Cluster(), b)
 		for _, p := range b.Partitions {
 			row.Partitions = append(row.Partitions, rest.BackupPartition(p))
 		}
 		out.Backups = append(out.Backups, *row)
 	}
-	if catalog.Failures > 0 {
-		out.LastFailure = new(rest.BackupFailure(catalog.LastFailure))
+	if history.Failures > 0 {
+		out.LastFailure = new(rest.BackupFailure(history.LastFailure))
 	}
 	return out, nil
 }
 
-func verifiedAt(catalog table.Backups) *fsm.Time {
-	if catalog.Verification.Finished == 0 {
+func verifiedAt(history table.Backups) *fsm.Time {
+	if history.Verification.Finished == 0 {
 		return nil
 	}
-	return &catalog.Verification.Finished
+	return &history.Verification.Finished
 }
 
-// lastBackup returns nil if the catalog is empty.
+// lastBackup returns nil if the backup history is empty.
 func lastBackup(st *controller.State) *rest.Backup {
 	entries := st.Backups().Entries
 	if len(entries) == 0 {

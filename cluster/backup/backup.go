@@ -6,7 +6,7 @@
 //	destination <--- Create <--stream-- partitions, in slot order <--stream-- barrier, Freeze
 //	                    |               the controller's state
 //	                    v               the referenced files <--------------- replicas or object store
-//	                 catalog
+//	                 history
 //
 // A partition's state is frozen after a read barrier, so it has every write that was acknowledged
 // before the backup began. Raft's own snapshots are not used: they are written to disk first, and a
@@ -19,7 +19,7 @@
 //     that they refer to, unless the hunt was deleted in between.
 //  3. A referenced file is marked as missing only if every live member, or the object store, denies
 //     having it. Any other failure to read it fails the backup.
-//  4. The catalog records a backup only after its destination has accepted the last byte. A scheduled
+//  4. The backup history records a backup only after its destination has accepted the last byte. A scheduled
 //     one must also have been read back, and retention runs only after that.
 //  5. A leader writes one archive and one incremental backup at a time. If it loses the leadership it finishes
 //     them, because a leader that changes often would otherwise complete none.
@@ -112,7 +112,7 @@ type Request struct {
 	Accepted func(id string)
 }
 
-// Create writes a backup to w and returns its catalog entry. After an error, w may have received a
+// Create writes a backup to w and returns its entry in the backup history. After an error, w may have received a
 // part of an archive. The error is that of w, or:
 //   - Invalid: a recipient is malformed.
 //   - Overloaded: another backup was in progress for queueTimeout.
@@ -158,15 +158,15 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (table.B
 			err, steadyPace.minRate>>10)
 	}
 
-	// A response that has begun cannot carry the cause to the client, so the catalog keeps it.
+	// A response that has begun cannot carry the cause to the client, so the backup history keeps it.
 	if began && ctx.Err() == nil {
 		s.recordFailure(ctx, id, err)
 	}
 	return entry, err
 }
 
-// Catalog returns the catalog, with every backup that was completed before the call.
-func (s *Service) Catalog(ctx context.Context) (table.Backups, error) {
+// History returns the backup history, with every backup that was completed before the call.
+func (s *Service) History(ctx context.Context) (table.Backups, error) {
 	err := s.conf.Meta.ReadIndex(ctx)
 	return s.conf.Meta.State().Backups(), err
 }

@@ -26,7 +26,7 @@ const (
 // Destination is a directory, or a prefix in a bucket.
 type Destination interface {
 	repository.Store
-	// URL identifies the destination in the catalog. It contains no secret.
+	// URL identifies the destination in the backup history. It contains no secret.
 	URL() string
 	// Upload stores content under a name, durably and atomically. It stores nothing if reading fails. If it
 	// pauses for long between two reads, it must detect a stall by itself.
@@ -56,7 +56,7 @@ func (s Schedule) period() time.Duration { return cmp.Or(s.Every, defaultPeriod)
 func (s *Service) interval() time.Duration { return cmp.Or(s.conf.Schedule.Every, defaultInterval) }
 
 // Run takes, prunes and verifies the scheduled backups while this node leads the controller, until ctx ends. The
-// catalog says when the next backup is due, so the schedule continues across restarts and leader changes.
+// history says when the next backup is due, so the schedule continues across restarts and leader changes.
 func (s *Service) Run(ctx context.Context) {
 	if s.conf.Schedule.To == nil {
 		return
@@ -188,7 +188,7 @@ func (s *scheduler) intervalOver() bool {
 	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.interval()
 }
 
-// Stats describes the backups of the cluster, according to this node's copy of the catalog.
+// Stats describes the backups of the cluster, according to this node's copy of the backup history.
 type Stats struct {
 	Every    time.Duration // of this node's schedule; zero without one
 	Last     table.Backup  // zero if there is none
@@ -203,11 +203,11 @@ type Stats struct {
 
 // Stats returns the current values.
 func (s *Service) Stats() Stats {
-	catalog := s.conf.Meta.State().Backups()
+	history := s.conf.Meta.State().Backups()
 	h := s.health.Load()
 	stats := Stats{
-		Failures: catalog.Failures,
-		Verified: catalog.Verification.Finished,
+		Failures: history.Failures,
+		Verified: history.Verification.Finished,
 		Waiting:  s.waiting(),
 		Failing:  h.failure != "",
 		Damaged:  h.damaged,
@@ -215,8 +215,8 @@ func (s *Service) Stats() Stats {
 	if s.conf.Schedule.To != nil {
 		stats.Every = s.interval()
 	}
-	if n := len(catalog.Entries); n > 0 {
-		stats.Last = catalog.Entries[n-1]
+	if n := len(history.Entries); n > 0 {
+		stats.Last = history.Entries[n-1]
 	}
 	return stats
 }

@@ -63,7 +63,7 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	tolerance := cmp.Or(schedule.Every, max(s.interval(), defaultTolerance))
 
 	switch {
-	case !s.conf.Meta.Synced(): // the catalog may be old
+	case !s.conf.Meta.Synced(): // the backup history may be old
 	case !scheduled && !schedule.Declined && st.HuntCount() > 0 && (!found || age > manualInterval):
 		warnings = append(warnings, warnAbsent)
 	case s.waiting() > 2*tolerance:

@@ -185,10 +185,10 @@ func requireRestored(t *testing.T, path string) *controller.State {
 			t.Fatalf("%s: %+v, %v", name, have, err)
 		}
 	}
-	catalog := meta.NewMachine()
-	reapply(meta.Name, id.Replica(), catalog)
+	metadata := meta.NewMachine()
+	reapply(meta.Name, id.Replica(), metadata)
 	var blobs []partition.Blob
-	for _, row := range catalog.State().Partitions() {
+	for _, row := range metadata.State().Partitions() {
 		m := replica.NewMachine(partition.Config{Game: game.NewHunt})
 		reapply(replica.Name(row.ID), row.Target[0].Replica, m)
 		blobs = slices.AppendSeq(blobs, m.Blobs())
@@ -200,7 +200,7 @@ func requireRestored(t *testing.T, path string) *controller.State {
 	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {})
 	must(t, err)
 	must(t, files.Verify(blobs[0].Hash, blobs[0].Size))
-	return catalog.State()
+	return metadata.State()
 }
 
 func TestRestore(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"cairn/fsm/controller/table"
 )
 
-func TestBackupCatalog(t *testing.T) {
+func TestBackupHistory(t *testing.T) {
 	m := bootstrapped(t)
 	record := func(id, destination string, lost int) Result {
 		return apply(t, m, &table.RecordBackup{
@@ -51,7 +51,7 @@ func TestBackupCatalog(t *testing.T) {
 	}
 	restored, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
 	if err != nil || !reflect.DeepEqual(restored.State().Backups(), history) {
-		t.Errorf("the restored catalog differs: %v", err)
+		t.Errorf("the restored history differs: %v", err)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestForBackup(t *testing.T) {
 	}
 }
 
-func TestBackupCatalogRejects(t *testing.T) {
+func TestBackupHistoryRejects(t *testing.T) {
 	m := bootstrapped(t)
 	for _, c := range []Command{
 		&table.RecordBackup{Backup: table.Backup{ID: "../b", Started: 1, Node: "n0", Size: 1}},

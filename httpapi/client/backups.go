@@ -21,7 +21,7 @@ const backupIdle = 3 * time.Minute
 // may succeed, but must start with an empty destination.
 var ErrBackupInterrupted error = fsm.Errorf(fsm.Unavailable, "the backup was interrupted")
 
-// CreateBackup takes a backup, writes it to w, and checks it against the catalog, because a proxy may hide
+// CreateBackup takes a backup, writes it to w, and checks it against the backup history, because a proxy may hide
 // an aborted response. It retries only until the first byte has been written.
 func (c *Client) CreateBackup(ctx context.Context, in rest.NewBackup, w io.Writer) (*rest.Backup, error) {
 	transfer, cancel := context.WithCancel(ctx)
@@ -43,23 +43,23 @@ func (c *Client) CreateBackup(ctx context.Context, in rest.NewBackup, w io.Write
 		return nil, err
 	}
 
-	// The catalog is read even if the transfer broke off. A node cannot report an error in a response
-	// that has begun, but the catalog may have the cause.
-	catalog, listErr := Call(ctx, c, rest.ListBackups, nil, nil)
+	// The backup history is read even if the transfer broke off. A node cannot report an error in a response
+	// that has begun, but the backup history may have the cause.
+	history, listErr := Call(ctx, c, rest.ListBackups, nil, nil)
 	if listErr != nil {
-		return nil, fmt.Errorf("%w: cannot read the catalog: %w", ErrBackupInterrupted, listErr)
+		return nil, fmt.Errorf("%w: cannot read the backup history: %w", ErrBackupInterrupted, listErr)
 	}
 	id := r.header.Get(rest.BackupIDHeader)
-	for _, entry := range catalog.Backups {
+	for _, entry := range history.Backups {
 		if entry.ID == id && entry.SHA256 == hex.EncodeToString(sum.Sum(nil)) {
 			return &entry, nil
 		}
 	}
 
-	if f := catalog.LastFailure; f != nil && f.ID == id {
+	if f := history.LastFailure; f != nil && f.ID == id {
 		err = errors.New(f.Cause)
 	} else if err == nil {
-		err = errors.New("the catalog has no backup with the checksum of what arrived")
+		err = errors.New("the backup history has no backup with the checksum of what arrived")
 	}
 	return nil, fmt.Errorf("%w: %v", ErrBackupInterrupted, err)
 }

@@ -66,7 +66,7 @@ type BackupFailure struct {
 	Cause string     `json:"cause"`     // the error
 }
 
-// Backups is the catalog of backups.
+// Backups is the backup history.
 type Backups struct {
 	Backups     []Backup       `json:"backups"`                // up to 100, the newest first
 	Failures    uint64         `json:"failures"`               // the number of failed backups since the cluster was created

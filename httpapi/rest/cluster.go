@@ -176,9 +176,9 @@ type Cluster struct {
 	// or a partition loses its quorum.
 	FailureTolerance int        `json:"failure_tolerance"`
 	Local            *LocalView `json:"local,omitempty"`       // present if the node responded from its own view
-	LastBackup       *Backup    `json:"last_backup,omitempty"` // the newest entry of the catalog of backups
+	LastBackup       *Backup    `json:"last_backup,omitempty"` // the newest entry of the backup history
 	Time             fsm.Time   `json:"time"`                  // the clock of the node that responded
-	// BackupsVerifiedAt is as in the catalog of backups.
+	// BackupsVerifiedAt is as in the backup history.
 	BackupsVerifiedAt *fsm.Time `json:"backups_verified_at,omitempty"`
 	// LogTime is the latest time that a partition has given to a write. It stands still without
 	// writes, and is absent if no partition has a leader.

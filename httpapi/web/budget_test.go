@@ -69,7 +69,7 @@ func firstLoad(t *testing.T, s *Site, language, coding string) int {
 	if err := s.ServePage(w, r, Player, Hunt{ID: "city"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(s.assets(Player, false), s.catalogs(Player, language)...) {
+	for _, name := range append(s.assets(Player, false), s.messageScripts(Player, language)...) {
 		if !s.ServeAsset(w, r, path.Base(name)) {
 			t.Fatalf("%s is not served", name)
 		}
@@ -83,7 +83,7 @@ func TestBuild(t *testing.T) {
 	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
 		s.assets(Docs, true), s.offlineAssets(), []string{s.HelpStylesheet()})
 	for _, code := range s.languages(Player) {
-		listed = slices.Concat(listed, s.catalogs(Player, code), s.catalogs(Admin, code))
+		listed = slices.Concat(listed, s.messageScripts(Player, code), s.messageScripts(Admin, code))
 	}
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {

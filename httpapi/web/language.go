@@ -101,9 +101,9 @@ func direction(code string) string {
 	return "ltr"
 }
 
-// catalogs returns the scripts that have an entry's messages in a language, or nil if one is missing. They are
+// messageScripts returns the scripts that have an entry's messages in a language, or nil if one is missing. They are
 // written by build/messages.ts.
-func (s *Site) catalogs(entry Entry, code string) []string {
+func (s *Site) messageScripts(entry Entry, code string) []string {
 	names := []string{"player"}
 	if entry == Admin {
 		names = append(names, "console")
@@ -123,7 +123,7 @@ func (s *Site) catalogs(entry Entry, code string) []string {
 // languages returns the sorted languages of an entry.
 func (s *Site) languages(entry Entry) []string {
 	all := slices.Sorted(maps.Keys(allMessages()))
-	return slices.DeleteFunc(all, func(code string) bool { return s.catalogs(entry, code) == nil })
+	return slices.DeleteFunc(all, func(code string) bool { return s.messageScripts(entry, code) == nil })
 }
 
 // messages chooses the language of a page. For players, that of the hunt's texts comes first, so that buttons and
@@ -137,7 +137,7 @@ func (s *Site) messages(entry Entry, hunt Hunt, preference []string) *Messages {
 		preference = slices.Concat([]string{hunt.Language}, preference, hunt.Languages)
 	}
 	for _, code := range preference {
-		if m := MessagesIn(code); m != nil && s.catalogs(entry, m.Language) != nil {
+		if m := MessagesIn(code); m != nil && s.messageScripts(entry, m.Language) != nil {
 			return m
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestPageLanguage(t *testing.T) {
 	s := builtSite(t)
-	catalog := regexp.MustCompile(`messages-\w+-([a-z]+)-`)
+	messageScript := regexp.MustCompile(`messages-\w+-([a-z]+)-`)
 	italian := Hunt{Language: "it", Languages: []string{"it", "fr"}}
 	for name, tc := range map[string]struct {
 		entry                  Entry
@@ -46,7 +46,7 @@ func TestPageLanguage(t *testing.T) {
 			if rtl := strings.Contains(page, `dir="rtl"`); rtl != (tc.want == "ar") {
 				t.Errorf("right to left is %t", rtl)
 			}
-			for _, match := range catalog.FindAllStringSubmatch(page, -1) {
+			for _, match := range messageScript.FindAllStringSubmatch(page, -1) {
 				if match[1] != tc.want {
 					t.Errorf("the page also loads %s", match[0])
 				}

@@ -120,16 +120,16 @@ func setPolicies(h http.Header, entry Entry, tileOrigin string, frames []string)
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 }
 
-// headData is the argument of the template head. Its lists are separated by spaces, except for Catalogs.
+// headData is the argument of the template head. Its lists are separated by spaces, except for MessageScripts.
 type headData struct {
-	Title      string
-	Brand      appearance
-	Prefix     string
-	Hunt       string
-	Tiles      string   // the origin of the map's tiles
-	Languages  string   // in which the page exists
-	Preference string   // the languages that the request prefers
-	Catalogs   []string // the scripts with the page's messages
+	Title          string
+	Brand          appearance
+	Prefix         string
+	Hunt           string
+	Tiles          string   // the origin of the map's tiles
+	Languages      string   // in which the page exists
+	Preference     string   // the languages that the request prefers
+	MessageScripts []string // the scripts with the page's messages
 
 	// The files that the service worker may cache. Only the player app has them.
 	Assets        string
@@ -154,7 +154,7 @@ var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
     <meta name="apple-mobile-web-app-title" content="{{.Title}}" />
     <link rel="manifest" href="{{.Prefix}}/h/{{.Hunt}}/manifest.webmanifest" crossorigin="use-credentials" />
 {{- end}}
-{{- range .Catalogs}}
+{{- range .MessageScripts}}
     <script type="module" crossorigin src="{{$.Prefix}}/{{.}}"></script>
 {{- end}}`))
 
@@ -191,18 +191,18 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	preference := Preference(r)
 	messages := s.messages(entry, hunt, preference)
 	data := headData{
-		Title:      hunt.name(),
-		Brand:      s.appearance(entry, hunt),
-		Prefix:     s.prefix,
-		Hunt:       hunt.ID,
-		Languages:  strings.Join(s.languages(entry), " "),
-		Preference: strings.Join(preference, " "),
-		Catalogs:   s.catalogs(entry, messages.Language),
+		Title:          hunt.name(),
+		Brand:          s.appearance(entry, hunt),
+		Prefix:         s.prefix,
+		Hunt:           hunt.ID,
+		Languages:      strings.Join(s.languages(entry), " "),
+		Preference:     strings.Join(preference, " "),
+		MessageScripts: s.messageScripts(entry, messages.Language),
 	}
 	switch entry {
 	case Player:
 		data.Tiles = hunt.tileOrigin()
-		data.Assets = strings.Join(append(s.assets(entry, true), data.Catalogs...), " ")
+		data.Assets = strings.Join(append(s.assets(entry, true), data.MessageScripts...), " ")
 		data.OfflineAssets = strings.Join(s.offlineAssets(), " ")
 	case Admin:
 		data.Tiles = hunt.tileOrigin()

@@ -42,7 +42,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     // Every worker starts jsdom and loads the libraries, which costs more than it gains on a small machine.
     maxWorkers: '50%',
-    // The tests' catalog is complete, so the groups that a page loads on demand add nothing.
+    // The tests' messages are complete, so the groups that a page loads on demand add nothing.
     alias: [{ find: /^virtual:messages\/.*/, replacement: '/build/test-messages.ts' }],
     projects: [
       {

@@ -77,7 +77,7 @@ var (
 
 // Manifest says where an archive comes from.
 type Manifest struct {
-	ID      string    `json:"id"`            // in the cluster's catalog of backups
+	ID      string    `json:"id"`            // in the cluster's backup history
 	Cluster string    `json:"cluster"`       // the cluster's id
 	Version string    `json:"version"`       // of the build that wrote the archive
 	Level   uint32    `json:"feature_level"` // of the cluster

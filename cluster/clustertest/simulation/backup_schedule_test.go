@@ -157,14 +157,14 @@ func TestBackupsFollowPlay(t *testing.T) {
 
 		// Reads are no change, and a backup that is not needed is not overdue.
 		time.Sleep(interval)
-		taken := len(s.backupCatalog().Entries)
+		taken := len(s.backupHistory().Entries)
 		for range 12 {
 			time.Sleep(time.Minute)
 			if _, _, err := s.live(0).Board(t.Context(), s.hunt, BoardQuery{Consistency: Strong}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if now := len(s.backupCatalog().Entries); now != taken || s.warns(0, "backup_overdue") {
+		if now := len(s.backupHistory().Entries); now != taken || s.warns(0, "backup_overdue") {
 			t.Errorf("without a change, %d backups were taken, or one is overdue", now-taken)
 		}
 

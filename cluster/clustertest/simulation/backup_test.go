@@ -71,13 +71,13 @@ func (s *sim) backUp(i int, to *interruptedBuffer) (table.Backup, *clustertest.A
 	return entry, archive
 }
 
-func (s *sim) backupCatalog() (catalog table.Backups) {
+func (s *sim) backupHistory() (history table.Backups) {
 	s.t.Helper()
-	s.do("read the catalog", func(ctx context.Context) (err error) {
-		catalog, err = s.live(0).Backups().Catalog(ctx)
+	s.do("read the backup history", func(ctx context.Context) (err error) {
+		history, err = s.live(0).Backups().History(ctx)
 		return err
 	})
-	return catalog
+	return history
 }
 
 // longGuesses records about 4 KB for each of n guesses, and returns their sorted keys.
@@ -119,9 +119,9 @@ func TestBackupThroughEveryNode(t *testing.T) {
 				entry.Node != s.nodes[s.controllerLeader()].id {
 				t.Errorf("the files are %q, and the entry is %+v", archive.Files, entry)
 			}
-			last := s.backupCatalog().Entries[i]
+			last := s.backupHistory().Entries[i]
 			if last.ID != entry.ID || last.Partitions[0].Index == 0 || last.Partitions[0].Term == 0 {
-				t.Errorf("the catalog has %+v", last)
+				t.Errorf("the backup history has %+v", last)
 			}
 		}
 
@@ -187,8 +187,8 @@ func TestBackupFailsWithControllerLeader(t *testing.T) {
 		if _, err := clustertest.ReadArchive(partial.content); err == nil {
 			t.Error("the partial archive is valid")
 		}
-		if c := s.backupCatalog(); len(c.Entries) != 0 || c.Failures != 1 {
-			t.Errorf("the catalog is %+v", c)
+		if c := s.backupHistory(); len(c.Entries) != 0 || c.Failures != 1 {
+			t.Errorf("the backup history is %+v", c)
 		}
 		_, archive := s.backUp(through, &interruptedBuffer{})
 		s.requireKeys(archive, keys)
@@ -325,7 +325,7 @@ func TestScheduledBackups(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 			}
-			return s.backupCatalog()
+			return s.backupHistory()
 		}
 		await(1)
 		for n := 2; n <= 3; n++ { // neither a new leader nor a restart takes one early
@@ -343,7 +343,7 @@ func TestScheduledBackups(t *testing.T) {
 
 		// A restarted node does not trust its clock at once. By then, only the newest backup is kept.
 		time.Sleep(2 * every)
-		c := s.backupCatalog()
+		c := s.backupHistory()
 		taken := len(c.Entries)
 		stored := s.storedBackups(dir)
 		if len(stored) != 1 || stored.Newest().Name != backup.StoredName(s.live(0).Cluster(), c.Entries[taken-1]) ||
@@ -362,7 +362,7 @@ func TestScheduledBackups(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		time.Sleep(20 * time.Second) // the first retry is after 10 s, and the second after 30 s
-		c = s.backupCatalog()
+		c = s.backupHistory()
 		if c.Failures != 2 || len(c.Entries) != taken || !strings.Contains(c.LastFailure.Cause, string(dir)) {
 			t.Errorf("without the directory: %d backups, %d failures, %+v", len(c.Entries), c.Failures, c.LastFailure)
 		}
@@ -370,7 +370,7 @@ func TestScheduledBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
-		c = s.backupCatalog()
+		c = s.backupHistory()
 		last := c.Entries[taken]
 		for _, sn := range s.nodes {
 			if stats := sn.node.Gauges().Backups; stats.Last.ID != last.ID || stats.Failures != c.Failures {
@@ -413,21 +413,21 @@ func TestBackupsAreReadBack(t *testing.T) {
 		})
 		defer s.close()
 		h := s.create(1)
-		// await makes a change, and returns between two backups, once the catalog has changed.
+		// await makes a change, and returns between two backups, once the backup history has changed.
 		await := func() table.Backups {
-			before := s.backupCatalog()
+			before := s.backupHistory()
 			key := fmt.Sprint("k", time.Now().Unix())
 			if _, err := s.submit(0, h, team(0), "free", key, key); err != nil {
 				t.Fatal(err)
 			}
 			for range 3 * every / time.Second {
 				time.Sleep(time.Second)
-				if c := s.backupCatalog(); len(c.Entries) > len(before.Entries) || c.Failures > before.Failures {
+				if c := s.backupHistory(); len(c.Entries) > len(before.Entries) || c.Failures > before.Failures {
 					break
 				}
 			}
 			time.Sleep(every / 3)
-			return s.backupCatalog()
+			return s.backupHistory()
 		}
 		time.Sleep(2 * every)
 		good := await().Entries
@@ -442,7 +442,7 @@ func TestBackupsAreReadBack(t *testing.T) {
 			stored := s.storedBackups(dir)
 			if len(c.Entries) != len(good) || len(stored) != 1 || stored[0].ID != good[len(good)-1].ID ||
 				!strings.Contains(c.LastFailure.Cause, " back: ") {
-				t.Fatalf("%s: the directory has %v, and the catalog is %+v", name, stored, c)
+				t.Fatalf("%s: the directory has %v, and the backup history is %+v", name, stored, c)
 			}
 		}
 		if _, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard); err != nil {

@@ -106,9 +106,9 @@ func (s *Set) salvage(row table.Partition) error {
 
 	// Reapply what is readable into memory.
 	m := &salvageMachine{
-		Machine: s.newMachine(p),
-		rules:   s.hooks.Rules,
-		catalog: s.conf.Meta.State(),
+		Machine:  s.newMachine(p),
+		rules:    s.hooks.Rules,
+		metadata: s.conf.Meta.State(),
 
 		unreadable: map[[sha256.Size]byte]bool{},
 		readState: func(stub *partition.Stub) ([]byte, error) {
@@ -162,7 +162,7 @@ func (s *Set) salvage(row table.Partition) error {
 type salvageMachine struct {
 	*Machine
 	rules    func(fsm.HuntRef) ([]byte, error)
-	catalog  *controller.State // for the layouts, and the feature level that the rules may need
+	metadata *controller.State // for the layouts, and the feature level that the rules may need
 	rejected int               // commands that were stale nevertheless
 	rulesErr error             // the first error of rules
 
@@ -266,8 +266,8 @@ func (m *salvageMachine) installAndRetry(
 	if rules == nil {
 		return stale, nil
 	}
-	install := partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), m.catalog.Layout(c.Ref()), rules)
-	install.Level = m.catalog.Level()
+	install := partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), m.metadata.Layout(c.Ref()), rules)
+	install.Level = m.metadata.Level()
 	if _, err := m.applyOne(now, install); err != nil {
 		return stale, err
 	}

@@ -106,7 +106,7 @@ func TestSalvageInstallsMissingRules(t *testing.T) {
 		"hunt was deleted": {nil, 2},
 	} {
 		m := &salvageMachine{
-			Machine: NewMachine(partition.Config{Game: game.NewHunt}), catalog: controller.New().State(),
+			Machine: NewMachine(partition.Config{Game: game.NewHunt}), metadata: controller.New().State(),
 			rules: func(fsm.HuntRef) ([]byte, error) { return test.rules, nil },
 		}
 		var b partition.Batch

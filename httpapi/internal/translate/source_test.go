@@ -215,11 +215,11 @@ func readEnglishOnly(t *testing.T) map[string]bool {
 	return formats
 }
 
-// TestCatalogsMatchSource reads the source, so that it covers the messages that no other test causes.
-func TestCatalogsMatchSource(t *testing.T) {
+// TestTranslationsMatchSource reads the source, so that it covers the messages that no other test causes.
+func TestTranslationsMatchSource(t *testing.T) {
 	inSource := readSource(t).positions
 	exempt := readEnglishOnly(t)
-	catalogs := readFiles()
+	byLanguage := readFiles()
 
 	needed := map[string]bool{}
 	for format := range inSource {
@@ -227,7 +227,7 @@ func TestCatalogsMatchSource(t *testing.T) {
 			needed[format] = true
 		}
 	}
-	for language, translations := range catalogs {
+	for language, translations := range byLanguage {
 		for format := range translations {
 			// A format without words joins other messages, in many ways that the source does not show.
 			if _, ok := inSource[format]; (hasWords(format) && !ok) || exempt[format] {
@@ -245,8 +245,8 @@ func TestCatalogsMatchSource(t *testing.T) {
 
 	for _, format := range slices.Sorted(maps.Keys(needed)) {
 		var lacking []string
-		for _, language := range slices.Sorted(maps.Keys(catalogs)) {
-			if catalogs[language][format] == "" {
+		for _, language := range slices.Sorted(maps.Keys(byLanguage)) {
+			if byLanguage[language][format] == "" {
 				lacking = append(lacking, language)
 			}
 		}
@@ -255,7 +255,8 @@ func TestCatalogsMatchSource(t *testing.T) {
 		}
 	}
 	if t.Failed() {
-		t.Logf("Translate a new message in catalog/*.json. If the console cannot show it, add it to %s.", englishOnly)
+		t.Logf("Translate a new message in translations/*.json. If the console cannot show it, add it to %s.",
+			englishOnly)
 	}
 }
 
@@ -300,7 +301,7 @@ func TestTranslationsHaveTheirArguments(t *testing.T) {
 	for language, translations := range readFiles() {
 		for format, translation := range translations {
 			var want []string
-			for i, k := range loadCatalog().byKey[keyOf(format)].kinds {
+			for i, k := range loadIndex().byKey[keyOf(format)].kinds {
 				if k == freeText { // in any language
 					want = append(want, "{"+strconv.Itoa(i+1)+", text}")
 				} else {

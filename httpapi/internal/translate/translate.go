@@ -1,13 +1,13 @@
 // Package translate puts the server's English messages into the console's language.
 //
 // A [message.Message] has a key, which is its English format, and arguments. A [Translator] looks the key up in the
-// catalog of its language, and fills in the arguments:
+// translations of its language, and fills in the arguments:
 //
 //	text         is 3, but there are only 2
 //	format       is %d, but %s only %d
 //	translation  ist {1}, aber {2} nur {3}
 //
-// An argument that is a message in the catalog, such as "there are", is translated too. A word or a quotation is
+// An argument that is a message with a translation, such as "there are", is translated too. A word or a quotation is
 // copied. Any other argument is taken for English without a translation, and then the whole message stays English, so
 // that no sentence mixes two languages. An argument that the translations write as {1, text} is always copied. It may
 // be anything, such as a list or a library's error.
@@ -33,12 +33,12 @@ type Translator struct {
 	title    func(clue string) string
 }
 
-// New returns a Translator into a language such as "de", or nil if there is no catalog for it.
+// New returns a Translator into a language such as "de", or nil if it has no translations.
 //
 // title returns the title of the clue with an id, or "". The title replaces the argument that follows the word "clue"
 // in a format. That is all that a Translator into "en" changes.
 func New(language string, title func(clue string) string) *Translator {
-	if !loadCatalog().languages[language] {
+	if !loadIndex().languages[language] {
 		return nil
 	}
 	return &Translator{language: language, title: title}
@@ -60,7 +60,7 @@ func (t *Translator) translate(m message.Message, depth int) (string, bool) {
 	if key == message.VerbatimKey {
 		return m.Text, true
 	}
-	e := loadCatalog().find(key)
+	e := loadIndex().find(key)
 	if e == nil || depth == 0 {
 		return "", false
 	}
@@ -101,7 +101,7 @@ func (t *Translator) argument(k kind, arg message.Message, depth int) (string, b
 
 // quote puts a text in the language's quotation marks.
 func (t *Translator) quote(text string) string {
-	marks, _ := loadCatalog().find(quotation).translation(t.language)
+	marks, _ := loadIndex().find(quotation).translation(t.language)
 	return marks.fill([]string{text})
 }
 

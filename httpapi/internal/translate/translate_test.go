@@ -69,16 +69,16 @@ func TestText(t *testing.T) {
 	}
 
 	if New("tlh", title) != nil {
-		t.Error("got a translator for a language without a catalog")
+		t.Error("got a translator for a language without translations")
 	}
 }
 
-// TestEveryFormatIsFound checks that the catalog and package message agree on the key of each format.
+// TestEveryFormatIsFound checks that the index and package message agree on the key of each format.
 func TestEveryFormatIsFound(t *testing.T) {
 	for language, translations := range readFiles() {
 		for format, translation := range translations {
 			var args []any
-			for i := range loadCatalog().byKey[keyOf(format)].kinds {
+			for i := range loadIndex().byKey[keyOf(format)].kinds {
 				args = append(args, argumentNumber(i+1))
 			}
 

@@ -159,9 +159,9 @@ func TestBackupsInS3(t *testing.T) {
 	}
 
 	eventually(t, 2*time.Minute, "retention leaves the last backup", func() error {
-		catalog, err := client.Call(t.Context(), c.admin(), rest.ListBackups, nil, nil)
+		history, err := client.Call(t.Context(), c.admin(), rest.ListBackups, nil, nil)
 		if err != nil {
-			return fmt.Errorf("the catalog is %+v: %v", catalog, err)
+			return fmt.Errorf("the backup history is %+v: %v", history, err)
 		}
 		var got []string
 		for name := range bucket.List(t.Context(), "") {
@@ -169,7 +169,7 @@ func TestBackupsInS3(t *testing.T) {
 				got = append(got, name)
 			}
 		}
-		if want := []string{filepath.Base(catalog.Backups[0].Location), foreign}; !slices.Equal(got, want) {
+		if want := []string{filepath.Base(history.Backups[0].Location), foreign}; !slices.Equal(got, want) {
 			return fmt.Errorf("the bucket has %q, not %q", got, want)
 		}
 		return nil
@@ -195,16 +195,16 @@ func (c *cluster) awaitBackup(args ...string) (newest rest.Backup) {
 
 	// A backup that was in progress may already have the change. A new token then causes another backup.
 	eventually(c.t, 2*time.Minute, "a backup", func() error {
-		catalog, err := client.Call(c.t.Context(), c.admin(), rest.ListBackups, nil, nil)
-		if err != nil || len(catalog.Backups) == 0 {
+		history, err := client.Call(c.t.Context(), c.admin(), rest.ListBackups, nil, nil)
+		if err != nil || len(history.Backups) == 0 {
 			return fmt.Errorf("there is no backup: %v", err)
 		}
-		if catalog.Backups[0].Started.Std().After(changed) {
-			newest = catalog.Backups[0]
+		if history.Backups[0].Started.Std().After(changed) {
+			newest = history.Backups[0]
 			return nil
 		}
-		if catalog.Backups[0].ID != newest.ID {
-			newest = catalog.Backups[0]
+		if history.Backups[0].ID != newest.ID {
+			newest = history.Backups[0]
 			c.mustCLI("token", "create", "--role", "admin")
 		}
 		return errors.New("the newest backup is too old")

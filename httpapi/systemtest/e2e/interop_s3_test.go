@@ -179,11 +179,11 @@ func (c *cluster) backUpAndRestore(config, endpoint string, hunt fsm.HuntID, fil
 	const prefix = "s3://media/backups"
 	c.configure(config, fmt.Sprintf("{backup-to: %q, backup-endpoint: %q}", prefix, endpoint))
 	eventually(t, 10*time.Minute, "a backup to "+endpoint, func() error {
-		catalog, err := client.Call(t.Context(), c.admin(), rest.ListBackups, nil, nil)
-		if err == nil && catalog.Failures > 0 {
-			t.Fatalf("a backup failed: %+v", catalog.LastFailure)
+		history, err := client.Call(t.Context(), c.admin(), rest.ListBackups, nil, nil)
+		if err == nil && history.Failures > 0 {
+			t.Fatalf("a backup failed: %+v", history.LastFailure)
 		}
-		if err == nil && len(catalog.Backups) == 0 {
+		if err == nil && len(history.Backups) == 0 {
 			err = errors.New("there is none yet")
 		}
 		return err

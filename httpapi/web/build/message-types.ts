@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CATALOGS, directory, parseMessage, placeholders, read, type Source } from './messages.ts';
+import { NAMESPACES, directory, parseMessage, placeholders, read, type Source } from './messages.ts';
 
 function messageType(message: string): string {
   const types = new Map<string, string>();
@@ -22,5 +22,5 @@ function groupType(group: Source): string {
   return `{\n${fields.join('\n')}\n}`;
 }
 
-const english = Object.fromEntries(CATALOGS.map((catalog) => [catalog, read(catalog, 'en')]));
-writeFileSync(join(directory, 'catalogs.d.ts'), `export type Catalogs = ${groupType(english)};\n`);
+const english = Object.fromEntries(NAMESPACES.map((namespace) => [namespace, read(namespace, 'en')]));
+writeFileSync(join(directory, 'namespaces.d.ts'), `export type Namespaces = ${groupType(english)};\n`);

@@ -43,6 +43,6 @@ export function messageUses(file: string, text: string): string[] {
   }
 
   visit(ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true));
-  // A whole catalog or area is never passed on: that is another variable of the same name.
+  // A whole namespace or area is never passed on: that is another variable of the same name.
   return uses.filter((path) => !/^(player|console\.\w+)$/.test(path));
 }

@@ -1,4 +1,4 @@
-/** Compiles the ICU messages in src/i18n/CATALOG/LANGUAGE.json, so that no page needs a parser. */
+/** Compiles the ICU messages in src/i18n/NAMESPACE/LANGUAGE.json, so that no page needs a parser. */
 
 import { parse, TYPE, type MessageFormatElement } from '@formatjs/icu-messageformat-parser';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -6,8 +6,9 @@ import { basename, join } from 'node:path';
 import { minifySync, type Plugin } from 'vite';
 import type { Compiled, Part } from '../src/i18n/message.ts';
 
-export const CATALOGS = ['player', 'console'] as const;
-export type Catalog = (typeof CATALOGS)[number];
+/** The sets of messages that are loaded separately. Every page has the first, and only the console has the second. */
+export const NAMESPACES = ['player', 'console'] as const;
+export type Namespace = (typeof NAMESPACES)[number];
 
 /** The content of a message file. */
 export interface Source {
@@ -16,13 +17,13 @@ export interface Source {
 
 export const directory = join(import.meta.dirname, '../src/i18n');
 
-export function languagesOf(catalog: Catalog): string[] {
-  const files = readdirSync(join(directory, catalog)).filter((file) => file.endsWith('.json'));
+export function languagesOf(namespace: Namespace): string[] {
+  const files = readdirSync(join(directory, namespace)).filter((file) => file.endsWith('.json'));
   return files.map((file) => basename(file, '.json'));
 }
 
-export function read(catalog: Catalog, language: string): Source {
-  return JSON.parse(readFileSync(join(directory, catalog, `${language}.json`), 'utf8'));
+export function read(namespace: Namespace, language: string): Source {
+  return JSON.parse(readFileSync(join(directory, namespace, `${language}.json`), 'utf8'));
 }
 
 /** Returns the messages of a file by their paths, such as "join.title". */
@@ -71,7 +72,7 @@ export function argumentsOf(message: string): string[] {
   return [...new Set(placeholders(parseMessage(message)).map(([name]) => name))].sort();
 }
 
-/** Compiles a catalog. English replaces a message that is missing, or whose arguments are not those in English. */
+/** Compiles a namespace. English replaces a message that is missing, or whose arguments are not those in English. */
 export function compile(english: Source, translated: Source = {}): Compiled {
   const entries = Object.entries(english).map(([name, original]) => {
     const own = translated[name];
@@ -84,7 +85,7 @@ export function compile(english: Source, translated: Source = {}): Compiled {
 }
 
 /**
- * Groups of the player's catalog that few hunts need. They are not in a page's script: a module that is loaded on demand
+ * Groups of the player's namespace that few hunts need. They are not in a page's script: a module that is loaded on demand
  * imports "virtual:messages/GROUP", which has all languages and adds the page's to `t`.
  */
 const LAZY_GROUPS = ['album', 'keys', 'prizes'];
@@ -105,17 +106,17 @@ export function messages(): Plugin {
     resolveId: { filter: { id: LAZY_MODULE }, handler: (id) => id },
     load: { filter: { id: LAZY_MODULE }, handler: (id) => lazyModule(id.replace(LAZY_MODULE, '')) },
     buildStart() {
-      for (const catalog of CATALOGS) {
+      for (const namespace of NAMESPACES) {
         // Only the server uses these two groups.
-        const { shell, sheets, ...english } = read(catalog, 'en');
-        if (catalog === 'player') for (const group of LAZY_GROUPS) delete english[group];
-        for (const language of languagesOf(catalog)) {
-          const compiled = JSON.stringify(compile(english, read(catalog, language)));
+        const { shell, sheets, ...english } = read(namespace, 'en');
+        if (namespace === 'player') for (const group of LAZY_GROUPS) delete english[group];
+        for (const language of languagesOf(namespace)) {
+          const compiled = JSON.stringify(compile(english, read(namespace, language)));
           this.emitFile({
             type: 'asset',
-            name: `messages-${catalog}-${language}.js`,
-            originalFileName: `src/i18n/${catalog}/${language}.json`,
-            source: minifySync('messages.js', `(self.cairnMessages ??= {}).${catalog} = ${compiled}`).code,
+            name: `messages-${namespace}-${language}.js`,
+            originalFileName: `src/i18n/${namespace}/${language}.json`,
+            source: minifySync('messages.js', `(self.cairnMessages ??= {}).${namespace} = ${compiled}`).code,
           });
         }
       }

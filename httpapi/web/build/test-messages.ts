@@ -2,7 +2,7 @@
 
 import { compile, read } from './messages.ts';
 
-// Files of tests share a process, which compiles the catalogs once.
+// Files of tests share a process, which compiles the messages once.
 if (!('cairnMessages' in globalThis)) {
   const [player, console] = [compile(read('player', 'en')), compile(read('console', 'en'))];
   Object.assign(globalThis, { cairnMessages: { player, console } });

@@ -84,7 +84,7 @@ func lostFilesText(b *rest.Backup) string {
 	)
 }
 
-// createBackup writes a backup to path, or to standard output for "-", and returns its entry in the catalog.
+// createBackup writes a backup to path, or to standard output for "-", and returns its entry in the backup history.
 func createBackup(
 	ctx context.Context, a *command.App, c *client.Client, in rest.NewBackup, path string,
 ) (entry *rest.Backup, err error) {
@@ -153,7 +153,7 @@ func checkBackupPath(path string) error {
 	return nil
 }
 
-// checkBackup compares an archive with its catalog entry, and unless it is encrypted, reads all
+// checkBackup compares an archive with its entry in the backup history, and unless it is encrypted, reads all
 // of its sections.
 func checkBackup(file io.Reader, entry *rest.Backup) error {
 	sum := sha256.New()
@@ -166,7 +166,7 @@ func checkBackup(file io.Reader, entry *rest.Backup) error {
 	}
 
 	if err == nil && hex.EncodeToString(sum.Sum(nil)) != entry.SHA256 {
-		err = errors.New("its checksum differs from that in the catalog")
+		err = errors.New("its checksum differs from that in the backup history")
 	}
 	if err != nil {
 		return fmt.Errorf("read the backup back: %w", err)
@@ -187,17 +187,17 @@ With the directory or s3://BUCKET[/PREFIX] of --backup-to, list the scheduled ba
 are there now. This needs no cluster.`,
 		Example: "  cairn backup list\n  cairn backup list s3://bucket/cairn",
 	})
-	cmd := withNames(c, func(catalog *rest.Backups, name map[fsm.NodeID]string) error {
-		return a.Print(catalog, func(p *term.Page) { catalogText(p, catalog, name) })
+	cmd := withNames(c, func(history *rest.Backups, name map[fsm.NodeID]string) error {
+		return a.Print(history, func(p *term.Page) { historyText(p, history, name) })
 	})
 
 	// With a destination, the command must work without a cluster, so it bypasses the request.
 	var stored server.Backups
 	command.BackupServerFlags(cmd.Flags(), &stored.Endpoint, &stored.Region)
-	listCatalog := cmd.RunE
+	listHistory := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return listCatalog(cmd, args)
+			return listHistory(cmd, args)
 		}
 		stored.To = args[0]
 		return listDestination(cmd.Context(), a, stored)
@@ -205,21 +205,21 @@ are there now. This needs no cluster.`,
 	return cmd
 }
 
-func catalogText(p *term.Page, catalog *rest.Backups, name map[fsm.NodeID]string) {
+func historyText(p *term.Page, history *rest.Backups, name map[fsm.NodeID]string) {
 	t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
-	for _, b := range catalog.Backups {
+	for _, b := range history.Backups {
 		took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
 		t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
 			b.Encrypted, nameOf(name, b.Node), backupLocation(&b))
 	}
 	p.Table(t)
 
-	if at := catalog.VerifiedAt; at != nil {
+	if at := history.VerifiedAt; at != nil {
 		p.Printf("\nAll incremental backups were read back and found intact at %s.\n", at.Std().Format(time.RFC3339))
 	}
-	if f := catalog.LastFailure; f != nil {
+	if f := history.LastFailure; f != nil {
 		p.Printf("\n%s failed; the last at %s on %s: %s\n",
-			term.Count(catalog.Failures, "backup"), f.At.Std().Format(time.RFC3339),
+			term.Count(history.Failures, "backup"), f.At.Std().Format(time.RFC3339),
 			nameOf(name, f.Node), term.Printable(f.Cause))
 	}
 }

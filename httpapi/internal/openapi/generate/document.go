@@ -285,7 +285,7 @@ func header(description string) *huma.Header {
 
 var (
 	responseHeaders = map[string]*huma.Header{
-		"Cairn-Backup-Id": header("The backup's id in the catalog."),
+		"Cairn-Backup-Id": header("The backup's id in the backup history."),
 		"Cairn-Staleness": header(
 			"With consistency=stale: a duration that bounds the age of the state that was read.",
 		),

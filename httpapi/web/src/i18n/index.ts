@@ -1,14 +1,14 @@
 /**
- * The messages and formats of the page's language. The server chooses the language, and puts the script of its catalog
+ * The messages and formats of the page's language. The server chooses the language, and puts the script of its messages
  * before the page's own, so `t` is complete when a module starts. See "Languages" in DESIGN.md.
  */
-import type { Catalogs } from './catalogs';
+import type { Namespaces } from './namespaces';
 import { formats } from './format';
 import { bind, type Compiled } from './message';
 
 export { fill } from './message';
 
-declare const cairnMessages: Record<keyof Catalogs, Compiled>;
+declare const cairnMessages: Record<keyof Namespaces, Compiled>;
 
 /** Returns the first preferred locale of a language. It keeps the user's region, so that en-GB shows 24-hour times. */
 export function localeOf(language: string, preferred: readonly string[]): string {
@@ -28,9 +28,9 @@ function isValid(locale: string): boolean {
 export const language = globalThis.document?.documentElement.lang || 'en';
 export const locale = localeOf(language, globalThis.navigator?.languages ?? []);
 
-/** Returns a catalog that the page has loaded. */
-export function messages<Name extends keyof Catalogs>(name: Name): Catalogs[Name] {
-  return bind(cairnMessages[name], locale, globalThis.document?.dir === 'rtl') as Catalogs[Name];
+/** Returns the messages of a namespace that the page has loaded. */
+export function messages<Name extends keyof Namespaces>(name: Name): Namespaces[Name] {
+  return bind(cairnMessages[name], locale, globalThis.document?.dir === 'rtl') as Namespaces[Name];
 }
 
 export const t = messages('player');

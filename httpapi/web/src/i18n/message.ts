@@ -13,7 +13,7 @@ export interface Compiled {
 
 type Values = Record<string, string | number | boolean>;
 
-/** Returns the catalog in which each message that has arguments is a function of them. */
+/** Returns the namespace in which each message that has arguments is a function of them. */
 export function bind(compiled: Compiled, locale: string, rightToLeft = false): unknown {
   const counts = new Intl.NumberFormat(locale);
   const digits = new Intl.NumberFormat(locale, { useGrouping: false, maximumFractionDigits: 9 });

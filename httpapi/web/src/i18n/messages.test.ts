@@ -5,9 +5,11 @@ import { messageUses } from '../../build/message-uses.ts';
 import * as messages from '../../build/messages.ts';
 import { bind } from './message';
 
-const { argumentsOf, CATALOGS, compile, flatten, parseMessage, placeholders, read } = messages;
+const { argumentsOf, NAMESPACES, compile, flatten, parseMessage, placeholders, read } = messages;
 
-const files = CATALOGS.flatMap((catalog) => messages.languagesOf(catalog).map((language) => ({ catalog, language })));
+const files = NAMESPACES.flatMap((namespace) =>
+  messages.languagesOf(namespace).map((language) => ({ namespace, language })),
+);
 const isForServer = (path: string) => /^(shell|sheets)\./.test(path);
 
 test('the documented languages exist', () => {
@@ -15,9 +17,9 @@ test('the documented languages exist', () => {
   expect(messages.languagesOf('console')).toEqual(expect.arrayContaining(['en', 'de', 'es', 'fr']));
 });
 
-describe.each(files)('the $catalog catalog in $language', ({ catalog, language }) => {
-  const english = flatten(read(catalog, 'en'));
-  const own = flatten(read(catalog, language));
+describe.each(files)('the $namespace namespace in $language', ({ namespace, language }) => {
+  const english = flatten(read(namespace, 'en'));
+  const own = flatten(read(namespace, language));
   const where = (wrong: (message: string, path: string) => boolean) =>
     [...own].filter(([path, message]) => english.has(path) && wrong(message, path));
 
@@ -50,7 +52,7 @@ describe.each(files)('the $catalog catalog in $language', ({ catalog, language }
     expect(where(lacksForm)).toEqual([]);
   });
 
-  test.runIf(catalog === 'player')('gives the server only what it can format', () => {
+  test.runIf(namespace === 'player')('gives the server only what it can format', () => {
     expect(where((message, path) => isForServer(path) && /\{(?!\w+\})|'/.test(message))).toEqual([]);
     expect(own.get('sheets.months')!.split(/\s/)).toHaveLength(12);
   });
@@ -67,14 +69,14 @@ test('every message is used', () => {
   const uses = sources('..', /\.tsx?$/, true).flatMap(({ name, text }) => messageUses(name, text));
   const prefixes = [...new Set(uses)].map((use) => `${use}.`);
   const server = [...sources('../..', /\.go$/), ...sources('../../../internal/sheets', /\.(go|html)$/)];
-  function isUsed(catalog: string, path: string): boolean {
+  function isUsed(namespace: string, path: string): boolean {
     if (isForServer(path)) return server.some(({ text }) => text.includes(`"${path.split('.')[1]}"`));
-    const full = `${catalog}.${path}.`;
+    const full = `${namespace}.${path}.`;
     return prefixes.some((prefix) => full.startsWith(prefix) || prefix.startsWith(full));
   }
-  for (const catalog of CATALOGS) {
-    const unused = [...flatten(read(catalog, 'en')).keys()].filter((path) => !isUsed(catalog, path));
-    expect.soft(unused, catalog).toEqual([]);
+  for (const namespace of NAMESPACES) {
+    const unused = [...flatten(read(namespace, 'en')).keys()].filter((path) => !isUsed(namespace, path));
+    expect.soft(unused, namespace).toEqual([]);
   }
 });
 
@@ -97,8 +99,8 @@ test.each([
   ['en', '{on, select, true {<{name}>} other {}}', { on: true, name: '{n}' }, '<{n}>'],
   ['ar', '{name}!', { name: 'Owls' }, '\u2068Owls\u2069!'],
 ])('in %s, %s with %j is %s', (locale, message, values, expected) => {
-  const catalog = bind(compile({ message }), locale, locale === 'ar') as { message: (values: object) => string };
-  expect(catalog.message(values)).toBe(expected);
+  const namespace = bind(compile({ message }), locale, locale === 'ar') as { message: (values: object) => string };
+  expect(namespace.message(values)).toBe(expected);
 });
 
 test('English replaces a message that is missing or has other arguments', () => {

@@ -3,7 +3,7 @@ import type { Problem } from '../data/model';
 import { t } from '../i18n';
 import { asApiError } from './data';
 
-/** An error whose message is from the catalog and says what to do. */
+/** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
 type Messages = Partial<Record<string, string>>;

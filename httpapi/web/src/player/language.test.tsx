@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { englishLines } from '../../build/english.ts';
 import { compile, read } from '../../build/messages.ts';
-import type { Catalogs } from '../i18n/catalogs';
+import type { Namespaces } from '../i18n/namespaces';
 import { bind } from '../i18n/message';
 import { fill, screen, textOf, user, within } from '../testing';
 import { backend, clue, follow, JOIN_CODE, openApp, press, row, screenText } from '../testing/player';
 
 const german = compile(read('player', 'en'), read('player', 'de'));
-const t = bind(german, 'de', false) as Catalogs['player'];
+const t = bind(german, 'de', false) as Namespaces['player'];
 
 // The server writes the language and its messages into the page.
 beforeEach(() => {

@@ -13,11 +13,11 @@ const text = all.backups;
 
 type Backup = Schemas['Backup'];
 
-const readCatalog = () => body(api.GET('/v1/cluster/backups'));
+const readHistory = () => body(api.GET('/v1/cluster/backups'));
 const fileName = ({ id, encrypted }: Backup) => `cairn-${id}.backup${encrypted ? '.age' : ''}`;
 
 /**
- * Takes a backup, and saves it only if the catalog has it with the same size, because a proxy may hide an aborted
+ * Takes a backup, and saves it only if the backup history has it with the same size, because a proxy may hide an aborted
  * response. It is streamed into a Blob, which the browser keeps outside the page and may move to disk. A plain link
  * would put the session's proof into a URL, and could save a truncated file.
  */
@@ -38,7 +38,7 @@ async function download(recipient: string, signal: AbortSignal, onProgress: (byt
   });
   const headers = { 'Content-Type': 'application/octet-stream' };
   const archive = await new Response(response.body!.pipeThrough(counter), { headers }).blob().catch(() => undefined);
-  const { backups } = await readCatalog();
+  const { backups } = await readHistory();
   const entry = backups.find(({ id }) => id === response.headers.get('Cairn-Backup-Id'));
   if (!archive || entry?.size !== archive.size) throw new UserError(text.interrupted);
   signal.throwIfAborted();
@@ -47,7 +47,7 @@ async function download(recipient: string, signal: AbortSignal, onProgress: (byt
 }
 
 export function Backups() {
-  const query = useQuery('', readCatalog);
+  const query = useQuery('', readHistory);
   const [creating, setCreating] = useState(false);
   const [saved, setSaved] = useState<Backup>();
   const columns: Column<Backup>[] = [

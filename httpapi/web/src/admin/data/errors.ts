@@ -5,7 +5,7 @@ import { language } from '../../i18n';
 import { frame as text } from '../../i18n/console';
 import { refresh } from './query';
 
-/** An error whose message is from a catalog and says what to do. */
+/** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
 /** Reports whether the server rejected a feature because an upgrade is not finalized. */
@@ -17,7 +17,7 @@ function sentence(detail: string): string {
 
 /**
  * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
- * in the catalog. For the others, the server's text names the field or the rule. If the server has no translation of
+ * in the console's messages. For the others, the server's text names the field or the rule. If the server has no translation of
  * it, the English text is on a second line, below a sentence for the error's code.
  */
 export function errorMessage(cause: unknown): string {

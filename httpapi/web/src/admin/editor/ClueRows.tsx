@@ -3,7 +3,7 @@
 import { X } from 'lucide-preact';
 import { useState, type ComponentProps } from 'preact/compat';
 import { t } from '../../i18n';
-import { editor as catalog, inSentence } from '../../i18n/console';
+import { editor as editorText, inSentence } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Select } from '../ui';
@@ -11,7 +11,7 @@ import { ProblemIcon } from './forms/problems';
 import { isEmpty, isIncomplete, type ClueList, type ImportRow, type Row } from './list';
 import { isAboutPlace } from './review';
 
-const words = catalog.create.list;
+const words = editorText.create.list;
 
 /** A longer list shows only its first rows and those to check, until the organizer asks for all. */
 const MAX_SHOWN = 60;
@@ -69,7 +69,7 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
     const { key, fields } = row;
     const became = list.became(row);
     const n = i + 1;
-    const name = catalog.outline.newClue({ n });
+    const name = editorText.outline.newClue({ n });
     const isLast = isEmpty(row) && n === list.rows.length;
     // A row is incomplete while it is being typed. It says so in few words, which do not move the rows below.
     const isInProgress = !row.origin && isIncomplete(became);
@@ -90,7 +90,7 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
         />
         {hasOptions ? (
           <Options
-            label={catalog.answers.name({ n })}
+            label={editorText.answers.name({ n })}
             row={fields}
             multiple={became.kind === 'checkbox' || (fields.answers?.length ?? 0) > 1}
             onChange={(answers) => list.correct(key, { answers })}
@@ -101,7 +101,7 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
             autoComplete="off"
             autoCapitalize="none"
             enterkeyhint="next"
-            aria-label={catalog.answers.name({ n })}
+            aria-label={editorText.answers.name({ n })}
             placeholder={i === 0 && isEmpty(row) ? examples.answer : (unanswered[became.kind ?? ''] ?? words.answer)}
             value={fields.answers?.join('; ') ?? ''}
             onChange={(event) => list.correct(key, withAnswer(fields, event.currentTarget.value))}
@@ -113,7 +113,7 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
             variant="quiet"
             icon={X}
             tabIndex={-1} // Tab leads to the next clue, and emptying a row removes it as well
-            label={catalog.form.remove({ name: inSentence(name) })}
+            label={editorText.form.remove({ name: inSentence(name) })}
             onClick={() => list.remove(row)}
           />
         )}
@@ -129,12 +129,12 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
         {doubt && (
           <div className="editor-clue-unsure small">
             <p className="editor-problem tone-warn">
-              <ProblemIcon tone="warn" label={catalog.review.mark} /> {doubt}
+              <ProblemIcon tone="warn" label={editorText.review.mark} /> {doubt}
             </p>
             {/* A pin can be checked only on the editor's map, and what is missing cannot be confirmed. */}
             {!isAboutPlace(became.review) && !isIncomplete(became) && (
               <Button aria-label={words.confirm({ n })} onClick={() => list.correct(key, { checked: true })}>
-                {catalog.review.confirm}
+                {editorText.review.confirm}
               </Button>
             )}
           </div>
@@ -216,7 +216,7 @@ interface OutcomeProps {
 /** The kind and the points of a row, and what else it has, such as a hint. */
 function Outcome({ n, row, became: { kind, points, review }, isInProgress, onKind }: OutcomeProps) {
   const kinds = new Set([...COMMON_KINDS, ...(row.options?.length ? ['choice'] : []), kind ?? 'text']);
-  const meanings: Record<string, string | undefined> = catalog.columns.meanings;
+  const meanings: Record<string, string | undefined> = editorText.columns.meanings;
   const others = Object.entries(row.other ?? {}).map(([meaning, values]) =>
     words.other({ name: meanings[meaning] ?? meaning, value: values?.join(', ') ?? '' }),
   );

@@ -17,7 +17,7 @@ import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Live, Schemas } from '../../data/model';
 import { format } from '../../i18n';
-import { editor as catalog, live } from '../../i18n/console';
+import { editor as editorText, live } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { BackToDraftDialog } from '../live/BackToDraft';
@@ -111,7 +111,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       const result = await editor.save();
       if (result.outcome === 'conflict') return setConflict(result);
       if (result.outcome === 'invalid') return setListing(true);
-      if (result.merged) toast(catalog.save.merged);
+      if (result.merged) toast(editorText.save.merged);
       if (!result.before.clues && result.after.clues) setReady(true);
       // Some warnings depend on what teams have played, so only a save returns them.
       // The one about the teams' starts is replaced by an offer to move them.
@@ -139,7 +139,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
     if (dirty) void save();
   }
   function print() {
-    if (dirty) toast(catalog.save.beforePrinting, { tone: 'bad' });
+    if (dirty) toast(editorText.save.beforePrinting, { tone: 'bad' });
     else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
   }
 
@@ -150,37 +150,37 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
     <>
       {problems.length > 0 && <ProblemCount problems={problems} onClick={() => setListing(true)} />}
       <Button className="editor-wide" icon={Gamepad2} onClick={play}>
-        {catalog.play.title}
+        {editorText.play.title}
       </Button>
       <Button
         className="editor-rehearse"
         icon={Footprints}
-        aria-label={catalog.rehearsal.label({ n: findings.length })}
-        title={catalog.rehearsal.title}
+        aria-label={editorText.rehearsal.label({ n: findings.length })}
+        title={editorText.rehearsal.title}
         onClick={() => setRehearsing(true)}
       >
-        <span className="editor-wide">{catalog.rehearsal.action}</span>
+        <span className="editor-wide">{editorText.rehearsal.action}</span>
         {findings.length > 0 && <span className="editor-findings tone-warn">{findings.length}</span>}
       </Button>
       <IconButton
         icon={Undo2}
-        label={catalog.save.undo}
+        label={editorText.save.undo}
         disabled={state.undo.length === 0 || unparsed !== undefined}
         onClick={() => editor.undo()}
       />
       {hasSheets && !ready && (
         <Button className="editor-wide" icon={Printer} onClick={print}>
-          {catalog.save.print}
+          {editorText.save.print}
         </Button>
       )}
       <Menu
-        label={catalog.save.more}
+        label={editorText.save.more}
         items={[
           state.redo.length > 0 &&
-            unparsed === undefined && { label: catalog.save.redo, icon: Redo2, onSelect: () => editor.redo() },
-          hasSheets && { label: catalog.save.print, icon: Printer, onSelect: print },
+            unparsed === undefined && { label: editorText.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          hasSheets && { label: editorText.save.print, icon: Printer, onSelect: print },
           dirty && {
-            label: catalog.save.discard,
+            label: editorText.save.discard,
             icon: RotateCcw,
             danger: true,
             onSelect: () => (editor.discard(), void editor.refresh()),
@@ -195,19 +195,19 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         disabled={!dirty}
         onClick={save}
       >
-        {dirty ? catalog.save.save : catalog.save.saved}
+        {dirty ? editorText.save.save : editorText.save.saved}
       </Button>
     </>
   );
   return (
     <div className="editor-page">
-      <Page wide title={catalog.title} actions={actions}>
-        <Alert>{saving.error && catalog.save.failed({ reason: saving.error })}</Alert>
+      <Page wide title={editorText.title} actions={actions}>
+        <Alert>{saving.error && editorText.save.failed({ reason: saving.error })}</Alert>
         <div className="editor-banners" role="status">
           {marked.length > 0 && (
-            <Banner text={catalog.review.banner({ n: marked.length })}>
+            <Banner text={editorText.review.banner({ n: marked.length })}>
               <Button onClick={() => navigation.select({ list: 'clues', id: idOf(marked[0]!) })}>
-                {catalog.review.show}
+                {editorText.review.show}
               </Button>
             </Banner>
           )}
@@ -218,27 +218,27 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
               onClose={() => setReady(false)}
             />
           )}
-          {state.volatile && <Callout tone="warn">{catalog.save.volatile}</Callout>}
-          {state.behind && <Callout tone="info">{catalog.save.behind}</Callout>}
+          {state.volatile && <Callout tone="warn">{editorText.save.volatile}</Callout>}
+          {state.behind && <Callout tone="info">{editorText.save.behind}</Callout>}
           {broken && (
-            <Banner text={catalog.yaml.broken}>
-              <Button onClick={() => editor.editYaml(undefined)}>{catalog.yaml.discard}</Button>
+            <Banner text={editorText.yaml.broken}>
+              <Button onClick={() => editor.editYaml(undefined)}>{editorText.yaml.discard}</Button>
             </Banner>
           )}
           {afterSave.warnings.length > 0 && (
             <Banner text={afterSave.warnings.join('\n')}>
               {afterSave.keptUnlocks && <Button onClick={() => setResetting(true)}>{live.reset.action}</Button>}
-              <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{catalog.save.dismiss}</Button>
+              <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{editorText.save.dismiss}</Button>
             </Banner>
           )}
           {resetting && (
             <BackToDraftDialog onClose={() => (setResetting(false), setAfterSave({ ...afterSave, warnings: [] }))} />
           )}
           {afterSave.rejudge && (
-            <Banner text={catalog.save.rejudge}>
-              <Button onClick={() => setRejudging(true)}>{catalog.save.previewRejudge}</Button>
+            <Banner text={editorText.save.rejudge}>
+              <Button onClick={() => setRejudging(true)}>{editorText.save.previewRejudge}</Button>
               <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: false })}>
-                {catalog.save.dismiss}
+                {editorText.save.dismiss}
               </Button>
             </Banner>
           )}
@@ -286,7 +286,7 @@ function ProblemCount({ problems, onClick }: { problems: Problem[]; onClick: () 
   const errors = problems.filter(({ tone, blank }) => tone === 'bad' && !blank).length;
   const blanks = problems.filter(({ blank }) => blank).length;
 
-  const words = catalog.problems;
+  const words = editorText.problems;
   let shown = {
     tone: 'warn',
     icon: TriangleAlert,
@@ -317,14 +317,14 @@ function NextSteps({ hasErrors, onPrint, onClose }: NextStepsProps) {
   const params = { path: { hunt: hunt.id }, query: { page_size: 2 } };
   const listed = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/teams', { params }))).data?.teams;
   const teams = listed?.filter(({ id }) => id !== TRIAL_TEAM);
-  const words = catalog.next;
+  const words = editorText.next;
   return (
     <Callout tone={hasErrors ? 'neutral' : 'good'}>
       <div className="row wrap editor-next">
         <p className="editor-banner-text">{hasErrors ? words.unfinished : words.title}</p>
         {onPrint && (
           <Button icon={Printer} onClick={onPrint}>
-            {catalog.save.print}
+            {editorText.save.print}
           </Button>
         )}
         {teams?.length === 0 && (
@@ -343,7 +343,7 @@ function NextSteps({ hasErrors, onPrint, onClose }: NextStepsProps) {
         <Link className="button secondary" to={`h/${hunt.id}/live`}>
           {words.start}
         </Link>
-        <IconButton variant="quiet" icon={X} label={catalog.save.dismiss} onClick={onClose} />
+        <IconButton variant="quiet" icon={X} label={editorText.save.dismiss} onClick={onClose} />
       </div>
     </Callout>
   );
@@ -371,10 +371,10 @@ function useLeaveWarning(editor: Editor, dirty: boolean) {
     return () => done.abort();
   }, [editor, dirty]);
   useEffect(() => {
-    if (dirty) toast(catalog.save.restored);
+    if (dirty) toast(editorText.save.restored);
     return () => {
       // Signing out discards the draft.
-      if (isDirty(editor.state.get()) && session.get().staff) toast(catalog.save.left, { tone: 'bad' });
+      if (isDirty(editor.state.get()) && session.get().staff) toast(editorText.save.left, { tone: 'bad' });
     };
   }, [editor]);
 }

@@ -2,7 +2,7 @@
 
 import { ArrowDown, ArrowLeft, ArrowUp, Copy, Trash2 } from 'lucide-preact';
 import { useId, useState } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Menu, toast } from '../ui';
 import { DeleteDialog } from './dialogs';
@@ -59,7 +59,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
           hunt={hunt}
           at={at}
           offlineClues={offlineClues}
-          idField={<IdField key={id} at={at.at('id')} hint={catalog.form.idHelp} taken={taken} onRename={rename} />}
+          idField={<IdField key={id} at={at.at('id')} hint={editorText.form.idHelp} taken={taken} onRename={rename} />}
         />
       </>
     );
@@ -71,11 +71,11 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
           className="editor-narrow"
           variant="quiet"
           icon={ArrowLeft}
-          label={catalog.outline.back}
+          label={editorText.outline.back}
           onClick={onBack}
         />
         <h2 id={heading} className="grow">
-          <bdi>{item ? items.titleOf(item, document) : catalog.settings.title}</bdi>
+          <bdi>{item ? items.titleOf(item, document) : editorText.settings.title}</bdi>
         </h2>
         {list && item && <ItemMenu {...props} list={list} item={item} />}
       </header>
@@ -99,11 +99,11 @@ function ItemMenu({
   const siblings = items.itemsOf(document, list).filter((other) => other.round === item.round);
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
   const rearrange = (change: (latest: JsonObject) => JsonObject) =>
-    editor.edit((latest) => items.renumber(latest, change(latest), catalog.outline.newClue));
+    editor.edit((latest) => items.renumber(latest, change(latest), editorText.outline.newClue));
   const moveTo = (other: JsonObject) => rearrange((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
     const [first = 'und', ...others] = languagesOf(document);
-    const named = withTranslation(item.title, [first, ...others], first, catalog.outline.copy({ title }));
+    const named = withTranslation(item.title, [first, ...others], first, editorText.outline.copy({ title }));
     // The name of a clue without a title comes from its task. As a title, it would be shown where the task must not be.
     const untitled = list === 'clues' && !item.title;
     const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), untitled ? undefined : named);
@@ -127,17 +127,17 @@ function ItemMenu({
     });
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
-    toast(catalog.outline.deleted({ title }));
+    toast(editorText.outline.deleted({ title }));
   }
   return (
     <>
       <Menu
-        label={catalog.outline.actions[list]}
+        label={editorText.outline.actions[list]}
         items={[
-          { label: catalog.outline.duplicate, icon: Copy, onSelect: duplicate },
-          before && { label: catalog.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
-          after && { label: catalog.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
-          { label: catalog.outline.delete, icon: Trash2, danger: true, onSelect: askOrRemove },
+          { label: editorText.outline.duplicate, icon: Copy, onSelect: duplicate },
+          before && { label: editorText.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
+          after && { label: editorText.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
+          { label: editorText.outline.delete, icon: Trash2, danger: true, onSelect: askOrRemove },
         ]}
       />
       {asking && (

@@ -1,6 +1,6 @@
 import { Languages } from 'lucide-preact';
 import { use, useMemo, useRef } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Select } from '../ui';
 import { EditedLanguage, languageName } from './forms/translation';
@@ -10,7 +10,7 @@ import { missingTexts } from './languages';
 import type { ViewProps } from './view';
 import './languages.css';
 
-const words = catalog.languages;
+const words = editorText.languages;
 
 /** Chooses the language being edited, and leads to one missing or outdated translation after another. */
 export function LanguageBar({ select, setLanguage }: Pick<ViewProps, 'select' | 'setLanguage'>) {

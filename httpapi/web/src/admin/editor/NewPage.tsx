@@ -4,7 +4,7 @@ import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
 import { language } from '../../i18n';
 import { ownName } from '../../i18n/choice';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -27,7 +27,7 @@ import { languagesOf } from './languages';
 import { coverOf, inEach, inLanguages } from './templates';
 import { inspectExport, postFile, uploadFiles } from './upload';
 
-const words = catalog.create;
+const words = editorText.create;
 
 /** What a hunt is created from: a document with its files, or an exported archive. */
 interface Source {
@@ -73,8 +73,8 @@ export default function NewPage() {
       {role === 'creator' && <QuotaNotice />}
       <SourceCard
         icon={WandSparkles}
-        title={catalog.hiding.title}
-        help={catalog.hiding.help}
+        title={editorText.hiding.title}
+        help={editorText.hiding.help}
         onClick={() => navigate('new/places')}
       />
       <Scratch chosenFile={listFile} />
@@ -331,7 +331,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
         />
       )}
       <Alert>{reimport.error}</Alert>
-      {!archive && <Field required label={catalog.form.title} value={title} onChange={setTitle} />}
+      {!archive && <Field required label={editorText.form.title} value={title} onChange={setTitle} />}
       {hasTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
       {offered.length > 1 && <LanguageChoice offered={offered} value={languages} onChange={setLanguages} />}
       {asksForId && (

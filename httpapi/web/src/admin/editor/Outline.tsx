@@ -1,6 +1,6 @@
 import { Layers, Plus, Settings2 } from 'lucide-preact';
 import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { firstWords } from '../data/title';
@@ -60,7 +60,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
   const addRound = () =>
     add('rounds', {
       id: newId('round'),
-      title: catalog.outline.newRound({ n: itemsOf(document, 'rounds').length + 1 }),
+      title: editorText.outline.newRound({ n: itemsOf(document, 'rounds').length + 1 }),
     });
 
   const numbers = clueNumbers(document);
@@ -80,7 +80,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
     );
   }
   return (
-    <nav className="editor-outline" aria-label={catalog.outline.label}>
+    <nav className="editor-outline" aria-label={editorText.outline.label}>
       <button
         type="button"
         className="editor-row"
@@ -88,12 +88,12 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
         onClick={() => select({ list: 'settings', id: '' })}
       >
         <Settings2 />
-        <strong className="grow">{catalog.settings.title}</strong>
+        <strong className="grow">{editorText.settings.title}</strong>
         <Mark tone={tones.get('settings ')} />
       </button>
       {(count >= SEARCH_FROM || query) && (
         <div>
-          <SearchBox label={catalog.outline.search} value={query} onChange={setQuery} />
+          <SearchBox label={editorText.outline.search} value={query} onChange={setQuery} />
         </div>
       )}
       <div className="editor-rows">
@@ -103,15 +103,15 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
             {clues.map((clue) => matches(clue) && row('clues', clue))}
           </div>
         ))}
-        {count === 0 && <p className="muted small">{catalog.outline.empty}</p>}
+        {count === 0 && <p className="muted small">{editorText.outline.empty}</p>}
       </div>
       <div className="editor-outline-actions">
-        <Button icon={Plus} aria-label={catalog.outline.addClue} onClick={addClue}>
-          {catalog.outline.clue}
+        <Button icon={Plus} aria-label={editorText.outline.addClue} onClick={addClue}>
+          {editorText.outline.clue}
         </Button>
         {(advanced.on || !!document.rounds) && (
-          <Button icon={Plus} aria-label={catalog.outline.addRound} onClick={addRound}>
-            {catalog.outline.round}
+          <Button icon={Plus} aria-label={editorText.outline.addRound} onClick={addRound}>
+            {editorText.outline.round}
           </Button>
         )}
       </div>
@@ -125,7 +125,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
 const isNumberOnly = (title: string) => /^\p{L}+ \d+$/u.test(title);
 
 function Mark({ tone }: { tone?: Problem['tone'] }) {
-  return tone ? <ProblemIcon tone={tone} label={catalog.problems.tones[tone]} /> : null;
+  return tone ? <ProblemIcon tone={tone} label={editorText.problems.tones[tone]} /> : null;
 }
 
 interface RowProps {
@@ -171,7 +171,7 @@ const Row = memo(function Row({
     const join = (clue: JsonObject) => (idOf(clue) === dragged ? { ...clue, round: id } : clue);
     editor.edit((latest) => {
       const moved = list === 'clues' ? move(latest, list, dragged, id) : mapItems(latest, 'clues', join);
-      return renumber(latest, moved, catalog.outline.newClue);
+      return renumber(latest, moved, editorText.outline.newClue);
     });
   }
   return (
@@ -200,7 +200,7 @@ const Row = memo(function Row({
         {prompt && isNumberOnly(title) && <bdi className="editor-excerpt muted small">{firstWords(prompt)}</bdi>}
       </span>
       {needsReview ? (
-        <Chip tone="warn">{catalog.review.mark}</Chip>
+        <Chip tone="warn">{editorText.review.mark}</Chip>
       ) : tone ? (
         <Mark tone={tone} />
       ) : (

@@ -4,7 +4,7 @@ import { ListChecks } from 'lucide-preact';
 import { useEffect, useState, type ReactNode } from 'preact/compat';
 import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button, Spinner } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -19,7 +19,7 @@ import { settingName } from './names';
 import { readTeams, rehearse } from './server';
 import './rehearsal.css';
 
-const words = catalog.rehearsal;
+const words = editorText.rehearsal;
 
 /** A rehearsal costs the server more than a check, so it waits for a longer pause in typing. */
 const DELAY_MS = 400;

@@ -1,7 +1,7 @@
 /** Makes a hunt from three questions and a list of clues, which is typed, pasted or read from a file. */
 
 import { useEffect, useId, useRef, useState } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -22,7 +22,7 @@ import { cluesToReview } from './review';
 import { addTeams, createHunt } from './server';
 import { uploadFiles } from './upload';
 
-const words = catalog.create;
+const words = editorText.create;
 
 type Question = keyof typeof words.questions;
 type Answer<Q extends Question> = keyof (typeof words.questions)[Q]['options'];
@@ -288,7 +288,7 @@ function SourceSummary({ list }: { list: ClueList }) {
       {split?.columns && (
         <Columns
           columns={split.columns}
-          meanings={catalog.columns.meanings}
+          meanings={editorText.columns.meanings}
           chosen={source!.columns}
           onChange={list.chooseColumns}
         />

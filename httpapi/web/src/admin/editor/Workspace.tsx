@@ -2,7 +2,7 @@
 
 import { Maximize2, Minimize2 } from 'lucide-preact';
 import { lazy, Suspense, useCallback, useLayoutEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
@@ -128,8 +128,8 @@ export function Workspace({ navigation, ...state }: Props) {
   const locked = unparsed !== undefined;
   const tabs = (
     <Segmented
-      label={catalog.views.label}
-      options={offered.map((value) => ({ value, label: catalog.views[value] }))}
+      label={editorText.views.label}
+      options={offered.map((value) => ({ value, label: editorText.views[value] }))}
       value={view}
       onChange={show}
     />
@@ -159,13 +159,13 @@ export function Workspace({ navigation, ...state }: Props) {
                 {offered.length > 1 ? (
                   <div className="grow">{tabs}</div>
                 ) : (
-                  <h2 className="grow">{catalog.views[view]}</h2>
+                  <h2 className="grow">{editorText.views[view]}</h2>
                 )}
-                {playing && <Button onClick={() => show('preview')}>{catalog.play.stop}</Button>}
+                {playing && <Button onClick={() => show('preview')}>{editorText.play.stop}</Button>}
                 <IconButton
                   variant="quiet"
                   icon={expanded ? Minimize2 : Maximize2}
-                  label={expanded ? catalog.views.shrink : catalog.views.expand}
+                  label={expanded ? editorText.views.shrink : editorText.views.expand}
                   onClick={() => setExpanded(!expanded)}
                 />
               </div>

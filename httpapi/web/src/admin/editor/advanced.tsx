@@ -1,7 +1,7 @@
 /** The switch Advanced. While it is off, the editor shows the common settings, and the others that the hunt uses. */
 
 import { createContext, use, useEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { useProblems } from './forms/problems';
 import type { Cursor } from './json';
 
@@ -49,8 +49,8 @@ export function AdvancedSwitch({ on, required, set }: AdvancedState) {
   return (
     <label className="editor-switch">
       <span className="grow">
-        {catalog.advanced.label}
-        {required && <span className="muted small"> {catalog.advanced.required}</span>}
+        {editorText.advanced.label}
+        {required && <span className="muted small"> {editorText.advanced.required}</span>}
       </span>
       <input
         type="checkbox"

@@ -1,7 +1,7 @@
 /** Makes the upload of an interactive page, as zipfs.LoadBundle does in Go. */
 
 import { unzipSync, zipSync, type Zippable } from 'fflate';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { UserError } from '../data/errors';
 
 const MAX_FILES = 1000;
@@ -20,7 +20,7 @@ function newFilter() {
     count++;
     bytes += size;
     if (count <= MAX_FILES && bytes <= MAX_MIB << 20) return true;
-    throw new UserError(catalog.interactive.tooLarge({ files: MAX_FILES, size: MAX_MIB }));
+    throw new UserError(editorText.interactive.tooLarge({ files: MAX_FILES, size: MAX_MIB }));
   };
 }
 
@@ -29,7 +29,7 @@ async function unzip(file: File) {
   try {
     return Object.entries(unzipSync(await bytesOf(file), { filter: (f) => accept(f.name, f.originalSize) }));
   } catch (error) {
-    throw error instanceof UserError ? error : new UserError(catalog.interactive.noIndex);
+    throw error instanceof UserError ? error : new UserError(editorText.interactive.noIndex);
   }
 }
 
@@ -46,10 +46,10 @@ export async function packPage(files: File[]): Promise<Blob> {
   const entries = await (zipped ? unzip(files[0]!) : read(files));
   const indexes = entries.map(([path]) => path).filter((path) => `/${path}`.endsWith(`/${INDEX}`));
   const root = indexes.sort((a, b) => a.length - b.length)[0]?.slice(0, -INDEX.length);
-  if (root === undefined) throw new UserError(catalog.interactive.noIndex);
+  if (root === undefined) throw new UserError(editorText.interactive.noIndex);
   const bundle: Zippable = {};
   for (const [path, data] of entries.filter(([path]) => path.startsWith(root))) {
-    if (/(^|\/)hunt\.ya?ml$/.test(path)) throw new UserError(catalog.interactive.hasHunt);
+    if (/(^|\/)hunt\.ya?ml$/.test(path)) throw new UserError(editorText.interactive.hasHunt);
     // Only an uncompressed file can be served in ranges, or searched for secrets. A zip archive opts out of the latter.
     bundle[path.slice(root.length)] = [data, { level: zipped && /\.(html?|m?js|json|txt)$/.test(path) ? 6 : 0 }];
   }

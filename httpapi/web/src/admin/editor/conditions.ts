@@ -2,7 +2,7 @@
 
 import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
 import { idOf, itemsOf, titleOf, type List } from './items';
 
@@ -35,7 +35,7 @@ export function titles(document: JsonObject): (list: List, id: Value) => string 
 
 export function describe(condition: Value, title: ReturnType<typeof titles>, nested = false): string {
   const { solved, all, any, of, round, at_least, score, since, since_unlock, after, at } = asObject(condition);
-  const words = catalog.unlock.words;
+  const words = editorText.unlock.words;
   const count = asNumber(at_least) ?? 0;
   const delay = () => format.duration(parseDuration(asText(after)));
   const parts = (list: Value) => asList(list).map((part) => describe(part, title, true));

@@ -1,6 +1,6 @@
 import { useState } from 'preact/compat';
 import { t } from '../../i18n';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { FormDialog } from '../ui';
@@ -22,15 +22,15 @@ interface ProblemsProps {
 
 export function ProblemsDialog({ document, problems, onSelect, onClose }: ProblemsProps) {
   return (
-    <Dialog title={catalog.problems.title} onClose={onClose}>
+    <Dialog title={editorText.problems.title} onClose={onClose}>
       <p className="muted">
-        {problems[0]?.tone === 'bad' ? catalog.problems.errorsHelp : catalog.problems.warningsHelp}
+        {problems[0]?.tone === 'bad' ? editorText.problems.errorsHelp : editorText.problems.warningsHelp}
       </p>
       <ul className="plain divided">
         {problems.map((problem, i) => (
           <li key={i}>
             <button type="button" className="editor-problem-link" onClick={() => (onClose(), onSelect(problem))}>
-              <ProblemIcon tone={problem.tone} label={catalog.problems.tones[problem.tone]} />
+              <ProblemIcon tone={problem.tone} label={editorText.problems.tones[problem.tone]} />
               <span>
                 <strong>{settingName(document, problem.path)}</strong>
                 <br />
@@ -54,7 +54,7 @@ interface DeleteProps {
 
 /** Asks what becomes of the points of a clue that is deleted. */
 export function DeleteDialog({ title, solved, onDelete, onClose }: DeleteProps) {
-  const words = catalog.deletion;
+  const words = editorText.deletion;
   function choose(revoke: boolean) {
     onClose();
     onDelete(revoke);
@@ -98,29 +98,31 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
   const title = { mine: titles(mine), theirs: titles(theirs) };
 
   function where([first, id, ...rest]: string[]): string {
-    if (!isList(first)) return [catalog.settings.title, ...[first!, id ?? [], rest].flat().map(fieldName)].join(' › ');
-    if (id === undefined) return catalog.conflicts.order[first];
+    if (!isList(first))
+      return [editorText.settings.title, ...[first!, id ?? [], rest].flat().map(fieldName)].join(' › ');
+    if (id === undefined) return editorText.conflicts.order[first];
     const name = title.mine(first, id) === id ? title.theirs(first, id) : title.mine(first, id);
     return [name, ...rest.map(fieldName)].join(' › ');
   }
   function show(conflict: Conflict, side: Side): string {
     const { path, [side]: value } = conflict;
     const [first] = path;
-    if (value === undefined) return catalog.conflicts.deleted;
+    if (value === undefined) return editorText.conflicts.deleted;
     if (isList(first) && path.length === 1) return (value as string[]).map((id) => title[side](first, id)).join(', ');
-    if (isList(first) && path.length === 2) return catalog.conflicts.changed({ title: titleOf(value as JsonObject) });
+    if (isList(first) && path.length === 2)
+      return editorText.conflicts.changed({ title: titleOf(value as JsonObject) });
     return path.at(-1) === 'unlock' ? describe(value, title[side]) : outlineOf(value);
   }
   return (
     <FormDialog
       wide
-      title={catalog.conflicts.title}
-      action={catalog.conflicts.save}
+      title={editorText.conflicts.title}
+      action={editorText.conflicts.save}
       disabled={conflicts.some(({ path }) => !choices[path.join()])}
       onSubmit={() => onResolve((path) => choices[path.join()] ?? 'theirs')}
       onClose={onClose}
     >
-      <p className="muted">{catalog.conflicts.help}</p>
+      <p className="muted">{editorText.conflicts.help}</p>
       {conflicts.map((conflict) => {
         const key = conflict.path.join();
         return (
@@ -135,7 +137,7 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
                   onChange={() => setChoices({ ...choices, [key]: side })}
                 />
                 <span className="grow">
-                  <span className="eyebrow muted">{catalog.conflicts.sides[side]}</span>
+                  <span className="eyebrow muted">{editorText.conflicts.sides[side]}</span>
                   <bdi>{show(conflict, side)}</bdi>
                 </span>
               </label>

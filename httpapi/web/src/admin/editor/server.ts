@@ -1,5 +1,5 @@
 import type { Schemas, Team } from '../../data/model';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { api, asApiError, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { awaitsUpgrade } from '../data/errors';
@@ -25,7 +25,7 @@ async function sendWithFallbacks<T>(
   for (let sent = document, i = 0; ; i++) {
     try {
       const response = await send(sent);
-      if (i > 0) toast(catalog.create.upgradePending);
+      if (i > 0) toast(editorText.create.upgradePending);
       return response;
     } catch (cause) {
       if (i === fallbacks.length || !awaitsUpgrade(asApiError(cause).problem)) throw cause;

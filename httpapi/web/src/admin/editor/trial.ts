@@ -1,7 +1,7 @@
 /** The test team with which an organizer plays a hunt from the editor. */
 
 import { api as playerApi } from '../../data/api';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { api, asApiError, body, type Team } from '../data';
 import { idOf, itemsOf, titleOf } from './items';
 import { asList, asObject, asText, type JsonObject } from './json';
@@ -22,7 +22,7 @@ export async function joinTrial(hunt: string): Promise<string> {
   // A team loses its code when its personal data is erased.
   if (team && !team.join_code) await api.DELETE('/v1/hunts/{hunt}/teams/{team}', { params });
   if (!team?.join_code) {
-    const created = { id: TRIAL_TEAM, name: catalog.play.team, kind: 'test' as const };
+    const created = { id: TRIAL_TEAM, name: editorText.play.team, kind: 'test' as const };
     ({ team } = await body(api.POST('/v1/hunts/{hunt}/teams', { params, body: created })));
   }
 

@@ -3,7 +3,7 @@
  * and not every browser has an encoder for AAC or MP3. WAV needs no codec, and takes 32 kB a second at this rate.
  */
 
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { UserError } from '../data/errors';
 
 export const MAX_VOICE_SECONDS = 60;
@@ -18,13 +18,13 @@ const SILENCE = 0.002;
 
 /** Converts any sound that this browser can decode. The result has no metadata. It rejects with a UserError. */
 export async function convertVoice(recording: Blob): Promise<Blob> {
-  const tooLong = new UserError(catalog.voice.tooLong({ seconds: MAX_VOICE_SECONDS }));
+  const tooLong = new UserError(editorText.voice.tooLong({ seconds: MAX_VOICE_SECONDS }));
   if (recording.size > MAX_FILE_BYTES) throw tooLong;
 
   // Decoding resamples to the rate of the context.
   const sound = await new OfflineAudioContext(1, 1, RATE)
     .decodeAudioData(await recording.arrayBuffer())
-    .catch(() => Promise.reject(new UserError(catalog.voice.unreadable)));
+    .catch(() => Promise.reject(new UserError(editorText.voice.unreadable)));
   if (sound.duration > MAX_VOICE_SECONDS + TOLERANCE_S) throw tooLong;
 
   const channels = Array.from({ length: sound.numberOfChannels }, (_, i) => sound.getChannelData(i));
@@ -32,7 +32,7 @@ export async function convertVoice(recording: Blob): Promise<Blob> {
 
   // A group listens to one phone outdoors, so the voice gets the full volume.
   const peak = mono.reduce((max, sample) => Math.max(max, Math.abs(sample)), 0);
-  if (peak < SILENCE) throw new UserError(catalog.voice.silent);
+  if (peak < SILENCE) throw new UserError(editorText.voice.silent);
   return new Blob([encodeWav(mono.map((sample) => sample / peak))], { type: 'audio/wav' });
 }
 

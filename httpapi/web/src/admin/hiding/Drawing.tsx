@@ -1,4 +1,4 @@
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import './hiding.css';
 import { CREDIT } from './places';
 
@@ -10,7 +10,7 @@ export function Drawing({ svg, className = '' }: { svg: string; className?: stri
 export function Credit() {
   return (
     <p className="hiding-credit small">
-      {catalog.hiding.credit}{' '}
+      {editorText.hiding.credit}{' '}
       <a href={CREDIT.source} target="_blank" rel="noreferrer">
         {CREDIT.author}
       </a>

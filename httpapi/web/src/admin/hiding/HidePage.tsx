@@ -4,7 +4,7 @@ import { Printer, Scissors } from 'lucide-preact';
 import pictures from 'virtual:place-pictures';
 import { QrCode } from '../../charts/QrCode';
 import { shareUrl } from '../../data/page';
-import { editor as catalog, teams as teamWords } from '../../i18n/console';
+import { editor as editorText, teams as teamWords } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
@@ -17,7 +17,7 @@ import { AddressWarning, attempt, Loaded, Page } from '../ui';
 import { Credit, Drawing } from './Drawing';
 import { PLACES } from './places';
 
-const words = catalog.hiding.sheet;
+const words = editorText.hiding.sheet;
 
 interface Card {
   code: string;
@@ -50,7 +50,7 @@ export default function HidePage() {
   const actions = (
     <>
       <Link className="button secondary" to={`h/${hunt.id}/build?view=play`}>
-        {catalog.play.title}
+        {editorText.play.title}
       </Link>
       <Button variant="primary" icon={Printer} disabled={!teams.data?.length} onClick={() => print()}>
         {teamWords.print.open}
@@ -71,7 +71,7 @@ export default function HidePage() {
 function NoStartCode({ hunt }: { hunt: string }) {
   return (
     <Callout tone="info" title={words.noStartCode}>
-      <Button variant="primary" onClick={() => void attempt(() => addTeams(hunt, catalog.hiding.team))}>
+      <Button variant="primary" onClick={() => void attempt(() => addTeams(hunt, editorText.hiding.team))}>
         {words.makeStartCode}
       </Button>
     </Callout>
@@ -111,7 +111,7 @@ function Sheet({ hunt, teams }: { hunt: Hunt; teams: Team[] }) {
             <strong>{i + 1}</strong>
             {picture && <Drawing svg={picture} />}
             <span>
-              {spot} {i === cards.length - 1 && <strong>+&nbsp;{catalog.hiding.treasure}</strong>}
+              {spot} {i === cards.length - 1 && <strong>+&nbsp;{editorText.hiding.treasure}</strong>}
             </span>
           </li>
         ))}

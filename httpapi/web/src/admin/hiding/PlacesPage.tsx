@@ -3,7 +3,7 @@
 import { ArrowDown, ArrowUp, Check } from 'lucide-preact';
 import { useMemo, useRef, useState } from 'preact/compat';
 import pictures from 'virtual:place-pictures';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -22,7 +22,7 @@ import { Credit, Drawing } from './Drawing';
 import { areas, PLACES, placesIn, type Place } from './places';
 import { kindsFor, planTrail, puzzleOf, stopAt, texts, writeHunt, type Age, type Stop } from './trail';
 
-const words = catalog.hiding;
+const words = editorText.hiding;
 
 export default function PlacesPage() {
   const [age, setAge] = useState<Age>('readers');
@@ -42,7 +42,7 @@ export default function PlacesPage() {
     setTrail(planTrail(chosen.includes(place) ? chosen.filter((other) => other !== place) : [...chosen, place], age));
   }
   return (
-    <Page title={words.title} subtitle={words.guide} back={{ to: 'new', label: catalog.create.title }}>
+    <Page title={words.title} subtitle={words.guide} back={{ to: 'new', label: editorText.create.title }}>
       <div className="hiding-age">
         <Choice {...words.age} value={age} onChange={chooseAge} />
       </div>
@@ -109,7 +109,7 @@ function Review({ trail, onChange }: TrailProps) {
   return (
     <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/places', label: words.toPlaces }}>
       <Form onSubmit={() => busy || run(create)}>
-        <Field required label={catalog.create.name} value={title} onChange={setTitle} />
+        <Field required label={editorText.create.name} value={title} onChange={setTitle} />
         <ol className="plain stack">
           {trail.map((_, index) => (
             <StopCard key={index} index={index} trail={trail} onChange={onChange} />
@@ -119,7 +119,7 @@ function Review({ trail, onChange }: TrailProps) {
           <Alert>{error}</Alert>
           {busy && <Progress value={progress} max={1} />}
           <Button type="submit" variant="primary" busy={busy}>
-            {catalog.create.submitList}
+            {editorText.create.submitList}
           </Button>
         </div>
       </Form>
@@ -127,7 +127,7 @@ function Review({ trail, onChange }: TrailProps) {
   );
 }
 
-const kindNames = { ...catalog.puzzles.kinds, ...words.kinds };
+const kindNames = { ...editorText.puzzles.kinds, ...words.kinds };
 const placeOptions = PLACES.map((value) => ({ value, label: texts[value].name })).sort((a, b) =>
   a.label.localeCompare(b.label),
 );

@@ -4,7 +4,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { hex } from '@scure/base';
 import pictures from 'virtual:place-pictures';
 import { language } from '../../i18n';
-import { editor as catalog } from '../../i18n/console';
+import { editor as editorText } from '../../i18n/console';
 import { HIDING_PREFIX } from '../data/uses';
 import { DEFAULT_POINTS, withDefaults, withForgiving } from '../editor/defaults';
 import { newHintId, newId } from '../editor/items';
@@ -16,7 +16,7 @@ import en from './texts/en.json';
 import es from './texts/es.json';
 import fr from './texts/fr.json';
 
-const words = catalog.hiding;
+const words = editorText.hiding;
 
 interface PlaceTexts {
   /** Without an article, because it is also the solution of a puzzle. */

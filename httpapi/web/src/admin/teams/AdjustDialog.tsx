@@ -19,7 +19,7 @@ export interface Preset {
 
 const kinds = Object.keys(text.adjust.kinds) as Kind[];
 
-// The catalog determines the form: a kind with a unit takes an amount, and one with directions takes no clue.
+// The messages determine the form: a kind with a unit takes an amount, and one with directions takes no clue.
 const hasAmount = (kind: Kind): kind is keyof typeof text.adjust.units => kind in text.adjust.units;
 const isSigned = (kind: Kind): kind is keyof typeof text.adjust.plus => kind in text.adjust.plus;
 

@@ -2,7 +2,7 @@
 
 import { Plus, X } from 'lucide-preact';
 import { use, type ReactNode } from 'preact/compat';
-import { editor as catalog, inSentence } from '../../../i18n/console';
+import { editor as editorText, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { usesMap } from '../../data/uses';
 import { Checkbox, CopyButton } from '../../ui';
@@ -105,10 +105,10 @@ export function Answers({ clue, document }: { clue: Cursor; document: JsonObject
   const firstText = answers.items.find(({ value }) => kindOf(value) === 'text');
   const counts = answers.items
     .slice(2)
-    .map((_, i): [string, string] => [String(i + 2), catalog.answers.require.some({ n: i + 2 })]);
+    .map((_, i): [string, string] => [String(i + 2), editorText.answers.require.some({ n: i + 2 })]);
   return (
     <>
-      <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
+      <Items at={answers} name={editorText.answers.name} add={{ label: editorText.answers.add, item: () => '' }}>
         {(answer) => <Answer clue={clue} document={document} list="answers" answer={expanded(answer)} />}
       </Items>
       {document.matching === 'forgiving' && firstText && (
@@ -117,8 +117,8 @@ export function Answers({ clue, document }: { clue: Cursor; document: JsonObject
       {(answers.items.length > 1 || require.value !== undefined) && (
         <SelectField
           at={require.view(asText, (value) => Number(value) || value)}
-          label={catalog.answers.require.label}
-          options={[['', catalog.answers.require.any], ...counts, ['all', catalog.answers.require.all]]}
+          label={editorText.answers.require.label}
+          options={[['', editorText.answers.require.any], ...counts, ['all', editorText.answers.require.all]]}
         />
       )}
     </>
@@ -128,11 +128,11 @@ export function Answers({ clue, document }: { clue: Cursor; document: JsonObject
 export function Nudges({ clue, document }: { clue: Cursor; document: JsonObject }) {
   return (
     <>
-      <p className="muted small">{catalog.nudges.help}</p>
+      <p className="muted small">{editorText.nudges.help}</p>
       <Items
         at={clue.at('nudges').optional}
-        name={catalog.nudges.name}
-        add={{ label: catalog.nudges.add, item: () => '' }}
+        name={editorText.nudges.name}
+        add={{ label: editorText.nudges.add, item: () => '' }}
       >
         {(nudge) => <Answer clue={clue} document={document} list="nudges" answer={expanded(nudge)} />}
       </Items>
@@ -171,20 +171,20 @@ function Answer({ clue, list, answer, document }: Props & { list: 'answers' | 'n
   const { Form, Options } = forms[kind] ?? {};
   const isOffered = (other: string) =>
     advanced || other === kind || COMMON_KINDS.includes(other) || (other === 'geo' && usesMap(document));
-  const kinds = Object.entries(catalog.answers.kinds).filter(
+  const kinds = Object.entries(editorText.answers.kinds).filter(
     ([other]) => isOffered(other) && (list === 'answers' || forms[other]?.nudge),
   );
   const stations = list === 'answers' ? stationsOf(document) : [];
   const shuffles = list === 'answers' ? document.shuffle === true : undefined;
   const rare = Object.keys(asObject(answer.value)).filter((field) => !COMMON_FIELDS.includes(field));
   const index = answer.path.at(-1) as number;
-  const reply = <PlayerText at={answer.at('reply')} label={catalog.answers.reply[list]} />;
+  const reply = <PlayerText at={answer.at('reply')} label={editorText.answers.reply[list]} />;
   const kindField = answer.at('kind').with(kind, (to) => {
     clue.update((value) => withKind(asObject(value), list, index, asText(to)));
   });
   return (
     <>
-      <SelectField bare at={kindField} label={catalog.answers.kind} options={kinds} />
+      <SelectField bare at={kindField} label={editorText.answers.kind} options={kinds} />
       {Form && <Form clue={clue} answer={answer} stations={stations} shuffles={shuffles} />}
       {list === 'nudges' && reply}
       <GroupProblems at={answer} />
@@ -194,7 +194,7 @@ function Answer({ clue, list, answer, document }: Props & { list: 'answers' | 'n
             {Options && <Options clue={clue} answer={answer} />}
             {list === 'answers' && reply}
             {list === 'answers' && clue.at('require').value !== undefined && (
-              <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
+              <TextField at={answer.at('part')} label={editorText.answers.part} hint={editorText.answers.partHelp} />
             )}
           </More>
         </Advanced>
@@ -208,20 +208,20 @@ type Fields = (props: Props) => ReactNode;
 const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } | undefined> = {
   text: {
     nudge: true,
-    Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={catalog.answers.text} />,
+    Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={editorText.answers.text} />,
     Options: ({ answer }) => (
       <>
-        {answer.path.includes('answers') && <Toggle at={answer.at('typos')} label={catalog.matching.typos} on={1} />}
+        {answer.path.includes('answers') && <Toggle at={answer.at('typos')} label={editorText.matching.typos} on={1} />}
         <GroupProblems at={answer.at('typos')} />
         <ListField
           at={answer.at('ignore')}
-          label={catalog.matching.ignore}
-          placeholder={catalog.matching.ignoreExample}
+          label={editorText.matching.ignore}
+          placeholder={editorText.matching.ignoreExample}
         />
         <SelectField
           at={answer.at('normalize')}
-          label={catalog.matching.label}
-          options={{ '': catalog.matching.inherit, ...catalog.matching.modes }}
+          label={editorText.matching.label}
+          options={{ '': editorText.matching.inherit, ...editorText.matching.modes }}
         />
       </>
     ),
@@ -230,12 +230,12 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     nudge: true,
     Form: ({ answer }) => (
       <Columns>
-        <TextField verbatim codec={exactNumber} at={answer.at('value')} label={catalog.answers.number} />
+        <TextField verbatim codec={exactNumber} at={answer.at('value')} label={editorText.answers.number} />
         <TextField
           verbatim
           codec={exactNumber}
           at={answer.at('tolerance')}
-          label={catalog.answers.tolerance}
+          label={editorText.answers.tolerance}
           placeholder="0"
         />
       </Columns>
@@ -248,14 +248,14 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     Options: ({ answer }) => (
       <>
         <Checkbox
-          label={catalog.answers.polygon}
+          label={editorText.answers.polygon}
           value={!!answer.at('polygon').value}
           onChange={(polygon) => answer.update((value) => reshaped(asObject(value), polygon))}
         />
         <NumberField
           at={answer.at('max_accuracy_m')}
-          label={catalog.answers.accuracy}
-          unit={catalog.units.meters}
+          label={editorText.answers.accuracy}
+          unit={editorText.units.meters}
           placeholder="50"
         />
       </>
@@ -273,20 +273,20 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
         <TextField
           verbatim
           at={answer.at('value')}
-          label={catalog.answers.pattern}
-          hint={catalog.answers.patternHelp}
+          label={editorText.answers.pattern}
+          hint={editorText.answers.patternHelp}
         />
-        <Toggle at={answer.at('ignore_case')} label={catalog.answers.ignoreCase} on={true} />
+        <Toggle at={answer.at('ignore_case')} label={editorText.answers.ignoreCase} on={true} />
       </>
     ),
   },
   per_team: { Form: PerTeam },
-  continue: { Form: () => <p className="muted small">{catalog.answers.continueHelp}</p> },
-  staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
+  continue: { Form: () => <p className="muted small">{editorText.answers.continueHelp}</p> },
+  staff: { Form: () => <p className="muted small">{editorText.answers.staffHelp}</p> },
 };
 
 function PerTeam({ clue, answer }: Props) {
-  const t = catalog.answers.perTeam;
+  const t = editorText.answers.perTeam;
   const secret = clue.at('secret');
   return (
     <>
@@ -296,7 +296,7 @@ function PerTeam({ clue, answer }: Props) {
         label={t.template}
         hint={t.templateHelp({ placeholder: '{{answer}}' })}
       />
-      <TextField verbatim at={secret} label={t.secret} hint={t.secretHelp} placeholder={catalog.answers.generated}>
+      <TextField verbatim at={secret} label={t.secret} hint={t.secretHelp} placeholder={editorText.answers.generated}>
         {secret.text && <CopyButton compact label={t.copy} value={secret.text} />}
       </TextField>
     </>
@@ -304,7 +304,9 @@ function PerTeam({ clue, answer }: Props) {
 }
 
 function Review({ answer }: Props) {
-  return <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />;
+  return (
+    <SelectField at={answer.at('review')} label={editorText.answers.review} options={editorText.answers.reviews} />
+  );
 }
 
 /** A code of the clue's own, or that of a shared station. */
@@ -317,17 +319,17 @@ function Code({ answer, stations = [] }: Props) {
       {(stations.length > 0 || station.text) && (
         <SelectField
           at={station.with(station.value, setStation)}
-          label={catalog.answers.station}
-          options={[['', catalog.answers.ownCode], ...options]}
+          label={editorText.answers.station}
+          options={[['', editorText.answers.ownCode], ...options]}
         />
       )}
       {(!station.text || answer.at('value').text) && (
         <TextField
           verbatim
           at={answer.at('value')}
-          label={catalog.answers.code}
-          hint={catalog.answers.codeHelp}
-          placeholder={catalog.answers.generated}
+          label={editorText.answers.code}
+          hint={editorText.answers.codeHelp}
+          placeholder={editorText.answers.generated}
         />
       )}
     </>
@@ -344,8 +346,8 @@ function Circle({ clue, answer }: Props) {
       {!pinned && <PointField path={answer.path} point={point} onChange={move} />}
       <NumberField
         at={answer.at('radius_m')}
-        label={pinned ? catalog.answers.radiusAtPin : catalog.answers.radius}
-        unit={catalog.units.meters}
+        label={pinned ? editorText.answers.radiusAtPin : editorText.answers.radius}
+        unit={editorText.units.meters}
         placeholder={String(places.DEFAULT_RADIUS_M)}
       />
     </>
@@ -371,8 +373,8 @@ function Corners({ answer }: Props) {
       return corners.every((corner) => !!corner) ? places.withCorners(polygon.value, corners) : null;
     },
   };
-  const { corners: label, cornersHelp: hint } = catalog.answers;
-  return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={catalog.place.unreadable} />;
+  const { corners: label, cornersHelp: hint } = editorText.answers;
+  return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={editorText.place.unreadable} />;
 }
 
 /** The clue's choices, with those of this answer marked. */
@@ -399,15 +401,15 @@ function Choices({ clue, answer, shuffles }: Props) {
   }
   return (
     <>
-      <p className="muted small">{catalog.answers.choicesHelp}</p>
+      <p className="muted small">{editorText.answers.choicesHelp}</p>
       {choices.items.map((choice, i) => {
-        const [id, name] = [choice.at('id').text, catalog.answers.choice({ n: i + 1 })];
+        const [id, name] = [choice.at('id').text, editorText.answers.choice({ n: i + 1 })];
         return (
           <div key={i} className="editor-choice">
             <input
               type={(multiple ? 'checkbox' : 'radio') as 'radio'}
               name={value.path.join()}
-              aria-label={catalog.answers.marked({ name })}
+              aria-label={editorText.answers.marked({ name })}
               checked={selected.includes(id)}
               onChange={() => value.set(multiple ? toggled(id) : id)}
             />
@@ -415,12 +417,12 @@ function Choices({ clue, answer, shuffles }: Props) {
               bare
               at={choice.at('text')}
               label={name}
-              placeholder={choice.at('image').text ? catalog.answers.pictureName : name}
+              placeholder={choice.at('image').text ? editorText.answers.pictureName : name}
             >
               <IconButton
                 variant="quiet"
                 icon={X}
-                label={catalog.form.remove({ name: inSentence(name) })}
+                label={editorText.form.remove({ name: inSentence(name) })}
                 onClick={() => remove(choice, id)}
               />
             </TextField>
@@ -429,21 +431,21 @@ function Choices({ clue, answer, shuffles }: Props) {
         );
       })}
       {choices.items.some((choice) => choice.at('image').text) && (
-        <p className="muted small">{catalog.answers.picturesHelp}</p>
+        <p className="muted small">{editorText.answers.picturesHelp}</p>
       )}
       <GroupProblems at={value} />
       <GroupProblems at={choices} />
       <Button className="editor-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>
-        {catalog.answers.addChoice}
+        {editorText.answers.addChoice}
       </Button>
       <Checkbox
-        label={catalog.answers.multiple}
+        label={editorText.answers.multiple}
         value={multiple}
         onChange={(on) => value.set(on ? selected : selected[0])}
       />
       {shuffles !== undefined && (
         <>
-          <Override at={clue.at('shuffle')} label={catalog.answers.shuffle} on off={false} byDefault={shuffles} />
+          <Override at={clue.at('shuffle')} label={editorText.answers.shuffle} on off={false} byDefault={shuffles} />
           <GroupProblems at={clue.at('shuffle')} />
         </>
       )}

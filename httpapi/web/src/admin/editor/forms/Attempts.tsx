@@ -1,5 +1,5 @@
 import { parseDuration } from '../../../data/time';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { describePrice } from '../../../player/clues/summary';
 import { Checkbox } from '../../ui';
 import { Advanced } from '../advanced';
@@ -13,7 +13,7 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
   const [limit, cooldown] = [at.optional.at('limit'), at.optional.at('cooldown')];
   const fallback = inherited?.at('limit').value;
   const effective = limit.value ?? fallback;
-  const field = (name: string) => ({ at: cooldown.optional.at(name), placeholder: catalog.form.default });
+  const field = (name: string) => ({ at: cooldown.optional.at(name), placeholder: editorText.form.default });
   const defaults = asObject(inherited?.value);
   const { cost, penalty } = { ...defaults, ...asObject(at.value) };
   const price = describePrice({
@@ -21,14 +21,14 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
     penalty: parseDuration(asText(penalty)) ? asText(penalty) : '',
   });
   const allowed =
-    typeof effective === 'number' ? catalog.attempts.summary({ n: effective }) : catalog.attempts.unlimited;
-  const summary = price ? catalog.attempts.priced({ allowed, price }) : allowed;
+    typeof effective === 'number' ? editorText.attempts.summary({ n: effective }) : editorText.attempts.unlimited;
+  const summary = price ? editorText.attempts.priced({ allowed, price }) : allowed;
   return (
-    <Section title={catalog.attempts.title} of={[at]} summary={summary}>
+    <Section title={editorText.attempts.title} of={[at]} summary={summary}>
       <GroupProblems at={at} />
       {(typeof fallback === 'number' || limit.value === 'none') && (
         <Checkbox
-          label={catalog.attempts.noLimit}
+          label={editorText.attempts.noLimit}
           value={limit.value === 'none'}
           onChange={(none) => limit.set(none ? 'none' : undefined)}
         />
@@ -36,14 +36,14 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
       {limit.value !== 'none' && (
         <NumberField
           at={limit}
-          label={inherited ? catalog.attempts.limit : catalog.attempts.limitEach}
-          placeholder={typeof fallback === 'number' ? String(fallback) : catalog.attempts.unlimited}
+          label={inherited ? editorText.attempts.limit : editorText.attempts.limitEach}
+          placeholder={typeof fallback === 'number' ? String(fallback) : editorText.attempts.unlimited}
         />
       )}
       {(typeof effective === 'number' || at.at('then').text) && (
         <Override
           at={at.optional.at('then')}
-          label={catalog.attempts.thenContinue}
+          label={editorText.attempts.thenContinue}
           on="continue"
           off="stop"
           byDefault={defaults.then === 'continue'}
@@ -52,33 +52,33 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
       <Columns>
         <NumberField
           at={at.optional.at('cost')}
-          label={catalog.attempts.cost}
-          unit={catalog.units.points}
+          label={editorText.attempts.cost}
+          unit={editorText.units.points}
           placeholder={asText(defaults.cost) || '0'}
         />
         <DurationField
           at={at.optional.at('penalty')}
-          label={catalog.attempts.penalty}
+          label={editorText.attempts.penalty}
           placeholder={localNumber(String(parseDuration(asText(defaults.penalty)) / 60_000))}
         />
       </Columns>
       {price && (
         <Override
           at={at.optional.at('only_if_solved')}
-          label={catalog.attempts.onlyIfSolved}
+          label={editorText.attempts.onlyIfSolved}
           on={true}
           off={false}
           byDefault={defaults.only_if_solved === true}
         />
       )}
       <Advanced of={[cooldown]}>
-        <Toggle at={cooldown} label={catalog.attempts.cooldown} off="none" />
+        <Toggle at={cooldown} label={editorText.attempts.cooldown} off="none" />
         {cooldown.value !== 'none' && (
           <Columns>
-            <NumberField {...field('after')} label={catalog.attempts.after} />
-            <DurationField {...field('base')} seconds label={catalog.attempts.base} />
-            <NumberField {...field('factor')} label={catalog.attempts.factor} />
-            <DurationField {...field('max')} label={catalog.attempts.max} />
+            <NumberField {...field('after')} label={editorText.attempts.after} />
+            <DurationField {...field('base')} seconds label={editorText.attempts.base} />
+            <NumberField {...field('factor')} label={editorText.attempts.factor} />
+            <DurationField {...field('max')} label={editorText.attempts.max} />
           </Columns>
         )}
       </Advanced>

@@ -1,9 +1,9 @@
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { asText, type Cursor } from '../json';
 import { Section, TextField, type Codec } from './fields';
 import { PictureField } from './media';
 
-const words = catalog.brand;
+const words = editorText.brand;
 
 /** Style guides often give a color without its #. */
 const hex: Codec = { format: asText, parse: (text) => (text.trim() ? text.trim().replace(/^#?/, '#') : undefined) };

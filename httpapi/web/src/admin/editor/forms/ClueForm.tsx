@@ -1,6 +1,6 @@
 import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { useStaff } from '../../data';
 import { usesMap } from '../../data/uses';
@@ -40,26 +40,26 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
   const last = document.finish_clue ?? itemsOf(document, 'clues').at(-1)?.id;
   const hasHuntSkip = !!document.skip && clue.at('id').value !== last;
-  const { withRound, inTurn, always } = catalog.unlock;
+  const { withRound, inTurn, always } = editorText.unlock;
   const opening = clue.at('round').value ? withRound : document.order === 'fixed' ? inTurn : always;
   return (
     <>
       <div className="stack form editor-basics">
         <GroupProblems at={clue} />
-        <f.TextField at={clue.at('title')} label={catalog.form.title} placeholder={catalog.clue.titleDefault} />
+        <f.TextField at={clue.at('title')} label={editorText.form.title} placeholder={editorText.clue.titleDefault} />
         <MarkdownField
           at={clue.at('prompt')}
-          label={catalog.clue.prompt}
-          placeholder={catalog.clue.promptExample}
+          label={editorText.clue.prompt}
+          placeholder={editorText.clue.promptExample}
           moreTools={<PuzzleTools clue={clue} shuffles={(clue.at('shuffle').value ?? document.shuffle) === true} />}
         />
         <f.Columns>
-          <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />
+          <f.NumberField at={clue.at('points')} label={editorText.clue.points} placeholder="0" />
           {hasRounds && (
             <f.SelectField
               at={clue.at('round')}
-              label={catalog.clue.round}
-              options={[['', catalog.clue.noRound], ...optionsOf(document, 'rounds')]}
+              label={editorText.clue.round}
+              options={[['', editorText.clue.noRound], ...optionsOf(document, 'rounds')]}
             />
           )}
         </f.Columns>
@@ -67,28 +67,33 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       </div>
       <f.Section
         open
-        title={catalog.answers.title}
+        title={editorText.answers.title}
         of={of('answers', 'choices', 'shuffle', 'require')}
         summary={count('answers')}
       >
         <Answers clue={clue} document={document} />
       </f.Section>
       {offline && <OfflineSection hunt={hunt} clue={offline} />}
-      <f.Section title={catalog.trial.title} of={[]}>
+      <f.Section title={editorText.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>
       <Advanced of={of('location')} used={usesMap(document)}>
         <Place clue={clue} station={placedStation(document, asObject(clue.value))} />
       </Advanced>
-      <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
+      <f.Section title={editorText.hints.title} of={of('hints')} summary={count('hints')}>
         <Hints at={clue.at('hints').optional} />
       </f.Section>
-      <f.Section title={catalog.story.after} of={of('after')}>
-        <MarkdownField bare at={clue.at('after')} label={catalog.story.after} hint={catalog.story.afterHelp} />
+      <f.Section title={editorText.story.after} of={of('after')}>
+        <MarkdownField bare at={clue.at('after')} label={editorText.story.after} hint={editorText.story.afterHelp} />
       </f.Section>
       <Advanced of={of('solution')} used={!!(clue.at('solution').value || document.solutions)}>
-        <f.Section title={catalog.clue.solution} of={of('solution')}>
-          <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
+        <f.Section title={editorText.clue.solution} of={of('solution')}>
+          <MarkdownField
+            bare
+            at={clue.at('solution')}
+            label={editorText.clue.solution}
+            hint={editorText.clue.solutionHelp}
+          />
         </f.Section>
       </Advanced>
       <Advanced of={of('attempts')}>
@@ -98,7 +103,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
         <ClueKeys clue={clue} />
       </Advanced>
       <Advanced of={of('nudges')}>
-        <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
+        <f.Section title={editorText.nudges.title} of={of('nudges')} summary={count('nudges')}>
           <Nudges clue={clue} document={document} />
         </f.Section>
       </Advanced>
@@ -110,18 +115,18 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       </Advanced>
       <Advanced of={of('skip', 'closes_at')}>
         <f.Section
-          title={catalog.skip.title}
+          title={editorText.skip.title}
           of={of('skip', 'closes_at')}
-          summary={clue.at('skip').value || hasHuntSkip ? catalog.skip.allowed : ''}
+          summary={clue.at('skip').value || hasHuntSkip ? editorText.skip.allowed : ''}
         >
-          <f.Toggle at={clue.at('skip')} label={hasHuntSkip ? catalog.skip.own : catalog.skip.allow} on={{}} />
+          <f.Toggle at={clue.at('skip')} label={hasHuntSkip ? editorText.skip.own : editorText.skip.allow} on={{}} />
           <GroupProblems at={clue.at('skip')} />
           {clue.at('skip').value && <Price at={clue.at('skip')} />}
-          <f.TimeField at={clue.at('closes_at')} label={catalog.skip.closes} />
+          <f.TimeField at={clue.at('closes_at')} label={editorText.skip.closes} />
         </f.Section>
       </Advanced>
       <Advanced of={of('files')}>
-        <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
+        <f.Section title={editorText.uploads.files} of={of('files')} summary={count('files')}>
           <Files at={clue.at('files').optional} />
         </f.Section>
       </Advanced>
@@ -131,8 +136,8 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
         </Advanced>
       )}
       <Advanced of={of('tags', 'id', 'meta')} used={!!clue.at('tags').value}>
-        <f.Section title={catalog.clue.more} of={of('tags', 'id', 'meta')}>
-          <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
+        <f.Section title={editorText.clue.more} of={of('tags', 'id', 'meta')}>
+          <f.ListField at={clue.at('tags')} label={editorText.clue.tags} hint={editorText.clue.tagsHelp} />
           {idField}
           <GroupProblems at={clue.at('meta')} />
         </f.Section>
@@ -142,28 +147,28 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
 }
 
 function Hints({ at }: { at: Cursor }) {
-  const names = at.items.map((hint, i): [string, string] => [hint.at('id').text, catalog.hints.name({ n: i + 1 })]);
+  const names = at.items.map((hint, i): [string, string] => [hint.at('id').text, editorText.hints.name({ n: i + 1 })]);
   return (
     <f.Items
       at={at}
-      name={catalog.hints.name}
-      add={{ label: catalog.hints.add, item: () => ({ id: newHintId() }) }}
+      name={editorText.hints.name}
+      add={{ label: editorText.hints.add, item: () => ({ id: newHintId() }) }}
       onRemove={(index) => at.update((hints) => removeHint(hints, index))}
     >
       {(hint) => (
         <>
-          <MarkdownField at={hint.at('text')} label={catalog.hints.name({ n: Number(hint.path.at(-1)) + 1 })} />
+          <MarkdownField at={hint.at('text')} label={editorText.hints.name({ n: Number(hint.path.at(-1)) + 1 })} />
           <Price at={hint} />
           <Advanced of={[hint.at('requires'), hint.at('at')]}>
             <f.More of={[hint.at('requires'), hint.at('at')]}>
               {(names.length > 1 || hint.at('requires').text) && (
                 <f.SelectField
                   at={hint.at('requires')}
-                  label={catalog.hints.requires}
-                  options={[['', catalog.hints.anyOrder], ...names.filter(([id]) => id !== hint.at('id').text)]}
+                  label={editorText.hints.requires}
+                  options={[['', editorText.hints.anyOrder], ...names.filter(([id]) => id !== hint.at('id').text)]}
                 />
               )}
-              <f.TimeField at={hint.at('at')} label={catalog.hints.at} />
+              <f.TimeField at={hint.at('at')} label={editorText.hints.at} />
             </f.More>
           </Advanced>
         </>
@@ -183,31 +188,31 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
     location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
   const place = (clue: JsonObject) => ({ ...clue, location: clue.location ?? {} });
   const atStation = station && location.value !== undefined && !point ? titleOf(station) : '';
-  const summary = formatPoint(point) || atStation || catalog.place.none;
+  const summary = formatPoint(point) || atStation || editorText.place.none;
   const shown = show.with(show.value === 'exact' ? undefined : show.value, setShow);
   const remove = (
     <Button className="editor-add" onClick={() => location.set(undefined)}>
-      {catalog.place.remove}
+      {editorText.place.remove}
     </Button>
   );
   if (planPointOf(asObject(clue.value)) && !point) {
-    const options = Object.entries(catalog.place.shows).filter(([value]) => value !== 'area');
+    const options = Object.entries(editorText.place.shows).filter(([value]) => value !== 'area');
     return (
-      <f.Section title={catalog.place.title} of={[location]} summary={catalog.place.onPlan}>
+      <f.Section title={editorText.place.title} of={[location]} summary={editorText.place.onPlan}>
         <GroupProblems at={location} />
-        <f.SelectField at={shown} label={catalog.place.show} options={options} />
+        <f.SelectField at={shown} label={editorText.place.show} options={options} />
         {remove}
       </f.Section>
     );
   }
   return (
-    <f.Section title={catalog.place.title} of={[location]} summary={summary}>
+    <f.Section title={editorText.place.title} of={[location]} summary={summary}>
       {station && location.value === undefined && (
         <Button className="editor-add" onClick={() => location.set({ show: 'exact' })}>
-          {catalog.place.useStation({ station: titleOf(station) })}
+          {editorText.place.useStation({ station: titleOf(station) })}
         </Button>
       )}
-      {atStation && <p className="muted small">{catalog.place.atStation({ station: atStation })}</p>}
+      {atStation && <p className="muted small">{editorText.place.atStation({ station: atStation })}</p>}
       <PointField
         path={location.path}
         point={point}
@@ -217,20 +222,20 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
       <GroupProblems at={location.at('center')} />
       {location.value !== undefined && (
         <>
-          <f.SelectField at={shown} label={catalog.place.show} options={catalog.place.shows} />
+          <f.SelectField at={shown} label={editorText.place.show} options={editorText.place.shows} />
           {show.value === 'area' && (
             <f.NumberField
               at={radius.with(radius.value, setRadius)}
-              label={catalog.place.area}
-              unit={catalog.units.meters}
+              label={editorText.place.area}
+              unit={editorText.units.meters}
               placeholder={String(DEFAULT_AREA_M)}
             />
           )}
           <f.NumberField
             at={location.at('required_within_m')}
-            label={catalog.place.presence}
-            unit={catalog.units.meters}
-            placeholder={catalog.place.anywhere}
+            label={editorText.place.presence}
+            unit={editorText.units.meters}
+            placeholder={editorText.place.anywhere}
           />
           {remove}
         </>
@@ -248,18 +253,18 @@ function Scoring({ clue }: { clue: Cursor }) {
     const { minimum = Math.ceil(points / 5), decay = 10 } = asObject(scoring.value);
     scoring.set(to === 'values' ? { values: [points] } : to && { curve: to, minimum, decay });
   }
-  const summary = catalog.scoring.kinds[kind as keyof typeof catalog.scoring.kinds];
+  const summary = editorText.scoring.kinds[kind as keyof typeof editorText.scoring.kinds];
   return (
     <f.Section
-      title={catalog.scoring.title}
+      title={editorText.scoring.title}
       of={[scoring, decay, clue.at('first_solves'), clue.at('tie_break')]}
-      summary={kind ? summary : decay.value ? catalog.scoring.fallsWithTime : t.common.points({ n: points })}
+      summary={kind ? summary : decay.value ? editorText.scoring.fallsWithTime : t.common.points({ n: points })}
     >
       <f.SelectField
         exact
         at={scoring.with(kind, setKind)}
-        label={catalog.scoring.value}
-        options={catalog.scoring.kinds}
+        label={editorText.scoring.value}
+        options={editorText.scoring.kinds}
       />
       {kind === 'values' && (
         <f.ListField
@@ -268,16 +273,16 @@ function Scoring({ clue }: { clue: Cursor }) {
             (v) => v,
             (v) => v ?? [],
           )}
-          label={catalog.scoring.values}
-          hint={catalog.scoring.valuesHelp}
+          label={editorText.scoring.values}
+          hint={editorText.scoring.valuesHelp}
         />
       )}
       {kind && kind !== 'values' && (
         <f.Columns>
-          <f.NumberField at={scoring.at('minimum')} label={catalog.scoring.minimum} unit={catalog.units.points} />
+          <f.NumberField at={scoring.at('minimum')} label={editorText.scoring.minimum} unit={editorText.units.points} />
           <f.NumberField
             at={scoring.at('decay')}
-            label={kind === 'linear' ? catalog.scoring.step : catalog.scoring.decay}
+            label={kind === 'linear' ? editorText.scoring.step : editorText.scoring.decay}
           />
         </f.Columns>
       )}
@@ -285,13 +290,13 @@ function Scoring({ clue }: { clue: Cursor }) {
       <f.ListField
         numbers
         at={clue.at('first_solves')}
-        label={catalog.scoring.bonuses}
-        placeholder={catalog.scoring.bonusesExample}
+        label={editorText.scoring.bonuses}
+        placeholder={editorText.scoring.bonusesExample}
       />
       <f.Override
         at={clue.at('tie_break')}
-        label={catalog.scoring.tieBreak}
-        hint={catalog.scoring.tieBreakHelp}
+        label={editorText.scoring.tieBreak}
+        hint={editorText.scoring.tieBreakHelp}
         on={true}
         off={false}
         byDefault
@@ -301,7 +306,7 @@ function Scoring({ clue }: { clue: Cursor }) {
 }
 
 function TimeDecay({ at, points }: { at: Cursor; points: number }) {
-  const words = catalog.scoring.timeDecay;
+  const words = editorText.scoring.timeDecay;
   return (
     <>
       <f.Toggle at={at} label={words.on} on={{ over: '60s', to: Math.ceil(points / 2) }} />
@@ -312,7 +317,7 @@ function TimeDecay({ at, points }: { at: Cursor; points: number }) {
           <f.Columns>
             <f.DurationField seconds at={at.at('after')} label={words.after} placeholder="0" />
             <f.DurationField seconds at={at.at('over')} label={words.over} />
-            <f.NumberField at={at.at('to')} label={words.to} unit={catalog.units.points} placeholder="0" />
+            <f.NumberField at={at.at('to')} label={words.to} unit={editorText.units.points} placeholder="0" />
           </f.Columns>
         </>
       )}
@@ -323,10 +328,10 @@ function TimeDecay({ at, points }: { at: Cursor; points: number }) {
 function Files({ at }: { at: Cursor }) {
   return (
     <>
-      <f.Items at={at} name={catalog.uploads.file}>
+      <f.Items at={at} name={editorText.uploads.file}>
         {(file) => (
           <>
-            <f.TextField bare at={isObject(file.value) ? file.at('name') : file} label={catalog.uploads.name} />
+            <f.TextField bare at={isObject(file.value) ? file.at('name') : file} label={editorText.uploads.name} />
             {isObject(file.value) && <GroupProblems at={file} />}
           </>
         )}

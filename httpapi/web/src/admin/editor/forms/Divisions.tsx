@@ -1,4 +1,4 @@
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { useHunt } from '../../data';
 import { Checkbox } from '../../ui';
 import { newId, slug } from '../items';
@@ -7,7 +7,7 @@ import * as f from './fields';
 import { GroupProblems } from './problems';
 import { optionsOf } from './Unlock';
 
-const words = catalog.divisions;
+const words = editorText.divisions;
 
 export function Divisions({ hunt }: { hunt: Cursor }) {
   const divisions = hunt.at('divisions').optional;
@@ -15,7 +15,7 @@ export function Divisions({ hunt }: { hunt: Cursor }) {
   const rounds = optionsOf(asObject(hunt.value), 'rounds');
   const summary = divisions.items.map((division) => division.at('title').text || division.at('id').text).join(' · ');
   return (
-    <f.Section title={words.title} of={[divisions]} summary={summary || catalog.form.none}>
+    <f.Section title={words.title} of={[divisions]} summary={summary || editorText.form.none}>
       <p className="muted small">{words.help}</p>
       <f.Items at={divisions} name={words.name} add={{ label: words.add, item: () => ({ id: newId('division') }) }}>
         {(division) => <Division at={division} rounds={rounds} taken={(id) => ids.includes(id)} />}
@@ -57,7 +57,7 @@ function Division({ at, rounds, taken }: Props & { taken: Taken }) {
       <f.TextField at={title} label={words.label} placeholder={words.example} />
       <GroupProblems at={at} />
       <f.More of={[at.at('rounds'), at.at('limit'), id]}>
-        <f.DurationField at={at.at('limit')} label={catalog.settings.limit} placeholder={words.sameLimit} />
+        <f.DurationField at={at.at('limit')} label={editorText.settings.limit} placeholder={words.sameLimit} />
         <Rounds at={at.at('rounds').optional} rounds={rounds} />
         <f.IdField key={id.text} at={id} hint={words.idHelp} taken={taken} onRename={id.set} />
       </f.More>
@@ -93,12 +93,12 @@ function Rounds({ at, rounds }: Props) {
 }
 
 export function Categories({ hunt }: { hunt: Cursor }) {
-  const { title, help, name, add } = catalog.categories;
+  const { title, help, name, add } = editorText.categories;
   const categories = hunt.at('categories').optional;
   const ids = categories.items.map((category) => category.at('id').text);
   const summary = categories.items.map((category) => category.at('title').text || category.at('id').text).join(' · ');
   return (
-    <f.Section title={title} of={[categories]} summary={summary || catalog.form.none}>
+    <f.Section title={title} of={[categories]} summary={summary || editorText.form.none}>
       <p className="muted small">{help}</p>
       <f.Items at={categories} name={name} add={{ label: add, item: () => ({ id: newId('category') }) }}>
         {(category) => <Category at={category} taken={(id) => ids.includes(id)} />}
@@ -108,7 +108,7 @@ export function Categories({ hunt }: { hunt: Cursor }) {
 }
 
 function Category({ at, taken }: { at: Cursor; taken: Taken }) {
-  const { label, example, idHelp } = catalog.categories;
+  const { label, example, idHelp } = editorText.categories;
   const id = at.at('id');
   const title = titleWithId(at, 'category', useHunt().categories, taken);
   return (

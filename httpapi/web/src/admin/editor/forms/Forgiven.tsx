@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/compat';
 import type { Schemas } from '../../../data/model';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { api, body } from '../../data';
 import { asText, type JsonObject } from '../json';
 
@@ -45,7 +45,7 @@ export function Forgiven({ document, answer }: { document: JsonObject; answer: J
   }, [key]);
 
   const [first, second] = found?.key === key ? found.guesses : [];
-  const { examples, oneExample, twoExamples, accepts } = catalog.matching;
+  const { examples, oneExample, twoExamples, accepts } = editorText.matching;
   const acceptsTypos = on_typo !== 'ask' && answer.typos !== 0;
   return (
     <p className="muted small">

@@ -1,7 +1,7 @@
 import { Download, Upload, X } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format, locale } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { FileButton } from '../../../ui/FileButton';
@@ -13,7 +13,7 @@ import { Section } from './fields';
 import { Messages, useProblems } from './problems';
 import { languageName } from './translation';
 
-const words = catalog.languages;
+const words = editorText.languages;
 
 /** A hunt file can name any other. */
 const COMMON =
@@ -48,7 +48,7 @@ export function Languages({ hunt, saved }: { hunt: Cursor; saved: boolean }) {
           <IconButton
             variant="quiet"
             icon={X}
-            label={catalog.form.remove({ name: languageName(language) })}
+            label={editorText.form.remove({ name: languageName(language) })}
             onClick={() => remove(language)}
           />
         </div>
@@ -73,7 +73,7 @@ function AddLanguage({ languages, onAdd }: { languages: string[]; onAdd: (langua
         label={languages.length > 0 ? words.another : words.first}
         value={chosen}
         options={[
-          { value: '', label: catalog.form.choose },
+          { value: '', label: editorText.form.choose },
           ...offered.filter(({ value }) => !languages.includes(value)),
         ]}
         onChange={setChosen}

@@ -3,7 +3,7 @@
 import { Check, Pencil, QrCode, Wifi } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import type { Schemas } from '../../../data/model';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Chip } from '../../../ui/Callout';
 import { titles } from '../conditions';
@@ -13,7 +13,7 @@ import { hasRemedy, withOffline, withRemedy } from '../offline';
 import type { Select } from '../view';
 import * as f from './fields';
 
-const words = catalog.offline;
+const words = editorText.offline;
 const FIRST_ROWS = 4;
 
 type OfflineClue = Schemas['OfflineClue'];
@@ -48,7 +48,9 @@ export function OfflineSettings({ hunt, offlineClues, select }: OfflineProps) {
           options={words.times}
         />
       )}
-      {chosen && <f.DurationField at={grace} label={catalog.settings.grace} hint={words.graceHelp} placeholder="30" />}
+      {chosen && (
+        <f.DurationField at={grace} label={editorText.settings.grace} hint={words.graceHelp} placeholder="30" />
+      )}
       {chosen && document.finish_clue && !document.clock && <p className="muted small">{words.addsClock}</p>}
     </f.Section>
   );

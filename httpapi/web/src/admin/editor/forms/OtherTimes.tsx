@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/compat';
 import { format } from '../../../i18n';
-import { editor as catalog, live } from '../../../i18n/console';
+import { editor as editorText, live } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { useAction, useQuery } from '../../data';
@@ -37,7 +37,7 @@ export function OtherTimes({ hunt }: { hunt: Cursor }) {
     <>
       <Callout tone="warn">
         <div className="row wrap">
-          <p className="editor-banner-text">{catalog.settings.onlyStartMoved}</p>
+          <p className="editor-banner-text">{editorText.settings.onlyStartMoved}</p>
           <Button busy={busy} onClick={() => run(moveAll)}>
             {live.schedule.moveTimes({ duration: format.duration(Math.abs(by)), later: by > 0 })}
           </Button>

@@ -1,6 +1,6 @@
 import { FileUp, FolderUp, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { useAction, useHunt } from '../../data';
@@ -12,7 +12,7 @@ import { GroupProblems } from './problems';
 
 /** The upload of a clue's interactive page. */
 export function PageSection({ at }: { at: Cursor }) {
-  const words = catalog.interactive;
+  const words = editorText.interactive;
   const hunt = useHunt().id;
   const folder = useRef<HTMLInputElement>(null);
   const file = useRef<HTMLInputElement>(null);

@@ -1,4 +1,4 @@
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Advanced } from '../advanced';
 import type { Cursor } from '../json';
 import * as f from './fields';
@@ -7,11 +7,11 @@ import * as f from './fields';
 export function Price({ at }: { at: Cursor }) {
   return (
     <f.Columns>
-      <f.NumberField at={at.at('cost')} label={catalog.hints.cost} unit={catalog.units.points} placeholder="0" />
+      <f.NumberField at={at.at('cost')} label={editorText.hints.cost} unit={editorText.units.points} placeholder="0" />
       <Advanced of={[at.at('penalty')]}>
-        <f.DurationField at={at.at('penalty')} label={catalog.hints.penalty} placeholder="0" />
+        <f.DurationField at={at.at('penalty')} label={editorText.hints.penalty} placeholder="0" />
       </Advanced>
-      <f.DurationField at={at.at('after')} label={catalog.hints.after} placeholder="0" />
+      <f.DurationField at={at.at('after')} label={editorText.hints.after} placeholder="0" />
     </f.Columns>
   );
 }

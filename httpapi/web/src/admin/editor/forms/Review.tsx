@@ -1,11 +1,11 @@
 import { use, useRef } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Callout } from '../../../ui/Callout';
 import { formatPath, type Cursor } from '../json';
 import { AllProblems } from './problems';
 
-const words = catalog.review;
+const words = editorText.review;
 
 interface Props {
   /** The clue's field `review`. */

@@ -1,4 +1,4 @@
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { asObject, type Value } from '../json';
 import { itemsOf, mapItems } from '../items';
@@ -27,22 +27,22 @@ export function RoundForm({ hunt, at: round, idField }: ItemFormProps) {
     <>
       <div className="stack form editor-basics">
         <GroupProblems at={round} />
-        <TextField at={round.at('title')} label={catalog.form.title} />
-        <MarkdownField at={round.at('description')} label={catalog.form.description} />
+        <TextField at={round.at('title')} label={editorText.form.title} />
+        <MarkdownField at={round.at('description')} label={editorText.form.description} />
         <SelectField
           at={round.at('order').with(order, setOrder)}
-          label={catalog.round.order}
-          options={catalog.round.orders}
+          label={editorText.round.order}
+          options={editorText.round.orders}
         />
-        {order && <NumberField at={open.at('open')} label={catalog.round.open} placeholder="1" />}
+        {order && <NumberField at={open.at('open')} label={editorText.round.open} placeholder="1" />}
         {loose > 0 && (
           <Button className="editor-add" onClick={adopt}>
-            {catalog.round.adopt({ n: loose })}
+            {editorText.round.adopt({ n: loose })}
           </Button>
         )}
       </div>
-      <Unlock document={document} at={round.at('unlock')} always={catalog.unlock.always} />
-      <Section title={catalog.form.more} of={[round.at('id')]}>
+      <Unlock document={document} at={round.at('unlock')} always={editorText.unlock.always} />
+      <Section title={editorText.form.more} of={[round.at('id')]}>
         {idField}
       </Section>
     </>

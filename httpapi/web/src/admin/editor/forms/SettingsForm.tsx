@@ -2,7 +2,7 @@ import { Upload } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
 import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { defaultMap } from '../../data';
 import { usesMap, usesPhotos, usesSheets } from '../../data/uses';
 import { Checkbox } from '../../ui';
@@ -28,7 +28,7 @@ import { Story } from './Story';
 import { PlayerText } from './text';
 import { optionsOf } from './Unlock';
 
-const words = catalog.settings;
+const words = editorText.settings;
 
 const ZONES = [...new Set(['UTC', ...Intl.supportedValuesOf('timeZone')])];
 const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.replaceAll('_', ' ')])] as f.Options;
@@ -53,26 +53,26 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       <div className="stack form editor-basics">
         <GroupProblems at={hunt} />
         <GroupProblems at={hunt.at('id')} />
-        <f.TextField at={hunt.at('title')} label={catalog.form.title} />
+        <f.TextField at={hunt.at('title')} label={editorText.form.title} />
         <MarkdownField
           at={hunt.at('description')}
-          label={catalog.form.description}
+          label={editorText.form.description}
           placeholder={words.descriptionExample}
         />
         <Advanced of={of('order')} used={!document.rounds || !!document.order}>
           <f.SelectField at={hunt.at('order')} label={words.order} options={words.orders} />
         </Advanced>
         <Checkbox
-          label={catalog.matching.forgiving}
-          hint={catalog.matching.examples}
+          label={editorText.matching.forgiving}
+          hint={editorText.matching.examples}
           value={document.matching === 'forgiving'}
           onChange={setForgiving}
         />
         <GroupProblems at={hunt.at('matching')} />
         {(document.matching === 'forgiving' || asksOnTypo) && (
           <Checkbox
-            label={catalog.matching.ask}
-            hint={asksOnTypo ? catalog.matching.asks : catalog.matching.accepts}
+            label={editorText.matching.ask}
+            hint={asksOnTypo ? editorText.matching.asks : editorText.matching.accepts}
             value={asksOnTypo}
             onChange={(on) => hunt.at('on_typo').set(on ? 'ask' : undefined)}
           />
@@ -100,8 +100,8 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
       <Clock hunt={hunt} />
       {/* On a trail of hiding places, skipping would lead to the treasure. */}
       <Advanced of={of('skip')} used={!!document.skip || (document.order === 'fixed' && !usesSheets(document))}>
-        <f.Section title={catalog.skip.huntTitle} of={of('skip')} summary={document.skip ? catalog.skip.on : ''}>
-          <f.Toggle at={hunt.at('skip')} label={catalog.skip.any} on={{ after: '5m' }} />
+        <f.Section title={editorText.skip.huntTitle} of={of('skip')} summary={document.skip ? editorText.skip.on : ''}>
+          <f.Toggle at={hunt.at('skip')} label={editorText.skip.any} on={{ after: '5m' }} />
           <GroupProblems at={hunt.at('skip')} />
           {document.skip && <Price at={hunt.at('skip')} />}
         </f.Section>
@@ -131,7 +131,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
               at={hunt.at('registration_code')}
               label={words.code}
               hint={words.codeHint}
-              placeholder={catalog.form.none}
+              placeholder={editorText.form.none}
             />
             <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
           </f.Columns>
@@ -160,14 +160,14 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
         <KeySettings at={hunt.at('keys')} />
       </Advanced>
       <Advanced of={of('normalize')}>
-        <f.Section title={catalog.matching.title} of={of('normalize')}>
+        <f.Section title={editorText.matching.title} of={of('normalize')}>
           <f.SelectField
             at={hunt.at('normalize').view(
               (value) => value ?? 'loose',
               (value) => (value === 'loose' ? undefined : value),
             )}
-            label={catalog.matching.label}
-            options={catalog.matching.modes}
+            label={editorText.matching.label}
+            options={editorText.matching.modes}
           />
         </f.Section>
       </Advanced>
@@ -181,10 +181,10 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
         <Stations hunt={hunt} />
       </Advanced>
       {revoked.value !== undefined && (
-        <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
-          <p className="muted small">{catalog.deletion.sectionHelp}</p>
-          <f.Items at={revoked} name={catalog.deletion.name}>
-            {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
+        <f.Section title={editorText.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
+          <p className="muted small">{editorText.deletion.sectionHelp}</p>
+          <f.Items at={revoked} name={editorText.deletion.name}>
+            {(id) => <f.TextField bare verbatim at={id} label={editorText.form.id} />}
           </f.Items>
         </f.Section>
       )}
@@ -241,7 +241,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
       <f.SelectField
         at={finish}
         label={words.finish}
-        options={[['', catalog.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
+        options={[['', editorText.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
       />
       {(finish.text || placeRequires.text) && (
         <f.Override
@@ -270,7 +270,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
           {late.value !== undefined && (
             <>
               <f.Columns>
-                <f.NumberField at={late.at('points')} label={words.latePoints} unit={catalog.units.points} />
+                <f.NumberField at={late.at('points')} label={words.latePoints} unit={editorText.units.points} />
                 <f.DurationField at={late.at('per')} label={words.latePer} />
               </f.Columns>
               <f.DurationField at={late.at('max')} label={words.lateMax} placeholder={words.noLateMax} />
@@ -293,7 +293,7 @@ function Ranking({ at, precision, grace }: { at: Cursor; precision: Cursor; grac
   const names: Record<string, string> = words.criteria;
   const chosen = at.items.map(({ text }) => text);
   const unused = Object.keys(names).filter((key) => !chosen.includes(key));
-  const summary = chosen.map((key) => names[key] ?? key).join(' · ') || catalog.form.default;
+  const summary = chosen.map((key) => names[key] ?? key).join(' · ') || editorText.form.default;
   return (
     <f.Section title={words.ranking} of={[at, precision, grace]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>

@@ -1,5 +1,5 @@
 import { format } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { newId, titleOf } from '../items';
 import { asObject, type Cursor, type JsonObject } from '../json';
 import { pointOf } from '../places';
@@ -8,7 +8,7 @@ import * as f from './fields';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 
-const words = catalog.stations;
+const words = editorText.stations;
 
 export function Stations({ hunt }: { hunt: Cursor }) {
   const stations = hunt.at('stations').optional;
@@ -19,7 +19,7 @@ export function Stations({ hunt }: { hunt: Cursor }) {
     <f.Section
       title={words.title}
       of={[stations]}
-      summary={ids.length > 0 ? format.number(ids.length) : catalog.form.none}
+      summary={ids.length > 0 ? format.number(ids.length) : editorText.form.none}
     >
       <p className="muted small">{words.help}</p>
       <f.Items
@@ -49,8 +49,8 @@ export function Stations({ hunt }: { hunt: Cursor }) {
                 <f.TextField
                   verbatim
                   at={station.at('code')}
-                  label={catalog.answers.code}
-                  placeholder={catalog.answers.generated}
+                  label={editorText.answers.code}
+                  placeholder={editorText.answers.generated}
                 />
                 <f.IdField
                   key={id.text}

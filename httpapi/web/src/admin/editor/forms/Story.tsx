@@ -1,6 +1,6 @@
 /** The forms of a hunt's story, and of a clue's arrival. */
 
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { usesMap } from '../../data/uses';
 import { Advanced } from '../advanced';
 import { idOf, titleOf } from '../items';
@@ -12,7 +12,7 @@ import { MarkdownField } from './media';
 import { GroupProblems } from './problems';
 
 export function Story({ hunt }: { hunt: Cursor }) {
-  const words = catalog.story;
+  const words = editorText.story;
   const solutions = hunt.at('solutions').view(
     (value) => value ?? 'on_close',
     (value) => (value === 'on_close' ? undefined : value),
@@ -43,7 +43,7 @@ const OWN_SHEET = 'Sheet';
 const CHECK_IN = 'CheckIn';
 
 export function Arrival({ hunt, clue }: { hunt: Cursor; clue: Cursor }) {
-  const words = catalog.arrival;
+  const words = editorText.arrival;
   const document = asObject(hunt.value);
   const arrive = clue.at('arrive');
   const id = arrive.at('station').text;
@@ -72,7 +72,7 @@ export function Arrival({ hunt, clue }: { hunt: Cursor; clue: Cursor }) {
       <GroupProblems at={arrive.at('station')} />
       {own && <f.TextField at={own.at('title')} label={words.sheet} hint={words.sheetHelp} />}
       {choice === CHECK_IN && (
-        <f.NumberField at={arrive.at('within_m')} label={words.within} unit={catalog.units.meters} />
+        <f.NumberField at={arrive.at('within_m')} label={words.within} unit={editorText.units.meters} />
       )}
       {(arrive.value || clue.at('directions').value) && (
         <MarkdownField at={clue.at('directions')} label={words.directions} placeholder={words.directionsExample} />

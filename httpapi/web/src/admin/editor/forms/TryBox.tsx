@@ -2,7 +2,7 @@ import { useRef, useState } from 'preact/compat';
 import { asApiError } from '../../../data/api';
 import type { Schemas } from '../../../data/model';
 import { format } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Callout } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
@@ -42,7 +42,7 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
     };
     const outcome = await body(api.POST('/v1/hunts:try', { body: guess as Schemas['NewTrial'] })).then(
       (trial) => ({ trial }),
-      (cause) => ({ error: asApiError(cause).code === 'invalid' ? catalog.trial.invalid : errorMessage(cause) }),
+      (cause) => ({ error: asApiError(cause).code === 'invalid' ? editorText.trial.invalid : errorMessage(cause) }),
     );
     if (request === latest.current) setResult({ clue, ...outcome });
   }
@@ -50,26 +50,27 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
   const { trial, error } = result?.clue === clue ? result : {};
   return (
     <Form onSubmit={submit}>
-      {located && <PointField path={['trial']} label={catalog.trial.position} point={point} onChange={setPoint} />}
+      {located && <PointField path={['trial']} label={editorText.trial.position} point={point} onChange={setPoint} />}
       <Field
         verbatim
-        label={catalog.trial.guess}
-        hint={located ? catalog.trial.checkInHelp : undefined}
+        label={editorText.trial.guess}
+        hint={located ? editorText.trial.checkInHelp : undefined}
         value={answer}
         onChange={setAnswer}
       >
-        <Button type="submit">{catalog.trial.submit}</Button>
+        <Button type="submit">{editorText.trial.submit}</Button>
       </Field>
       <div role="status">
         {error && <Callout tone="bad">{error}</Callout>}
         {trial && (
           <Callout
             tone={tones[trial.verdict as keyof typeof tones] ?? 'neutral'}
-            title={catalog.trial.verdicts[trial.verdict]}
+            title={editorText.trial.verdicts[trial.verdict]}
           >
-            {trial.distance_m !== undefined && catalog.trial.distance({ distance: format.distance(trial.distance_m) })}
-            {trial.team_answer && catalog.answers.perTeam.example({ answer: trial.team_answer })}
-            {trial.typo ? catalog.matching.asks : trial.reply && <Markdown text={trial.reply} />}
+            {trial.distance_m !== undefined &&
+              editorText.trial.distance({ distance: format.distance(trial.distance_m) })}
+            {trial.team_answer && editorText.answers.perTeam.example({ answer: trial.team_answer })}
+            {trial.typo ? editorText.matching.asks : trial.reply && <Markdown text={trial.reply} />}
           </Callout>
         )}
       </div>

@@ -1,4 +1,4 @@
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { describe, kindOf, titles, type Kind } from '../conditions';
 import { asList, asObject, isObject, type Cursor, type Json, type JsonObject, type Value } from '../json';
 import { idOf, itemsOf, titleOf, type List } from '../items';
@@ -17,7 +17,7 @@ interface Props {
 export function Unlock({ document, at, always }: Props & { always: string }) {
   const words = describe(at.value, titles(document));
   return (
-    <Section title={catalog.unlock.title} of={[at]} summary={words || always}>
+    <Section title={editorText.unlock.title} of={[at]} summary={words || always}>
       <Condition document={document} at={at} always={always} />
     </Section>
   );
@@ -55,10 +55,10 @@ function Condition({ document, at, always }: Props & { always?: string }) {
       (value) => value ?? '',
     );
   const clue = (cursor: Cursor) => (
-    <SelectField at={cursor} label={catalog.unlock.clue} options={optionsOf(document, 'clues')} />
+    <SelectField at={cursor} label={editorText.unlock.clue} options={optionsOf(document, 'clues')} />
   );
-  const count = <NumberField at={field('at_least')} label={catalog.unlock.count} />;
-  const delay = <DurationField at={field('after')} label={catalog.unlock.delay} />;
+  const count = <NumberField at={field('at_least')} label={editorText.unlock.count} />;
+  const delay = <DurationField at={field('after')} label={editorText.unlock.delay} />;
   // The problems of a bare clue are shown at the field that names it.
   const kindField = (kind === 'solved' ? at.at('kind') : at).with(kind, (to) =>
     at.set(converted({ document, at }, to as Kind)),
@@ -69,23 +69,23 @@ function Condition({ document, at, always }: Props & { always?: string }) {
         exact
         bare={!always}
         at={kindField}
-        label={always ? catalog.unlock.when : catalog.unlock.kind}
-        options={{ ...(always && { '': always }), ...catalog.unlock.kinds }}
+        label={always ? editorText.unlock.when : editorText.unlock.kind}
+        options={{ ...(always && { '': always }), ...editorText.unlock.kinds }}
       />
       {kind === 'solved' && clue(at.with(isObject(at.value) ? at.value.solved : at.value, at.set))}
       {(kind === 'of' || kind === 'at_least') && count}
       {(kind === 'all' || kind === 'any' || kind === 'of') && (
-        <Items at={at.at(kind)} name={catalog.unlock.name} add={{ label: catalog.unlock.add, item: () => '' }}>
+        <Items at={at.at(kind)} name={editorText.unlock.name} add={{ label: editorText.unlock.add, item: () => '' }}>
           {(part) => <Condition document={document} at={part} />}
         </Items>
       )}
       {kind === 'round' && (
         <Columns>
           {count}
-          <SelectField at={field('round')} label={catalog.clue.round} options={optionsOf(document, 'rounds')} />
+          <SelectField at={field('round')} label={editorText.clue.round} options={optionsOf(document, 'rounds')} />
         </Columns>
       )}
-      {kind === 'score' && <NumberField at={field('score')} label={catalog.clue.points} />}
+      {kind === 'score' && <NumberField at={field('score')} label={editorText.clue.points} />}
       {kind === 'after' && delay}
       {(kind === 'since' || kind === 'since_unlock') && (
         <Columns>
@@ -93,7 +93,7 @@ function Condition({ document, at, always }: Props & { always?: string }) {
           {clue(field(kind))}
         </Columns>
       )}
-      {kind === 'at' && <TimeField at={field('at')} label={catalog.unlock.time} />}
+      {kind === 'at' && <TimeField at={field('at')} label={editorText.unlock.time} />}
     </>
   );
 }

@@ -1,7 +1,7 @@
 import { Mic, Square } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { closeCamera } from '../../../player/device/camera';
 import { canRecord, record } from '../../../player/device/video';
 import { Button } from '../../../ui/Button';
@@ -14,7 +14,7 @@ import { FormDialog } from '../../ui';
 import { uploadMedia } from '../upload';
 import { convertVoice, MAX_VOICE_SECONDS } from '../voice';
 
-const words = catalog.voice;
+const words = editorText.voice;
 
 interface Props {
   /** Markdown for the organizer to read out. */

@@ -4,7 +4,7 @@ import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
-import { editor as catalog, inSentence } from '../../../i18n/console';
+import { editor as editorText, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox, timeInput } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
@@ -164,7 +164,7 @@ export function DurationField({ seconds, ...props }: FieldProps & { seconds?: bo
       return typeof number === 'number' ? `${number}${suffix}` : number;
     },
   };
-  return <NumberField codec={codec} unit={seconds ? catalog.units.seconds : catalog.units.minutes} {...props} />;
+  return <NumberField codec={codec} unit={seconds ? editorText.units.seconds : editorText.units.minutes} {...props} />;
 }
 
 const localTime: Codec = {
@@ -237,7 +237,7 @@ export function SelectField({ options, exact, ...frame }: FieldProps & { options
   const known = Array.isArray(options) ? options : Object.entries(options);
   const all = known.some(([value]) => value === text)
     ? known
-    : [[text, text || catalog.form.choose] as const, ...known];
+    : [[text, text || editorText.form.choose] as const, ...known];
   return (
     <Frame
       {...frame}
@@ -310,7 +310,7 @@ export function More({ of = [], children }: { of?: Cursor[]; children: ReactNode
   useEffect(() => void (troubled && setOpen(true)), [troubled]);
   return (
     <details className="editor-more" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>{catalog.form.more}</summary>
+      <summary>{editorText.form.more}</summary>
       <div className="stack form">{children}</div>
     </details>
   );
@@ -342,7 +342,7 @@ export function Section({ title, of, summary, open: initially = false, children 
         <ChevronRight className="directional" />
         <strong>{title}</strong>
         <span className="grow muted small">{!open && summary}</span>
-        {tone && <ProblemIcon tone={tone} label={catalog.problems.tones[tone]} />}
+        {tone && <ProblemIcon tone={tone} label={editorText.problems.tones[tone]} />}
       </summary>
       <div className="stack form">{children}</div>
     </details>
@@ -369,7 +369,7 @@ export function Items({ at, name, add, onRemove, children }: ItemsProps) {
           <IconButton
             variant="quiet"
             icon={X}
-            label={catalog.form.remove({ name: inSentence(name({ n: i + 1 })) })}
+            label={editorText.form.remove({ name: inSentence(name({ n: i + 1 })) })}
             onClick={() => (onRemove ? onRemove(i) : item.set(undefined))}
           />
         </div>
@@ -402,9 +402,9 @@ export function IdField({
   return (
     <Frame
       at={at}
-      label={catalog.form.id}
+      label={editorText.form.id}
       hint={hint}
-      error={clash ? catalog.form.idTaken : undefined}
+      error={clash ? editorText.form.idTaken : undefined}
       control={(common) => (
         <input
           className="input grow mono"

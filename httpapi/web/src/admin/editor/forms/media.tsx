@@ -2,7 +2,7 @@
 
 import { Camera, CirclePlay, ImageOff, ImagePlus, Mic, Paperclip, X, type LucideIcon } from 'lucide-preact';
 import { use, useRef, useState, type ReactNode } from 'preact/compat';
-import { editor as catalog, inSentence } from '../../../i18n/console';
+import { editor as editorText, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
 import { Button, IconButton } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
@@ -91,7 +91,7 @@ export function UploadButton(props: Props) {
       />
       {action.busy && <UploadProgress {...progress} />}
       <Alert>{action.error}</Alert>
-      {hevc && <Callout tone="warn">{catalog.uploads.hevc}</Callout>}
+      {hevc && <Callout tone="warn">{editorText.uploads.hevc}</Callout>}
     </div>
   );
 }
@@ -99,7 +99,7 @@ export function UploadButton(props: Props) {
 export function UploadProgress({ name, fraction }: { name: string; fraction: number }) {
   return (
     <label className="editor-upload small muted">
-      {catalog.uploads.sending({ name })}
+      {editorText.uploads.sending({ name })}
       <progress value={fraction} />
     </label>
   );
@@ -114,7 +114,7 @@ async function preparePicture(file: File): Promise<Blob> {
 const recordingKind = (file: File) => /^(audio|video)\//.exec(file.type)?.[1];
 
 async function checkRecording(file: File): Promise<Blob> {
-  if (!recordingKind(file)) throw new UserError(catalog.uploads.notRecording);
+  if (!recordingKind(file)) throw new UserError(editorText.uploads.notRecording);
   return file;
 }
 
@@ -123,9 +123,9 @@ export function AddFiles({ onUploaded }: Pick<Props, 'onUploaded'>) {
   const [unchanged, setUnchanged] = useState(false);
   return (
     <>
-      <p className="small muted">{catalog.uploads.filesHelp}</p>
-      <Checkbox label={catalog.uploads.keepMetadata} value={unchanged} onChange={setUnchanged} />
-      <UploadButton multiple icon={Paperclip} label={catalog.uploads.addFile} {...{ unchanged, onUploaded }} />
+      <p className="small muted">{editorText.uploads.filesHelp}</p>
+      <Checkbox label={editorText.uploads.keepMetadata} value={unchanged} onChange={setUnchanged} />
+      <UploadButton multiple icon={Paperclip} label={editorText.uploads.addFile} {...{ unchanged, onUploaded }} />
     </>
   );
 }
@@ -160,7 +160,7 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
         quiet
         compact={touch}
         icon={ImagePlus}
-        label={catalog.uploads.picture}
+        label={editorText.uploads.picture}
         picture
         prepare={preparePicture}
         onUploaded={append}
@@ -171,22 +171,22 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
           compact
           capture
           icon={Camera}
-          label={catalog.uploads.takePhoto}
+          label={editorText.uploads.takePhoto}
           picture
           prepare={preparePicture}
           onUploaded={append}
         />
       )}
       {touch ? (
-        <IconButton {...speak} label={catalog.voice.title} />
+        <IconButton {...speak} label={editorText.voice.title} />
       ) : (
-        <Button {...speak}>{catalog.voice.title}</Button>
+        <Button {...speak}>{editorText.voice.title}</Button>
       )}
       <UploadButton
         quiet
         compact={touch}
         icon={CirclePlay}
-        label={catalog.uploads.recording}
+        label={editorText.uploads.recording}
         accept="audio/*,video/*"
         prepare={checkRecording}
         onUploaded={(media, file) => append(`${media}#${recordingKind(file)}`)}
@@ -210,15 +210,15 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
             <div key={i} className="editor-embed">
               <Markdown text={embed.source} />
               <Field
-                label={catalog.uploads.description({ marker: marker(i) })}
-                placeholder={catalog.uploads.descriptionExample}
+                label={editorText.uploads.description({ marker: marker(i) })}
+                placeholder={editorText.uploads.descriptionExample}
                 value={embed.description}
                 onChange={(description) => replace(embed, described(embed, description))}
               >
                 <IconButton
                   variant="quiet"
                   icon={X}
-                  label={catalog.form.remove({ name: marker(i) })}
+                  label={editorText.form.remove({ name: marker(i) })}
                   onClick={() => replace(embed, '')}
                 />
               </Field>
@@ -239,7 +239,7 @@ export function PictureField({ at, label, hint }: FieldProps) {
       <div className="row">
         <UploadButton
           icon={ImagePlus}
-          label={at.text ? catalog.uploads.replacePicture : catalog.uploads.picture}
+          label={at.text ? editorText.uploads.replacePicture : editorText.uploads.picture}
           picture
           prepare={preparePicture}
           onUploaded={at.set}
@@ -248,7 +248,7 @@ export function PictureField({ at, label, hint }: FieldProps) {
           <IconButton
             variant="quiet"
             icon={X}
-            label={catalog.form.remove({ name: inSentence(label) })}
+            label={editorText.form.remove({ name: inSentence(label) })}
             onClick={() => at.set(undefined)}
           />
         )}
@@ -263,7 +263,7 @@ export function PictureField({ at, label, hint }: FieldProps) {
 export function ChoicePicture({ at, name }: { at: Cursor; name: string }) {
   const url = use(MediaUrl);
   if (!at.text) {
-    const label = catalog.answers.addPicture({ name });
+    const label = editorText.answers.addPicture({ name });
     return (
       <UploadButton
         quiet
@@ -281,7 +281,7 @@ export function ChoicePicture({ at, name }: { at: Cursor; name: string }) {
       <IconButton
         variant="quiet"
         icon={ImageOff}
-        label={catalog.answers.removePicture({ name })}
+        label={editorText.answers.removePicture({ name })}
         onClick={() => at.set(undefined)}
       />
       <div className="editor-choice-picture stack tight">

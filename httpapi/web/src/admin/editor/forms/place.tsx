@@ -1,5 +1,5 @@
 import { LocateFixed } from 'lucide-preact';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { locator } from '../../../player/device/position';
 import { useAction } from '../../../player/errors';
 import { IconButton } from '../../../ui/Button';
@@ -33,7 +33,7 @@ interface Props {
 }
 
 /** Coordinates that are typed, measured, or pasted, also as a link from a maps app. */
-export function PointField({ path, point, onChange, label = catalog.place.coordinates }: Props) {
+export function PointField({ path, point, onChange, label = editorText.place.coordinates }: Props) {
   const { busy, error, locate } = useLocate();
   const at = new Cursor(point && { ...point }, [...path, 'lat'], (change, source) =>
     onChange(pointOf(change(undefined))!, source),
@@ -45,10 +45,10 @@ export function PointField({ path, point, onChange, label = catalog.place.coordi
         at={at}
         label={label}
         codec={coordinates}
-        placeholder={catalog.place.example}
-        unreadable={(text) => (linkIn(text) ? catalog.place.noPosition : catalog.place.unreadable)}
+        placeholder={editorText.place.example}
+        unreadable={(text) => (linkIn(text) ? editorText.place.noPosition : editorText.place.unreadable)}
       >
-        <IconButton icon={LocateFixed} label={catalog.place.useMine} busy={busy} onClick={() => locate(onChange)} />
+        <IconButton icon={LocateFixed} label={editorText.place.useMine} busy={busy} onClick={() => locate(onChange)} />
       </TextField>
       <Alert>{error}</Alert>
     </>

@@ -2,14 +2,14 @@
 
 import { Bold, CodeXml, Italic } from 'lucide-preact';
 import { use, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { fromMarkdown, toggleStyle, toMarkdown, type Style } from '../../data/typed';
 import { IsAdvanced } from '../advanced';
 import { TranslatedArea, type FieldProps } from './fields';
 import { useTranslation, type Translation } from './translation';
 
-const words = catalog.format;
+const words = editorText.format;
 
 /** A text without uploads. */
 export function PlayerText(props: FieldProps) {

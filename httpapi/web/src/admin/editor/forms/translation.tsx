@@ -3,7 +3,7 @@
 import { createContext, use } from 'preact/compat';
 import type { Schemas } from '../../../data/model';
 import { locale } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { embedsOf, withMarkers } from '../embeds';
 import { asText, Cursor, formatPath, within, type JsonObject, type Value } from '../json';
@@ -68,17 +68,17 @@ export function Original({ at, original, language, display = String }: Translati
       <p dir="auto">{display(withMarkers(text, embedsOf(text))).trim()}</p>
       {missing && (
         <div className="row wrap">
-          <strong className="grow">{catalog.languages.untranslated}</strong>
+          <strong className="grow">{editorText.languages.untranslated}</strong>
           <Button variant="quiet" onClick={() => at.set(original)}>
-            {catalog.languages.copy}
+            {editorText.languages.copy}
           </Button>
         </div>
       )}
       {outdated.length > 0 && (
         <div className="row wrap">
-          <strong className="grow">{catalog.languages.changed}</strong>
+          <strong className="grow">{editorText.languages.changed}</strong>
           <Button variant="quiet" onClick={() => confirm(outdated)}>
-            {catalog.languages.confirm}
+            {editorText.languages.confirm}
           </Button>
         </div>
       )}

@@ -1,10 +1,10 @@
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import type { ReactNode } from 'preact/compat';
 import './library.css';
 
-const words = catalog.library;
+const words = editorText.library;
 
 interface Props<T> {
   items: { value: T; label: string; points?: number }[];

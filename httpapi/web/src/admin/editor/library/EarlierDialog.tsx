@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { readHunt, request, useQuery } from '../../data';
 import { HuntSelect } from '../../hunts/HuntSelect';
 import { FormDialog, Loaded } from '../../ui';
@@ -9,7 +9,7 @@ import { uploadMedia } from '../upload';
 import { Checklist } from './Checklist';
 import { copyClues, mediaOf, type Copies } from './copies';
 
-const words = catalog.library;
+const words = editorText.library;
 
 interface Props {
   hunt: string;

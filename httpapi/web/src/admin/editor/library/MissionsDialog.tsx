@@ -1,6 +1,6 @@
 import { Dices } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Segmented } from '../../../ui/Segmented';
 import { FormDialog } from '../../ui';
@@ -9,7 +9,7 @@ import { shuffled } from '../puzzles/random';
 import { Checklist } from './Checklist';
 import { clueOf, MISSIONS, taskIn, type Mission, type Occasion } from './missions';
 
-const words = catalog.library;
+const words = editorText.library;
 
 const OCCASIONS = Object.keys(MISSIONS) as Occasion[];
 const SUGGESTED = 10;

@@ -3,7 +3,7 @@
 import { Camera, History, Library } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { language } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { session } from '../../data/session';
 import { Menu, toast } from '../../ui';
@@ -18,7 +18,7 @@ import type { Occasion } from './missions';
 const MissionsDialog = lazy(() => import('./MissionsDialog'));
 const EarlierDialog = lazy(() => import('./EarlierDialog'));
 
-const words = catalog.library;
+const words = editorText.library;
 
 /** Adds clues to the editor's draft, in one step of Undo. */
 export function LibraryMenu({ hunt, editor, document, round, select }: ViewProps) {

@@ -1,7 +1,7 @@
 import { Shuffle } from 'lucide-preact';
 import { use, useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
 import { language as consoleLanguage } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { Dialog } from '../../../ui/Dialog';
@@ -15,7 +15,7 @@ import { firstAnswer, isTyped, withPuzzle } from './clue';
 import { answersOf, KINDS, makePuzzle, MAX_LETTERS, taskOf, type Kind, type Puzzle } from './puzzle';
 import { newSeed } from './random';
 
-const words = catalog.puzzles;
+const words = editorText.puzzles;
 
 /** Shows a text as each kind of puzzle that suits it. Pressing a puzzle adds it to the clue. */
 export default function PuzzleDialog({ clue, onClose }: { clue: Cursor; onClose: () => void }) {

@@ -1,6 +1,6 @@
 import { Printer, Puzzle } from 'lucide-preact';
 import { createPortal, lazy, Suspense, use, useEffect, useRef, useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Markdown, MediaUrl } from '../../../ui/Markdown';
 import { embedsOf } from '../embeds';
@@ -26,11 +26,11 @@ export function PuzzleTools({ clue, shuffles }: { clue: Cursor; shuffles: boolea
   return (
     <>
       <Button className="editor-add" variant="quiet" icon={Puzzle} onClick={() => setOpen(true)}>
-        {catalog.puzzles.make}
+        {editorText.puzzles.make}
       </Button>
       {hasPicture && (
         <Button className="editor-add" variant="quiet" icon={Printer} onClick={() => setPrintings(printings + 1)}>
-          {catalog.puzzles.print}
+          {editorText.puzzles.print}
         </Button>
       )}
       <Suspense fallback={null}>{open && <PuzzleDialog clue={clue} onClose={() => setOpen(false)} />}</Suspense>

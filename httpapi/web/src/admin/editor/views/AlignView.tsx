@@ -2,7 +2,7 @@ import L from 'leaflet';
 import { Move, Search } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { boundsOf, type Background } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer, Marker, TurnedPicture } from '../../../map/layers';
@@ -78,16 +78,16 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
     <div className="editor-map-view">
       <div className="editor-toolbar row wrap">
         <Button icon={Search} onClick={() => setSearching(true)}>
-          {catalog.map.find}
+          {editorText.map.find}
         </Button>
         <span className="grow" />
         <Button onClick={onClose}>{t.common.cancel}</Button>
         <Button variant="primary" disabled={!corners || isMirrored(corners)} onClick={() => apply(corners!)}>
-          {catalog.map.aligned}
+          {editorText.map.aligned}
         </Button>
       </div>
       <div className="map editor-map editor-align">
-        <MapCanvas label={catalog.map.align} onCreate={setUp} />
+        <MapCanvas label={editorText.map.align} onCreate={setUp} />
         {map && <BackgroundLayer allowed map={map} source={defaultMap} urlOf={mediaUrl} />}
         {map && <MapControls map={map} onFit={() => fit(map)} />}
         {map && corners && (
@@ -98,21 +98,21 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
                 key={name}
                 map={map}
                 at={corners[i]!}
-                label={catalog.map.corners[name]}
+                label={editorText.map.corners[name]}
                 onMove={(to) => setCorners(corners.map((old, j) => (j === i ? to : old)))}
               />
             ))}
             <Handle
               map={map}
               at={onGround(corners, MIDDLE)}
-              label={catalog.map.movePicture}
+              label={editorText.map.movePicture}
               onMove={(to) => setCorners(corners.map(translation(onGround(corners, MIDDLE), to)))}
             />
           </>
         )}
         {searching && <FindPlace onFound={show} onClose={corners && (() => setSearching(false))} />}
       </div>
-      <p className="editor-map-status row small muted">{catalog.map.alignHelp}</p>
+      <p className="editor-map-status row small muted">{editorText.map.alignHelp}</p>
     </div>
   );
 }

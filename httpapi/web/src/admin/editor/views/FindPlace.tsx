@@ -1,7 +1,7 @@
 import { LocateFixed, MapPin, Search } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog, online } from '../../../i18n/console';
+import { editor as editorText, online } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
@@ -27,11 +27,11 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
   async function go() {
     const point = parsePoint(text);
     if (point) return onFound(point);
-    if (linkIn(text)) throw new UserError(catalog.place.noPosition);
-    const result = await search(text).catch(() => Promise.reject(new UserError(catalog.map.searchFailed)));
+    if (linkIn(text)) throw new UserError(editorText.place.noPosition);
+    const result = await search(text).catch(() => Promise.reject(new UserError(editorText.map.searchFailed)));
     setFound(result);
     if (result.addresses.length === 0)
-      throw new UserError(result.enabled ? catalog.map.noAddress : catalog.place.unreadable);
+      throw new UserError(result.enabled ? editorText.map.noAddress : editorText.place.unreadable);
   }
   async function enableSearch() {
     await api.PATCH('/v1/cluster/site', { body: { address_search: true } });
@@ -41,19 +41,19 @@ export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => voi
   return (
     <div className="card editor-find">
       <Form onSubmit={() => void action.run(go)}>
-        <h2>{catalog.map.where}</h2>
+        <h2>{editorText.map.where}</h2>
         <Button variant="primary" icon={LocateFixed} busy={here.busy} onClick={() => here.locate(onFound)}>
-          {catalog.place.useMine}
+          {editorText.place.useMine}
         </Button>
         <Field
           verbatim
-          label={found?.enabled ? catalog.map.goToAddress : catalog.map.goTo}
-          placeholder={found?.enabled ? undefined : catalog.place.example}
+          label={found?.enabled ? editorText.map.goToAddress : editorText.map.goTo}
+          placeholder={found?.enabled ? undefined : editorText.place.example}
           value={text}
           onChange={setText}
         >
           <Button type="submit" busy={action.busy}>
-            {catalog.map.go}
+            {editorText.map.go}
           </Button>
         </Field>
         {!!found?.addresses.length && (

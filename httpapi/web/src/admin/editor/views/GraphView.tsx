@@ -2,7 +2,7 @@ import { graphlib, layout } from '@dagrejs/dagre';
 import { Layers, Minus, Plus, Workflow } from 'lucide-preact';
 import { memo, useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { Empty } from '../../../ui/Empty';
 import { describe, titles } from '../conditions';
@@ -81,8 +81,8 @@ export default function GraphView({ document, check, problems, selection, select
 
   if (nodes.length === 0) {
     return (
-      <Empty icon={Workflow} title={catalog.graph.empty}>
-        {catalog.graph.emptyHelp}
+      <Empty icon={Workflow} title={editorText.graph.empty}>
+        {editorText.graph.emptyHelp}
       </Empty>
     );
   }
@@ -91,7 +91,7 @@ export default function GraphView({ document, check, problems, selection, select
   return (
     <div className="editor-graph-view">
       <div className="editor-toolbar row">
-        <p className="grow muted small">{catalog.graph.legend}</p>
+        <p className="grow muted small">{editorText.graph.legend}</p>
         <IconButton icon={Plus} label={t.picture.zoomIn} onClick={() => setZoom(zoom * ZOOM_STEP)} />
         <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => setZoom(zoom / ZOOM_STEP)} />
       </div>
@@ -104,10 +104,10 @@ export default function GraphView({ document, check, problems, selection, select
         )}
       </div>
       {(faults.length > 0 || independent.length > 0) && (
-        <div className="editor-notes-bar" role="group" aria-label={catalog.graph.notes} tabIndex={0}>
+        <div className="editor-notes-bar" role="group" aria-label={editorText.graph.notes} tabIndex={0}>
           <Messages problems={faults} />
           {independent.length > 0 && (
-            <p className="muted small">{catalog.graph.independent({ n: independent.length })}</p>
+            <p className="muted small">{editorText.graph.independent({ n: independent.length })}</p>
           )}
         </div>
       )}
@@ -187,7 +187,7 @@ const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, 
                 <strong>
                   {fault ? <ProblemIcon tone="bad" /> : list === 'rounds' && <Layers />} {title(list, id)}
                 </strong>
-                <small>{fault ? catalog.graph.faults[fault] : condition}</small>
+                <small>{fault ? editorText.graph.faults[fault] : condition}</small>
               </span>
             </button>
           );

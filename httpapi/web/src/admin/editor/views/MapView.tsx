@@ -2,7 +2,7 @@ import L from 'leaflet';
 import { Crosshair, ImageUp, MapPin, MapPinPlus, Move, Pencil, Scaling, Search } from 'lucide-preact';
 import { use, useCallback, useEffect, useState } from 'preact/compat';
 import { format, t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { boundsOf } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer } from '../../../map/layers';
@@ -97,7 +97,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const [failed, setFailed] = useState(false);
   useEffect(() => setFailed(false), [allowed, JSON.stringify(background)]);
   // Saving does not help an admin, whose page never allows a creator's tile server.
-  const whyMissing = allowed || saved ? catalog.map.noBackground : catalog.map.saveForTiles;
+  const whyMissing = allowed || saved ? editorText.map.noBackground : editorText.map.saveForTiles;
   const backgroundProblem = !allowed || failed ? whyMissing : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
@@ -148,7 +148,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
     const id = newId('station');
     // A question or a photo mission is named by its task. A place to reach often has no task.
     const hasTask = kind === 'question' || kind === 'photo';
-    const title = hasTask ? undefined : catalog.map.station({ n: clues.length + 1 });
+    const title = hasTask ? undefined : editorText.map.station({ n: clues.length + 1 });
     const shared = kind === 'shared';
     const location = shared ? { show: 'exact' } : { ...point };
     const answers = shared ? [{ kind: 'code', station: id }] : places.stationKinds[kind](point);
@@ -175,36 +175,39 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
     if (map && pin && !map.getBounds().contains([pin.lat, pin.lon])) map.panTo([pin.lat, pin.lon], { animate: false });
   }, [map, selected?.id, pin?.lat, pin?.lon]);
 
-  const tapHint = target ? catalog.map.tapToPlace({ title: titleOf(target, document) }) : catalog.map.tap;
-  const hint = close ? tapHint : catalog.map.zoomIn;
+  const tapHint = target ? editorText.map.tapToPlace({ title: titleOf(target, document) }) : editorText.map.tap;
+  const hint = close ? tapHint : editorText.map.zoomIn;
   const bare = !background.tiles && !background.image && !background.pmtiles;
-  const options = Object.entries(catalog.map.kinds).map(([value, label]) => ({ value: value as StationKind, label }));
+  const options = Object.entries(editorText.map.kinds).map(([value, label]) => ({
+    value: value as StationKind,
+    label,
+  }));
   return (
     <div className="editor-map-view">
       <div className="editor-toolbar row">
         <div className="grow editor-map-kind">
-          <Select compact label={catalog.map.kind} options={options} value={kind} onChange={setKind} />
+          <Select compact label={editorText.map.kind} options={options} value={kind} onChange={setKind} />
         </div>
         <Button icon={MapPinPlus} busy={here.busy} onClick={() => here.locate((point) => (show(point), drop(point)))}>
-          {catalog.map.addHere}
+          {editorText.map.addHere}
         </Button>
         <Menu
-          label={catalog.map.more}
+          label={editorText.map.more}
           items={[
-            { label: catalog.map.find, icon: Search, onSelect: () => setSearching(true) },
+            { label: editorText.map.find, icon: Search, onSelect: () => setSearching(true) },
             close && {
-              label: catalog.map.addAtCenter,
+              label: editorText.map.addAtCenter,
               icon: Crosshair,
               onSelect: () => drop(toPoint(map!.getCenter())),
             },
-            close && placed > 0 && { label: catalog.map.moveAll, icon: Move, onSelect: moveAll },
-            !!background.image && { label: catalog.map.align, icon: Scaling, onSelect: onAlign },
+            close && placed > 0 && { label: editorText.map.moveAll, icon: Move, onSelect: moveAll },
+            !!background.image && { label: editorText.map.align, icon: Scaling, onSelect: onAlign },
           ]}
         />
       </div>
       <Alert>{here.error}</Alert>
       <div className="map editor-map" data-adding={close}>
-        <MapCanvas label={catalog.map.title} onCreate={setUp} />
+        <MapCanvas label={editorText.map.title} onCreate={setUp} />
         {map && route && <RouteLine map={map} points={route.points} />}
         {map &&
           clues.map((clue) => (
@@ -244,43 +247,43 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
       </div>
       {route && (
         <p className="editor-route-length small">
-          <strong>{catalog.map.route({ distance: format.distance(route.meters) })}</strong>{' '}
-          <span className="muted">{catalog.map.routeHelp}</span>
+          <strong>{editorText.map.route({ distance: format.distance(route.meters) })}</strong>{' '}
+          <span className="muted">{editorText.map.routeHelp}</span>
         </p>
       )}
       <div className="editor-map-status row wrap small" role="status">
-        <span className="grow muted">{backgroundProblem ?? (isGuessed ? catalog.review.dragPin : hint)}</span>
+        <span className="grow muted">{backgroundProblem ?? (isGuessed ? editorText.review.dragPin : hint)}</span>
         {!background.image && placed === 0 && (
           <UploadButton
             picture
             icon={ImageUp}
-            label={catalog.map.uploadPlan}
+            label={editorText.map.uploadPlan}
             onUploaded={(image) => editor.edit((latest) => ({ ...latest, map: { image } }))}
           />
         )}
         {bare && (
           <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>
-            {catalog.map.useStreets}
+            {editorText.map.useStreets}
           </Button>
         )}
         {isGuessed && (
           <Button onClick={() => onChange(idOf(selected), (clue) => ({ ...clue, review: undefined }))}>
-            {catalog.review.confirmPin}
+            {editorText.review.confirmPin}
           </Button>
         )}
         {selected && !unplaced && (
           <Button
             className="editor-narrow"
             icon={Pencil}
-            aria-label={catalog.map.editLabel({ title: titleOf(selected, document) })}
+            aria-label={editorText.map.editLabel({ title: titleOf(selected, document) })}
             onClick={() => select({ list: 'clues', id: idOf(selected) })}
           >
-            {catalog.map.edit}
+            {editorText.map.edit}
           </Button>
         )}
         {unplaced && close && (
           <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
-            {target ? t.common.cancel : catalog.map.place}
+            {target ? t.common.cancel : editorText.map.place}
           </Button>
         )}
       </div>

@@ -1,6 +1,6 @@
 import { RotateCw } from 'lucide-preact';
 import { use, useMemo, useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import type { Schemas } from '../../../player/data';
 import { PageState } from '../../../player/page/bridge';
 import { PageFrame } from '../../../player/page/PageFrame';
@@ -44,14 +44,17 @@ export function PagePreview({ document, clue, solved }: { document: JsonObject; 
       </Loaded>
       <div role="status">
         {last && (
-          <Callout tone={last.verdict === 'correct' ? 'good' : 'neutral'} title={catalog.trial.verdicts[last.verdict]}>
+          <Callout
+            tone={last.verdict === 'correct' ? 'good' : 'neutral'}
+            title={editorText.trial.verdicts[last.verdict]}
+          >
             {last.answer}
           </Callout>
         )}
       </div>
       <div className="row page-tools">
         <Button variant="quiet" icon={RotateCw} onClick={restart}>
-          {catalog.interactive.restart}
+          {editorText.interactive.restart}
         </Button>
       </div>
     </div>

@@ -2,7 +2,7 @@ import type L from 'leaflet';
 import { ImageUp, MapPin, Pencil, Scaling } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { boundsOf, showPlan } from '../../../map/background';
 import { MapCanvas, MapControls } from '../../../map/canvas';
 import { BackgroundLayer } from '../../../map/layers';
@@ -53,7 +53,7 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
     const clue = {
       id,
       round,
-      title: catalog.map.station({ n: clues.length + 1 }),
+      title: editorText.map.station({ n: clues.length + 1 }),
       points: 10,
       answers: stationKinds[kind](),
     };
@@ -62,29 +62,29 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
   }
   useTap(map, (at) => boundsOf(background)!.contains(at) && drop(at));
 
-  const options = KINDS.map((value) => ({ value, label: catalog.map.kinds[value] }));
+  const options = KINDS.map((value) => ({ value, label: editorText.map.kinds[value] }));
   return (
     <div className="editor-map-view">
       <div className="editor-toolbar row">
         <div className="grow editor-map-kind">
-          <Select compact label={catalog.map.kind} options={options} value={kind} onChange={setKind} />
+          <Select compact label={editorText.map.kind} options={options} value={kind} onChange={setKind} />
         </div>
         <UploadButton
           picture
           icon={ImageUp}
-          label={catalog.map.replacePlan}
+          label={editorText.map.replacePlan}
           onUploaded={(image) => editor.edit((latest) => ({ ...latest, map: { ...asObject(latest.map), image } }))}
         />
         <Menu
-          label={catalog.map.more}
+          label={editorText.map.more}
           items={[
-            !!map && { label: catalog.map.addAtCenter, icon: MapPin, onSelect: () => drop(map.getCenter()) },
-            { label: catalog.map.align, icon: Scaling, onSelect: onAlign },
+            !!map && { label: editorText.map.addAtCenter, icon: MapPin, onSelect: () => drop(map.getCenter()) },
+            { label: editorText.map.align, icon: Scaling, onSelect: onAlign },
           ]}
         />
       </div>
       <div className="map editor-map" data-adding>
-        <MapCanvas label={catalog.map.title} plan={mediaUrl(plan)} onCreate={setUp} />
+        <MapCanvas label={editorText.map.title} plan={mediaUrl(plan)} onCreate={setUp} />
         {map && (
           <>
             <BackgroundLayer allowed map={map} source={background} urlOf={mediaUrl} />
@@ -108,16 +108,16 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
       </div>
       <div className="editor-map-status row wrap small" role="status">
         <span className="grow muted">
-          {target ? catalog.map.tapToPlace({ title: titleOf(target, document) }) : catalog.map.tap}
+          {target ? editorText.map.tapToPlace({ title: titleOf(target, document) }) : editorText.map.tap}
         </span>
         {selected && !unplaced && (
           <Button className="editor-narrow" icon={Pencil} onClick={() => select({ list: 'clues', id: idOf(selected) })}>
-            {catalog.map.edit}
+            {editorText.map.edit}
           </Button>
         )}
         {unplaced && (
           <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
-            {target ? t.common.cancel : catalog.map.place}
+            {target ? t.common.cancel : editorText.map.place}
           </Button>
         )}
       </div>

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../../../charts/QrCode';
 import { huntPath, shareUrl } from '../../../data/page';
 import { format } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Alert, Callout } from '../../../ui/Callout';
 import { Dialog } from '../../../ui/Dialog';
 import { Loading } from '../../../ui/Empty';
@@ -14,7 +14,7 @@ import { Menu, toast } from '../../ui';
 import { joinTrial, placesOf, sheetsOf, TRIAL_TEAM, type Place } from '../trial';
 import type { ViewProps } from '../view';
 
-const words = catalog.play;
+const words = editorText.play;
 
 /** The times that can pass with one press, in minutes. */
 const WAITS = [1, 5, 15, 60, 24 * 60];
@@ -37,7 +37,7 @@ export default function PlayView({ base, saved }: ViewProps) {
     run(async (key) => {
       const request = { params: params(key), body: guess };
       const { verdict } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', request));
-      toast(catalog.trial.verdicts[verdict as keyof typeof catalog.trial.verdicts] ?? words.alreadyDone);
+      toast(editorText.trial.verdicts[verdict as keyof typeof editorText.trial.verdicts] ?? words.alreadyDone);
     });
   const checkIn = ({ clue, point }: Place) => guess({ clue, position: { ...point, accuracy_m: 5 } });
   const wait = (minutes: number) =>

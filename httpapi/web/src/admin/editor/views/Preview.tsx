@@ -4,7 +4,7 @@ import { Smartphone } from 'lucide-preact';
 import { use, useEffect, useMemo, useState } from 'preact/compat';
 import { Cell } from '../../../data/observable';
 import { t } from '../../../i18n';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { ClueBody } from '../../../player/clues/ClueScreen';
 import { Chapter } from '../../../player/clues/Story';
 import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../player/data';
@@ -23,7 +23,7 @@ import { PagePreview } from './PagePreview';
 
 const DELAY_MS = 150;
 
-type Stage = keyof typeof catalog.preview.stages;
+type Stage = keyof typeof editorText.preview.stages;
 
 /** Asks the server what a team sees of a clue. The last result stays until the next arrives. */
 function useTeamView(document: JsonObject, clue: JsonObject, away: boolean) {
@@ -62,8 +62,8 @@ export default function Preview(props: ViewProps) {
   const stage = stages.includes(chosen) ? chosen : 'task';
   if (!clue && !document.description && !document.intro && !document.ending && !document.brand) {
     return (
-      <Empty icon={Smartphone} title={catalog.preview.empty}>
-        {catalog.preview.emptyHelp}
+      <Empty icon={Smartphone} title={editorText.preview.empty}>
+        {editorText.preview.emptyHelp}
       </Empty>
     );
   }
@@ -71,8 +71,8 @@ export default function Preview(props: ViewProps) {
     <div className="editor-preview">
       {stages.length > 1 && (
         <Segmented
-          label={catalog.preview.stage}
-          options={stages.map((value) => ({ value, label: catalog.preview.stages[value] }))}
+          label={editorText.preview.stage}
+          options={stages.map((value) => ({ value, label: editorText.preview.stages[value] }))}
           value={stage}
           onChange={setChosen}
         />
@@ -82,7 +82,7 @@ export default function Preview(props: ViewProps) {
           {logo && <img className="logo" src={url(asText(logo))} height={28} alt="" />}
           {titleOf(document)}
         </p>
-        <div className="editor-phone-screen" role="group" aria-label={catalog.preview.label} tabIndex={0}>
+        <div className="editor-phone-screen" role="group" aria-label={editorText.preview.label} tabIndex={0}>
           {!clue && cover && <img className="brand-cover" src={url(asText(cover))} alt="" />}
           {clue ? <PreviewClue document={document} clue={clue} stage={stage} /> : <PreviewStory document={document} />}
         </div>

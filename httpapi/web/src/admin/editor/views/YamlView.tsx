@@ -1,6 +1,6 @@
 import { Download } from 'lucide-preact';
 import { useRef } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { saveFile } from '../../data';
 import { attempt } from '../../ui';
@@ -34,8 +34,8 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
   return (
     <div className="editor-yaml-view">
       <div className="editor-toolbar row">
-        <p className="grow muted small">{catalog.yaml.help}</p>
-        <IconButton icon={Download} label={catalog.yaml.download} onClick={() => attempt(download)} />
+        <p className="grow muted small">{editorText.yaml.help}</p>
+        <IconButton icon={Download} label={editorText.yaml.download} onClick={() => attempt(download)} />
       </div>
       <div className="editor-yaml" dir="ltr">
         <div className="editor-yaml-sheet">
@@ -46,7 +46,7 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
           )}
           <textarea
             ref={area}
-            aria-label={catalog.yaml.label}
+            aria-label={editorText.yaml.label}
             aria-invalid={problems[0]?.tone === 'bad'}
             wrap="off"
             rows={lines.length + 1}
@@ -61,13 +61,13 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
         </div>
       </div>
       {problems.length > 0 && (
-        <ul className="plain editor-notes-bar" aria-label={catalog.problems.title}>
+        <ul className="plain editor-notes-bar" aria-label={editorText.problems.title}>
           {problems.map(({ line = 1, path, detail, tone }, i) => (
             <li key={i}>
               <button type="button" className="editor-problem-link" onClick={() => goTo(line)}>
                 <ProblemIcon tone={tone} />
                 <span>
-                  <strong>{catalog.yaml.line({ n: line })}</strong> {path && `${path}: `}
+                  <strong>{editorText.yaml.line({ n: line })}</strong> {path && `${path}: `}
                   {detail}
                 </span>
               </button>

@@ -3,7 +3,7 @@
 import L from 'leaflet';
 import { QrCode } from 'lucide-preact';
 import { memo, useEffect, type KeyboardEvent } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { editor as editorText } from '../../../i18n/console';
 import { Marker } from '../../../map/layers';
 import { asObject, getIn, setIn, type JsonObject } from '../json';
 import { idOf, titleOf } from '../items';
@@ -62,7 +62,7 @@ export function Pin({ map, clue, number, selected, labeled, at, onSelect, onMove
         type="button"
         className="pin"
         data-guessed={isGuessed}
-        aria-label={(isGuessed ? catalog.review.pin : catalog.map.pin)({ title: titleOf(clue) })}
+        aria-label={(isGuessed ? editorText.review.pin : editorText.map.pin)({ title: titleOf(clue) })}
         aria-pressed={selected}
         onClick={() => onSelect(idOf(clue))}
         onKeyDown={(event) => moveByKey(event, map, at, (to) => onMove(to, `keys ${idOf(clue)}`))}
@@ -124,7 +124,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
       {selected &&
         points.slice(1).map((point, i) => (
           <Marker key={i} map={map} lat={point.lat} lon={point.lon} layer={1} onDrag={movePoint(i + 1)}>
-            <span className="editor-handle point" title={catalog.map.point} />
+            <span className="editor-handle point" title={editorText.map.point} />
           </Marker>
         ))}
       {selected &&
@@ -139,8 +139,8 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
             <Marker key={circle.path.join()} map={map} lat={east.lat} lon={east.lon} layer={1} onDrag={resize}>
               <span
                 className="editor-handle"
-                title={catalog.map.radius}
-                data-label={catalog.map.meters({ n: circle.radius })}
+                title={editorText.map.radius}
+                data-label={editorText.map.meters({ n: circle.radius })}
               />
             </Marker>
           );
@@ -158,7 +158,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
             };
             return (
               <Marker key={`${path} ${i}`} map={map} lat={corner.lat} lon={corner.lon} layer={1} onDrag={reshape}>
-                <span className="editor-handle" title={catalog.map.corner} />
+                <span className="editor-handle" title={editorText.map.corner} />
               </Marker>
             );
           }),
@@ -196,7 +196,7 @@ export function SharedStation({ map, station, selected, labeled, onSelect, onMov
       <button
         type="button"
         className="editor-station"
-        aria-label={catalog.map.shared({ title: titleOf(station) })}
+        aria-label={editorText.map.shared({ title: titleOf(station) })}
         aria-pressed={selected}
         onClick={() => onSelect(id)}
         onKeyDown={(event) => moveByKey(event, map, point, (to) => move(to, `keys station ${id}`))}

@@ -115,16 +115,16 @@ func (t template) fill(args []string) string {
 	return b.String()
 }
 
-// catalog has the messages of all languages. It does not change once it is loaded.
-type catalog struct {
+// index has the translations of all languages. It does not change once it is loaded.
+type index struct {
 	languages map[string]bool
 	byKey     map[string]*entry
 }
 
 // find returns the entry for a key, or nil. A key that only joins its arguments, such as "%s (%s)", needs no entry
 // unless a language has other punctuation.
-func (c *catalog) find(key string) *entry {
-	if e := c.byKey[key]; e != nil {
+func (x *index) find(key string) *entry {
+	if e := x.byKey[key]; e != nil {
 		return e
 	}
 	if strings.Contains(key, "%s") && !hasWords(key) {
@@ -137,16 +137,16 @@ func hasWords(format string) bool {
 	return strings.ContainsFunc(verbs.ReplaceAllString(format, ""), unicode.IsLetter)
 }
 
-//go:embed catalog/*.json
+//go:embed translations/*.json
 var files embed.FS
 
 // readFiles returns the translations by language and format.
 func readFiles() map[string]map[string]string {
 	all := map[string]map[string]string{}
-	entries, _ := files.ReadDir("catalog")
+	entries, _ := files.ReadDir("translations")
 	for _, entry := range entries {
 		var translations map[string]string
-		data, _ := files.ReadFile("catalog/" + entry.Name())
+		data, _ := files.ReadFile("translations/" + entry.Name())
 		if err := json.Unmarshal(data, &translations); err != nil {
 			panic(fmt.Sprintf("decode the embedded translations in %s: %v", entry.Name(), err))
 		}
@@ -155,18 +155,18 @@ func readFiles() map[string]map[string]string {
 	return all
 }
 
-var loadCatalog = sync.OnceValue(func() *catalog {
-	c := &catalog{languages: map[string]bool{source: true}, byKey: map[string]*entry{}}
+var loadIndex = sync.OnceValue(func() *index {
+	x := &index{languages: map[string]bool{source: true}, byKey: map[string]*entry{}}
 	for language, translations := range readFiles() {
-		c.languages[language] = translations[quotation] != ""
+		x.languages[language] = translations[quotation] != ""
 		for format, translation := range translations {
 			key := keyOf(format)
-			if c.byKey[key] == nil {
-				c.byKey[key] = newEntry(key)
-				c.byKey[key].translations = map[string]template{}
+			if x.byKey[key] == nil {
+				x.byKey[key] = newEntry(key)
+				x.byKey[key].translations = map[string]template{}
 			}
-			c.byKey[key].add(language, translation)
+			x.byKey[key].add(language, translation)
 		}
 	}
-	return c
+	return x
 })
