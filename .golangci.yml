@@ -1,6 +1,6 @@
-# "make lint" runs this with the version that .ci/lint/go.mod pins. Three rules that no linter can express are tests in
-# httpapi/systemtest/conventions: no go statement in the game service, no examination of an error's text, and no sleep
-# to wait in a test.
+# "make lint" runs this with the version that .ci/lint/go.mod pins. Four rules that no linter can express are tests in
+# httpapi/systemtest/conventions: no go statement in the game service, no examination of an error's text, no sleep to
+# wait in a test, and no mix of && and || without parentheses.
 version: "2"
 
 run:

@@ -65,6 +65,25 @@ func goroutines(s *source) (problems []string) {
 	return problems
 }
 
+// mixedConditions reports each && that is an operand of || without parentheses, as in a || b && c. Such a condition
+// is easily misread as (a || b) && c. In the pages, Prettier adds the parentheses.
+func mixedConditions(s *source) (problems []string) {
+	for n := range ast.Preorder(s.file) {
+		or, ok := n.(*ast.BinaryExpr)
+		if !ok || or.Op != token.LOR {
+			continue
+		}
+
+		// An operand in parentheses is an ast.ParenExpr, and so does not match.
+		for _, operand := range []ast.Expr{or.X, or.Y} {
+			if and, ok := operand.(*ast.BinaryExpr); ok && and.Op == token.LAND {
+				problems = append(problems, s.at(and.OpPos, "mixes && and ||: name the parts, or add parentheses"))
+			}
+		}
+	}
+	return problems
+}
+
 // sleeps reports tests that call time.Sleep to wait for something. Sleeping is allowed in a
 // polling loop, and in directories whose tests use synctest's virtual time.
 func sleeps(s *source) (problems []string) {
@@ -184,7 +203,7 @@ func TestSources(t *testing.T) {
 		t.Fatalf("only %d files found: is %s the repository?", len(all), repository)
 	}
 	for _, s := range all {
-		for _, rule := range []func(*source) []string{goroutines, sleeps, errorTexts} {
+		for _, rule := range []func(*source) []string{goroutines, mixedConditions, sleeps, errorTexts} {
 			for _, problem := range rule(s) {
 				t.Error(problem)
 			}
@@ -201,6 +220,13 @@ func TestRules(t *testing.T) {
 	}{
 		{"a goroutine", "cluster/hunt/live/a.go", `package a; func f() { go f() }`, goroutines, 1},
 		{"one of the engine", "cluster/a.go", `package a; func f() { go f() }`, goroutines, 0},
+
+		{"&& after ||", "fsm/a.go", `package a; var x = a || b && c`, mixedConditions, 1},
+		{"&& on both sides", "fsm/a.go", `package a; var x = a && b || c || d && e`, mixedConditions, 2},
+		{"mixed within parentheses", "fsm/a.go", `package a; var x = a && !(b || c && d)`, mixedConditions, 1},
+		{"mixed in a test", "fsm/a_test.go", `package a; func f() { g(a && b || c) }`, mixedConditions, 1},
+		{"grouped", "fsm/a.go", `package a; var x, y = a || (b && c), (a || b) && c`, mixedConditions, 0},
+		{"one operator", "fsm/a.go", `package a; var x, y = a && b && c, a || b&c != 0`, mixedConditions, 0},
 
 		{"sleeps", "cluster/a_test.go", `package a; import "time"; func f() { time.Sleep(1) }`, sleeps, 1},
 		{"sleeps in a bubble", "cluster/a_test.go", `package a; import ("time"; "testing/synctest"); func f() { time.Sleep(1) }`, sleeps, 0},
