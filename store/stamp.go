@@ -70,7 +70,7 @@ func checkStamp(path string, supported uint32) (s Stamp, err error) {
 	copy(lines[:], strings.Split(string(text), "\n"))
 	format, formatErr := strconv.Atoi(lines[0])
 	level, levelErr := strconv.ParseUint(lines[1], 10, 32)
-	if formatErr != nil || format == Format && levelErr != nil {
+	if formatErr != nil || (format == Format && levelErr != nil) {
 		return s, corruptf(versionFile, "it contains %q", text)
 	}
 	s = Stamp{Format: format, Level: uint32(level), Version: lines[2]}

@@ -123,7 +123,7 @@ func TestDirectory(t *testing.T) {
 		t.Errorf("the directory has %q", got)
 	}
 	file := filepath.Join(string(d), "whole")
-	if info, err := os.Stat(file); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(file); err != nil || (runtime.GOOS != "windows" && info.Mode().Perm() != 0o600) {
 		t.Errorf("the file: %v, %v", info, err)
 	}
 	if err := Directory(file).Check(t.Context()); err == nil {

@@ -55,11 +55,12 @@ func (s Schedule) expired(backups []repository.Description, now time.Time) []boo
 		replaced := starts[i+1+skipped]
 
 		// The first backup after such a loss is the evidence of it, so it is not thinned out either.
-		nextToLoss := skipped > 0 || i > 0 && backups[i-1].LostFiles < lost
+		nextToLoss := skipped > 0 || (i > 0 && backups[i-1].LostFiles < lost)
 		if replaced.Before(starts[i]) { // the successor's clock was behind
 			expired[i] = s.tooOld(starts[i], now)
 		} else {
-			expired[i] = s.tooOld(replaced, now) || s.Every == 0 && !nextToLoss && thinnedOut(starts[i], replaced, now)
+			thinned := s.Every == 0 && !nextToLoss && thinnedOut(starts[i], replaced, now)
+			expired[i] = s.tooOld(replaced, now) || thinned
 		}
 	}
 	return expired
@@ -112,7 +113,7 @@ func (s *scheduler) archiveExpired(archive Stored) bool {
 }
 
 func (s *scheduler) pruningDue() bool {
-	if _, known := s.confirmedNow(); !known || s.repo != nil && s.repo.NeedsBackup() {
+	if _, known := s.confirmedNow(); !known || (s.repo != nil && s.repo.NeedsBackup()) {
 		return false
 	}
 	return !s.pruned || s.repo.Prunable(s.policy) || slices.ContainsFunc(s.archives, s.archiveExpired)

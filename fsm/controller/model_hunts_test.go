@@ -22,7 +22,7 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			return fsm.Invalid
 		case !ok:
 			return fsm.NotFound
-		case h.State != c.State || c.Reason != "" && c.Reason != h.Reason || c.Opened != 0 && c.Opened != h.Opened:
+		case h.State != c.State || (c.Reason != "" && c.Reason != h.Reason) || (c.Opened != 0 && c.Opened != h.Opened):
 			if h.State == "draft" && c.State != "draft" {
 				h.Opened = c.Now
 			}

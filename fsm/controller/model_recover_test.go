@@ -97,7 +97,7 @@ func (w *model) recreate(c *table.Recreate) fsm.Kind {
 			return fsm.NotFound
 		case seen[r.Partition]:
 			return fsm.Invalid
-		case p.Epoch != r.Epoch || !p.Bootstrapped && p.Base == 0:
+		case p.Epoch != r.Epoch || (!p.Bootstrapped && p.Base == 0):
 			return fsm.Conflict
 		}
 		for _, t := range p.Target {

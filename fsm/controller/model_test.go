@@ -160,7 +160,7 @@ func (w *model) add(c *AddMember) fsm.Kind {
 	switch {
 	case m.Name == "line\nbreak":
 		return fsm.Invalid
-	case m.Level < w.Level || known && old.State == table.Left:
+	case m.Level < w.Level || (known && old.State == table.Left):
 		return fsm.Conflict
 	}
 	for _, o := range w.Members {
@@ -257,7 +257,7 @@ func (w *model) targets(changes []table.TargetChange, keep map[fsm.PartitionID]m
 			return fsm.NotFound
 		case seen[ch.Partition]:
 			return fsm.Invalid
-		case p.Epoch != ch.Epoch || p.Base > 0 && !p.Bootstrapped:
+		case p.Epoch != ch.Epoch || (p.Base > 0 && !p.Bootstrapped):
 			return fsm.Conflict
 		case len(ch.Target) == 0:
 			return fsm.Invalid
@@ -306,7 +306,7 @@ func (w *model) targets(changes []table.TargetChange, keep map[fsm.PartitionID]m
 
 func (w *model) newToken(c *catalog.CreateToken) fsm.Kind {
 	k := c.Token
-	if k.Role == "king" || k.Limited && k.Uses == 0 || k.Hash == [32]byte{} {
+	if k.Role == "king" || (k.Limited && k.Uses == 0) || k.Hash == [32]byte{} {
 		return fsm.Invalid
 	}
 	if old, ok := w.Tokens[k.ID]; ok {

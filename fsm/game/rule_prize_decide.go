@@ -447,7 +447,8 @@ func (cmd *ReconcilePrize) decide(h *hunt, _ *state.Team, now fsm.Time) (record,
 			Awarded:  w.Awarded,
 			Address:  w.Address,
 		})
-		teamIsNewer := w.Undos > old.Undos || w.Undos == old.Undos && old.CollectedAt == 0
+		mayLackCollection := w.Undos == old.Undos && old.CollectedAt == 0
+		teamIsNewer := w.Undos > old.Undos || mayLackCollection
 		if teamIsNewer {
 			merged.Undos = w.Undos
 			merged.CollectedAt = w.CollectedAt

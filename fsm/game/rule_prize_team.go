@@ -109,7 +109,8 @@ func (cmd *RecordPrize) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 		e.version = old.Version
 		e.revoked = old.Revoked || e.revoked
 		if e.undos <= old.Undos {
-			e.collected = collected || e.collected && e.undos == old.Undos
+			collectedSinceUndo := e.collected && e.undos == old.Undos
+			e.collected = collected || collectedSinceUndo
 			e.undos = old.Undos
 		}
 
@@ -215,7 +216,8 @@ func (*prizeRecorded) points() int64 { return 0 }
 func (e *prizeRecorded) fold(_ *hunt, t *state.Team, at fsm.Time) error {
 	old := t.Outcome(e.prize)
 	// A later copy of a win keeps the win's time. A new win, after a miss, a hold or a revocation, gets its own time.
-	if old.Number == 0 || old.Revoked && !e.revoked {
+	winsAgain := old.Revoked && !e.revoked
+	if old.Number == 0 || winsAgain {
 		old.At = at
 	}
 

@@ -55,7 +55,8 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 
 		i := h.Index[h.ClueID(p.Clue)]
 		unquestioned := !courses.onOtherCourse(p.Accepted.Last()) || r.decisions[p.Clue].grant != 0
-		if unquestioned || r.wasPlaying(p.Clue, timing) && r.wasUnlocked(i, p.PlayedAt(), true) {
+		possible := func() bool { return r.wasPlaying(p.Clue, timing) && r.wasUnlocked(i, p.PlayedAt(), true) }
+		if unquestioned || possible() {
 			kept[p.Clue] = p
 			r.solve(p.Clue, p.PlayedAt())
 		}
@@ -92,7 +93,8 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 	// The changes must not fail halfway. Players cannot fill a journal this far; see rules.MaxHistory.
 	nearlyFull := t.Journal.Len() > partition.MaxRecords/4*3 || t.Journal.Size() > partition.MaxJournal/4*3
 	tooSlow := len(changes)*h.unlockSteps(t) > state.MaxWork // each lists what it unlocks
-	if len(changes) > 0 && nearlyFull || tooSlow {
+	mayNotFit := len(changes) > 0 && nearlyFull
+	if mayNotFit || tooSlow {
 		return nil, errMoveTooLarge(t)
 	}
 	return changes, nil

@@ -177,7 +177,7 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	s.unsettled = header.Unsettled
 
 	hasState := info != Info{} || hunts > 0 || s.splitting
-	if !initialized && hasState || info.Range.First > info.Range.Last {
+	if (!initialized && hasState) || info.Range.First > info.Range.Last {
 		r.Fail("state without a valid slot range")
 	}
 	return hunts, r.Done()
@@ -277,7 +277,8 @@ func (s *snapshotReader) huntContents(r *wire.Reader, header huntHeader) error {
 	h.shareOffset = header.ShareOffset
 	h.layout = header.Layout
 	h.teams = map[fsm.TeamID]*Journal{}
-	if !slices.IsSorted(h.layout.Pinned) || h.layout.Small && !s.m.info.Range.Contains(h.layout.Home) {
+	homeElsewhere := h.layout.Small && !s.m.info.Range.Contains(h.layout.Home)
+	if !slices.IsSorted(h.layout.Pinned) || homeElsewhere {
 		r.Fail("the layout of hunt %s is not valid in this partition", id)
 	}
 	if h.incarnation <= h.deleted || h.deletion != 0 {
@@ -335,7 +336,9 @@ func (s *snapshotReader) blob(id fsm.HuntID, h *hunt) error {
 	if !b.inRange() {
 		r.Fail("blob %x exceeds a limit", b.Hash)
 	}
-	if last, found := h.blobs.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.covers(h, id, b.Team) {
+	last, found := h.blobs.refs.Max()
+	outOfOrder := found && compareBlobs(b, last) <= 0
+	if outOfOrder || !s.m.covers(h, id, b.Team) {
 		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Team)
 	}
 	h.blobs.add(b)

@@ -86,7 +86,7 @@ func parseDocumented(words []string, partial bool) error {
 	if cmd.Name() == "api" && len(args) > 0 && !placeholder.MatchString(args[0]) && !api.IsOperation(args[0]) {
 		return fmt.Errorf("there is no operation %q", args[0])
 	}
-	if flags.Changed("help") || partial && len(args) == 0 {
+	if flags.Changed("help") || (partial && len(args) == 0) {
 		return nil
 	}
 	if !partial {

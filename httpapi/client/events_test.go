@@ -53,7 +53,7 @@ func FuzzReadEvents(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream string) {
 		size := 0
 		err := readEvents(strings.NewReader(stream), "", func(e ServerEvent) bool { size += len(e.Data); return true })
-		if size > len(stream) || len(stream) < maxEvent && !errors.Is(err, errStreamEnded) {
+		if size > len(stream) || (len(stream) < maxEvent && !errors.Is(err, errStreamEnded)) {
 			t.Errorf("%d bytes of data, then %v", size, err)
 		}
 	})

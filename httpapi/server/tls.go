@@ -67,7 +67,7 @@ func (t TLS) Validate() error {
 	publicOnly := strings.HasSuffix(directory.Hostname(), ".letsencrypt.org")
 	for _, name := range t.ACME.Domains {
 		ip, err := netip.ParseAddr(name)
-		if err != nil && !domainName.MatchString(name) || ip.Zone() != "" {
+		if (err != nil && !domainName.MatchString(name)) || ip.Zone() != "" {
 			return fmt.Errorf("--acme-domain %q must be a DNS name in lower-case ASCII, such as hunt.example.org, "+
 				"or this server's public IP address, without a scheme, port or wildcard", name)
 		}
@@ -145,8 +145,8 @@ type httpLog struct{ *slog.Logger }
 func (l httpLog) Write(b []byte) (int, error) {
 	level := slog.LevelWarn
 	message := strings.TrimSpace(string(b))
-	if strings.HasPrefix(message, "http: TLS handshake error") ||
-		strings.HasPrefix(message, "http2: ") && !strings.Contains(message, "panic") {
+	isHTTP2Error := strings.HasPrefix(message, "http2: ") && !strings.Contains(message, "panic")
+	if strings.HasPrefix(message, "http: TLS handshake error") || isHTTP2Error {
 		level = slog.LevelDebug
 	}
 	l.Log(context.Background(), level, message)

@@ -75,7 +75,7 @@ func encode(t testing.TB, parts []part, recipients ...Recipient) []byte {
 	must(t, err)
 	for _, p := range parts {
 		err := w.Add(p.Section, p.write)
-		if p.abandoned != (errors.Is(err, ErrAbandoned) && errors.Is(err, errSource)) || !p.abandoned && err != nil {
+		if p.abandoned != (errors.Is(err, ErrAbandoned) && errors.Is(err, errSource)) || (!p.abandoned && err != nil) {
 			t.Fatalf("Add(%v) = %v", p.Section, err)
 		}
 	}

@@ -215,7 +215,7 @@ func (a *reader) addFile(name string) (err error) {
 	team, isPhoto := strings.CutPrefix(dir, photosDir+"/")
 	isPhoto = isPhoto && fsm.ValidID(team)
 	id, _, _ := strings.Cut(path.Base(name), ".")
-	if !document.IsMediaID(id) || dir != mediaDir && !isPhoto {
+	if !document.IsMediaID(id) || (dir != mediaDir && !isPhoto) {
 		return nil
 	}
 

@@ -26,8 +26,9 @@ func FreezeOf(entry *catalog.Hunt, doc *Summary) Freeze {
 	}
 
 	state, _ := document.ParseState(entry.State)
+	revealedAtEnd := doc.revealAtEnd && state == rules.Closed
 	switch {
-	case f.From == 0 || doc.revealAtEnd && state == rules.Closed:
+	case f.From == 0 || revealedAtEnd:
 		return Freeze{}
 	case doc.revealAtEnd && doc.EndsAt != 0:
 		f.until = doc.EndsAt

@@ -66,7 +66,8 @@ func (c *Cache) loadWith(
 
 		// The hunt may be newer than this node's catalog, which therefore catches up once. That is pointless if the id
 		// already belongs to a later incarnation.
-		if synced || ok && entry.Incarnation > ref.Incarnation {
+		recreated := ok && entry.Incarnation > ref.Incarnation
+		if synced || recreated {
 			return nil, fsm.Errorf(fsm.NotFound, "no hunt %s", ref.ID)
 		}
 		if err := c.meta.ReadIndex(ctx); err != nil {

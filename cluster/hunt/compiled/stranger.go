@@ -74,8 +74,9 @@ func (c *Cache) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (
 	} else if err != nil {
 		return false, err
 	}
-	visible := v.Public && mayBePublic(&entry) || preview && v.Registration.IsOpen()
-	return !visible, nil
+	public := v.Public && mayBePublic(&entry)
+	mayPreview := preview && v.Registration.IsOpen()
+	return !public && !mayPreview, nil
 }
 
 // visibilityOf returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for

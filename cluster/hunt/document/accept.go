@@ -31,7 +31,8 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 		return nil, nil
 	}
 	selected := c.selected(text)
-	isSelection := len(selected) == 1 || len(selected) > 1 && present.Multiple()
+	allowedSeveral := len(selected) > 1 && present.Multiple()
+	isSelection := len(selected) == 1 || allowedSeveral
 	if present.Has(answer.Choice) && !isSelection {
 		return nil, fsm.Errorf(fsm.Invalid,
 			"clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)

@@ -111,7 +111,7 @@ func isYesAndNo(options []string) bool {
 func isLettered(options []string) bool {
 	for i, option := range options {
 		rest, labeled := strings.CutPrefix(strings.TrimPrefix(option, "("), string(rune('a'+i)))
-		if !labeled || rest != "" && !strings.ContainsAny(rest[:1], ").:") {
+		if !labeled || (rest != "" && !strings.ContainsAny(rest[:1], ").:")) {
 			return false
 		}
 	}

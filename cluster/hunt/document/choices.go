@@ -55,8 +55,9 @@ func (c *Clue) selected(list string) (choices []Choice) {
 	ids := answer.Selection(list)
 	for _, choice := range c.Choices {
 		_, byID := slices.BinarySearch(ids, choice.ID)
-		_, byAlias := slices.BinarySearch(ids, choice.Alias)
-		if byID || byAlias && choice.Alias != "" {
+		_, aliasListed := slices.BinarySearch(ids, choice.Alias)
+		byAlias := aliasListed && choice.Alias != ""
+		if byID || byAlias {
 			choices = append(choices, choice)
 		}
 	}

@@ -158,7 +158,7 @@ func TestDeclarations(t *testing.T) {
 			t.Errorf("%v has no limit: add the tag items", d)
 		}
 		// An inline field is written only if its struct is present.
-		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always && !d.inline || d.required) {
+		if d.tag.Get("level") != "" && (d.initial.IsValid() || (d.always && !d.inline) || d.required) {
 			t.Errorf("%v would make documents need its level that do not set it", d)
 		}
 		if d.tag.Get("level") != "" && d.parent == reflect.TypeFor[conditionFields]() {

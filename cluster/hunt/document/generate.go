@@ -123,7 +123,8 @@ func (g *generator) newCode(format string, args ...any) string {
 
 // keeps reports whether an earlier code remains if the document leaves it out.
 func (g *generator) keeps(code string) bool {
-	return answer.IsGenerated(code) || !g.replaceOld && answer.LooksGenerated(code)
+	keptOld := !g.replaceOld && answer.LooksGenerated(code)
+	return answer.IsGenerated(code) || keptOld
 }
 
 // derive returns 32 bytes that depend only on the secret and the formatted label.

@@ -29,7 +29,7 @@ func TestMapProblems(t *testing.T) {
 		if _, err := parseMapped(tt.background, tt.location); err != nil {
 			got = err.Error()
 		}
-		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+		if !strings.Contains(got, tt.want) || (tt.want == "" && got != "") {
 			t.Errorf("%s, %s: got %q, want %q", tt.background, tt.location, got, tt.want)
 		}
 	}

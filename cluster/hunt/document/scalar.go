@@ -222,7 +222,7 @@ func durationFormat(tag reflect.StructTag) format[time.Duration] {
 	return format[time.Duration]{
 		read: func(in inputValue, to *time.Duration) {
 			d, err := time.ParseDuration(in.text)
-			if err != nil || in.kind != textNode && in.text != "0" {
+			if err != nil || (in.kind != textNode && in.text != "0") {
 				in.problem("must be a duration with a unit, as in 30s, 10m or 1h30m")
 				return
 			}

@@ -47,7 +47,9 @@ func (c *Clue) lowestValue() int64 {
 	switch s := c.Scoring; {
 	case c.TimeDecay != nil:
 		return c.TimeDecay.To
-	case s == nil || s.Linear && s.Decay == 0:
+	case s == nil:
+		return c.Points
+	case s.Linear && s.Decay == 0: // the value never falls
 		return c.Points
 	case len(s.Values) > 0:
 		return slices.Min(s.Values)

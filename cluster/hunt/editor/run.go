@@ -138,7 +138,8 @@ func (e *Editor) checkSchedule(
 
 	for _, run := range st.Runs(id) {
 		older := run.RunNumber() < entry.RunNumber()
-		if run.ID == id || run.InTrash() || run.State == "closed" || compiled.IsDraft(&run) && !older {
+		laterDraft := compiled.IsDraft(&run) && !older
+		if run.ID == id || run.InTrash() || run.State == "closed" || laterDraft {
 			continue
 		}
 		sum, err := e.cache.Summary(ctx, st, run)

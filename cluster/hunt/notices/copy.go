@@ -59,7 +59,8 @@ func (c *Copy) Refresh(ctx context.Context, consistency engine.Consistency) erro
 	isCurrent := func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.finished > startedBefore || consistency != engine.Strong && time.Since(c.readAt) < cache.MaxAge
+		freshEnough := consistency != engine.Strong && time.Since(c.readAt) < cache.MaxAge
+		return c.finished > startedBefore || freshEnough
 	}
 	if isCurrent() {
 		return nil

@@ -167,7 +167,8 @@ func (s *Service) describe(
 		warn(e.Status == view.Disqualified, "disqualified")
 		warn(!exists && err == nil, "deleted")
 		warn(exists && !w.Awarded && p.Clue != "" && (!e.Solved || e.Unjudged), "solve_rejected")
-		warn(w.At < session.RestoredAt() || e.WonUnder != 0 && e.WonUnder < session.Hunt().Recovered, "restored")
+		wonBeforeRecovery := e.WonUnder != 0 && e.WonUnder < session.Hunt().Recovered
+		warn(w.At < session.RestoredAt() || wonBeforeRecovery, "restored")
 		warn(!exists && err != nil, "unverified")
 	}
 	return out

@@ -19,12 +19,16 @@ func capacity(limit int, admin bool) int {
 
 // createdByAdmin reports whether only an admin can have created the token. Organizers can create dependent tokens,
 // and an organizer's sign-in creates an account's token.
-func (k *Token) createdByAdmin() bool { return k.Role == "admin" || !k.Dependent() && k.Account == "" }
+func (k *Token) createdByAdmin() bool {
+	standalone := !k.Dependent() && k.Account == ""
+	return k.Role == "admin" || standalone
+}
 
 // isAdmin reports whether the Creator of a webhook is an admin. A token from the cluster's key has no id.
 func (cat *Catalog) isAdmin(token string) bool {
 	k := sorted.Get(cat.tokens, token)
-	return token == "" || k != nil && k.Role == "admin"
+	hasAdminRole := k != nil && k.Role == "admin"
+	return token == "" || hasAdminRole
 }
 
 // Use is how much of a cluster-wide limit is used.

@@ -170,7 +170,7 @@ func (c *PutHunt) apply(t *Tx) Result {
 		return rejected(errListing)
 	}
 	old := sorted.Get(t.hunts, c.Hunt)
-	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
+	if old == nil || (c.Incarnation != 0 && c.Incarnation != old.Incarnation) {
 		return rejected(errNoHunt(c.Hunt))
 	}
 
@@ -367,7 +367,7 @@ func (c *DeleteHunt) apply(t *Tx) Result {
 		return Result{Hunt: copyOf(sorted.Get(t.deleted, c.Incarnation))}
 	}
 
-	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
+	if old == nil || (c.Incarnation != 0 && c.Incarnation != old.Incarnation) {
 		return rejected(errNoHunt(c.Hunt))
 	}
 	if c.IfTrashed != 0 && c.IfTrashed != old.Trashed {

@@ -63,7 +63,7 @@ func TestText(t *testing.T) {
 		{"too long", "de", m("must be one of %s", strings.Repeat("a", maxText)), ""},
 	} {
 		got, ok := New(tt.language, title).Text(tt.message)
-		if tt.want == "" && (ok || got != tt.message.Text) || tt.want != "" && (!ok || got != tt.want) {
+		if (tt.want == "" && (ok || got != tt.message.Text)) || (tt.want != "" && (!ok || got != tt.want)) {
 			t.Errorf("%s: got %q, %v; want %q", tt.name, got, ok, tt.want)
 		}
 	}

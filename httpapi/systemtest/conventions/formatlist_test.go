@@ -302,7 +302,7 @@ func (l *formatLister) addFieldsBy(tagName, parent string, s *types.Struct) {
 		}
 
 		key, options, _ := strings.Cut(tag.Get(tagName), ",")
-		if key == "-" || tagName == "field" && tag.Get("field") == "" {
+		if key == "-" || (tagName == "field" && tag.Get("field") == "") {
 			continue
 		}
 		level, err := strconv.Atoi(cmp.Or(tag.Get("level"), "1"))
@@ -335,7 +335,7 @@ func (l *formatLister) addValues(parent string, t *types.Named) {
 	scope := t.Obj().Pkg().Scope()
 	for _, name := range scope.Names() {
 		c, ok := scope.Lookup(name).(*types.Const)
-		end := !token.IsExported(name) && strings.HasSuffix(name, "End") || name == t.Obj().Name()+"s"
+		end := (!token.IsExported(name) && strings.HasSuffix(name, "End")) || name == t.Obj().Name()+"s"
 		if ok && c.Type() == t && !end {
 			l.add(parent, c.Val().String(), name, "value", l.levels[parent+" "+name])
 		}

@@ -68,7 +68,7 @@ func (d *deployment) resolve(self int, text string) string {
 		host, port, _ := strings.Cut(addr, ":")
 		var found []string
 		for i, spec := range d.specs {
-			if slices.Contains(spec.hosts, host) || i == self && (host == "" || host == "127.0.0.1") {
+			if slices.Contains(spec.hosts, host) || (i == self && (host == "" || host == "127.0.0.1")) {
 				found = append(found, d.addr(i, port))
 			}
 		}

@@ -42,7 +42,7 @@ func TestPromtool(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), promtool, args...)
 		cmd.Dir, cmd.Stdin = dir, bytes.NewReader(metrics)
 		out, err := cmd.CombinedOutput()
-		if err != nil || args[1] == "metrics" && len(out) > 0 {
+		if err != nil || (args[1] == "metrics" && len(out) > 0) {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, out)
 		}
 	}

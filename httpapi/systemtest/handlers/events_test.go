@@ -170,7 +170,8 @@ func TestEventStreamsEnd(t *testing.T) {
 				tt.do(t, s.server)
 				synctest.Wait()
 				for role, sub := range subs {
-					if want := strings.IndexByte(tt.ends, role) >= 0; sub.ended != want || want && len(sub.events) > 0 {
+					want := strings.IndexByte(tt.ends, role) >= 0
+					if sub.ended != want || (want && len(sub.events) > 0) {
 						t.Errorf("stream %c: ended is %v after the events %q", role, sub.ended, sub.events)
 					}
 				}

@@ -269,7 +269,7 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 
 		a := s.do(t, method, path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i),
 			"X-Forwarded-Proto", "https") // without HTTPS, the hunt's check-in would get a warning
-		if late := line[0] == '!'; late != strings.Contains(a.body, `"late":true`) || !late && a.status >= 300 {
+		if late := line[0] == '!'; late != strings.Contains(a.body, `"late":true`) || (!late && a.status >= 300) {
 			t.Fatalf("%s: %d %s", line, a.status, a.body)
 		}
 

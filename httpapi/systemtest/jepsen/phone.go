@@ -291,7 +291,7 @@ func (p *Phone) checkHidden(s *screen) error {
 		return fmt.Errorf("a locked clue is shown with the timeline %v", s.Timeline)
 	}
 	for _, n := range s.Notices {
-		if n.Text == secret || n.Clue != "" && !s.has(n.Clue) {
+		if n.Text == secret || (n.Clue != "" && !s.has(n.Clue)) {
 			return fmt.Errorf("a notice of the locked clue %s is shown", n.Clue)
 		}
 	}
@@ -304,7 +304,7 @@ func (p *Phone) checkHidden(s *screen) error {
 	early := !p.Skewed && time.Now().Add(time.Second).Unix() < p.Live.unlock.Load()
 	hidden := !p.Live.revealed.Load()
 	for _, c := range s.Clues {
-		if c.Prompt == secret || c.ID == timedClue && early {
+		if c.Prompt == secret || (c.ID == timedClue && early) {
 			return fmt.Errorf("the locked clue %s is shown", c.ID)
 		}
 		if hidden && c.ID == frozenClue && c.Solved > 0 {

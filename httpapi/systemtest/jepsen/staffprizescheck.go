@@ -82,7 +82,7 @@ func checkStaffPrizes(ops []Op) (findings []string) {
 	}
 
 	for _, op := range ops {
-		if op.Kind != ReadStaffPrizes && op.Kind != FinalStaffPrizes || op.Outcome != OK {
+		if (op.Kind != ReadStaffPrizes && op.Kind != FinalStaffPrizes) || op.Outcome != OK {
 			continue
 		}
 		for _, prize := range []string{"book", "cup", "medal"} {

@@ -117,7 +117,8 @@ func (parser Parser) respell(text string) string {
 
 func parseURI(text string) (Point, error) {
 	m := geoURI.FindStringSubmatch(text)
-	if m == nil || strings.Contains(m[3], ";CRS=") && !strings.Contains(m[3], ";CRS=WGS84") {
+	otherSystem := m != nil && strings.Contains(m[3], ";CRS=") && !strings.Contains(m[3], ";CRS=WGS84")
+	if m == nil || otherSystem {
 		return Point{}, errFormat
 	}
 	p := Point{number(m[1]), number(m[2])}
@@ -195,7 +196,9 @@ func parseCoordinate(text string) (value float64, axis string, err error) {
 	seconds := m[4]
 
 	// Only the last of the numbers may have a fraction.
-	earlyFraction := minutes != "" && strings.Contains(deg, ".") || seconds != "" && strings.Contains(minutes, ".")
+	inDegrees := minutes != "" && strings.Contains(deg, ".")
+	inMinutes := seconds != "" && strings.Contains(minutes, ".")
+	earlyFraction := inDegrees || inMinutes
 	// Some converters round 59.9999 seconds up, and do not carry: they write 47.3 as 47° 17' 60".
 	tooManySeconds := number(seconds) > 60
 	switch {

@@ -162,9 +162,9 @@ func (b *builder) guessMaking() string {
 		switch {
 		case c.Location != nil || c.Review == document.ReviewNoPlace:
 			places++
-		case c.HasKind(answer.Photo) || len(c.Answers) == 0 && photoWords.MatchString(c.row.Task):
+		case c.HasKind(answer.Photo) || (len(c.Answers) == 0 && photoWords.MatchString(c.row.Task)):
 			photos++
-		case len(c.row.Options) > 0 || len(c.Answers) > 0 && !c.HasKind(answer.Code):
+		case len(c.row.Options) > 0 || (len(c.Answers) > 0 && !c.HasKind(answer.Code)):
 			answered++
 		}
 	}

@@ -170,7 +170,7 @@ func (b *builder) addRow(n *node, fields fieldSet, item itemName, r Row) {
 	b.addPlace(c, p)
 
 	// A stop has a sheet too, for a phone that cannot find its position.
-	if isStop || kind == "geo" && len(c.Answers) == 0 {
+	if isStop || (kind == "geo" && len(c.Answers) == 0) {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code})
 		if c.Location == nil {
 			c.Review = document.ReviewNoPlace
@@ -269,7 +269,7 @@ func (b *builder) takePlace(c *clue, p *place, fields fieldSet, kind string) (is
 
 	// A quiz may ask for coordinates, which teams then type.
 	text := c.row.Answers[0]
-	mayBePlace := kind == "geo" || kind == "" && (b.options.Making != Quiz || link.MatchString(text))
+	mayBePlace := kind == "geo" || (kind == "" && (b.options.Making != Quiz || link.MatchString(text)))
 	return mayBePlace && take(Answer, text)
 }
 
@@ -318,7 +318,8 @@ func (b *builder) answerPlainRow(c *clue, mostAnswered bool) {
 	review := defaultsOf[b.making].plainReview
 
 	// A riddle for a hiding place may well be a question. Among questions with answers, it is one that lacks its own.
-	if c.needsAnswer || isQuestion(c.row.Task) && (mostAnswered || b.making == Walk) {
+	expectsAnswers := mostAnswered || b.making == Walk
+	if c.needsAnswer || (isQuestion(c.row.Task) && expectsAnswers) {
 		kind = answer.Staff
 		review = document.ReviewNoAnswer
 	}

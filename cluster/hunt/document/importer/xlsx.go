@@ -124,7 +124,7 @@ func (w *workbook) readShared(root *node) error {
 			w.sheetParts[r.str("Id")] = name
 		}
 		// Some writers list a part that they leave out because it would be empty.
-		if _, err := fs.Stat(w.parts, name); err != nil || kind != "sharedStrings" && kind != "styles" {
+		if _, err := fs.Stat(w.parts, name); err != nil || (kind != "sharedStrings" && kind != "styles") {
 			continue
 		}
 

@@ -24,7 +24,8 @@ func TestWarningOfAnotherNumber(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := Warnings(t.Context(), doc)
-		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Detail.Text, want)) {
+		found := len(got) == 1 && strings.Contains(got[0].Detail.Text, want)
+		if (want == "" && len(got) > 0) || (want != "" && !found) {
 			t.Errorf("%s: got %v, want %q", answer, got, want)
 		}
 	}

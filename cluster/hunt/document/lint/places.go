@@ -150,7 +150,8 @@ func (p place) overlaps(q place) bool {
 		return false
 	}
 
-	alternatives := p.clue == q.clue && (p.clue.Require == 0 || a.Part != "" && a.Part == b.Part)
+	samePart := a.Part != "" && a.Part == b.Part
+	alternatives := p.clue == q.clue && (p.clue.Require == 0 || samePart)
 	switch {
 	case alternatives:
 		return false
@@ -173,8 +174,8 @@ func offMap(d *document.Document, p geo.Point) bool {
 	south := d.Map.Bounds[1]
 	east := d.Map.Bounds[2]
 	north := d.Map.Bounds[3]
-	return p.Lat < south || p.Lat > north ||
-		math.Mod(p.Lon-west+720, 360) > math.Mod(east-west+720, 360) && east-west < 360
+	outsideLongitudes := math.Mod(p.Lon-west+720, 360) > math.Mod(east-west+720, 360) && east-west < 360
+	return p.Lat < south || p.Lat > north || outsideLongitudes
 }
 
 // warnLocation reports contradictions between a clue's location and its answers.

@@ -59,7 +59,7 @@ func warnDecayTogether(w *report, d *document.Document) {
 		waitsOnRoute := open[c.Round] > 0 && listed[c.Round] > open[c.Round]
 
 		// A team chooses when it buys a clue.
-		if c.TimeDecay == nil || c.KeyCost > 0 || waitsOnRoute && open[c.Round] == 1 {
+		if c.TimeDecay == nil || c.KeyCost > 0 || (waitsOnRoute && open[c.Round] == 1) {
 			continue
 		}
 

@@ -272,7 +272,8 @@ func (c *clueMatcher) matchArrival(s *game.Submit, g answer.Guess) (reply messag
 		return reply, true
 	}
 
-	if a.Code == "" || s.Clue != "" && !a.WithClue {
+	unexpectedClue := s.Clue != "" && !a.WithClue
+	if a.Code == "" || unexpectedClue {
 		return reply, false
 	}
 	code, digest, err := answer.ReadCode(c.Hunt, c.Series, g.Text)

@@ -108,7 +108,7 @@ func KeepClueIDs(d, before *document.Document, changed string) (unsure []Resembl
 
 		// A new row must not have the id of a clue that another row has turned out to be.
 		id := row.ID
-		for n := 2; before.Clue(id) != nil || id != row.ID && d.Clue(id) != nil; n++ {
+		for n := 2; before.Clue(id) != nil || (id != row.ID && d.Clue(id) != nil); n++ {
 			id = row.ID[:len("row-00000000")] + fsm.ClueID("-"+strconv.Itoa(n))
 		}
 		m.kept[row.ID] = id

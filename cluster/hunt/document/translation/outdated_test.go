@@ -108,7 +108,7 @@ func TestOutdatedTranslationsInCSV(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := store(t, marked, mustParse(t, string(result.JSON)))
-		if (describeIssues(d) == "title en") != outdated || !outdated && result.Changed != 1 {
+		if (describeIssues(d) == "title en") != outdated || (!outdated && result.Changed != 1) {
 			t.Errorf("%q: %d changes, and the issues %q", file, result.Changed, describeIssues(d))
 		}
 	}

@@ -109,7 +109,9 @@ func (sm *StorageMeter) AdmitGrowth(
 	byPlayer := cmd.Act == nil
 	growth := sm.growthOf(h.Owner)
 	limit := max(quota/unrecordedDivisor, catalog.MinBudget/4)
-	if growth.add(cmd, limit) || byPlayer && sm.recordFailed.Load() {
+	withinLimit := growth.add(cmd, limit)
+	exempt := byPlayer && sm.recordFailed.Load()
+	if withinLimit || exempt {
 		return h, nil
 	}
 	if ctx.Err() != nil { // the engine first tries each command with an ended context, so that it cannot wait

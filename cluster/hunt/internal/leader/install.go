@@ -136,7 +136,8 @@ func isInstalled(r engine.Replica, h *catalog.Hunt) (ok bool) {
 	r.View(func(m *partition.Machine) {
 		layout, _ := m.Layout(fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation})
 		version := VersionIn(m, h)
-		ok = version > h.Version || version == h.Version && (h.Layout.Small || !layout.Small)
+		hasLayout := h.Layout.Small || !layout.Small
+		ok = version > h.Version || (version == h.Version && hasLayout)
 	})
 	return ok
 }

@@ -181,7 +181,7 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *cat
 		home = m.Info().Range.Contains(entry.Layout.Home)
 	})
 	switch {
-	case !loaded || entry.Layout.Small && !home:
+	case !loaded || (entry.Layout.Small && !home):
 		return entry.Storage
 	case entry.Layout.Small:
 		return sample.local

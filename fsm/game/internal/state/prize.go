@@ -103,7 +103,8 @@ func (h *Ruleset) PendingClaim(t *Team, p rules.Prize) (claim view.PendingClaim,
 	case o.HeldAt != 0 && o.HeldAt == p.PerAddress:
 		claim.Wait = view.WaitForApproval
 	}
-	return claim, progress.Ranked || unjudged != nil && !progress.Solved
+	awaitsJudge := unjudged != nil && !progress.Solved
+	return claim, progress.Ranked || awaitsJudge
 }
 
 // turn returns the time by which a claim is ordered, which is usually that of the solve. A photo takes its turn when

@@ -252,7 +252,7 @@ func readList(ctx context.Context, c *client.Client, op *rest.Operation, params 
 		rows = reflect.AppendSlice(rows, page.FieldByIndex(field.Index))
 
 		next := page.FieldByName("NextPageToken")
-		if next.IsZero() || limit > 0 && rows.Len() >= limit {
+		if next.IsZero() || (limit > 0 && rows.Len() >= limit) {
 			page.FieldByIndex(field.Index).Set(rows)
 			return nil
 		}

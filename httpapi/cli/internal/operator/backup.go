@@ -161,7 +161,7 @@ func checkBackup(file io.Reader, entry *rest.Backup) error {
 	for err == nil {
 		_, err = r.Next()
 	}
-	if errors.Is(err, io.EOF) || entry.Encrypted && errors.Is(err, backup.ErrEncrypted) {
+	if errors.Is(err, io.EOF) || (entry.Encrypted && errors.Is(err, backup.ErrEncrypted)) {
 		_, err = io.Copy(sum, file)
 	}
 

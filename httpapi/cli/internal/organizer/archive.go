@@ -60,7 +60,7 @@ func saveZip(a *command.App, file, fallback string, download func(io.Writer) err
 		return download(out)
 	}
 
-	if file == "-" || file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY {
+	if file == "-" || (file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY) {
 		return export(a.Stdout)
 	}
 

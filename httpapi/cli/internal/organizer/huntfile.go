@@ -322,7 +322,7 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
 	parse := document.ParseDraftYAML
 	ext := strings.ToLower(filepath.Ext(path))
-	if ext == ".json" || ext == "" && document.LooksLikeJSON(data) {
+	if ext == ".json" || (ext == "" && document.LooksLikeJSON(data)) {
 		parse = document.ParseDraft
 	}
 

@@ -63,7 +63,8 @@ directories, backups, hunt files, and files with a token or a key are rejected.`
 			}
 			file := io.NewSectionReader(f, 0, info.Size())
 			mediaType := huntfiles.Type(file)
-			if !keepMetadata && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType) && team == "") {
+			isHuntRecording := mediafile.IsRecording(mediaType) && team == ""
+			if !keepMetadata && (mediafile.IsPicture(mediaType) || isHuntRecording) {
 				hevc := false
 				if file, hevc, err = huntfiles.Clean(file); err != nil {
 					return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)

@@ -133,10 +133,10 @@ func (f *printFlags) filter(set *sheets.Set) (err error) {
 		return err
 	}
 
-	if f.only == "cards" || f.teams != nil && f.clues == nil {
+	if f.only == "cards" || (f.teams != nil && f.clues == nil) {
 		set.Stations = nil
 	}
-	if f.only == "stations" || f.clues != nil && f.teams == nil {
+	if f.only == "stations" || (f.clues != nil && f.teams == nil) {
 		set.Cards = nil
 	}
 	if f.only == "stations" || f.clues != nil || f.teams != nil {

@@ -240,5 +240,7 @@ func teamRow(sent rest.NewTeam, line rest.TeamLine, n int, link func(code string
 func keepsOtherClock(sent *rest.NewTeam, t *rest.Team) bool {
 	want, _ := time.ParseDuration(sent.TimeLimit)
 	got, _ := time.ParseDuration(t.TimeLimit)
-	return want != 0 && want != got || sent.StartsAt != nil && (t.StartsAt == nil || *t.StartsAt != *sent.StartsAt)
+	otherLimit := want != 0 && want != got
+	otherStart := sent.StartsAt != nil && (t.StartsAt == nil || *t.StartsAt != *sent.StartsAt)
+	return otherLimit || otherStart
 }

@@ -134,7 +134,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	if results.has(p) {
 		t.Skip("already passed according to " + results.path)
 	}
-	if lacking := p.needs &^ machine.has; lacking&older != 0 || lacking != 0 && !p.mix {
+	if lacking := p.needs &^ machine.has; lacking&older != 0 || (lacking != 0 && !p.mix) {
 		if asked := os.Getenv("NEMESIS"); asked != "" && asked != "every" {
 			t.Fatal("this machine cannot run the requested nemesis: " + strings.Join(machine.without, "; "))
 		}

@@ -310,7 +310,7 @@ func (w *idleHunts) audit(ctx context.Context, rng *rand.Rand, h *idleHunt) erro
 		return fmt.Errorf("it has %d guesses, and %d were acknowledged", len(list), len(h.keys))
 	}
 	for i, key := range h.keys {
-		if list[i].Key != key || i < h.erased && list[i].Player != "" {
+		if list[i].Key != key || (i < h.erased && list[i].Player != "") {
 			return fmt.Errorf("guess %s, of which the first %d were erased, is %+v", key, h.erased, list[i])
 		}
 	}
