@@ -156,7 +156,7 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 		return math.MaxInt // like a new version, it indexes the gates and scores every team again
 	}
 
-	// Staff can bring records, have a journal rewritten and folded again, or have the team's solves replayed.
+	// Staff can bring records, have a journal rewritten and folded again, or have the team's solves reconstructed.
 	const bodyByteSteps = 4
 	steps += bodyByteSteps * len(c.Body)
 	if t != nil {

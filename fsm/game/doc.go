@@ -19,7 +19,7 @@
 //	core_record          the events of one command, as the journal stores them
 //	core_fold            derives the state from a record
 //	core_score_ledger    steps through events to find the score after each one
-//	core_replay          finds what a team could have solved, for a rejudge and a move to another division
+//	core_reconstruction  finds what a team could have solved, for a rejudge and a move to another division
 //	core_offline         the times of an action that a phone queued
 //	core_rewrite         replaces a journal; core_retired then rejects retries of what it discarded
 //	core_query           evaluates a query of core_query_registry with a core_reader

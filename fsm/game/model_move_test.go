@@ -121,8 +121,9 @@ func (h *modelHunt) clueIndex(id fsm.ClueID) int {
 	return -1
 }
 
-// replayMove returns the solves that a team keeps in the division that it has just got, and the team with only those.
-func (h *modelHunt) replayMove(t *modelTeam) (kept map[fsm.ClueID]*modelSolve, past modelTeam) {
+// reconstructMove returns the solves that a team keeps in the division that it has just got, and the team with only
+// those.
+func (h *modelHunt) reconstructMove(t *modelTeam) (kept map[fsm.ClueID]*modelSolve, past modelTeam) {
 	past = *t
 	past.solved = maps.Clone(t.solved)
 	for _, rule := range h.rules.Clues {
@@ -157,7 +158,7 @@ func (h *modelHunt) hasImpossibleAction(before *modelTeam, c *PatchTeam) bool {
 	t.Division, t.divisionOnly = *c.Division, true
 	t.Kind = *cmp.Or(c.Kind, &t.Kind)
 	t.StartsAt, t.TimeLimit = *cmp.Or(c.StartsAt, &t.StartsAt), *cmp.Or(c.TimeLimit, &t.TimeLimit)
-	_, past := h.replayMove(&t)
+	_, past := h.reconstructMove(&t)
 
 	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		irrevocable := e.Type == "skip" || e.Type == view.EntryPurchase
@@ -197,7 +198,7 @@ func (h *modelHunt) couldBuy(past *modelTeam, without modelTeam, purchase view.E
 
 // move suspends and resumes the solves of a team that has just got another division.
 func (h *modelHunt) move(t *modelTeam, now fsm.Time) {
-	kept, _ := h.replayMove(t)
+	kept, _ := h.reconstructMove(t)
 	for i := range h.rules.Clues {
 		rule := &h.rules.Clues[i]
 		was, after := t.solved[rule.ID], kept[rule.ID]

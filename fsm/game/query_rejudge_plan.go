@@ -10,20 +10,21 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// PlanRejudges is the query that replays the teams' recorded guesses, in order, under the installed rules. Its result
-// has the Rejudge commands that would change something. Once those commands have been sent, in any order, the same
-// query returns an empty plan.
+// PlanRejudges is the query that goes through the teams' recorded guesses, in order, under the installed rules. Its
+// result has the Rejudge commands that would change something. Once those commands have been sent, in any order, the
+// same query returns an empty plan.
 //
 // The caller has matched the guesses. Each command in Teams lists in Right all guesses that match one clue, and in
-// Wrong the accepted guesses that no longer match. But a guess that matches need not count, and that is what the replay
-// decides. A code counts for one clue, and only while that clue is unlocked and the team's clock runs. The scan of a
-// station may instead be the arrival at a clue. The replay uses such arrivals to decide which scans count, but does not
-// record them.
+// Wrong the accepted guesses that no longer match. But a guess that matches need not count, and that is what the
+// reconstruction decides. A code counts for one clue, and only while that clue is unlocked and the team's clock runs.
+// The scan of a station may instead be the arrival at a clue. The reconstruction uses such arrivals to decide which
+// scans count, but does not record them.
 //
 // Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or the
-// rules of that time unlock it. With Revoke and without a Clue, the replay is strict: only the installed rules decide.
+// rules of that time unlock it. With Revoke and without a Clue, the reconstruction is strict: only the installed rules
+// decide.
 //
-// The query fails with TooLarge if a team's replay exceeds state.MaxWork.
+// The query fails with TooLarge if a team's reconstruction exceeds state.MaxWork.
 type PlanRejudges struct {
 	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
 	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
@@ -73,7 +74,7 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 			return nil, err
 		}
 
-		g := newGuessReplay(h, t, &q)
+		g := newRejudgePlanner(h, t, &q)
 		planned, rejected := g.plan(&each, r.logTime())
 		r.count(g.work)
 		if rejected != nil {
@@ -84,11 +85,11 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 	return plan, nil
 }
 
-// guessReplay is the replay of one team's guesses.
-type guessReplay struct {
-	*replay
+// rejudgePlanner reconstructs one team's play from its guesses.
+type rejudgePlanner struct {
+	*reconstruction
 	query  *PlanRejudges
-	actual *state.Team // the team as it is now; replay.team is the team as the replay rebuilds it
+	actual *state.Team // the team as it is now; reconstruction.team is the team as the reconstruction rebuilds it
 
 	// strict means that an accepted guess must have been possible under the installed rules.
 	strict  bool
@@ -100,9 +101,9 @@ type guessReplay struct {
 	arrivals map[uint32][]int // by journal position: the clues whose station it scans, as positions in the rules
 	arrived  map[int]bool     // by position in the rules: the arrivals so far
 
-	guesses []uint32              // the journal positions of the guesses to replay
+	guesses []uint32              // the journal positions of the guesses to go through
 	uses    map[uint32][]guessUse // by journal position
-	clues   []*replayedClue       // by position in the rules; nil for a clue that no guess may count for
+	clues   []*clueFindings       // by position in the rules; nil for a clue that no guess may count for
 
 	mistakes map[uint32][]uint64 // by clue number: the digests of the wrong answers so far, if the clue continues
 }
@@ -116,27 +117,27 @@ type guessUse struct {
 	wrong    bool // the guess is accepted, but known not to match
 }
 
-// replayedClue is what the replay has found for one clue.
-type replayedClue struct {
+// clueFindings is what the reconstruction has found for one clue.
+type clueFindings struct {
 	counted  map[uint32]bool // the journal positions of the guesses that count
 	right    []RightGuess    // the counted guesses that match the installed answers
 	parts    []uint32
 	complete bool
 }
 
-func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
-	g := &guessReplay{
-		replay:        newReplay(h, t),
-		query:         q,
-		actual:        t,
-		strict:        q.Revoke && q.Clue == "",
-		courses:       newCourseHistory(h, t, t.Division),
-		actualUnlocks: state.Unlocks{H: &h.Ruleset, T: t},
-		arrivals:      map[uint32][]int{},
-		arrived:       map[int]bool{},
-		uses:          map[uint32][]guessUse{},
-		mistakes:      map[uint32][]uint64{},
-		clues:         make([]*replayedClue, len(h.Numbers)),
+func newRejudgePlanner(h *hunt, t *state.Team, q *PlanRejudges) *rejudgePlanner {
+	g := &rejudgePlanner{
+		reconstruction: newReconstruction(h, t),
+		query:          q,
+		actual:         t,
+		strict:         q.Revoke && q.Clue == "",
+		courses:        newCourseHistory(h, t, t.Division),
+		actualUnlocks:  state.Unlocks{H: &h.Ruleset, T: t},
+		arrivals:       map[uint32][]int{},
+		arrived:        map[int]bool{},
+		uses:           map[uint32][]guessUse{},
+		mistakes:       map[uint32][]uint64{},
+		clues:          make([]*clueFindings, len(h.Numbers)),
 	}
 	g.team.Wrong = slices.Clone(t.Wrong) // count excuses wrong answers in place
 	g.work += t.Journal.Len() + len(h.Numbers)
@@ -149,8 +150,8 @@ func newGuessReplay(h *hunt, t *state.Team, q *PlanRejudges) *guessReplay {
 	return g
 }
 
-// plan replays the guesses, and returns the commands that have an effect.
-func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudge, *fsm.Error) {
+// plan goes through the guesses, and returns the commands that have an effect.
+func (g *rejudgePlanner) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudge, *fsm.Error) {
 	if len(matched.Clues) == 0 {
 		return nil, nil
 	}
@@ -192,7 +193,7 @@ func (g *guessReplay) plan(matched *TeamRejudges, now fsm.Time) ([]PlannedRejudg
 }
 
 // isAway reports whether the team had yet to arrive at clue i of the rules, before the guess at a journal position.
-func (g *guessReplay) isAway(i int, seq uint32) bool {
+func (g *rejudgePlanner) isAway(i int, seq uint32) bool {
 	p := g.actual.Progress(g.h.Numbers[i])
 	rule := &g.h.Rules.Clues[i]
 
@@ -201,12 +202,12 @@ func (g *guessReplay) isAway(i int, seq uint32) bool {
 	p.Solved = false
 	p.Accepted = state.AcceptancesOf(nil)
 
-	awaitsReplayedArrival := rule.Arrive != rules.NoArrival && !g.arrived[i]
-	return awaitsReplayedArrival && (g.actual.Away(rule, &p) || seq <= p.Arrival)
+	needsArrival := rule.Arrive != rules.NoArrival && !g.arrived[i]
+	return needsArrival && (g.actual.Away(rule, &p) || seq <= p.Arrival)
 }
 
 // awaitsArrival reports whether a scan of the station of clue i of the rules would have been the arrival there.
-func (g *guessReplay) awaitsArrival(i int, seq uint32, timing state.Timing) bool {
+func (g *rejudgePlanner) awaitsArrival(i int, seq uint32, timing state.Timing) bool {
 	p := g.actual.Progress(g.h.Numbers[i])
 	played := timing.Played()
 	skippedBefore := p.Skipped && p.SkippedAt < played
@@ -217,7 +218,7 @@ func (g *guessReplay) awaitsArrival(i int, seq uint32, timing state.Timing) bool
 
 // findUses fills g.uses: for each guess, the clues that it matches or has been accepted for, in the order of the rules.
 // It leaves out the clues that the team's division lacks, so those clues keep their state.
-func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
+func (g *rejudgePlanner) findUses(matched []Rejudge) *fsm.Error {
 	byClue := map[int]*Rejudge{}
 	for j := range matched {
 		if err := matched[j].validate(); err != nil {
@@ -238,7 +239,7 @@ func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 		if !g.actual.Counts(n) || noGuesses {
 			continue
 		}
-		g.clues[i] = &replayedClue{counted: map[uint32]bool{}}
+		g.clues[i] = &clueFindings{counted: map[uint32]bool{}}
 		g.work += len(g.actual.Suspended()) / 4
 
 		// First come the guesses that match the clue, and then the accepted guesses that do not.
@@ -261,7 +262,7 @@ func (g *guessReplay) findUses(matched []Rejudge) *fsm.Error {
 	return nil
 }
 
-func (g *guessReplay) addUse(seq uint32, use guessUse) {
+func (g *rejudgePlanner) addUse(seq uint32, use guessUse) {
 	if g.uses[seq] == nil {
 		g.guesses = append(g.guesses, seq)
 	}
@@ -269,7 +270,7 @@ func (g *guessReplay) addUse(seq uint32, use guessUse) {
 }
 
 // play decides which clue the guess at a journal position counts for, if any.
-func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
+func (g *rejudgePlanner) play(seq uint32, e *submitted, timing state.Timing) {
 	played := timing.Played()
 
 	// First count the guess for each clue that keeps it in any case. That uses a code up, with two exceptions. An
@@ -325,8 +326,8 @@ func (g *guessReplay) play(seq uint32, e *submitted, timing state.Timing) {
 	}
 }
 
-// stays reports whether an accepted guess keeps counting, whatever the replay finds.
-func (g *guessReplay) stays(use guessUse, e *submitted) bool {
+// stays reports whether an accepted guess keeps counting, whatever the reconstruction finds.
+func (g *rejudgePlanner) stays(use guessUse, e *submitted) bool {
 	cannotBeMatched := e.isForStaff() || e.erased // only staff revoke a photo, and an erased guess has no text
 	revokedAsWrong := g.query.Revoke && use.wrong
 	mayBeRevoked := g.strict || revokedAsWrong
@@ -334,7 +335,7 @@ func (g *guessReplay) stays(use guessUse, e *submitted) bool {
 }
 
 // isNeeded reports whether a guess would bring the team closer to solving a clue.
-func (g *guessReplay) isNeeded(use guessUse, e *submitted, played fsm.Time) bool {
+func (g *rejudgePlanner) isNeeded(use guessUse, e *submitted, played fsm.Time) bool {
 	found := g.clues[use.clue]
 	parts := &g.h.Rules.Clues[use.clue].Parts
 	if found.complete || g.solvedAt(g.h.Numbers[use.clue]) <= played { // staff may have granted the solve
@@ -347,7 +348,7 @@ func (g *guessReplay) isNeeded(use guessUse, e *submitted, played fsm.Time) bool
 }
 
 // wasPossible reports whether the team could have made a guess at a clue.
-func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing state.Timing) bool {
+func (g *rejudgePlanner) wasPossible(use guessUse, seq uint32, e *submitted, timing state.Timing) bool {
 	h := g.h
 	rule := &h.Rules.Clues[use.clue]
 	p := g.actual.Progress(h.Numbers[use.clue])
@@ -362,9 +363,9 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 		return false
 	}
 
-	// A code without a clue is recorded whatever the state of its clue, so the replay must check that the team had the
-	// clue. Any other guess was recorded only because the team had the clue, under the rules and in the division of
-	// that time. That suffices unless the replay is strict, or the team was then on another course.
+	// A code without a clue is recorded whatever the state of its clue, so the reconstruction must check that the team
+	// had the clue. Any other guess was recorded only because the team had the clue, under the rules and in the
+	// division of that time. That suffices unless the reconstruction is strict, or the team was then on another course.
 	if newForClue := e.clue != p.Clue && !use.accepted; newForClue {
 		skippedBefore := p.Skipped && p.SkippedAt < played
 		if g.isAway(use.clue, seq) || skippedBefore {
@@ -377,13 +378,14 @@ func (g *guessReplay) wasPossible(use guessUse, seq uint32, e *submitted, timing
 		return true
 	}
 
-	// The clue was locked in the replay. But staff may have taken away what had unlocked it, such as a photo that
-	// counted until a judge rejected it. That decision left the team's later solves in place, and so does a rejudge.
+	// The clue was locked in the reconstruction. But staff may have taken away what had unlocked it, such as a photo
+	// that counted until a judge rejected it. That decision left the team's later solves in place, and so does a
+	// rejudge.
 	return use.accepted && seq < g.lastDecision && !g.actualUnlocks.ReachedBy(use.clue, played)
 }
 
-// count lets a guess count for a clue, and solves the clue in the replay once it is complete.
-func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.Time) {
+// count lets a guess count for a clue, and solves the clue in the reconstruction once it is complete.
+func (g *rejudgePlanner) count(use guessUse, seq uint32, e *submitted, played fsm.Time) {
 	n := g.h.Numbers[use.clue]
 	found := g.clues[use.clue]
 	parts := &g.h.Rules.Clues[use.clue].Parts
@@ -419,12 +421,12 @@ func (g *guessReplay) count(use guessUse, seq uint32, e *submitted, played fsm.T
 }
 
 // mayChange reports whether the query covers clue i of the rules.
-func (g *guessReplay) mayChange(i int) bool {
+func (g *rejudgePlanner) mayChange(i int) bool {
 	return cmp.Or(g.query.Clue, g.h.Rules.Clues[i].ID) == g.h.Rules.Clues[i].ID
 }
 
 // commands returns the commands that give each clue the guesses that count for it, if they have an effect.
-func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
+func (g *rejudgePlanner) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
 	for i, found := range g.clues {
 		if found == nil || !g.mayChange(i) || g.isConfirmed(i) {
 			continue
@@ -467,10 +469,10 @@ func (g *guessReplay) commands(mark view.Mark, now fsm.Time) (plan []PlannedReju
 	return plan, nil
 }
 
-// isConfirmed reports whether the replay has only confirmed the solve of clue i of the rules: one guess solved the
-// clue, that guess still counts, and no other guess does. That is the usual case, in which the clue's command would
+// isConfirmed reports whether the reconstruction has only confirmed the solve of clue i of the rules: one guess solved
+// the clue, that guess still counts, and no other guess does. That is the usual case, in which the clue's command would
 // have no effect and need not be evaluated.
-func (g *guessReplay) isConfirmed(i int) bool {
+func (g *rejudgePlanner) isConfirmed(i int) bool {
 	was := g.actual.Progress(g.h.Numbers[i])
 	guess := was.Accepted.Last()
 	ordinarySolve := was.Solved && was.Accepted.Len() == 1 && g.decisions[was.Clue] == staffDecisions{} &&

@@ -9,14 +9,14 @@ import (
 )
 
 // A quiz question is a clue that continues: the wrong answer that uses its last attempt spends the clue, and unlocks
-// what a solve would. A replay must therefore play wrong answers too.
+// what a solve would. A reconstruction must therefore play wrong answers too.
 //
 // For example, an organizer has marked the wrong choice as right, and corrects that. The teams that chose it lose the
 // points of that question. But their answer now spends the question, so they keep the solves of the later questions.
 
-// prepareSpending adds the guesses at quiz questions to the replay. In a strict replay, it also forgets which clues the
-// team has spent under earlier rules.
-func (g *guessReplay) prepareSpending() {
+// prepareSpending adds the guesses at quiz questions to the reconstruction. In a strict reconstruction, it also forgets
+// which clues the team has spent under earlier rules.
+func (g *rejudgePlanner) prepareSpending() {
 	for _, n := range g.h.Numbers {
 		if p := g.team.Progress(n); g.strict && p.Spent != 0 {
 			p.Spent = 0
@@ -39,22 +39,22 @@ func (g *guessReplay) prepareSpending() {
 
 // continuingClue returns the position in the rules of a guess's clue, and whether that clue is a quiz question that the
 // rejudge may change.
-func (g *guessReplay) continuingClue(e *submitted) (int, bool) {
+func (g *rejudgePlanner) continuingClue(e *submitted) (int, bool) {
 	i, exists := g.h.Index[g.h.ClueID(e.clue)]
 	return i, exists && g.h.Rules.Clues[i].Continues && g.mayChange(i) && g.actual.Counts(e.clue)
 }
 
 // spendAttempt is called after play. It counts a wrong answer to a quiz question, and spends the question at its limit
 // of attempts.
-func (g *guessReplay) spendAttempt(seq uint32, e *submitted, timing state.Timing) {
+func (g *rejudgePlanner) spendAttempt(seq uint32, e *submitted, timing state.Timing) {
 	i, continues := g.continuingClue(e)
 	played := timing.Played()
 	if !continues || !g.isMistake(i, seq, e) || g.solvedAt(e.clue) <= played || g.wasSpentBefore(e.clue, seq) {
 		return
 	}
 
-	// A strict replay ignores an answer to a locked question. As in wasPossible, the exception is a question that is
-	// locked only because staff have since taken away what had unlocked it.
+	// A strict reconstruction ignores an answer to a locked question. As in wasPossible, the exception is a question
+	// that is locked only because staff have since taken away what had unlocked it.
 	lockedByStaff := seq < g.lastDecision && !g.actualUnlocks.ReachedBy(i, played)
 	if g.strict && !g.wasUnlocked(i, played, false) && !lockedByStaff {
 		return
@@ -78,7 +78,7 @@ func (g *guessReplay) spendAttempt(seq uint32, e *submitted, timing state.Timing
 }
 
 // isMistake reports whether a guess is a wrong answer to clue i of the installed rules.
-func (g *guessReplay) isMistake(i int, seq uint32, e *submitted) bool {
+func (g *rejudgePlanner) isMistake(i int, seq uint32, e *submitted) bool {
 	for _, use := range g.uses[seq] {
 		if use.clue == i && (use.right || g.stays(use, e) || !use.wrong) {
 			return false
@@ -97,8 +97,8 @@ func (g *guessReplay) isMistake(i int, seq uint32, e *submitted) bool {
 	}
 }
 
-// wasSpentBefore reports whether the replay's team had spent a clue before the guess at a journal position.
-func (g *guessReplay) wasSpentBefore(clue, seq uint32) bool {
+// wasSpentBefore reports whether the reconstruction's team had spent a clue before the guess at a journal position.
+func (g *rejudgePlanner) wasSpentBefore(clue, seq uint32) bool {
 	spentBy := g.team.Progress(clue).Spent
 	return spentBy != 0 && spentBy < seq
 }

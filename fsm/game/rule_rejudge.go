@@ -46,8 +46,8 @@ type Rejudge struct {
 	Wrong  []uint32 `cbor:"5,keyasint,omitempty"` // positions in the journal, in ascending order
 
 	// Spent is for a quiz question. It is the journal position of the wrong answer that used the last attempt in the
-	// replay of PlanRejudges, or 0. A team that loses its solve then keeps the clues that follow, and gets no further
-	// attempt.
+	// reconstruction of PlanRejudges, or 0. A team that loses its solve then keeps the clues that follow, and gets no
+	// further attempt.
 	Spent uint32 `cbor:"190,keyasint,omitempty"`
 }
 

@@ -14,10 +14,10 @@ import (
 // state.Team.Counts. That leaves the clues that both divisions have. A runner who has finished the short course has
 // solved the finish clue, which the long course has too, but has not reached it by way of the long course.
 //
-// A move therefore replays the team's solves on the new course, and suspends those that would not have been possible
-// there. The team can solve such a clue again. A later move gives a suspended solve back, with its time, if it is
-// possible on that course. Solves that were made on the new course are not questioned, so moving a team and moving it
-// back changes nothing.
+// A move therefore goes through the team's solves on the new course, and suspends those that would not have been
+// possible there. The team can solve such a clue again. A later move gives a suspended solve back, with its time, if it
+// is possible on that course. Solves that were made on the new course are not questioned, so moving a team and moving
+// it back changes nothing.
 //
 // A skip unlocks what a solve would, but cannot be suspended. If the team has skipped a clue that it could not have
 // reached on the new course, the move is rejected. The same holds for a clue that it has spent, and for one that it has
@@ -35,7 +35,7 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 
 	courses := newCourseHistory(h, t, moved.Division)
 	solves := ownSolves(h, &moved)
-	r := newReplay(h, &moved)
+	r := newReconstruction(h, &moved)
 	defer func() { h.scratch.steps += r.work + t.Journal.Len() }()
 
 	kept := map[uint32]state.Progress{}
@@ -108,8 +108,8 @@ type irrevocableAction struct {
 	isPurchase bool
 }
 
-// wasPossible reports whether a replayed team could have made the action, whose clue has index i in the rules.
-func (a irrevocableAction) wasPossible(r *replay, i int) bool {
+// wasPossible reports whether a reconstructed team could have made the action, whose clue has index i in the rules.
+func (a irrevocableAction) wasPossible(r *reconstruction, i int) bool {
 	if a.isPurchase {
 		return r.couldBuy(i)
 	}

@@ -9,15 +9,15 @@ import (
 )
 
 // Whether a guess counts depends on what the team had unlocked at that time, and so on its earlier guesses. After a
-// correction of the hunt or a move to another division, that must be found out again. A replay starts from a copy of
-// the team without its own solves, and its caller adds the solves that count, in the order of play.
+// correction of the hunt or a move to another division, that must be found out again. A reconstruction starts from a
+// copy of the team without its own solves, and its caller adds the solves that count, in the order of play.
 //
-// A replay changes nothing. What it finds is recorded by ordinary rejudged events, one clue at a time.
+// A reconstruction changes nothing. What it finds is recorded by ordinary rejudged events, one clue at a time.
 
-// replay is a team at some point of its past play. The team's hints, skips, spent clues and purchases are there from
-// the start, and so are the unlocks and solves that staff granted. That is safe, because each of these has its time,
-// and unlocks nothing before that time.
-type replay struct {
+// reconstruction is a team at some point of its past play. The team's hints, skips, spent clues and purchases are there
+// from the start, and so are the unlocks and solves that staff granted. That is safe, because each of these has its
+// time, and unlocks nothing before that time.
+type reconstruction struct {
 	h    *hunt
 	team state.Team
 
@@ -29,8 +29,8 @@ type replay struct {
 	work      int                       // in the units of state.MaxWork
 }
 
-func newReplay(h *hunt, t *state.Team) *replay {
-	r := &replay{team: *t, decisions: map[uint32]staffDecisions{}}
+func newReconstruction(h *hunt, t *state.Team) *reconstruction {
+	r := &reconstruction{team: *t, decisions: map[uint32]staffDecisions{}}
 	r.team.Clues = t.Clues.Clone()
 	r.work = t.Clues.Len() + len(t.Adjustments)
 	r.h = h.countingUnlocks(&r.work)
@@ -55,7 +55,7 @@ func newReplay(h *hunt, t *state.Team) *replay {
 }
 
 // solve gives the team a clue from a time of play on, unless it has it earlier.
-func (r *replay) solve(clue uint32, played fsm.Time) {
+func (r *reconstruction) solve(clue uint32, played fsm.Time) {
 	if r.solvedAt(clue) <= played {
 		return
 	}
@@ -68,7 +68,7 @@ func (r *replay) solve(clue uint32, played fsm.Time) {
 }
 
 // solvedAt returns the time of play of a clue's solve so far, or never.
-func (r *replay) solvedAt(clue uint32) fsm.Time {
+func (r *reconstruction) solvedAt(clue uint32) fsm.Time {
 	if p := r.team.Progress(clue); p.Solved {
 		return p.PlayedAt()
 	}
@@ -77,7 +77,7 @@ func (r *replay) solvedAt(clue uint32) fsm.Time {
 
 // wasUnlocked reports whether the team would have had clue i of the rules by a time of play, if the installed rules had
 // always applied. With orEarlierRules, it also suffices that the rules of that time had unlocked the clue.
-func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
+func (r *reconstruction) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
 	r.evaluate()
 	if r.current.HadBy(i, played) {
 		return true
@@ -86,19 +86,19 @@ func (r *replay) wasUnlocked(i int, played fsm.Time, orEarlierRules bool) bool {
 }
 
 // wasReached is wasUnlocked under any rules, without regard to the clue's own solve or skip.
-func (r *replay) wasReached(i int, played fsm.Time) bool {
+func (r *reconstruction) wasReached(i int, played fsm.Time) bool {
 	r.evaluate()
 	return r.current.ReachedBy(i, played) || r.historical.ReachedBy(i, played)
 }
 
 // couldBuy reports whether the team's purchase of clue i of the rules would have been possible under any rules.
-func (r *replay) couldBuy(i int) bool {
+func (r *reconstruction) couldBuy(i int) bool {
 	r.evaluate()
 	return r.current.CouldBuy(i) || r.historical.CouldBuy(i)
 }
 
 // evaluate prepares the unlocks for one question, and counts the work.
-func (r *replay) evaluate() {
+func (r *reconstruction) evaluate() {
 	if !r.evaluated {
 		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, CurrentOnly: true}
 		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team}
@@ -110,7 +110,7 @@ func (r *replay) evaluate() {
 
 // wasPlaying reports whether the team's clock had allowed a guess at a clue: the team had neither run out of time nor
 // finished.
-func (r *replay) wasPlaying(clue uint32, timing state.Timing) bool {
+func (r *reconstruction) wasPlaying(clue uint32, timing state.Timing) bool {
 	h := r.h
 	if h.OutOfTime(&r.team, timing) {
 		return false
@@ -124,8 +124,9 @@ func (r *replay) wasPlaying(clue uint32, timing state.Timing) bool {
 	return n == clue || !r.team.Counts(n) || r.solvedAt(n) >= timing.Played()
 }
 
-// tooMuchWork reports whether the replay must be abandoned, because it would hold up the partition for too long.
-func (r *replay) tooMuchWork() bool { return r.work > state.MaxWork }
+// tooMuchWork reports whether the reconstruction must be abandoned, because it would hold up the partition for too
+// long.
+func (r *reconstruction) tooMuchWork() bool { return r.work > state.MaxWork }
 
 // staffDecisions are the adjustments in effect that decide whether a team has solved one clue.
 type staffDecisions struct {
