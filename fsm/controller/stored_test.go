@@ -11,7 +11,7 @@ import (
 
 type storedDocument struct {
 	Hash [32]byte         `cbor:"1,keyasint,omitzero"`
-	Size catalog.FileSize `cbor:"2,keyasint,omitzero"`
+	Size catalog.FileSize `cbor:"2,keyasint,omitempty"`
 }
 
 type storedSessions struct {
