@@ -54,7 +54,6 @@ export function Matrix({ nodes, name, ...props }: Props) {
   const at = (column: number, row = 0) => ({ '--column': column, '--row': row }) as CSSProperties;
   const size = { '--columns': partitions.length, '--rows': nodes.length, '--step': step } as CSSProperties;
 
-  // A node of version 1.1.0 reports no load, and may respond to this page during an upgrade.
   const rateOf = (of?: { operations_per_second?: number }) => of?.operations_per_second ?? 0;
   const nodeBar = barsOf(nodes.map((node) => rateOf(loadOf(node))));
   const partitionBar = barsOf(partitions.map(rateOf));

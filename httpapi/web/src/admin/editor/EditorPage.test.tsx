@@ -89,19 +89,6 @@ test('the empty fields of a new choice are not counted as errors, and the hunt i
   expect(screen.getByRole('button', { name: '1 error' })).toBeVisible();
 });
 
-test('a new choice is saved unshuffled while an upgrade is not finalized', async () => {
-  server.on('PUT /v1/hunts/{hunt}', ({ text }) =>
-    text.includes('shuffle') ? problem(409, 'conflict', { reason: 'upgrade_pending' }) : store(JSON.parse(text)),
-  );
-  await openEditor(park(), 'clue=gate');
-
-  await pick('Kind of answer', 'Multiple choice');
-  await save();
-
-  expect(stored().clues![0]).toHaveProperty('choices');
-  expect(screen.getByText(/upgrade is not finalized/)).toBeVisible();
-});
-
 test('the sheets are printed once the changes are saved', async () => {
   const open = vi.spyOn(window, 'open').mockReturnValue(null);
   await openEditor(park({ answers: [{ kind: 'code' }] }), 'clue=gate');

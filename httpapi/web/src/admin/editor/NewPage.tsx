@@ -266,7 +266,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
 
   /** Returns the id of the new hunt. If the id is hidden and taken, as at a second birthday, it gets a suffix. */
   async function post(hunt: JsonObject): Promise<string> {
-    const send = (id: string) => createHunt({ ...hunt, id }, { hasConsoleSettings: isTemplate });
+    const send = (id: string) => createHunt({ ...hunt, id });
     const first = await send(id).catch((cause) => (!asksForId && isTaken(cause) ? undefined : Promise.reject(cause)));
     const isNew = first?.response.status === 201 || interrupted.has(id);
     if (asksForId) checkNew(id, isNew);

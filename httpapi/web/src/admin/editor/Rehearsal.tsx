@@ -151,8 +151,7 @@ function Report({ document = {}, rehearsal, error, repeat, link, shownElsewhere 
       </p>
     );
   }
-  // During an upgrade, an older node may respond without its checks.
-  const { duration, incomplete, checked = [] } = rehearsal;
+  const { duration, incomplete, checked } = rehearsal;
   const findings = rehearsal.findings.filter((finding) => !shownElsewhere?.(finding));
   const fast = roughly(duration.fast);
   const slow = roughly(duration.slow);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { Schemas } from '../../data/model';
-import { example, expectAccessible, networkError, problem, screen, server, textOf, user, within } from '../../testing';
+import { example, expectAccessible, networkError, screen, server, textOf, user, within } from '../../testing';
 import { button, field, press } from '../../testing/console';
 import {
   expectGoldenVersions,
@@ -16,7 +16,6 @@ import {
   stored,
   type,
   upload,
-  type HuntDocument,
 } from '../../testing/editor';
 
 const answer = (option: string) => user.click(screen.getByLabelText(option));
@@ -333,29 +332,4 @@ test('a quiz with time limits has a fixed order, unless another is chosen', asyn
   await answer('Any order');
   await press('Make my hunt');
   expect(server.last('POST /v1/imports').query).toMatchObject({ making: 'quiz', order: 'free' });
-});
-
-test('before an upgrade is finalized, a hunt does without only the settings that must wait', async () => {
-  const clue = { id: 'keys', answers: ['piano'] };
-  const level3: HuntDocument = { id: 'list', order: 'fixed', matching: 'forgiving' };
-  const level4 = { on_typo: 'ask', shuffle: true, show_answers: true, skip: { after: '5m' } };
-  const document = {
-    ...level3,
-    ...level4,
-    clues: [{ ...clue, shuffle: false, time_decay: { over: '20s' }, review: 'unclear' }],
-  } as HuntDocument;
-  server.on('POST /v1/imports', (request) => ({ ...simpleImport(request), document }));
-  server.on('POST /v1/hunts', ({ text }) =>
-    /on_typo|shuffle|show_answers|skip|review|time_decay/.test(text)
-      ? problem(409, 'conflict', { reason: 'upgrade_pending' })
-      : store(JSON.parse(text), 201),
-  );
-  await openNewHunt();
-
-  await type('Clue 1', 'What has keys?');
-  await press('Make my hunt');
-
-  expect(stored()).toMatchObject({ order: 'fixed', matching: 'forgiving', clues: [clue] });
-  expect(screen.getByText(/upgrade is not finalized/)).toBeVisible();
-  expect(screen.queryByText(/Your hunt is ready/)).toBeNull();
 });

@@ -18,7 +18,6 @@ import { asText, type JsonObject } from './json';
 import { MissionsButton } from './library/buttons';
 import type { Occasion } from './library/missions';
 import { isEmpty, useClueList, type ClueList, type Import, type Row } from './list';
-import { cluesToReview } from './review';
 import { addTeams, createHunt } from './server';
 import { uploadFiles } from './upload';
 
@@ -120,7 +119,7 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     }
 
     const { imported, document } = attempt.current;
-    const { data } = await createHunt(document, { hasConsoleSettings: true }).catch((cause) => {
+    const { data } = await createHunt(document).catch((cause) => {
       if (!asApiError(cause).transient) attempt.current = undefined;
       throw cause;
     });
@@ -128,9 +127,7 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     await uploadFiles(hunt, imported.files ?? []);
     if (hasTeams) await addTeams(hunt, teams);
 
-    // Before an upgrade is finalized, the server cannot store the marks of the clues that are still to be checked.
-    const hasLostMarks = cluesToReview(data!.document as JsonObject).length < cluesToReview(document).length;
-    navigate(`h/${hunt}/build${count > 0 && !hasLostMarks ? '?ready' : ''}`);
+    navigate(`h/${hunt}/build${count > 0 ? '?ready' : ''}`);
   }
 
   function submit() {

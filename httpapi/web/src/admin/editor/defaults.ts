@@ -5,7 +5,6 @@
 
 import { language } from '../../i18n';
 import { defaultZone } from '../data';
-import { itemsOf, mapItems } from './items';
 import { asObject, type JsonObject } from './json';
 import { clockDefaults } from './places';
 
@@ -42,29 +41,4 @@ export function withTemplateSettings(name: string, document: JsonObject): JsonOb
     show_answers: true,
     ...(name === 'school-yard' && { leaderboard: 'none' }), // pupils do not see each other's scores
   };
-}
-
-/** Returns a document without the settings of a new hunt that need feature level 4. */
-export function withoutLevel4(document: JsonObject): JsonObject {
-  const photos = document.photos && { ...asObject(document.photos), album: undefined };
-  const hunt = {
-    ...document,
-    photos,
-    on_typo: undefined,
-    shuffle: undefined,
-    show_answers: undefined,
-    skip: undefined,
-  };
-  return mapItems(hunt, 'clues', (clue) => ({ ...clue, shuffle: undefined, review: undefined, time_decay: undefined }));
-}
-
-/**
- * Returns a document without the settings of a new hunt that need feature level 3. Instead of a fixed order, each clue
- * is unlocked by the one before it. An order stays if some clues have rounds or conditions, which it would replace.
- */
-export function withoutLevel3({ matching: _, ...document }: JsonObject): JsonObject {
-  const clues = itemsOf(document, 'clues');
-  if (document.order !== 'fixed' || clues.some((clue) => clue.round || clue.unlock)) return document;
-  const chain = clues.map((clue, i) => ({ ...clue, unlock: clues[i - 1]?.id }));
-  return { ...document, order: undefined, clues: document.clues && chain };
 }

@@ -1,14 +1,9 @@
 import type { Schemas, Team } from '../../data/model';
-import { editor as editorText } from '../../i18n/console';
-import { api, asApiError, body, readHunt, refresh } from '../data';
+import { api, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
-import { awaitsUpgrade } from '../data/errors';
-import { toast } from '../ui';
 import { CodeLists } from './codes';
-import { withoutLevel3, withoutLevel4 } from './defaults';
 import type { Server } from './editor';
 import { rehearsedTeams, type Rehearsal } from './findings';
-import { mapItems } from './items';
 import type { JsonObject } from './json';
 
 export function validate(source: JsonObject | string): Promise<Schemas['Validation']> {
@@ -16,31 +11,8 @@ export function validate(source: JsonObject | string): Promise<Schemas['Validati
   return body(api.POST('/v1/hunts:validate', { body: source as never, ...(typeof source === 'string' && yaml) }));
 }
 
-/** Sends a document. While an upgrade that is not finalized rejects it, it is sent again with fewer settings. */
-async function sendWithFallbacks<T>(
-  send: (document: JsonObject) => Promise<T>,
-  document: JsonObject,
-  fallbacks: ((document: JsonObject) => JsonObject)[],
-): Promise<T> {
-  for (let sent = document, i = 0; ; i++) {
-    try {
-      const response = await send(sent);
-      if (i > 0) toast(editorText.create.upgradePending);
-      return response;
-    } catch (cause) {
-      if (i === fallbacks.length || !awaitsUpgrade(asApiError(cause).problem)) throw cause;
-      sent = fallbacks[i]!(sent);
-    }
-  }
-}
-
-/**
- * Creates a hunt. If the console has chosen its settings, and not the author of a file, then an upgrade that is not
- * finalized must not stop that, so the hunt does without the new ones.
- */
-export function createHunt(document: JsonObject, { hasConsoleSettings = false }) {
-  const post = (hunt: JsonObject) => api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
-  return sendWithFallbacks(post, document, hasConsoleSettings ? [withoutLevel4, withoutLevel3] : []);
+export function createHunt(document: JsonObject) {
+  return api.POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) });
 }
 
 /** Gives a new hunt its first teams, whose names are separated by commas. A second call adds none. */
@@ -50,10 +22,6 @@ export async function addTeams(hunt: string, list: string) {
     await api.POST('/v1/hunts/{hunt}/teams', { params: { path: { hunt } }, body: { id: `team-${i + 1}`, name } });
   }
 }
-
-/** The editor shuffles a new choice unasked, which must not stop a save either. */
-const withoutShuffledClues = (document: JsonObject) =>
-  mapItems(document, 'clues', (clue) => ({ ...clue, shuffle: undefined }));
 
 /** Returns the current statistics of a hunt, or undefined if they cannot be read. */
 export function readStats(hunt: string): Promise<Schemas['Stats'] | undefined> {
@@ -101,9 +69,8 @@ export function serverOf(hunt: string): Server {
     },
     async write({ document, etag }) {
       const params = { path: { hunt }, header: { 'If-Match': etag } };
-      const put = (body: JsonObject) =>
-        api.PUT('/v1/hunts/{hunt}', { params, body: body as never, ...withTimeout(LONG_TIMEOUT) });
-      const { data, response } = await sendWithFallbacks(put, document, [withoutShuffledClues]);
+      const request = { params, body: document as never, ...withTimeout(LONG_TIMEOUT) };
+      const { data, response } = await api.PUT('/v1/hunts/{hunt}', request);
       refresh();
       return {
         document: data!.document as JsonObject,

@@ -93,7 +93,7 @@ function Review({ trail, onChange }: TrailProps) {
     }
 
     const { document, files, id } = attempt.current;
-    const { data } = await createHunt({ id, ...document }, { hasConsoleSettings: true }).catch((cause) => {
+    const { data } = await createHunt({ id, ...document }).catch((cause) => {
       if (!asApiError(cause).transient) attempt.current = undefined;
       throw cause;
     });

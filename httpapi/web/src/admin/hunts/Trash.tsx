@@ -7,8 +7,7 @@ import { hunts } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, asApiError, body, useNow, useQuery, type Hunt, type Schemas } from '../data';
-import { awaitsUpgrade, UserError } from '../data/errors';
+import { api, body, useNow, useQuery, type Hunt, type Schemas } from '../data';
 import { attempt, ConfirmAction, Panel, toast } from '../ui';
 
 type Trashed = Schemas['TrashedHunt'];
@@ -24,9 +23,7 @@ export function DeleteHunt({ hunt, onClose }: { hunt: Hunt; onClose: () => void 
   const [atOnce, setAtOnce] = useState(false);
   if (atOnce) return <DeleteNow hunt={hunt} exportable onClose={onClose} />;
   async function submit() {
-    await api.POST('/v1/hunts/{hunt}/trash', pathOf(hunt)).catch((cause) => {
-      throw awaitsUpgrade(asApiError(cause).problem) ? new UserError(text.upgradePending) : cause;
-    });
+    await api.POST('/v1/hunts/{hunt}/trash', pathOf(hunt));
     toast(text.moved({ hunt: hunt.title }), { undo: () => restore(hunt) });
   }
   return (

@@ -2,7 +2,6 @@ import { useState } from 'preact/compat';
 import { live } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { api, asApiError, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
-import { awaitsUpgrade } from '../data/errors';
 import { ConfirmAction, toast } from '../ui';
 import { setState } from './schedule';
 
@@ -27,10 +26,9 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
       return (await body(api.POST('/v1/hunts/{hunt}/reset', request))).next_page_token;
     };
 
-    // Play is stopped only after the server has asked for a draft. Until an upgrade is finalized, it cannot reset.
+    // Play is stopped only after the server has asked for a draft.
     let next = await step().catch(async (cause) => {
-      const { problem } = asApiError(cause);
-      if (problem.code !== 'conflict' || awaitsUpgrade(problem)) throw cause;
+      if (asApiError(cause).problem.code !== 'conflict') throw cause;
       await setState(id, 'draft');
       return step();
     });

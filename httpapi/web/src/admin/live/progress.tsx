@@ -6,10 +6,6 @@ import { Select } from '../ui';
 
 export type Progress = Schemas['Progress'];
 
-const NO_TEAMS = { teams: 0, waiting: 0, playing: 0, late: 0, finished: 0, over: 0, not_back: 0 };
-/** During an upgrade or after a rollback, a report may come from a node of version 1.0.0, which lacks these. */
-const FIELDS_SINCE_1_0: Partial<Progress> = { test: NO_TEAMS, absent: NO_TEAMS, done: 0 };
-
 /** A report scans all teams, so reports of a hunt with more teams than this are read less often. */
 const LARGE_HUNT = 2000;
 
@@ -24,7 +20,7 @@ export function useProgress(
     const params = { path: { hunt }, query: { ...query, division: query.division || undefined, consistency } };
     const report = await aged(api.GET('/v1/hunts/{hunt}/progress', { params }));
     large.current = report.data.totals.teams > LARGE_HUNT;
-    return { ...report, data: { ...FIELDS_SINCE_1_0, ...report.data } };
+    return report;
   }
   return useQuery(JSON.stringify([hunt, query, interval]), async () => (await read()).data, {
     readStale: () => read('stale'),

@@ -124,14 +124,8 @@ export class Game {
     const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
     this.registrations.set(JSON.stringify(team), key);
     const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
-    const create = (check_name?: true) =>
-      this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, check_name } })));
-
-    // During an upgrade, the request may reach an older node, which rejects a field that it does not know.
-    const created = await create(team.name ? true : undefined).catch((error: unknown) => {
-      if (!team.name || asApiError(error).code !== 'invalid') throw error;
-      return create();
-    });
+    const request = { params, body: { ...team, check_name: team.name ? true : undefined } };
+    const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', request)));
     await this.join(created.team.join_code ?? '', player);
     this.registrations.clear();
   };
