@@ -19,7 +19,7 @@ type HuntBackup struct {
 	Controller *controller.State
 	Cipher     *atrest.Cipher   // of the cluster that took the backup
 	States     []partition.Hunt // of the partitions that have installed it
-	Notices    fsm.Notices      // from the controller, and then from the home partition
+	Notices    fsm.Notices      // from the home partition
 	Blobs      []partition.Blob // the permanent references
 	Began      fsm.Time         // when the backup was started
 	Audit      []audit.Record   // of the partitions, about all hunts that have had the id

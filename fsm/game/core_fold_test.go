@@ -295,6 +295,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 	kinds := map[partition.Kind]bool{kindOf(new(Tick)).number: true, kindOf(new(Claim)).number: true}
 	kinds[kindOf(new(ImportVisits)).number] = true
 	kinds[kindOf(new(SetPageState)).number] = true
+	kinds[kindOf(new(ReportPhone)).number] = true
 	tags := map[uint8]bool{}
 	h := goldenMachine(t).hunt("h", 300)
 	for _, team := range h.Teams.Values() {

@@ -119,6 +119,7 @@ func goldenRules() *rules.Hunt {
 			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
 			{ID: "vault", ClueSettings: rules.ClueSettings{KeyCost: 2, GivesKeys: 1}},
 			{ID: "oak", Arrive: rules.ArriveByStation},
+			{ID: "quiz", Limit: 1, Continues: true},
 		},
 		Prizes: []rules.Prize{{ID: "mug", Clue: "start", Count: 5, Codes: true}}, Recovered: 1,
 	}
@@ -129,7 +130,7 @@ type timedOperation struct {
 	Command operation
 }
 
-// goldenCommands has every kind of command, with every field set at least once.
+// goldenCommands has every kind of command.
 func goldenCommands(rules []byte) []timedOperation {
 	red := func(key string) partition.Envelope {
 		return partition.Envelope{Hunt: "h", Incarnation: 300, Team: "red", Key: key}
@@ -155,6 +156,14 @@ func goldenCommands(rules []byte) []timedOperation {
 	rejudge.Version = 2
 	const later = epoch + 2_000_000
 	prize := prizeCommands(other("pink", ""), 2)
+	ledger := other(mugLedger.Team, "")
+
+	// One team goes on after a wrong answer, writes a poem for the judges, and reports a guess after the end.
+	const afterEnd = epoch + 4*3_600_000_000
+	miss := Submit{Envelope: other("lime", "k1"), Clue: "quiz", Match: Wrong, Answer: "no", Digest: 1}
+	miss.Version = 2
+	poem := Submit{Envelope: other("lime", "k2"), Clue: "start", Match: Correct, Answer: "Roses", Form: view.FormText}
+	poem.Version = 2
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
 		{epoch, partition.InstallHunt("h", 300, 2, fsm.Layout{}, rules)},
@@ -237,14 +246,25 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, prize[3]},
 		{later, prize[4]},
 		{later, prize[5]},
+		{later, &AwardPrize{Envelope: ledger, Winner: view.Claimant{Team: "red", Generation: 1}, ChosenUnder: 2}},
+		{later, &ForgetAddresses{Envelope: ledger, Teams: []fsm.TeamID{"pink"}, Before: epoch}},
 		{later, prize[6]},
+		{later, &CreateTeam{Envelope: other("lime", "make"), Name: "Lime", Division: "south", StartsAt: later}},
+		{later, &RecordJoin{Envelope: other("lime", "")}},
+		{later, &ReportPhone{Envelope: other("lime", "report"), Phone: "p", Player: "li"}},
+		{later, &miss},
+		{later, &poem},
+		{later, &HidePhoto{Envelope: other("lime", "k3"), Item: view.ItemRef{Seq: 4}}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later, &RestoreTeam{
 			Envelope: other("teal", ""), IfVersion: scan.Version, History: []byte{0xa0},
 			Part: JournalPart{Records: []partition.Record{recordOfEvent(&deleted{generation: 2})}},
 		}},
-		{later + 1, partition.DeleteHunt("gone", 4)},
-		{later + 2, partition.ConsistencyCheck()},
+		{afterEnd, &RecordLate{Envelope: other("lime", "k4"), Clue: "gate", Answer: "yes", ClaimedAt: later + 1}},
+		{afterEnd, &DecideLate{Envelope: other("lime", "k5"), IDs: []uint32{6}, Accepted: true}},
+		{afterEnd, &AcceptClaims{Envelope: other("lime", ""), Since: 6}},
+		{afterEnd + 1, partition.DeleteHunt("gone", 4)},
+		{afterEnd + 2, partition.ConsistencyCheck()},
 	}
 }
 

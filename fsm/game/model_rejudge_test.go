@@ -53,8 +53,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue &&
 				!t.adjustments[e.Adjustment-1].Undone
 		})
-		locked := s.Clue != c.Clue && (h.unlockedAt(t, clue) > s.At || t.away(rule) || g.Seq < t.arrivals[c.Clue])
-		possible := !unsolvedLater && !locked && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At)
+		possible := !unsolvedLater && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At)
 		if possible || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}

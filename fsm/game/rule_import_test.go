@@ -210,3 +210,65 @@ func TestFoldingAJournalScansNoOtherTeam(t *testing.T) {
 		restored(t, m)
 	})
 }
+
+// An archive may have events that only earlier versions recorded. Their teams must keep their scores.
+func TestImportKeepsScoresOfEarlierVersions(t *testing.T) {
+	worth := func(points int64) rules.ClueSettings { return rules.ClueSettings{Points: points} }
+	r := &rules.Hunt{
+		Divisions: []rules.Division{{ID: "long"}, {ID: "short", Rounds: []string{"one"}}},
+		Clues: []rules.Clue{
+			{ID: "a", Round: "one", ClueSettings: worth(10), Hints: []rules.Hint{{ID: "h", Cost: 3}}},
+			{ID: "b", Round: "two", ClueSettings: worth(100)},
+		},
+	}
+	installed := func() *machine {
+		m := newMachine()
+		applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+		applyOne(t, m, partition.InstallHunt("h", 1, 1, fsm.Layout{}, uncompressed(r)))
+		return m
+	}
+
+	// Today the hint is free, because it follows the solve, and the move takes away the points of clue b.
+	played := installed()
+	for i, cmd := range []Command{
+		&CreateTeam{Envelope: to("red", "k"), Name: "Red", Division: "long"},
+		&TakeHint{Envelope: to("red", "k"), Clue: "a", Hint: "h"},
+		&Adjust{Envelope: to("red", "a"), Kind: view.AdjustSolve, Clue: "a", At: epoch + 5, Reason: "late"},
+		&Adjust{Envelope: to("red", "b"), Kind: view.AdjustSolve, Clue: "b", Reason: "broken"},
+		&PatchTeam{Envelope: to("red", "k"), Division: new("short")},
+	} {
+		if err := applyAt(t, played, epoch+10*fsm.Time(i), cmd).Err; err != nil {
+			t.Fatalf("%T: %v", cmd, err)
+		}
+	}
+
+	for _, tt := range []struct {
+		name                       string
+		keepsCharges, divisionOnly bool
+		score                      int64
+	}{
+		{name: "as recorded today", divisionOnly: true, score: 10},
+		{name: "a late solve that version 1.1 accepted", keepsCharges: true, divisionOnly: true, score: 7},
+		{name: "a move under version 1.0", score: 110},
+	} {
+		cmd := exportAll(t, played, fsm.HuntRef{ID: "h", Incarnation: 1}, 100)[0]
+		for _, rec := range cmd.Records {
+			switch e := rec.Events[0].event.(type) {
+			case *adjusted:
+				e.keepsCharges = tt.keepsCharges
+			case *registered:
+				e.divisionOnly = tt.divisionOnly
+			case *patched:
+				e.divisionOnly = tt.divisionOnly
+			}
+		}
+
+		m := installed()
+		if err := applyAt(t, m, epoch+100, cmd).Err; err != nil {
+			t.Fatalf("%s: %v", tt.name, err)
+		}
+		if team := must(m.Team("h", 1, "red")); team.Score != tt.score {
+			t.Errorf("%s: the score is %d, want %d", tt.name, team.Score, tt.score)
+		}
+	}
+}

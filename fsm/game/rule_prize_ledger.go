@@ -145,35 +145,14 @@ func (e *ledgerChanged) code(c *wire.Codec) {
 		wire.Bool(c, &w.Revoked)
 		wire.Bool(c, &w.Delivered)
 		wire.Bool(c, &w.Released)
-	})
-	codeAddedFields(c, 1, e.winners, hasAddedFields, func(c *wire.Codec, w *view.Winner) {
+
+		// Most winners have none of the remaining fields.
 		b := c.Bitmap()
 		b.Flag(&w.Awarded)
 		wire.Sparse(&b, &w.Address, wire.Fixed64)
 		wire.Sparse(&b, &w.Undos, wire.Unsigned)
 		wire.Sparse(&b, &w.Undoer, wire.Fixed64)
 		b.End()
-	})
-}
-
-// hasAddedFields reports whether w uses a field that most winners lack.
-func hasAddedFields(w view.Winner) bool {
-	return w.Awarded || w.Address != 0 || w.Undos != 0 || w.Undoer != 0
-}
-
-// codeAddedFields is wire.Added for new fields of the elements of a list. The elements were released without frames, so
-// they cannot grow in place. The new fields of all elements therefore follow together, after the list. They are omitted
-// unless isSet holds for some element.
-func codeAddedFields[T any](c *wire.Codec, number uint8, list []T, isSet func(T) bool, fields func(*wire.Codec, *T)) {
-	if len(list) == 0 { // the usual submission saves an allocation
-		return
-	}
-	present := slices.ContainsFunc(list, isSet)
-	wire.Added(c, number, &present, func(c *wire.Codec, present *bool) {
-		for i := range list {
-			fields(c, &list[i])
-		}
-		*present = slices.ContainsFunc(list, isSet)
 	})
 }
 

@@ -281,8 +281,6 @@ func (rec *record) missesPrize() bool {
 // codeTeamPrizes codes the prizes in the result of a submission, without the fields that the serving node sets.
 func codeTeamPrizes(c *wire.Codec, list *[]view.TeamPrize) {
 	wire.AddedList(c, 80, list, rules.MaxPrizes, codeTeamPrize)
-	waits := func(p view.TeamPrize) bool { return p.Wait != view.NoWait }
-	codeAddedFields(c, 81, *list, waits, func(c *wire.Codec, p *view.TeamPrize) { wire.Unsigned(c, &p.Wait) })
 }
 
 func codeTeamPrize(c *wire.Codec, p *view.TeamPrize) {
@@ -293,4 +291,5 @@ func codeTeamPrize(c *wire.Codec, p *view.TeamPrize) {
 	wire.Bool(c, &p.Collected)
 	wire.Unsigned(c, &p.Version)
 	wire.Unsigned(c, &p.Generation)
+	wire.Unsigned(c, &p.Wait)
 }

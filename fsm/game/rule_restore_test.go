@@ -177,3 +177,21 @@ func TestRestoreTeamRejections(t *testing.T) {
 		}
 	}
 }
+
+// A feature can be in a journal without being in the document, so a restore during an upgrade checks the events too.
+func TestCheckContentsReachesEvents(t *testing.T) {
+	b := &Backup{Journals: make([]BackupJournal, 1)}
+	b.Journals[0].Parts = []JournalPart{{Records: []partition.Record{recordOfEvent(&deleted{generation: 2})}}}
+	tooNew := fsm.Errorf(fsm.Conflict, "too new")
+
+	err := b.CheckContents(func(v any) error {
+		if reflect.DeepEqual(v, []event{&deleted{generation: 2}}) {
+			return tooNew
+		}
+		return nil
+	})
+
+	if fsm.KindOf(err) != fsm.Conflict {
+		t.Errorf("got %v, want the rejection of the event", err)
+	}
+}

@@ -369,3 +369,18 @@ func TestLostDocumentIsReplaced(t *testing.T) {
 		s.until("the warning ends", func() bool { return !s.warns(0, "hunt_document_lost") })
 	})
 }
+
+func TestDocumentsAreRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.create(1)
+
+		restored := s.restored(s.takeArchive(), 1)
+		defer restored.stopNodes()
+
+		if err := restored.readDocument(0, h.ID); err != nil {
+			t.Errorf("after a restore: %v", err)
+		}
+	})
+}

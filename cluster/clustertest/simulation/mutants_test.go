@@ -113,7 +113,7 @@ var (
 		"document-voters-only":      "TestDocumentOutlivesTheVoters",
 		"document-stale-collection": "TestIsolatedNodeKeepsDocuments",
 		"document-stays-pinned":     "TestCollectionOfDocuments",
-		"document-not-restored":     "TestDocumentsMigrate",
+		"document-not-restored":     "TestDocumentsAreRestored",
 		"read-unconfirmed":          "TestReadIndexNeedsVoters",
 		"read-old-commit":           "TestReadIndexOfNewLeader",
 

@@ -10,7 +10,7 @@ import (
 )
 
 // RestoreHunt adds an entry of a backup's catalog as a new incarnation, which is Restoring until an AdvanceHunt
-// ends that. Its document must be uploaded as for CreateHunt. If the ID exists, the command returns that hunt if it
+// ends that. Its document must be stored as for CreateHunt. If the ID exists, the command returns that hunt if it
 // has the same Backup, and otherwise Conflict.
 type RestoreHunt struct {
 	Hunt Hunt     `cbor:"1,keyasint,omitzero"`
@@ -19,7 +19,6 @@ type RestoreHunt struct {
 
 // Kind implements Command.
 func (*RestoreHunt) Kind() command.Kind { return command.Kind{Number: 81} }
-
 
 func (c *RestoreHunt) apply(t *Tx) Result {
 	h := copyOf(&c.Hunt)

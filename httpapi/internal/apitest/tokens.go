@@ -308,7 +308,7 @@ func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {
 // Cluster implements httpapi.Operator.
 func (c *Cluster) Cluster(ctx context.Context, _ engine.Consistency) (*rest.Cluster, error) {
 	return &rest.Cluster{
-		ID: "01J0000000000000000000000C", Version: "test", FeatureLevel: 1, ControllerLeader: nodeID,
+		ID: "01J0000000000000000000000C", Version: "test", FeatureLevel: 5, ControllerLeader: nodeID,
 		Nodes: []rest.Node{{
 			ID: nodeID, Name: "n1", Address: "127.0.0.1:7400", HTTP: "127.0.0.1:8080", State: "alive",
 			Controller: "leader", Version: "test", Load: &rest.Load{Replicas: 1, Leading: 1, Rate: 12, CPU: 0.5},
@@ -401,7 +401,7 @@ func (c *Cluster) FinalizeUpgrade(ctx context.Context, act audit.Act) (*rest.Fin
 	if err := c.Begin(ctx, "FinalizeUpgrade"); err != nil {
 		return nil, err
 	}
-	return &rest.Finalized{FeatureLevel: 1}, c.Record(ctx, act, "upgrade.finalize")
+	return &rest.Finalized{FeatureLevel: 5}, c.Record(ctx, act, "upgrade.finalize")
 }
 
 // CheckConsistency implements httpapi.Operator: the only replica agrees with itself.

@@ -130,10 +130,9 @@ has no date if the hunt keeps everything, or if it has not played and the hunt h
 }
 
 // resetStep makes one step of a reset. The first makes the hunt a draft, but only after the server has asked for that.
-// A cluster that cannot reset yet, because its upgrade is not finalized, must not be left with a stopped hunt.
 func resetStep(ctx context.Context, c *client.Client, hunt rest.HuntPath, in rest.NewReset) (*rest.Reset, error) {
 	step, err := client.Call(ctx, c, rest.ResetHunt, hunt, in)
-	needsDraft := in.PageToken == "" && fsm.KindOf(err) == fsm.Conflict && fsm.ReasonOf(err) != fsm.ReasonUpgradePending
+	needsDraft := in.PageToken == "" && fsm.KindOf(err) == fsm.Conflict
 	if !needsDraft {
 		return step, err
 	}
