@@ -1,5 +1,5 @@
 import { Snowflake, Trophy, WifiOff } from 'lucide-preact';
-import { lazy, Suspense, useEffect, useState } from 'preact/compat';
+import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
 import { categoryOptions, categoryTitle, divisionTitle } from '../data/divisions';
@@ -15,16 +15,12 @@ import { Chip } from '../ui/Callout';
 import { Empty, Loading } from '../ui/Empty';
 import { Mark } from '../ui/Mark';
 import { Segmented } from '../ui/Segmented';
-import { awardsOf } from './awards';
 import './board.css';
 import { Countdown } from './Countdown';
 import { events, useConnection, useHighlights, useHunt } from './data';
 import { Announcement, LatestSolves, Slideshow } from './Highlights';
 import { Ranks } from './Ranks';
 import { SignIn } from './SignIn';
-
-// Only a hunt that has awarded prizes loads it. The screen goes on if that fails.
-const Ceremony = lazy(() => import('./Ceremony').catch(() => ({ default: () => <></> })));
 
 /** The most teams that the screen pages through. One cycle of them takes about three minutes. */
 const MAX_ROWS = 200;
@@ -50,8 +46,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
       {t.bigScreen.offline}
     </Chip>
   );
-  const { notices, solves, photos, deadline, awards: allAwards = [] } = useHighlights();
-  const awards = awardsOf(allAwards, division, category);
+  const { notices, solves, photos, deadline } = useHighlights();
   const slideshow = photos.length > 0 && <Slideshow photos={photos} />;
   const held = resultsHeld(hunt, board, useNow(5000));
 
@@ -70,11 +65,6 @@ function Standings({ hunt }: { hunt: Hunt }) {
         <h1 className="grow" dir="auto">
           {hunt.title}
         </h1>
-        {awards.length > 0 && (
-          <Suspense fallback={null}>
-            <Ceremony hunt={hunt} awards={awards} />
-          </Suspense>
-        )}
         <Countdown hunt={hunt} deadline={deadline} />
       </header>
       <Announcement notice={notices[0]} />

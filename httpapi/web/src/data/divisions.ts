@@ -1,6 +1,6 @@
 /** The titles of a hunt's divisions and categories. */
 
-import type { Hunt, Schemas } from './model';
+import type { Hunt } from './model';
 
 /** Returns a division that the hunt declares. */
 export function divisionOf(hunt: Pick<Hunt, 'divisions'>, id?: string) {
@@ -25,14 +25,4 @@ export function categoryTitles({ categories = [] }: Pick<Hunt, 'categories'>, id
 /** Returns the options of a list in which '' stands for all teams. */
 export function categoryOptions({ categories = [] }: Pick<Hunt, 'categories'>, all: string) {
   return [{ value: '', label: all }, ...categories.map(({ id, title }) => ({ value: id, label: title }))];
-}
-
-/** Returns the title of the list in which a prize's ranks count, or '' if that has all teams. */
-export function listTitle(hunt: Pick<Hunt, 'divisions' | 'categories'>, ranks: Schemas['Ranks']): string {
-  return [divisionTitle(hunt, ranks.division), categoryTitle(hunt, ranks.category ?? '')].filter(Boolean).join(' · ');
-}
-
-/** Returns the place whose medal a winner gets. A team that has moved up to gold gets gold, although it is second. */
-export function medalOf(rank?: number, ranks?: Schemas['Ranks']): number | undefined {
-  return rank && Math.min(rank, ranks?.last ?? rank);
 }

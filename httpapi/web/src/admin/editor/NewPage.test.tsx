@@ -152,6 +152,20 @@ test('a copy has no teams and results to include', async () => {
   expect(screen.queryByLabelText(/^Include teams and results/)).toBeNull();
 });
 
+test('an import names what it has dropped before it opens the hunt', async () => {
+  const warnings = [{ path: 'prizes', detail: 'the prize "pin" was dropped' }];
+  server.on('POST /v1/archives', example('POST /v1/archives', { hunt: 'fair', created: true, warnings }));
+  await openNewHunt();
+  store({ id: 'fair' });
+
+  await importFile('fair.zip', zipOf('hunt.yaml', 'manifest.json'));
+  await press('Create hunt');
+  expect(dialog().getByRole('listitem')).toHaveTextContent('The prize "pin" was dropped');
+
+  await press('Open the hunt');
+  expect(location.pathname).toBe('/admin/h/fair/build');
+});
+
 test('an unchanged export does not open the hunt that it came from', async () => {
   server.on('POST /v1/archives', ({ query: { id = 'last-year' } }) =>
     example('POST /v1/archives', { hunt: id, created: id !== 'last-year' }),

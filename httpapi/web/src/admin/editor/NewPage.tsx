@@ -7,6 +7,7 @@ import { ownName } from '../../i18n/choice';
 import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
+import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, useAction, useQuery, useStaff } from '../data';
@@ -18,6 +19,7 @@ import { useAdvanced } from './advanced';
 import { withDefaults, withTemplateSettings } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
+import { sentence } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import { itemsOf, newId, nextId, slug, titleOf } from './items';
 import { Scratch, type ListFile } from './Scratch';
@@ -55,6 +57,7 @@ const icons: Record<string, LucideIcon | undefined> = {
 
 export default function NewPage() {
   const [source, setSource] = useState<Source>();
+  const [warned, setWarned] = useState<Schemas['ArchiveImport']>();
   const [listFile, setListFile] = useState<ListFile>();
   const templates = useQuery('templates', () => body(api.GET('/v1/templates')), { interval: 3_600_000 });
   const { role, quota } = useStaff();
@@ -88,7 +91,8 @@ export default function NewPage() {
         {words.import}
       </h2>
       <DropZone onRead={(read) => (read.list ? setListFile(read.list) : setSource(read))} />
-      {source && <CreateDialog source={source} onClose={() => setSource(undefined)} />}
+      {source && <CreateDialog onWarnings={setWarned} source={source} onClose={() => setSource(undefined)} />}
+      {warned && <ImportWarnings {...warned} />}
     </Page>
   );
 }
@@ -231,7 +235,29 @@ function isTaken(cause: unknown): boolean {
   return problem.code === 'conflict' && !awaitsUpgrade(problem);
 }
 
-function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
+/** Shows the warnings of an archive's import, such as what it has dropped, and then opens the hunt. */
+function ImportWarnings({ hunt, warnings = [] }: Schemas['ArchiveImport']) {
+  const open = () => navigate(`h/${hunt}/build`);
+  return (
+    <Dialog persistent className="wide" title={words.imported} onClose={open}>
+      <Notes notes={warnings.map(({ path, detail }) => ({ item: path, detail: sentence(detail) }))} />
+      <div className="dialog-actions">
+        <Button variant="primary" onClick={open}>
+          {words.openImported}
+        </Button>
+      </div>
+    </Dialog>
+  );
+}
+
+interface CreateProps {
+  source: Source;
+  /** Is called in place of opening the hunt, if an archive was imported with warnings. */
+  onWarnings: (imported: Schemas['ArchiveImport']) => void;
+  onClose: () => void;
+}
+
+function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
   const [{ heading, document: full = {}, files = [], notes = [], archive, courses, offered = [] }, setSource] =
     useState(source);
   const [languages, setLanguages] = useState(offered.includes(language) ? [language] : offered.slice(0, 1));
@@ -289,19 +315,21 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
     if (hasTeams) await addTeams(hunt, teams);
     return hunt;
   }
-  async function createFromArchive(file: File): Promise<string> {
+  async function createFromArchive(file: File): Promise<Schemas['ArchiveImport']> {
     const report = (fraction: number) => setProgress({ name: file.name, fraction });
     const query = { id: id || undefined, results };
     const imported = await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report);
     const name = isCreator ? imported.hunt.replace(/-\w{8}$/, '') : imported.hunt; // without the server's suffix
     checkNew(imported.hunt, imported.created, name);
-    return imported.hunt;
+    return imported;
   }
   async function create() {
     try {
-      const hunt = await (archive ? createFromArchive(archive) : createFromDocument());
+      const imported = archive && (await createFromArchive(archive));
+      const hunt = imported ? imported.hunt : await createFromDocument();
       forgetDraft(hunt); // of a deleted hunt with this id
-      navigate(`h/${hunt}/build${isTemplate ? '?ready' : ''}`);
+      if (imported?.warnings) onWarnings(imported);
+      else navigate(`h/${hunt}/build${isTemplate ? '?ready' : ''}`);
     } catch (cause) {
       if (cause instanceof UserError) throw cause;
       if (asApiError(cause).transient) interrupted.add(id);

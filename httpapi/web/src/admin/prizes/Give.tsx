@@ -1,81 +1,72 @@
 import { useId, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
-import { Callout } from '../../ui/Callout';
 import { api, body, useHunt, useQuery, type Schemas } from '../data';
+import { readBoard } from '../results/Standings';
 import { FormDialog, Loaded, SearchBox } from '../ui';
-import { titleOfList, titleOfWin } from './ranks';
 
-type Candidate = Schemas['Candidate'];
+type Candidate = Schemas['Candidate'] & { rank?: number };
 
 const words = text.give;
 const SHOWN = 5;
 
-const keyOf = ({ team, list = '' }: Candidate) => `${team} ${list}`;
-
 interface Props {
   prize: Schemas['Prize'];
-  /** Limits a prize that is awarded in each division or category to one of them. */
-  list?: string;
   onClose: () => void;
 }
 
-/** Gives a prize that is left to a team. It proposes the next in line, and finds any other by its name. */
-export function GiveDialog({ prize, list: only, onClose }: Props) {
+/**
+ * Gives a prize that is left to a team. It proposes the next solvers of the prize's clue or, without a clue, the
+ * leaders of the results. It finds any other team by its name.
+ */
+export function GiveDialog({ prize, onClose }: Props) {
   const hunt = useHunt();
   const path = { hunt: hunt.id, prize: prize.id };
-  const whileFrozen = !!prize.ranks && !!hunt.frozen;
-  const each = prize.ranks?.each;
   const name = useId();
   const [typed, setTyped] = useState('');
   const [picked, setPicked] = useState<string>();
   const search = typed.trim();
 
+  async function readLeaders(): Promise<Candidate[]> {
+    const holders = (prize.winners ?? []).filter(({ revoked }) => !revoked).map(({ team }) => team);
+    const { data } = await readBoard(hunt.id, { page_size: SHOWN + holders.length, consistency: 'strong' });
+    return data.leaderboard
+      .filter(({ team, rank }) => rank && !holders.includes(team))
+      .slice(0, SHOWN)
+      .map(({ team, name, rank }) => ({ team, team_name: name, rank }));
+  }
   async function read(): Promise<Candidate[]> {
+    if (!search && prize.by_staff) return readLeaders();
     if (!search) {
       const { candidates } = await body(api.GET('/v1/hunts/{hunt}/prizes/{prize}/candidates', { params: { path } }));
-      const leadsList = ({ list }: Candidate, i: number) => list !== candidates[i - 1]?.list;
-      if (each && !only) return candidates.filter(leadsList);
-      return candidates.filter(({ list }) => list === only).slice(0, SHOWN);
+      return candidates.slice(0, SHOWN);
     }
     const params = { path: { hunt: path.hunt }, query: { search, page_size: SHOWN } };
     const { teams } = await body(api.GET('/v1/hunts/{hunt}/teams', { params }));
-    return teams.flatMap(({ id, name, division, categories = [] }) => {
-      const lists = only || !each ? [only] : each === 'category' ? categories : division ? [division] : [];
-      return lists.map((list) => ({ team: id, team_name: name, list }));
-    });
+    return teams.map(({ id, name }) => ({ team: id, team_name: name }));
   }
   const query = useQuery(search, read, { interval: 60_000 });
 
-  // Only the next in line is selected without a click.
-  const listed = query.data?.find((team) => keyOf(team) === picked) ?? (search ? undefined : query.data?.[0]);
+  // Only the next solver is selected without a click. A prize without a clue need not be meant for the leader.
+  const proposed = search || prize.by_staff ? undefined : query.data?.[0];
+  const listed = query.data?.find(({ team }) => team === picked) ?? proposed;
   const give = () =>
-    api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', {
-      params: { path },
-      body: { team: listed!.team, list: listed!.list, while_frozen: whileFrozen },
-    });
-  function describe({ rank, solved_at, list }: Candidate) {
-    const reason = rank ? text.place({ rank }) : solved_at && format.exactTime(solved_at);
-    return [reason, titleOfList(hunt, prize.ranks, list)].filter(Boolean).join(' · ');
-  }
+    api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', { params: { path }, body: { team: listed!.team } });
+  const describe = ({ rank, solved_at }: Candidate) =>
+    rank ? text.place({ rank }) : solved_at && format.exactTime(solved_at);
+  const heading = prize.by_staff ? words.leaders : words.next;
   return (
-    <FormDialog
-      title={titleOfWin(hunt, prize, only)}
-      action={words.confirm}
-      disabled={!listed}
-      onSubmit={give}
-      onClose={onClose}
-    >
+    <FormDialog title={prize.title} action={words.confirm} disabled={!listed} onSubmit={give} onClose={onClose}>
       <div className="row">
         <SearchBox label={words.search} value={typed} onChange={setTyped} />
       </div>
       <Loaded query={query}>
         {(candidates) => (
           <fieldset className="prize-candidates">
-            <legend>{search ? words.found : words.next}</legend>
+            <legend>{search ? words.found : heading}</legend>
             {candidates.map((team) => (
-              <label key={keyOf(team)} className="checkbox">
-                <input type="radio" name={name} checked={team === listed} onChange={() => setPicked(keyOf(team))} />
+              <label key={team.team} className="checkbox">
+                <input type="radio" name={name} checked={team === listed} onChange={() => setPicked(team.team)} />
                 <span>
                   <bdi>{team.team_name}</bdi> <span className="muted small">{describe(team)}</span>
                 </span>
@@ -85,8 +76,9 @@ export function GiveDialog({ prize, list: only, onClose }: Props) {
           </fieldset>
         )}
       </Loaded>
-      <p className="muted small">{words.help}</p>
-      {whileFrozen && <Callout tone="warn">{text.award.obstacles.frozen}</Callout>}
+      <p className="muted small">
+        {prize.by_staff && words.leadersHelp} {words.help}
+      </p>
     </FormDialog>
   );
 }

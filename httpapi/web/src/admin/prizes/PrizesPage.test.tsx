@@ -4,6 +4,7 @@ import {
   advance,
   at,
   browser,
+  example,
   expectAccessible,
   fill,
   rows,
@@ -12,20 +13,18 @@ import {
   server,
   textOf,
   user,
-  within,
 } from '../../testing';
-import { choose, field, NO_LATE_PLAY, oldTown, openConsole, press, shown } from '../../testing/console';
+import { choose, field, oldTown, openConsole, press, shown } from '../../testing/console';
 
 type Winner = Schemas['Winner'];
 
 const PRIZE = '/v1/hunts/{hunt}/prizes/{prize}';
-const PREVIEW = 'GET /v1/hunts/{hunt}/prizes:preview';
 const REDEEM = 'POST /v1/hunts/{hunt}/prizes:redeem';
 
 /** The hunt's only prize. */
 let prize: Schemas['Prize'];
 
-const candidate = (team_name: string, rank?: number) => ({ team: team_name.toLowerCase(), team_name, rank });
+const candidate = (team_name: string) => ({ team: team_name.toLowerCase(), team_name });
 
 function winner(name: string, fields: Partial<Winner> = {}): Winner {
   return { number: (prize.winners?.length ?? 0) + 1, ...candidate(name), at: at(0), ...fields };
@@ -61,17 +60,6 @@ async function openScanner() {
   await press('Scan a winner’s phone');
   await press('Handheld scanner');
 }
-
-/** Opens a hunt that has ended, whose prize is for the first three places. */
-async function openAfterEnd(each?: 'division') {
-  prize = { ...prize, clue: undefined, ranks: { first: 1, last: 3, each }, left: each ? undefined : prize.left };
-  server.on('GET /v1/hunts/{hunt}/late_play', NO_LATE_PLAY);
-  await openConsole('h/old-town/prizes', {
-    hunt: oldTown({ state: 'closed' }, { prizes: [{ id: 'mug', rank: [1, 3] }] }),
-  });
-}
-
-const byRank = { prize: 'mug', title: 'A mug', ranks: { first: 1, last: 3 }, due: [], holders: [] };
 
 test('a ticket is handed over once', async () => {
   const otters = win('Otters');
@@ -139,38 +127,39 @@ test('a voucher is taken back, and the list of winners says so', async () => {
   await press('Cancel');
 
   await press('Winners (CSV)');
-  expect(await browser.downloads[0]!.blob.text()).toMatch(/^1,otters,Otters,.+,COFFEE-100000,,true,,\r$/m);
+  expect(await browser.downloads[0]!.blob.text()).toMatch(/^1,otters,Otters,.+,COFFEE-100000,,true\r$/m);
   await expectAccessible();
 });
 
-test('prizes by rank are awarded, with a choice among tied teams', async () => {
-  const due = [candidate('Otters', 1), candidate('Owls', 2)];
-  const tied = [candidate('Dogs', 3), candidate('Larks', 3)];
-  server.on(PREVIEW, { prizes: [{ ...byRank, due, tied, choices: 1 }] });
-  server.on('POST /v1/hunts/{hunt}/prizes:award', { prizes: [byRank] });
-  server.on(`POST ${PRIZE}/awards`, winner('Dogs'));
-  await openAfterEnd();
+test('a giveaway without a clue lists the leaders that lack it, and staff choose among them', async () => {
+  prize = { ...prize, clue: undefined, by_staff: true };
+  win('Otters');
+  const board = example('GET /v1/hunts/{hunt}/leaderboard');
+  const row = (name: string, i: number) => ({ ...board.leaderboard[0]!, team: name.toLowerCase(), name, rank: i + 1 });
+  server.on('GET /v1/hunts/{hunt}/leaderboard', { ...board, leaderboard: ['Otters', 'Owls', 'Dogs'].map(row) });
+  server.on(`POST ${PRIZE}/awards`, () => win('Owls'));
+  await openConsole('h/old-town/prizes');
+  expect(shown()).not.toContain('ignores ranks');
 
-  await press('Award prizes');
-  await user.selectOptions(field('Tied for place 3: your choice'), 'Dogs');
-  await expectAccessible();
-  await press('Award prizes');
+  await press('Give to a team');
+  expect(shown()).toContain('Top of the results Owls Place 2 Dogs Place 3');
+  expect(field(/^Owls/)).not.toBeChecked();
 
-  expect(server.last('POST /v1/hunts/{hunt}/prizes:award').body).toEqual({
-    while_frozen: false,
-    despite_late_play: false,
-  });
-  expect(server.requests(`POST ${PRIZE}/awards`)).toMatchObject([{ params: { prize: 'mug' }, body: { team: 'dogs' } }]);
-  expect(shown()).toContain('The prizes are awarded.');
+  await user.click(field(/^Owls/));
+  await press('Give it');
+  expect(server.bodies(`POST ${PRIZE}/awards`)).toEqual([{ team: 'owls' }]);
 });
 
-test('the prize of a team that is disqualified later goes to the next in line', async () => {
-  win('Otters', { rank: 1, warnings: ['disqualified'] });
-  server.on(PREVIEW, { prizes: [{ ...byRank, ranks_changed: true, holders: [winner('Otters', { rank: 1 })] }] });
-  server.on(`GET ${PRIZE}/candidates`, { candidates: [candidate('Owls', 1), candidate('Dogs', 2)] });
-  server.on(`POST ${PRIZE}/awards`, () => win('Owls', { rank: 1 }));
-  await openAfterEnd();
-  expect(shown()).toContain('A mug: Otters no longer has a place');
+test('a giveaway on the finish warns that it ignores ranks', async () => {
+  await openConsole('h/old-town/prizes', { hunt: oldTown({}, { finish_clue: 'gate' }) });
+  expect(shown()).toContain('ignores ranks');
+});
+
+test('the giveaway of a team that is disqualified later goes to the next in line', async () => {
+  win('Otters', { warnings: ['disqualified'] });
+  server.on(`GET ${PRIZE}/candidates`, { candidates: [candidate('Owls'), candidate('Dogs')] });
+  server.on(`POST ${PRIZE}/awards`, () => win('Owls'));
+  await openConsole('h/old-town/prizes');
   expect(rows()).toEqual([expect.stringContaining('Otters The team is disqualified.')]);
 
   await choose('Actions for Otters', 'Take back');
@@ -178,56 +167,8 @@ test('the prize of a team that is disqualified later goes to the next in line', 
   expect(field(/^Owls/)).toBeChecked();
   await expectAccessible();
 
-  await press('Give the prize');
+  await press('Give it');
   await advance(SECOND);
   expect(server.last(`POST ${PRIZE}/awards`).body.team).toBe('owls');
   expect(screen.getByRole('link', { name: 'Owls' })).toBeVisible();
-});
-
-const inDivision = (division: string) => ({
-  ...byRank,
-  ranks: { ...byRank.ranks, each: 'division' as const, division },
-});
-
-test('a prize for each division is previewed by list, and a tie is decided in its own list', async () => {
-  const tie = (division: string, ...names: string[]) => ({
-    ...inDivision(division),
-    tied: names.map((name) => candidate(name, 3)),
-    choices: 1,
-  });
-  const undecided = tie('W21', 'Otters', 'Owls');
-  server.on(PREVIEW, { prizes: [undecided, tie('M21', 'Dogs', 'Larks'), { ...inDivision('M35'), waiting: 1 }] });
-  server.on('POST /v1/hunts/{hunt}/prizes:award', { prizes: [undecided] });
-  server.on(`POST ${PRIZE}/awards`, winner('Dogs'));
-  await openAfterEnd('division');
-
-  await press('Award prizes');
-  expect(shown()).toContain('M35 A mug Depends on a tie');
-  await user.selectOptions(within(screen.getByRole('group', { name: 'A mug, M21' })).getByRole('combobox'), 'Dogs');
-  await expectAccessible();
-  await press('Award prizes');
-
-  expect(server.bodies(`POST ${PRIZE}/awards`)).toMatchObject([{ team: 'dogs', list: 'M21' }]);
-  expect(shown()).toContain('Some ties are still open.');
-});
-
-test('a prize that is taken back in a division goes to the next in that division', async () => {
-  win('Otters', { rank: 1, list: 'W21' });
-  const next = (name: string, list: string) => ({ ...candidate(name, 2), list });
-  server.on(PREVIEW, { prizes: ['W21', 'M21'].map((list) => ({ ...inDivision(list), missing_codes: 2 })) });
-  server.on(`GET ${PRIZE}/candidates`, { candidates: [next('Dogs', 'M21'), next('Owls', 'W21')] });
-  server.on(`GET ${PRIZE}/winners`, () => ({ winners: prize.winners! }));
-  server.on(`POST ${PRIZE}/awards`, winner('Owls'));
-  await openAfterEnd('division');
-  expect(rows()).toEqual([expect.stringMatching(/^W21 1 Otters/)]);
-  expect(screen.getAllByText(/needs 2 more voucher codes/)).toHaveLength(1);
-
-  await choose('Actions for Otters', 'Take back');
-  await press('Take back');
-  expect(screen.getByRole('dialog', { name: 'A mug, W21' })).not.toHaveTextContent('Dogs');
-  await press('Give the prize');
-  expect(server.last(`POST ${PRIZE}/awards`).body).toMatchObject({ team: 'owls', list: 'W21' });
-
-  await press('Winners (CSV)');
-  expect(await browser.downloads[0]!.blob.text()).toMatch(/,true,1,W21\r$/m);
 });

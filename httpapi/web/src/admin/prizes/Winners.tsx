@@ -8,7 +8,6 @@ import { Link } from '../../ui/router';
 import { api, body, saveFile, useHunt, useQuery, UserError, type Schemas } from '../data';
 import { attempt, ConfirmAction, Loaded, Menu, SearchBox, Table, type Column } from '../ui';
 import { winnersCsv } from './csv';
-import { declaredLists, titleOfList, titleOfWin } from './ranks';
 
 type Prize = Schemas['Prize'];
 type Winner = Schemas['Winner'];
@@ -48,8 +47,8 @@ export function DownloadWinners({ prize }: { prize: Prize }) {
 
 interface Props {
   prize: Prize;
-  /** Is called after the prize was taken back from a team, with the list of that win. */
-  onRevoked: (list?: string) => void;
+  /** Is called after the prize was taken back from a team. */
+  onRevoked: () => void;
 }
 
 export function Winners({ prize, onRevoked }: Props) {
@@ -62,14 +61,8 @@ export function Winners({ prize, onRevoked }: Props) {
   const needed = !prize.next_page_token ? 0 : wanted ? Infinity : limit >= first.length ? limit : 0;
   const read = async () => (needed ? readWinners(hunt.id, prize.id, (count) => count > needed) : undefined);
   const longer = useQuery(String(needed), read, { interval: 60_000, keep: !wanted });
-  const matches = ({ team, team_name, code, list }: Winner) =>
-    [team, team_name, code, titleOfList(hunt, prize.ranks, list)].some((value) =>
-      value?.toLowerCase().includes(wanted),
-    );
-  // A win that waited for a tie has a later number, but belongs with its list.
-  const lists = declaredLists(hunt, prize.ranks);
-  const byList = ({ list: a = '' }: Winner, { list: b = '' }: Winner) =>
-    lists.indexOf(a) - lists.indexOf(b) || a.localeCompare(b);
+  const matches = ({ team, team_name, code }: Winner) =>
+    [team, team_name, code].some((value) => value?.toLowerCase().includes(wanted));
   const query = needed ? longer : { data: first };
   return (
     <>
@@ -78,7 +71,7 @@ export function Winners({ prize, onRevoked }: Props) {
           <SearchBox label={text.search} value={search} onChange={setSearch} />
         </div>
       )}
-      <Loaded query={{ ...query, data: query.data?.filter(matches).sort(byList) }}>
+      <Loaded query={{ ...query, data: query.data?.filter(matches) }}>
         {(rows) => (
           <>
             <WinnerTable prize={prize} onRevoked={onRevoked} rows={rows.slice(0, limit)} />
@@ -96,18 +89,12 @@ export function Winners({ prize, onRevoked }: Props) {
 
 function WinnerTable({ prize, rows, onRevoked }: Props & { rows: Winner[] }) {
   const hunt = useHunt();
-  const each = prize.ranks?.each;
-  const listColumn = (header: string): Column<Winner> => ({
-    header,
-    cell: ({ list }) => <bdi>{titleOfList(hunt, prize.ranks, list)}</bdi>,
-  });
   const columns: Column<Winner>[] = [
-    ...(each ? [listColumn(text.columns[each])] : []),
     {
       header: text.columns.team,
       cell: (winner) => (
         <>
-          <span className="prize-number muted numeric">{format.number(winner.rank ?? winner.number)}</span>
+          <span className="prize-number muted numeric">{format.number(winner.number)}</span>
           <Link to={`h/${hunt.id}/teams/${winner.team}`}>
             <bdi>{nameOf(winner)}</bdi>
           </Link>
@@ -156,12 +143,10 @@ function Actions({ prize, winner, onRevoked }: Props & { winner: Winner }) {
   const query = { number: winner.number };
   const [asking, setAsking] = useState<'collect' | 'uncollect' | 'revoke'>();
   const team = nameOf(winner);
-  const title = titleOfWin(hunt, prize, winner.list);
+  const { title } = prize;
   const close = () => setAsking(undefined);
   const revoke = () =>
-    api
-      .POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path, query } })
-      .then(() => onRevoked(winner.list));
+    api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/revoke', { params: { path, query } }).then(onRevoked);
   function uncollect(key: string) {
     const params = { path, query, header: { 'Idempotency-Key': key } };
     return api.POST('/v1/hunts/{hunt}/prizes/{prize}/winners/{team}/uncollect', { params });
@@ -199,7 +184,7 @@ function Actions({ prize, winner, onRevoked }: Props & { winner: Winner }) {
       )}
       {asking === 'revoke' && (
         <ConfirmAction danger title={title} action={text.revoke.action} onSubmit={revoke} onClose={close}>
-          <p>{(prize.ranks ? text.revoke.rankHelp : text.revoke.help)({ team })}</p>
+          <p>{(prize.by_staff ? text.revoke.byStaffHelp : text.revoke.help)({ team })}</p>
           <p>{prize.has_codes ? text.revoke.codesHelp : text.revoke.countHelp}</p>
           {winner.collected_at && <strong>{text.revoke.collected}</strong>}
         </ConfirmAction>

@@ -8,5 +8,5 @@ test.each([
   ['a;=1', '"a;=1"'],
 ])('the name %s is the cell %s', (team_name, expected) => {
   const [, row] = winnersCsv([{ number: 1, team: 'a', team_name, at: 'T', revoked: true }]).split('\r\n');
-  expect(row).toBe(`1,a,${expected},T,,,true,,`);
+  expect(row).toBe(`1,a,${expected},T,,,true`);
 });

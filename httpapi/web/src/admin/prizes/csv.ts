@@ -1,6 +1,6 @@
 import type { Schemas } from '../../data/model';
 
-const COLUMNS = ['number', 'team', 'team_name', 'at', 'code', 'collected_at', 'revoked', 'rank', 'list'] as const;
+const COLUMNS = ['number', 'team', 'team_name', 'at', 'code', 'collected_at', 'revoked'] as const;
 
 /** A cell that a spreadsheet may evaluate. Teams choose their own names. */
 const FORMULA = /^'*[\s\p{Z}\p{Cf}]*[-=+@－＝＋＠]/u;

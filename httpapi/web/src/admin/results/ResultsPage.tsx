@@ -13,7 +13,6 @@ import { api, body, useAction, useHunt, useNow, useQuery, UserError, useStaff } 
 import { usesMatching } from '../data/uses';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
-import { Awarding } from '../prizes/Awarding';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { useRoute } from '../route';
 import { FormDialog, Page, toast } from '../ui';
@@ -94,7 +93,6 @@ export default function ResultsPage() {
       <LatePlayNotice report={late} withDismissed />
       {over && <SilentPhones report={late} ended />}
       <ImplausibleTimes report={late} />
-      {over && <Awarding />}
       {hunt.frozen && (
         <Callout tone="info" icon={Snowflake} title={t.frozen({ time: format.time(hunt.freeze_at!) })}>
           {over ? t.heldHelp : t.frozenHelp}

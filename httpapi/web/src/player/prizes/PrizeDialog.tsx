@@ -1,7 +1,6 @@
-import { Check, Copy, Gift, Trophy } from 'lucide-preact';
+import { Check, Copy, Gift } from 'lucide-preact';
 import { useEffect } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
-import { listTitle, medalOf } from '../../data/divisions';
 import { Cell } from '../../data/observable';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -11,37 +10,31 @@ import { Dialog } from '../../ui/Dialog';
 import type { Schemas } from '../data';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
-import { usePrizes } from './usePrizes';
 
 export type TeamPrize = Schemas['TeamPrize'];
 
-/** Identifies a win. A team can win one prize in several categories. */
-export const keyOf = ({ id, list }: TeamPrize) => (list ? `${id} ${list}` : id);
-
-/** The key of the prize that the player has opened, if any. */
+/** The id of the prize that the player has opened, if any. */
 export const openPrize = new Cell('');
 
 const NONE: string[] = [];
 
 /** Shows a prize that the team holds. It opens by itself once on each of the team's phones. */
 export function PrizeDialog() {
-  const { hunt, team } = usePlay();
+  const { team } = usePlay();
   const [opened, setOpened] = useCell(openPrize);
   const [seen, setSeen] = useTeamValue('prizes', NONE);
   const held = team.prizes?.filter(({ state }) => state === 'won') ?? [];
-  const prize = held.find((won) => keyOf(won) === opened) ?? held.find((won) => !seen.includes(keyOf(won)));
-  const ranks = usePrizes(!!prize?.rank).find(({ id }) => id === prize?.id)?.ranks;
+  const prize = held.find((won) => won.id === opened) ?? held.find((won) => !seen.includes(won.id));
   if (!prize) return null;
-  const { title = prize.id, code, ticket, collected, rank } = prize;
-  const key = keyOf(prize);
-  const isNew = !seen.includes(key);
+  const { id, title = id, code, ticket, collected } = prize;
+  const isNew = !seen.includes(id);
   function close() {
-    if (isNew) setSeen([...seen, key]);
+    if (isNew) setSeen([...seen, id]);
     setOpened('');
   }
   return (
     <Dialog
-      key={key}
+      key={id}
       noHeading
       persistent={isNew}
       className="prize-dialog"
@@ -50,14 +43,9 @@ export function PrizeDialog() {
     >
       <div className="prize-hero brand" data-new={isNew}>
         {isNew && <Confetti />}
-        <span className="prize-medal" data-rank={medalOf(rank, ranks)}>
-          {rank ? <Trophy /> : <Gift />}
+        <span className="prize-medal">
+          <Gift />
         </span>
-        {rank && (
-          <span className="eyebrow">
-            {[t.prizes.place({ rank }), ranks && listTitle(hunt, ranks)].filter(Boolean).join(' · ')}
-          </span>
-        )}
         <h2>{t.prizes.won}</h2>
         <strong dir="auto">{title}</strong>
         {!team.visitor && <bdi className="eyebrow muted">{team.name}</bdi>}

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { Schemas } from '../../data/model';
-import { dialog, expectAccessible, screen, server, textOf, user } from '../../testing';
+import { dialog, expectAccessible, screen, server, user } from '../../testing';
 import { answer, backend, clue, follow, openApp, screenText } from '../../testing/player';
 
 type TeamPrize = Schemas['TeamPrize'];
@@ -14,7 +14,7 @@ beforeEach(() => {
   server.on('GET /v1/hunts/{hunt}/prizes', {
     prizes: [
       { id: 'coffee', title: 'A free coffee', clue: 'gate', count: 100_000, left: 99_999 },
-      { id: 'medal', title: 'A medal', ranks: { first: 1, last: 1 }, count: 1 },
+      { id: 'medal', title: 'A medal', by_staff: true, count: 1, left: 1 },
     ],
   });
   backend.set({ hunt: { has_prizes: true }, clues: [clue('gate', { prizes: ['compass', 'coffee'] }), clue('well')] });
@@ -48,33 +48,15 @@ test('after the end, a prize is opened again, collected, and taken back', async 
 
   await backend.change({ team: { prizes: [{ ...compass, state: 'missed', revoked: true }] } });
   expect(screen.queryByRole('dialog')).toBeNull();
-  expect(screenText()).toContain('The organizers took this prize back.');
+  expect(screenText()).toContain('The organizers took this giveaway back.');
 });
 
-test('a prize by rank is announced before the end, and shows its place when it is awarded', async () => {
+test('a giveaway without a clue is offered, and opens when staff give it', async () => {
   await openApp('');
-  expect(screenText()).toContain('A medal For 1st place at the end');
+  expect(screenText()).toContain('A medal The organizers choose who gets it');
 
-  const medal = { id: 'medal', title: 'A medal', state: 'won', rank: 1 } as const;
+  const medal = { id: 'medal', title: 'A medal', state: 'won' } as const;
   await backend.change({ hunt: { state: 'closed' }, team: { prizes: [medal] } });
 
-  expect(textOf(screen.getByRole('dialog', { name: 'You won! A medal' }))).toContain('1st place');
-});
-
-test('a prize for each category is offered and shown once for each of the team’s categories', async () => {
-  const ranks = { first: 1, last: 1, each: 'category' } as const;
-  server.on('GET /v1/hunts/{hunt}/prizes', { prizes: [{ id: 'gold', title: 'Gold', ranks, count: 1 }] });
-  const categories = ['Mixed', 'Veterans', 'Children'].map((title) => ({ id: title.toLowerCase(), title }));
-  await openApp('', { hunt: { categories }, team: { categories: ['mixed', 'veterans'] } });
-  expect(screenText()).toMatch(/at the end · Mixed .* at the end · Veterans/);
-  expect(screenText()).not.toContain('Children');
-
-  const prizes = categories
-    .slice(0, 2)
-    .map(({ id, title }): TeamPrize => ({ id: 'gold', title: `Gold, ${title}`, list: id, state: 'won', rank: 1 }));
-  await backend.change({ hunt: { state: 'closed' }, team: { prizes } });
-  expect(screen.getByRole('dialog', { name: 'You won! Gold, Mixed' })).toBeVisible();
-
-  await pressInDialog('Close');
-  expect(screen.getByRole('dialog', { name: 'You won! Gold, Veterans' })).toBeVisible();
+  expect(screen.getByRole('dialog', { name: 'You won! A medal' })).toBeVisible();
 });

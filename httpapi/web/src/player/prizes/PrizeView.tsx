@@ -1,18 +1,16 @@
-import { ChevronRight, Gift, Hourglass, Trophy, type LucideIcon } from 'lucide-preact';
+import { ChevronRight, Gift, Hourglass, type LucideIcon } from 'lucide-preact';
 import type { ReactElement, ReactNode } from 'preact/compat';
 import 'virtual:messages/prizes';
-import { listTitle } from '../../data/divisions';
 import { t } from '../../i18n';
 import { Callout, type Tone } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import type { Schemas } from '../data';
 import { usePlay } from '../usePlay';
-import { keyOf, openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
+import { openPrize, PrizeDialog, type TeamPrize } from './PrizeDialog';
 import './prizes.css';
 import { usePrizes } from './usePrizes';
 
 type Prize = Schemas['Prize'];
-type Ranks = Schemas['Ranks'];
 
 export interface Props {
   /**
@@ -50,20 +48,12 @@ function PrizeList({ show, clue }: Props) {
   const outcomes = prizes.filter(isListed);
   const offers = useOffers(show === 'all')
     .filter(isListed)
-    .flatMap((prize) =>
-      prize.ranks ? (
-        listsOf(team, prize.ranks).map((ranks) => (
-          <RankOffer key={`${prize.id} ${ranks.category}`} title={prize.title} ranks={ranks} />
-        ))
-      ) : (
-        <Offer key={prize.id} prize={prize} onClue={!!clue} />
-      ),
-    );
+    .map((prize) => <Offer key={prize.id} prize={prize} onClue={!!clue} />);
   if (outcomes.length + offers.length === 0) return null;
   return (
     <div className="prizes" role="group" aria-label={t.prizes.title}>
       {outcomes.map((prize) => (
-        <Outcome key={keyOf(prize)} prize={prize} />
+        <Outcome key={prize.id} prize={prize} />
       ))}
       {offers.length > MAX_UNFOLDED ? (
         <details className="disclosure">
@@ -77,32 +67,14 @@ function PrizeList({ show, clue }: Props) {
   );
 }
 
-/** Returns a prize's ranks once for each list in which the team competes for it. */
-function listsOf({ division, categories = [] }: { division?: string; categories?: string[] }, ranks: Ranks): Ranks[] {
-  if (ranks.each === 'category') return categories.map((category) => ({ ...ranks, category }));
-  if (ranks.each === 'division') return division ? [{ ...ranks, division }] : [];
-  const competes =
-    (!ranks.division || ranks.division === division) && (!ranks.category || categories.includes(ranks.category));
-  return competes ? [ranks] : [];
-}
-
-function RankOffer({ title, ranks }: { title: string; ranks: Ranks }) {
-  const { first, last } = ranks;
-  const places = first === last ? t.prizes.forRank({ rank: first }) : t.prizes.forRanks({ first, last });
-  return (
-    <Card tone="accent" icon={Trophy} title={title}>
-      <p className="muted small">{[places, listTitle(usePlay().hunt, ranks)].filter(Boolean).join(' · ')}</p>
-    </Card>
-  );
-}
-
-function Offer({ prize: { id, title, count, left }, onClue }: { prize: Prize; onClue: boolean }) {
+function Offer({ prize: { id, title, count, left, by_staff }, onClue }: { prize: Prize; onClue: boolean }) {
   const task = usePlay().clues.find(({ prizes }) => prizes?.includes(id))?.title;
-  const rule = onClue ? t.prizes.forThisClue : task ? t.prizes.forClue({ clue: task }) : t.prizes.forFastest;
+  const forSolvers = onClue ? t.prizes.forThisClue : task ? t.prizes.forClue({ clue: task }) : t.prizes.forFastest;
+  const rule = by_staff ? t.prizes.byStaff : forSolvers;
   return (
     <Card tone={left === 0 ? 'neutral' : 'accent'} title={title}>
       <p className="muted small">{left === 0 ? t.prizes.gone : rule}</p>
-      {!!left && (
+      {!!left && !by_staff && (
         <div className="prize-left row small">
           <Progress value={left} max={count} />
           <strong>{t.prizes.left({ left, count })}</strong>
@@ -116,7 +88,7 @@ function Outcome({ prize }: { prize: TeamPrize }) {
   const { id, state, title = id } = prize;
   if (state === 'won') {
     return (
-      <button type="button" className="prize prize-won brand" onClick={() => openPrize.set(keyOf(prize))}>
+      <button type="button" className="prize prize-won brand" onClick={() => openPrize.set(id)}>
         <span className="stone">
           <Gift />
         </span>

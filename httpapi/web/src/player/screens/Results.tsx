@@ -55,8 +55,6 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
   const { hunt, team, clock, finished } = usePlay();
   const status = finalStatus(hunt, team);
   const placed = !!rank && !status && hasScored(team);
-  // A prize by rank tells its winner a place, also while the leaderboard is frozen.
-  const knowsPlace = team.prizes?.some((prize) => prize.state === 'won' && prize.rank);
   const division = divisionOf(hunt, team.division);
   const times = timesOf(hunt, { ...row, finished_at: team.finished_at, elapsed: clock.elapsed });
   const figures = [
@@ -81,7 +79,7 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
       {placed && <strong className="hero-figure">{t.results.rank({ n: rank })}</strong>}
       {placed && division && <p dir="auto">{t.results.inDivision({ division: division.title })}</p>}
       {status && <p>{t.place.reasons[status]}</p>}
-      {held && !status && !knowsPlace && <strong>{t.results.held}</strong>}
+      {held && !status && <strong>{t.results.held}</strong>}
       <dl className="figures">
         {figures.map(([name, value]) => (
           <div key={name}>

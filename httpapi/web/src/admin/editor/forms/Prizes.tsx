@@ -8,7 +8,7 @@ import { attempt, FormDialog, TextArea } from '../../ui';
 import { allCodes, MAX_CODE_LENGTH, MAX_CODES, parseCodes } from '../codes';
 import { newId } from '../items';
 import { asList, asObject, asText, type Cursor, type Json, type JsonObject, type Value } from '../json';
-import { byClue, byRank, canWinTwice, hasOpenRegistration, inList, listKey, rangeOf, rankOf } from '../prizes';
+import { byClue, byStaff, hasOpenRegistration } from '../prizes';
 import * as f from './fields';
 import { GroupProblems, Messages, useProblems } from './problems';
 import { optionsOf } from './Unlock';
@@ -21,11 +21,11 @@ const MAX_SHOWN_PASTE = 10_000;
 export function Prizes({ hunt }: { hunt: Cursor }) {
   const prizes = hunt.at('prizes').optional;
   const document = asObject(hunt.value);
-  const onePerTeam = hunt.at('one_prize_per_team');
-  const item = () => byRank({ id: newId('prize') }, document);
+  // A new giveaway has no clue, so that no solver wins it before the organizer has decided so.
+  const item = () => ({ id: newId('prize'), count: 1 });
   const summary = prizes.items.map((prize) => prize.at('title').text).join(' · ');
   return (
-    <f.Section title={frame.sections.prizes} of={[prizes, onePerTeam]} summary={summary}>
+    <f.Section title={frame.sections.prizes} of={[prizes]} summary={summary}>
       <p className="muted small">{words.help}</p>
       <f.Items at={prizes} name={words.name} add={{ label: words.add, item }}>
         {(prize) => (
@@ -38,16 +38,6 @@ export function Prizes({ hunt }: { hunt: Cursor }) {
           </>
         )}
       </f.Items>
-      {(canWinTwice(document) || onePerTeam.value === true) && (
-        <f.Override
-          at={onePerTeam}
-          label={words.onePerTeam}
-          hint={words.onePerTeamHelp}
-          on
-          off={false}
-          byDefault={false}
-        />
-      )}
     </f.Section>
   );
 }
@@ -57,17 +47,15 @@ interface PrizeProps {
   prize: Cursor;
 }
 
-/** Whether the prize is won by rank or by a clue, and the settings of that. */
+/** Whether the prize is given by staff or won by a clue, and the settings of that. */
 function WayToWin({ document, prize }: PrizeProps) {
-  const way = prize.at('rank').value === undefined ? 'clue' : 'rank';
+  const way = prize.at('clue').value === undefined ? 'staff' : 'clue';
   const choose = (chosen: Value) =>
-    prize.update((old) => (chosen === 'rank' ? byRank : byClue)(asObject(old), document));
+    prize.update((old) => (chosen === 'staff' ? byStaff(asObject(old)) : byClue(asObject(old), document)));
   return (
     <>
       <f.RadioField at={prize.at('way').with(way, choose)} label={words.way} options={words.ways} />
-      {way === 'rank' ? (
-        <Ranks document={document} prize={prize} />
-      ) : (
+      {way === 'clue' && (
         <>
           <f.SelectField at={prize.at('clue')} label={words.clue} options={optionsOf(document, 'clues')} />
           {(hasOpenRegistration(document) || prize.at('per_address').text) && (
@@ -79,60 +67,11 @@ function WayToWin({ document, prize }: PrizeProps) {
   );
 }
 
-function Ranks({ document, prize }: PrizeProps) {
-  const rank = prize.at('rank');
-  const [first, last] = rangeOf(rank.value);
-
-  // While one place wins, the end of the range follows its beginning. Its field then repeats no problem.
-  const setFirst = (value: Value) => rank.set(rankOf(value, last === first ? value : last));
-  const setLast = (value: Value) => rank.set(rankOf(first, value));
-  return (
-    <>
-      <f.Columns>
-        <f.NumberField at={rank.with(first, setFirst)} label={words.first} />
-        <f.NumberField at={prize.at('last').with(last, setLast)} label={words.last} />
-      </f.Columns>
-      <RankedList document={document} prize={prize} />
-    </>
-  );
-}
-
-/** The list in which the places count. "Each division" is always offered, because teams can bring their own. */
-function RankedList({ document, prize }: PrizeProps) {
-  const current = asObject(prize.value);
-  const divisions = asList(document.divisions).map(asObject);
-  const categories = asList(document.categories).map(asObject);
-  const lists: JsonObject[] = [
-    {},
-    { each: 'division' },
-    ...divisions.map(({ id }) => ({ division: id })),
-    ...(categories.length > 0 ? [{ each: 'category' }] : []),
-    ...categories.map(({ id }) => ({ category: id })),
-    // A hunt file can name other lists, such as a category within a division.
-    current,
-  ];
-
-  const titleIn = (declared: JsonObject[], id: Value) =>
-    asText(declared.find((item) => item.id === id)?.title) || asText(id);
-  function label({ each, division, category }: JsonObject): string {
-    if (each) return each === 'category' ? words.eachCategory : words.eachDivision;
-    return [titleIn(divisions, division), titleIn(categories, category)].filter(Boolean).join(' · ') || words.all;
-  }
-  const options = new Map(lists.map((list) => [listKey(list), label(list)]));
-
-  // The select shows the problems of whichever field names the list.
-  const field = ['each', 'category', 'division'].find((name) => current[name]) ?? 'each';
-  const choose = (key: Value) => prize.update((old) => inList(asObject(old), asText(key)));
-  return (
-    <f.SelectField at={prize.at(field).with(listKey(current), choose)} label={words.list} options={[...options]} />
-  );
-}
-
 /** How many teams win: a number, or one for each code. */
 function Supply({ document, prize }: PrizeProps) {
   const [adding, setAdding] = useState(false);
   const codes = asList(prize.at('codes').value);
-  const needsCount = codes.length === 0 && prize.at('rank').value === undefined;
+  const needsCount = codes.length === 0;
   const set = (supply: JsonObject) =>
     prize.update((old) => ({ ...asObject(old), count: undefined, codes: undefined, ...supply }));
   return (

@@ -137,7 +137,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           </f.Columns>
         )}
       </f.Section>
-      <Advanced of={of('prizes', 'one_prize_per_team')}>
+      <Advanced of={of('prizes')}>
         <Prizes hunt={hunt} />
       </Advanced>
       <Languages hunt={hunt} saved={saved} />
