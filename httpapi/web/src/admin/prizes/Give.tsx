@@ -2,7 +2,6 @@ import { useId, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
 import { api, body, useHunt, useQuery, type Schemas } from '../data';
-import { readBoard } from '../results/Standings';
 import { FormDialog, Loaded, SearchBox } from '../ui';
 
 type Candidate = Schemas['Candidate'] & { rank?: number };
@@ -29,8 +28,12 @@ export function GiveDialog({ prize, onClose }: Props) {
 
   async function readLeaders(): Promise<Candidate[]> {
     const holders = (prize.winners ?? []).filter(({ revoked }) => !revoked).map(({ team }) => team);
-    const { data } = await readBoard(hunt.id, { page_size: SHOWN + holders.length, consistency: 'strong' });
-    return data.leaderboard
+    const params = {
+      path: { hunt: hunt.id },
+      query: { page_size: SHOWN + holders.length, consistency: 'strong' as const },
+    };
+    const { leaderboard } = await body(api.GET('/v1/hunts/{hunt}/leaderboard', { params }));
+    return leaderboard
       .filter(({ team, rank }) => rank && !holders.includes(team))
       .slice(0, SHOWN)
       .map(({ team, name, rank }) => ({ team, team_name: name, rank }));
