@@ -52,7 +52,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	})
 	defer stop()
 
-	foreign := map[string]error{} // addresses of other clusters, or of incompatible versions
+	foreign := map[string]error{} // addresses of other clusters
 	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {
 		addr := c.Join[attempt%len(c.Join)]
@@ -67,30 +67,29 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 		}
 
 		err = fmt.Errorf("join at %s: %w", addr, err)
-		kind := fsm.KindOf(err)
-		if errors.Is(err, transport.ErrWireVersion) { // waiting helps as little as with another cluster
-			kind = fsm.Forbidden
-		}
-		switch kind {
-		case fsm.Forbidden:
+		switch kind := fsm.KindOf(err); {
+		case errors.Is(err, transport.ErrPeerTooOld):
+			// Waiting cannot help, so the error loses its advice to try again.
+			foreign[addr] = permanent(fmt.Errorf("join at %s: %w", addr, transport.ErrPeerTooOld))
+		case kind == fsm.Forbidden:
 			// If the request was sent, a member has rejected it. Otherwise this node rejected the server as
 			// one of another cluster, and the remaining addresses may still be right.
 			if !errors.Is(err, transport.ErrUnsent) {
 				return nil, err
 			}
 			foreign[addr] = err
-			if !slices.ContainsFunc(c.Join, func(addr string) bool { return foreign[addr] == nil }) {
-				return nil, errors.Join(slices.Collect(maps.Values(foreign))...)
-			}
-		case fsm.Conflict:
+		case kind == fsm.Conflict:
 			// The pending id may have been admitted and then removed without ever running. It cannot
 			// be used again, so start over with a new one.
 			if pending != nil {
 				return c.join(ctx, nil)
 			}
 			return nil, err
-		case fsm.Unauthenticated, fsm.Invalid: // every member would return the same
+		case kind == fsm.Unauthenticated, kind == fsm.Invalid: // every member would return the same
 			return nil, err
+		}
+		if !slices.ContainsFunc(c.Join, func(addr string) bool { return foreign[addr] == nil }) {
+			return nil, errors.Join(slices.Collect(maps.Values(foreign))...)
 		}
 
 		progress.report("waiting to " + err.Error())

@@ -29,8 +29,8 @@ const wireVersionOf1x = 2
 // ErrWireVersion means that two nodes have no wire version in common. The peer is not authenticated.
 var ErrWireVersion = errors.New("no common wire version")
 
-// errPeerTooOld replaces the advice to upgrade a peer, because a node of Cairn 1.x cannot be upgraded.
-var errPeerTooOld = fmt.Errorf("%w: the peer runs Cairn 1.x, and cannot be in a cluster with this node; %s",
+// ErrPeerTooOld is the ErrWireVersion for a peer of Cairn 1.x, which cannot be upgraded.
+var ErrPeerTooOld = fmt.Errorf("%w: the peer runs Cairn 1.x, and cannot be in a cluster with this node; %s",
 	ErrWireVersion, store.MovingAdvice)
 
 type versionRange struct{ oldest, newest int }
@@ -86,7 +86,7 @@ func connectTLS(raw net.Conn, conf *tls.Config) (*tls.Conn, error) {
 	case serverIsOlder:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only older ones; upgrade the peer", ErrWireVersion, own)
 		if own.oldest == wireVersionOf1x+1 {
-			err = errPeerTooOld
+			err = ErrPeerTooOld
 		}
 	case serverIsNewer:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only newer ones; upgrade this node", ErrWireVersion, own)
@@ -115,7 +115,7 @@ func acceptTLS(raw net.Conn, configFor func(proto string) *tls.Config) (*tls.Con
 		mismatch = fmt.Errorf("%w: this node speaks %v and the peer %v; upgrade the older one",
 			ErrWireVersion, own, peer)
 		if peer.newest <= wireVersionOf1x {
-			mismatch = errPeerTooOld
+			mismatch = ErrPeerTooOld
 		}
 		return conf, nil
 	}

@@ -137,7 +137,9 @@ func TestMovingRejectsOldPeer(t *testing.T) {
 	env := []string{"CAIRN_JOIN_TOKEN=" + start(t, 1).JoinToken()}
 	r := runCommand(t, env, "serve", "--data", t.TempDir(), "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0",
 		"--join", peer.Listener.Addr().String())
-	if r.code <= 0 || !strings.Contains(r.stderr, store.MovingAdvice) {
+
+	const doNotRestart = 78
+	if r.code != doNotRestart || !strings.Contains(r.stderr, store.MovingAdvice) {
 		t.Errorf("cairn serve does not say how to move: %+v", r)
 	}
 }
