@@ -141,7 +141,7 @@ func (d *Documents) storeOnMajority(ctx context.Context, voters []fsm.NodeID, re
 
 // storeDocumentRequest asks a node to make a file durable.
 type storeDocumentRequest struct {
-	File    catalog.File `cbor:"1,keyasint,omitempty"`
+	File    catalog.File `cbor:"1,keyasint,omitzero"`
 	Sources []fsm.NodeID `cbor:"2,keyasint,omitempty"`
 	Payer   string       `cbor:"3,keyasint,omitempty"` // whose share of the node's transfers it uses
 }
