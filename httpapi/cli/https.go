@@ -14,7 +14,8 @@ import (
 )
 
 // tlsFlags declares the flags of HTTPS on the client port.
-func tlsFlags(f *pflag.FlagSet, t *server.TLS) {
+func tlsFlags(f *pflag.FlagSet, cfg *ServeConfig) {
+	t := &cfg.TLS
 	f.StringVar(&t.CertFile,
 		"tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`; reloaded when it changes")
 	f.StringVar(&t.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")

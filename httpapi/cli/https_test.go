@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
-
-	"cairn/httpapi/server"
 )
 
 func TestPlayerNotice(t *testing.T) {
@@ -63,13 +61,13 @@ func TestACMEAddresses(t *testing.T) {
 		"1.2.3":               malformed,
 		"ADDRESS":             malformed,
 	} {
-		var conf server.TLS
+		var conf ServeConfig
 		f := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 		tlsFlags(f, &conf)
 		if err := f.Parse(strings.Fields("--acme-domain " + flags)); err != nil {
 			t.Fatal(err)
 		}
-		err := conf.Validate()
+		err := conf.TLS.Validate()
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", flags, err, want)
 		}

@@ -17,7 +17,15 @@ import (
 
 // reloadableFlags declares the flags of a node that take effect on SIGHUP.
 func reloadableFlags(f *pflag.FlagSet, cfg *ServeConfig) {
+	logLevelFlag(f, cfg)
+	rateFlags(f, cfg)
+}
+
+func logLevelFlag(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.Var((*logLevel)(&cfg.LogLevel), "log-level", "log records of `LEVEL` and above: debug, info, warn or error")
+}
+
+func rateFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team to `N` requests per second; 0 disables")
 	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate,
 		"limit each organizer or admin token to `N` requests per second; 0 disables")

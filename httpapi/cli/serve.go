@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"cairn/fsm/controller/table"
 	"cairn/httpapi/cli/demo/local"
@@ -217,6 +215,8 @@ from --config.`,
 	nodeFlags(cmd.Flags(), &cfg)
 	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil,
 		"cluster `ADDR[,ADDR...]` of members to join through; a DNS name stands for all its addresses")
+	cmd.Flags().SetAnnotation("join", groupAnnotation, []string{membershipGroup})
+	cmd.SetUsageFunc(groupedUsage("data", "http", "acme-domain", "public-url", "backup-to", "admin-token-file"))
 	return cmd
 }
 
@@ -239,114 +239,8 @@ simply starts. A directory of another cluster is rejected.`,
 	}
 
 	nodeFlags(cmd.Flags(), &cfg)
+	cmd.SetUsageFunc(groupedUsage("data", "token", "name", "http", "cluster", "advertise"))
 	return cmd
-}
-
-// nodeFlags declares the flags that serve and join share.
-func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
-	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
-	command.KeyFileFlag(f, &cfg.KeyFile)
-
-	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
-	tlsFlags(f, &cfg.TLS)
-	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
-	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other nodes reach --cluster")
-	f.StringVar(&cfg.Admin, "admin", "",
-		"serve /metrics and the administration of the cluster at `HOST:PORT` instead of on the client port")
-	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics alone at `HOST:PORT`, and on no other port")
-
-	f.StringVar(&cfg.Traces.Collector,
-		"traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
-	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare,
-		"`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
-	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector")
-	f.StringVar(&cfg.Debug, "debug", "", "listen `HOST:PORT` for profiles (pprof); loopback only (default: none)")
-
-	f.StringVar(&cfg.Name, "name", "", "node `NAME` (default: the previous name, or the host name)")
-	f.StringVar(&cfg.Zone,
-		"zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
-	f.StringVar(&cfg.JoinToken,
-		"token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
-	f.SetAnnotation("token", command.SettingName, []string{"join-token"})
-	secretFlags(f, cfg)
-	oidcFlags(f, cfg)
-	f.StringVar(&cfg.ExpectCluster,
-		"expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
-
-	f.IntVar(&cfg.Partitions, "partitions", 1,
-		"at least `N` partitions; they also split as the cluster grows, and never merge")
-	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions,
-		"stop splitting automatically at `N` partitions; the lowest value of any node applies")
-	f.IntVar(&cfg.Replicas, "replicas", 0,
-		"`N` replicas per partition, 3 or 5; the highest value of any node applies (default: unchanged, at first 3)")
-	f.BoolVar(&cfg.SpreadHunts, "spread-hunts", false, "for tests: spread new hunts from their first team")
-	f.Lookup("spread-hunts").Hidden = true
-	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout,
-		"time without heartbeats after which a node is down; fixed at bootstrap")
-	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter,
-		"downtime after which a node's replicas are moved; fixed at bootstrap")
-	f.DurationVar(&cfg.UnloadAfter, "unload-after", time.Hour,
-		"time without requests after which a hunt leaves memory until the next one; 0 keeps all hunts in memory")
-
-	reloadableFlags(f, cfg)
-	f.StringVar(&cfg.LogFormat, "log-format", server.LogText, "`FORMAT` of the log on stderr: text or json")
-	f.StringVar(&cfg.Site.PublicURL,
-		"public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
-	f.StringSliceVar(&cfg.Site.CORS, "cors", nil,
-		"let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
-	f.Var(&cfg.Geocoder, "geocoder", "let the editor search addresses at this `URL`, with {query}; it returns GeoJSON")
-
-	f.StringVar(&cfg.Media.URL,
-		"media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
-	f.StringVar(&cfg.Media.Endpoint,
-		"media-endpoint", "", "`URL` of the S3 server (default: AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&cfg.Media.Region,
-		"media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
-	backupFlags(f, &cfg.Backups)
-	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
-
-	f.IntVar(&cfg.Connections, "connections", DefaultConnections,
-		"at most `N` client connections; also limited by memory and the open file limit")
-	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0,
-		"keep serving for this long after SIGTERM, with /readyz failing")
-	f.Var((*prefixes)(&cfg.WebhookNetworks),
-		"webhook-allow", "let webhooks reach the private networks `CIDR[,CIDR...]`; set it on every node")
-	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")
-
-	f.StringVar(&cfg.AdminTokenFile,
-		"admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
-	f.StringVar(&cfg.JoinTokenFile,
-		"join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")
-	f.StringVar(&cfg.ReadyFile,
-		"ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node is serving")
-}
-
-// prefixes is a flag value: a comma-separated list of networks or addresses.
-type prefixes []netip.Prefix
-
-func (p *prefixes) Type() string { return "CIDRs" }
-
-func (p *prefixes) String() string {
-	out := make([]string, len(*p))
-	for i, n := range *p {
-		out[i] = n.String()
-	}
-	return strings.Join(out, ",")
-}
-
-// Set appends to the list.
-func (p *prefixes) Set(list string) error {
-	for _, s := range strings.Split(list, ",") {
-		n, err := netip.ParsePrefix(s)
-		if addr, e := netip.ParseAddr(s); e == nil {
-			n, err = addr.Prefix(addr.BitLen())
-		}
-		if err != nil {
-			return fmt.Errorf("%q is neither an address nor a network such as 10.0.0.0/8", s)
-		}
-		*p = append(*p, n.Masked())
-	}
-	return nil
 }
 
 // runServe validates the flags and runs the node. Cluster settings that were not set explicitly are
@@ -386,23 +280,6 @@ func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) erro
 	cfg.Templates = a.Examples
 	cfg.Help = c.cfg.Help
 	return c.runNode(a, cmd, cfg)
-}
-
-// defaultBackupKeep makes scheduled backups cover a day.
-const defaultBackupKeep = 24
-
-// backupFlags declares the flags of serve for scheduled backups.
-func backupFlags(f *pflag.FlagSet, b *server.Backups) {
-	f.StringVar(&b.To, "backup-to", "",
-		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node; "+
-			`"none" turns off the warning that there are no backups`)
-	f.DurationVar(&b.Every, "backup-every", 0,
-		"time between scheduled backups while something changes (default: a minute, later thinned out to an hour)")
-	f.IntVar(&b.Keep, "backup-keep", defaultBackupKeep,
-		"keep the scheduled backups of `N` hours, or of N times --backup-every if that is set")
-	f.StringSliceVar(&b.Recipients, "backup-recipient", nil,
-		"encrypt scheduled backups to the age public `KEY[,KEY...]`")
-	command.BackupServerFlags(f, &b.Endpoint, &b.Region)
 }
 
 // notGraphic reports whether r is invisible.
