@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/dustin/go-humanize"
+
 	"cairn/store/blob"
 )
 
@@ -56,6 +58,6 @@ func (d *Dir) checkBlobSpace(least uint64) error {
 	if err != nil || free >= least {
 		return err
 	}
-	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w",
-		free>>20, syscall.ENOSPC)
+	return fmt.Errorf("the remaining %s of disk space are reserved for logs and snapshots: %w",
+		humanize.IBytes(free), syscall.ENOSPC)
 }

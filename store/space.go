@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/dustin/go-humanize"
+
 	"cairn/store/internal/osfs"
 	"cairn/store/internal/wal"
 )
@@ -147,5 +149,6 @@ func (s *Snapshots) requireFree(least, written uint64) error {
 		return err
 	}
 	s.dir.tooFewBytes.Store(free + written)
-	return fmt.Errorf("the remaining %d MiB of disk space are reserved for the logs: %w", free>>20, syscall.ENOSPC)
+	return fmt.Errorf("the remaining %s of disk space are reserved for the logs: %w",
+		humanize.IBytes(free), syscall.ENOSPC)
 }

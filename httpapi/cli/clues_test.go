@@ -32,8 +32,8 @@ func TestHintsAndAdjustments(t *testing.T) {
 	}{
 		{"hunt create -f " + written(t, "cave.json", hintedHunt), 0, ``},
 		{"team add cave red", 0, ``},
-		{"hunt budget cave 2GiB", 0, `2,048 MiB`},
-		{"hunt budget cave", 0, `2,048 MiB`},
+		{"hunt budget cave 2GiB", 0, `2\.0 GiB`},
+		{"hunt budget cave", 0, `2\.0 GiB`},
 		{"hunt budget cave 2", 2, ``},
 		{"submit cave pool ice", command.ExitUsage, `--team`},
 		{"api listClues" + red, 0, `"title":"The pool".*What fills it\?`},

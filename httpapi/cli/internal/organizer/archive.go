@@ -52,7 +52,7 @@ freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
 func saveZip(a *command.App, file, fallback string, download func(io.Writer) error) error {
 	line := a.StatusLine()
 	out := &command.CountingWriter{Progress: func(n int64) {
-		line.Update(func(int) string { return "Exporting: " + term.Thousands(int(n>>10)) + " KiB" })
+		line.Update(func(int) string { return "Exporting: " + term.ByteSize(n) })
 	}}
 	export := func(w io.Writer) error {
 		defer line.Clear()

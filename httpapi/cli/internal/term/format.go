@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"cairn/fsm"
 )
 
@@ -23,24 +25,10 @@ func Count[N integer](n N, what string) string {
 }
 
 // Thousands formats n with thousands separators.
-func Thousands[N integer](n N) string {
-	s := fmt.Sprintf("%d", n)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
+func Thousands[N integer](n N) string { return humanize.Comma(int64(n)) }
 
-// ByteSize formats a number of bytes in KiB, MiB or GiB.
-func ByteSize(n int64) string {
-	if n < 10<<20 {
-		return Thousands(int((n+1023)>>10)) + " KiB"
-	}
-	if n < 10<<30 {
-		return Thousands(int(n>>20)) + " MiB"
-	}
-	return Thousands(int(n>>30)) + " GiB"
-}
+// ByteSize formats a number of bytes with a binary unit, as in "1.5 GiB" or "30 MiB".
+func ByteSize(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
 
 // TimeFormat is the display format of times, in UTC.
 const TimeFormat = "2006-01-02 15:04:05Z"

@@ -56,16 +56,7 @@ func fit(text string, columns, rows int) string {
 
 	for i, line := range lines {
 		line, end := strings.CutSuffix(line, "\n")
-		plain, bold := strings.CutPrefix(line, boldOn)
-		if columns == 0 || Width(strings.TrimSuffix(plain, boldOff)) <= columns {
-			continue
-		}
-
-		// The escape sequences were removed for the cut, which would count them and drop the closing one.
-		lines[i] = cut(strings.TrimSuffix(plain, boldOff), columns)
-		if bold {
-			lines[i] = boldOn + lines[i] + boldOff
-		}
+		lines[i] = cut(line, columns)
 		if end {
 			lines[i] += "\n"
 		}

@@ -109,7 +109,7 @@ func TestFit(t *testing.T) {
 	}{
 		{0, 0, text},
 		{19, 6, text},
-		{9, 24, s.Bold("NAME  AD…") + "\nn1    10…\nn2    日…\n\nas of now\n"},
+		{9, 24, s.Bold("NAME  AD") + "…\nn1    10…\nn2    日…\n\nas of now\n"},
 		{80, 4, s.Bold("NAME  ADDRESS") + "\nn1    10.0.0.1:7400\nn2    日本\n"},
 	} {
 		if got := fit(text, tt.columns, tt.rows); got != tt.want {
@@ -123,7 +123,7 @@ func TestTable(t *testing.T) {
 	table.Add("Ünïcödé", "1", "one combining: e\u0301.")
 	table.Add("灯台クラブ", "1,000", "")
 	table.Add("evil \x1b[31m\u202e\u2028", "22", "tab\there")
-	table.Add("👩\u200d🚀", "3", "x")
+	table.Add("👩\u200d🚀", "3", "x") // four cells, as Width explains
 	for _, tt := range []struct {
 		limit int
 		want  string
@@ -132,13 +132,13 @@ func TestTable(t *testing.T) {
 Ünïcödé           1  one combining: é.
 灯台クラブ    1,000
 evil �[31m��     22  tab�here
-👩‍🚀                3  x
+👩‍🚀              3  x
 `},
 		{33, `NAME          SCORE  NOTE
 Ünïcödé           1  one combini…
 灯台クラブ    1,000
 evil �[31m��     22  tab�here
-👩‍🚀                3  x
+👩‍🚀              3  x
 `},
 	} {
 		var b strings.Builder

@@ -7,36 +7,51 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/width"
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// Table renders aligned columns. Widths are measured in terminal cells, so any script aligns.
+// go-pretty would count characters such as "é" and "…" as two cells in East Asian locales, whose terminals mostly
+// draw them in one.
+func init() { text.OverrideRuneWidthEastAsianWidth(false) }
+
+// Table collects rows for go-pretty, which aligns them. It adds what that library lacks: it replaces control
+// characters, and chooses the columns to truncate on a narrow terminal.
 type Table struct {
-	head  []string
-	right []bool // by column: right-aligned
-	whole []bool // by column: never truncated, because users copy the value
-	times []bool // by column: truncated at the start, to keep the time of day
-	rows  [][]string
+	columns []column
+	rows    [][]string
+}
+
+type column struct {
+	title string
+	right bool // right-aligned
+	whole bool // never truncated, because users copy the value
+	time  bool // truncated at the start, to keep the time of day
 }
 
 // NewTable returns a table with the given column titles. The prefix ">" right-aligns a column, "="
 // prevents its truncation, and "@" marks it as a timestamp.
 func NewTable(head ...string) *Table {
-	n := len(head)
-	t := &Table{head: make([]string, n), right: make([]bool, n), whole: make([]bool, n), times: make([]bool, n)}
-	for i, h := range head {
-		t.head[i] = strings.TrimLeft(h, ">=@")
-		t.right[i] = h[0] == '>'
-		t.whole[i] = h[0] == '='
-		t.times[i] = h[0] == '@'
+	t := new(Table)
+	for _, h := range head {
+		t.columns = append(t.columns, column{
+			title: strings.TrimLeft(h, ">=@"),
+			right: h[0] == '>',
+			whole: h[0] == '=',
+			time:  h[0] == '@',
+		})
 	}
 	return t
+}
+
+func (t *Table) indexOf(title string) int {
+	return slices.IndexFunc(t.columns, func(c column) bool { return c.title == title })
 }
 
 // Add appends a row with one cell per column. A cell is a kind of string, an integer, a bool
 // or a *fsm.Time. Newlines in it are replaced.
 func (t *Table) Add(cells ...any) {
-	row := make([]string, len(t.head))
+	row := make([]string, len(t.columns))
 	for i := range row {
 		row[i] = cellText(cells[i])
 	}
@@ -50,14 +65,11 @@ func cellText(cell any) string {
 // WithoutEmpty removes those of the named columns in which every cell is "-".
 func (t *Table) WithoutEmpty(titles ...string) *Table {
 	for _, title := range titles {
-		i := slices.Index(t.head, title)
+		i := t.indexOf(title)
 		if slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != "-" }) {
 			continue
 		}
-		t.head = slices.Delete(t.head, i, i+1)
-		t.right = slices.Delete(t.right, i, i+1)
-		t.whole = slices.Delete(t.whole, i, i+1)
-		t.times = slices.Delete(t.times, i, i+1)
+		t.columns = slices.Delete(t.columns, i, i+1)
 		for r := range t.rows {
 			t.rows[r] = slices.Delete(t.rows[r], i, i+1)
 		}
@@ -68,11 +80,8 @@ func (t *Table) WithoutEmpty(titles ...string) *Table {
 // WithDerived inserts a column after the named one, from whose cells derive computes its own. The new column is left
 // out if all of those are empty.
 func (t *Table) WithDerived(from, title string, derive func(cell string) string) *Table {
-	i := slices.Index(t.head, from) + 1
-	t.head = slices.Insert(t.head, i, title)
-	t.right = slices.Insert(t.right, i, false)
-	t.whole = slices.Insert(t.whole, i, false)
-	t.times = slices.Insert(t.times, i, false)
+	i := t.indexOf(from) + 1
+	t.columns = slices.Insert(t.columns, i, column{title: title})
 
 	for r, row := range t.rows {
 		t.rows[r] = slices.Insert(row, i, cellText(OrDash(derive(row[i-1]))))
@@ -89,24 +98,47 @@ const minCut = 12
 // Write prints the table. If limit is not 0, the widest columns are truncated, down to minCut,
 // until a line fits in limit cells.
 func (t *Table) Write(w io.Writer, limit int, bold func(string) string) error {
-	widths := t.widths(limit)
-	var b strings.Builder
-	for i, row := range append([][]string{t.head}, t.rows...) {
-		line := t.line(row, widths)
-		if i == 0 {
-			line = bold(line)
+	out := table.NewWriter()
+	out.SetStyle(table.Style{Box: table.BoxStyle{PaddingRight: gap}})
+	out.SuppressTrailingSpaces()
+
+	var titles table.Row
+	var configs []table.ColumnConfig
+	for i, width := range t.widths(limit) {
+		config := table.ColumnConfig{Number: i + 1, WidthMax: width, WidthMaxEnforcer: cut}
+		if t.columns[i].right {
+			config.Align = text.AlignRight
+			config.AlignHeader = text.AlignRight
 		}
-		b.WriteString(line)
-		b.WriteByte('\n')
+		if t.columns[i].time {
+			config.WidthMaxEnforcer = cutTime
+		}
+		titles = append(titles, t.columns[i].title)
+		configs = append(configs, config)
 	}
-	_, err := io.WriteString(w, b.String())
+	out.SetColumnConfigs(configs)
+	out.AppendHeader(titles)
+
+	for _, cells := range t.rows {
+		row := make(table.Row, len(cells))
+		for i, cell := range cells {
+			row[i] = cell
+		}
+		out.AppendRow(row)
+	}
+
+	head, body, _ := strings.Cut(out.Render()+"\n", "\n")
+	_, err := io.WriteString(w, bold(head)+"\n"+body)
 	return err
 }
 
 // widths returns the width of each column in cells, as Write describes it.
 func (t *Table) widths(limit int) []int {
-	widths := make([]int, len(t.head))
-	for _, row := range append([][]string{t.head}, t.rows...) {
+	widths := make([]int, len(t.columns))
+	for i, c := range t.columns {
+		widths[i] = Width(c.title)
+	}
+	for _, row := range t.rows {
 		for i, cell := range row {
 			widths[i] = max(widths[i], Width(cell))
 		}
@@ -120,7 +152,7 @@ func (t *Table) widths(limit int) []int {
 	for limit > 0 && total > limit {
 		widest := -1
 		for i, w := range widths {
-			if !t.whole[i] && w > minCut && (widest < 0 || w > widths[widest]) {
+			if !t.columns[i].whole && w > minCut && (widest < 0 || w > widths[widest]) {
 				widest = i
 			}
 		}
@@ -133,76 +165,27 @@ func (t *Table) widths(limit int) []int {
 	return widths
 }
 
-func (t *Table) line(row []string, widths []int) string {
-	var b strings.Builder
-	for i, cell := range row {
-		if i > 0 {
-			b.WriteString(gap)
-		}
-		if over := Width(cell) - widths[i]; over > 0 && t.times[i] {
-			cell = "…" + cell[over+1:] // a time is ASCII
-		}
-		cell = cut(cell, widths[i])
-		pad := strings.Repeat(" ", widths[i]-Width(cell))
-		if t.right[i] {
-			b.WriteString(pad + cell)
-		} else {
-			b.WriteString(cell + pad)
-		}
-	}
-	return strings.TrimRight(b.String(), " ")
-}
+// cut truncates s to at most n terminal cells, ending with an ellipsis. It keeps escape sequences, and 0 is no limit.
+func cut(s string, n int) string { return text.Snip(s, n, "…") }
 
-// cut truncates s to at most n terminal cells, ending with an ellipsis.
-func cut(s string, n int) string {
-	if Width(s) <= n {
+// cutTime truncates a time, which is ASCII, to at most n cells, beginning with an ellipsis.
+func cutTime(s string, n int) string {
+	if len(s) <= n {
 		return s
 	}
-	used := 0
-	last := rune(0)
-	for i, r := range s {
-		used += runeCells(last, r)
-		if used > n-1 {
-			return s[:i] + "…"
-		}
-		last = r
-	}
-	return s
+	return "…" + s[len(s)-n+1:]
 }
 
-// Width returns the width of s in terminal cells. For joined emoji, where terminals differ, it
-// follows the most common behavior.
-func Width(s string) int {
-	n := 0
-	last := rune(0)
-	for _, r := range s {
-		n += runeCells(last, r)
-		last = r
-	}
-	return n
-}
-
-// joiner (ZERO WIDTH JOINER) combines the adjacent runes into one glyph.
-const joiner = '\u200d'
-
-// runeCells returns the width of r when it follows last.
-func runeCells(last, r rune) int {
-	if last == joiner || unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf) {
-		return 0
-	}
-	switch width.LookupRune(r).Kind() {
-	case width.EastAsianWide, width.EastAsianFullwidth:
-		return 2
-	}
-	return 1
-}
+// Width returns the width of s in terminal cells. Terminals differ on joined emoji, and each part counts here, so a
+// line is never wider than measured because of them.
+func Width(s string) int { return text.StringWidthWithoutEscSequences(s) }
 
 // Printable makes untrusted text safe for a terminal. It replaces control characters, which could
 // move the cursor, and direction controls, which could reverse the rest of the line.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
-		case r == '\n' || r == joiner:
+		case r == '\n':
 			return r
 		case unicode.IsControl(r), unicode.Is(unicode.Bidi_Control, r), unicode.In(r, unicode.Zl, unicode.Zp):
 			return utf8.RuneError
