@@ -3,11 +3,11 @@ package worker
 import (
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -34,12 +34,14 @@ func TestWorkerIsConfinedAndEndsWithItsNode(t *testing.T) {
 	if err != nil || limit.Max == unix.RLIM_INFINITY {
 		t.Errorf("the limit of its data is %v: %v", limit, err)
 	}
-	threads, _ := os.ReadDir(dir + "/task")
+	threads, err := procfs.AllThreads(cmd.Process.Pid)
+	if err != nil {
+		t.Error(err)
+	}
 	for _, thread := range threads {
 		const normal = 20 // as the system call reports it
-		id, _ := strconv.Atoi(thread.Name())
-		if priority, _ := syscall.Getpriority(syscall.PRIO_PROCESS, id); priority >= normal {
-			t.Errorf("thread %d has the priority %d", id, priority)
+		if priority, _ := syscall.Getpriority(syscall.PRIO_PROCESS, thread.PID); priority >= normal {
+			t.Errorf("thread %d has the priority %d", thread.PID, priority)
 		}
 	}
 

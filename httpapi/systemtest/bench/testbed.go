@@ -6,12 +6,13 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
@@ -211,10 +212,12 @@ func scrapeNode(ctx context.Context, url string, sums map[string]float64) error 
 func maxRSS(pids []int) float64 {
 	sizes := []float64{0}
 	for _, pid := range pids {
-		var total, resident int
-		statm, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-		if _, err := fmt.Sscan(string(statm), &total, &resident); err == nil {
-			sizes = append(sizes, float64(resident*os.Getpagesize())/mib)
+		process, err := procfs.NewProc(pid)
+		if err != nil {
+			continue
+		}
+		if memory, err := process.Statm(); err == nil {
+			sizes = append(sizes, float64(memory.ResidentBytes())/mib)
 		}
 	}
 	return slices.Max(sizes)

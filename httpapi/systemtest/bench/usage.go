@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
@@ -107,12 +107,10 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 // threadCPU returns the CPU time of a process's current threads. load.CPU counts ticks of 10 ms, which is as much as an
 // idle node uses in a second or two.
 func threadCPU(pid int) (total time.Duration, _ error) {
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid)) // the pattern is valid
-	for _, file := range files {
-		var nanoseconds int64
-		stat, _ := os.ReadFile(file) // the thread may have exited
-		if _, err := fmt.Sscan(string(stat), &nanoseconds); err == nil {
-			total += time.Duration(nanoseconds)
+	threads, _ := procfs.AllThreads(pid) // without threads, the total is 0
+	for _, thread := range threads {
+		if stat, err := thread.Schedstat(); err == nil { // the thread may have exited
+			total += time.Duration(stat.RunningNanoseconds)
 		}
 	}
 	if total == 0 {
@@ -124,13 +122,12 @@ func threadCPU(pid int) (total time.Duration, _ error) {
 // written returns the bytes that a process has passed to write calls, for files and sockets. The kernel's other
 // counter, write_bytes, can count a megabyte for one small write.
 func written(pid int) (bytes float64, _ error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	process, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0, err
 	}
-	var read float64
-	_, err = fmt.Sscanf(string(stat), "rchar: %f\nwchar: %f", &read, &bytes)
-	return bytes, err
+	counters, err := process.IO()
+	return float64(counters.WChar), err
 }
 
 // warmup returns how long a load runs before a measurement of duration d.
@@ -169,13 +166,15 @@ func (b *testbed) liveMemory(ctx context.Context) (float64, error) {
 // garbage and the program. It adds up proportional set sizes, so the pages of the program count once for all nodes.
 func (b *testbed) residentMB() (total float64) {
 	for _, pid := range b.PIDs() {
-		rollup, _ := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid)) // without the file, the scan fails
-		_, size, _ := strings.Cut(string(rollup), "\nPss:")
-		var kiB float64
-		if _, err := fmt.Sscan(size, &kiB); err != nil {
+		process, err := procfs.NewProc(pid)
+		if err != nil {
 			return math.NaN()
 		}
-		total += kiB * 1024 / 1e6
+		memory, err := process.ProcSMapsRollup()
+		if err != nil {
+			return math.NaN()
+		}
+		total += float64(memory.Pss) / 1e6
 	}
 	return total
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
@@ -193,10 +194,13 @@ func (c *cluster) awaitLog(i int, text string) {
 
 // pid returns a node's process ID, or 0 if it is not running.
 func (c *cluster) pid(i int) int {
-	want := []byte("\x00--name\x00" + c.Name(i) + "\x00")
 	for _, pid := range c.PIDs() {
-		line, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cmdline"))
-		if err == nil && bytes.Contains(line, want) {
+		process, err := procfs.NewProc(pid)
+		if err != nil {
+			continue
+		}
+		args, _ := process.CmdLine() // empty if it has exited
+		if flag := slices.Index(args, "--name"); flag >= 0 && args[flag+1] == c.Name(i) {
 			return pid
 		}
 	}

@@ -11,13 +11,14 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
@@ -259,11 +260,11 @@ func (d *localRun) wantNothingLeft() {
 // processesNaming lists the processes whose command line contains text. Zombies have no command
 // line.
 func processesNaming(text string) (found []string) {
-	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
-	for _, path := range lines {
-		if line, err := os.ReadFile(path); err == nil && bytes.Contains(line, []byte(text)) {
-			found = append(found, fmt.Sprintf("%s: %s",
-				filepath.Base(filepath.Dir(path)), bytes.ReplaceAll(line, []byte{0}, []byte{' '})))
+	processes, _ := procfs.AllProcs()
+	for _, process := range processes {
+		args, _ := process.CmdLine() // empty if it has exited
+		if line := strings.Join(args, " "); strings.Contains(line, text) {
+			found = append(found, fmt.Sprintf("%d: %s", process.PID, line))
 		}
 	}
 	return found

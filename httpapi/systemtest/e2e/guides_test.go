@@ -13,11 +13,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"cairn/httpapi/systemtest/doctest"
 )
@@ -161,19 +162,10 @@ func runScript(t *testing.T, dir, script string) (string, error) {
 // endSession kills every process of a session. With job control, each job has its own process
 // group.
 func endSession(session int) {
-	procs, _ := filepath.Glob("/proc/[0-9]*/stat")
-	for _, path := range procs {
-		raw, err := os.ReadFile(path)
-		if err != nil {
-			continue // already exited
-		}
-		pid, rest, _ := strings.Cut(string(raw), " ")
-		_, rest, _ = strings.Cut(rest, ") ")
-		f := strings.Fields(rest)
-		if len(f) > 3 && f[3] == strconv.Itoa(session) {
-			if n, err := strconv.Atoi(pid); err == nil {
-				syscall.Kill(n, syscall.SIGKILL)
-			}
+	processes, _ := procfs.AllProcs()
+	for _, process := range processes {
+		if stat, err := process.Stat(); err == nil && stat.Session == session {
+			syscall.Kill(process.PID, syscall.SIGKILL)
 		}
 	}
 }

@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
@@ -234,17 +234,15 @@ func (c *cluster) usage() []usage {
 }
 
 func resident(pid int) (int64, error) {
-	status, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
+	process, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0, err
 	}
-	for s := bufio.NewScanner(bytes.NewReader(status)); s.Scan(); {
-		if kb, ok := strings.CutPrefix(s.Text(), "VmRSS:"); ok {
-			n, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(kb, "kB")), 10, 64)
-			return n << 10, err
-		}
+	status, err := process.NewStatus()
+	if err == nil && status.VmRSS == 0 {
+		return 0, errors.New("the process has exited")
 	}
-	return 0, errors.New("no VmRSS")
+	return int64(status.VmRSS), err
 }
 
 // diskUsage sums the sizes of files, tolerating concurrent deletion.

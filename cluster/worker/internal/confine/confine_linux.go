@@ -1,10 +1,10 @@
 package confine
 
 import (
-	"fmt"
 	"os"
-	"strconv"
 	"syscall"
+
+	"github.com/prometheus/procfs"
 )
 
 // mappedFactor is how many times its limit a worker may map. Go returns memory without unmapping it, so a worker maps
@@ -24,8 +24,8 @@ func Self(memory int64) (exceeded <-chan struct{}, _ error) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_DATA, &limit); err != nil {
 		return nil, err
 	}
-	_, mapped := measure("self")
-	limit.Cur = min(limit.Cur, uint64(mapped+mappedFactor*memory))
+	mapped := memoryOf(procfs.Self()).DataBytes()
+	limit.Cur = min(limit.Cur, mapped+uint64(mappedFactor*memory))
 	limit.Max = limit.Cur
 	return nil, syscall.Setrlimit(syscall.RLIMIT_DATA, &limit)
 }
@@ -33,17 +33,15 @@ func Self(memory int64) (exceeded <-chan struct{}, _ error) {
 // Resident returns the bytes that a worker uses, without the program's file, which it shares with the node. It
 // returns 0 if that is unknown.
 func Resident(pid int) int64 {
-	resident, _ := measure(strconv.Itoa(pid))
-	return resident
+	memory := memoryOf(procfs.NewProc(pid))
+	return int64(memory.ResidentBytes() - memory.SHRBytes())
 }
 
-// measure returns the bytes of a process's private memory, or zeros; see proc_pid_statm(5).
-func measure(process string) (resident, mapped int64) {
-	statm, _ := os.ReadFile("/proc/" + process + "/statm") // the scan fails too
-	var shared, unused int64
-	if _, err := fmt.Sscan(string(statm), &unused, &resident, &shared, &unused, &unused, &mapped); err != nil {
-		return 0, 0
+// memoryOf returns the memory of a process that was looked up, or zeros if it has exited or /proc is missing.
+func memoryOf(process procfs.Proc, lookupErr error) procfs.ProcStatm {
+	if lookupErr != nil {
+		return procfs.ProcStatm{}
 	}
-	page := int64(os.Getpagesize())
-	return (resident - shared) * page, mapped * page
+	memory, _ := process.Statm() // zeros after an error
+	return memory
 }

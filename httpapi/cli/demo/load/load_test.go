@@ -286,24 +286,7 @@ func TestNodeGone(t *testing.T) {
 	}
 }
 
-func TestParseStat(t *testing.T) {
-	const tail = " S 1 2 3 4 5 6 7 8 9 10 1200 34 15 16"
-	for _, tt := range []struct {
-		stat string
-		want int64 // -1: an error
-	}{
-		{"42 (cairn)" + tail, 1234},
-		{"42 (a ) b (c) 1 2 3)" + tail, 1234},
-		{"42 (cairn) S 1 2 3", -1},
-		{"42 cairn S", -1},
-		{"42 (cairn) S 1 2 3 4 5 6 7 8 9 10 x 34", -1},
-		{"", -1},
-	} {
-		got, err := parseStat([]byte(tt.stat))
-		if (err != nil) != (tt.want < 0) || (err == nil && got != tt.want) {
-			t.Errorf("%q: %d, %v; want %d", tt.stat, got, err, tt.want)
-		}
-	}
+func TestCPUOfMissingProcess(t *testing.T) {
 	if _, err := CPU([]int{1 << 30}); err == nil {
 		t.Error("a process that does not exist has CPU time")
 	}

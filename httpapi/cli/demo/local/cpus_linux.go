@@ -2,9 +2,8 @@ package local
 
 import (
 	"fmt"
-	"os"
-	"strconv"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -30,15 +29,15 @@ func Pin(pid int, cpus []int) error {
 	pinned := map[int]bool{}
 	for foundNew := true; foundNew; {
 		foundNew = false
-		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+		threads, err := procfs.AllThreads(pid)
 		if err != nil {
 			return fmt.Errorf("list the threads of process %d: %w", pid, err)
 		}
 
 		// ESRCH means that a thread has exited since it was listed.
 		for _, t := range threads {
-			id, err := strconv.Atoi(t.Name())
-			if err != nil || pinned[id] {
+			id := t.PID
+			if pinned[id] {
 				continue
 			}
 			if err := pinThread(id, cpus); err != nil && err != unix.ESRCH { //nolint:errorlint // it is a bare errno

@@ -1,14 +1,14 @@
 package local
 
 import (
-	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // TestChildrenDieWithParent: even SIGKILL leaves no node behind.
@@ -58,6 +58,10 @@ func TestChildrenDieWithParent(t *testing.T) {
 
 // running reports whether a process exists and is not a zombie.
 func running(pid int) bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	return err == nil && !bytes.Contains(stat, []byte(") Z "))
+	process, err := procfs.NewProc(pid)
+	if err != nil {
+		return false
+	}
+	stat, err := process.Stat()
+	return err == nil && stat.State != "Z"
 }

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"cairn/httpapi/cli"
@@ -320,9 +321,11 @@ func TestErrorKeepsWindowOpen(t *testing.T) {
 		t.Errorf("the window does not name the problem:\n%s", text)
 	}
 	// A process that had exited would never become the shell.
+	process, err := procfs.NewProc(w.Process.Pid)
+	c.must(err)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		args, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", w.Process.Pid))
-		if strings.Contains(string(args), "read line") {
+		args, _ := process.CmdLine()
+		if strings.Contains(strings.Join(args, " "), "read line") {
 			break
 		}
 		if time.Now().After(deadline) {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"cairn/store/storetest/lazyfs"
@@ -45,21 +46,20 @@ func (r *rig) mountDisks(most int, seed uint64) {
 
 // sweep unmounts the stale mounts below root that an aborted run left behind.
 func sweep(root string) error {
-	mounts, err := os.ReadFile("/proc/self/mounts")
+	mounts, err := procfs.GetMounts()
 	if err != nil {
 		return err
 	}
-	for line := range strings.Lines(string(mounts)) {
-		fields := strings.Fields(line)
-		if len(fields) < 3 || !strings.HasPrefix(fields[0], "lazyfs") || !strings.HasPrefix(fields[1], root+"/") {
+	for _, mount := range mounts {
+		if !strings.HasPrefix(mount.Source, "lazyfs") || !strings.HasPrefix(mount.MountPoint, root+"/") {
 			continue
 		}
 		var st unix.Stat_t
-		if err := unix.Stat(fields[1], &st); !errors.Is(err, unix.ENOTCONN) {
+		if err := unix.Stat(mount.MountPoint, &st); !errors.Is(err, unix.ENOTCONN) {
 			continue // the mount's process is alive, so another run is still using it
 		}
-		if err := unix.Unmount(fields[1], unix.MNT_DETACH); err != nil {
-			return fmt.Errorf("unmount %s: %w", fields[1], err)
+		if err := unix.Unmount(mount.MountPoint, unix.MNT_DETACH); err != nil {
+			return fmt.Errorf("unmount %s: %w", mount.MountPoint, err)
 		}
 	}
 	return nil

@@ -3,15 +3,15 @@
 package relay
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
-	"os"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // HostVariable is the environment variable that holds a process's host number.
@@ -27,59 +27,52 @@ func hostOf(from, to netip.AddrPort, self int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if hasOpen("/proc/self", socket) {
+	if process, err := procfs.Self(); err == nil && hasOpen(process, socket) {
 		return self, nil
 	}
 
-	environments, err := filepath.Glob("/proc/[0-9]*/environ")
+	processes, err := procfs.AllProcs()
 	if err != nil {
 		return 0, err
 	}
-	for _, path := range environments {
-		host, ok := hostIn(path)
-		if ok && hasOpen(filepath.Dir(path), socket) {
+	for _, process := range processes {
+		if host, ok := hostIn(process); ok && hasOpen(process, socket) {
 			return host, nil
 		}
 	}
 	return 0, errNoOwner
 }
 
-// socketOf looks up a connection in /proc/net/tcp (proc_pid_net(5)) and returns the link target of
-// its file descriptors.
+// socketOf looks up an IPv4 connection, and returns the link target of its file descriptors.
 func socketOf(from, to netip.AddrPort) (string, error) {
-	table, err := os.ReadFile("/proc/net/tcp")
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return "", err
+	}
+	sockets, err := proc.NetTCP() //nolint:staticcheck // its successor, netlink, would be a module for this one call
 	if err != nil {
 		return "", err
 	}
 
-	const local, remote, inode = 1, 2, 9 // columns
-	wantLocal := kernelAddress(from)
-	wantRemote := kernelAddress(to)
-	for line := range strings.Lines(string(table)) {
-		f := strings.Fields(line)
-		matches := len(f) > inode && f[local] == wantLocal && f[remote] == wantRemote
-		if matches && f[inode] != "0" { // 0 means that no process has it open, as in TIME_WAIT
-			return "socket:[" + f[inode] + "]", nil
+	for _, s := range sockets {
+		matches := isAddress(from, s.LocalAddr, s.LocalPort) && isAddress(to, s.RemAddr, s.RemPort)
+		if matches && s.Inode != 0 { // 0 means that no process has it open, as in TIME_WAIT
+			return fmt.Sprintf("socket:[%d]", s.Inode), nil
 		}
 	}
 	return "", errNoOwner
 }
 
-// kernelAddress formats an IPv4 address as /proc/net/tcp does, in native byte order.
-func kernelAddress(a netip.AddrPort) string {
-	ip := a.Addr().Unmap().As4()
-	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(ip[:]), a.Port())
+func isAddress(a netip.AddrPort, ip net.IP, port uint64) bool {
+	return port == uint64(a.Port()) && ip.Equal(a.Addr().AsSlice())
 }
 
 // hostIn returns the host in a process's environment, or false if it has none or is unreadable.
-func hostIn(environ string) (int, bool) {
-	raw, err := os.ReadFile(environ)
-	if err != nil {
-		return 0, false
-	}
-	for kv := range bytes.SplitSeq(raw, []byte{0}) {
-		if value, ok := bytes.CutPrefix(kv, []byte(HostVariable+"=")); ok {
-			host, err := strconv.Atoi(string(value))
+func hostIn(process procfs.Proc) (int, bool) {
+	variables, _ := process.Environ() // empty if it is unreadable
+	for _, variable := range variables {
+		if value, ok := strings.CutPrefix(variable, HostVariable+"="); ok {
+			host, err := strconv.Atoi(value)
 			return host, err == nil
 		}
 	}
@@ -87,15 +80,7 @@ func hostIn(environ string) (int, bool) {
 }
 
 // hasOpen reports whether a process has a file open.
-func hasOpen(process, file string) bool {
-	list, err := os.ReadDir(process + "/fd")
-	if err != nil {
-		return false
-	}
-	for _, fd := range list {
-		if is, err := os.Readlink(process + "/fd/" + fd.Name()); err == nil && is == file {
-			return true
-		}
-	}
-	return false
+func hasOpen(process procfs.Proc, file string) bool {
+	files, err := process.FileDescriptorTargets()
+	return err == nil && slices.Contains(files, file)
 }
