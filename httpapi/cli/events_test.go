@@ -24,7 +24,7 @@ func TestNoticeAndEventCommands(t *testing.T) {
 		{notice("Lunch\nat noon", "--key", "k"), command.ExitOK, `"id":"1".*"Lunch\\nat noon"`},
 		{notice("Lunch\nat noon", "--key", "k"), command.ExitOK, `"id":"1"`},
 		{notice("Hurry", "-F", `teams=["red","blue"]`), command.ExitOK, `"id":"2".*\["blue","red"\]`},
-		{notice("Secret", "-F", `teams=[""]`), command.ExitRejected, `teams`},
+		{notice("Secret", "-F", `teams=[""]`), command.ExitFailed, `has no team ""`},
 		{[]string{"api", "listNotices", "-f", "hunt=maze"}, command.ExitOK, `\[{"id":"1"[^{]*{"id":"2"[^{]*$`},
 		{[]string{"events", "maze", "--count", "1"}, command.ExitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
 		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, command.ExitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
