@@ -209,7 +209,7 @@ func TestDraftThatIsOpenedLateWarns(t *testing.T) {
 			t.Errorf("in time: %s", w)
 		}
 		h.setState("draft")
-		if w := startWarning(h.at("54m").setState("open")); !strings.Contains(w, "--by=21m") {
+		if w := startWarning(h.at("54m").setState("open")); !strings.Contains(w, "-f by=21m") {
 			t.Errorf("the warning is %q", w)
 		}
 		h.organize("POST", "/teams:shift", `{"by":"21m"}`)
