@@ -26,8 +26,8 @@ var documentMutants = []Mutant{
 	{
 		"document-no-guard", "a node votes in the controller before it has the documents",
 		[]Change{{
-			"cluster/internal/blobs/documentwrite.go", "st.HuntCount() == 0 {\n",
-			"st.HuntCount() == 0 || mutant.On(\"document-no-guard\") {\n",
+			"cluster/internal/blobs/documentwrite.go", ".HuntCount() == 0 {\n",
+			".HuntCount() == 0 || mutant.On(\"document-no-guard\") {\n",
 		}},
 	},
 	{
@@ -64,7 +64,7 @@ var documentMutants = []Mutant{
 	{
 		"document-not-restored", "a restore omits the documents",
 		[]Change{{
-			"cluster/restore/read.go", "			c.documents[file.Hash] = file.Size\n",
+			"cluster/restore/read.go", "		c.documents[file.Hash] = file.Size\n",
 			`			if !mutant.On("document-not-restored") {
 				c.documents[file.Hash] = file.Size
 			}
