@@ -32,7 +32,11 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 		edit := newEditor(e, c)
 		installer := leader.NewInstaller(e, c, slog.New(slog.DiscardHandler))
 
-		compiled.CreateHunts(t, c, 1)
+		// The hunt is private, so Hides needs its document. Another node creates it, so it is not cached.
+		other := newEditor(e, compiled.NewForTest(e))
+		if _, _, err := other.Create(t.Context(), audit.Act{}, []byte(`{"id":"h0"}`)); err != nil {
+			t.Fatal(err)
+		}
 		st := e.Metadata().State()
 		entry, _ := st.Hunt("h0")
 		compiled.BlockParsing(c)
