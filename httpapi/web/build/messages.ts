@@ -85,8 +85,8 @@ export function compile(english: Source, translated: Source = {}): Compiled {
 }
 
 /**
- * Groups of the player's namespace that few hunts need. They are not in a page's script: a module that is loaded on demand
- * imports "virtual:messages/GROUP", which has all languages and adds the page's to `t`.
+ * Groups of the player's namespace that few hunts need. They are not in a page's script: a module that is loaded on
+ * demand imports "virtual:messages/GROUP", which has all languages and adds the page's to `t`.
  */
 const LAZY_GROUPS = ['album', 'keys', 'prizes'];
 const LAZY_MODULE = /^virtual:messages\//;

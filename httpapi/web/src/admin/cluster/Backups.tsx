@@ -17,9 +17,9 @@ const readHistory = () => body(api.GET('/v1/cluster/backups'));
 const fileName = ({ id, encrypted }: Backup) => `cairn-${id}.backup${encrypted ? '.age' : ''}`;
 
 /**
- * Takes a backup, and saves it only if the backup history has it with the same size, because a proxy may hide an aborted
- * response. It is streamed into a Blob, which the browser keeps outside the page and may move to disk. A plain link
- * would put the session's proof into a URL, and could save a truncated file.
+ * Takes a backup, and saves it only if the backup history has it with the same size, because a proxy may hide an
+ * aborted response. It is streamed into a Blob, which the browser keeps outside the page and may move to disk. A plain
+ * link would put the session's proof into a URL, and could save a truncated file.
  */
 async function download(recipient: string, signal: AbortSignal, onProgress: (bytes: number) => void): Promise<Backup> {
   const response = await request('/v1/cluster/backups', {

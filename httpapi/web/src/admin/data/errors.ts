@@ -17,8 +17,8 @@ function sentence(detail: string): string {
 
 /**
  * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
- * in the console's messages. For the others, the server's text names the field or the rule. If the server has no translation of
- * it, the English text is on a second line, below a sentence for the error's code.
+ * in the console's messages. For the others, the server's text names the field or the rule. If the server has no
+ * translation of it, the English text is on a second line, below a sentence for the error's code.
  */
 export function errorMessage(cause: unknown): string {
   if (cause instanceof UserError) return cause.message;
@@ -37,8 +37,9 @@ export function errorMessage(cause: unknown): string {
 }
 
 /**
- * Tracks an operation that the user starts. `run` resolves to whether it succeeded, and then all queries are read again.
- * The operation gets an idempotency key, which stays the same while its outcome is unknown, so a retry counts once.
+ * Tracks an operation that the user starts. `run` resolves to whether it succeeded, and then all queries are read
+ * again. The operation gets an idempotency key, which stays the same while its outcome is unknown, so a retry counts
+ * once.
  */
 export function useAction() {
   const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
