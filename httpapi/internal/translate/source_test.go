@@ -63,8 +63,8 @@ var sourceFiles = []string{
 	"httpapi/internal/results/report.go",
 }
 
-// skippedFile matches the files among them that are tests, or lists of words.
-var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/listwords)\.go$`)
+// skippedFile matches the files among them that are tests, or lists of words or of number formats.
+var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/listwords|/workbook/builtin)\.go$`)
 
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"

@@ -24,10 +24,15 @@ const (
 	staffTask
 )
 
+func parseQuestionType(name string) (kind questionType, known bool) {
+	kind, known = questionTypes[strings.Join(words(truncate(name, maxHeader)), "")]
+	return kind, known
+}
+
 // readAnswers sets a clue's answers, and its choices if it has options.
 func (c *clue) readAnswers(r fieldSet) {
 	name := r.one(Kind)
-	kind, known := questionTypes[strings.Join(words(truncate(name, maxHeader)), "")]
+	kind, known := parseQuestionType(name)
 	if !known && name != "" {
 		c.note("the kind %s was ignored; the kinds are text, number, code, photo, staff, geo, choice and checkbox",
 			quote(strings.ToLower(name)))

@@ -262,6 +262,7 @@ func (d *detector) findOptions() {
 
 	if !d.findKey(named) {
 		d.findMarkedOptions(named)
+		d.findOptionsWithoutKey(named)
 	}
 }
 
@@ -366,6 +367,31 @@ func (d *detector) findMarkedOptions(options []int) {
 		}
 	}
 	if 2*marked > choices {
+		d.set(options, Option)
+	}
+}
+
+// findOptionsWithoutKey recognizes a quiz that shows its right options only by their formatting, if at all. Either its
+// columns are named "A", "B" and so on, or the bold cell is in different columns from row to row.
+func (d *detector) findOptionsWithoutKey(named []int) {
+	if !d.has(Prompt) || d.has(Option) || len(slices.Concat(d.namedKeys()...)) > 0 {
+		return
+	}
+	options := named
+	if options == nil {
+		options = d.optionsBeside(-1)
+	}
+
+	bold := content{rows: len(d.sample)}
+	for _, r := range d.rows[:len(d.sample)] {
+		if key := r.boldOptions(options); key != "" {
+			bold.cells = append(bold.cells, key)
+		}
+	}
+	boldVaries := bold.isDense() && bold.distinct() > 1
+
+	lettered := slices.DeleteFunc(d.where(named, content.isDense), func(i int) bool { return !isBare(d.names[i]) })
+	if boldVaries || len(lettered) > 1 {
 		d.set(options, Option)
 	}
 }

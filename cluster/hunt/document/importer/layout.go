@@ -5,8 +5,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"cairn/fsm/message"
 )
 
 // This file finds the header of a table and the meanings of its columns, whether its rows are clues or teams.
@@ -55,6 +53,11 @@ func (t *table) findHeader(v vocabulary) (index, known int) {
 				n++
 				namesSubject = namesSubject || slices.Contains(subjects, h.meaning)
 				continue
+			}
+
+			// A letter may be data, but "A" and "B" after "Question" name its options.
+			if namesSubject && h.meaning == someAnswer && name == "A" && r.cell(column+1) == "B" {
+				n++
 			}
 			hasQuestion = hasQuestion || (isAsking(name) && isAsking(next))
 
@@ -151,9 +154,7 @@ func (b *builder) layOut(t *table, v vocabulary, hasHeader string) (*detector, e
 		c := &d.columns[i]
 		c.Letter = columnLetter(i)
 		c.Header = oneLine(truncate(strings.TrimSpace(names[i]), maxHeader))
-		if first := slices.IndexFunc(rows, func(r row) bool { return r.cell(i) != "" }); first >= 0 {
-			c.Example = oneLine(truncate(rows[first].cell(i), maxExample))
-		}
+		c.Example = exampleOf(rows, i)
 
 		// The organizer's choices come first, because they also settle other columns: beside the right option, "Answer
 		// A" and "Answer B" are options.
@@ -167,20 +168,24 @@ func (b *builder) layOut(t *table, v vocabulary, hasHeader string) (*detector, e
 
 	v.detect(d)
 	d.set(d.with(unknown), Ignore)
-	for _, c := range d.columns {
-		if c.Example != "" {
+	b.applyFormatting(t, d)
+
+	for i, c := range d.columns {
+		if c.Example = exampleOf(rows, i); c.Example != "" { // it may now be a shown text
 			b.columns = append(b.columns, c)
 		}
 	}
+	return d, nil
+}
 
-	// A note on a cell matters only if the cell is imported, and a start is expected to be a time.
-	for _, n := range t.notes {
-		imported := n.column >= t.width || d.columns[n.column].Meaning != Ignore
-		if imported && (n.text != dateNote || !slices.Contains(d.with(StartsAt, TimeLimit), n.column)) {
-			b.notes.add(n.row, "%s", message.Plain(n.text))
+// exampleOf returns the start of the first value in a column.
+func exampleOf(rows []row, column int) string {
+	for _, r := range rows {
+		if text := r.cell(column); text != "" {
+			return oneLine(truncate(text, maxExample))
 		}
 	}
-	return d, nil
+	return ""
 }
 
 // cutHeader returns a name for each column, which is empty without a header, and the rows below the header.
@@ -212,6 +217,14 @@ func (b *builder) cutHeader(t *table, v vocabulary, hasHeader string) (names []s
 	copy(names, t.rows[index].cells)
 
 	rows = t.rows[index+1:]
+	if len(rows) > 0 && rows[0].continuesHeader(v) {
+		for i, name := range rows[0].cells {
+			if !isFilled(names[i]) || v.parse(name).meaning != unknown {
+				names[i] = name
+			}
+		}
+		rows = rows[1:]
+	}
 	if len(rows) > 0 && isInstructions(rows[0]) {
 		b.notes.add(rows[0].item, "not imported, because it has the template's instructions")
 		rows = rows[1:]

@@ -227,6 +227,8 @@ func (r *rosterReader) readTeams() error {
 		alone := source.filled() == 1
 
 		switch {
+		case slices.ContainsFunc(r.byMeaning[TeamName], source.isRepeated):
+			r.notes.add(wholeSource, "rows with the same team were read as its members, and became one team")
 		case r.ownFormat:
 			r.addTeam(source, name, "")
 		case d.repeatsHeader(source):
@@ -354,7 +356,7 @@ func (r *rosterReader) nameOf(source row) string {
 
 // addTeam appends the team of a row, unless the row is a further member of a team. heading is the division above it.
 func (r *rosterReader) addTeam(source row, name, heading string) {
-	t := RosterTeam{Line: source.line, ID: fsm.TeamID(r.cell(source, ID)), Name: name}
+	t := RosterTeam{Line: source.line, ID: fsm.TeamID(r.cell(source, ID)), Name: name, Unsure: source.doubt}
 	for _, c := range r.columns {
 		t.Cells = append(t.Cells, oneLine(truncate(source.cell(columnIndex(c.Letter)), maxExample)))
 	}
@@ -364,7 +366,8 @@ func (r *rosterReader) addTeam(source row, name, heading string) {
 		r.cleanName(source, &t.Name),
 		r.setDivision(source, &t, cmp.Or(r.cell(source, Division), heading)),
 		r.setCategories(&t, r.cell(source, Categories)),
-		r.setClock(&t, r.cell(source, StartsAt), r.cell(source, TimeLimit)),
+		r.setStart(&t, r.cell(source, StartsAt)),
+		r.setLimit(source, &t),
 	)
 
 	if !r.ownFormat && (placeholder.MatchString(name) || vacancyWords.MatchString(name)) {
@@ -467,24 +470,44 @@ func (r *rosterReader) setCategories(t *RosterTeam, text string) message.Message
 	return message.Message{}
 }
 
-func (r *rosterReader) setClock(t *RosterTeam, start, limit string) message.Message {
-	if start != "" {
-		at, ok := r.calendar.parseStart(start)
-		if !ok || at.UnixMicro() <= 0 {
-			return message.New("The start %s is not a time such as 10:30 or 2030-05-01 10:30.", quote(start))
-		}
-		t.StartsAt = new(fsm.Time(at.UnixMicro()))
-	}
-	if limit == "" {
+func (r *rosterReader) setStart(t *RosterTeam, start string) message.Message {
+	if start == "" {
 		return message.Message{}
 	}
+	at, ok := r.calendar.parseStart(start)
+	if !ok || at.UnixMicro() <= 0 {
+		return message.New("The start %s is not a time such as 10:30 or 2030-05-01 10:30.", quote(start))
+	}
+	t.StartsAt = new(fsm.Time(at.UnixMicro()))
+	return message.Message{}
+}
+
+// shortLimit is the time limit below which a mistaken unit is likely, as with 2 for two hours.
+const shortLimit = 5 * time.Minute
+
+func (r *rosterReader) setLimit(source row, t *RosterTeam) message.Message {
+	written := r.cell(source, TimeLimit)
+	if written == "" {
+		return message.Message{}
+	}
+	cell := source.formatted(r.byMeaning[TimeLimit][0])
+	limit, doubtful := formattedLimit(cell)
+	limit = cmp.Or(limit, written)
+	written = cmp.Or(cell.Shown, written)
 
 	var unclear bool
 	switch t.TimeLimit, unclear = parseLimit(limit); {
 	case unclear:
-		return message.New("The time limit %s may be in minutes or in hours. Write it as 45m or 24h.", quote(limit))
+		return message.New("The time limit %s may be in minutes or in hours. Write it as 45m or 24h.", quote(written))
 	case t.TimeLimit == "":
-		return message.New("The time limit %s is not a duration such as 90m or 1:30.", quote(limit))
+		return message.New("The time limit %s is not a duration such as 90m or 1:30.", quote(written))
+	}
+
+	duration, _ := time.ParseDuration(t.TimeLimit) // parseLimit has checked it
+	shortWithoutUnit := duration < shortLimit && isFigure(written)
+	if doubtful || shortWithoutUnit {
+		t.Unsure = cmp.Or(t.Unsure, message.New("The time limit %s was read as %s. Check that you meant this.",
+			quote(written), named(duration.String())))
 	}
 	return message.Message{}
 }

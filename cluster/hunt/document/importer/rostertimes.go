@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/document/workbook"
 	"cairn/fsm/game/rules"
 )
 
@@ -157,4 +158,22 @@ func parseLimit(text string) (limit string, unclear bool) {
 		return "", false
 	}
 	return limit, false
+}
+
+// formattedLimit returns the time limit in a workbook's cell if its format gives the unit, and otherwise "". doubtful
+// means that the organizer may have meant another limit.
+func formattedLimit(cell workbook.Cell) (limit string, doubtful bool) {
+	const day = 2 * halfDay
+	switch {
+	case cell.Elapsed:
+		// A spreadsheet turns a typed 45:00 into 45:00:00, although it was probably meant as minutes.
+		_, unclear := parseLimit(cell.Shown)
+		return cell.Duration.String(), unclear && strings.Count(cell.Shown, ":") == 2
+	case cell.Duration >= day: // the format h:mm shows 30 hours as 6:00
+		return cell.Duration.String(), true
+	case isNumber(cell.Value) && !isFigure(cell.Shown): // the format adds a unit, as in "2 h"
+		limit, _ = parseLimit(cell.Shown)
+		return limit, limit == ""
+	}
+	return "", false
 }

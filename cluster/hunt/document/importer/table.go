@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"cairn/cluster/hunt/document/workbook"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -24,23 +25,26 @@ type table struct {
 	rows     []row
 	width    int  // of the longest row
 	cropped  bool // it has values beyond maxColumns
-	notes    []cellNote
-	maxCells int // 0 stands for MaxNodes
+	maxCells int  // 0 stands for MaxNodes
 
 	declaresHTML bool // the file says that its cells are HTML
+
+	hiddenColumns []int         // of a sheet
+	withoutResult []cellAddress // the formulas of a sheet that have none
 }
 
-// cellNote says that a cell may not be what the spreadsheet shows.
-type cellNote struct {
+type cellAddress struct {
 	row    itemName
 	column int
-	text   string
 }
 
 type row struct {
 	item  itemName // its name in notes
 	line  int      // its number in the source, from 1
 	cells []string
+
+	sheet workbook.Row    // the same row with its formatting, if it is from a workbook
+	doubt message.Message // what the organizer should check because of that formatting
 }
 
 func isFilled(cell string) bool { return strings.TrimSpace(cell) != "" }
@@ -126,7 +130,8 @@ func (b *builder) addRows(d *detector) error {
 	namedOnce := len(d.where(rounds, func(c content) bool { return !c.isDense() && c.distinct() == len(c.cells) })) > 0
 	round := ""
 
-	for _, r := range d.rows {
+	for i, r := range d.rows {
+		hasOwnText := func(column int) bool { return r.cell(column) != "" && !r.isRepeated(column) }
 		switch text := strings.TrimSpace(strings.Join(r.cells, "")); {
 		case d.repeatsHeader(r):
 			b.notes.add(r.item, "not imported, because it repeats the header")
@@ -134,7 +139,7 @@ func (b *builder) addRows(d *detector) error {
 		case r.filled() == 1 && (namesRound(text) || slices.Contains(r.pick(rounds), text)):
 			round = text
 			continue
-		case !slices.ContainsFunc(r.pick(relevant), isFilled):
+		case !slices.ContainsFunc(relevant, hasOwnText):
 			if strings.ContainsFunc(text, unicode.IsLetter) {
 				b.notes.add(r.item, "not imported, because it has no task")
 			}
@@ -152,7 +157,8 @@ func (b *builder) addRows(d *detector) error {
 		fields.guessed = fields.guessed || d.isShifted(r, slices.Max(relevant))
 		fields.asTyped = true
 		fields.fromZero = fromZero
-		b.addRow(n, fields, r.item, Row{Line: r.line})
+		review := b.readFormatting(d, i, &fields)
+		b.addRow(n, fields, r.item, Row{Line: r.line, Review: review})
 		if err := b.ctx.Err(); err != nil {
 			return err
 		}

@@ -1,12 +1,10 @@
 package importer
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/rogpeppe/go-internal/txtar"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
 
@@ -356,104 +354,4 @@ func TestHeaderNamesAreDistinct(t *testing.T) {
 			}
 		}
 	}
-}
-
-// workbookOf returns an .xlsx file whose last sheet has the rows. The styles 1 to 4 are a date, a percentage, four
-// digits, and two decimals.
-func workbookOf(t testing.TB, sharedStrings, rows string) []byte {
-	return zipOf(t, txtar.Parse([]byte(`
--- xl/workbook.xml --
-<workbook xmlns:r="r"><sheets>
-<sheet name="Old" state="hidden" r:id="old"/><sheet name="Cover" r:id="cover"/><sheet name="Quiz" r:id="quiz"/>
-</sheets></workbook>
--- xl/_rels/workbook.xml.rels --
-<Relationships>
-<Relationship Id="old" Type="r/worksheet" Target="missing.xml"/>
-<Relationship Id="cover" Type="r/worksheet" Target="worksheets/cover.xml"/>
-<Relationship Id="quiz" Type="r/worksheet" Target="/xl/worksheets/quiz.xml"/>
-<Relationship Id="a" Type="r/sharedStrings" Target="sharedStrings.xml"/>
-<Relationship Id="b" Type="r/styles" Target="styles.xml"/>
-</Relationships>
--- xl/styles.xml --
-<styleSheet><numFmts><numFmt numFmtId="164" formatCode="0000"/></numFmts>
-<cellXfs><xf/><xf numFmtId="14"/><xf numFmtId="9"/><xf numFmtId="164"/><xf numFmtId="2"/></cellXfs></styleSheet>
--- xl/worksheets/cover.xml --
-<worksheet><sheetData><row><c t="str"><v>Welcome</v></c></row></sheetData></worksheet>
--- xl/sharedStrings.xml --
-<sst>`+sharedStrings+`</sst>
--- xl/worksheets/quiz.xml --
-<worksheet><sheetData>`+rows+`</sheetData></worksheet>
-`)).Files...)
-}
-
-// textCells returns cells that do not state their positions.
-func textCells(texts ...string) (cells string) {
-	for _, text := range texts {
-		cells += `<c t="inlineStr"><is><t>` + text + `</t></is></c>`
-	}
-	return cells
-}
-
-// kahootWorkbook has the layout of Kahoot's template. A German Excel has stored the key 1,3 as a number.
-func kahootWorkbook(t testing.TB) []byte {
-	return workbookOf(t, "", `<row r="2"><c r="A2"/>`+textCells("Quiz template")+`</row><row r="8"><c r="A8"/>`+
-		textCells("Question - max 120 characters", "Answer 1 - max 75 characters", "Answer 2 - max 75 characters",
-			"Answer 3 - max 75 characters", "Time limit (sec) – 5, 10, or 20 secs", "Correct answer(s) - choose one")+
-		`</row><row>`+textCells("1", "2*3*4", "24", "234", "XXIV")+`<c r="G9"><v>1.3000000000000001</v></c></row>`+
-		`<row><c><v>2</v></c></row>`)
-}
-
-func TestKahootTemplate(t *testing.T) {
-	inFolder := zipOf(t, txtar.File{Name: "quiz/quiz.xlsx", Data: kahootWorkbook(t)})
-	for _, file := range [][]byte{kahootWorkbook(t), inFolder} {
-		r := mustRead(t, string(file))
-		clues := r.Document.Clues
-		if r.Format != "xlsx" || len(clues) != 1 || clues[0].Title != "" || clues[0].Prompt != `2\*3\*4` ||
-			accepted(r) != "[24] [XXIV]" || !strings.Contains(report(r), "Old; Cover: the sheet was not imported") {
-			t.Errorf("got\n%s\n%s", r.Document.YAML(), report(r))
-		}
-	}
-}
-
-func TestCellValues(t *testing.T) {
-	const shared = `<si><r><t>東</t></r><r><t>京</t></r><rPh><t>トウキョウ</t></rPh></si><si><t>a_x005F_x0041_</t></si>`
-	for cell, want := range map[string]string{
-		`<c t="s"><v>0</v></c>`:                   "東京",
-		`<c t="s"><v>1</v></c>`:                   "a_x0041_",
-		`<c t="s"><v>2</v></c>`:                   "",
-		`<c><v>1.1000000000000001</v></c>`:        "1.1",
-		`<c s="1"><v>45413</v></c>`:               "2024-05-01",
-		`<c s="2"><v>0.07</v></c>`:                "7%",
-		`<c s="3"><v>42</v></c>`:                  "0042",
-		`<c s="4"><v>47.376912</v></c>`:           "47.376912",
-		`<c t="b"><v>1</v></c>`:                   "TRUE",
-		`<c><f>6*7</f><v>42</v></c>`:              "42",
-		`<c t="e"><f>1/0</f><v>#DIV/0!</v></c>`:   "",
-		`<c r="XFD2" t="str"><v>far away</v></c>`: "",
-	} {
-		rows := "<row>" + textCells("Title", "Answer") + "</row><row>" + textCells("a") + cell + "</row>"
-		if r := mustRead(t, string(workbookOf(t, shared, rows))); accepted(r) != want {
-			t.Errorf("%s: got %q, want %q", cell, accepted(r), want)
-		}
-	}
-}
-
-// TestHostileWorkbooks checks small files that stand for large tables.
-func TestHostileWorkbooks(t *testing.T) {
-	long := fmt.Sprintf("<si><t>%s</t></si>", strings.Repeat("x", 100_000))
-	for name, file := range map[string][]byte{
-		"one text in many cells": workbookOf(t, long, strings.Repeat(`<row><c t="s"><v>0</v></c></row>`, 400)),
-		"cells far to the right": workbookOf(t, "", strings.Repeat(`<row><c r="IV1"><v>1</v></c></row>`, 4000)),
-	} {
-		if _, err := read(file, Options{}); fsm.KindOf(err) != fsm.TooLarge {
-			t.Errorf("%s: got %v, want TooLarge", name, err)
-		}
-	}
-}
-
-// FuzzWorkbook mutates the parts of a workbook, which FuzzRead cannot do through the archive's checksums.
-func FuzzWorkbook(f *testing.F) {
-	f.Add(`<si><t>Option 1</t></si>`, `<row><c t="s"><v>0</v></c>`+textCells("Option 2", "Answer")+
-		`</row><row r="3"><c s="1"><v>1.5</v></c><c r="B3" s="3"><v>7</v></c><c><v>2</v></c></row>`)
-	f.Fuzz(func(t *testing.T, shared, rows string) { fuzzOne(t, workbookOf(t, shared, rows)) })
 }

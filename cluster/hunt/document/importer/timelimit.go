@@ -7,10 +7,18 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-var secondsPattern = regexp.MustCompile(`(?i)^(\d{1,4})(?:\.0+)? ?(?:s|se[ckg]\pL*\.?|秒)?$`)
+var (
+	secondsPattern = regexp.MustCompile(`(?i)^(\d{1,4})(?:\.0+)? ?(?:s|se[ckg]\pL*\.?|秒)?$`)
+	// underAnHour matches a duration such as 0:01:30. With more hours, it may be a time of day.
+	underAnHour = regexp.MustCompile(`^0?0:([0-5]\d):([0-5]\d)$`)
+)
 
-// seconds reads the time limit of a question, such as "20" or "20 sec". It returns 0 for anything else.
+// seconds reads the time limit of a question, such as "20", "20 sec" or "0:00:20". It returns 0 for anything else.
 func seconds(cell string) time.Duration {
+	if m := underAnHour.FindStringSubmatch(cell); m != nil {
+		return time.Duration(60*digits(m[1])+digits(m[2])) * time.Second
+	}
+
 	m := secondsPattern.FindStringSubmatch(cell)
 	if m == nil {
 		return 0

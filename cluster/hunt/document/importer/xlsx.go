@@ -3,18 +3,18 @@ package importer
 import (
 	"cmp"
 	"io/fs"
-	"math"
-	"path"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/workbook"
 	"cairn/fsm/message"
 )
 
-// An .xlsx file is a zip archive of XML parts (ECMA-376, part 1, section 18). They are read with the importer's own
-// decoder and not with a library, so that the limits on text and values bound what a hostile file can cost.
+// A workbook is a table whose formatting can change its meaning. A cell may hold 47.376912 and show 47.38: a position
+// needs the first, and a team would type the second. So the columns are detected from the values, and those that
+// people will read or type then get the shown texts.
 
 const (
 	workbookPart = "xl/workbook.xml"
@@ -22,15 +22,10 @@ const (
 	maxSheets = 10
 )
 
-// workbook is what the sheets of a file share.
-type workbook struct {
-	*builder
-	parts fs.FS
-
-	sheetParts map[string]string // by the id of their relationship
-	strings    []string          // to which cells refer by index
-	formats    []numberFormat    // by the index of a cell's style
-	dayZero    time.Time         // of dates
+// readAsShown are the meanings of the columns that get the shown texts.
+var readAsShown = []Meaning{
+	Prompt, Title, Answer, Option, WrongOption, Solution, Hint, Round, Tags, Code,
+	TeamName, GivenName, FamilyName, Division, Categories,
 }
 
 // convertWorkbook converts a workbook with one clue per row.
@@ -47,139 +42,68 @@ func (b *builder) convertWorkbook(parts fs.FS) error {
 
 // readWorkbook returns the first visible sheet that has a header, or else the one with the most rows.
 func (b *builder) readWorkbook(parts fs.FS, v vocabulary) (*table, error) {
-	w := &workbook{builder: b, parts: parts, sheetParts: map[string]string{}}
-	root, err := w.decodePart(workbookPart)
+	file, err := workbook.Open(b.ctx, parts, workbook.Limits{
+		Bytes:   MaxText,
+		Values:  MaxNodes,
+		Depth:   MaxDepth,
+		Cells:   MaxNodes,
+		Columns: maxColumns,
+	})
 	if err != nil {
 		return nil, err
 	}
-	if err := w.readShared(root); err != nil {
-		return nil, err
-	}
 
-	sheets := root.get("sheets").all("sheet")
-	chosen := &table{}
-	var chosenSheet *node
-	for _, sheet := range sheets[:min(len(sheets), maxSheets)] {
-		if state := sheet.str("state"); state != "" && state != "visible" {
-			continue
-		}
-		t, err := w.readSheet(sheet)
+	names := file.SheetNames()
+	chosen, chosenName := &table{}, ""
+	for i, name := range names[:min(len(names), maxSheets)] {
+		t, err := b.readSheet(file, i)
 		if err != nil {
 			return nil, err
 		}
 
 		_, known := t.findHeader(v)
 		if known > 1 || len(t.rows) > len(chosen.rows) {
-			chosen = t
-			chosenSheet = sheet
+			chosen, chosenName = t, name
 		}
 		if known > 1 {
 			break
 		}
 	}
 
-	for _, sheet := range sheets {
-		if sheet != chosenSheet {
-			b.notes.add(named(sheet.str("name")),
-				"the sheet was not imported; only %s was", quote(chosenSheet.str("name")))
+	for _, name := range names {
+		if name != chosenName {
+			b.notes.add(named(name), "the sheet was not imported; only %s was", quote(chosenName))
 		}
 	}
 	return chosen, nil
 }
 
-func (w *workbook) decodePart(name string) (*node, error) {
-	f, err := w.parts.Open(name)
+// readSheet returns the values of a sheet.
+func (b *builder) readSheet(file *workbook.File, index int) (*table, error) {
+	sheet, err := file.ReadSheet(b.ctx, index)
 	if err != nil {
-		return nil, invalid("the spreadsheet is incomplete, because it lacks %s; save it again", quote(name))
-	}
-	defer f.Close()
-
-	data, err := w.budget.read(f)
-	if err := cmp.Or(err, w.ctx.Err()); err != nil {
 		return nil, err
 	}
-	return w.decodeXML(w.decodeText(data))
-}
 
-// readShared reads the parts that the workbook refers to, other than sheets.
-func (w *workbook) readShared(root *node) error {
-	// Day 1 is January 1, 1900, but the format takes that year for a leap year. Old Macs count from 1904.
-	w.dayZero = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
-	if mac := root.str("workbookPr", "date1904"); mac == "1" || mac == "true" {
-		w.dayZero = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
-	}
+	t := &table{maxCells: b.maxCells, hiddenColumns: sheet.HiddenColumns}
+	for _, source := range sheet.Rows {
+		r := row{item: message.New("row %d", source.Number), line: source.Number, sheet: source}
+		t.cropped = t.cropped || source.Cropped
 
-	relationships, err := w.decodePart("xl/_rels/workbook.xml.rels")
-	if err != nil {
-		return err
-	}
-	for _, r := range relationships.all("Relationship") {
-		name, absolute := strings.CutPrefix(r.str("Target"), "/")
-		if !absolute {
-			name = path.Join("xl", name)
+		hasOwnText := false
+		for column, cell := range source.Cells {
+			if cell.NoResult {
+				t.withoutResult = append(t.withoutResult, cellAddress{row: r.item, column: column})
+			}
+			if isFilled(cell.Value) {
+				r.cells = append(r.cells, make([]string, column-len(r.cells))...)
+				r.cells = append(r.cells, cell.Value)
+				hasOwnText = hasOwnText || !cell.Repeated
+			}
 		}
 
-		kind := path.Base(r.str("Type"))
-		if kind == "worksheet" {
-			w.sheetParts[r.str("Id")] = name
-		}
-		// Some writers list a part that they leave out because it would be empty.
-		if _, err := fs.Stat(w.parts, name); err != nil || (kind != "sharedStrings" && kind != "styles") {
+		if !hasOwnText {
 			continue
-		}
-
-		part, err := w.decodePart(name)
-		if err != nil {
-			return err
-		}
-		for _, item := range part.all("si") {
-			w.strings = append(w.strings, richText(item))
-		}
-		w.formats = append(w.formats, numberFormats(part)...)
-	}
-	return nil
-}
-
-// readSheet returns the values of a sheet. One that has only a chart is empty.
-func (w *workbook) readSheet(sheet *node) (*table, error) {
-	t := &table{maxCells: w.maxCells}
-	name := w.sheetParts[sheet.str("id")]
-	if name == "" {
-		return t, nil
-	}
-	root, err := w.decodePart(name)
-	if err != nil {
-		return nil, err
-	}
-
-	// Empty rows and cells are left out of the file. One that does not state its position follows the previous one.
-	rowNumber := 0
-	for _, n := range root.get("sheetData").all("row") {
-		stated, _ := strconv.Atoi(n.str("r"))
-		rowNumber = cmp.Or(stated, rowNumber+1)
-		r := row{item: message.New("row %d", rowNumber), line: rowNumber}
-
-		column := -1
-		for _, cell := range n.all("c") {
-			column++
-			if stated := columnIndex(strings.TrimRight(cell.str("r"), "0123456789")); stated >= 0 {
-				column = stated
-			}
-
-			// Any number of cells can refer to one long text, so it is charged each time that it is used.
-			text, problem := w.value(cell)
-			if err := w.budget.spend(len(text)); err != nil {
-				return nil, err
-			}
-			if problem != "" {
-				t.notes = append(t.notes, cellNote{row: r.item, column: column, text: problem})
-			}
-
-			if isFilled(text) {
-				at := min(column, maxColumns) // enough for add to notice a cell beyond the limit
-				r.cells = append(r.cells, make([]string, max(at+1-len(r.cells), 0))...)
-				r.cells[at] = text
-			}
 		}
 		if err := t.add(r); err != nil {
 			return nil, err
@@ -188,157 +112,150 @@ func (w *workbook) readSheet(sheet *node) (*table, error) {
 	return t, nil
 }
 
-// value returns the text of a cell, and a note on it if it may not be what the spreadsheet shows.
-func (w *workbook) value(cell *node) (text, problem string) {
-	stored := cell.raw("v")
-	switch kind := cell.str("t"); {
-	case kind == "inlineStr":
-		return richText(cell.get("is")), ""
-	case kind == "e", stored == "" && kind != "str" && cell.peek("f") != nil:
-		return "", "a formula without a result was left out; open the file in a spreadsheet program, and save it again"
-	case kind == "s":
-		return element(w.strings, stored), ""
-	case kind == "b" && stored == "1":
-		return "TRUE", ""
-	case kind == "b":
-		return "FALSE", ""
-	case kind != "" && kind != "n":
-		return unescapeText(stored), ""
+// formatted returns the cell of the sheet in a column. It is empty unless the row is from a workbook.
+func (r row) formatted(column int) workbook.Cell {
+	if column >= len(r.sheet.Cells) {
+		return workbook.Cell{}
 	}
-
-	value, ok := number(stored)
-	if !ok {
-		return stored, ""
-	}
-	return element(w.formats, cell.str("s")).format(value, w.dayZero)
+	return r.sheet.Cells[column]
 }
 
-// element returns the element of a list at an index in decimal, or else the zero value.
-func element[T any](list []T, index string) (value T) {
-	if i, err := strconv.Atoi(strings.TrimSpace(index)); err == nil && i >= 0 && i < len(list) {
-		return list[i]
-	}
-	return value
-}
+// isRepeated reports whether the cell in a column is merged with the cell above it.
+func (r row) isRepeated(column int) bool { return r.formatted(column).Repeated }
 
-// richText joins the differently formatted runs of a text. It leaves out the element rPh, in which Excel keeps the
-// keys that were typed for Japanese words.
-func richText(item *node) string {
-	var text strings.Builder
-	text.WriteString(item.raw("t"))
-	for _, run := range item.all("r") {
-		text.WriteString(run.raw("t"))
-	}
-	return unescapeText(text.String())
-}
-
-// escapedCharacter matches how a character that XML cannot hold is stored, such as the carriage return _x000D_.
-var escapedCharacter = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
-
-func unescapeText(s string) string {
-	return escapedCharacter.ReplaceAllStringFunc(s, func(match string) string {
-		c, _ := strconv.ParseUint(match[2:6], 16, 16)
-		return string(rune(c))
-	})
-}
-
-// numberFormat is the part of a cell's format that changes what its number means to a reader. Rounding is ignored,
-// because a position that is shown as 47.38 must keep its digits.
-type numberFormat struct {
-	date, time bool
-	percent    bool
-	fraction   bool
-	digits     int // of a format that has only zeros, such as that of the lock code 0042
-}
-
-// builtInFormats has examples of the formats that files refer to only by id (section 18.8.30). Those from 27 to 36
-// and from 50 to 58 are the dates of East Asian versions.
-var builtInFormats = []struct {
-	first, last int
-	code        string
-}{
-	{9, 10, "0%"},
-	{12, 13, "?/?"},
-	{14, 17, "d"},
-	{18, 21, "h"},
-	{22, 22, "d h"},
-	{27, 31, "d"},
-	{32, 33, "h"},
-	{34, 36, "d"},
-	{45, 47, "h"},
-	{50, 58, "d"},
-}
-
-// numberFormats returns the format of each style in a part.
-func numberFormats(styles *node) (formats []numberFormat) {
-	byID := map[string]numberFormat{}
-	for _, f := range builtInFormats {
-		for id := f.first; id <= f.last; id++ {
-			byID[strconv.Itoa(id)] = parseNumberFormat(f.code)
+// continuesHeader reports whether a row is the lower half of the header. "Question" may be merged over two rows, beside
+// "Options" above "A" to "D".
+func (r row) continuesHeader(v vocabulary) bool {
+	for i := range r.cells {
+		if h := v.parse(r.cell(i)); r.isRepeated(i) && h.meaning != unknown && h.ordinal == 0 {
+			return true
 		}
 	}
-	for _, f := range styles.get("numFmts").all("numFmt") {
-		byID[f.str("numFmtId")] = parseNumberFormat(f.str("formatCode"))
-	}
-
-	for _, style := range styles.get("cellXfs").all("xf") {
-		formats = append(formats, byID[style.str("numFmtId")])
-	}
-	return formats
+	return false
 }
 
-// formatLiteral matches what is not a placeholder in a format: text, padding, a color or a currency.
-var formatLiteral = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]`)
-
-// maxDigits limits the zeros that a format adds to a number.
-const maxDigits = 20
-
-func parseNumberFormat(code string) numberFormat {
-	code = strings.ToLower(formatLiteral.ReplaceAllString(code, ""))
-	f := numberFormat{
-		date:     strings.ContainsAny(code, "dy"),
-		time:     strings.ContainsAny(code, "hs"),
-		percent:  strings.Contains(code, "%"),
-		fraction: strings.Contains(code, "?/"),
-	}
-	if strings.Trim(code, "0") == "" {
-		f.digits = min(len(code), maxDigits)
-	}
-	return f
-}
-
-const dateNote = "a cell holds a date or a time, which may be written differently now; check it"
-
-// format returns a number as a person would type it, and a note if that is uncertain.
-func (f numberFormat) format(value float64, dayZero time.Time) (text, problem string) {
-	const maxDay = 100_000 // a time.Duration holds no more
-	switch {
-	case (f.date || f.time) && value >= 0 && value < maxDay:
-		var layout []string
-		if f.date {
-			layout = append(layout, time.DateOnly)
+// applyFormatting gives the rows of a workbook their shown texts, once the meanings of the columns are known. It also
+// notes what the organizer should check. Only the columns that are imported matter.
+func (b *builder) applyFormatting(t *table, d *detector) {
+	isImported := func(column int) bool { return column < t.width && d.columns[column].Meaning != Ignore }
+	for _, at := range t.withoutResult {
+		if at.column >= t.width || isImported(at.column) {
+			b.notes.add(at.row,
+				"a formula without a result was left out; open the file in a spreadsheet program, and save it again")
 		}
-		if f.time {
-			layout = append(layout, time.TimeOnly)
+	}
+	for _, i := range t.hiddenColumns {
+		if isImported(i) && d.columns[i].Example != "" && !d.chosen[i] {
+			d.columns[i].Unsure = true
+			b.notes.add(message.New("column %d", i+1), "was imported, although it is hidden in the spreadsheet")
 		}
-		seconds := time.Duration(math.Round(value*24*60*60)) * time.Second
-		text = strings.TrimSuffix(dayZero.Add(seconds).Format(strings.Join(layout, " ")), ":00")
-		return text, dateNote
-	case f.percent:
-		return decimal(value*100) + "%", ""
-	case f.fraction && value != math.Trunc(value):
-		return decimal(value), "a fraction became a decimal number; check it"
 	}
 
-	text = decimal(value)
-	if value >= 0 && value == math.Trunc(value) {
-		text = strings.Repeat("0", max(f.digits-len(text), 0)) + text
+	for i := range d.rows {
+		r := &d.rows[i]
+		if r.sheet.Hidden {
+			r.doubt = message.New("This row is hidden in the spreadsheet. Check that it should be imported.")
+		}
+		for column := range r.cells {
+			cell := r.formatted(column)
+			asShown := slices.Contains(readAsShown, d.columns[column].Meaning)
+			if asShown && cell.Shown != cell.Value {
+				r.cells[column] = cell.Shown
+			}
+
+			switch {
+			case r.doubt.Text != "":
+			case cell.Struck && isImported(column):
+				r.doubt = message.New("This row has text that is struck out. Check what became of it.")
+			case cell.Uncertain && asShown:
+				r.doubt = message.New("A date or a number may look different in the spreadsheet. Check it.")
+			}
+		}
 	}
-	return text, ""
 }
 
-// decimal formats a number with the 15 significant digits that spreadsheets show. They store 1.1 as 1.1000000000000001.
-func decimal(value float64) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(value, 'g', 15, 64), 64)
-	return strconv.FormatFloat(rounded, 'f', -1, 64)
+// boldOptions returns the numbers of the options that are bold, as a key such as "2" or "1,3". It is empty if all are.
+func (r row) boldOptions(columns []int) string {
+	var numbers []string
+	hasPlain := false
+	for i, column := range columns {
+		if r.formatted(column).Bold {
+			numbers = append(numbers, strconv.Itoa(i+1))
+		} else if r.cell(column) != "" {
+			hasPlain = true
+		}
+	}
+	if !hasPlain {
+		return ""
+	}
+	return strings.Join(numbers, ",")
+}
+
+// readFormatting adds to the fields of a row what only its formatting says. It returns a reason to review its clue, or
+// "". index is that of the row in d.rows.
+func (b *builder) readFormatting(d *detector, index int, fields *fieldSet) (review string) {
+	r := d.rows[index]
+	if r.sheet.Cells == nil {
+		return ""
+	}
+
+	// A question that is merged over several rows may have an option or a further answer in each.
+	below := d.rows[min(index+1, len(d.rows)-1)]
+	if slices.ContainsFunc(d.with(Prompt), func(i int) bool { return r.isRepeated(i) || below.isRepeated(i) }) {
+		b.notes.add(r.item, "shares a merged task with another row; each row became a clue")
+		review = document.ReviewUnclear
+	}
+	if r.doubt.Text != "" {
+		b.notes.add(r.item, "%s", r.doubt)
+		review = document.ReviewUnclear
+	}
+
+	kind, _ := parseQuestionType(cmp.Or(b.options.Kind, fields.one(Kind)))
+	if slices.ContainsFunc(r.pick(d.with(Option, WrongOption)), isFilled) {
+		b.readFormattedChoice(d, r, fields)
+	} else {
+		acceptValues(d, r, fields, kind)
+	}
+	return review
+}
+
+// readFormattedChoice finds the right option of a row, if the texts alone do not show it.
+func (b *builder) readFormattedChoice(d *detector, r row, fields *fieldSet) {
+	// The answer 0.5 means the option that shows the same value as 1/2.
+	options := d.with(Option)
+	for i, column := range d.with(Answer) {
+		hasValue := func(option int) bool { return r.formatted(option).Value == r.formatted(column).Value }
+		same := slices.IndexFunc(options, hasValue)
+		if same >= 0 && !slices.Contains(r.pick(options), r.cell(column)) {
+			fields.cells[Answer][i].text = r.cell(options[same])
+		}
+	}
+
+	_, starred := cutMarks(r.pick(options))
+	hasKey := starred != nil || slices.ContainsFunc(r.pick(d.with(Answer, RightOption)), isFilled)
+	if key := r.boldOptions(options); key != "" && !hasKey {
+		fields.replace(RightOption, key)
+		fields.fromZero, fields.guessed = false, true
+		b.notes.add(r.item, "the bold option was taken for the right one")
+	}
+}
+
+// acceptValues lets teams type the value of an answer as well as its shown text: 2.5 as well as $2.50.
+func acceptValues(d *detector, r row, fields *fieldSet, kind questionType) {
+	if kind != unspecified && kind != typedText && kind != typedNumber {
+		return
+	}
+
+	for i, column := range d.with(Answer) {
+		cell := r.formatted(column)
+		_, err := strconv.ParseFloat(cell.Shown, 64)
+		switch {
+		case cell.Shown == cell.Value:
+		case kind == typedNumber && err != nil: // such a clue cannot accept $2.50
+			fields.cells[Answer][i].text = cell.Value
+			fields.guessed = true
+		default:
+			fields.cells[Answer] = append(fields.cells[Answer], &node{name: Answer, text: cell.Value})
+		}
+	}
 }
