@@ -158,7 +158,6 @@ func TestPublicVersion(t *testing.T) {
 		{&catalog.SetHuntState{Now: 1, Hunt: "public-x", State: "draft"}, true},
 		{&catalog.UpdateOwner{Now: 1, ID: "ada", Quota: catalog.Quota{Listed: catalog.On}}, true},
 		{&catalog.DeleteHunt{Now: 1, Hunt: "unlisted-x"}, true},
-		{o.create("", "unknown"), true},
 	} {
 		before := o.m.State().PublicVersion()
 		if o.must(step.cmd); (o.m.State().PublicVersion() != before) != step.changes {

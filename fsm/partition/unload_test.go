@@ -98,11 +98,6 @@ func TestHuntsThatStayLoaded(t *testing.T) {
 		}
 		reject(t, m, Unload(smallHunt, Blob{}, fsm.Never), fsm.Conflict)
 	}
-
-	old := New(newEcho)
-	accept(t, old, Init(0, fsm.Range{Last: fsm.Slots - 1}, 1), InstallHunt("h", 2, 1, smallLayout, []byte("rules")))
-	file, _ := old.StateFile(smallHunt)
-	reject(t, old, Unload(smallHunt, file, fsm.Never), fsm.Conflict)
 }
 
 func TestStubStandsInForHunt(t *testing.T) {

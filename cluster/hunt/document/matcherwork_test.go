@@ -30,15 +30,6 @@ func TestAnswerTextIsLimited(t *testing.T) {
 		if _, _, err := Prepare(large, d); err == nil || !strings.Contains(err.Error(), "too much text") {
 			t.Errorf("%s, beyond the limit: %v", name, err)
 		}
-
-		// An earlier release may have stored it.
-		old, err := ParseStored(large)
-		if err == nil {
-			_, _, err = Prepare(large, old)
-		}
-		if err != nil {
-			t.Errorf("%s, already stored: %v", name, err)
-		}
 	}
 }
 

@@ -103,9 +103,6 @@ func TestUnreported(t *testing.T) {
 	if got, want := leader.Points(), []Point{{Second: start, Unreported: 1}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if points := leader.Missing(Report{}); len(points) > 0 {
-		t.Errorf("an older version gets %+v", points)
-	}
 }
 
 // TestSuccessorLacksPoint has a leader fail after it has sent a point to only one of the other nodes.

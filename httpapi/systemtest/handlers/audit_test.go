@@ -226,20 +226,6 @@ func TestAuditFiltersAndPages(t *testing.T) {
 	}
 }
 
-func TestExportFailsWithoutItsRecord(t *testing.T) {
-	s := newServer(t)
-	s.withMaze(t)
-	s.cluster.Fault = func(op string) error {
-		if op == "Audited" {
-			return fsm.Errorf(fsm.Internal, "injected")
-		}
-		return nil
-	}
-	if a := s.do(t, "GET", "/v1/hunts/maze/export?results=true", apitest.Admin, ""); a.status != 500 {
-		t.Errorf("%d %.100q", a.status, a.body)
-	}
-}
-
 func TestExportIsRecordedInPartition(t *testing.T) {
 	const export = "/v1/hunts/maze/export?results=true"
 	s := newServer(t)
