@@ -10,7 +10,7 @@ import (
 // document is what the catalog knows about the file of a hunt's document. It is dropped with its last reference.
 type document struct {
 	Hash [32]byte `cbor:"1,keyasint,omitzero"`
-	Size FileSize `cbor:"2,keyasint,omitzero"`
+	Size FileSize `cbor:"2,keyasint,omitempty"`
 	refs int      `cbor:"-"` // derived: the number of hunts that reference it
 }
 
