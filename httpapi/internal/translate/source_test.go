@@ -42,7 +42,6 @@ var sourceFiles = []string{
 	"fsm/controller/catalog/budget.go",
 	"fsm/controller/catalog/hunts.go",
 	"fsm/controller/catalog/invitations.go",
-	"fsm/controller/catalog/notices.go",
 	"fsm/controller/catalog/owners.go",
 	"fsm/controller/catalog/quota.go",
 	"fsm/controller/catalog/runs.go",

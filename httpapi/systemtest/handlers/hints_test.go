@@ -51,8 +51,9 @@ func TestHintIsChargedOnce(t *testing.T) {
 	want := rest.TakenHint{
 		Clue: "pool", Hint: "now", Text: "It is wet.", Cost: 3, Penalty: fsm.Duration(2 * time.Minute), Score: -3,
 	}
-	if got := s.takeHint(t, red, "pool", "now", "Idempotency-Key", "k"); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
+	first := s.takeHint(t, red, "pool", "now", "Idempotency-Key", "k")
+	if want.Receipt = first.Receipt; first != want || first.Receipt == "" {
+		t.Errorf("got %+v, want %+v with a receipt", first, want)
 	}
 	want.Replayed = true
 	if got := s.takeHint(t, red, "pool", "now", "Idempotency-Key", "k"); got != want {

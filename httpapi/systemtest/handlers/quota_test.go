@@ -74,10 +74,12 @@ func TestLimitOfOneDocument(t *testing.T) { synctest.Test(t, testLimitOfOneDocum
 func testLimitOfOneDocument(t *testing.T) {
 	s := newServer(t)
 	ada := s.creator(t, "Ada")
+	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"document_bytes":4194304}`)
 	old := s.ownHunt(t, ada.Secret, repetitiveHunt("old", 22))
+	s.must(t, nil, "PATCH", "/v1/cluster/quota", apitest.Admin, `{"document_bytes":1048576}`)
 	const limit = "1 MiB for the texts of one"
 
-	// A hunt from before the limit can be played and corrected, but not doubled.
+	// A hunt from before the limit was lowered can be played and corrected, but not doubled.
 	s.must(t, nil, "POST", old+"/teams", ada.Secret, `{"id":"red","name":"Red"}`)
 	s.must(t, nil, "POST", old+"/teams/red/submissions", ada.Secret, `{"clue":"c0","answer":"a"}`)
 	s.must(t, nil, "PUT", old, ada.Secret, repetitiveHunt(path.Base(old), 23), "If-Match", "*")

@@ -80,6 +80,7 @@ func TestInterruptedRestore(t *testing.T) {
 		}
 		h.heal()
 		want := read()
+		want[2] = strings.Replace(want[2], `"SECRET-1"`, `"SECRET-1","warnings":["restored"]`, 1)
 		join := `{"code":"` + joinCode.FindStringSubmatch(h.get(nil, "/teams/red", apitest.Organizer).body)[1] + `"}`
 		extract := h.extract(t, "h")
 		creator := h.cluster.Metadata().State().Tenant("h")

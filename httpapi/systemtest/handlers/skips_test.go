@@ -81,8 +81,8 @@ func TestSkip(t *testing.T) {
 	for i, want := range []rest.Skip{charged, replayed, {Clue: "crane", Score: -4, Unlocked: []fsm.ClueID{}}} {
 		var got rest.Skip
 		h.must(t, &got, "POST", sailors+"/skips", h.red, `{"clue":"crane","player":"ann"}`, "Idempotency-Key", fmt.Sprint("phone-", i/2))
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("request %d: got %+v, want %+v", i+1, got, want)
+		if want.Receipt = got.Receipt; !reflect.DeepEqual(got, want) || got.Receipt == "" {
+			t.Errorf("request %d: got %+v, want %+v with a receipt", i+1, got, want)
 		}
 	}
 	got, list := h.states(t, "")
