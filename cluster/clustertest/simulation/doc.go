@@ -13,5 +13,5 @@
 // its subject. The Jepsen-style tests in httpapi/systemtest/jepsen/simulated use the same harness, through [Cluster],
 // and call the nodes through their REST API.
 //
-// The package belongs to the full tier: run it with "go test -tags full".
+// The tests of this package belong to the full tier: run them with "go test -tags full".
 package simulation

@@ -5,6 +5,7 @@
 // TestFaultSeeds injects random faults. The other tests have handwritten schedules, for splits, growth, prizes and
 // phones, and use the same workloads and checkers.
 //
+//	go test                                  one run with a report, as in "make test"
 //	go test -tags full -run TestFaultSeeds   four seeds, which together have every kind of fault and every layout
 //	make seeds TIME=1h                       consecutive seeds, for an hour
 //	NEMESIS=power,partition ...              only these kinds of fault

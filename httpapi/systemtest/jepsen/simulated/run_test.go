@@ -1,5 +1,3 @@
-//go:build full
-
 package simulated
 
 import (
@@ -37,6 +35,23 @@ type plan struct {
 	// script, if set, replaces the random faults, and the workload ends with it. Its preconditions, such as the
 	// number of log entries, do not allow for other hunts. The run therefore has neither jepsen.Scripts nor phones.
 	script func(*rig)
+}
+
+// defaultWorkload returns the workload of a run of 40 seconds.
+func defaultWorkload(seed uint64, layout jepsen.Layout) jepsen.Workload {
+	return jepsen.Workload{
+		Seed:      seed,
+		Clients:   6,
+		PerTeam:   2,
+		Rounds:    2,
+		Round:     20 * time.Second,
+		Pause:     500 * time.Millisecond,
+		Timeout:   callTimeout,
+		Editors:   2,
+		Edits:     4 * time.Second,
+		TablePoll: time.Second / 2,
+		Layout:    layout,
+	}
 }
 
 // run is one run of a plan.

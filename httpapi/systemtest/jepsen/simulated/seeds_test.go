@@ -31,19 +31,7 @@ func planOf(seed uint64, offered []string, layout jepsen.Layout, quiet bool) pla
 		FrequentSnapshots: rng.IntN(2) == 1,
 		UnloadEagerly:     seed/4%3 > 0 && !quiet,
 	}
-	p.workload = jepsen.Workload{
-		Seed:      seed,
-		Clients:   6,
-		PerTeam:   2,
-		Rounds:    2,
-		Round:     20 * time.Second,
-		Pause:     500 * time.Millisecond,
-		Timeout:   callTimeout,
-		Editors:   2,
-		Edits:     4 * time.Second,
-		TablePoll: time.Second / 2,
-		Layout:    layout,
-	}
+	p.workload = defaultWorkload(seed, layout)
 
 	c, w := &p.cluster, &p.workload
 	if layout == jepsen.Spreading { // more rounds give more late teams

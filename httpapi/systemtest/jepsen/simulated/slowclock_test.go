@@ -1,12 +1,9 @@
-//go:build full
-
 package simulated
 
 import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"testing"
 	"time"
 
 	"cairn/cluster/clustertest/simulation"
@@ -40,14 +37,4 @@ func (r *run) checkPeriods() {
 	if err := r.periods.Check(ctx, r.client, callTimeout); err != nil {
 		r.t.Errorf("periods: %v", err)
 	}
-}
-
-func TestSlowClockShortensNoPeriod(t *testing.T) {
-	runDirected(t, 3, 2, func(t *testing.T, rig *rig) {
-		r := &run{rig: rig}
-		if err := r.beginPeriodsUnderSlowClocks(rand.New(rand.NewPCG(1, 1))); err != nil {
-			t.Fatalf("precondition failed: %v", err)
-		}
-		r.checkPeriods()
-	})
 }
