@@ -28,6 +28,15 @@ func Embedded() fs.FS {
 	return files
 }
 
+// IsEmbedded reports whether this binary was built with the pages.
+func IsEmbedded() bool {
+	_, err := fs.Stat(Embedded(), manifestFile)
+	return err == nil
+}
+
+// manifestFile lists the chunks of a build.
+const manifestFile = "manifest.json"
+
 // Site serves one build of the pages. It is safe for concurrent use.
 type Site struct {
 	// FrameSources, if set, returns the URLs under which the player app and the console may load frames.
@@ -51,7 +60,7 @@ type chunk struct {
 // without a trailing slash.
 func New(files fs.FS, prefix string) *Site {
 	s := &Site{files: files, prefix: prefix}
-	if manifest, err := fs.ReadFile(files, "manifest.json"); err != nil || json.Unmarshal(manifest, &s.chunks) != nil {
+	if manifest, err := fs.ReadFile(files, manifestFile); err != nil || json.Unmarshal(manifest, &s.chunks) != nil {
 		s.chunks = nil
 	}
 	return s

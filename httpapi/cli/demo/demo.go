@@ -20,6 +20,7 @@ import (
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
+	"cairn/httpapi/web"
 )
 
 const (
@@ -235,7 +236,8 @@ func (d *demo) run(ctx context.Context) error {
 		return err
 	}
 
-	if playing.Err() == nil && term.IsTerminal(d.Stdout) && !d.WantsJSON() {
+	visitorCanPlay := web.IsEmbedded() && term.IsTerminal(d.Stdout) && !d.WantsJSON()
+	if playing.Err() == nil && visitorCanPlay {
 		fmt.Fprintln(d.Stderr, "\nThe sample hunt stays open until you press Ctrl-C.")
 		d.site.printMainLinks(d.App, d.sample, d.cluster)
 		<-playing.Done()

@@ -12,6 +12,7 @@ import (
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/internal/sheets"
+	"cairn/httpapi/web"
 )
 
 // sheetsPath is where the demo shows its station sheets, to be scanned from the screen.
@@ -88,6 +89,13 @@ func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) 
 
 // invite prints the links for a visitor, and how to operate the cluster.
 func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error {
+	if !web.IsEmbedded() {
+		fmt.Fprintln(a.Stderr, "\nThis program was built without its web pages, so only simulated teams play.")
+		fmt.Fprintln(a.Stderr, `To play and watch in a browser, install Node.js and run "make demo" again.`)
+		s.printShellSettings(a, cl)
+		return nil
+	}
+
 	out := term.NewScreen(a.Stderr, a.Getenv)
 	path := "/h/" + string(hunt.doc.ID)
 	phoneLink := sheets.JoinLink(s.public+path, hunt.joinCode)
@@ -110,9 +118,14 @@ func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error
 	printLink(a, "Station sheets", s.local+sheetsPath+" (scan or type their codes)")
 	printLink(a, "Big screen", s.local+path+"/board#token="+hunt.displayToken)
 	printLink(a, "Console", command.SignInLink(s.local, cl.AdminToken()))
-	printLink(a, "Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
+	s.printShellSettings(a, cl)
 	s.printMainLinks(a, hunt, cl)
 	return nil
+}
+
+// printShellSettings prints how to point other commands at the demo's cluster.
+func (s *demoSite) printShellSettings(a *command.App, cl *local.Cluster) {
+	printLink(a, "Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
 }
 
 // printMainLinks prints the links to the sample hunt and to the Cluster page.

@@ -20,10 +20,10 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/web"
 )
 
 const (
@@ -75,12 +75,13 @@ func TestDemoAuditFails(t *testing.T) {
 	parallel(t)
 	d := runLocal(t, append(calmDemo, "--for", "5m", "-o", "json")...)
 	export := d.await(`CAIRN_ADDR=(\S+) CAIRN_TOKEN=(\S+)`)
-	hunt := d.await(`/h/(\S+)/join#`)[1]
 	d.await(`\n[1-9][\d,]* guess`)
 
 	admin := &client.Client{Addrs: export[1:2], Token: export[2]}
+	list, err := client.Call(t.Context(), admin, rest.ListHunts, rest.HuntsParams{}, nil)
+	failOn(t, err)
 	for _, team := range play.NewTeams(40, 1) {
-		path := rest.TeamPath{Hunt: fsm.HuntID(hunt), Team: team.ID}
+		path := rest.TeamPath{Hunt: list.Hunts[0].ID, Team: team.ID}
 		if _, err := client.Call(t.Context(), admin, rest.DeleteTeam, path, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -120,7 +121,7 @@ func TestDemo(t *testing.T) {
 // TestDemoInterrupted sends SIGINT while nodes start, once they are ready, and while teams play.
 func TestDemoInterrupted(t *testing.T) {
 	parallel(t)
-	for _, after := range []string{"Starting", "Watch here", " top "} {
+	for _, after := range []string{"Starting", "Another shell", " top "} {
 		t.Run("after"+strings.ReplaceAll(" "+strings.TrimSpace(after), " ", "_"), func(t *testing.T) {
 			d := runLocal(t, append(calmDemo, "--for", "5m")...)
 			d.await(after)
@@ -135,12 +136,26 @@ func TestDemoInterrupted(t *testing.T) {
 	}
 }
 
+// TestDemoLinks checks that the demo invites a visitor only if the program has the pages, and says so otherwise.
+func TestDemoLinks(t *testing.T) {
+	parallel(t)
+	d := runLocal(t, append(calmDemo, "--for", demoLasts.String())...)
+	failOn(t, d.finish())
+
+	out := d.stderr.String()
+	invites := regexp.MustCompile(`Play here .*/h/\S+/join#.*\n.*Watch here`).MatchString(out)
+	explains := strings.Contains(out, "without its web pages")
+	if hasPages := web.IsEmbedded(); invites != hasPages || explains == hasPages {
+		t.Errorf("with pages = %v, the demo printed\n%s", hasPages, out)
+	}
+}
+
 // TestDemoHangUp checks for a clean shutdown when the terminal closes, which sends SIGHUP twice:
 // from the shell and from the kernel.
 func TestDemoHangUp(t *testing.T) {
 	parallel(t)
 	d := runLocal(t, append(calmDemo, "--for", "5m")...)
-	d.await("Watch here")
+	d.await("Another shell")
 	for range 2 {
 		if err := d.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
@@ -172,7 +187,7 @@ func TestDemoPiped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for lines := bufio.NewScanner(r); lines.Scan() && !strings.Contains(lines.Text(), "Watch here"); {
+	for lines := bufio.NewScanner(r); lines.Scan() && !strings.Contains(lines.Text(), "Another shell"); {
 	}
 	if err := d.cmd.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
