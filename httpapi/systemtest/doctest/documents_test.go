@@ -63,6 +63,24 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// TestREADMENamesToolchain keeps the README from naming a version of Go that "make build" warns about.
+func TestREADMENamesToolchain(t *testing.T) {
+	module, err := os.ReadFile(Root + "/go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	readme, err := os.ReadFile(Root + "/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	_, rest, _ := strings.Cut(string(module), "\ntoolchain go")
+	version, _, _ := strings.Cut(rest, "\n")
+	if !strings.Contains(string(readme), "needs Go "+version+" ") {
+		t.Errorf("README.md must name Go %s, the toolchain of go.mod", version)
+	}
+}
+
 // TestArchiveLinks checks that no relative link in the documents of a release archive leads out of it.
 func TestArchiveLinks(t *testing.T) {
 	if _, err := exec.LookPath("node"); err != nil {
