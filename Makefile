@@ -5,52 +5,75 @@ ARGS ?=
 
 override VERSION = $(shell sed -n 's/^var release = "\(.*\)"/\1/p' httpapi/cli/version.go)
 
-# No target passes flags to the compiler, except for the WebAssembly, the race detector and a release. So all of
-# them, the builds that tests start, and a plain "go build" or "go test" share one build cache.
+# All targets, and the builds that tests start, must compile with the same flags to share Go's build cache.
 #
-# The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this setting does not reach
-# the programs under test. It does not change the keys of the cache.
-export GOFLAGS := $(shell $(GO) env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
+# - The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this setting does not
+#   reach the programs under test.
+# - No target links the information for debuggers, so the compiler need not write it. Stack traces and profiles do
+#   not use it.
+# - As in a release, nothing is written in C. Only the race detector needs a C compiler.
+export GOFLAGS := $(shell $(GO) env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB' -gcflags=all=-dwarf=false
+export CGO_ENABLED = $(if $(RACE),1,0)
 export GO
 
 # Runs tests of both tiers. Those of the full tier are in files with this build tag.
 TEST = $(GO) test -tags full
 
 .DEFAULT_GOAL := help
+MAKEFLAGS += --no-print-directory
 .PHONY: test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz clean
-.PHONY: dependencies lower-layers test-inputs lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
+.PHONY: packages web-if-possible web-tools lint-web lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-# The pages are built when their sources change, and embedded by "go build". Their API types are
-# generated from the OpenAPI document.
+# The pages are built when their sources change, and embedded by "go build".
 WEB = httpapi/web
-NPM = npm --prefix $(WEB) --loglevel error
+NPM = npm --prefix $(WEB) --loglevel error --no-update-notifier
 WEB_SOURCES = $(filter-out %.d.ts,$(wildcard $(WEB)/*.html $(WEB)/*.ts) $(shell find $(WEB)/build $(WEB)/src/*))
 
 web: $(WEB)/dist/site/manifest.json ## build the web pages
+	@:
+
+# Says why this machine cannot build the pages. It is empty if it can.
+NODE_PROBLEM = $(shell command -v node >/dev/null && command -v npm >/dev/null && node $(WEB)/build/check-node.cjs || \
+  echo 'Node.js with npm is not installed.')
+NODE_ADVICE = For the pages, install Node.js from https://nodejs.org, and run this again.
 
 node:
-	@command -v node >/dev/null && command -v npm >/dev/null || { \
-	  echo 'The web pages need Node.js with npm: install it from https://nodejs.org, or run "go build" for a server without pages.' >&2; exit 1; }
-	@node $(WEB)/build/check-node.cjs
+	@[ -z '$(NODE_PROBLEM)' ] || { echo '$(NODE_PROBLEM) $(NODE_ADVICE)' >&2; exit 1; }
 
-$(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json | node
-	@echo "==> Installing the npm packages of the pages"
-	@$(NPM) ci
+# The cluster, the API and the command line work without the pages.
+web-if-possible:
+	@if [ -z '$(NODE_PROBLEM)' ]; then $(MAKE) web; else \
+	  echo '==> SKIPPED: THE WEB PAGES. $(NODE_PROBLEM)'; echo '    Everything else works. $(NODE_ADVICE)'; fi
 
-$(WEB)/src/data/schema.d.ts: httpapi/internal/openapi/openapi.json $(WEB)/node_modules/.package-lock.json \
-  $(wildcard $(WEB)/src/i18n/*/en.json)
+# Most npm packages only check and test the pages, so a build does not wait for them.
+BUILD_PACKAGES = $(WEB)/node_modules/.build-packages
+TEST_PACKAGES = $(WEB)/node_modules/.test-packages
+
+$(BUILD_PACKAGES): $(WEB)/package-lock.json | node
+	@echo "==> Installing the npm packages that build the pages"
+	@$(NPM) ci --omit dev >/dev/null
+	@touch $@
+
+$(TEST_PACKAGES): $(BUILD_PACKAGES)
+	@echo "==> Installing the npm packages that check and test the pages"
+	@$(NPM) install --include dev --no-save >/dev/null
+	@touch $@
+
+$(WEB)/src/data/schema.d.ts: httpapi/internal/openapi/openapi.json $(TEST_PACKAGES) $(wildcard $(WEB)/src/i18n/*/en.json)
 	@echo "==> Generating the types of the pages"
-	@$(NPM) --silent run types
+	@$(NPM) --silent run types >/dev/null
+
+web-tools: web $(WEB)/src/data/schema.d.ts ## also install the tools and generate the types for working on the pages
 
 # The rules for offline play, and the script that runs them, must come from one toolchain. The go command
 # decides whether they are up to date; they are copied only if they differ, so that the pages are not rebuilt.
 WASM = $(WEB)/src/offline/generated
 # Without inlining the download is a tenth smaller.
-WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags=all=-l
+WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags 'all=-l -dwarf=false'
 
 wasm: $(WASM)/engine.wasm
 
@@ -60,7 +83,7 @@ $(WASM)/engine.wasm: FORCE
 	@mkdir -p $(WASM)
 	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
 
-$(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES) $(WASM)/engine.wasm
+$(WEB)/dist/site/manifest.json: $(BUILD_PACKAGES) $(WEB_SOURCES) $(WASM)/engine.wasm
 	@echo "==> Building the pages"
 	@$(NPM) --silent run build -- --logLevel error
 
@@ -70,39 +93,35 @@ toolchain:
 	  printf '%s\n' "$$want" "$$have" | sort -CV || \
 	  echo "WARNING: $$have has known vulnerabilities. For a real event, build with $$want or later: GOTOOLCHAIN=auto make build" >&2
 
-# Only Cairn's own packages embed the pages, so the others can be compiled while the pages are built.
-dependencies:
-	@echo "==> Compiling the Go dependencies; the first run compiles about 500 packages, which takes minutes"
-	@.ci/build.sh $$($(GO) list -e -deps -f '{{with .Module}}{{if not .Main}}{{$$.ImportPath}}{{end}}{{end}}' .)
+# Only the top few packages import the pages, so all others can be compiled while the pages are built. "go list" would
+# print a line for each download. If it fails, the next step reports why.
+WITHOUT_PAGES = $(GO) list -e -deps -f '{{.ImportPath}} {{join .Deps " "}}' . 2>/dev/null | grep -vw cairn/$(WEB) | cut -d ' ' -f 1
 
-build: toolchain node ## build ./cairn
-	@$(MAKE) --no-print-directory -j 3 web dependencies
-	@echo "==> Compiling Cairn"
+packages:
+	@echo "==> Compiling the Go packages; the first run downloads and compiles about 600, which takes minutes"
+	@.ci/build.sh $$($(WITHOUT_PAGES))
+
+build: toolchain ## build ./cairn
+	@$(MAKE) -j 3 web-if-possible packages
+	@echo "==> Building ./cairn"
 	@.ci/build.sh -ldflags=-w -o cairn .
 
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
 demo: build ## watch five nodes survive a surge, a slow node and a crash, and play a sample hunt on them (ARGS=--calm)
-	./cairn demo $(ARGS)
+	@./cairn demo $(ARGS)
 
-# Building the pages leaves a CPU idle, in which the layers that do not embed them are compiled.
-lower-layers:
-	@.ci/build.sh ./fsm/... ./store/... ./cluster/...
-
-test-inputs: node
-	@$(MAKE) --no-print-directory -j 3 web lower-layers
-
-test: test-inputs ## the fast tier: "go test ./..." and the checks and unit tests of the pages
+test: build ## the fast tier: the Go tests of the game, the cluster and the API, and one Jepsen-style run
 	@.ci/test.sh fast
 
-test-full: web ## the full tier: simulations, long histories, and process, fault and browser tests
+test-full: build web-tools ## the full tier: slow suites, simulations, and the tests of processes, faults and the pages
 	@.ci/test.sh full
 
 test-release: ## run every check for a release, resume where it stopped, and print a table (ARGS="seeds soak", or table)
 	@.ci/release-checks.sh $(ARGS)
 
-test-engines: build ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
+test-engines: build web-tools ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
 	CAIRN_BINARY="$(CURDIR)/cairn" $(NPM) run e2e:engines
 
 mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack)
@@ -122,20 +141,24 @@ test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
 	@.ci/vulncheck.sh
 
-security: web vulncheck ## run govulncheck and the attacks of docs/operate/security.md, and print the matrix of routes and roles
+security: web-tools vulncheck ## run govulncheck and the attacks of docs/operate/security.md, and print the matrix of routes and roles
 	@.ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time.
 PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/jepsen/process
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list -tags full ./...)))
 
-race: ## run both tiers with the race detector
+race: RACE = 1
+race: web-tools ## run both tiers with the race detector
 	$(TEST) -race -timeout 2h $(OTHERS)
 	$(TEST) -race -count 1 -timeout 2h -p 1 $(PROCESSES)
 
-lint: lint-go lint-api web ## run golangci-lint, oasdiff and the pages' checks, and build for Windows and macOS
-	$(NPM) run check
-	for os in windows/amd64 darwin/arm64; do CGO_ENABLED=0 GOOS=$${os%/*} GOARCH=$${os#*/} .ci/build.sh -o /dev/null . || exit; done
+lint: lint-web lint-go lint-api ## run golangci-lint, oasdiff and the pages' checks, and build for Windows and macOS
+	for os in windows/amd64 darwin/arm64; do GOOS=$${os%/*} GOARCH=$${os#*/} .ci/build.sh -o /dev/null . || exit; done
+
+lint-web: web-tools ## run only the pages' checks: types, lint rules and format
+	@echo "==> Checking the pages' types and format"
+	@$(NPM) --silent run check
 
 lint-go: ## run only golangci-lint (ARGS=./fsm/... or ARGS=--fix)
 	@echo "==> Running golangci-lint"
@@ -150,16 +173,16 @@ release: vulncheck ## build archives for six platforms in bin/release (needs gor
 deps: ## install the system packages that some tests need (as root; ARGS=engines or interop adds those of make test-engines or test-interop)
 	.ci/deps.sh $(ARGS)
 
-bench: build ## run a benchmark (ARGS=crowd, the default; compare, service, backup, scale, throughput, overload, failure or help)
+bench: build web ## run a benchmark (ARGS=crowd, the default; compare, service, backup, scale, throughput, overload, failure or help)
 	@.ci/build.sh -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 
 # Go's cache keeps the packages that have passed, so a second run repeats only the others.
-test-long: web ## run the long form of every test that needs no processes
+test-long: web-tools ## run the long form of every test that needs no processes
 	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(OTHERS)
 
 # The skipped tests are those of test-upgrade and test-interop.
-test-long-processes: build ## run the long form of the process and browser tests
+test-long-processes: build web-tools ## run the long form of the process and browser tests
 	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 -skip '^Test(Baseline|Upgrade|Fixtures|Interop)' $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
@@ -189,7 +212,7 @@ docs: ## regenerate the schema, OpenAPI, formats and docs/reference, and check t
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/systemtest/doctest -update
 
-screenshots: build ## retake the pictures in docs/images (needs Chromium, openssl, zip and unzip)
+screenshots: build web-tools ## retake the pictures in docs/images (needs Chromium, openssl, zip and unzip)
 	$(NPM) run screenshots
 
 fuzz: ## fuzz every decoder (FUZZTIME=10s each)

@@ -5,9 +5,11 @@ set -euo pipefail
 
 compiled=0
 "${GO:-go}" build -v "$@" 2>&1 | while IFS= read -r line; do
-	if [[ ! $line =~ ^[[:alnum:]][[:alnum:]/._~-]*$ ]]; then
-		echo "$line" # not the name of a package, but a download or an error
-	elif ((++compiled % 25 == 0)); then
+	if [[ $line == "go: downloading "* ]]; then
+		continue
+	elif [[ ! $line =~ ^[[:alnum:]][[:alnum:]/._~-]*$ ]]; then
+		echo "$line" # not the name of a package, but an error
+	elif ((++compiled % 50 == 0)); then
 		echo "    $compiled packages, now $line"
 	fi
 done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes the licenses and notices of everything in a release binary to a file: the Go standard
-# library, the Go modules and the npm packages of the pages. Usage: .ci/licenses.sh FILE
+# library, the Go modules and the npm packages that the pages are built from. Usage: .ci/licenses.sh FILE
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p "$(dirname "$1")"

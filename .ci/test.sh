@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Runs one tier of the tests, and ends with a summary. Usage: .ci/test.sh fast|full
 #
-# The fast tier is "go test ./..." and the checks of the pages. The full tier is the test files with the build
-# tag "full", and the browser tests. A tier continues after a failure, and lists what failed at the end.
+# The fast tier is the Go tests without a build tag, except for the slow suites below. The full tier is the rest: those
+# suites, the test files with the build tag "full", and the tests of the pages. A tier continues after a failure, and
+# lists what failed at the end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 go="${GO:-go}"
@@ -25,36 +26,57 @@ go_test() {
 	gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$(mktemp "$results/json.XXXXXX")" -- -vet=off "$@"
 }
 
-pages() {
-	step "Checking the pages' types and format" "${npm[@]}" run check
-	step "Running the pages' unit and component tests" "${npm[@]}" test -- --reporter=dot
+# The packages whose tests all belong to the full tier. They check the sources and the documents, start processes, test
+# the tools of other tests, or simulate for a long time.
+slow_suites=(
+	./cluster/clustertest/...
+	./cluster/hunt/hunttest/...
+	./store/storetest/...
+	./httpapi/cli/...
+	./httpapi/internal/{certs,dashboards,openapi,sso,translate}/...
+	./httpapi/systemtest/{bench,conventions,doctest,e2e,jepsen/process}/...
+)
+
+# Prints the packages of the fast tier.
+fast_packages() {
+	"$go" list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... |
+		grep -vxFf <("$go" list -e "${slow_suites[@]}")
 }
 
-# The checks of the pages keep only one CPU busy, so they run beside the Go tests. Their output is held back, so that
-# it is not mixed with that of the Go tests.
+# Prints the packages that have a test file which the fast tier does not run.
+full_packages() {
+	local format='{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}{{end}}'
+	"$go" list -f "$format" $(fast_packages) >"$results/fast-packages"
+	"$go" list -tags full -f "$format" ./... | grep -vxFf "$results/fast-packages" | cut -d ' ' -f 1
+}
+
+# Downloads what the tests import, which the go command would otherwise do with a line for each module.
+download() {
+	{ "$go" list -tags full -test -deps ./... && gotestsum --version; } >/dev/null 2>"$results/downloads" ||
+		{ cat "$results/downloads" && false; }
+}
+
+# The Jepsen-style run prints a report, which "go test" shows only for the package of its working directory. The
+# report is held back until the other tests have ended.
 fast() {
-	pages >"$results/pages" 2>&1 &
-	step "Running the Go tests, and the pages' tests beside them; the first run also compiles them" go_test ./...
+	local jepsen=httpapi/systemtest/jepsen/simulated
+	step "A Jepsen-style test" "$go" test -C $jepsen -vet=off >"$results/jepsen" 2>&1 &
+	step "Running the Go tests; the first run also compiles them" go_test $(fast_packages | grep -vx cairn/$jepsen)
 	wait
-	cat "$results/pages"
-}
 
-# Prints the packages to which the tag adds a test file.
-tagged_packages() {
-	local format='{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
-	"$go" list -f "$format" ./... >"$results/untagged"
-	"$go" list -tags full -f "$format" ./... | grep -vxFf "$results/untagged" | cut -d ' ' -f 1
+	echo
+	grep -vE '^(PASS$|ok\s)' "$results/jepsen"
 }
 
 # Prints the names of the tests in the files that the standard input lists.
 tests_in() { xargs -d '\n' sed -nE 's/^func ((Test|Fuzz|Example)[^(]*)\(.*/\1/p' | sort -u; }
 
 # Prints a pattern for the tests that the given packages have in the fast tier. One pattern serves all packages, so
-# it omits a name that a tagged file of another package has too.
+# it omits a name that a test of the full tier has too.
 fast_tests() {
 	local format='{{range .TestGoFiles}}{{println (print $.Dir "/" .)}}{{end}}'
 	format+=${format/TestGoFiles/XTestGoFiles}
-	"$go" list -f "$format" ./... >"$results/fast-files"
+	"$go" list -f "$format" $(fast_packages) >"$results/fast-files"
 	"$go" list -tags full -f "$format" "$@" >"$results/all-files"
 	grep -vxFf "$results/fast-files" "$results/all-files" | tests_in >"$results/full-tests"
 	grep -xFf "$results/fast-files" "$results/all-files" | tests_in >"$results/fast-tests"
@@ -75,13 +97,13 @@ browser() {
 		temporary=$scratch
 	fi
 
-	"$go" build -ldflags=-w -o bin/cairn . && TMPDIR=$temporary CAIRN_BINARY="$PWD/bin/cairn" "${npm[@]}" run e2e
+	TMPDIR=$temporary CAIRN_BINARY="$PWD/cairn" "${npm[@]}" run e2e
 }
 
-# This only schedules the packages: every package with a tagged file is in exactly one of the three groups.
+# This only schedules the packages: every package of the tier is in exactly one of the three groups.
 full() {
 	local package processes=() background=() others=()
-	tagged_packages >"$results/tagged"
+	full_packages >"$results/full-packages"
 	while read -r package; do
 		case $package in
 		*/e2e | */jepsen/process | */properties) processes+=("$package") ;;
@@ -89,7 +111,7 @@ full() {
 		*/jepsen/simulated | */costs | */traffic) background+=("$package") ;;
 		*) others+=("$package") ;;
 		esac
-	done <"$results/tagged"
+	done <"$results/full-packages"
 
 	# The tag adds files to a package, so its tests of the fast tier would run a second time.
 	local tier=(-tags full -skip)
@@ -102,7 +124,12 @@ full() {
 		step "Running the simulations in the background" go_test "${tier[@]}" -timeout 60m "${background[@]}"
 	) &
 
+	# The tests of the pages keep only one CPU busy. Their output is held back, so that it is not mixed with other output.
+	step "Running the pages' unit and component tests" "${npm[@]}" test -- --reporter=dot >"$results/pages" 2>&1 &
+	local pages=$!
 	step "Running the slow tests of single packages" go_test "${tier[@]}" -timeout 30m "${others[@]}"
+	wait $pages
+	cat "$results/pages"
 
 	# Some process tests need the whole machine, so their packages run one at a time. They are never taken from
 	# the cache, because they also depend on the system packages and on the pages.
@@ -113,8 +140,10 @@ full() {
 
 summary() {
 	echo
-	echo "==> The slowest Go tests"
-	cat "$results"/json.* | gotestsum tool slowest --num 10 | sed 's/^/    /'
+	if [ "$1" = full ]; then
+		echo "==> The slowest Go tests"
+		cat "$results"/json.* | gotestsum tool slowest --num 10 | sed 's/^/    /'
+	fi
 
 	echo "==> Not run"
 	cat "$results"/json.* | grep '"Action":"skip".*"Test":' | sed 's/.*"Test":"\([^"/]*\).*/\1/' | sort -u | xargs |
@@ -122,7 +151,9 @@ summary() {
 
 	# Most system packages serve only the full tier. The few tests of the fast tier that need one have said so above.
 	if [ "$1" = fast ]; then
-		echo "    \"make test-full\" runs the rest: simulations, long histories, process, fault and browser tests."
+		echo "    \"make test-full\" runs the slow suites, more faults, real processes and the tests of the pages."
+		echo "    \"make lint\" runs the static checks."
+		[ -e httpapi/web/dist/site ] || echo "    SKIPPED: the web pages were not built, because they need Node.js."
 	else
 		.ci/deps.sh check | sed 's/^/    /'
 	fi
@@ -136,6 +167,7 @@ summary() {
 
 case "${1:-}" in
 fast | full)
+	step "Preparing the tests" download
 	"$1"
 	summary "$1"
 	;;

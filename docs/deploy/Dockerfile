@@ -14,9 +14,9 @@ RUN make wasm
 FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS pages
 WORKDIR /src/httpapi/web
 COPY httpapi/web/package.json httpapi/web/package-lock.json httpapi/web/.npmrc ./
-RUN npm ci
+RUN npm ci --omit dev
 COPY --from=sources /src /src
-RUN npm run types && CAIRN_RELEASE=1 npm run build
+RUN CAIRN_RELEASE=1 npm run build
 
 FROM sources AS build
 COPY --from=pages /src/httpapi/web/dist httpapi/web/dist

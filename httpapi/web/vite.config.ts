@@ -1,4 +1,5 @@
-import { defineConfig } from 'vitest/config';
+/// <reference types="vitest/config" />
+import { defineConfig } from 'vite';
 import { compress } from './build/compress.ts';
 import { firstScreen, groups } from './build/first-screen.ts';
 import { messages } from './build/messages.ts';

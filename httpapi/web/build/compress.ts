@@ -3,6 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
 
+/**
+ * The files that a player waits for. The best quality takes many times as long as a good quality, so only a release
+ * uses it for the other files too.
+ */
+const FIRST_VISIT = /^assets\/(first|common|player|messages-player)-/;
+
 /** Writes Brotli and gzip copies of scripts, style sheets and WebAssembly, so that the server compresses nothing. */
 export function compress(): Plugin {
   return {
@@ -11,8 +17,7 @@ export function compress(): Plugin {
       for (const name of Object.keys(bundle).filter((name) => /\.(js|css|svg|wasm)$/.test(name))) {
         const file = join(dir, name);
         const content = readFileSync(file);
-        // The best quality takes many seconds for the API viewer and the WebAssembly, so only a release uses it.
-        const fast = content.length > 1 << 20 && !process.env.CAIRN_RELEASE;
+        const fast = !process.env.CAIRN_RELEASE && !FIRST_VISIT.test(name);
         const params = { [constants.BROTLI_PARAM_QUALITY]: fast ? 6 : 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
         writeFileSync(`${file}.br`, brotliCompressSync(content, { params }));
         writeFileSync(`${file}.gz`, gzipSync(content, { level: fast ? 6 : 9 }));
