@@ -136,8 +136,8 @@ func TestDemoInterrupted(t *testing.T) {
 	}
 }
 
-// TestDemoLinks checks that the demo invites a visitor only if the program has the pages, and says so otherwise.
-func TestDemoLinks(t *testing.T) {
+// TestDemoInvitation checks that the demo invites a visitor if the program has the pages, and otherwise says why not.
+func TestDemoInvitation(t *testing.T) {
 	parallel(t)
 	d := runLocal(t, append(calmDemo, "--for", demoLasts.String())...)
 	failOn(t, d.finish())

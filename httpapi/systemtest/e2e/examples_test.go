@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"cairn/httpapi/web"
 )
 
 // TestExamples checks that every example hunt can be copied out of the binary, and is valid
@@ -40,6 +42,9 @@ func TestExamples(t *testing.T) {
 
 // TestDemoLinks plays along with the demo, through the links that it prints.
 func TestDemoLinks(t *testing.T) {
+	if !web.IsEmbedded() {
+		t.Skip("SKIPPED: THE PAGES ARE NOT BUILT, so the demo has no links; run make web")
+	}
 	parallel(t)
 	d := runLocal(t, append(calmDemo, "--for", "5m", "--teams", "5")...)
 	link := d.await(`Play here +(http://\S+)/h/(\S+)/join#(\S+)\n`)
