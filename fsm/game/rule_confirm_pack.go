@@ -21,7 +21,6 @@ type ConfirmPack struct {
 	PackVersion        uint64 `cbor:"1,keyasint,omitempty"` // of the hunt, which introduced the pack's document
 }
 
-
 func (*ConfirmPack) validate() *fsm.Error { return nil }
 
 func (cmd *ConfirmPack) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
@@ -37,7 +36,6 @@ func (*ConfirmPack) result(h *hunt, t *state.Team, rec *record) any { return h.V
 
 // packStored is not an event of play: it neither starts nor extends the retention period.
 type packStored struct{ version uint64 }
-
 
 func (e *packStored) code(c *wire.Codec) { wire.Unsigned(c, &e.version) }
 

@@ -29,7 +29,6 @@ type HidePhoto struct {
 	Undo               bool         `cbor:"2,keyasint,omitempty"` // shows the photo again
 }
 
-
 func (*HidePhoto) validate() *fsm.Error { return nil }
 
 func (cmd *HidePhoto) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
@@ -60,7 +59,6 @@ type photoHidden struct {
 	item uint32
 	undo bool
 }
-
 
 func (e *photoHidden) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.item)

@@ -44,7 +44,6 @@ type AcceptClaims struct {
 	Since uint32 `cbor:"2,keyasint,omitempty"`
 }
 
-
 func (cmd *AcceptClaims) validate() *fsm.Error {
 	if !slices.IsSorted(cmd.Guesses) {
 		return fsm.Errorf(fsm.Invalid, "the accepted guesses are not in ascending order")
@@ -310,7 +309,6 @@ type ClaimScan struct {
 }
 
 func (ScanClaims) Number() view.Number[ClaimScan] { return 237 }
-
 
 func (r Reader) ScanClaims(q ScanClaims) (scan ClaimScan, _ error) {
 	h := r.hunt

@@ -35,7 +35,6 @@ type SetPageState struct {
 	Data               []byte     `cbor:"3,keyasint,omitempty"`
 }
 
-
 func (cmd *SetPageState) validate() *fsm.Error {
 	if len(cmd.Data) == 0 {
 		return fsm.Errorf(fsm.Invalid, "the state is missing")

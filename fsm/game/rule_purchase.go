@@ -44,7 +44,6 @@ type BuyClue struct {
 // Inputs implements Move.
 func (cmd *BuyClue) Inputs() Inputs { return Inputs{Clue: &cmd.Clue, Player: &cmd.Player} }
 
-
 func (cmd *BuyClue) validate() *fsm.Error {
 	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
@@ -102,7 +101,6 @@ type purchased struct {
 	balance int64  // afterwards; only for retries
 	player  string
 }
-
 
 func (e *purchased) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.clue)

@@ -48,7 +48,6 @@ type phoneReport struct {
 	Player string   `cbor:"3,keyasint,omitempty"`
 }
 
-
 // Inputs implements Move.
 func (cmd *ReportPhone) Inputs() Inputs { return Inputs{Player: &cmd.Player} }
 

@@ -38,7 +38,6 @@ type JournalPart struct {
 // ErrRestoreInterrupted means that a hunt got a new version while it was being restored.
 var ErrRestoreInterrupted = fsm.Errorf(fsm.Conflict, "the hunt changed during the restore; repeat it")
 
-
 func (cmd *RestoreTeam) validate() *fsm.Error {
 	if !fsm.ValidID(string(cmd.Team)) && !rules.IsLedgerID(cmd.Team) {
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)

@@ -70,7 +70,6 @@ type arrived struct {
 	clues []uint32
 }
 
-
 func (e *arrived) code(c *wire.Codec) { wire.List(c, &e.clues, rules.MaxClues, wire.Unsigned) }
 
 func (e *arrived) fields(f *field.Walker) { f.Clues("clues", &e.clues) }

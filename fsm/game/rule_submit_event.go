@@ -38,9 +38,9 @@ type submitted struct {
 
 	queued      queued
 	struckAt    fsm.Time // of a queued strike; see StrikeTime
-	afterFinish bool // see InFinishGrace
+	afterFinish bool     // see InFinishGrace
 
-	provisional bool // see state.Item
+	provisional bool   // see state.Item
 	address     uint64 // see state.Team.Address
 
 	// withheld means that Submit.CountedFor has kept a code from a clue that needed it. A rejudge must do the same, or

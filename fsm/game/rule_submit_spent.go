@@ -43,7 +43,6 @@ type spent struct {
 	unlocked []uint32 // by a submission, under the rules of that time
 }
 
-
 func (e *spent) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.clue)
 	wire.Unsigned(c, &e.guess)

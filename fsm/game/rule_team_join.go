@@ -22,7 +22,6 @@ type RecordJoin struct {
 	partition.Envelope `cbor:"-"`
 }
 
-
 func (*RecordJoin) validate() *fsm.Error { return nil }
 
 func (*RecordJoin) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
@@ -38,7 +37,6 @@ func (*RecordJoin) result(h *hunt, t *state.Team, rec *record) any { return h.Vi
 
 // joined is not an event of play. It outlasts a reset, because the phone stays signed in.
 type joined struct{}
-
 
 func (*joined) code(*wire.Codec) {}
 

@@ -72,7 +72,6 @@ type ImportVisits struct {
 	Visits             view.Visits `cbor:"1,keyasint,omitempty"`
 }
 
-
 // maxImportedCount keeps sums of imported counts far from overflow.
 const maxImportedCount = 1 << 30
 

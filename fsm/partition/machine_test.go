@@ -226,9 +226,10 @@ func TestUndecodableEntry(t *testing.T) {
 	overflow := []byte{byte(feature.Oldest), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
 	for name, entry := range map[string][]byte{
 		"empty": nil, "later version": {byte(feature.Latest + 1)}, "unknown kind": unknown.Bytes(),
-		"version 1.2": append([]byte{byte(feature.Oldest - 1)}, more.Bytes()[1:]...),
-		"truncated":   more.Bytes()[:4],
-		"too large":   append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
+		"version 1.2":   append([]byte{byte(feature.Oldest - 1)}, more.Bytes()[1:]...),
+		"truncated":     more.Bytes()[:4],
+		"too large":     append(huge.Bytes(), more.Bytes()[1:]...),
+		"time overflow": append(overflow, more.Bytes()[2:]...),
 	} {
 		m := populated(t, 1)
 		before := m.Hash()

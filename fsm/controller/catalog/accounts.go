@@ -32,7 +32,6 @@ type SignIn struct {
 // Kind implements Command.
 func (*SignIn) Kind() command.Kind { return command.Kind{Number: 47} }
 
-
 func (c *SignIn) apply(t *Tx) Result {
 	validCreator := c.Role == RoleCreator && c.NewOwner != ""
 	validRole := c.Role == "admin" || c.Role == "organizer" || validCreator

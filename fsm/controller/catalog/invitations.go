@@ -53,7 +53,6 @@ type AcceptInvitation struct {
 // Kind allows a retry, because an invitation is accepted only once.
 func (*AcceptInvitation) Kind() command.Kind { return command.Kind{Number: 46, RetrySafe: true} }
 
-
 // Find returns the token that the command would accept or has accepted, or the command's error.
 func (c *AcceptInvitation) Find(cat *Catalog) (Token, *fsm.Error) {
 	// Accepting replaces the token's hash, so a retry finds the token under the new one.

@@ -30,7 +30,6 @@ type SetSite struct {
 // Kind implements Command.
 func (*SetSite) Kind() command.Kind { return command.Kind{Number: 205} }
 
-
 func (c *SetSite) apply(t *Tx) Result {
 	switch {
 	case !valid.Text(c.To.PublicURL, table.MaxAddress):

@@ -87,7 +87,6 @@ type HuntStorage struct {
 	Storage Storage         `cbor:"2,keyasint,omitempty"`
 }
 
-
 func (c *RecordStorage) apply(t *Tx) (res Result) {
 	for _, measured := range c.Hunts {
 		old := sorted.Get(t.byIncarnation, measured.Hunt)

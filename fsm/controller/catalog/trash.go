@@ -30,7 +30,6 @@ type TrashHunt struct {
 // Kind allows a retry, because IfVersion rejects a late retry.
 func (*TrashHunt) Kind() command.Kind { return command.Kind{Number: 165, RetrySafe: true} }
 
-
 func (c *TrashHunt) apply(t *Tx) Result {
 	old := sorted.Get(t.hunts, c.Hunt.ID)
 	switch {

@@ -26,7 +26,6 @@ type SetReplicas struct {
 // Kind implements Command.
 func (*SetReplicas) Kind() command.Kind { return command.Kind{Number: 110} }
 
-
 func (c *SetReplicas) apply(t *Tx) Result {
 	if !ValidReplicas(c.Replicas) {
 		return reject(fsm.Invalid, "the number of replicas must be 3 or 5, got %d", c.Replicas)

@@ -198,7 +198,6 @@ const (
 	criterionEnd
 )
 
-
 // MaxCriteria limits the length of a ranking. It is the length of the rank keys that nodes exchange, so it
 // must not grow with a new criterion.
 const MaxCriteria = 6

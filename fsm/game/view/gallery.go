@@ -19,7 +19,6 @@ const (
 // String returns the form's name in the API.
 func (f Form) String() string { return nameOf(f, "photo", "video", "text") }
 
-
 // ListGallery returns the items of KindPhoto by team, oldest first. Decisions do not change that order.
 type ListGallery struct {
 	Clue      fsm.ClueID `cbor:"1,keyasint,omitempty"` // empty for all
@@ -29,8 +28,8 @@ type ListGallery struct {
 	Limit     int        `cbor:"5,keyasint,omitempty"`
 }
 
-func (ListGallery) Number() Number[[]Item]      { return 60 }
-func (q ListGallery) InRange() bool             { return validLimit(q.Limit) }
+func (ListGallery) Number() Number[[]Item] { return 60 }
+func (q ListGallery) InRange() bool        { return validLimit(q.Limit) }
 
 // Highlight is a solve or an accepted photo of a team that is on the leaderboard.
 type Highlight struct {
@@ -59,8 +58,8 @@ type ListAlbum struct {
 	Limit  int           `cbor:"3,keyasint,omitempty"`
 }
 
-func (ListAlbum) Number() Number[Album]       { return 63 }
-func (q ListAlbum) InRange() bool             { return validLimit(q.Limit) }
+func (ListAlbum) Number() Number[Album] { return 63 }
+func (q ListAlbum) InRange() bool       { return validLimit(q.Limit) }
 
 // Album is the response to ListAlbum.
 type Album struct {

@@ -10,7 +10,6 @@ type ListNotices struct {
 
 func (ListNotices) Number() Number[NoticePage] { return 194 }
 
-
 // NoticePage is the result of ListNotices.
 type NoticePage struct {
 	Notices   []fsm.Notice `cbor:"1,keyasint,omitempty"`

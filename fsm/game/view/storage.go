@@ -65,7 +65,6 @@ type GetStorage struct{}
 
 func (GetStorage) Number() Number[Storage] { return 154 }
 
-
 // Storage is the result of GetStorage, in bytes.
 type Storage struct {
 	State  int64 `cbor:"1,keyasint,omitempty"` // the memory that counts toward the budget

@@ -66,7 +66,6 @@ const (
 	verdictEnd
 )
 
-
 // String returns the verdict's name in the API.
 func (v Verdict) String() string {
 	return nameOf(v,

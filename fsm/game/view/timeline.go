@@ -167,7 +167,6 @@ const (
 	AdjustmentKinds                           // the number of kinds
 )
 
-
 // String returns the kind's name in the API.
 func (k AdjustmentKind) String() string {
 	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive", "keys",

@@ -58,7 +58,7 @@ func TestText(t *testing.T) {
 		},
 		{"an unknown message", "de", m("the partition has no quorum"), ""},
 		{"an unknown part", "de", m("%s; %s", "is empty", "the partition has no quorum"), ""},
-		{"a text from a node of version 1.1.0", "de", message.Plain("clue c7 has closed"), ""},
+		{"a text without its arguments", "de", message.Plain("clue c7 has closed"), ""},
 		{"spans that do not fit", "de", message.Message{Text: "clue c7 has closed", Spans: "\x05\x7f\x00"}, ""},
 		{"too long", "de", m("must be one of %s", strings.Repeat("a", maxText)), ""},
 	} {
