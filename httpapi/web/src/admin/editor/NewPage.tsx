@@ -238,9 +238,14 @@ function isTaken(cause: unknown): boolean {
 /** Shows the warnings of an archive's import, such as what it has dropped, and then opens the hunt. */
 function ImportWarnings({ hunt, warnings = [] }: Schemas['ArchiveImport']) {
   const open = () => navigate(`h/${hunt}/build`);
+  // A warning about a file needs its path, such as clues[2].files[0]. A warning about prizes names its subject.
+  const notes = warnings.map(({ path = '', detail }) => ({
+    item: /[.[]/.test(path) ? path : '',
+    detail: sentence(detail),
+  }));
   return (
     <Dialog persistent className="wide" title={words.imported} onClose={open}>
-      <Notes notes={warnings.map(({ path, detail }) => ({ item: path, detail: sentence(detail) }))} />
+      <Notes notes={notes} />
       <div className="dialog-actions">
         <Button variant="primary" onClick={open}>
           {words.openImported}
