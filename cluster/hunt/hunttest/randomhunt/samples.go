@@ -123,6 +123,9 @@ var bases = map[string][]Object{
 		"choices": []Object{{"id": "amber", "text": "A", "alias": "x1"}, {"id": "birch", "text": "B"}},
 		"answers": []Object{{"kind": "choice", "value": "birch"}},
 		"shuffle": true,
+	}, {
+		"location": Object{"lat": latitude, "lon": longitude},
+		"arrive":   Object{"within_m": 40},
 	}},
 	"Location": {{"lat": latitude, "lon": longitude}},
 	"Map":      {{"tiles": "https://tiles.example.org/{z}/{x}/{y}.png"}},
