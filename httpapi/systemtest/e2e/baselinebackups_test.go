@@ -59,7 +59,7 @@ func TestBaselineBackups(t *testing.T) {
 	// After finalizing, both versions still restore the backups from before.
 	u.replace(b.newer, 2, 1, 0)
 	c.mustCLI("operator", "finalize")
-	newBackup := c.awaitBackup("notice", "send", "load", "The upgrade is finalized.").Location
+	newBackup := c.awaitBackup("token", "create", "--role", "organizer").Location
 	b.wantListed(newBackup, oldBackup)
 	b.wantRestored(b.newer, oldBackup, before)
 	b.wantRestored(b.old, oldBackup, before)
