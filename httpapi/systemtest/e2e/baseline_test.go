@@ -246,8 +246,8 @@ func (b *baselineRun) wantPagesServed() {
 	}
 }
 
-// upgradeSingleNode has the baseline restore a backup that the newer program took, and upgrades that node. Its directory
-// is encrypted, so it waits for an operator to finalize.
+// upgradeSingleNode has the baseline restore a backup that the newer program took, and upgrades that node. Its
+// directory is encrypted, so it waits for an operator to finalize.
 func (b *baselineRun) upgradeSingleNode(want *fixture) {
 	t := b.t
 	backup := filepath.Join(t.TempDir(), "pending.backup")

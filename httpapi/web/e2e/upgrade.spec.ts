@@ -162,7 +162,10 @@ async function expectTeamsPage(desk: Device, page: Page): Promise<void> {
   desk.problems.splice(0, Infinity, ...desk.problems.filter((problem) => !missingFile.test(problem)));
 }
 
-test('until an upgrade is finalized, the console makes hunts that the baseline reads', async ({ cluster, organizer }) => {
+test('until an upgrade is finalized, the console makes hunts that the baseline reads', async ({
+  cluster,
+  organizer,
+}) => {
   test.slow();
   await cluster.replace(binary, 0, 1, 2);
   const { page } = await organizer();
