@@ -55,6 +55,11 @@ type timeClaim struct {
 
 func (c timeClaim) hasContact() bool { return c.at > 0 && c.contact.Phone != 0 }
 
+// namesPhone reports whether the contact is that of one phone. The two reserved numbers stand for any phone.
+func (c timeClaim) namesPhone() bool {
+	return c.hasContact() && c.contact.Phone != ReceiptPhone && c.contact.Phone != state.UnknownPhone
+}
+
 // earliest returns the claimed time, moved forward to the contact.
 func (c timeClaim) earliest() fsm.Time { return min(max(c.at, c.contact.At), rules.MaxTime) }
 
@@ -83,7 +88,11 @@ func (c timeClaim) timing(h *hunt, t *state.Team, clue fsm.ClueID, at, now fsm.T
 	}
 
 	timing.GraceClaim = h.GraceClaim(t, clue, claimed, timing.DeadlineTime(), now)
-	timing.AfterFinish = h.InFinishGrace(t, clue, claimed, at, now)
+
+	// The grace period of a finish is for teammates, who could not know of it. The phone that finished could not
+	// have played on with a signal, so it must not gain further solves without a signal.
+	playedOn := c.namesPhone() && h.FinishedOnPhone(t, c.contact.Phone, c.earliest())
+	timing.AfterFinish = !playedOn && h.InFinishGrace(t, clue, claimed, at, now)
 	return timing
 }
 

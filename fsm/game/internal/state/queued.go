@@ -339,6 +339,16 @@ func (h *Ruleset) finishReceived(t *Team) fsm.Time {
 	return p.SolvedAt
 }
 
+// FinishedOnPhone reports whether t's finish was queued by the given phone, and played before the given time.
+func (h *Ruleset) FinishedOnPhone(t *Team, phone uint32, before fsm.Time) bool {
+	p := h.finish(t)
+	if !p.Offline || p.Accepted.Len() == 0 {
+		return false
+	}
+	finish := t.QueuedAt(p.Accepted.Last())
+	return finish.Phone == phone && finish.PlayedAt < before
+}
+
 // FinishGraceEnd returns when the grace period after t's finish ends, or 0 if there is none.
 func (h *Ruleset) FinishGraceEnd(t *Team) fsm.Time {
 	if !h.FinishedPlay(t) || h.Rules.Clock.Grace == 0 || h.Rules.State == rules.Closed {
