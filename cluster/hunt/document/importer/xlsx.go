@@ -71,7 +71,7 @@ func (b *builder) readWorkbook(parts fs.FS, v vocabulary) (*table, error) {
 	}
 
 	for _, name := range names {
-		if name != chosenName {
+		if len(chosen.rows) > 0 && name != chosenName {
 			b.notes.add(named(name), "the sheet was not imported; only %s was", quote(chosenName))
 		}
 	}

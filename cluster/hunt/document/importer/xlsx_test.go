@@ -135,6 +135,16 @@ func TestKahootTemplate(t *testing.T) {
 	}
 }
 
+func TestEmptyWorkbookNamesNoImportedSheet(t *testing.T) {
+	isCover := func(f txtar.File) bool { return f.Name == "xl/worksheets/cover.xml" }
+	text := string(zipOf(t, slices.DeleteFunc(workbookParts("", "<sheetData/>"), isCover)...))
+
+	_, err := read([]byte(text), Options{})
+	if !strings.HasSuffix(fmt.Sprint(err), "has nothing that can become a clue") {
+		t.Errorf("got the error %v", err)
+	}
+}
+
 func TestCellValues(t *testing.T) {
 	const shared = `<si><r><t>東</t></r><r><t>京</t></r><rPh><t>トウキョウ</t></rPh></si><si><t>a_x005F_x0041_</t></si>`
 	for cell, want := range map[string]string{
