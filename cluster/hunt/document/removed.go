@@ -59,10 +59,12 @@ func (d *Draft) WithoutRemovedSettings(ctx context.Context) (_ *Document, droppe
 				dropped.add(0, "prizes", "the prize %s for each division or category was dropped, because Cairn 2.0 "+
 					"has no prizes by rank. Its wins remain only in the teams' timelines", display.Quote(id.text))
 
-			// An archive has no codes, so the prize had one unit for each rank.
+			// The prize had one unit for each rank. An export has no codes, but its author may have added them since.
 			default:
 				giveaway := prize.without(rankSettings...)
-				giveaway.set("count", numberOf(strconv.Itoa(ranks)))
+				if codes := prize.child("codes"); codes == nil || len(codes.elems) == 0 {
+					giveaway.set("count", numberOf(strconv.Itoa(ranks)))
+				}
 				kept = append(kept, giveaway)
 				dropped.add(0, "prizes", "the rank of the prize %s was dropped, with any division or category, "+
 					"because Cairn 2.0 has no prizes by rank. It is now a giveaway for teams of your choice, and "+

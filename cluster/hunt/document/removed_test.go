@@ -16,6 +16,8 @@ func TestWithoutRemovedSettings(t *testing.T) {
 		{"prizes: [{id: p, rank: 4, division: d}]", `[{"id":"p","count":1}]`, 1},
 		{"prizes: [{id: p, rank: 1, each: division}, {id: q, rank: [4, 6]}]", `[{"id":"q","count":3}]`, 2},
 		{"prizes: [{id: p, rank: 1, each: division}]", `"id":"h"`, 1},
+		{"prizes: [{id: p, rank: [1, 2], codes: [A1, B2]}]", `[{"id":"p","codes":["A1","B2"]}]`, 1},
+		{"prizes: [{id: p, rank: [1, 2], codes: []}]", `"count":2`, 1},
 		{"prizes: [{id: p, rank: [3, 1]}]", "rank: was removed", 0},
 		{"prizes: [7, {rank: 1}]", "rank: was removed", 0},
 	} {
