@@ -1,10 +1,12 @@
 import { useId, useState } from 'preact/compat';
+import { divisionTitle } from '../../data/divisions';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
+import { Callout } from '../../ui/Callout';
 import { api, body, useHunt, useQuery, type Schemas } from '../data';
 import { FormDialog, Loaded, SearchBox } from '../ui';
 
-type Candidate = Schemas['Candidate'] & { rank?: number };
+type Candidate = Schemas['Candidate'] & { rank?: number; division?: string };
 
 const words = text.give;
 const SHOWN = 5;
@@ -36,7 +38,7 @@ export function GiveDialog({ prize, onClose }: Props) {
     return leaderboard
       .filter(({ team, rank }) => rank && !holders.includes(team))
       .slice(0, SHOWN)
-      .map(({ team, name, rank }) => ({ team, team_name: name, rank }));
+      .map(({ team, name, rank, division }) => ({ team, team_name: name, rank, division }));
   }
   async function read(): Promise<Candidate[]> {
     if (!search && prize.by_staff) return readLeaders();
@@ -46,7 +48,7 @@ export function GiveDialog({ prize, onClose }: Props) {
     }
     const params = { path: { hunt: path.hunt }, query: { search, page_size: SHOWN } };
     const { teams } = await body(api.GET('/v1/hunts/{hunt}/teams', { params }));
-    return teams.map(({ id, name }) => ({ team: id, team_name: name }));
+    return teams.map(({ id, name, division }) => ({ team: id, team_name: name, division }));
   }
   const query = useQuery(search, read, { interval: 60_000 });
 
@@ -55,11 +57,16 @@ export function GiveDialog({ prize, onClose }: Props) {
   const listed = query.data?.find(({ team }) => team === picked) ?? proposed;
   const give = () =>
     api.POST('/v1/hunts/{hunt}/prizes/{prize}/awards', { params: { path }, body: { team: listed!.team } });
-  const describe = ({ rank, solved_at }: Candidate) =>
-    rank ? text.place({ rank }) : solved_at && format.exactTime(solved_at);
+
+  // Teams of different divisions can have the same name, and a voucher that the wrong team has seen is spent.
+  function describe({ rank, solved_at, division }: Candidate) {
+    const standing = rank ? text.place({ rank }) : solved_at && format.exactTime(solved_at);
+    return [standing, divisionTitle(hunt, division)].filter(Boolean).join(' · ');
+  }
   const heading = prize.by_staff ? words.leaders : words.next;
   return (
     <FormDialog title={prize.title} action={words.confirm} disabled={!listed} onSubmit={give} onClose={onClose}>
+      {prize.by_staff && hunt.frozen && <Callout tone="warn">{words.frozen}</Callout>}
       <div className="row">
         <SearchBox label={words.search} value={typed} onChange={setTyped} />
       </div>

@@ -14,7 +14,7 @@ import {
   textOf,
   user,
 } from '../../testing';
-import { choose, field, oldTown, openConsole, press, shown } from '../../testing/console';
+import { choose, field, oldTown, openConsole, press, shown, team } from '../../testing/console';
 
 type Winner = Schemas['Winner'];
 
@@ -142,12 +142,46 @@ test('a giveaway without a clue lists the leaders that lack it, and staff choose
   expect(shown()).not.toContain('ignores ranks');
 
   await press('Give to a team');
-  expect(shown()).toContain('Top of the results Owls Place 2 Dogs Place 3');
+  expect(shown()).toContain('Top of the results Owls Place 2 · juniors Dogs Place 3 · juniors');
+  expect(shown()).not.toContain('frozen');
   expect(field(/^Owls/)).not.toBeChecked();
 
   await user.click(field(/^Owls/));
   await press('Give it');
   expect(server.bodies(`POST ${PRIZE}/awards`)).toEqual([{ team: 'owls' }]);
+});
+
+test('teams of the same name are told apart by their divisions', async () => {
+  prize = { ...prize, clue: undefined, by_staff: true };
+  const teams = ['Junior', 'Senior'].map((division) => team('Owls', { id: division.toLowerCase(), division }));
+  const board = example('GET /v1/hunts/{hunt}/leaderboard');
+  const leaderboard = teams.map(({ id, name, division }, i) => ({
+    ...board.leaderboard[0]!,
+    team: id,
+    name,
+    division,
+    rank: i + 1,
+  }));
+  server.on('GET /v1/hunts/{hunt}/leaderboard', { ...board, leaderboard });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams });
+  await openConsole('h/old-town/prizes');
+
+  await press('Give to a team');
+  expect(shown()).toContain('Owls Place 1 · Junior Owls Place 2 · Senior');
+
+  await fill(screen.getByRole('searchbox'), 'Owls');
+  await advance(SECOND);
+  expect(shown()).toContain('Owls Junior Owls Senior');
+});
+
+test('during a freeze, staff are warned that a giveaway reveals the winner', async () => {
+  prize = { ...prize, clue: undefined, by_staff: true };
+  server.allow('GET /v1/hunts/{hunt}/leaderboard');
+  await openConsole('h/old-town/prizes', { hunt: oldTown({ frozen: true, freeze_at: at(0) }) });
+
+  await press('Give to a team');
+
+  expect(shown()).toContain('The leaderboard is frozen, but these are the real places.');
 });
 
 test('a giveaway on the finish warns that it ignores ranks', async () => {
