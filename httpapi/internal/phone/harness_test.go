@@ -177,6 +177,16 @@ func (w *world) send(a phone.Action) phone.Outcome {
 	default:
 		post("/skips", a.Skip, &out.Skip)
 	}
+
+	// A receipt is signed with the cluster's key, so it is no part of what a phone can predict.
+	switch {
+	case out.Submission != nil:
+		out.Submission.Receipt = ""
+	case out.Hint != nil:
+		out.Hint.Receipt = ""
+	case out.Skip != nil:
+		out.Skip.Receipt = ""
+	}
 	return out
 }
 
