@@ -27,9 +27,8 @@ import (
 
 const (
 	photoBytes = 500_000
-	// After a day of play, the baseline has keptArchives full archives. This build has its first backup, and about
-	// keptIncrements later backups that thinning has left.
-	keptArchives, keptIncrements = 24, 50
+	// After a day of play, the destination has the first backup, and about this many later backups.
+	keptIncrements = 50
 )
 
 type backupBench struct {
@@ -38,7 +37,7 @@ type backupBench struct {
 	rate                       float64
 }
 
-// backupFigures are the results of one build. Sizes are in bytes, and what was not measured is NaN.
+// backupFigures are the results of a run. Sizes are in bytes.
 type backupFigures struct {
 	first, sent   float64
 	unprotected   time.Duration
@@ -57,19 +56,18 @@ type backupNode struct {
 func backupCommand(o *options) *cobra.Command {
 	s := &backupBench{builds: builds{options: o}}
 	cmd := o.command("backup", "Measure what scheduled backups send and keep, and how they affect play",
-		`Each build gets one node with old hunts, as for "service --quick", and with random files of 500 kB as their
-photos. It takes a first backup to a directory, and then further hunts are played by 8 teams each. This build
-has its default schedule. The baseline must take full backups, and is made to take its second one early.
+		`One node gets old hunts, as for "service --quick", and with random files of 500 kB as their
+photos. It takes a first backup to a directory, and then further hunts are played by 8 teams each. Backups
+have their default schedule.
 
 first_MB:       The first backup.
 sent_MB:        The files that a later backup adds to the directory or rewrites; the largest such backup.
-kept_MB:        Computed for a day of play: 24 times sent_MB for the baseline. For this build it is first_MB plus
-                50 times sent_MB, as thinning leaves about that many backups. The hunts' growth is ignored.
+kept_MB:        Computed for a day of play: first_MB plus 50 times sent_MB, as thinning leaves about that many
+                backups. The hunts' growth is ignored.
 unprotected_s:  The longest time from a moment of play until a backup that has it was listed.
 guess_p99_ms:   With backups. Its reference is the same node without backups, played afterwards for half as long.
 
-The reference of the sizes is the baseline. TMPDIR needs six times the size of the photos.`, s.run)
-	s.addBaselineFlag(cmd)
+TMPDIR needs six times the size of the photos.`, s.run)
 	f := cmd.Flags()
 	f.IntVar(&s.oldHunts, "history", 5000, "`NUMBER` of old hunts")
 	f.IntVar(&s.photoMB, "photos", 1000, "`MEGABYTES` of photos in the old hunts")
@@ -83,28 +81,17 @@ func (s *backupBench) run(ctx context.Context) (*table, error) {
 	if s.oldHunts < 1 || s.playing < 1 || s.rate <= 0 || s.duration <= 0 || s.photoMB < 0 {
 		return nil, errors.New("--history, --playing, --rate and --for must be positive, and --photos not negative")
 	}
-	programs, err := s.prepare(ctx)
-	if err != nil {
-		return nil, err
-	}
 	debug.SetGCPercent(crowdGCPercent)
 
-	current := programs[len(programs)-1]
+	current := build{thisBuild, s.cairn}
 	n, err := s.startNode(ctx, current)
 	if err != nil {
 		return nil, err
 	}
 	defer n.discard()
 
-	// No time of the baseline is measured, so it can run while the other node is filled.
 	var this backupFigures
-	baseline := backupFigures{first: math.NaN(), sent: math.NaN()}
-	setup, setupCtx := errgroup.WithContext(ctx)
-	setup.Go(func() error { return s.fillAndBackUp(setupCtx, n, current, &this) })
-	if len(programs) > 1 {
-		setup.Go(func() error { return s.measureBaseline(setupCtx, programs[0], &baseline) })
-	}
-	if err := setup.Wait(); err != nil {
+	if err := s.fillAndBackUp(ctx, n, current, &this); err != nil {
 		return nil, err
 	}
 	if err := s.measurePlay(ctx, n, &this); err != nil {
@@ -113,9 +100,9 @@ func (s *backupBench) run(ctx context.Context) (*table, error) {
 
 	t := newTable("figure", "this_build", "reference", "percent")
 	add := func(figure string, value, reference float64) { t.add(figure, value, reference, 100*value/reference) }
-	add("first_MB", this.first/1e6, baseline.first/1e6)
-	add("sent_MB", this.sent/1e6, baseline.sent/1e6)
-	add("kept_MB", (this.first+keptIncrements*this.sent)/1e6, keptArchives*baseline.sent/1e6)
+	add("first_MB", this.first/1e6, math.NaN())
+	add("sent_MB", this.sent/1e6, math.NaN())
+	add("kept_MB", (this.first+keptIncrements*this.sent)/1e6, math.NaN())
 	add("unprotected_s", this.unprotected.Seconds(), math.NaN())
 	add("guess_p99_ms", this.p99, this.p99Alone)
 	if this.sent == 0 {
@@ -207,29 +194,6 @@ func (s *backupBench) createHunts(ctx context.Context, n *backupNode) error {
 		n.hunts[id] = teams
 	}
 	return nil
-}
-
-func (s *backupBench) measureBaseline(ctx context.Context, of build, figures *backupFigures) error {
-	n, err := s.startNode(ctx, of)
-	if err != nil {
-		return err
-	}
-	defer n.discard()
-	if err := s.fillAndBackUp(ctx, n, of, figures); err != nil {
-		return err
-	}
-	if _, err := s.play(ctx, n, time.Second); err != nil {
-		return err
-	}
-
-	// With this interval the second backup is due soon, and ends before a third begins.
-	progress("%s: taking the second backup ...", of.name)
-	every := time.Since(n.latest.Started.Std()) + 5*time.Second
-	if err := n.restart(ctx, fmt.Sprintf("backup-to: %q\nbackup-every: %v", n.destination, every)); err != nil {
-		return err
-	}
-	figures.sent, err = n.awaitBackup(ctx)
-	return err
 }
 
 // measurePlay plays with backups, and then without.

@@ -31,14 +31,10 @@ type builds struct {
 }
 
 func (o *builds) addFlags(cmd *cobra.Command) {
-	o.addBaselineFlag(cmd)
-	cmd.Flags().DurationVar(&o.duration, "for", 6*time.Second,
-		"duration of each measurement; idle connections send a ping every 3 s, so use a multiple of that")
-}
-
-func (o *builds) addBaselineFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.baseline, "baseline", "",
 		"also build and measure this `COMMIT`, or measure the binary at this path")
+	cmd.Flags().DurationVar(&o.duration, "for", 6*time.Second,
+		"duration of each measurement; idle connections send a ping every 3 s, so use a multiple of that")
 }
 
 // prepare returns the baseline, if there is one, and this build.
