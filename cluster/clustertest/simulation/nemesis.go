@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"time"
 
 	"cairn/cluster/delay"
@@ -184,7 +186,16 @@ func (c *Cluster) CrashSome(rng *rand.Rand, power bool) string {
 		}
 		c.Revive(v)
 	}
-	return fmt.Sprint("nodes ", victims)
+	return c.listNames(victims)
+}
+
+// listNames returns the names of the given nodes as their logs have them, for example "n1, n4".
+func (c *Cluster) listNames(nodes []int) string {
+	var names []string
+	for _, i := range slices.Sorted(slices.Values(nodes)) {
+		names = append(names, c.nodes[i].name)
+	}
+	return strings.Join(names, ", ")
 }
 
 // LoseTwo waits until the cluster tolerates two failures, and then cuts the power of two nodes for good. An audit
@@ -210,7 +221,7 @@ func (c *Cluster) slowSomeDisks(rng *rand.Rand) string {
 	set(by)
 	c.linger(rng, time.Second, 20*time.Second)
 	set(0)
-	return fmt.Sprintf("nodes %v by %v", victims, by)
+	return fmt.Sprintf("%s by %v", c.listNames(victims), by)
 }
 
 // skewClocks offsets the wall clocks of some nodes by up to an hour in either direction.
@@ -231,7 +242,7 @@ func (c *Cluster) skewClocks(rng *rand.Rand) string {
 			c.nodes[i].skew.Store(0)
 		}
 	}
-	return fmt.Sprintf("nodes %v by up to %v", victims, most)
+	return fmt.Sprintf("%s wrong by up to %v", c.listNames(victims), most.Round(time.Millisecond))
 }
 
 // SetClocks gives the wall clocks of all machines the same offset, which no comparison between them can detect.

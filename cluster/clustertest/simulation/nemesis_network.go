@@ -42,7 +42,12 @@ func (c *Cluster) partitionNetwork(rng *rand.Rand) string {
 	set(true)
 	c.linger(rng, 500*time.Millisecond, 20*time.Second)
 	set(false)
-	return fmt.Sprintf("%s of %v, refused %t", s.name, names, refused)
+
+	effect := "messages are held"
+	if refused {
+		effect = "connections are refused"
+	}
+	return fmt.Sprintf("%s of %v; %s", s.name, names, effect)
 }
 
 // flap repeatedly isolates and reconnects a node.
@@ -55,7 +60,7 @@ func (c *Cluster) flap(rng *rand.Rand) string {
 		c.net.isolate(name, false)
 		c.linger(rng, 100*time.Millisecond, 3*time.Second)
 	}
-	return fmt.Sprintf("%s, %d times", name, times)
+	return fmt.Sprintf("%s loses its network %d times", name, times)
 }
 
 // blackhole holds all traffic to and from a node.

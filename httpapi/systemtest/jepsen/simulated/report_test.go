@@ -23,7 +23,7 @@ func TestCommonFaults(t *testing.T) {
 		workload:      defaultWorkload(seed, jepsen.Spread),
 		checkInterval: 200 * time.Millisecond,
 		kinds:         []string{"clock", "crash", "partition", "power"},
-		maxPause:      20 * time.Second,
+		maxPause:      15 * time.Second,
 	}
 	fmt.Printf("%d clients play on %d nodes with %d partitions, for %v of virtual time.\n",
 		p.workload.Clients, p.cluster.Nodes, p.cluster.Partitions, p.workload.Duration())
