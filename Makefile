@@ -31,7 +31,9 @@ help: ## list the targets
 # The pages are built when their sources change, and embedded by "go build".
 WEB = httpapi/web
 NPM = npm --prefix $(WEB) --loglevel error --no-update-notifier
-WEB_SOURCES = $(filter-out %.d.ts,$(wildcard $(WEB)/*.html $(WEB)/*.ts) $(shell find $(WEB)/build $(WEB)/src/*))
+# A directory counts as a source, so that a deleted file is noticed. Generating the types changes two of them.
+WEB_TYPES = %.d.ts $(WEB)/src/data $(WEB)/src/i18n
+WEB_SOURCES = $(filter-out $(WEB_TYPES),$(wildcard $(WEB)/*.html $(WEB)/*.ts) $(shell find $(WEB)/build $(WEB)/src/*))
 
 web: $(WEB)/dist/site/manifest.json ## build the web pages
 	@:
