@@ -26,21 +26,35 @@ go_test() {
 	gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$(mktemp "$results/json.XXXXXX")" -- -vet=off "$@"
 }
 
-# The packages whose tests all belong to the full tier. They check the sources and the documents, start processes, test
-# the tools of other tests, or simulate for a long time.
-slow_suites=(
-	./cluster/clustertest/...
-	./cluster/hunt/hunttest/...
-	./store/storetest/...
-	./httpapi/cli/...
-	./httpapi/internal/{certs,dashboards,openapi,sso,translate}/...
-	./httpapi/systemtest/{bench,conventions,doctest,e2e,jepsen/process}/...
-)
+# Prints the packages whose tests all belong to the full tier.
+slow_suites() {
+	local suites=(
+		# Checks of the sources and the documents
+		./httpapi/systemtest/{conventions,doctest}
+		./httpapi/internal/{dashboards,openapi/...,translate}
+
+		# Tests that start processes or servers
+		./httpapi/{cli/...,client}
+		./httpapi/internal/{certs,sso}
+		./httpapi/systemtest/{e2e,jepsen/process/...}
+
+		# Tests of the tools that other tests use
+		./cluster/{clustertest,hunt/hunttest/...}
+		./store/storetest/...
+		./httpapi/systemtest/{bench/...,jepsen}
+
+		# Long simulations, sweeps over faults, and large inputs
+		./cluster/{admission,internal/transport,restore}
+		./cluster/hunt/{document/importer,offline,rehearsal}
+		./store/backup/...
+		./fsm/audit
+	)
+	"$go" list "${suites[@]}"
+}
 
 # Prints the packages of the fast tier.
 fast_packages() {
-	"$go" list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... |
-		grep -vxFf <("$go" list -e "${slow_suites[@]}")
+	"$go" list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vxFf <(slow_suites)
 }
 
 # Prints the packages that have a test file which the fast tier does not run.
@@ -107,6 +121,7 @@ full() {
 	while read -r package; do
 		case $package in
 		*/e2e | */jepsen/process | */properties) processes+=("$package") ;;
+		*/transport | */restore | */importer | */offline | */rehearsal) others+=("$package") ;; # deadlines in real time
 		cairn/fsm/* | cairn/store | cairn/cluster/*) background+=("$package") ;;
 		*/jepsen/simulated | */costs | */traffic) background+=("$package") ;;
 		*) others+=("$package") ;;

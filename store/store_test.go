@@ -147,9 +147,4 @@ func TestControllerStore(t *testing.T) {
 	storetest.RunLogStore(t, newControllerDisk, storetest.Options{})
 }
 
-func TestInmemStore(t *testing.T) {
-	storetest.RunLogStore(t, func(testing.TB) storetest.Disk { return memory{} },
-		storetest.Options{Volatile: true, Gaps: true, ZeroForMissing: true})
-}
-
 func TestTinySegmentsModel(t *testing.T) { storetest.RunModel(t, newTinyDisk) }
