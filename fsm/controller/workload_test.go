@@ -166,7 +166,10 @@ func inEffect(s *State, c Command) bool {
 // anyCommand is command with those that the model does not know.
 func (r *random) anyCommand(s *State) Command {
 	if !s.Bootstrapped() {
-		return randomBootstrap(r.now)
+		// The cluster begins one level below this build's, so that there is an upgrade to finalize.
+		c := randomBootstrap(r.now)
+		c.Member.Level = feature.Latest - 1
+		return c
 	}
 	kinds := []func(*State) Command{r.accessCommand, r.huntCommand, r.clusterCommand, r.ownerCommand, r.rare, r.file}
 	if n := r.n(2 * len(kinds)); n < len(kinds) {
