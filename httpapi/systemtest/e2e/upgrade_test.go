@@ -45,7 +45,7 @@ var nextBinary = sync.OnceValues(func() (string, error) {
 
 // TestUpgrade takes three nodes to the next release, back, and there again, under load.
 func TestUpgrade(t *testing.T) {
-	onlyLongForm(t, "it builds the next release; TestFixtures upgrades the data of each past release")
+	onlyLongForm(t, "it builds the next release; package upgrade has tests in virtual time")
 	next := noError(nextBinary())(t)
 	c := start(t, 3, exactly(3)...)
 	u := startUpgrade(c)

@@ -12,7 +12,8 @@ import (
 )
 
 func ownerCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("owner", "Limit or delete the people who create their own hunts", command.GroupCluster,
+	return a.Online(command.Group("owner", "Limit or delete the people who create their own hunts",
+		command.GroupCluster,
 		ownerQuota(a), ownerDelete(a)))
 }
 
