@@ -55,7 +55,8 @@ web-if-possible:
 BUILD_PACKAGES = $(WEB)/node_modules/.build-packages
 TEST_PACKAGES = $(WEB)/node_modules/.test-packages
 
-$(BUILD_PACKAGES): $(WEB)/package-lock.json | node
+$(BUILD_PACKAGES): $(WEB)/package-lock.json
+	@$(MAKE) node
 	@echo "==> Installing the npm packages that build the pages"
 	@$(NPM) ci --omit dev >/dev/null
 	@touch $@
@@ -86,6 +87,7 @@ $(WASM)/engine.wasm: FORCE
 	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
 
 $(WEB)/dist/site/manifest.json: $(BUILD_PACKAGES) $(WEB_SOURCES) $(WASM)/engine.wasm
+	@$(MAKE) node
 	@echo "==> Building the pages"
 	@$(NPM) --silent run build -- --logLevel error
 
