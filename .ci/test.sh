@@ -49,12 +49,12 @@ slow_suites() {
 		./store/backup/...
 		./fsm/audit
 	)
-	"$go" list "${suites[@]}"
+	"$go" list -find "${suites[@]}"
 }
 
 # Prints the packages of the fast tier.
 fast_packages() {
-	"$go" list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vxFf <(slow_suites)
+	"$go" list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vxFf <(slow_suites)
 }
 
 # Prints the packages that have a test file which the fast tier does not run.
@@ -64,17 +64,18 @@ full_packages() {
 	"$go" list -tags full -f "$format" ./... | grep -vxFf "$results/fast-packages" | cut -d ' ' -f 1
 }
 
-# Downloads what the tests import, which the go command would otherwise do with a line for each module.
-download() {
-	{ "$go" list -tags full -test -deps ./... && gotestsum --version; } >/dev/null 2>"$results/downloads" ||
-		{ cat "$results/downloads" && false; }
+# Runs a command, and shows its errors only if it fails. The go command prints a line for each module that it downloads.
+quietly() {
+	"$@" >/dev/null 2>"$results/errors" || { cat "$results/errors" && false; }
 }
 
 # The Jepsen-style run prints a report, which "go test" shows only for the package of its working directory. The
 # report is held back until the other tests have ended.
 fast() {
 	local jepsen=httpapi/systemtest/jepsen/simulated
+	step "Downloading what the tests import" quietly "$go" list -test -deps $(fast_packages)
 	step "A Jepsen-style test" "$go" test -C $jepsen -vet=off >"$results/jepsen" 2>&1 &
+	step "Building the test runner" quietly gotestsum --version
 	step "Running the Go tests; the first run also compiles them" go_test $(fast_packages | grep -vx cairn/$jepsen)
 	wait
 
@@ -182,7 +183,6 @@ summary() {
 
 case "${1:-}" in
 fast | full)
-	step "Preparing the tests" download
 	"$1"
 	summary "$1"
 	;;
