@@ -37,9 +37,10 @@ type identicalNode struct {
 func identicalNodes(t *testing.T, n int) (nodes []*identicalNode) {
 	var peers []string
 	for i := range n {
-		peers = append(peers, freePort(t))
+		peers = append(peers, unusedAddr(t))
 		nodes = append(nodes, &identicalNode{
-			t: t, name: fmt.Sprint("n", i), data: filepath.Join(t.TempDir(), "data"), http: freePort(t), peer: peers[i],
+			t: t, name: fmt.Sprint("n", i), data: filepath.Join(t.TempDir(), "data"),
+			http: unusedAddr(t), peer: peers[i],
 			secret: sharedSecret,
 		})
 	}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -68,22 +67,12 @@ func scrape(c *cluster, dir string) *prom {
 	}
 	// Prometheus cannot report a port that it chose, and another process may take ours first.
 	for range 5 {
-		if p := c.scrapeAt(program, config, freePort(t)); p != nil {
+		if p := c.scrapeAt(program, config, unusedAddr(t)); p != nil {
 			return p
 		}
 	}
 	t.Fatal("no port for Prometheus is free for long enough")
 	return nil
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
 }
 
 // scrapeAt is like scrape with a given address. It returns nil if the address is in use.

@@ -36,7 +36,7 @@ type service struct {
 }
 
 func newService(t *testing.T, settings string) *service {
-	s := &service{t: t, dir: t.TempDir(), http: freePort(t), admin: freePort(t), exited: make(chan error, 1)}
+	s := &service{t: t, dir: t.TempDir(), http: unusedAddr(t), admin: unusedAddr(t), exited: make(chan error, 1)}
 	s.settings = fmt.Sprintf("data: data\nhttp: %s\nadmin: %s\ncluster: 127.0.0.1:0\npartitions: 1\n%s",
 		s.http, s.admin, settings)
 	s.configure("")
@@ -225,7 +225,7 @@ func TestAdminPortWithTLS(t *testing.T) {
 func TestHealthWhileStarting(t *testing.T) {
 	parallel(t)
 	c := start(t, 1, "--partitions", "1")
-	s := newService(t, fmt.Sprintf("join: %s\njoin-token: %s\n", freePort(t), c.JoinToken()))
+	s := newService(t, fmt.Sprintf("join: %s\njoin-token: %s\n", unusedAddr(t), c.JoinToken()))
 	s.start()
 	eventually(t, time.Minute, "the node reports why it is not ready", func() error {
 		r := runCommand(t, nil, "ready", "--addr", "http://"+s.admin)
