@@ -211,6 +211,7 @@ func (r *run) nemeses() map[string][]simulation.Nemesis {
 	all := maps.Clone(simulation.Nemeses)
 	all["backup"] = []simulation.Nemesis{{Name: "backup", Inject: r.backUpDuringCrash}}
 	all["restore"] = []simulation.Nemesis{{Name: "restore", Inject: r.backUpForRestore}}
+	all["clock"] = []simulation.Nemesis{{Name: "clock", Inject: r.skewClocks}}
 	all["slow-clock"] = []simulation.Nemesis{{Name: "clocks behind", Inject: r.slowClocks}}
 	return all
 }

@@ -10,11 +10,25 @@ import (
 	"cairn/httpapi/systemtest/jepsen"
 )
 
-// slowClocks is a nemesis that restarts all nodes with clocks that are far behind, and then corrects the clocks.
-func (r *run) slowClocks(_ *simulation.Cluster, rng *rand.Rand) string {
+// awaitTurns reports whether the clocks may be changed, after waiting for that; see jepsen.StaffPrizes.AwaitTurns.
+func (r *run) awaitTurns() bool {
 	ctx, cancel := context.WithTimeout(r.t.Context(), r.plan.faultTime())
 	defer cancel()
-	if r.scripts.Staff.AwaitTurns(ctx) != nil {
+	return r.scripts.Staff.AwaitTurns(ctx) == nil
+}
+
+// skewClocks is the simulation's nemesis "clock". It may leave most running nodes with a wrong clock, which the
+// cluster cannot correct, so it must wait like slowClocks.
+func (r *run) skewClocks(c *simulation.Cluster, rng *rand.Rand) string {
+	if !r.awaitTurns() {
+		return ""
+	}
+	return simulation.Nemeses["clock"][0].Inject(c, rng)
+}
+
+// slowClocks is a nemesis that restarts all nodes with clocks that are far behind, and then corrects the clocks.
+func (r *run) slowClocks(_ *simulation.Cluster, rng *rand.Rand) string {
+	if !r.awaitTurns() {
 		return ""
 	}
 	return fmt.Sprintf("all nodes by %v: %v", jepsen.SlowClockError, r.beginPeriodsUnderSlowClocks(rng))
