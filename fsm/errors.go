@@ -31,6 +31,7 @@ const (
 	ReasonStarting       Reason = "starting"        // Unavailable: the node has not started yet
 	ReasonAdminAddress   Reason = "admin_address"   // Forbidden: only the --admin address serves the request
 	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
+	ReasonChangesResults Reason = "changes_results" // Conflict: a change of the results needs a confirmation
 )
 
 func (e *Error) Error() string { return e.Msg }

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/http"
 	"reflect"
+	"strings"
 
 	"cairn/httpapi/rest"
 )
@@ -104,6 +105,17 @@ func WithKey(key string) Option { return func(k *call) { k.key = cmp.Or(key, k.k
 
 // IfMatch makes the call fail with PreconditionFailed unless etag is current.
 func IfMatch(etag string) Option { return func(k *call) { k.ifMatch = etag } }
+
+// Confirm applies a change even if it alters recorded results; see [ResultsChangeOf].
+func Confirm() Option {
+	return func(k *call) {
+		separator := "?"
+		if strings.Contains(k.path, "?") {
+			separator = "&"
+		}
+		k.path += separator + rest.ConfirmParam + "=true"
+	}
+}
 
 // SaveETag stores the ETag of a successful response, for IfMatch.
 func SaveETag(etag *string) Option { return func(k *call) { k.etag = etag } }

@@ -20,6 +20,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/delay"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -338,6 +339,9 @@ func problemError(resp *http.Response, body []byte) error {
 
 	e := ProblemError(&p)
 	e.After = cmp.Or(e.After, after)
+	if p.Results != nil {
+		return &show.ResultsChangeError{Err: e, Change: p.Results}
+	}
 	return e
 }
 

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 var (
@@ -16,6 +18,15 @@ var (
 	// ErrStalled means that retries made no progress for Client.GiveUp.
 	ErrStalled = errors.New("no result for too long")
 )
+
+// ResultsChangeOf returns the effect of a change that was rejected because it needs [Confirm]. It returns nil for any
+// other error.
+func ResultsChangeOf(err error) *rest.ResultsChange {
+	if e, ok := errors.AsType[*show.ResultsChangeError](err); ok {
+		return e.Change
+	}
+	return nil
+}
 
 // transportError is a failure below HTTP.
 type transportError struct {

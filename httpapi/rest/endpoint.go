@@ -56,6 +56,8 @@ type Operation struct {
 	// Idempotent means that a request may be repeated after an unknown outcome. GET and Keyed imply it.
 	// Leave it unset if a late repetition could undo another change, or create a second object.
 	Idempotent bool
+	// Confirmable means that a request which would alter recorded results is rejected, unless it has ConfirmParam.
+	Confirmable bool
 
 	Headers      []string // of the request, other than Idempotency-Key and Cairn-Timeout
 	MaxBody      int64    // bytes of a request in JSON or YAML; the default is MaxShortBody
@@ -102,6 +104,9 @@ const (
 	RestoredHeader   = "Cairn-Restored-At"
 	LanguageHeader   = "Cairn-Language"
 )
+
+// ConfirmParam is the name of the query parameter of a Confirmable operation. Its value is true or false.
+const ConfirmParam = "confirm"
 
 // StaffCookie is the name of the cookie that holds the session of staff.
 const StaffCookie = "cairn_staff"

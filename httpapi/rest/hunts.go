@@ -40,15 +40,17 @@ var (
 		Doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
 		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
-		Sample: "$document",
+		Confirmable: true,
+		Sample:      "$document",
 	})
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
 		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: permission.Organize,
-		Summary: "Set a hunt's state to draft, open, paused or closed",
-		Doc:     "Repeating it has no effect.",
-		Errors:  []fsm.Kind{fsm.Conflict},
-		Fresh:   true,
-		Sample:  `{"state": "paused", "reason": "Thunderstorm"}`,
+		Summary:     "Set a hunt's state to draft, open, paused or closed",
+		Doc:         "Repeating it has no effect.",
+		Errors:      []fsm.Kind{fsm.Conflict},
+		Fresh:       true,
+		Confirmable: true,
+		Sample:      `{"state": "paused", "reason": "Thunderstorm"}`,
 	})
 	AddPause = declare[HuntPath, Pause, Hunt](Operation{
 		ID: "addPause", Method: "POST", Path: huntPath + "/pauses", Access: permission.Organize,
@@ -56,12 +58,14 @@ var (
 		Doc: "No team's clock counts the interval. Guesses made in it still count, and unlocked clues stay " +
 			"unlocked. Pauses that overlap are merged, so repeating it has no effect.",
 		Errors: []fsm.Kind{fsm.Conflict}, Idempotent: true,
-		Sample: `{"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}`,
+		Confirmable: true,
+		Sample:      `{"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}`,
 	})
 	RemovePause = declare[RemovePauseParams, None, Hunt](Operation{
 		ID: "removePause", Method: "DELETE", Path: huntPath + "/pauses", Access: permission.Organize,
-		Summary: "Let the clocks count a past interval again",
-		Errors:  []fsm.Kind{fsm.Conflict},
+		Summary:     "Let the clocks count a past interval again",
+		Errors:      []fsm.Kind{fsm.Conflict},
+		Confirmable: true,
 	})
 	DeleteHunt = declare[HuntPath, None, None](Operation{
 		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: permission.Organize,

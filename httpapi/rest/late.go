@@ -136,21 +136,3 @@ type ResultsPreview struct {
 	Changes      []RejudgeChange `json:"changes"`
 	TotalChanges int             `json:"total_changes"` // the number of such solves
 }
-
-// PlaceChange is a team's place before and after a correction.
-type PlaceChange struct {
-	Team   fsm.TeamID `json:"team"`   // the team's id
-	Name   string     `json:"name"`   // the team's name
-	Before Place      `json:"before"` // as it is now
-	After  Place      `json:"after"`  // as it would be
-}
-
-// Place is where a team stands in the results.
-type Place struct {
-	Rank         int    `json:"rank,omitempty"`                                       // among all teams; absent with a status
-	Division     string `json:"division,omitempty"`                                   // the team's division
-	DivisionRank int    `json:"division_rank,omitempty"`                              // among the teams of that
-	Status       string `json:"status,omitempty" enum:"over_time,not_finished,guest"` // why it has no rank
-	Score        int64  `json:"score"`                                                // its points
-	Solves       uint32 `json:"solves"`                                               // the number of its ranked solves
-}

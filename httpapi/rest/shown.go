@@ -31,20 +31,23 @@ type (
 
 // These bodies are declared in package show too, so that the services can fill them without importing this package.
 type (
-	Brand       = show.Brand
-	Clock       = show.Clock
-	Collection  = show.Collection
-	Division    = show.Division
-	Category    = show.Category
-	LatePenalty = show.LatePenalty
-	Map         = show.Map
-	Pause       = show.Pause
-	Point       = show.Point
-	Privacy     = show.Privacy
-	Prize       = show.Prize
-	Candidate   = show.Candidate
-	HeldWins    = show.HeldWins
-	Trial       = show.Trial
-	Watch       = show.Watch
-	Winner      = show.Winner
+	Brand         = show.Brand
+	Clock         = show.Clock
+	Collection    = show.Collection
+	Division      = show.Division
+	Category      = show.Category
+	LatePenalty   = show.LatePenalty
+	Map           = show.Map
+	Pause         = show.Pause
+	Place         = show.Place
+	PlaceChange   = show.PlaceChange
+	ResultsChange = show.ResultsChange
+	Point         = show.Point
+	Privacy       = show.Privacy
+	Prize         = show.Prize
+	Candidate     = show.Candidate
+	HeldWins      = show.HeldWins
+	Trial         = show.Trial
+	Watch         = show.Watch
+	Winner        = show.Winner
 )

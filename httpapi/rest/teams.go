@@ -53,9 +53,10 @@ var (
 		Summary: "Change a team",
 		Doc: "Fields that are absent keep their values. A move to another division is a conflict if the team has " +
 			"skipped or bought a clue that it could not have reached there.",
-		Errors:  []fsm.Kind{fsm.BudgetExceeded, fsm.Conflict},
-		MaxBody: MaxBody,
-		Sample:  `{"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}`,
+		Errors:      []fsm.Kind{fsm.BudgetExceeded, fsm.Conflict},
+		MaxBody:     MaxBody,
+		Confirmable: true,
+		Sample:      `{"name": "The Red Foxes", "meta": {"class": "7b"}, "reason": "Added the class"}`,
 	})
 	RotateTeamToken = declare[TeamPath, None, TeamCreated](Operation{
 		ID: "rotateTeamToken", Method: "POST", Path: teamPath + "/token", Access: permission.Organize,

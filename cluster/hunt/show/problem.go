@@ -27,9 +27,11 @@ type Problem struct {
 	LocalizedDetail string `json:"localized_detail,omitempty"`
 
 	// Reason distinguishes a few errors from the others with their code: starting (the node has not started yet),
-	// admin_address (the node serves this only at its admin address) and upgrade_pending (a feature cannot be used
-	// until an upgrade is finalized). Later versions may add reasons.
+	// admin_address (the node serves this only at its admin address), upgrade_pending (a feature cannot be used until
+	// an upgrade is finalized) and changes_results (the request needs confirm=true). Later versions may add reasons.
 	Reason string `json:"reason,omitempty"`
+	// Results is present with the reason changes_results.
+	Results *ResultsChange `json:"results,omitempty"`
 
 	Spans message.Spans `json:"-"` // of Detail, for its translation by the server
 }
@@ -95,6 +97,9 @@ func ProblemOf(err error) *Problem {
 	}
 	if e, ok := errors.AsType[*input.FieldError](err); ok {
 		p.Errors = []FieldError{NewFieldError(e.Path, e.Detail)}
+	}
+	if e, ok := errors.AsType[*ResultsChangeError](err); ok {
+		p.Results = e.Change
 	}
 	_, p.Late = errors.AsType[*input.LateError](err)
 	if kind == fsm.Cooldown || kind == fsm.NotThere {

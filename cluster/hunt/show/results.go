@@ -1,0 +1,51 @@
+package show
+
+import "cairn/fsm"
+
+// MaxChangedPlaces limits ResultsChange.Places. Further teams are only counted.
+const MaxChangedPlaces = 20
+
+// ResultsChange is the effect that a change would have on the recorded results.
+type ResultsChange struct {
+	Teams   int           `json:"teams"`             // the number of teams whose score, time or rank would change
+	Places  []PlaceChange `json:"places"`            // the first 20 of those teams, in the order of the new leaderboard
+	Unknown bool          `json:"unknown,omitempty"` // the results could not be compared, so teams is 0
+}
+
+// ResultsChangeError rejects a change that needs a confirmation.
+type ResultsChangeError struct {
+	Err    *fsm.Error // a Conflict with the reason fsm.ReasonChangesResults
+	Change *ResultsChange
+}
+
+func (e *ResultsChangeError) Error() string { return e.Err.Msg }
+func (e *ResultsChangeError) Unwrap() error { return e.Err }
+
+// PlaceChange is a team's place before and after a change.
+type PlaceChange struct {
+	Team   fsm.TeamID `json:"team"`   // the team's id
+	Name   string     `json:"name"`   // the team's name
+	Before Place      `json:"before"` // as it is now
+	After  Place      `json:"after"`  // as it would be
+}
+
+// Place is where a team stands in the results.
+type Place struct {
+	Rank         int    `json:"rank,omitempty"`          // among all teams; absent with a status
+	Division     string `json:"division,omitempty"`      // the team's division
+	DivisionRank int    `json:"division_rank,omitempty"` // among the teams of that division
+	Score        int64  `json:"score"`                   // its points
+	Solves       uint32 `json:"solves"`                  // the number of its ranked solves
+
+	// Status says why the team has no rank.
+	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest,test"`
+	// CategoryRanks has the team's rank in each of its categories, by their ids. It is absent with a status.
+	CategoryRanks map[string]int `json:"category_ranks,omitempty"`
+
+	FinishedAt      *fsm.Time `json:"finished_at,omitempty"`        // when it solved the finish clue
+	Elapsed         string    `json:"elapsed,omitempty"`            // a duration; present once the team has finished
+	TimeToLastScore string    `json:"time_to_last_score,omitempty"` // as on the leaderboard, if last_score ranks
+	TimeToLastSolve string    `json:"time_to_last_solve,omitempty"` // as on the leaderboard, if last_solve ranks
+	SolveTime       string    `json:"solve_time,omitempty"`         // as on the leaderboard, if solve_time ranks
+	ReleaseTime     string    `json:"release_time,omitempty"`       // as on the leaderboard, if release_time ranks
+}
