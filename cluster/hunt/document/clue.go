@@ -45,6 +45,8 @@ type Clue struct {
 	Shuffle *bool `field:"shuffle" follows:"choices" use:"service"`
 	// The options of a multiple-choice clue.
 	Choices []Choice `field:"choices" items:"MaxChoices" use:"matcher"`
+	// The choices that were deleted after teams could select them. The server maintains this list.
+	DeletedChoices []DeletedChoice `field:"deleted_choices" items:"MaxDeletedChoices" use:"matcher"`
 	// How many of the answers solve the clue. The default is any.
 	Require int `field:"require" as:"require" use:"matcher"` // 0 for any, RequireAll, or at least 2
 	// The guesses that are correct.

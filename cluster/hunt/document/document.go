@@ -147,6 +147,9 @@ type Document struct {
 	// The translations whose original an edit has changed. The server maintains this list, and restores the entries
 	// that a document leaves out.
 	Outdated []OutdatedTranslation `field:"outdated_translations" items:"MaxOutdated" use:"service"`
+	// The clues that were deleted after teams could play them, and which keep their effect on the results. The server
+	// maintains this list, and restores the entries that a document leaves out or changes.
+	DeletedClues []DeletedClue `field:"deleted_clues" items:"MaxClues"`
 
 	// Series is the id of the first run, to which the sheets link. Package compiled sets it for later runs.
 	Series fsm.HuntID

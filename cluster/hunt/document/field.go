@@ -54,24 +54,25 @@ type field struct {
 
 // limits are the constants that tags refer to. A limit that no code needs is a literal in its tag.
 var limits = map[string]int64{
-	"MaxAnswers":       maxAnswers,
-	"MaxBonuses":       rules.MaxBonuses,
-	"MaxCategories":    rules.MaxCategories,
-	"MaxChoices":       maxChoices,
-	"MaxClues":         rules.MaxClues,
-	"MaxCooldownAfter": rules.MaxCooldownAfter,
-	"MaxDivisions":     rules.MaxDivisions,
-	"MaxGrace":         int64(rules.MaxGrace),
-	"MaxHints":         rules.MaxHints,
-	"MaxKeys":          rules.MaxKeys,
-	"MaxLanguages":     MaxLanguages,
-	"MaxOutdated":      MaxOutdated,
-	"MaxPoints":        rules.MaxPoints,
-	"MaxPrizeCount":    rules.MaxPrizeCount,
-	"MaxPrizes":        rules.MaxPrizes,
-	"MaxRounds":        MaxRounds,
-	"MaxStops":         rules.MaxStops,
-	"MaxTeams":         MaxTeams,
+	"MaxAnswers":        maxAnswers,
+	"MaxBonuses":        rules.MaxBonuses,
+	"MaxCategories":     rules.MaxCategories,
+	"MaxChoices":        maxChoices,
+	"MaxClues":          rules.MaxClues,
+	"MaxCooldownAfter":  rules.MaxCooldownAfter,
+	"MaxDeletedChoices": MaxDeletedChoices,
+	"MaxDivisions":      rules.MaxDivisions,
+	"MaxGrace":          int64(rules.MaxGrace),
+	"MaxHints":          rules.MaxHints,
+	"MaxKeys":           rules.MaxKeys,
+	"MaxLanguages":      MaxLanguages,
+	"MaxOutdated":       MaxOutdated,
+	"MaxPoints":         rules.MaxPoints,
+	"MaxPrizeCount":     rules.MaxPrizeCount,
+	"MaxPrizes":         rules.MaxPrizes,
+	"MaxRounds":         MaxRounds,
+	"MaxStops":          rules.MaxStops,
+	"MaxTeams":          MaxTeams,
 }
 
 // limit returns the value of the tag min, max or items, or 0 if it has none.
@@ -135,16 +136,13 @@ func inCanonicalOrder(declared []*field) []*field {
 	fields := slices.Clone(declared)
 	for _, f := range declared {
 		name := f.tag.Get("follows")
-		if name == "" {
+		isFollowed := func(other *field) bool { return other.name == name }
+		if !slices.ContainsFunc(fields, isFollowed) { // a DeletedClue has only some of the fields of a Clue
 			continue
 		}
 
 		fields = slices.DeleteFunc(fields, func(other *field) bool { return other == f })
-		previous := slices.IndexFunc(fields, func(other *field) bool { return other.name == name })
-		if previous < 0 {
-			panic("document: no field to follow in " + f.tag)
-		}
-		fields = slices.Insert(fields, previous+1, f)
+		fields = slices.Insert(fields, slices.IndexFunc(fields, isFollowed)+1, f)
 	}
 	return fields
 }

@@ -10,6 +10,17 @@ func (d *Document) HasTimeDecay() bool {
 }
 
 func (v *validator) checkTimeDecay(path string, c *Clue) {
+	v.checkDecayedPoints(path, c)
+
+	path = under(path, "time_decay")
+	countsArrivals := v.doc.Offline == OfflineSealed && !v.doc.Clock.ClaimedTimes // see checkReleaseTime
+	if c.TimeDecay != nil && countsArrivals && !v.failed(path) {
+		v.problem(path, "would favor teams without a signal, whose clues are unlocked and solved at the "+
+			"moment at which their phone reconnects; count the times that phones report, or turn offline play off")
+	}
+}
+
+func (v *validator) checkDecayedPoints(path string, c *Clue) {
 	path = under(path, "time_decay")
 	switch {
 	case c.TimeDecay == nil:
@@ -17,8 +28,5 @@ func (v *validator) checkTimeDecay(path string, c *Clue) {
 		v.problem(path, "cannot be combined with a value that falls as more teams solve the clue; keep one of them")
 	case c.TimeDecay.To > max(c.Points, 0):
 		v.problem(under(path, "to"), "must be from 0 to the clue's points, %d, which are its initial value", c.Points)
-	case v.doc.Offline == OfflineSealed && !v.doc.Clock.ClaimedTimes: // see checkReleaseTime
-		v.problem(path, "would favor teams without a signal, whose clues are unlocked and solved at the "+
-			"moment at which their phone reconnects; count the times that phones report, or turn offline play off")
 	}
 }

@@ -19,6 +19,8 @@ var excluded = map[string]string{
 	"Answer.part_id":             setByServer,
 	"Location.center":            setByServer,
 	"Hunt.claims_accepted":       setByServer,
+	"Hunt.deleted_clues":         setByServer,
+	"Clue.deleted_choices":       setByServer,
 	"Hunt.outdated_translations": setByServer,
 }
 
