@@ -68,7 +68,11 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 func compareHistories(a, b partition.Hunt) int {
 	x := &a.(*hunt).Durable
 	y := &b.(*hunt).Durable
-	return cmp.Or(cmp.Compare(len(x.Revisions), len(y.Revisions)), cmp.Compare(x.Opened, y.Opened))
+	return cmp.Or(
+		cmp.Compare(len(x.Revisions), len(y.Revisions)),
+		cmp.Compare(len(x.Prices), len(y.Prices)),
+		cmp.Compare(x.Opened, y.Opened),
+	)
 }
 
 func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {

@@ -55,6 +55,11 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 		}
 		h.Number[id] = uint32(n)
 	}
+	for _, past := range h.Durable.Prices {
+		if err := h.CheckClues(past.Key.Clue); err != nil {
+			return nil, err
+		}
+	}
 	for i := range h.Durable.Revisions {
 		if err := h.Durable.Revisions[i].Check(len(h.Durable.Dict)); err != nil {
 			return nil, err
@@ -108,6 +113,8 @@ func (h *hunt) decodeState(data []byte) error {
 		return errors.New("a clue that breaks no tie is not in the dictionary")
 	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > state.MaxRevisions || len(h.Claims) > MaxClaims:
 		return errors.New("the hunt has too many clues, revisions or claims")
+	case len(s.Prices) > state.MaxPastPrices:
+		return errors.New("the hunt has too many past prices")
 	}
 	return nil
 }

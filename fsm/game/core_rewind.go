@@ -34,6 +34,10 @@ func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	durable := h.Durable
 	durable.Opened = move(durable.Opened)
 	durable.Closed = move(durable.Closed)
+	durable.Prices = slices.Clone(durable.Prices)
+	for i := range durable.Prices {
+		durable.Prices[i].Until = move(durable.Prices[i].Until)
+	}
 	durable.Revisions = slices.Clone(durable.Revisions)
 	for i := range durable.Revisions {
 		rev := &durable.Revisions[i]

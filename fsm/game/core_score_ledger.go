@@ -160,7 +160,7 @@ func (l *scoreLedger) scoreRecords() []uint32 {
 		return seqs
 	}
 	for _, w := range l.t.Wrong {
-		if l.h.Scoring.PricesWrong(uint32(w.Clue)) {
+		if w.Priced && l.h.Scoring.PricesWrong(uint32(w.Clue)) {
 			seqs = append(seqs, w.Seq)
 		}
 	}

@@ -22,12 +22,13 @@ type modelCharge struct {
 	at          fsm.Time
 	inGrace     bool
 	whileClosed bool
+	ifSolved    bool // of a wrong answer
 
 	// Of a withheld charge, whose cost is 1 for a decision and -1 for its reversal.
 	credit view.Credit
 	sentAt fsm.Time
 
-	// What was paid at the time; modelTeam.priced replaces it with what is due.
+	// The price at the time; modelTeam.priced replaces it with what is due.
 	cost    int64
 	penalty time.Duration
 	dueAt   fsm.Time
@@ -62,6 +63,44 @@ func (v modelVersion) revokes(id fsm.ClueID) bool {
 	return slices.Contains(v.Revoked, id) && v.rule(id) == nil
 }
 
+// modelPrices is a version of the rules, as a source of prices.
+type modelPrices struct {
+	*rules.Hunt
+	from     fsm.Time
+	previous *modelPrices
+}
+
+// find returns the price of a charge in the newest version that has one.
+func (p *modelPrices) find(c modelCharge) rules.WrongAnswer {
+	rule := cmp.Or(modelVersion{Hunt: p.Hunt}.rule(c.clue), &rules.Clue{})
+	switch hint := rules.FindHint(rule.Hints, c.hint); {
+	case c.kind == "wrong":
+		return rule.Wrong
+	case c.kind == "hint" && hint != nil:
+		return rules.WrongAnswer{Cost: hint.Cost, Penalty: hint.Penalty}
+	case c.kind == "skip" && rule.Skip != nil:
+		return rules.WrongAnswer{Cost: rule.Skip.Cost, Penalty: rule.Skip.Penalty}
+	case p.previous == nil:
+		return rules.WrongAnswer{Cost: c.cost, Penalty: c.penalty}
+	}
+	return p.previous.find(c)
+}
+
+// charge records a hint, a skip or a wrong answer with the price at its time. An imported guess can precede its clue,
+// and then gets the clue's first price.
+func (t *modelTeam) charge(c modelCharge) {
+	inForce := t.hunt.current().prices
+	for p := inForce; p.previous != nil && p.from > max(c.at, t.Created); p = p.previous {
+		if (modelVersion{Hunt: p.previous.Hunt}).rule(c.clue) != nil {
+			inForce = p.previous
+		}
+	}
+
+	price := inForce.find(c)
+	c.cost, c.penalty, c.ifSolved = price.Cost, price.Penalty, price.IfSolved
+	t.charges = append(t.charges, c)
+}
+
 // priced returns the charges that are due under a version, given the valued solves.
 func (t *modelTeam) priced(
 	charges []modelCharge, solved map[fsm.ClueID]*modelSolve, v modelVersion,
@@ -85,25 +124,17 @@ func (t *modelTeam) priced(
 			continue
 		}
 		c.dueAt = c.at
-		if c.whileClosed || (c.kind == "wrong" && rule.Wrong.IfSolved) {
+		if c.whileClosed || c.ifSolved || (c.kind == "wrong" && rule.Wrong.IfSolved) {
 			if solve == nil || !solve.Ranked || (c.whileClosed && solve.untimed) {
 				continue
 			}
 			c.dueAt = solve.At
 		}
-		switch hint := rules.FindHint(rule.Hints, c.hint); {
-		case c.kind == "hint" && !(&modelHunt{rules: v.Hunt}).meets(rule.ClosesAt, 1, c.at):
+		if c.kind == "hint" && !(&modelHunt{rules: v.Hunt}).meets(rule.ClosesAt, 1, c.at) {
 			continue
-		case c.kind == "hint" && hint != nil:
-			c.cost = hint.Cost
-			c.penalty = hint.Penalty
-		case c.kind == "skip" && rule.Skip != nil:
-			c.cost = rule.Skip.Cost
-			c.penalty = rule.Skip.Penalty
-		case c.kind == "wrong":
-			c.cost = rule.Wrong.Cost
-			c.penalty = rule.Wrong.Penalty
 		}
+		current := v.prices.find(c)
+		c.cost, c.penalty = min(c.cost, current.Cost), min(c.penalty, current.Penalty)
 		if c.cost != 0 || c.penalty != 0 {
 			due = append(due, c)
 		}

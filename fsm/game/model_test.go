@@ -484,7 +484,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		}
 		if s.Verdict == view.VerdictIncorrect && t.Kind != view.Test {
 			s.Points = -t.score()
-			t.charges = append(t.charges, modelCharge{
+			t.charge(modelCharge{
 				kind: "wrong", clue: s.Clue, seq: uint32(len(t.timeline) + 1), at: at, inGrace: s.InGrace,
 			})
 			s.Points += t.score()

@@ -24,6 +24,7 @@ type modelVersion struct {
 	from, until fsm.Time
 	points      map[fsm.ClueID]int64 // of removed clues too
 	pauses      fsm.Pauses           // as they were before an organizer next edited them; nil until then
+	prices      *modelPrices
 }
 
 // modelUnlocks is the unlock time of each clue that has one, as of a number of timeline
@@ -39,8 +40,13 @@ type modelUnlocks struct {
 func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 	h.recordTieBreaks(compiled)
 	points := h.pointsAfter(compiled)
+	prices := &modelPrices{Hunt: compiled, from: now}
+	if len(h.versions) > 0 {
+		prices.previous = h.current().prices
+	}
+
 	if len(h.teams) == 0 || h.rules.State == rules.Draft {
-		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil}}
+		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil, prices}}
 		return
 	}
 	h.versions[len(h.versions)-1].until = now
@@ -53,7 +59,7 @@ func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 			postponed.StartsAt, h.versions[i].Hunt = compiled.StartsAt, &postponed
 		}
 	}
-	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points, nil})
+	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points, nil, prices})
 }
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
@@ -367,10 +373,9 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 			result.Cost, result.Penalty = clue.Skip.Cost, clue.Skip.Penalty
 		}
 		t.skips[c.Clue] = &modelSkip{now}
-		if t.Kind != view.Test {
-			t.charges = append(t.charges, modelCharge{
-				kind: "skip", clue: c.Clue, at: now, cost: result.Cost, penalty: time.Duration(result.Penalty),
-			})
+		free := clue.Skip.Cost == 0 && clue.Skip.Penalty == 0
+		if t.Kind != view.Test && !free {
+			t.charge(modelCharge{kind: "skip", clue: c.Clue, at: now})
 		}
 		t.record(view.Entry{At: now, Type: "skip", Clue: c.Clue})
 		for _, j := range locked {

@@ -56,6 +56,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 			if solve, ok := e.(*solved); ok {
 				solve.releasedAt = unlocks.ExportedRelease(solve.clue)
 			}
+			h.exportPrice(e)
 			_ = walkEvent(&renumber, e) // an import reports what is out of range
 			out.Events = append(out.Events, Event{e})
 		}

@@ -43,7 +43,7 @@ var HintNotAvailable = fsm.DeclareKind(22, fsm.KindInfo{
 // Once the clue is solved or skipped, or it or the hunt has closed and the grace period
 // is over, every hint is available and free.
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
-// unranked play after the end. What the team pays follows later edits; see state.Scoring.Due.
+// unranked play after the end. A later edit can lower what the team pays; see state.Scoring.Due.
 type TakeHint struct {
 	partition.Envelope `cbor:"-" json:"-"`
 
@@ -146,13 +146,15 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		player:      cmd.Player,
 		free:        free,
 		earlier:     taken,
-		whileClosed: h.ClosedBy(timing.Played()),
+		whileClosed: h.HintsAreFree(&h.Rules.Clues[i], timing.Played()),
 		queued:      queued{timing.Queued},
 		claimedAt:   claim.unbelieved(timing),
 	}
+	if key, price := e.recordedPrice(); price != nil {
+		*price = h.TermsInForce(t, key, timing).Price
+	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.DeadlineTime()) {
-		e.cost = terms.Cost
-		e.penalty = time.Duration(terms.Penalty)
+		e.cost, e.penalty = paidNow(e.price, terms.Cost, time.Duration(terms.Penalty))
 	}
 	return newRecord(now, e), nil
 }
@@ -192,8 +194,9 @@ func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 type hintTaken struct {
 	clue    uint32
 	hint    string
-	cost    int64         // under the rules of that time
+	cost    int64         // as the response reported it
 	penalty time.Duration // likewise
+	price   state.Price   // that was in force
 	player  string
 
 	free        bool // under any rules
@@ -215,7 +218,7 @@ func (e *hintTaken) charge(seq uint32, at fsm.Time) (state.Charge, bool) {
 		Clue:     e.clue,
 		Seq:      seq,
 		Hint:     e.hint,
-		Paid:     state.PriceOf(e.cost, e.penalty),
+		Paid:     e.price,
 		IfSolved: e.whileClosed,
 	}, !e.free
 }
@@ -226,6 +229,13 @@ func (e *hintTaken) changedClue() uint32 {
 		return state.NoClue
 	}
 	return e.clue
+}
+
+func (e *hintTaken) recordedPrice() (state.PriceKey, *state.Price) {
+	if e.free {
+		return state.PriceKey{}, nil
+	}
+	return state.PriceKey{Clue: e.clue, Kind: state.ChargeHint, Hint: e.hint}, &e.price
 }
 
 func (e *hintTaken) rescore(l *scoreLedger, at fsm.Time) {
@@ -250,6 +260,7 @@ func (e *hintTaken) code(c *wire.Codec) {
 	wire.Added(c, 2, &e.earlier, wire.Bool)
 	wire.Added(c, 3, &e.queued.ArrivedAt, wire.Signed)
 	wire.Added(c, 4, &e.claimedAt, wire.Signed)
+	wire.Added(c, 5, &e.price, codePrice)
 }
 
 func (e *hintTaken) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
@@ -305,6 +316,7 @@ func (e *hintTaken) fields(f *field.Walker) {
 	field.Bounded(f, "hint", &e.hint, fsm.MaxID)
 	f.Points("cost", &e.cost)
 	f.Duration("penalty", &e.penalty)
+	priceFields(f, &e.price)
 	f.Label("player", &e.player, rules.MaxName)
 	f.Visit("free", &e.free)
 	f.Visit("while_closed", &e.whileClosed)

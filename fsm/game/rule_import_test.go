@@ -177,7 +177,7 @@ func TestManyPricedAnswersAreCheap(t *testing.T) {
 	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 	x := newForged()
 	for i := range uint32(2_000) {
-		x.guess(submitted{attempts: i + 1})
+		x.guess(submitted{attempts: i + 1, price: state.Terms{Price: state.Price{Cost: 1}, IfSolved: true}})
 	}
 	within(t, stepBudget(&x.Excerpt), "an import, a solve, the queries and a restore", func() {
 		if err := x.importAs(t, m, benchTeam(0)); err != nil {

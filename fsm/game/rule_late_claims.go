@@ -221,6 +221,7 @@ func (h *hunt) acceptClaim(t, actual *state.Team, action claimedAction, followsL
 		accepted = accepted.CountAtArrival(was.CountedTime(action.at))
 	}
 	action.queued.Queued = accepted
+	h.repriceAsPlayed(t, action.events[0], accepted.PlayedAt)
 }
 
 // followGuess gives the solve in rec the times of the guess that has earned it, if staff have accepted that guess's

@@ -111,9 +111,11 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		queued:    queued{timing.Queued},
 		claimedAt: claim.unbelieved(timing),
 	}
+	if key, price := e.recordedPrice(); price != nil {
+		*price = h.TermsInForce(t, key, timing).Price
+	}
 	if h.RankedByClaim(t, timing.GraceClaim, timing.DeadlineTime()) {
-		e.cost = terms.Cost
-		e.penalty = terms.Penalty
+		e.cost, e.penalty = paidNow(e.price, terms.Cost, terms.Penalty)
 	}
 	return newRecord(now, e), nil
 }
@@ -137,8 +139,9 @@ func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
 // skipped is the event of a team giving up a clue.
 type skipped struct {
 	clue     uint32
-	cost     int64         // under the rules of that time
+	cost     int64         // as the response reported it
 	penalty  time.Duration // likewise
+	price    state.Price   // that was in force
 	unlocked []uint32      // clues that the skip unlocked under the rules of that time
 	player   string
 	free     bool // under any rules
@@ -150,8 +153,15 @@ type skipped struct {
 func (e *skipped) charge(seq uint32, at fsm.Time) state.Charge {
 	return state.Charge{
 		Kind: state.ChargeSkip, At: e.queued.CountedTime(at), Clue: e.clue, Seq: seq,
-		Paid: state.PriceOf(e.cost, e.penalty),
+		Paid: e.price,
 	}
+}
+
+func (e *skipped) recordedPrice() (state.PriceKey, *state.Price) {
+	if e.free {
+		return state.PriceKey{}, nil
+	}
+	return state.PriceKey{Clue: e.clue, Kind: state.ChargeSkip}, &e.price
 }
 
 func (e *skipped) rescore(l *scoreLedger, at fsm.Time) {
@@ -171,6 +181,7 @@ func (e *skipped) code(c *wire.Codec) {
 	wire.Added(c, 1, &e.queued, codeQueued)
 	wire.Added(c, 2, &e.queued.ArrivedAt, wire.Signed)
 	wire.Added(c, 3, &e.claimedAt, wire.Signed)
+	wire.Added(c, 4, &e.price, codePrice)
 }
 
 func (e *skipped) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
@@ -220,6 +231,7 @@ func (e *skipped) fields(f *field.Walker) {
 	f.Clue("clue", &e.clue)
 	f.Points("cost", &e.cost)
 	f.Duration("penalty", &e.penalty)
+	priceFields(f, &e.price)
 	f.Clues("unlocked", &e.unlocked)
 	f.Label("player", &e.player, rules.MaxName)
 	f.Visit("free", &e.free)

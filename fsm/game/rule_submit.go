@@ -243,16 +243,8 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		e.address = h.addressToKeep(cmd.Address, clue)
 	}
 
-	// An incorrect answer may cost points. The event keeps today's price for the response; the score follows
-	// later edits.
-	if e.isPriced(&h.Scoring) {
-		charge := e.charge(0, at) // without a position in the journal, so the charge is priced at charge.At
-		if p.Solved || timing.Accepted {
-			// The mistake was played before the solve or the deadline, but received after it; see earlierMistake. What
-			// follows either is free, so it is priced at its time of play.
-			charge.At = timing.Played()
-		}
-		e.cost = h.Scoring.Due(t, &charge, &t.Clues).Cost
+	if e.isWrong() {
+		e.setPrice(h, t, p.Solved, timing)
 	}
 
 	if e.verdict == view.VerdictCorrect {
@@ -278,6 +270,23 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		rec.events = append(rec.events, h.spend(t, p, e, timing, now))
 	}
 	return cmd.withArrivals(h, t, rec, timing, now), nil
+}
+
+// setPrice records the price of an incorrect answer, and what it costs now.
+func (e *submitted) setPrice(h *hunt, t *state.Team, solved bool, timing state.Timing) {
+	terms := h.TermsInForce(t, state.PriceKey{Clue: e.clue, Kind: state.ChargeWrong}, timing)
+	if terms.Price == (state.Price{}) {
+		return
+	}
+	e.price = terms
+
+	charge := e.charge(0, timing.Received) // without a position in the journal, so the charge is priced at charge.At
+	if solved || timing.Accepted {
+		// The mistake was played before the solve or the deadline, but received after it; see earlierMistake. What
+		// follows either is free, so it is priced at its time of play.
+		charge.At = timing.Played()
+	}
+	e.cost = h.Scoring.Due(t, &charge, &t.Clues).Cost
 }
 
 // addressToKeep returns the hashed address of a guess if it may win a prize with a limit per address, and otherwise 0.

@@ -10,7 +10,6 @@ import (
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
@@ -48,6 +47,8 @@ type submitted struct {
 	withheld bool
 
 	album bool // see state.Item
+
+	price state.Terms // that was in force, for a wrong answer
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -62,7 +63,7 @@ type details struct {
 	implicit bool   // the request named no clue
 
 	graceClaim fsm.Time // the claimed time, if it made the guess meet a deadline other than the finish; or 0
-	cost       int64    // of a wrong answer, under the rules of that time
+	cost       int64    // of a wrong answer, as the response reported it
 
 	erased      bool // Erase has removed a part of the guess, so it cannot be judged again
 	photoErased bool // that part includes media
@@ -91,11 +92,27 @@ func (e *submitted) missedLocation() bool {
 	return e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere
 }
 
-func (e *submitted) isPriced(s *state.Scoring) bool { return e.isWrong() && s.PricesWrong(e.clue) }
+func (e *submitted) isPriced(s *state.Scoring) bool {
+	return e.price.Price != state.Price{} && e.isWrong() && s.PricesWrong(e.clue)
+}
+
+func (e *submitted) recordedPrice() (state.PriceKey, *state.Price) {
+	if !e.isWrong() {
+		return state.PriceKey{}, nil
+	}
+	return state.PriceKey{Clue: e.clue, Kind: state.ChargeWrong}, &e.price.Price
+}
 
 func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
-	at = e.queued.CountedTime(at)
-	return state.Charge{Kind: state.ChargeWrong, At: at, Clue: e.clue, Seq: seq, InGrace: e.graceClaim != 0}
+	return state.Charge{
+		Kind:     state.ChargeWrong,
+		At:       e.queued.CountedTime(at),
+		Clue:     e.clue,
+		Seq:      seq,
+		Paid:     e.price.Price,
+		IfSolved: e.price.IfSolved,
+		InGrace:  e.graceClaim != 0,
+	}
 }
 
 func (e *submitted) points() int64 { return -e.cost }
@@ -144,10 +161,9 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		h.SetProgress(t, p)
 	}
 
-	// Update the team's lists. Every wrong answer is kept, because an edit may give it a price later.
+	// Update the team's lists.
 	if e.isWrong() {
-		wrong := state.WrongAnswer{Seq: seq, Clue: uint16(e.clue), InGrace: e.graceClaim != 0}
-		t.Wrong = append(partition.Grow(t.Wrong, 1), wrong)
+		t.AddWrong(seq, e.clue, e.price, e.graceClaim != 0)
 	}
 	if e.shownPosition().Valid {
 		t.Located = seq
@@ -231,6 +247,8 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 7, &e.withheld, wire.Bool)
 	wire.Added(c, 8, &e.queued.ArrivedAt, wire.Signed)
 	wire.Added(c, 9, &e.album, wire.Bool)
+	wire.Added(c, 10, &e.price.Price, codePrice)
+	wire.Added(c, 11, &e.price.IfSolved, wire.Bool)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -292,6 +310,8 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Visit("after_finish", &e.afterFinish)
 	f.Visit("provisional", &e.provisional)
 	f.Points("cost", &e.cost)
+	priceFields(f, &e.price.Price)
+	f.Visit("price_if_solved", &e.price.IfSolved)
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
 	f.Visit("without_clue", &e.implicit)

@@ -22,7 +22,7 @@ type Attempts struct {
 	Then string `field:"then" enum:"stop continue"`
 	// The wait after repeated wrong answers, or none.
 	Cooldown OrNone[Cooldown] `field:"cooldown"`
-	// The price of each wrong answer in points. An edit applies to the past.
+	// The price of each wrong answer in points. Only lowering it applies to the past.
 	Cost *int64 `field:"cost" max:"MaxPoints"`
 	// Added to the team's time for each wrong answer.
 	Penalty *time.Duration `field:"penalty"`

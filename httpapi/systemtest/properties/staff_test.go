@@ -85,6 +85,7 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	delete(corrected, "state")
 	var deleted []fsm.ClueID
 	arrivalsAlike := true
+	raised := w.pricesRaisedBy(original)
 	for _, c := range w.document.Clues {
 		if original.document.Clue(c.ID) == nil {
 			deleted = append(deleted, c.ID)
@@ -135,9 +136,11 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 		clue := original.document.Clue(a.guess.Clue)
 		priced := clue != nil && original.document.WrongAnswer(clue) != rules.WrongAnswer{}
 		excused := due.Verdict == "correct" || due.Verdict == "partial" || due.Verdict == "already_solved"
-		return priced && !excused && (told.Verdict == "incorrect") != (due.Verdict == "incorrect")
+		otherVerdict := (told.Verdict == "incorrect") != (due.Verdict == "incorrect")
+		wasCheaper := priced && told.Verdict == "incorrect" && raised[clue.ID]
+		return priced && !excused && (otherVerdict || wasCheaper)
 	})
-	tr.count("excepted: a verdict decides a price", !pricedAlike)
+	tr.count("excepted: a team pays no more than it was told", !pricedAlike)
 	if pricedAlike || !strings.Contains(randomhunt.Encode(right), `"score"`) {
 		tr.requireEqual("the solves after the rejudge", got.Solves, want.Solves)
 	}
@@ -145,6 +148,18 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 		tr.count("the leaderboards are compared", true)
 		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
 	}
+}
+
+// pricesRaisedBy reports for each clue whether a wrong answer can cost more in the other world.
+func (w *world) pricesRaisedBy(other *world) map[fsm.ClueID]bool {
+	raised := map[fsm.ClueID]bool{}
+	for _, c := range w.document.Clues {
+		if corrected := other.document.Clue(c.ID); corrected != nil {
+			was, is := w.document.WrongAnswer(&c), other.document.WrongAnswer(corrected)
+			raised[c.ID] = is.Cost > was.Cost || is.Penalty > was.Penalty || (was.IfSolved && !is.IfSolved)
+		}
+	}
+	return raised
 }
 
 // arrivalAt describes what a team must do to get the task of a clue.

@@ -140,6 +140,7 @@ func (h *Hunt) ReplaceRules(
 	h.Version = version
 	h.Rules = compiled
 	h.IndexRules()
+	h.RetainPrices(&before, now)
 	h.InstallGates(before.Rules, now)
 	if pastFits != nil {
 		h.LimitRevisions(pastFits)

@@ -45,6 +45,10 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 		}
 	}
 
+	a.History.Prices = slices.DeleteFunc(a.History.Prices, func(p pastPrice) bool {
+		return p.Key.Kind == ChargeHint && !t.HasHint(p.Key.Clue, p.Key.Hint)
+	})
+
 	h.fixOrders(t, a.Routes)
 	for i := range a.History.Revisions {
 		past := &a.History.Revisions[i]

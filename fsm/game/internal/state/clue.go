@@ -123,6 +123,11 @@ func Completion(r *rules.Clue, p Progress) view.Completion {
 	return view.CompletionNone
 }
 
+// HintsAreFree reports whether a clue's hints cost nothing at a time, because the clue or the hunt is over.
+func (h *Ruleset) HintsAreFree(clue *rules.Clue, at fsm.Time) bool {
+	return at >= h.LastAnswer(clue) || h.ClosedBy(at) || h.Rules.Ended(at)
+}
+
 // HintTerms returns when a hint is available and what it costs, as of the given time. Its timer starts when the team
 // unlocked the clue. It is free once no answer to the clue can count.
 func (h *Ruleset) HintTerms(

@@ -92,6 +92,7 @@ const (
 	queuedMemory     = 56
 	lateMemory       = 16
 	wrongMemory      = 10
+	wrongTermsMemory = 56
 	adjustmentMemory = 88
 	correctionMemory = 24
 	AcceptanceMemory = 8
@@ -101,6 +102,7 @@ const (
 	clueIDMemory        = 200 // in the dictionary
 	pricesMemory        = 80  // of a clue
 	hintPriceMemory     = 48
+	pastPriceMemory     = 128 // with its encoding
 	divisionRoundMemory = 48
 	gateMemory          = 80
 	condMemory          = 64
@@ -142,6 +144,9 @@ func EstimateRules(compiled *rules.Hunt, past *History) int64 {
 	}
 	for _, id := range past.Dict {
 		n += clueIDMemory + pricesMemory + 2*len(id)
+	}
+	for i := range past.Prices {
+		n += pastPriceMemory + 2*len(past.Prices[i].Key.Hint)
 	}
 	for _, d := range compiled.Divisions {
 		n += divisionRoundMemory * len(d.Rounds)

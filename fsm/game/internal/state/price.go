@@ -10,11 +10,12 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
-// Prices are derived, as points are. A journal records which hints, skips and wrong answers a team had and
-// when, and the installed rules decide what they cost. A hint or skip that an edit has deleted keeps what was paid,
-// and a revoked clue counts for nothing.
+// The event of a hint, a skip or a wrong answer records the price that was in force. The team pays the lower of that
+// and the price in the installed rules, so lowering a price applies to the past, and raising it does not. A hint or
+// a skip that an edit has deleted keeps its last price (see pastprice.go), and a revoked clue counts for nothing.
 
 // Price is what a charge takes from a team.
 type Price struct {
@@ -29,6 +30,24 @@ func PriceOf(cost int64, penalty time.Duration) Price { return Price{cost, Micro
 func (p *Price) Add(other Price) {
 	p.Cost += other.Cost
 	p.Penalty += other.Penalty
+}
+
+// AtMost limits the cost and the penalty separately.
+func (p Price) AtMost(limit Price) Price {
+	return Price{Cost: min(p.Cost, limit.Cost), Penalty: min(p.Penalty, limit.Penalty)}
+}
+
+// Terms are a price, and the condition under which it is due.
+type Terms struct {
+	Price    Price `cbor:"1,keyasint,omitempty"`
+	IfSolved bool  `cbor:"2,keyasint,omitempty"` // of a wrong answer; see rules.WrongAnswer
+}
+
+// PriceKey identifies a price across the versions of the rules.
+type PriceKey struct {
+	Clue uint32     `cbor:"1,keyasint,omitempty"`
+	Kind ChargeKind `cbor:"2,keyasint,omitempty"`
+	Hint string     `cbor:"3,keyasint,omitempty"` // of a ChargeHint
 }
 
 // ChargeKind is what a charge is for.
@@ -48,7 +67,7 @@ const (
 // Charge is an event of a team that has a price under some rules.
 type Charge struct {
 	At   fsm.Time
-	Paid Price  // at that time; it applies if the installed rules have no price
+	Paid Price  // the price that was in force, which is the most that can be due
 	Hint string // of a ChargeHint
 	Clue uint32
 	Seq  uint32 // journal position, from 1; 0 for a judge's decision
@@ -58,8 +77,8 @@ type Charge struct {
 	Kind   ChargeKind
 
 	InGrace bool // a wrong answer that met a deadline by its claim
-	// IfSolved marks a hint that was free because the hunt was closed. It is due if the hunt is opened again and
-	// the team then solves the clue.
+	// IfSolved marks a wrong answer that had this condition, or a hint that was taken while HintsAreFree. Such a hint
+	// is due if play is extended and the team then solves the clue, or waiting for the end would beat paying.
 	IfSolved bool
 }
 
@@ -77,8 +96,41 @@ func (c *Charge) deadlineTime(t *Team) fsm.Time {
 type WrongAnswer struct {
 	Seq     uint32
 	Clue    uint16
-	InGrace bool
+	Priced  bool // it had a price when it was given; see wrongTerms
 	Excused bool // a rejudge has accepted it
+}
+
+// wrongTerms apply to a team's priced wrong answers from a journal position on. Most hunts have one price for all
+// clues, so most teams need one entry.
+type wrongTerms struct {
+	terms   Terms
+	from    uint32
+	inGrace bool
+}
+
+func (t *Team) wrongTerms() []wrongTerms {
+	if t.rare == nil {
+		return nil
+	}
+	return t.rare.wrongTerms
+}
+
+// AddWrong records the wrong answer at a journal position. See Charge for inGrace.
+func (t *Team) AddWrong(seq, clue uint32, terms Terms, inGrace bool) {
+	priced := terms.Price != Price{}
+	t.Wrong = append(partition.Grow(t.Wrong, 1), WrongAnswer{Seq: seq, Clue: uint16(clue), Priced: priced})
+	if !priced {
+		return
+	}
+
+	list := t.wrongTerms()
+	if len(list) == 0 {
+		t.Retained += rareMemory
+	} else if last := list[len(list)-1]; last.terms == terms && last.inGrace == inGrace {
+		return
+	}
+	t.editRare().wrongTerms = append(list, wrongTerms{terms: terms, from: seq, inGrace: inGrace})
+	t.Retained += wrongTermsMemory
 }
 
 // cluePrices are the prices of one clue in one version of the rules.
@@ -141,12 +193,25 @@ func (s *Scoring) Charges(t *Team) iter.Seq[Charge] {
 			return
 		}
 		CountSteps(len(t.Wrong))
+		recorded := t.wrongTerms()
 		for _, w := range t.Wrong {
 			clue := uint32(w.Clue)
-			if w.Excused || !s.PricesWrong(clue) {
+			if w.Excused || !w.Priced || !s.PricesWrong(clue) {
 				continue
 			}
-			c := Charge{At: t.CountedTime(w.Seq), Clue: clue, Seq: w.Seq, Kind: ChargeWrong, InGrace: w.InGrace}
+			for len(recorded) > 1 && recorded[1].from <= w.Seq {
+				recorded = recorded[1:]
+			}
+
+			c := Charge{
+				Kind:     ChargeWrong,
+				At:       t.CountedTime(w.Seq),
+				Clue:     clue,
+				Seq:      w.Seq,
+				Paid:     recorded[0].terms.Price,
+				IfSolved: recorded[0].terms.IfSolved,
+				InGrace:  recorded[0].inGrace,
+			}
 			if !yield(c) {
 				return
 			}
@@ -175,23 +240,20 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 		return Price{}
 	}
 	lacksSolve := s.awaitsSolve(c) && !solve.Ranked
-	notSolvedInPlay := c.IfSolved && solve.Grant != GrantPlay
-	if lacksSolve || notSolvedInPlay {
+	notSolvedInPlay := c.Kind == ChargeHint && c.IfSolved && solve.Grant != GrantPlay
+	afterClosing := c.Kind == ChargeHint && prices.FreeFrom != 0 && at >= prices.FreeFrom
+	if lacksSolve || notSolvedInPlay || afterClosing {
 		return Price{}
 	}
+	return s.Lowered(PriceKey{Clue: c.Clue, Kind: c.Kind, Hint: c.Hint}, c.Paid)
+}
 
-	switch c.Kind {
-	case ChargeHint:
-		return prices.ofHint(c, at)
-	case ChargeSkip:
-		if prices.Skip != nil {
-			return *prices.Skip
-		}
-	case ChargeWrong:
-		return prices.Wrong
-	case ChargeBonus, ChargeWithheld:
+// Lowered returns a recorded price, or the price in s where that is lower.
+func (s *Scoring) Lowered(key PriceKey, recorded Price) Price {
+	if current, known := s.prices(key.Clue).find(key.Kind, key.Hint); known {
+		return recorded.AtMost(current.Price)
 	}
-	return c.Paid
+	return recorded
 }
 
 // withheldFrom returns the fraction that a ChargeWithheld takes from a solve of its clue. The decision stands if a
@@ -244,17 +306,23 @@ func (s *Scoring) dueAt(t *Team, c *Charge, solves *ProgressTable) fsm.Time {
 	return c.playTime(t)
 }
 
-func (p *cluePrices) ofHint(c *Charge, takenAt fsm.Time) Price {
-	i, listed := slices.BinarySearchFunc(p.Hints, c.Hint, func(h hintPrice, id string) int {
-		return cmp.Compare(h.ID, id)
-	})
+// find returns false if p has no such price.
+func (p *cluePrices) find(kind ChargeKind, hint string) (Terms, bool) {
 	switch {
-	case p.FreeFrom != 0 && takenAt >= p.FreeFrom:
-		return Price{}
-	case listed:
-		return p.Hints[i].Price
+	case kind == ChargeWrong:
+		return Terms{Price: p.Wrong, IfSolved: p.IfSolved}, true
+	case kind == ChargeSkip && p.Skip != nil:
+		return Terms{Price: *p.Skip}, true
+	case kind == ChargeHint:
+		if i, listed := p.searchHint(hint); listed {
+			return Terms{Price: p.Hints[i].Price}, true
+		}
 	}
-	return c.Paid
+	return Terms{}, false
+}
+
+func (p *cluePrices) searchHint(id string) (int, bool) {
+	return slices.BinarySearchFunc(p.Hints, id, func(h hintPrice, id string) int { return cmp.Compare(h.ID, id) })
 }
 
 // Excuse frees the wrong answers to a clue that a rejudge has accepted for it.

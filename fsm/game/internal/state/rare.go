@@ -11,6 +11,7 @@ import (
 type rareState struct {
 	queued      []QueuedRecord
 	late        []LateAction
+	wrongTerms  []wrongTerms
 	packVersion uint64
 	purchases   map[uint32]Purchase // by clue number
 	suspended   []Progress          // see Team.Suspended

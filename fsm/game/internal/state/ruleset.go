@@ -126,6 +126,8 @@ type History struct {
 	Kept []int64 `cbor:"2,keyasint,omitempty"`
 	// Opened is the log time at which the hunt last stopped being a draft.
 	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
+	// Prices are the prices that later versions changed or deleted, oldest first.
+	Prices []pastPrice `cbor:"9,keyasint,omitempty"`
 	// Closed is the log time at which the hunt was closed, or 0 if it is in another state.
 	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
 	// Revisions are the gates that later versions replaced, oldest first. What a team

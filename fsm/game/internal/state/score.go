@@ -44,6 +44,7 @@ func (h *Ruleset) newScoring() Scoring {
 		s.Prices[n] = h.pricesOf(&r.Clues[i])
 		s.WrongPriced = s.WrongPriced || s.Prices[n].Wrong != Price{}
 	}
+	s.addDeleted(h.Durable.Prices)
 	return s
 }
 

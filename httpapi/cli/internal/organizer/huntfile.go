@@ -104,7 +104,8 @@ Changes of points, scoring, first_solves, starts_at and ends_at apply to past so
 a solve counts if it lies within the new schedule, at the clue's new value. But:
 
   - Past guesses are not judged again. After you change an answer, run "hunt rejudge".
-  - Hints and skips keep the price that the team paid.
+  - A higher price of a hint, a skip or a wrong guess applies only to later play. A
+    lower price applies to the past too.
   - A removed clue keeps its points, or its minimum if it was dynamic. To take them
     back, set its points to 0 first.
   - A clue with a changed ID is a new clue, which every team can solve again for points.
