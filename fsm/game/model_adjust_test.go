@@ -259,7 +259,8 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		}
 		t.hints = append(t.hints, result)
 		if t.Kind != view.Test && t.done(c.Clue) == fsm.Never {
-			over := h.over(now) || !h.meets(h.current().rule(c.Clue).ClosesAt, 1, now)
+			ended := r.EndsAt != 0 && now >= r.EndsAt
+			over := ended || r.State == rules.Closed || !h.meets(h.current().rule(c.Clue).ClosesAt, 1, now)
 			t.charge(modelCharge{kind: "hint", clue: c.Clue, hint: c.Hint, at: now, whileClosed: over})
 		}
 		t.record(view.Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})

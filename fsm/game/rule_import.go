@@ -33,6 +33,9 @@ type ImportTeam struct {
 	rewriting          `cbor:"-"`
 	Excerpt            `cbor:"1,keyasint,omitempty"`
 	JoinCode           joincode.Sealed `cbor:"2,keyasint,omitempty"` // for the records that issue one
+
+	// WithoutPrices marks all records from an archive of version 1; see convertPrice.
+	WithoutPrices bool `cbor:"4,keyasint,omitempty"`
 }
 
 func (cmd *ImportTeam) validate() *fsm.Error {
@@ -132,6 +135,9 @@ func (cmd *ImportTeam) encode(
 		solvedTooEarly := isSolve && solve.age >= r.At
 		if r.At <= 0 || solvedTooEarly {
 			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
+		}
+		if cmd.WithoutPrices {
+			convertPrice(rules, e.event)
 		}
 		if local, ok := e.event.(localEvent); ok {
 			local.attach(h, t, cmd, now)

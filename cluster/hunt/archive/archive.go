@@ -19,7 +19,7 @@ import (
 
 const (
 	format  = "cairn-archive"
-	version = 1
+	version = 2 // version 1 lacks the prices that were in force
 
 	manifestName = "manifest.json"
 	yamlName     = "hunt.yaml"

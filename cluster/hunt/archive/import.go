@@ -149,7 +149,7 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 
 	err := a.readBatches(func(b *Batch) error {
 		send := func() error {
-			n, err := s.importBatch(ctx, session, b, nonce)
+			n, err := s.importBatch(ctx, session, b, a.Version, nonce)
 			added.Add(int64(n))
 			return err
 		}
@@ -174,9 +174,9 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 
 // importBatch returns the number of records that were new.
 func (s *Service) importBatch(
-	ctx context.Context, session *access.Session, b *Batch, nonce string,
+	ctx context.Context, session *access.Session, b *Batch, version int, nonce string,
 ) (added int, _ error) {
-	cmd := &game.ImportTeam{Excerpt: b.Excerpt}
+	cmd := &game.ImportTeam{Excerpt: b.Excerpt, WithoutPrices: version == 1}
 	cmd.Hunt = session.Ref().ID
 	cmd.Incarnation = session.Ref().Incarnation
 	cmd.Team = b.Team

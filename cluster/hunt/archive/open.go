@@ -25,6 +25,7 @@ type Parts struct {
 
 // Contents is what a worker has found in an archive.
 type Contents struct {
+	Version    int                 // of the format; only with a Schedule
 	Document   []byte              // as JSON; only with Parts.Hunt
 	References []document.MediaRef // of Document
 	Dropped    document.Problems   // names the settings of an earlier release that the import leaves out

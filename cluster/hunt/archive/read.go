@@ -187,6 +187,7 @@ func (a *reader) readManifest() error {
 		return nil
 	}
 
+	a.Version = m.Version
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
 	a.removed = map[fsm.ClueID]game.ExcerptClue{}

@@ -122,7 +122,7 @@ func TestBadArchives(t *testing.T) {
 	good := unzip(t, mazeArchive(t))
 	registration, _, _ := strings.Cut(good["events.ndjson"], "\n")
 	for _, c := range []struct{ file, old, new, want string }{
-		{"manifest.json", `"version": 1`, `"version": 2`, "upgrade"},
+		{"manifest.json", `"version": 2`, `"version": 3`, "upgrade"},
 		{"manifest.json", `"open"`, `"ajar"`, "state is unknown"},
 		{"hunt.yaml", "clues:", "cloos:", "cloos"},
 		{"hunt.yaml", "\n", "\n" + strings.Repeat("#\n", 1<<20), "exceeds 2 MiB"},

@@ -103,7 +103,9 @@ func (h *Ruleset) RetainPrices(previous *Ruleset, now fsm.Time) {
 	all := slices.Concat(h.Durable.Prices, replaced)
 	excess := max(0, len(all)-MaxPastPrices)
 	all = slices.DeleteFunc(all, func(p pastPrice) bool {
-		if _, listed := h.ListedTerms(p.Key); !listed || excess == 0 {
+		_, listed := h.ListedTerms(p.Key)
+		mayStillApply := !listed && p.Key.Kind != ChargeWrong
+		if mayStillApply || excess == 0 {
 			return false
 		}
 		excess--
