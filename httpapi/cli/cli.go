@@ -8,6 +8,7 @@
 //   - A flag overrides its CAIRN_ variable, which overrides the --config file.
 //   - The exit code identifies the kind of failure.
 //   - Color, progress bars and redrawing are used only on a terminal.
+//   - A change of recorded results is shown first, and needs an answer on a terminal or --yes.
 //
 // The other commands are in internal/organizer, internal/operator, internal/api and demo. They are built
 // with internal/command, and print through internal/term.
@@ -102,6 +103,8 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 		Version:  c.cfg.Version,
 		Examples: c.cfg.Examples,
 		KeyToken: c.cfg.KeyToken,
+
+		Interactive: term.IsTerminal(c.cfg.Stdin) && term.IsTerminal(c.cfg.Stderr),
 	}
 
 	root := c.root(a)

@@ -48,6 +48,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"cairn/httpapi/rest"
 )
 
 // Limits of a client.
@@ -94,6 +96,10 @@ type Client struct {
 	GiveUp time.Duration
 	// Retrying, if set, is called with the error before each retry.
 	Retrying func(error)
+	// Confirming, if set, is called when a request is rejected because it would change recorded results, which
+	// rejection.Results describes. If it returns nil, the request is repeated with [Confirm]. Otherwise the call
+	// fails with the returned error.
+	Confirming func(rejection *rest.Problem) error
 
 	preferred atomic.Uint32 // index into Addrs of the node to try first
 }

@@ -60,8 +60,24 @@ func encode(v any) ([]byte, error) {
 	return raw, nil
 }
 
-// do sends k, retrying until it gets a definite response or cannot retry.
+// do sends k, and sends it again if it needs a confirmation that c.Confirming gives.
 func (c *Client) do(ctx context.Context, k call) (reply, error) {
+	r, err := c.doWithRetries(ctx, k)
+	if c.Confirming == nil || ResultsChangeOf(err) == nil {
+		return r, err
+	}
+
+	var rejection rest.Problem
+	_ = json.Unmarshal(r.body, &rejection) // err was decoded from the same body
+	if err := c.Confirming(&rejection); err != nil {
+		return r, err
+	}
+	Confirm()(&k)
+	return c.doWithRetries(ctx, k)
+}
+
+// doWithRetries sends k, retrying until it gets a definite response or cannot retry.
+func (c *Client) doWithRetries(ctx context.Context, k call) (reply, error) {
 	if err := checkPath(k.path); err != nil {
 		return reply{}, err
 	}

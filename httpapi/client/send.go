@@ -74,7 +74,7 @@ func (c *Client) Send(ctx context.Context, op *rest.Operation, req Request, rece
 func (r Request) url(op *rest.Operation) string {
 	path := op.Path
 	query := url.Values{}
-	for _, p := range op.Params {
+	for _, p := range op.AllParams() {
 		value, given := r.Params[p.Name]
 		if p.InPath {
 			path = strings.Replace(path, "{"+p.Name+"}", url.PathEscape(value), 1)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,6 +26,15 @@ type Param struct {
 
 	Struct reflect.Type
 	Field  reflect.StructField
+}
+
+// AllParams returns the operation's Params and, if it is Confirmable, ConfirmParam, which is no field of a struct.
+func (op *Operation) AllParams() []Param {
+	if !op.Confirmable {
+		return op.Params
+	}
+	confirm := Param{Name: ConfirmParam, Field: reflect.StructField{Type: reflect.TypeFor[bool]()}}
+	return append(slices.Clip(op.Params), confirm)
 }
 
 // Sizes of a page, in rows.

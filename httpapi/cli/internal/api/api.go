@@ -61,6 +61,7 @@ returns one page; pass its next_page_token as page_token for the next.`,
 			}
 			return nil
 		},
+		Annotations:       map[string]string{command.PrintsErrorBody: ""},
 		ValidArgsFunction: completeOperation,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if len(args) == 0 {
@@ -78,6 +79,7 @@ returns one page; pass its next_page_token as page_token for the next.`,
 	f.StringArrayVarP(&opts.headers, "header", "H", nil, "add the request header `NAME:VALUE`")
 	f.StringVar(&opts.key, "key", "", command.RetryKeyUsage)
 	f.BoolVarP(&opts.include, "include", "i", false, "print the response's status and headers before its body")
+	command.YesFlag(cmd)
 
 	cmd.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if cmd.Flags().NArg() == 0 {
@@ -117,6 +119,10 @@ func run(ctx context.Context, a *command.App, c *client.Client, id string, opts 
 	}
 	if timeout, err := time.ParseDuration(req.Header.Get("Cairn-Timeout")); err == nil {
 		c.Timeout = timeout // otherwise the client would stop waiting before the node does
+	}
+
+	if _, decided := req.Params[rest.ConfirmParam]; decided {
+		c.Confirming = nil // -f confirm=false asks only for the server's response
 	}
 
 	err = c.Send(ctx, op, req, func(resp client.Response) error {

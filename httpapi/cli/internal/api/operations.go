@@ -128,7 +128,7 @@ func describeOperation(a *command.App, id string) error {
 // fieldTable lists the names that -f and -F accept for op.
 func fieldTable(op *rest.Operation) *term.Table {
 	table := term.NewTable("=NAME", "IN", "TYPE", "REQUIRED", "VALUES")
-	for _, p := range op.Params {
+	for _, p := range op.AllParams() {
 		in := "query"
 		if p.InPath {
 			in = "path"

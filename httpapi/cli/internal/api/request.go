@@ -110,7 +110,7 @@ func (v fieldValues) set(name, value string, typed bool) error {
 	}
 
 	var known []string
-	for _, p := range v.op.Params {
+	for _, p := range v.op.AllParams() {
 		if p.Name == name {
 			return v.setParam(p, value)
 		}

@@ -25,6 +25,9 @@ type App struct {
 	Version  string
 	Examples fs.FS // a directory for each example hunt
 
+	// Interactive means that Stdin and Stderr are a terminal, so that a user can see a question and answer it.
+	Interactive bool
+
 	// Data, if its path is set, is a data directory from which KeyToken derives the token.
 	Data     server.DataDir
 	KeyToken func(server.DataDir) (string, error)
@@ -47,6 +50,7 @@ func (a *App) SetUp(root *cobra.Command) {
 	f.StringVarP(&a.output, "output", "o", "table", "output `FORMAT`: table or json")
 	root.PersistentPreRunE = a.loadSettings
 	a.declareArguments(root)
+	acceptYes(root)
 	listVariables(root)
 }
 

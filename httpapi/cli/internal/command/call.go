@@ -154,6 +154,9 @@ func (c *Builder) handle(handle func(any) error) *cobra.Command {
 }
 
 func (c *Builder) run(body func(context.Context) error) *cobra.Command {
+	if c.op.Confirmable && c.Flags().Lookup("yes") == nil {
+		YesFlag(c.Command)
+	}
 	c.Command.RunE = c.app.WithClient(func(ctx context.Context, cl *client.Client, args []string) error {
 		c.Client = cl
 		if err := c.prepare(ctx, args); err != nil {

@@ -65,7 +65,8 @@ func (a *App) Connect() (*client.Client, error) {
 	return c, nil
 }
 
-// WithClient adapts the body of a command that needs a client. It adds a hint if no node is reachable.
+// WithClient adapts the body of a command that needs a client. It asks before any request changes recorded
+// results, and adds a hint if no node is reachable.
 func (a *App) WithClient(
 	body func(ctx context.Context, c *client.Client, args []string) error,
 ) func(*cobra.Command, []string) error {
@@ -76,6 +77,7 @@ func (a *App) WithClient(
 		}
 		defer c.HTTP.CloseIdleConnections()
 		c.Retrying = a.retryNotifier()
+		c.Confirming = func(rejection *rest.Problem) error { return a.confirmResults(cmd, rejection) }
 
 		err = body(cmd.Context(), c, args)
 		if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {

@@ -107,7 +107,7 @@ func huntAddPause(a *command.App) *cobra.Command {
 		Use:   "add-pause HUNT FROM UNTIL",
 		Short: "Enter a past pause, which no team's clock counts",
 		Long: `Enter a time in which teams could not play, such as an outage or a thunderstorm. Times,
-limits and late penalties follow at once. Guesses made in it still count.`,
+limits and late penalties follow, after a confirmation. Guesses made in it still count.`,
 		Example: "  cairn hunt add-pause forest 2026-05-01T14:10:00+02:00 2026-05-01T14:25:00+02:00",
 	})
 	c.Cmd.Bind(&c.Params.Hunt)

@@ -101,13 +101,15 @@ Teams keep the clues that they have unlocked, even if they have not played yet. 
 a stricter unlock condition or a new route to them, run "hunt draft" and "hunt open".
 
 Changes of points, scoring, first_solves, starts_at and ends_at apply to past solves too:
-a solve counts if it lies within the new schedule, at the clue's new value. But:
+a solve counts if it lies within the new schedule, at the clue's new value. If the edit
+changes a score, a time or a rank, the command shows the teams and asks. Without a
+terminal, it applies such an edit only with --yes.
 
   - Past guesses are not judged again. After you change an answer, run "hunt rejudge".
   - A higher price of a hint, a skip or a wrong guess applies only to later play. A
     lower price applies to the past too.
-  - A removed clue keeps its points, or its minimum if it was dynamic. To take them
-    back, set its points to 0 first.
+  - A removed clue keeps its points, bonuses, charges and times. To take them back,
+    list it under revoked_clues.
   - A clue with a changed ID is a new clue, which every team can solve again for points.
 
 Rows from "hunt import" that were moved or corrected keep the IDs that they have in the
@@ -123,6 +125,7 @@ and asks for --changed.`,
 	}
 
 	fileFlag(cmd, &file)
+	command.YesFlag(cmd)
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
 	cmd.Flags().StringVar(&changed, "changed", "", "`WHAT` imported rows are that only resemble a clue: same or new")
 	return cmd

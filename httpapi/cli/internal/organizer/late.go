@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -224,32 +223,5 @@ func placesText(p *term.Page, preview *rest.ResultsPreview) {
 		p.Printf("No place changes.\n")
 		return
 	}
-
-	rank := func(place rest.Place, rank int) string {
-		if rank == 0 {
-			return term.OrDash(place.Status)
-		}
-		return strconv.Itoa(rank)
-	}
-	change := func(before, after string) string {
-		if before == after {
-			return before
-		}
-		return before + " to " + after
-	}
-
-	t := term.NewTable("=TEAM", "NAME", "=RANK", "=DIVISION", "=IN DIVISION", "=SCORE")
-	for _, c := range preview.Places {
-		inDivision := "-"
-		if c.After.Division != "" {
-			inDivision = change(rank(c.Before, c.Before.DivisionRank), rank(c.After, c.After.DivisionRank))
-		}
-		t.Add(c.Team, c.Name, change(rank(c.Before, c.Before.Rank), rank(c.After, c.After.Rank)),
-			change(term.OrDash(c.Before.Division), term.OrDash(c.After.Division)), inDivision,
-			change(fmt.Sprint(c.Before.Score), fmt.Sprint(c.After.Score)))
-	}
-	p.Table(t.WithoutEmpty("DIVISION", "IN DIVISION"))
-	if more := preview.TotalPlaces - len(preview.Places); more > 0 {
-		p.Printf("Not shown: %s.\n", term.Count(more, "further change"))
-	}
+	command.PrintPlaces(p, preview.Places, preview.TotalPlaces)
 }

@@ -137,7 +137,8 @@ func resetStep(ctx context.Context, c *client.Client, hunt rest.HuntPath, in res
 		return step, err
 	}
 
-	if _, err := client.Call(ctx, c, rest.SetHuntState, hunt, rest.HuntState{State: "draft"}); err != nil {
+	draft := rest.HuntState{State: "draft"}
+	if _, err := client.Call(ctx, c, rest.SetHuntState, hunt, draft, client.Confirm()); err != nil {
 		return nil, err
 	}
 	return client.Call(ctx, c, rest.ResetHunt, hunt, in)

@@ -210,8 +210,8 @@ func Bar(columns, done, total int, elapsed time.Duration) string {
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]" + text
 }
 
-// IsTerminal reports whether w is a terminal that is still open.
-func IsTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
+// IsTerminal reports whether a reader or writer is a terminal that is still open.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }

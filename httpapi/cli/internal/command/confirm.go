@@ -1,0 +1,77 @@
+package command
+
+import (
+	"bufio"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/rest"
+)
+
+// PrintsErrorBody annotates a command that prints the body of an error response itself.
+const PrintsErrorBody = "cairn_prints_error_body"
+
+const yesUsage = "confirm a change of scores, times or ranks without being asked"
+
+// YesFlag lists --yes in the help of a command that can change recorded results. [NewCall] does so by itself.
+func YesFlag(cmd *cobra.Command) { cmd.Flags().BoolP("yes", "y", false, yesUsage) }
+
+// acceptYes gives a hidden --yes to each command below parent that connects to a cluster and lacks the flag. The
+// server decides which requests need a confirmation, so the advice to add --yes must hold for any command.
+func acceptYes(parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		acceptYes(cmd)
+		if !cmd.HasSubCommands() && cmd.Flag("addr") != nil && cmd.Flag("yes") == nil {
+			cmd.Flags().Bool("yes", false, yesUsage) // without "-y", which could be a team's answer
+			cmd.Flag("yes").Hidden = true
+		}
+	}
+}
+
+// Ask prints a question on stderr, and reports whether the user answers yes. Without a terminal, it prints nothing
+// and reports false, so that piped data is never taken for an answer.
+func (a *App) Ask(question string) bool {
+	if !a.Interactive {
+		return false
+	}
+
+	fmt.Fprintf(a.Stderr, "%s [y/N] ", term.Printable(question))
+	line, err := bufio.NewReader(a.Stdin).ReadString('\n')
+	if err != nil { // Ctrl-C or Ctrl-D, which leave the cursor on the question's line
+		fmt.Fprintln(a.Stderr)
+		return false
+	}
+	answer := strings.ToLower(strings.TrimSpace(line))
+	return answer == "y" || answer == "yes"
+}
+
+// confirmResults shows the effect of a request that the server has rejected because it changes recorded results. It
+// returns nil if --yes or the user confirms the request, and otherwise a Conflict.
+func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error {
+	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
+	if change := rejection.Results; change.Unknown {
+		p.Printf("This may change scores, times or ranks. Its effect is unknown, because the hunt is too large\n" +
+			"to compare or a part of the cluster did not respond.\n")
+	} else {
+		p.Printf("This changes the results of %s:\n", term.Count(change.Teams, "team"))
+		PrintPlaces(p, change.Places, change.Teams)
+	}
+	fmt.Fprint(a.Stderr, p.String())
+
+	if yes, _ := cmd.Flags().GetBool("yes"); yes || a.Ask("Apply this change?") {
+		return nil
+	}
+
+	if _, printsBody := cmd.Annotations[PrintsErrorBody]; a.WantsJSON() && !printsBody {
+		if err := a.PrintJSON(rejection); err != nil {
+			return err
+		}
+	}
+	err := fsm.Errorf(fsm.Conflict, "the change was not applied; to confirm it, repeat the command with --yes")
+	err.Reason = fsm.ReasonChangesResults
+	return err
+}
