@@ -106,11 +106,43 @@ test('the pages of a hunt have enough contrast in both themes, and fit on a phon
   await test.step('a long dialog keeps its buttons in view', async () => {
     const dialog = page.getByRole('dialog');
     await button(page, 'Edit').click();
-    await dialog.getByRole('combobox', { name: 'Division' }).selectOption('Short');
-    await expect(dialog.getByRole('row', { name: 'Gulls' })).toContainText('Short');
     await expect(button(dialog, 'Save')).toBeInViewport({ ratio: 1 });
-    await desk.audit('console-move');
+    await desk.audit('console-edit-team');
   });
+});
+
+test('a change of the results is shown above its form, and waits for a confirmation', async ({
+  cluster,
+  organizer,
+}) => {
+  await seed(cluster);
+  const desk = await organizer('/h/harbor/teams/gulls', { viewport: DESKTOP });
+  const { page } = desk;
+  const division = page.getByRole('combobox', { name: 'Division' });
+  const question = page.getByRole('dialog', { name: 'Change the results?' });
+  const gulls = () => cluster.api('GET', '/hunts/harbor/teams/gulls');
+
+  await button(page, 'Edit').click();
+  await division.selectOption('Short');
+  await button(page, 'Save').click();
+  await expect(question).toContainText('Long: Otters would take first place.');
+  await expect(question.getByRole('row', { name: 'Gulls' })).toContainText(/70.*50/);
+  await inspect(desk, 'confirm', { auditOnPhone: true });
+
+  await test.step('Escape cancels only the question', async () => {
+    await page.keyboard.press('Escape');
+    await expect(question).toBeHidden();
+    await expect(division).toHaveValue('short');
+    await expect(button(page, 'Save')).toBeFocused();
+    await expect(page.getByRole('dialog').getByRole('alert')).toBeHidden();
+    expect(await gulls()).toMatchObject({ division: 'long', score: 70 });
+  });
+
+  await page.setViewportSize(PHONE);
+  await button(page, 'Save').click();
+  await expect(question.getByText('50', { exact: true })).toBeInViewport({ ratio: 1 });
+  await button(question, 'Change the results').click();
+  await expect.poll(gulls).toMatchObject({ division: 'short', score: 50 });
 });
 
 test('an admin’s pages show a real node, have enough contrast, and fit on a phone', async ({ cluster, organizer }) => {

@@ -24,7 +24,11 @@ async function publish(cluster: Cluster, changes: object): Promise<void> {
   const headers = { Authorization: `Bearer ${cluster.adminToken}` };
   const version = (await fetch(url, { headers })).headers.get('ETag')!;
   const body = JSON.stringify({ ...cellar, public: true, ...changes });
-  const response = await fetch(url, { method: 'PUT', headers: { ...headers, 'If-Match': version }, body });
+  const response = await fetch(`${url}?confirm=true`, {
+    method: 'PUT',
+    headers: { ...headers, 'If-Match': version },
+    body,
+  });
   expect(response.status, await response.text()).toBe(200);
 }
 

@@ -10,7 +10,7 @@ import { startRouter } from '../ui/router';
 import { clearToasts } from '../ui/Toasts';
 import { at, HOUR } from './clock';
 import { press, render, user } from './page';
-import { example, json, server } from './server';
+import { example, json, problem, server } from './server';
 
 export { button, field, front, items, press, shown } from './page';
 
@@ -34,6 +34,11 @@ export function serveHunt(hunt: Hunt): Hunt {
 export function team(name: string, fields: Partial<Team> = {}): Team {
   const id = name.toLowerCase().replaceAll(' ', '-');
   return { id, name, kind: 'normal', status: 'active', created_at: at(-HOUR), score: 0, solves: 0, ...fields };
+}
+
+/** Returns the rejection of a change that needs a confirmation. */
+export function changesResults(places: Schemas['PlaceChange'][], fields: Partial<Schemas['ResultsChange']> = {}) {
+  return problem(409, 'conflict', { reason: 'changes_results', results: { teams: places.length, places, ...fields } });
 }
 
 export const NO_LATE_PLAY: Schemas['LatePlay'] = {

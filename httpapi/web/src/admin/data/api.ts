@@ -1,4 +1,7 @@
-/** The REST API with the staff cookie. Every call rejects with an ApiError unless it succeeded. */
+/**
+ * The REST API with the staff cookie. A call that fails rejects with an ApiError. A call that would change recorded
+ * results first asks the user, and may reject with Canceled.
+ */
 
 import createClient from 'openapi-fetch';
 import { ApiError, asApiError, baseUrl, REQUEST_TIMEOUT, send } from '../../data/api';
@@ -7,6 +10,7 @@ import type { Problem } from '../../data/model';
 import { Cell } from '../../data/observable';
 import type { paths } from '../../data/schema';
 import { language } from '../../i18n';
+import { withConfirmation } from './confirmation';
 
 type Query = Record<string, string | number | boolean | undefined>;
 
@@ -40,7 +44,14 @@ export function withTimeout(timeout: number) {
   return {
     fetch(request: Request) {
       request.headers.set(...languageHeader);
-      return send(request, timeout).catch(fail);
+      const { method, headers, signal } = request;
+      const copy = request.clone(); // a body can be read only once
+
+      return withConfirmation(request.url, async (url) => {
+        if (url === request.url) return send(request, timeout).catch(fail);
+        const body = (await copy.text()) || undefined;
+        return send(new Request(url, { method, headers, signal, body }), timeout).catch(fail);
+      });
     },
   };
 }
@@ -53,11 +64,15 @@ export const api = createClient<paths, 'application/json'>({
 });
 
 /** Sends a request whose body or response is not JSON, such as a file or NDJSON. It has no timeout. */
-export async function request(path: string, { query, ...init }: RequestInit & { query?: Query } = {}) {
+export function request(path: string, { query, ...init }: RequestInit & { query?: Query } = {}) {
+  return withConfirmation(apiUrl(path, query), (url) => fetchAny(url, init));
+}
+
+async function fetchAny(url: string, init: RequestInit): Promise<Response> {
   try {
     const headers = addCredentials(new Headers(init.headers));
     headers.set(...languageHeader);
-    const response = await fetch(apiUrl(path, query), { redirect: 'error', cache: 'no-store', ...init, headers });
+    const response = await fetch(url, { redirect: 'error', cache: 'no-store', ...init, headers });
     if (response.ok) return response;
     const fromNode = response.headers.get('Content-Type')?.startsWith('application/problem+json');
     if (fromNode) throw new ApiError((await response.json()) as Problem);

@@ -3,6 +3,7 @@ import { ApiError, newKey } from '../../data/api';
 import type { Problem } from '../../data/model';
 import { language } from '../../i18n';
 import { frame as text } from '../../i18n/console';
+import { Canceled } from './confirmation';
 import { refresh } from './query';
 
 /** An error whose message is translated and says what to do. */
@@ -18,9 +19,11 @@ function sentence(detail: string): string {
 /**
  * Returns a sentence for a thrown value or a query's problem. Errors of the connection and the session have a message
  * in the console's messages. For the others, the server's text names the field or the rule. If the server has no
- * translation of it, the English text is on a second line, below a sentence for the error's code.
+ * translation of it, the English text is on a second line, below a sentence for the error's code. For Canceled, the
+ * result is empty.
  */
 export function errorMessage(cause: unknown): string {
+  if (cause instanceof Canceled) return '';
   if (cause instanceof UserError) return cause.message;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;

@@ -164,7 +164,7 @@ export class Editor {
     else this.rebase(current, current.document);
   }
 
-  /** Stores the draft, merged with whatever others have saved. It rejects with an ApiError. */
+  /** Stores the draft, merged with whatever others have saved. It rejects as a call of the API does. */
   async save(): Promise<SaveResult> {
     this.saving = true;
     try {

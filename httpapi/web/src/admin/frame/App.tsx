@@ -13,6 +13,7 @@ import { CurrentHunt, staffIn, useHuntSource } from '../data/hunt';
 import { invitation } from '../data/invitation';
 import { session, type Staff } from '../data/session';
 import { TimeWarning } from '../repair/TimeWarning';
+import { ConfirmResults } from '../results/ConfirmResults';
 import { useRoute, type Route } from '../route';
 import { Loaded } from '../ui';
 import { Frame } from './Frame';
@@ -74,6 +75,7 @@ function Console() {
           <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt)}</Boundary>
         </Frame>
       </MediaUrl>
+      <ConfirmResults />
     </CurrentHunt>
   );
 }

@@ -3,7 +3,6 @@ import { live } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { api, asApiError, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
 import { ConfirmAction, toast } from '../ui';
-import { setState } from './schedule';
 
 const t = live.reset;
 
@@ -26,10 +25,13 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
       return (await body(api.POST('/v1/hunts/{hunt}/reset', request))).next_page_token;
     };
 
-    // Play is stopped only after the server has asked for a draft.
+    // Play is stopped only after the server has asked for a draft. This dialog has confirmed the loss of all results.
     let next = await step().catch(async (cause) => {
       if (asApiError(cause).problem.code !== 'conflict') throw cause;
-      await setState(id, 'draft');
+      await api.POST('/v1/hunts/{hunt}/state', {
+        params: { path, query: { confirm: true } },
+        body: { state: 'draft' },
+      });
       return step();
     });
     while (next) next = await step(next);

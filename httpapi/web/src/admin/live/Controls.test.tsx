@@ -35,7 +35,6 @@ beforeEach(() => {
   server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
   server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
   server.allow(REHEARSE);
-  server.allow('GET /v1/hunts/{hunt}/stats');
   serveRescheduling();
 });
 

@@ -19,6 +19,7 @@ import {
   type Schemas,
   type Team,
 } from '../data';
+import { Canceled } from '../data/confirmation';
 import { usesOpenAnswers, sharesPhotos } from '../data/uses';
 import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
@@ -31,7 +32,6 @@ import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
 import { Checkbox, FormDialog, TimeInput, toast } from '../ui';
 import { announce } from './Notices';
-import { PlayedWarning } from './PlayedWarning';
 
 const MAX_MINUTES = 7 * 24 * 60;
 
@@ -42,6 +42,15 @@ interface Props {
 
 export async function setState(hunt: string, state: Schemas['HuntState']['state'], reason?: string): Promise<void> {
   await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
+}
+
+/** Opens the hunt as the last step of a dialog. If the user cancels that, `saved` says what the earlier steps did. */
+async function openAfter(hunt: string, saved: string | false): Promise<void> {
+  try {
+    await setState(hunt, 'open');
+  } catch (cause) {
+    throw cause instanceof Canceled && saved ? new UserError(saved) : cause;
+  }
 }
 
 /**
@@ -85,12 +94,15 @@ function useOpening(chosen?: number, defaultZone?: string) {
     return { time_zone: defaultZone, ...document, starts_at: timestamp(to) };
   }
 
+  // The hunt's times come first. They may need a confirmation, and after Cancel no team's start must have moved.
   async function open(setsStart: boolean) {
     if (setsStart || movesTimes) {
       await editHunt(id, async (document) => Object.assign(document, await withSchedule(document as JsonObject)));
     }
     await shift.apply();
-    if (state === 'draft') await setState(id, 'open');
+
+    const savedTimes = setsStart || movesTimes || teamsMove !== 0;
+    if (state === 'draft') await openAfter(id, savedTimes && live.schedule.stillDraft);
   }
 
   // A hunt that is opened without a start is rehearsed with one too, because its teams start at that time.
@@ -126,7 +138,6 @@ function useOpening(chosen?: number, defaultZone?: string) {
           onChange={setWanted}
         />
       )}
-      {by > 0 && <PlayedWarning hunt={id} />}
       {endsFirst && <Callout tone="warn">{live.schedule.ended({ time: format.time(end) })}</Callout>}
       {ranksByArrival && <Callout tone="info">{teams.packs.arrivalCounts}</Callout>}
       {!endsFirst && !isNaN(to) && (
@@ -229,7 +240,7 @@ export function ReopenDialog({ onClose }: Props) {
       const pause = { from: stopped_at!, until: timestamp(until()) };
       await api.POST('/v1/hunts/{hunt}/pauses', { params: { path: { hunt: id } }, body: pause });
     }
-    await setState(id, 'open');
+    await openAfter(id, hasGap && asPause && t.stillEnded);
     toast(live.resume.done);
   }
   return (

@@ -16,12 +16,49 @@ export function changesRank({ before, after }: Change, by: Ranking): boolean {
 
 export const changesScore = ({ before, after }: Change) => before.score !== after.score;
 
+/** The field of a place that holds each criterion's time. */
+export const TIME_FIELDS = {
+  elapsed: 'elapsed',
+  finish: 'finished_at',
+  last_score: 'time_to_last_score',
+  last_solve: 'time_to_last_solve',
+  solve_time: 'solve_time',
+  release_time: 'release_time',
+} as const;
+
+export function changedTimes({ before, after }: Change) {
+  const criteria = Object.keys(TIME_FIELDS) as (keyof typeof TIME_FIELDS)[];
+  return criteria.filter((by) => before[TIME_FIELDS[by]] !== after[TIME_FIELDS[by]]);
+}
+
+/** Returns the ids of the categories in which the team's rank changes. */
+export function changedCategories({ before, after }: Change): string[] {
+  const ids = Object.keys({ ...before.category_ranks, ...after.category_ranks });
+  return ids.filter((id) => before.category_ranks?.[id] !== after.category_ranks?.[id]);
+}
+
+/** Returns the teams that gain or lose first place: overall, without a division, and then in each division. */
+export function changedLeaders(changes: Change[]): { division?: string; gain: Change[]; lose: Change[] }[] {
+  const divisions = changes.flatMap(({ before, after }) => [after.division, before.division]);
+  return [...new Set([undefined, ...divisions])].flatMap((division) => {
+    const leads = (place: Schemas['Place']) =>
+      division
+        ? place.division === division && shownRank(place, 'division_rank') === 1
+        : shownRank(place, 'rank') === 1;
+    const gain = changes.filter(({ before, after }) => !leads(before) && leads(after));
+    const lose = changes.filter(({ before, after }) => leads(before) && !leads(after));
+    return gain.length + lose.length > 0 ? { division, gain, lose } : [];
+  });
+}
+
 /** Returns the changes that a row would show. That of the given team comes first. */
 export function visibleChanges(changes: Change[], first?: string): Change[] {
   const isVisible = (change: Change) =>
     changesRank(change, 'rank') ||
     changesRank(change, 'division_rank') ||
     changesScore(change) ||
+    changedTimes(change).length > 0 ||
+    changedCategories(change).length > 0 ||
     change.before.division !== change.after.division;
   return changes.filter(isVisible).sort((a, b) => Number(b.team === first) - Number(a.team === first));
 }

@@ -7,16 +7,16 @@ import { WITH_DATE } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Progress } from '../../ui/Progress';
-import { api, useHunt, useQuery, type Team } from '../data';
+import { refresh, useHunt, useQuery, type Team } from '../data';
 import { FormDialog, Loaded, Select, Table, TimeInput, toast } from '../ui';
 import { asAdded, MAX_PLANNED_TEAMS } from './order';
+import { saveStarts } from './plan';
 import { byDivisionAndName, readTeams } from './shared';
 import { canBePlanned, MINUTE, nextMultiple, planStarts, startProblem, timeOf, timestamp } from './starts';
 
 const t = text.plan;
 
 const MAX_INTERVAL = 24 * 60 * MINUTE;
-const PARALLEL_REQUESTS = 6;
 const PREVIEW_ROWS = 200;
 
 /** Gives teams their own starts, such as 8 teams every 5 minutes from 14:00. */
@@ -54,19 +54,12 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
   const show = groups.some(({ at }) => at % MINUTE !== 0) ? format.exactTime : format.time;
 
   async function submit() {
-    const starts = groups.flatMap(({ at, teams }) => teams.map(({ id }) => ({ id, starts_at: timestamp(at) })));
-    const send = ({ id, starts_at }: (typeof starts)[number]) =>
-      api.PATCH('/v1/hunts/{hunt}/teams/{team}', {
-        params: { path: { hunt: hunt.id, team: id } },
-        body: { starts_at },
-      });
+    const starts = groups.flatMap(({ at, teams }) => teams.map((team) => ({ team, at: timestamp(at) })));
     try {
-      for (let from = 0; from < starts.length; from += PARALLEL_REQUESTS) {
-        setSent(from);
-        await Promise.all(starts.slice(from, from + PARALLEL_REQUESTS).map(send));
-      }
+      await saveStarts(hunt.id, starts, setSent);
     } finally {
       setSent(undefined);
+      refresh(); // the list may have been read while starts were saved that Cancel has taken back
     }
     toast(t.done({ n: starts.length }));
   }

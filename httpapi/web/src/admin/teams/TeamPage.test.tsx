@@ -1,7 +1,19 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Hunt, Schemas, Team, TeamEvent } from '../../data/model';
 import { at, example, expectAccessible, fill, HOUR, MINUTE, rows, screen, server, user, within } from '../../testing';
-import { button, choose, field, front, items, oldTown, openConsole, press, shown, team } from '../../testing/console';
+import {
+  button,
+  changesResults,
+  choose,
+  field,
+  front,
+  items,
+  oldTown,
+  openConsole,
+  press,
+  shown,
+  team,
+} from '../../testing/console';
 
 const TEAM = 'GET /v1/hunts/{hunt}/teams/{team}';
 const EDIT = 'PATCH /v1/hunts/{hunt}/teams/{team}';
@@ -135,28 +147,30 @@ test('a runner who was entered for the wrong course is moved, and rejudged', asy
     after: 'solved',
   }));
   server.on('POST /v1/hunts/{hunt}/rejudge', example('POST /v1/hunts/{hunt}/rejudge', { changes, done: true }));
-  server.on('POST /v1/hunts/{hunt}/results/preview', ({ body }) => {
-    const short = { division: 'short', rank: 1, score: 0, solves: 2 };
-    const moved = { division: 'long', score: 0, solves: 0, status: 'not_finished' } as const;
-    const rejudged = { division: 'long', rank: 1, score: 0, solves: 3 };
-    const place = body.move ? { before: short, after: moved } : { before: moved, after: rejudged };
-    return { changes: [], total_changes: 0, places: [{ team: 'kim', name: 'Kim', ...place }], total_places: 1 };
-  });
+  const short = { division: 'short', rank: 1, division_rank: 1, score: 0, solves: 2 };
+  const moved = { division: 'long', score: 0, solves: 0, status: 'not_finished' } as const;
+  const rejudged = { division: 'long', rank: 1, score: 0, solves: 3 };
+  const places = [{ team: 'kim', name: 'Kim', before: moved, after: rejudged }];
+  server.on('POST /v1/hunts/{hunt}/results/preview', { changes: [], total_changes: 0, places, total_places: 1 });
+  server.on(EDIT, ({ query }) =>
+    query.confirm ? kim : changesResults([{ team: 'kim', name: 'Kim', before: short, after: moved }]),
+  );
   await openTeam(oldTown({ divisions }, { divisions: courses }));
 
   await press('Edit');
   await user.selectOptions(field('Division'), 'Long');
-  expect(server.bodies('POST /v1/hunts/{hunt}/results/preview')).toEqual([{ move: { team: 'kim', division: 'long' } }]);
-  expect(shown()).toContain('Only the course of this division will count.');
-  expect(rows(front())).toEqual([expect.stringMatching(/^Kim Short Long /)]);
+  await press('Save');
+  expect(shown()).toContain('Short: Kim would lose first place.');
+  expect(rows(front())).toEqual([expect.stringMatching(/^Kim Short Long /), 'Solved 2 0']);
   expect(within(front()).queryByRole('columnheader', { name: 'Score' })).toBeNull();
   await expectAccessible();
 
-  await press('Save');
-  expect(server.bodies(EDIT)).toEqual([{ division: 'long' }]);
+  await press('Change the results');
+  expect(server.last(EDIT)).toMatchObject({ query: { confirm: 'true' }, body: { division: 'long' } });
   expect(items('What would change')).toEqual(['Kim The Gate Solved', 'Kim The Crypt Solved', 'Kim The Tower Solved']);
   expect(rows(screen.getByRole('table', { name: 'Places that would change' }))).toEqual([
     expect.stringMatching(/^Kim /),
+    'Solved 0 3',
   ]);
   await expectAccessible();
 

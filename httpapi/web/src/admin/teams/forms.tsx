@@ -3,15 +3,11 @@
 import { useState } from 'preact/compat';
 import { parseDuration } from '../../data/time';
 import { teams as text } from '../../i18n/console';
-import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, useQuery, type Schemas, type Team } from '../data';
-import { Changes } from '../repair/RejudgeDialog';
-import { ChangedPlaces, usePreview } from '../results/Preview';
 import { Checkbox, FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
 import { needsDivision } from './divisions';
 import { teamId } from './ids';
-import { clueTitle } from './shared';
 import { MINUTE, timeOf, timestamp } from './starts';
 
 export interface TeamDialogProps {
@@ -110,10 +106,7 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
   const [reason, setReason] = useState('');
   const form = { ...profileOf(team), ...edits };
   const set = (field: keyof Profile) => (value: string) => setEdits({ ...edits, [field]: value });
-
-  // Without declared divisions the field is a text, which would be previewed at every keystroke.
-  const moves = !!hunt.divisions?.length && form.division !== (team.division ?? '');
-  const changesCourse = moves && needsDivision(hunt);
+  const changesCourse = needsDivision(hunt) && form.division !== (team.division ?? '');
 
   async function submit() {
     const params = { path: { hunt: hunt.id, team: team.id } };
@@ -133,8 +126,6 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
     <FormDialog title={text.edit.title} action={text.edit.action} onSubmit={submit} onClose={onClose}>
       <Field label={text.fields.name} required maxLength={200} value={form.name} onChange={set('name')} />
       <DivisionInput value={form.division} onChange={set('division')} />
-      {changesCourse && team.solves > 0 && <Callout tone="warn">{text.edit.moveWarning}</Callout>}
-      {moves && <MovePreview team={team.id} division={form.division} />}
       <CategoriesInput value={form.categories} onChange={(categories) => setEdits({ ...edits, categories })} />
       <div className="stack tight">
         <div className="pair team-times">
@@ -167,18 +158,6 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
       )}
       <KindSelect value={form.kind as Kind} onChange={set('kind')} />
     </FormDialog>
-  );
-}
-
-function MovePreview(move: Schemas['TeamMove']) {
-  const hunt = useHunt();
-  const preview = usePreview({ move });
-  const { changes = [], total_changes: total = 0 } = preview.data ?? {};
-  return (
-    <>
-      {total > 0 && <Changes outcome={{ changes, total }} titleOf={(clue) => clueTitle(hunt, clue)} />}
-      <ChangedPlaces preview={preview} team={move.team} />
-    </>
   );
 }
 

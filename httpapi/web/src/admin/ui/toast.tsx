@@ -34,7 +34,8 @@ export async function attempt(operation: (key: string) => unknown): Promise<bool
     await operation(newKey());
     return true;
   } catch (cause) {
-    toast(errorMessage(cause), { tone: 'bad' });
+    const message = errorMessage(cause);
+    if (message) toast(message, { tone: 'bad' });
     return false;
   } finally {
     refresh();

@@ -6,7 +6,6 @@ import { editor as editorText, live } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { useAction, useQuery } from '../../data';
-import { PlayedWarning } from '../../live/PlayedWarning';
 import { timeOf } from '../../teams/starts';
 import { asObject, type Cursor } from '../json';
 import { reschedule } from '../server';
@@ -23,10 +22,7 @@ export function OtherTimes({ hunt }: { hunt: Cursor }) {
   const by = timeOf(start) - timeOf(from) || 0;
   const move = (to: string) => reschedule({ ...asObject(hunt.value), starts_at: from }, { starts_at: to });
   const otherTimes = useQuery(`${from} ${by !== 0}`, async () => (by === 0 ? 0 : (await move(from)).otherTimes)).data;
-
-  // Without a start, all play counts, so a first start can take points away too.
-  const warning = (by > 0 || (!from && !!start)) && <PlayedWarning hunt={hunt.at('id').text} />;
-  if (by === 0 || !(end || otherTimes)) return <>{warning}</>;
+  if (by === 0 || !(end || otherTimes)) return null;
 
   async function moveAll() {
     const { document } = await move(start);
@@ -34,17 +30,14 @@ export function OtherTimes({ hunt }: { hunt: Cursor }) {
     setFrom(start);
   }
   return (
-    <>
-      <Callout tone="warn">
-        <div className="row wrap">
-          <p className="editor-banner-text">{editorText.settings.onlyStartMoved}</p>
-          <Button busy={busy} onClick={() => run(moveAll)}>
-            {live.schedule.moveTimes({ duration: format.duration(Math.abs(by)), later: by > 0 })}
-          </Button>
-        </div>
-        <Alert>{error}</Alert>
-      </Callout>
-      {warning}
-    </>
+    <Callout tone="warn">
+      <div className="row wrap">
+        <p className="editor-banner-text">{editorText.settings.onlyStartMoved}</p>
+        <Button busy={busy} onClick={() => run(moveAll)}>
+          {live.schedule.moveTimes({ duration: format.duration(Math.abs(by)), later: by > 0 })}
+        </Button>
+      </div>
+      <Alert>{error}</Alert>
+    </Callout>
   );
 }

@@ -26,17 +26,12 @@ test('after a change of the start, one button moves the other times', async () =
     document: { ...(document as { id: string }), starts_at, ends_at: '2030-05-08T12:00:00Z' },
     other_times: 1,
   }));
-  server.on('GET /v1/hunts/{hunt}/stats', {
-    teams: 1,
-    submissions: { correct: 1 },
-    clues: [],
-  });
   server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
   await openEditor({ id: 'relay', time_zone: 'UTC', ...times, clues: [{ id: 'gate', answers: ['iron'] }] });
   await openSection('Schedule');
 
   await fill(field(/^Start/), '2030-05-08T10:00');
-  expect(await screen.findByText(/^Teams have already played/)).toBeVisible();
+  expect(await screen.findByText(/^Only the start has changed/)).toBeVisible();
   await press(/^Move all other times .* later/);
 
   expect(server.last('POST /v1/hunts:reschedule').body.document).toMatchObject(times);

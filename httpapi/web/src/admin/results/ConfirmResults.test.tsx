@@ -1,0 +1,195 @@
+import { expect, test } from 'vitest';
+import type { Schemas } from '../../data/model';
+import {
+  advance,
+  at,
+  expectAccessible,
+  fill,
+  MINUTE,
+  problem,
+  rows,
+  screen,
+  server,
+  settle,
+  user,
+} from '../../testing';
+import {
+  allowLivePage,
+  button,
+  changesResults,
+  choose,
+  field,
+  front,
+  oldTown,
+  openConsole,
+  press,
+  shown,
+  team,
+} from '../../testing/console';
+import { openEditor, store, stored, type } from '../../testing/editor';
+import { api } from '../data';
+import { attempt } from '../ui';
+
+const SAVE = 'PUT /v1/hunts/{hunt}';
+const STATE = 'POST /v1/hunts/{hunt}/state';
+const EDIT_TEAM = 'PATCH /v1/hunts/{hunt}/teams/{team}';
+const REMOVE_PAUSE = 'DELETE /v1/hunts/{hunt}/pauses';
+
+function row(name: string, before: Partial<Schemas['Place']>, after: typeof before): Schemas['PlaceChange'] {
+  const place = { score: 10, solves: 1 };
+  return { team: name.toLowerCase(), name, before: { ...place, ...before }, after: { ...place, ...after } };
+}
+
+const NEW_WINNER = [row('Owls', { rank: 2 }, { rank: 1 }), row('Foxes', { rank: 1, score: 50 }, { rank: 2, score: 5 })];
+
+/** Lowers a clue's points in the editor, and presses Save. */
+async function lowerPoints() {
+  server.on(SAVE, ({ headers, query, text }) => {
+    const isCurrent = headers.get('If-Match') === (stored().title ? '"2"' : '"1"');
+    if (!isCurrent) return problem(412, 'precondition_failed');
+    return query.confirm ? store(JSON.parse(text)) : changesResults(NEW_WINNER, { teams: 25 });
+  });
+  await openEditor({ id: 'relay', clues: [{ id: 'gate', points: 50, answers: ['iron'] }] }, 'clue=gate');
+  await type('Points', '5');
+  await press('Save');
+}
+
+/** Sends requests that no dialog has started, as Undo does. Each gets the rejection unless it is confirmed. */
+async function removePauses(rejection: Response, count = 1) {
+  allowLivePage();
+  server.on(REMOVE_PAUSE, ({ query }) => (query.confirm ? oldTown() : rejection.clone()));
+  await openConsole('h/old-town/live', { hunt: oldTown({ categories: [{ id: 'vet', title: 'Veterans' }] }) });
+
+  const params = { path: { hunt: 'old-town' }, query: { from: at(0), until: at(MINUTE) } };
+  const outcomes = Array.from({ length: count }, () =>
+    attempt(() => api.DELETE('/v1/hunts/{hunt}/pauses', { params })),
+  );
+  await settle();
+  return outcomes;
+}
+
+test('a save shows the new winner, and is applied after a confirmation that takes its time', async () => {
+  await lowerPoints();
+
+  expect(shown()).toContain('Owls would take first place. Foxes would lose first place.');
+  expect(rows(front())).toEqual(['Owls 2 1 10', 'Foxes 1 2 50 5']);
+  expect(shown()).toContain('23 more teams change too.');
+  await expectAccessible();
+
+  await advance(11 * MINUTE); // longer than the request's timeout
+  await press('Change the results');
+  expect(stored().clues![0]!.points).toBe(5);
+  expect(button('Saved')).toBeDisabled();
+});
+
+test('Cancel keeps the draft, and is no error', async () => {
+  await lowerPoints();
+
+  await press('Cancel');
+
+  expect(server.requests(SAVE)).toHaveLength(1);
+  expect(field('Points').value).toBe('5');
+  expect(button('Save')).toBeEnabled();
+  expect(screen.queryByRole('alert')).toBeNull();
+});
+
+test('a confirmation does not cover the merge with a colleague’s later save', async () => {
+  await lowerPoints();
+  store({ ...stored(), title: 'Relay' });
+
+  await press('Change the results');
+  expect(stored().clues![0]!.points).toBe(50);
+
+  await press('Change the results');
+  expect(stored()).toMatchObject({ title: 'Relay', clues: [{ points: 5 }] });
+});
+
+test('changed times, ranks in categories and solves are below their team', async () => {
+  await removePauses(
+    changesResults([
+      row('Owls', { rank: 2, elapsed: '9m0.2s' }, { rank: 2, elapsed: '9m0.7s' }),
+      row('Bees', { rank: 4, category_ranks: { vet: 2 } }, { rank: 3, category_ranks: { vet: 1 } }),
+      row('Foxes', { rank: 3, elapsed: '10m3s', solves: 2 }, { status: 'not_finished' }),
+    ]),
+  );
+
+  expect(rows(front())).toEqual([
+    'Owls 2 10',
+    'Time 9:00, changes by less than a second',
+    'Bees 4 3 10',
+    'Rank in Veterans 2 1',
+    'Foxes 3 Did not finish 10',
+    'Time 10:03 – Solved 2 1',
+  ]);
+  expect(shown()).not.toContain('First place');
+});
+
+test('an unknown effect is said to be unknown, and simultaneous requests are decided in turn', async () => {
+  const outcomes = await removePauses(changesResults([], { unknown: true }), 2);
+  expect(shown()).toContain('Cairn cannot tell which teams would gain or lose');
+
+  await press('Cancel');
+  await press('Apply anyway');
+
+  expect(await Promise.all(outcomes)).toEqual([false, true]);
+  expect(server.last(REMOVE_PAUSE).query).toEqual({
+    from: at(0),
+    until: at(MINUTE),
+    session: 'staff',
+    confirm: 'true',
+  });
+  expect(document.querySelector('.snackbar')).toBeNull();
+});
+
+test('a canceled schedule moves no team, and a canceled opening says what has been saved', async () => {
+  const SHIFT = 'POST /v1/hunts/{hunt}/teams:shift';
+  const starts_at = at(60 * MINUTE);
+  const hunt = oldTown({ state: 'draft', starts_at, ends_at: undefined }, { starts_at, ends_at: undefined });
+  allowLivePage();
+  server.allow('POST /v1/hunts:rehearse', SHIFT);
+  server.on('POST /v1/hunts:reschedule', { document: hunt.document!, other_times: 0 });
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 2, first: starts_at, last: starts_at });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.on(SAVE, ({ query }) => (query.confirm ? hunt : changesResults(NEW_WINNER)));
+  server.on(STATE, changesResults(NEW_WINNER));
+  await openConsole('h/old-town/live', { hunt });
+  await press('Start now');
+
+  await press('Start now');
+  await press('Cancel');
+  expect([...server.requests(SHIFT), ...server.requests(STATE)]).toEqual([]);
+  expect(screen.queryByRole('alert')).toBeNull();
+
+  await press('Start now');
+  await press('Change the results');
+  await press('Cancel');
+  expect(server.requests(SHIFT)).toHaveLength(1);
+  expect(shown()).toContain('The new times are saved, but the hunt is still a draft.');
+});
+
+test('a plan of starts asks once for all teams, and Cancel leaves every start as it was', async () => {
+  const before = { ants: at(30 * MINUTE), bees: '', foxes: '', owls: '' };
+  const starts: Record<string, string> = { ...before };
+  const teams = [team('Ants', { starts_at: before.ants }), team('Bees'), team('Foxes'), team('Owls')];
+  server.on('GET /v1/hunts/{hunt}/teams', { teams });
+  server.on(EDIT_TEAM, ({ params, query, body }) => {
+    const effect = NEW_WINNER.filter(({ team }) => team === params.team);
+    if (effect.length > 0 && query.confirm !== 'true') return changesResults(effect);
+    starts[params.team!] = body.starts_at!;
+    return team(params.team!);
+  });
+  await openConsole('h/old-town/teams', { hunt: oldTown({ state: 'draft', time_zone: 'Asia/Tokyo' }) });
+  await choose('Starts', 'Plan the starts');
+  await fill(field('First start (Tokyo time)'), '2026-01-02T13:05');
+  await user.selectOptions(field('Order'), 'name');
+
+  await press('Set 4 starts');
+  expect(rows(front())).toHaveLength(2);
+  await press('Cancel');
+  expect(starts).toEqual(before);
+
+  await press('Set 4 starts');
+  await press('Change the results');
+  expect(Object.values(starts)).toEqual([60, 65, 70, 75].map((minutes) => at(minutes * MINUTE)));
+  expect(screen.queryByRole('dialog')).toBeNull();
+});

@@ -1,0 +1,68 @@
+import { Trophy } from 'lucide-preact';
+import { use, useEffect } from 'preact/compat';
+import { divisionTitle } from '../../data/divisions';
+import { useObservable } from '../../data/live';
+import { format, t as player } from '../../i18n';
+import { results } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Callout } from '../../ui/Callout';
+import { Dialog } from '../../ui/Dialog';
+import { confirmations } from '../data/confirmation';
+import { CurrentHunt } from '../data/hunt';
+import { changedLeaders, type Change } from './changes';
+import { PlacesTable } from './PlacesTable';
+
+const t = results.confirm;
+
+/** Asks before any request of the console changes recorded results. It opens above the dialog that sent the request. */
+export function ConfirmResults() {
+  const [first] = useObservable(confirmations);
+  // After signing out, the next user must not be offered these changes.
+  useEffect(() => () => confirmations.get().forEach(({ decide }) => decide(false)), []);
+  if (!first) return null;
+
+  // The focus stays on the button that closes the dialog, so that a second Enter in a form confirms nothing.
+  const { id, change, note, decide } = first;
+  const words = change.unknown ? t.unknown : t.known;
+  return (
+    <Dialog key={id} persistent className="confirm-results" title={words.title} onClose={() => decide(false)}>
+      {change.unknown ? (
+        <p>{t.unknown.help}</p>
+      ) : (
+        <>
+          <p>
+            {t.known.help({ n: change.teams })} {note}
+          </p>
+          <Leaders changes={change.places} />
+          <PlacesTable rows={change.places} more={change.teams - change.places.length} />
+        </>
+      )}
+      <div className="dialog-footer">
+        <div className="dialog-actions">
+          <Button onClick={() => decide(false)}>{player.common.cancel}</Button>
+          <Button variant="danger" onClick={() => decide(true)}>
+            {words.action}
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+function Leaders({ changes }: { changes: Change[] }) {
+  const hunt = use(CurrentHunt) ?? {};
+  const leaders = changedLeaders(changes);
+  if (leaders.length === 0) return null;
+
+  const names = (teams: Change[]) => ({ n: teams.length, teams: format.list(teams.map(({ name }) => name)) });
+  return (
+    <Callout tone="warn" icon={Trophy} title={t.leader}>
+      {leaders.map(({ division, gain, lose }) => (
+        <p key={division ?? ''}>
+          {division && <strong>{t.division({ division: divisionTitle(hunt, division) })} </strong>}
+          {gain.length > 0 && t.gain(names(gain))} {lose.length > 0 && t.lose(names(lose))}
+        </p>
+      ))}
+    </Callout>
+  );
+}
