@@ -172,9 +172,15 @@ func (g *Group) committedPrefix() (index, term uint64) {
 func (g *Group) Bootstrap() error {
 	self := raft.Server{ID: raft.ServerID(g.conf.Replica.String()), Address: g.trans.LocalAddr()}
 	err := g.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
-	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+	if errors.Is(err, raft.ErrCantBootstrap) {
+		// Open has started the election, as after a restore. A second election would depose the winner of the first,
+		// and leave the outcome of its first entries unknown.
+		return nil
+	}
+	if err != nil {
 		return err
 	}
+
 	g.campaignIfOnlyVoter()
 	return nil
 }

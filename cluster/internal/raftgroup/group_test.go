@@ -481,3 +481,25 @@ func TestRestartKeepsConfiguration(t *testing.T) {
 		}
 	})
 }
+
+// TestBootstrapAgain checks that Bootstrap does not depose a replica that has state, as a restored replica has.
+func TestBootstrapAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, m := newWorld(), newMember(0)
+		w.start(t, m)
+		defer closeAll(t, []*member{m})
+
+		var terms []uint64
+		for range 2 {
+			if err := m.group.Bootstrap(); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			terms = append(terms, m.group.Term())
+		}
+
+		if !m.group.Leads() || terms[0] != terms[1] {
+			t.Errorf("leads: %t; the terms are %v, want one election", m.group.Leads(), terms)
+		}
+	})
+}
