@@ -3,6 +3,7 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"io"
 	"log/slog"
 	"os"
 	"sync"
@@ -20,6 +21,25 @@ func (c *Cluster) SaveLogs(path string) error {
 func (c *Cluster) WatchLogs(watch func(node int, message string)) (stop func()) {
 	c.onLog.Store(&watch)
 	return func() { c.onLog.CompareAndSwap(&watch, nil) }
+}
+
+// logOutput returns where the nodes of a verbose test log. Unless a single seed is being repeated, the logs are printed
+// only if the test fails, and after its error, which would otherwise follow thousands of lines.
+func (s *sim) logOutput() io.Writer {
+	if os.Getenv("CAIRN_SEED") != "" {
+		return s.t.Output()
+	}
+
+	s.holdLogs.Do(func() {
+		s.t.Cleanup(func() {
+			s.heldLogs.mu.Lock()
+			defer s.heldLogs.mu.Unlock()
+			if s.t.Failed() {
+				_, _ = s.t.Output().Write(s.heldLogs.text)
+			}
+		})
+	})
+	return &s.heldLogs
 }
 
 // nodeLogs collects the logs of all nodes in memory.

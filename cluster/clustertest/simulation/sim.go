@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -42,6 +43,9 @@ type sim struct {
 	partitions int
 	stored     func(*simNode) store.Options    // the options of a node's data directory; nil uses the real disk
 	tune       func(*simNode, *cluster.Config) // if set, it adjusts a node's configuration at every start
+
+	heldLogs nodeLogs // see logOutput
+	holdLogs sync.Once
 }
 
 // Node is a running node with access to its parts.
@@ -150,7 +154,7 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 		conf.Fatal = func(err error) { s.t.Errorf("%s: fatal: %v", sn.name, err) }
 	}
 	if testing.Verbose() && os.Getenv("CAIRN_LONG") != "1" { // long runs would log gigabytes
-		conf.Logger = slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
+		conf.Logger = slog.New(slog.NewTextHandler(s.logOutput(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
 	if i > 0 && !sn.bare {
 		conf.Join, conf.JoinToken = []string{cmp.Or(sn.via, s.nodes[0].name)}, s.tokens.JoinToken
