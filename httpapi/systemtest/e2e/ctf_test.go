@@ -23,7 +23,7 @@ import (
 const ctfData = "../../../testdata/events/fallctf2025"
 
 // TestRealCTF replays a CTF. Values, scores and ranks must equal those that CTFd published. Then it
-// adds bonuses and a freeze at half time, and compares the public view with a recount.
+// adds bonuses and a freeze at half time, and compares the public view with a recount. Finally it deletes each clue.
 func TestRealCTF(t *testing.T) {
 	parallel(t)
 	const id, teams, clues, solves = "fallctf-2025", 131, 74, 3745
@@ -75,6 +75,35 @@ func TestRealCTF(t *testing.T) {
 	sameLines(t, "the frozen leaderboard", board("--limit", "0", "--public"), recount(t, doc, half))
 	c.mustCLI("api", "revealHunt", "-f", "hunt="+id)
 	sameLines(t, "the revealed leaderboard", board("--limit", "20", "--public"), recount(t, doc, doc.EndsAt)[:20])
+
+	checkDeletions(t, c.admin(), doc)
+}
+
+// checkDeletions deletes each clue in turn, which brings the previous clue back. No edit may need a confirmation, or
+// change a row of the leaderboard.
+func checkDeletions(t *testing.T, admin *client.Client, whole *document.Document) {
+	rows := func() string {
+		params := rest.LeaderboardParams{Hunt: whole.ID, Consistency: rest.Strong, PageSize: 1000}
+		board, err := client.Call(t.Context(), admin, rest.GetLeaderboard, params, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return show(board.Leaderboard)
+	}
+	want := rows()
+
+	for i, deleted := range whole.Clues {
+		edited := *whole
+		edited.Clues = slices.Delete(slices.Clone(whole.Clues), i, i+1)
+		_, err := client.Call(t.Context(), admin, rest.ReplaceHunt, rest.HuntPath{Hunt: whole.ID}, edited.JSON(),
+			client.IfMatch("*"))
+		if err != nil {
+			t.Fatalf("deleting %s: %v", deleted.ID, err)
+		}
+		if got := rows(); got != want {
+			t.Fatalf("the leaderboard without %s:\n got %s\nwant %s", deleted.ID, got, want)
+		}
+	}
 }
 
 func expectedLines(t *testing.T, name string, count int) []string {
