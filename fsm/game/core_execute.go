@@ -106,8 +106,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		}
 	}
 	if t != nil {
-		h.setScoreAfter(t, rec)
-		h.correctForMovedUnlocks(cmd, t, rec)
+		h.completeRecord(t, rec)
 		tags |= inboxTag(t, rec, tags)
 	}
 

@@ -91,12 +91,10 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	changedAt := t.ChangedAt
 	guess, _ := rec.events[0].(*submitted)
 	switch solve := find[*solved](rec); {
-	case h.UsesUnlockTimes:
-		// Any record can move the unlock of a clue that is already solved. For example, a guess that was made offline
-		// can show that the team had the clue earlier.
-		h.UpdateAwards(t)
-		t.Totals = h.Total(t, fsm.Never)
-	case guess == nil || h.repricedBy(t, rec):
+	case guess == nil || h.repricedBy(t, rec) || find[*released](rec) != nil:
+		if h.HasTimeDecay && movesRelease(rec) {
+			h.UpdateAwards(t)
+		}
 		t.Totals = h.Total(t, fsm.Never)
 	case solve != nil: // the usual case needs no recount
 		p := t.Progress(solve.clue)
@@ -107,6 +105,12 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 		return
 	}
 	h.ReplaceChange(changedAt, t.ChangedAt)
+}
+
+// movesRelease reports whether rec can change the time from which an earlier solve counts: by correcting its release,
+// by an organizer's unlock, or by a change of the team's clock.
+func movesRelease(rec *record) bool {
+	return kindOfEvent(rec.events[0]).repair || find[*released](rec) != nil || find[*started](rec) != nil
 }
 
 // indexMilestone is called once the team's last record is folded. A record that only moves a solve

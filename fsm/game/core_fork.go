@@ -143,8 +143,7 @@ func (f *Fork) Apply(cmd Command) ([]byte, error) {
 			return nil, err
 		}
 
-		h.setScoreAfter(t, &rec)
-		h.correctForMovedUnlocks(cmd, t, &rec)
+		h.completeRecord(t, &rec)
 		if err := f.append(c, &rec); err != nil {
 			return nil, err
 		}

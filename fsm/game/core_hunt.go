@@ -120,7 +120,7 @@ func (h *hunt) decodeState(data []byte) error {
 }
 
 // Install implements partition.Hunt. Malformed rules are Internal, and rules that
-// would overflow the dictionary or take too long to rank by are TooLarge.
+// would overflow the dictionary are TooLarge.
 func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
 	compiled, err := rules.Decode(encoded)
 	if errors.Is(err, wire.ErrUnknownField) {
@@ -132,10 +132,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 
 	var pastFits func(state.UnlockCost) bool
 	if h.Rules != nil {
-		if rejected := h.checkInstallation(compiled); rejected != nil {
-			return rejected, nil
-		}
-		pastFits = h.pastUnlockLimit(compiled)
+		pastFits = h.pastUnlockLimit()
 	}
 	if rejected := h.ReplaceRules(now, version, compiled, pastFits); rejected != nil {
 		return rejected, nil

@@ -220,9 +220,9 @@ func (q *queued) describe(entry *view.Entry) {
 	entry.InGrace = q.ArrivedAt != 0
 }
 
-// retimeOptional moves a time unless it is 0.
+// retimeOptional moves a time unless it is 0 or never.
 func retimeOptional(t *fsm.Time, move func(fsm.Time) fsm.Time) {
-	if *t != 0 {
+	if *t != 0 && *t != fsm.Never {
 		*t = move(*t)
 	}
 }

@@ -121,6 +121,9 @@ func branchedHunt(g *generator) *rules.Hunt {
 			c.Cooldown = rules.Cooldown{After: 1, Base: 20 * time.Second, Max: time.Minute, FactorPercent: 200}
 			c.Skip = &rules.Skip{Cost: 5, After: g.seconds(60)}
 		}
+		if r.Clock.ClaimedTimes { // with times of arrival, the worth depends on when a phone returns
+			c.TimeDecay = &rules.TimeDecay{Over: 10 * time.Minute}
+		}
 		r.Clues = append(r.Clues, c)
 	}
 	r.FinishClue = r.Clues[branchedSize-1].ID

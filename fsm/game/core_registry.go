@@ -153,6 +153,7 @@ type eventKind struct {
 	command Command // whose records begin with it; nil if it is the consequence of another event
 	profile bool    // it remains when the team is reset
 	inbox   bool    // it always changes an item of the inbox
+	repair  bool    // staff change the team's past with it, which must not move a release; see rule_release.go
 
 	new func() event // set by registerEvent
 }

@@ -16,14 +16,13 @@ import (
 //
 // The effect of a record does not depend on later ones, except for one of type "updated", so phones can receive
 // the entries of a timeline one at a time. The other exception is a hunt whose points fall with time: a solve is valued
-// by the unlocks of the final state, so a record that moves an unlock changes the entry of an earlier solve.
+// by its final release, so offline play or a backdated unlock can change the entry of an earlier solve.
 type scoreLedger struct {
 	// t is a copy of the team's final state. If a score depends on a part of it that changes, such as AdjustedTime,
 	// the ledger resets that part and repeats the changes, or a later event would alter an earlier score.
 	t state.Team
 
 	h      *state.Ruleset
-	scorer state.Scorer  // of t
 	valuer *index.Valuer // may be nil
 	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 if none are
 	seq    uint32        // of the record that is being applied
@@ -48,7 +47,6 @@ type clueCharges struct {
 func newScoreLedger(h *hunt, t *state.Team, v *index.Valuer) *scoreLedger {
 	l := &scoreLedger{h: &h.Ruleset, t: *t, valuer: v}
 	l.t.AdjustedTime = 0
-	l.scorer = h.Scorer(&l.t)
 	return l
 }
 
@@ -217,57 +215,6 @@ func (h *hunt) setScoreAfter(t *state.Team, rec *record) {
 	if late || otherChange || h.repricedBy(t, rec) {
 		rec.score = h.ledgerAfter(t, rec).applyLatePenalty()
 	}
-}
-
-// correctForMovedUnlocks follows setScoreAfter for a record with a response, which is stored before it is folded.
-//
-// If points fall with time, a record can change the worth of other clues. For example, staff revoke the solve that had
-// unlocked a clue, which then counts from the team's start. Nearly any event can move an unlock, so the outcome is
-// found by folding the record into a copy of the team. That takes time in proportion to the journal.
-func (h *hunt) correctForMovedUnlocks(cmd Command, t *state.Team, rec *record) {
-	if !h.HasTimeDecay || len(rec.events) == 0 || !h.mayMoveUnlocks(t, rec) {
-		return
-	}
-
-	h.scratch.records += t.Journal.Len()
-	copied, after := h.copyJournal(t.ID, t.Journal, fsm.Never)
-	if after.Journal.AppendReserved(kindOf(cmd).number, "", marshal(rec)) != nil {
-		return // the journal is full, so the command is about to be rejected
-	}
-	if err := copied.Fold(fsm.Never, t.ID, after.Journal); err != nil {
-		panic("game: folding a decided record: " + err.Error())
-	}
-	rec.score = h.Score(after)
-
-	// The response's points become those of the record's entry in the timeline.
-	scorer := h.Scorer(after)
-	if e := find[*solved](rec); e != nil && e.ranked {
-		e.award = after.Progress(e.clue).Award
-	}
-	if e := find[*unsolved](rec); e != nil {
-		revoked := t.Progress(e.clue)
-		scorer.Score(&revoked)
-		e.award = revoked.Award
-	}
-}
-
-// mayMoveUnlocks returns false if rec cannot change the time from an unlock to a solve, as for an ordinary guess.
-func (h *hunt) mayMoveUnlocks(t *state.Team, rec *record) bool {
-	guess := find[*submitted](rec)
-	switch {
-	case guess == nil:
-		return true
-	case h.tags(rec)&TagProgress == 0:
-		return false
-	case guess.queued.PlayTime(rec.at) < rec.at || t.ChangedAt >= rec.at:
-		return true
-	}
-
-	// What the guess unlocks follows all earlier solves. That leaves its own clue, if the team has lost the unlock but
-	// can still answer, as after a skip: a condition on the number of solves may now hold because of this solve.
-	solve := find[*solved](rec)
-	scorer := h.Scorer(t)
-	return solve != nil && scorer.UnlockedAfter(solve.clue, rec.at)
 }
 
 // repricedBy reports whether rec, a submission of t, can change what earlier charges cost.

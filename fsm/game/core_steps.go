@@ -55,19 +55,17 @@ func (r Reader) count(steps int) {
 }
 
 // unlockSteps returns the most steps that evaluating all clues for a team takes.
-func (h *hunt) unlockSteps(t *state.Team) int { return h.Gates.Cost.StepsFor(t) }
+func (h *hunt) unlockSteps(t *state.Team) int { return h.CostFor(t).StepsFor(t) }
 
 // countScore counts the computation of a team's totals.
-func (r Reader) countScore(t *state.Team) {
-	r.count(scoreSteps(t))
-	if r.hunt.UsesUnlockTimes {
-		r.count(r.hunt.unlockSteps(t))
-	}
-}
+func (r Reader) countScore(t *state.Team) { r.count(scoreSteps(t)) }
+
+// cloneSteps returns the steps of copying a team and its journal.
+func cloneSteps(t *state.Team) int { return int(t.Memory / state.BytesPerWork) }
 
 // scoreSteps returns the steps of adding up a team's solves and charges.
 func scoreSteps(t *state.Team) int {
-	return teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections) + len(t.Wrong)/4 + len(t.Queued())
+	return teamSteps + t.Clues.Len() + len(t.Charges) + len(t.Corrections()) + len(t.Wrong)/4 + len(t.Queued())
 }
 
 // countAllTeams counts a visit to each team, and the computation of its totals if scored is set.

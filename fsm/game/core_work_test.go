@@ -104,48 +104,9 @@ func TestCheckUnlockCost(t *testing.T) {
 	}
 }
 
-func TestRankingLimitStopsRegistration(t *testing.T) {
-	const teams = 200
-	m := populated(t, teams-1, 0)
-	r := wideRules(MaxRankingSteps/teams, 0, rules.ByReleaseTime)
-	if err := installNext(t, m, r); err != nil {
-		t.Fatal(err)
-	}
-	register := func(id fsm.TeamID) *fsm.Error {
-		return applyOne(t, m, &CreateTeam{Envelope: to(id, "k"), Name: "A"}).Err
-	}
-
-	if err := register("last"); err != nil {
-		t.Errorf("the last team that fits: %v", err)
-	}
-	if err := register("next"); err == nil || err.Kind != fsm.BudgetExceeded {
-		t.Errorf("the next team: %v", err)
-	}
-
-	r.Budget = 64 << 20
-	if err := installNext(t, m, r); err != nil {
-		t.Fatal(err)
-	}
-	if err := register("next"); err != nil {
-		t.Errorf("with a larger budget: %v", err)
-	}
-}
-
-// TestRankingLimitStopsInstallation has the teams register after the edit was checked.
-func TestRankingLimitStopsInstallation(t *testing.T) {
-	m := populated(t, 500, 0)
-	err := installNext(t, m, wideRules(MaxRankingSteps/200, 0, rules.ByReleaseTime))
-	if err == nil || err.Kind != fsm.TooLarge || m.hunt("h", 1).Version != 1 {
-		t.Errorf("the installation returned %v", err)
-	}
-	if err := m.Check(); err != nil {
-		t.Error(err)
-	}
-}
-
 // TestPastUnlocksAreLimited makes edits that are each within the limits, but whose revisions add up.
 func TestPastUnlocksAreLimited(t *testing.T) {
-	const teams, steps = 400, 2_000
+	const teams, steps = 400, 40_000
 	m := populated(t, teams, 0)
 	for salt := range fsm.Time(6) {
 		if err := installNext(t, m, wideRules(steps, salt, rules.ByReleaseTime)); err != nil {
@@ -153,7 +114,7 @@ func TestPastUnlocksAreLimited(t *testing.T) {
 		}
 	}
 
-	if got, want := len(m.hunt("h", 1).Durable.Revisions), MaxRankingSteps/teams/steps; got != want {
+	if got, want := len(m.hunt("h", 1).Durable.Revisions), MaxPastUnlockSteps/steps; got != want {
 		t.Errorf("%d revisions are left, want %d", got, want)
 	}
 	if err := m.Check(); err != nil {
@@ -186,30 +147,6 @@ func TestCalendarKeepsItsRevisions(t *testing.T) {
 		if err := applyOne(t, m, &CreateTeam{Envelope: to(benchTeam(teams+i), "k"), Name: "A"}).Err; err != nil {
 			t.Fatalf("team %d: %v", teams+i+1, err)
 		}
-	}
-}
-
-// TestPastScoringsAreLimited is the same calendar with so much play that valuing it for each day takes too long.
-func TestPastScoringsAreLimited(t *testing.T) {
-	const days = 100
-	m := populated(t, 200, 40)
-	r := tenClues()
-	r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByReleaseTime}
-	r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 20}
-	for range days {
-		r.Clues[0].Points++
-		if err := installNext(t, m, r); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	h := m.hunt("h", 1)
-	steps := 0
-	for team := range h.AllTeams() {
-		steps += h.Gates.PastCost().StepsFor(team)
-	}
-	if kept := len(h.Durable.Revisions); kept == days || steps > MaxRankingSteps {
-		t.Errorf("%d revisions are left, which take %d steps", kept, steps)
 	}
 }
 
@@ -302,11 +239,11 @@ func TestProgressQueriesAreLimited(t *testing.T) {
 	}
 }
 
-// BenchmarkLongestInstallation installs the most expensive edits that a hunt with a small budget allows.
+// BenchmarkLongestInstallation installs edits with expensive conditions for 1,000 teams.
 func BenchmarkLongestInstallation(b *testing.B) {
 	for name, r := range map[string]*rules.Hunt{"teams": chainedRules(200, 150), "conditions": chainedRules(200, 1_240)} {
 		b.Run(name, func(b *testing.B) {
-			m := populated(b, MaxRankingSteps/rankingSteps(r), 4)
+			m := populated(b, 1_000, 4)
 			draft := tenClues()
 			draft.State = rules.Draft
 			_ = installNext(b, m, draft)

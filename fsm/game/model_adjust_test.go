@@ -24,6 +24,7 @@ type modelSolve struct {
 	public   bool // a freeze does not hide it
 
 	afterFinish bool
+	assumed     fsm.Time // see state.Progress.AssumedRelease
 
 	// Set by modelTeam.valued.
 	Ranked bool
@@ -98,7 +99,8 @@ func (t *modelTeam) nextAttempt(rule *rules.Clue, pauses fsm.Pauses) fsm.Time {
 
 // record appends to the timeline, and returns the change of the score.
 func (t *modelTeam) record(e view.Entry) (points int64) {
-	t.unlocks, t.sinceUnlock = modelUnlocks{}, modelSinceUnlock{} // the team has changed, but not yet its timeline
+	t.unlocks = modelUnlocks{} // the team has changed, but not yet its timeline
+	t.recordReleases(e)
 	if n := len(t.accounts); n > 0 {
 		points = t.score() - t.valued(t.accounts[n-1], t.hunt.current()).score()
 		if before := t.accounts[n-1]; len(before.solved) > len(t.solved) || before.points != t.account().points {
@@ -130,7 +132,7 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 	rule := &h.rules.Clues[i]
 	c := view.UnlockedClue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
-		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
+		UnlockedAt: h.shownUnlock(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
 	}
 	if s := t.solve(rule.ID); s != nil {
 		c.SolvedAt, c.Ranked = s.At, s.Ranked
@@ -148,13 +150,13 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.UnlockedClue {
 	for _, r := range rule.Hints {
 		hint := view.Hint{
 			ID: r.ID, Cost: r.Cost, Penalty: fsm.Duration(r.Penalty),
-			AvailableAt: max(timer(h.resumed(now), c.UnlockedAt, r.After), r.At),
+			AvailableAt: max(timer(h.resumed(now), h.unlockedAt(t, i), r.After), r.At),
 		}
 		if !t.took(rule.ID, r.Requires) {
 			hint.Requires = r.Requires
 		}
 		if useless || h.over(now) {
-			hint = view.Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
+			hint = view.Hint{ID: r.ID, AvailableAt: min(now, h.unlockedAt(t, i))}
 		}
 		if ends := h.rules.EndsAt; ends != 0 && now >= ends && !useless && h.rules.State != rules.Closed {
 			hint = view.Hint{ID: r.ID, AvailableAt: hint.AvailableAt}

@@ -268,8 +268,10 @@ func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {
 	return outcome{Shifted: new(true)}
 }
 
-func (t *modelTeam) awaitsStart() bool {
-	return t.StartsAt != 0 && !slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
+func (t *modelTeam) awaitsStart() bool { return t.StartsAt != 0 && !t.hasPlayed() }
+
+func (t *modelTeam) hasPlayed() bool {
+	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		play := []string{"started", "submission", "hint", "skip", "purchase", "question"}
 		return slices.Contains(play, string(e.Type)) || e.Detail == "solve"
 	})

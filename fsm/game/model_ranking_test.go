@@ -14,13 +14,6 @@ import (
 
 // The model of release times, of points that fall with time, of clues that break no tie, and of categories.
 
-// modelRelease is a team's release time, as of a number of timeline entries and a version.
-type modelRelease struct {
-	entries int
-	version uint64
-	sum     fsm.Time
-}
-
 // recordTieBreaks is called for each version. A removed clue keeps its last setting.
 func (h *modelHunt) recordTieBreaks(compiled *rules.Hunt) {
 	if h.noTieBreak == nil {
@@ -35,29 +28,25 @@ func (h *modelHunt) releaseTime(t *modelTeam) fsm.Time {
 	if !slices.Contains(h.rules.Ranking, rules.ByReleaseTime) {
 		return 0
 	}
-	if t.release.entries == len(t.timeline) && t.release.version == h.version {
-		return t.release.sum
-	}
 
-	t.release = modelRelease{entries: len(t.timeline), version: h.version}
+	var sum fsm.Time
 	for id, s := range t.now().solved {
 		if !s.Ranked || h.noTieBreak[id] {
 			continue
 		}
 
-		us := h.timeSinceUnlock(t, id, s.At)
+		us := h.timeToSolve(t, id, *s, t.releases.recorded[id])
 		if grace := h.rules.ReleaseGrace; grace > 0 {
 			us = max(us-fsm.Time(grace.Microseconds()), 0)
 		}
-		t.release.sum += h.truncated(us)
+		sum += h.truncated(us)
 	}
-	return t.release.sum
+	return sum
 }
 
-// timeSinceUnlock returns the exact time from a team's unlock of a clue to an instant.
-func (h *modelHunt) timeSinceUnlock(t *modelTeam, id fsm.ClueID, at fsm.Time) fsm.Time {
-	h.unlockedAt(t, 0) // conditions refer to the unlocks of other clues
-
+// timeToSolve returns the exact time from the release of a clue to a solve.
+func (h *modelHunt) timeToSolve(t *modelTeam, id fsm.ClueID, s modelSolve, released fsm.Time) fsm.Time {
+	at := s.At
 	exact := *h
 	exact.rules = new(*h.rules)
 	exact.rules.TimePrecision = 0
@@ -66,50 +55,23 @@ func (h *modelHunt) timeSinceUnlock(t *modelTeam, id fsm.ClueID, at fsm.Time) fs
 		us = max(us, 0)
 	}
 
-	released := h.gateRelease(t, id, at)
-	if wentOn := t.wentOn[released]; h.rules.HasTimeDecay() && wentOn <= at {
-		released = max(released, wentOn)
+	if released = min(released, t.forcedAt(id)); released > at {
+		released = s.assumed
 	}
-	released = min(released, t.purchase(id).At)
-	for _, a := range t.inEffect(view.AdjustUnlock, id) {
-		released = min(released, cmp.Or(a.PlayedAt, a.At))
-	}
-	if released <= at {
+	if released != 0 {
 		us = min(us, unpaused(h.rules.Pauses, at)-unpaused(h.rules.Pauses, released))
 	}
 	return us
 }
 
-// modelSinceUnlock memoizes timeSinceUnlock, as of a number of timeline entries and a version.
-type modelSinceUnlock struct {
-	entries int
-	version uint64
-	times   map[modelInstant]fsm.Time
-}
-
-type modelInstant struct {
-	clue fsm.ClueID
-	at   fsm.Time
-}
-
-// decayed returns the points that a solve at an instant loses by time.
-func (t *modelTeam) decayed(id fsm.ClueID, at fsm.Time) int64 {
-	t = cmp.Or(t.unvalued, t)
+// decayed returns the points that a solve loses by time.
+func (t *modelTeam) decayed(id fsm.ClueID, s modelSolve) int64 {
 	h := t.hunt
 	rule := h.current().rule(id)
 	if rule == nil || rule.TimeDecay == nil {
 		return 0
 	}
-
-	if memo := &t.sinceUnlock; memo.times == nil || memo.entries != len(t.timeline) || memo.version != h.version {
-		*memo = modelSinceUnlock{len(t.timeline), h.version, map[modelInstant]fsm.Time{}}
-	}
-	us, known := t.sinceUnlock.times[modelInstant{id, at}]
-	if !known {
-		us = h.timeSinceUnlock(t, id, at)
-		t.sinceUnlock.times[modelInstant{id, at}] = us
-	}
-	return h.lostAfter(rule, us)
+	return h.lostAfter(rule, h.timeToSolve(t, id, s, t.releases.recorded[id]))
 }
 
 // lostAfter takes one point at a time, while the line is more than half a point below what is left.
@@ -138,7 +100,12 @@ func (h *modelHunt) viewDecay(t *modelTeam, rule *rules.Clue, c *view.UnlockedCl
 	stoppedAt = cmp.Or(c.SolvedAt, stoppedAt)
 
 	at := cmp.Or(stoppedAt, now)
-	us := h.timeSinceUnlock(t, rule.ID, at)
+	solve := t.solved[rule.ID]
+	released := t.recordedRelease(rule.ID, solve != nil)
+	if solve == nil && released == fsm.Never {
+		released = t.evaluateRelease(rule.ID)
+	}
+	us := h.timeToSolve(t, rule.ID, *cmp.Or(solve, &modelSolve{At: at}), released)
 	if t.Kind == view.Test && !c.Ranked {
 		us = max(unpaused(h.rules.Pauses, at)-unpaused(h.rules.Pauses, c.UnlockedAt), 0)
 	}
@@ -149,9 +116,8 @@ func (h *modelHunt) viewDecay(t *modelTeam, rule *rules.Clue, c *view.UnlockedCl
 	}
 }
 
-// gateRelease searches the versions for the instant at which the rules released a clue. It may return never in place
-// of one that follows the solve.
-func (h *modelHunt) gateRelease(t *modelTeam, id fsm.ClueID, solvedAt fsm.Time) fsm.Time {
+// gateRelease searches the versions for the instant at which the rules released a clue. It is never if they have not.
+func (h *modelHunt) gateRelease(t *modelTeam, id fsm.ClueID) fsm.Time {
 	admitted := max(t.Created, h.opened)
 	for _, v := range h.versions {
 		i := slices.IndexFunc(v.Clues, func(c rules.Clue) bool { return c.ID == id })
@@ -163,14 +129,18 @@ func (h *modelHunt) gateRelease(t *modelTeam, id fsm.ClueID, solvedAt fsm.Time) 
 		open := func(at fsm.Time) bool {
 			return h.holds(t, v, v.Clues[i].Unlock, at) && t.released(v.Hunt, order, i, at)
 		}
-		first := max(v.from, admitted, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
-		last := min(v.until, max(solvedAt, admitted))
+		firstPlay := max(admitted, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
+		first := max(v.from, firstPlay)
+		last := min(v.until, *h.now)
 		if first > last || !open(last) {
 			continue
 		}
 
-		if first == admitted && open(first) { // registering late gains nothing
+		if first == firstPlay && open(first) { // registering late gains nothing
 			first = 0
+		}
+		if open(first) {
+			return first
 		}
 		return first + fsm.Time(sort.Search(int(last-first), func(n int) bool { return open(first + fsm.Time(n)) }))
 	}

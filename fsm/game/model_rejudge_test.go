@@ -16,11 +16,10 @@ import (
 type modelRejudges struct {
 	rejudges  map[string]*view.ClueChange // by key
 	practiced map[uint32]bool             // the timeline's positions at which the team was a test team
-	wentOn    map[fsm.Time]fsm.Time       // by the time of a rejudged guess: when the team really got past its clue
 }
 
 func newModelRejudges() modelRejudges {
-	return modelRejudges{map[string]*view.ClueChange{}, map[uint32]bool{}, map[fsm.Time]fsm.Time{}}
+	return modelRejudges{map[string]*view.ClueChange{}, map[uint32]bool{}}
 }
 
 // rejudge returns a command whose scan is almost always outdated; see modelTeam.scan.
@@ -169,10 +168,6 @@ func (t *modelTeam) recordRejudge(
 		entry.Text, entry.GuessedAt = guesses[n-1].Answer, t.timeline[guesses[n-1].seq-1].At
 	}
 	change.Answer, change.At = entry.Text, entry.GuessedAt
-	if solve != nil && solve.by == 0 {
-		wentOn := min(t.done(rule.ID), now)
-		t.wentOn[entry.GuessedAt] = max(wentOn, t.wentOn[wentOn])
-	}
 	delete(t.solved, rule.ID)
 	t.charges = slices.DeleteFunc(t.charges, func(c modelCharge) bool {
 		return c.clue == rule.ID && slices.ContainsFunc(guesses, func(g *modelGuess) bool { return g.seq == c.seq })

@@ -173,7 +173,7 @@ func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {
 	s.Ranked = !s.practice && !v.revokes(id) && t.inDivision(id) && (s.untimed || t.within(v.Hunt, s.claimed, s.At))
 	if s.Ranked {
-		s.Points = v.points[id] - t.decayed(id, s.At)
+		s.Points = v.points[id] - t.decayed(id, s)
 	}
 	return &s
 }

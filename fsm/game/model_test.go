@@ -47,9 +47,7 @@ type modelTeam struct {
 	skips       map[fsm.ClueID]*modelSkip
 	purchases   []view.Entry
 	unlocks     modelUnlocks
-	release     modelRelease
-	sinceUnlock modelSinceUnlock
-	unvalued    *modelTeam // of a copy under a valuation: the team from whose unlocks its points fall
+	releases    modelReleases
 	createKey   string
 	rotations   map[string]uint32          // the generation that each key issued
 	codes       map[string]joincode.Sealed // by the command that issued them
@@ -219,6 +217,9 @@ func (w *model) enter(hunt fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, do 
 		return rejected(fsm.Moved)
 	}
 	w.advance(h)
+	if t := h.teams[team]; t != nil {
+		t.observe()
+	}
 	return do(h)
 }
 
@@ -465,7 +466,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 			At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1],
 			afterFinish: t.afterFinish[s.Number-1],
 		}
-		t.unlocks, t.sinceUnlock = modelUnlocks{}, modelSinceUnlock{} // see record
+		t.releaseSolves()
 		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false

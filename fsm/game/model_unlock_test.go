@@ -325,7 +325,7 @@ func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.UnlockedClu
 	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == fsm.Never {
 		c.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty),
-			AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
+			AvailableAt: timer(h.resumed(now), h.unlockedAt(t, h.clueIndex(rule.ID)), s.After),
 		}
 	}
 	return t.done(rule.ID) != fsm.Never || !h.meets(rule.ClosesAt, 1, now)

@@ -5,7 +5,6 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/field"
-	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -42,19 +41,19 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		})
 	}
 
-	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
-	r.countScore(t) // includes its release times
 	renumber := field.Walker{ClueID: h.dictionaryID, Number: x.number}
 	for i, size := int(q.Offset), 0; i < t.Journal.Len() && size < exportBytes; i++ {
 		stored := t.Journal.At(i)
 		rec := mustDecode(stored)
+		if i == t.Journal.Len()-1 && len(h.Durable.Revisions) > 0 {
+			r.count(2 * h.unlockSteps(t))
+			h.addPastReleases(t, rec, r.logTime())
+		}
+
 		out := ExcerptRecord{Key: string(stored.Key), At: rec.at, Score: rec.score}
 		for _, e := range rec.events {
 			if local, ok := e.(localEvent); ok {
 				local.detach(h, t)
-			}
-			if solve, ok := e.(*solved); ok {
-				solve.releasedAt = unlocks.ExportedRelease(solve.clue)
 			}
 			h.exportPrice(e)
 			_ = walkEvent(&renumber, e) // an import reports what is out of range

@@ -152,6 +152,7 @@ func (h *hunt) simulate(cmd Command, t *state.Team, now fsm.Time) (rewritten *pa
 	}
 
 	appendRecord := func(kind partition.Kind, rec *record) {
+		h.completeRecord(t, rec)
 		if err = t.Journal.Append(kind, "", marshal(rec)); err != nil {
 			return
 		}

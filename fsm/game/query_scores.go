@@ -21,7 +21,7 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 		t = v.Public(t)
 	}
 	l := newScoreLedger(h, t, v)
-	l.t.Clues = v.PublicProgress(actual)
+	l.t.Clues = actual.Clues // with the rows of unsolved clues
 	l.cutoff = deref(r.scope.Valuation).Cutoff
 
 	var points []view.ScorePoint

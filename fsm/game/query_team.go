@@ -23,7 +23,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		Limit:         state.AttemptLimit(rule, p),
 		SolvedAt:      p.SolvedAt,
 		Ranked:        p.Ranked,
-		UnlockedAt:    unlockedAt,
+		UnlockedAt:    h.ShownUnlock(t, &p, unlockedAt),
 		NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
 		ClosesAt:      rule.ClosesAt,
 		Closed:        h.Missed(rule.ClosesAt, 0, now),
@@ -48,7 +48,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	viewGuesses(t, &v, rule, p)
 	v.PageVersion = t.Journal.Cell(string(rule.ID)).Version
 	for j := range rule.Hints {
-		hint := h.HintTerms(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
+		hint := h.HintTerms(t, rule, p, &rule.Hints[j], unlockedAt, now)
 		hint.Taken = t.HasHint(p.Clue, hint.ID)
 		v.Hints = append(v.Hints, hint)
 	}
@@ -69,7 +69,6 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 	}
 
-	scorer := h.Scorer(u.T)
 	withheld := u.T.Withheld()
 	var played, remaining, finishSpent bool
 	orders := map[string][]state.Stop{} // what remains of each route
@@ -105,7 +104,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		}
 
 		clue := viewClue(h, u.T, i, at, now)
-		scorer.ViewDecay(&clue, h.Numbers[i], now)
+		u.ViewDecay(&clue, h.Numbers[i], now)
 		clue.Withheld = withheld[h.Numbers[i]]
 		shown.Clues = append(shown.Clues, clue)
 		played = played || clue.Done()

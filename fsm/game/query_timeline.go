@@ -49,9 +49,6 @@ func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32, count fun
 	return func(yield func(*view.Entry) bool) {
 		l := newScoreLedger(h, t, v)
 		count(t.Journal.Len()/marksPerStep + recordSteps*l.seek(t, after))
-		if h.HasTimeDecay {
-			count(h.unlockSteps(t))
-		}
 
 		var entry view.Entry
 		for i := after; i < uint32(t.Journal.Len()); i++ {

@@ -17,7 +17,7 @@ import (
 
 func init() {
 	registerCommand[Adjust](commandKind{number: 21, staffDecision: true})
-	registerEvent[adjusted](eventKind{number: 10, name: "adjusted", command: new(Adjust)})
+	registerEvent[adjusted](eventKind{number: 10, name: "adjusted", command: new(Adjust), repair: true})
 }
 
 // Limits of adjustments.

@@ -36,6 +36,8 @@ type ImportTeam struct {
 
 	// WithoutPrices marks all records from an archive of version 1; see convertPrice.
 	WithoutPrices bool `cbor:"4,keyasint,omitempty"`
+	// AddReleases marks the last records of a team from an archive without releases; see convertReleases.
+	AddReleases bool `cbor:"3,keyasint,omitempty"`
 }
 
 func (cmd *ImportTeam) validate() *fsm.Error {
@@ -57,9 +59,6 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	existing := cmp.Or(deref(t).Journal, new(partition.Journal))
 	fresh, err := cmd.newRecords(existing)
 	if err != nil || len(fresh) == 0 {
-		return record{}, err
-	}
-	if err := h.checkRoomToRank(); err != nil && t == nil {
 		return record{}, err
 	}
 
@@ -94,6 +93,13 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	imported, _ := scratch.Teams.Get(cmd.Team)
 	if err := h.checkScoreHistory(imported); err != nil {
 		return record{}, err
+	}
+
+	if cmd.AddReleases {
+		h.scratch.records += w.journal.Len()
+		if err := scratch.convertReleases(imported, w, now); err != nil {
+			return record{}, err
+		}
 	}
 
 	w.growth = scratch.teamsMemory - deref(t).Memory + scratch.RulesMemory - h.RulesMemory
@@ -251,11 +257,14 @@ type consequences struct {
 	solve   *solved
 }
 
-// consequencesOf returns an error unless the events after the first are unsolved, solved, spent and arrived, each
-// optional and in that order.
+// consequencesOf returns an error unless the events after the first are unsolved, solved, spent, arrived and
+// released, each optional and in that order.
 func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	c := consequences{find[*unsolved](rec), find[*solved](rec)}
 	rest := rec.events[1:]
+	if e := find[*released](rec); e != nil && rest[len(rest)-1] == event(e) {
+		rest = rest[:len(rest)-1]
+	}
 	if e := find[*arrived](rec); e != nil {
 		if find[*submitted](rec) == nil || rest[len(rest)-1] != event(e) || len(e.clues) > rules.MaxTargets {
 			return c, impossible("an arrival is the last event of a submission, for the clues of one station")

@@ -20,7 +20,7 @@ import (
 
 func init() {
 	registerCommand[Decide](commandKind{number: 29, staffDecision: true})
-	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), inbox: true})
+	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), repair: true, inbox: true})
 }
 
 // MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one

@@ -93,7 +93,10 @@ func (cmd *AcceptClaims) decide(h *hunt, t *state.Team, now fsm.Time) (record, *
 	if w.changed == 0 {
 		return newRecord(now), nil
 	}
-	return record{rewrite: w}, nil
+
+	// The team got its clues by the play that has just moved.
+	change := copied.compareUnlocks(t, w.journal.Derived.(*state.Team), now)
+	return record{rewrite: w}, w.editRecords(func(_ int, rec *record) { change.correct(rec) })
 }
 
 // firstAccepted returns the journal position of the first late action of t that staff accept or have accepted. If there

@@ -16,7 +16,7 @@ import (
 
 func init() {
 	registerCommand[Rejudge](commandKind{number: 30})
-	registerEvent[rejudged](eventKind{number: 14, name: "rejudged", command: new(Rejudge)})
+	registerEvent[rejudged](eventKind{number: 14, name: "rejudged", command: new(Rejudge), repair: true})
 }
 
 // Rejudge corrects one clue of one team after an organizer has edited the answers; its result is a ClueChange. The
@@ -397,11 +397,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if e.guess != 0 {
 		c.PlayAt = t.CountedTime(e.guess)
 	}
-	if e.guess != 0 && e.after == view.CompletionSolved && !e.moved {
-		c.Guess = e.guess
-		c.WentOnAt = t.WentOnBy(e.clue, at) // the events that change the solve are folded next
-	}
-	t.Corrections = append(t.Corrections, c)
+	t.SetCorrections(append(t.Corrections(), c))
 	return nil
 }
 

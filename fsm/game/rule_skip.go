@@ -105,7 +105,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	p.SkippedAt = timing.Played()
 	e := &skipped{
 		clue:      p.Clue,
-		unlocked:  h.UnlockedBy(t, p, now),
+		unlocked:  (&state.Unlocks{H: &h.Ruleset, T: t}).UnlockedBy(p, now),
 		player:    cmd.Player,
 		free:      t.Kind == view.Test || terms != rule.Skip, // see SkipTerms
 		queued:    queued{timing.Queued},

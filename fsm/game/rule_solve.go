@@ -31,7 +31,8 @@ type solved struct {
 	offline     bool // claimedAt is the time of play, which precedes the receipt; see state.Queued
 	afterFinish bool // the guess was received after the team's finish, which therefore moves
 
-	releasedAt fsm.Time // set only by an export; see state.Unlocks.ExportedRelease
+	releasedAt     fsm.Time // see state.Release
+	assumedRelease fsm.Time // see state.Progress
 
 	acceptedLate bool // see state.Progress
 
@@ -44,10 +45,22 @@ type solved struct {
 // completeSolve completes e, a solve of t in a record of time at, with its outcome. now is the log
 // time, which differs from at for an import.
 func (h *hunt) completeSolve(t *state.Team, e solved, at, now fsm.Time) *solved {
-	p := e.apply(&h.Ruleset, t, t.Progress(e.clue), at)
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	e.releasedAt = unlocks.Release(e.clue, now)
+
+	// Staff can date a solve to before the team got its clue. For example, a rejudge opens a clue, and then accepts a
+	// code that was scanned while the clue was locked.
+	if solvedAt := at - e.age; e.releasedAt > solvedAt && e.assumedRelease == state.AtStart {
+		if assumed := unlocks.Evaluate(e.clue, now); assumed <= solvedAt {
+			e.assumedRelease = assumed
+		}
+	}
+
+	p := e.apply(t.Progress(e.clue), at)
+	h.ScoreSolve(t, &p, e.releasedAt)
 	e.ranked = p.Ranked
 	e.award = p.Award
-	e.unlocked = h.UnlockedBy(t, p, now)
+	e.unlocked = unlocks.UnlockedBy(p, now)
 	return &e
 }
 
@@ -113,18 +126,13 @@ func (h *hunt) restoreSolve(t *state.Team, was state.Progress, now fsm.Time) *so
 		offline:     was.Offline,
 		afterFinish: was.AfterFinish,
 
-		acceptedLate: was.AcceptedLate,
+		acceptedLate:   was.AcceptedLate,
+		assumedRelease: was.AssumedRelease,
 	}, now, now)
 }
 
-// apply returns p after the solve, which is part of a record of time at.
-func (e *solved) apply(h *state.Ruleset, t *state.Team, p state.Progress, at fsm.Time) state.Progress {
-	scorer := h.Scorer(t)
-	return e.applyWith(&scorer, p, at)
-}
-
-// applyWith is apply for a caller that values many solves of a team.
-func (e *solved) applyWith(scorer *state.Scorer, p state.Progress, at fsm.Time) state.Progress {
+// apply returns p after the solve, which is part of a record of time at. The caller scores it.
+func (e *solved) apply(p state.Progress, at fsm.Time) state.Progress {
 	p.Solved = true
 	p.Practice = e.practice
 	p.SolvedAt = at - e.age
@@ -134,8 +142,7 @@ func (e *solved) applyWith(scorer *state.Scorer, p state.Progress, at fsm.Time) 
 	p.Offline = e.offline
 	p.AfterFinish = e.afterFinish
 	p.AcceptedLate = e.acceptedLate
-
-	scorer.Score(&p)
+	p.AssumedRelease = e.assumedRelease
 	return p
 }
 
@@ -156,6 +163,7 @@ func (e *solved) code(c *wire.Codec) {
 	wire.Added(c, 2, &e.afterFinish, wire.Bool)
 	wire.Added(c, 3, &e.releasedAt, wire.Signed)
 	wire.Added(c, 4, &e.acceptedLate, wire.Bool)
+	wire.Added(c, 5, &e.assumedRelease, wire.Signed)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -179,10 +187,13 @@ func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	case e.acceptedLate && !e.offline:
 		return errors.New("a solve that was accepted late needs a time of play")
 	}
-	if e.releasedAt != 0 {
-		t.ImportRelease(e.clue, e.releasedAt)
+
+	if e.releasedAt != t.SolveRelease(e.clue) {
+		t.SetRelease(state.Release{Clue: e.clue, At: e.releasedAt})
 	}
-	h.SetProgress(t, e.apply(&h.Ruleset, t, p, at))
+	p = e.apply(p, at)
+	h.ScoreSolve(t, &p, e.releasedAt)
+	h.SetProgress(t, p)
 	return nil
 }
 
@@ -200,13 +211,19 @@ func (e *solved) fields(f *field.Walker) {
 	f.Visit("offline", &e.offline)
 	f.Visit("after_finish", &e.afterFinish)
 	f.Visit("accepted_late", &e.acceptedLate)
-	f.Time("released_at", &e.releasedAt)
+
+	releasedAt, locked := splitRelease(e.releasedAt)
+	f.Time("released_at", &releasedAt)
+	f.Visit("locked", &locked)
+	e.releasedAt = joinRelease(releasedAt, locked)
+	f.Time("assumed_release_at", &e.assumedRelease)
 	f.Clues("unlocked", &e.unlocked)
 }
 
 func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 	e.age = move(at) - move(at-e.age)
-	e.releasedAt = move(e.releasedAt)
+	retimeOptional(&e.releasedAt, move)
+	retimeOptional(&e.assumedRelease, move)
 	if e.offline {
 		e.claimedAt = move(e.claimedAt)
 	}
@@ -215,7 +232,13 @@ func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) {
 func (e *solved) changedClue() uint32 { return e.clue }
 
 func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
-	p := e.applyWith(&l.scorer, state.Progress{Clue: e.clue}, at)
+	released := e.releasedAt
+	if isFolded := int(l.seq) <= l.t.Journal.Len(); isFolded { // later play may have corrected it
+		released = l.t.SolveRelease(e.clue)
+	}
+	p := e.apply(state.Progress{Clue: e.clue}, at)
+	l.h.ScoreSolve(&l.t, &p, released)
+
 	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {
 		p.Award = l.valuer.Award(l.t.ID, &p)
 		l.solves.Set(p)
@@ -261,10 +284,12 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.Award = 0
 	p.SolvedBy = 0
 	p.Grant = state.GrantPlay
+	p.AssumedRelease = state.AtStart
 	h.SetProgress(t, p)
+	t.SetRelease(state.Release{Clue: e.clue, At: t.SolveRelease(e.clue)}) // the release outlasts the solve
 
 	t.AddWork(int(p.Attempts) + len(t.Charges)) // see scoreLedger.reprice
-	t.Corrections = append(t.Corrections, c)
+	t.SetCorrections(append(t.Corrections(), c))
 	return nil
 }
 

@@ -58,9 +58,7 @@ func (h *hunt) effect(t *state.Team, key string, rec *record) view.Effect {
 	p := t.Progress(e.clue)
 	if e.isPriced(&h.Scoring) {
 		// A price also changes the elapsed time of a team that has finished. At a solved clue, it belongs to the past.
-		// A price that was paid offline can also postpone an unlock by score, and so change what a solve is worth.
-		mayChangeDecay := h.HasTimeDecay && e.queued.Phone != 0
-		if p.Solved || h.SolvedFinish(t) || mayChangeDecay {
+		if p.Solved || h.SolvedFinish(t) {
 			return view.Effect{}
 		}
 		effect.Penalty = state.Duration(h.Scoring.Due(t, new(e.charge(effect.Seq, rec.at)), &t.Clues).Penalty)

@@ -30,7 +30,7 @@ func (h *hunt) spend(t *state.Team, p state.Progress, guess *submitted, timing s
 		clue:     p.Clue,
 		guess:    uint32(t.Journal.Len() + 1),
 		attempts: guess.attempts,
-		unlocked: h.UnlockedBy(t, p, now),
+		unlocked: (&state.Unlocks{H: &h.Ruleset, T: t}).UnlockedBy(p, now),
 	}
 }
 

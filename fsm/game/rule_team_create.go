@@ -95,9 +95,6 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	if err := h.Rules.CheckCategories(cmd.Categories); err != nil {
 		return record{}, err
 	}
-	if err := h.checkRoomToRank(); err != nil {
-		return record{}, err
-	}
 
 	// The team continues the token generations of a deleted one with its id, so that old tokens stay invalid.
 	predecessor, recreated := h.deleted.Get(cmd.Team)

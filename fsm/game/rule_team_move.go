@@ -92,7 +92,7 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 
 	// The changes must not fail halfway. Players cannot fill a journal this far; see rules.MaxHistory.
 	nearlyFull := t.Journal.Len() > partition.MaxRecords/4*3 || t.Journal.Size() > partition.MaxJournal/4*3
-	tooSlow := len(changes)*h.unlockSteps(t) > state.MaxWork // each lists what it unlocks
+	tooSlow := len(changes)*(h.unlockSteps(t)+cloneSteps(t)) > state.MaxWork // see completeRecord
 	mayNotFit := len(changes) > 0 && nearlyFull
 	if mayNotFit || tooSlow {
 		return nil, errMoveTooLarge(t)
@@ -188,7 +188,7 @@ func (*PatchTeam) planFollowUp(h *hunt, t *state.Team, rec *record, now fsm.Time
 func (h *hunt) recordMove(tx *partition.Tx, t *state.Team, changes []movedSolve, now fsm.Time) {
 	for _, after := range changes {
 		rec := h.movedSolveRecord(t, after, now)
-		h.setScoreAfter(t, &rec)
+		h.completeRecord(t, &rec)
 
 		tags := h.tags(&rec)
 		tags |= inboxTag(t, &rec, tags)

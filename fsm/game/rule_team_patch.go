@@ -16,7 +16,7 @@ import (
 
 func init() {
 	registerCommand[PatchTeam](commandKind{number: 17, optionalKey: true})
-	registerEvent[patched](eventKind{number: 2, name: "updated", command: new(PatchTeam), profile: true})
+	registerEvent[patched](eventKind{number: 2, name: "updated", command: new(PatchTeam), repair: true, profile: true})
 }
 
 // PatchTeam changes the fields that are not nil; its result is a Team. Another division may change the team's solves;

@@ -15,7 +15,7 @@ import (
 
 func init() {
 	registerCommand[Undo](commandKind{number: 22, staffDecision: true})
-	registerEvent[undone](eventKind{number: 11, name: "undone", command: new(Undo)})
+	registerEvent[undone](eventKind{number: 11, name: "undone", command: new(Undo), repair: true})
 }
 
 // Undo reverses an adjustment with a compensating event; its result is an

@@ -37,17 +37,6 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 	}) {
 		team.StartsAt = 0
 	}
-
-	// Unlocks follow all versions and their own points, not the valuation.
-	unvalued := team
-	unvalued.hunt = h
-	unvalued.charges = t.charges
-	unvalued.unlocks = modelUnlocks{}
-	unvalued.release = modelRelease{}
-	unvalued.sinceUnlock = modelSinceUnlock{}
-	team.unvalued = &unvalued
-	h.releaseTime(&unvalued)
-	team.release = unvalued.release
 	return &hunt, &team
 }
 

@@ -54,6 +54,11 @@ func (j *Journal) Len() int { return len(j.index) }
 // Size returns the bytes of the records and their index, without unused capacity.
 func (j *Journal) Size() int { return len(j.log) + 8*len(j.index) }
 
+// Clone returns a journal with the same records, to which the game may append.
+func (j *Journal) Clone() *Journal {
+	return &Journal{log: slices.Clip(j.log), index: slices.Clip(j.index)}
+}
+
 // Incomplete reports whether more records will be folded before anything else uses the hunt, as in a
 // restore. Hunt.Fold can then leave the hunt's indexes to the last record.
 func (j *Journal) Incomplete() bool { return j.incomplete }

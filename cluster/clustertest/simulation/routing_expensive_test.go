@@ -106,7 +106,7 @@ func TestLoadsOfOneOwnerAreSpread(t *testing.T) {
 	})
 }
 
-// TestExpensiveHuntWithManyTeams checks that its progress can be read, and that it cannot rank by release time.
+// TestExpensiveHuntWithManyTeams checks that its progress can be read, and that it can rank by release time.
 func TestExpensiveHuntWithManyTeams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -128,11 +128,11 @@ func TestExpensiveHuntWithManyTeams(t *testing.T) {
 		}
 
 		_, err = n.PutHunt(t.Context(), h.ID, 1, []byte(expensiveHunt("release_time")))
-		if err == nil || fsm.KindOf(err) != fsm.TooLarge {
+		if err != nil {
 			t.Errorf("the edit returned %v", err)
 		}
-		if got, err := n.FreshHunt(t.Context(), h.ID); err != nil || got.Version != 1 {
-			t.Errorf("the rejected edit was stored: %v", err)
+		if got, err := n.FreshHunt(t.Context(), h.ID); err != nil || got.Version != 2 {
+			t.Errorf("the edit was not stored: %v", err)
 		}
 	})
 }

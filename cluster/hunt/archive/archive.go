@@ -19,7 +19,7 @@ import (
 
 const (
 	format  = "cairn-archive"
-	version = 2 // version 1 lacks the prices that were in force
+	version = 2 // version 1 lacks the prices that were in force, and when teams got their clues
 
 	manifestName = "manifest.json"
 	yamlName     = "hunt.yaml"
@@ -34,7 +34,7 @@ const (
 	// MaxSize applies before and after decompression. It exceeds the default quotas of a hunt's files and photos.
 	MaxSize     = 16 << 30
 	maxManifest = 4 << 20
-	maxLine     = 256 << 10 // of events.ndjson
+	maxLine     = 512 << 10 // of events.ndjson
 )
 
 var limits = zipfs.Limits{Files: 200_000, Depth: 4, FileBytes: MaxSize, Bytes: MaxSize}

@@ -176,7 +176,7 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 func (s *Service) importBatch(
 	ctx context.Context, session *access.Session, b *Batch, version int, nonce string,
 ) (added int, _ error) {
-	cmd := &game.ImportTeam{Excerpt: b.Excerpt, WithoutPrices: version == 1}
+	cmd := &game.ImportTeam{Excerpt: b.Excerpt, WithoutPrices: version == 1, AddReleases: b.Last && version == 1}
 	cmd.Hunt = session.Ref().ID
 	cmd.Incarnation = session.Ref().Incarnation
 	cmd.Team = b.Team

@@ -11,8 +11,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
-	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -50,26 +48,6 @@ func checkDocumentSize(st *controller.State, owner string, size, previous int) e
 	}
 	return fsm.Errorf(fsm.BudgetExceeded,
 		"your quota allows %d MiB for the texts of one hunt; shorten them, or ask an admin to raise it", limit/mib)
-}
-
-// checkRankingCost applies game.CheckRankingCost to each partition of a hunt. size is that of the new document.
-func (e *Editor) checkRankingCost(ctx context.Context, id fsm.HuntID, next rules.Hunt, size int) error {
-	entry, _ := e.meta.State().Hunt(id)
-	scope := view.Scope{Hunt: fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}}
-	partitions, _, err := call.ReadAll(ctx, e.engine, scope, engine.Stale, view.GetStats{})
-	if err != nil {
-		return err
-	}
-
-	next.Budget = compiled.PartitionsBudget(&entry, compiled.ReservedBytes(size, &next))
-	teams := 0
-	for _, stats := range partitions {
-		teams = max(teams, stats.Registered)
-	}
-	if err := game.CheckRankingCost(&next, teams); err != nil {
-		return err
-	}
-	return nil
 }
 
 // historyTimeout bounds the wait of ruleHistory.

@@ -15,7 +15,6 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -136,12 +135,6 @@ func (e *Editor) prepare(
 	// During an upgrade, older nodes parse and compile the stored document themselves.
 	if err := e.meta.CheckLevel(ctx, []any{doc, next}); err != nil {
 		return nil, err
-	}
-	previous := p.previous.Document
-	if previous != nil && game.RaisesRankingCost(next, previous.Compile(rules.Open)) {
-		if err := e.checkRankingCost(ctx, doc.ID, *next, len(stored)); err != nil {
-			return nil, err
-		}
 	}
 	memory, err := game.CheckRules(next, e.ruleHistory(ctx, doc.ID))
 	if err == nil && (creator(act) != "" || act.Actor.Role == catalog.RoleCreator) { // an admin's document is exempt

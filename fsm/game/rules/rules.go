@@ -71,8 +71,7 @@ func (r *Hunt) validDivisions() bool {
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
-// UsesUnlockTimes reports whether a team's score or rank depends on when it unlocked its clues. Such a hunt costs more:
-// each record scores all of its team's solves again, the number of teams is limited, and archives state the unlocks.
+// UsesUnlockTimes reports whether a team's score or rank depends on when it unlocked its clues.
 func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) || r.HasTimeDecay() }
 
 // HasTimeDecay reports whether the points of some clue fall with time.

@@ -621,7 +621,7 @@ func TestCopyFollowsAChangedLimit(t *testing.T) {
 	})
 }
 
-// Revoking the solve that unlocked a clue changes the points of an entry that the phone already has.
+// Backdating the unlock of a clue changes the points of an entry that the phone already has.
 func TestCopyFollowsPointsThatFallWithTime(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
 		const red = "/v1/hunts/quiz/teams/red"
@@ -640,6 +640,7 @@ func TestCopyFollowsPointsThatFallWithTime(t *testing.T) {
 			}
 		}
 
+		began := s.cluster.Clock()
 		s.elapse(50 * time.Second)
 		s.must(t, nil, "POST", red+"/submissions", token, `{"clue":"a","answer":"a"}`)
 		s.elapse(20 * time.Second)
@@ -649,6 +650,10 @@ func TestCopyFollowsPointsThatFallWithTime(t *testing.T) {
 		requireClue("after the solve", 8, false)
 
 		s.must(t, nil, "POST", red+"/adjustments", apitest.Organizer, `{"kind":"unsolve","clue":"a","reason":"Copied"}`)
-		requireClue("after the revocation", 3, false)
+		requireClue("after the revocation", 8, false)
+
+		s.must(t, nil, "POST", red+"/adjustments", apitest.Organizer,
+			fmt.Sprintf(`{"kind":"unlock","clue":"b","at":"%v","reason":"Had it on paper"}`, began))
+		requireClue("after the backdated unlock", 3, false)
 	})
 }

@@ -80,9 +80,10 @@ func (v *Valuer) extra(clue uint32, bonuses map[uint32]int64) int64 {
 // TeamBefore returns a copy of t that has only its solves and charges before a cutoff, at their
 // values. The next call overwrites it. t must not be a result of the Valuer, whose awards would be changed twice.
 func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
+	t = v.h.WithFrozenAwards(t, cutoff)
 	solves := v.scratch.Clues.Rows[:0]
 	bonuses := v.bonuses[t.ID]
-	for _, row := range v.h.WithFrozenAwards(t, cutoff).Clues.Rows {
+	for _, row := range t.Clues.Rows {
 		if !row.Counts(cutoff) {
 			continue
 		}
@@ -95,26 +96,13 @@ func (v *Valuer) TeamBefore(t *state.Team, cutoff fsm.Time) *state.Team {
 	v.scratch = *t
 	c := &v.scratch
 	c.Clues.Rows = solves
-	if t.StartedAt >= cutoff {
-		c.StartsAt = 0
-	}
-	c.Totals = v.h.VisibleTotal(c, t, cutoff)
+	c.Totals = v.h.Total(c, cutoff)
 	return c
 }
 
 // Public returns t as others see it. It hides what arrives from the cutoff on, whatever time that claims.
 func (v *Valuer) Public(t *state.Team) *state.Team {
 	return v.TeamBefore(v.h.WithoutBackdating(t, v.cutoff), v.cutoff)
-}
-
-// PublicProgress returns the progress from which the awards of Public(t) are derived. Unlike that of Public(t), it has
-// the rows of unsolved clues, because a skip or a pending photo unlocks clues too.
-func (v *Valuer) PublicProgress(t *state.Team) state.ProgressTable {
-	if v == nil || !v.h.HasTimeDecay {
-		return t.Clues
-	}
-	t = v.h.WithoutBackdating(t, v.cutoff)
-	return v.h.WithFrozenAwards(t, v.cutoff).Clues
 }
 
 // ApplyTo changes the view of t to the valuation. The team's own totals include its events

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"cairn/fsm"
 )
@@ -61,13 +62,6 @@ func (h *Ruleset) WithoutBackdating(t *Team, cutoff fsm.Time) *Team {
 			c.Seq = c.Source
 			c.At = t.CountedTime(c.Seq)
 		}
-
-		// A skip unlocks clues, which matters to the time from their release.
-		if c.Kind == ChargeSkip && received >= cutoff {
-			p := frozen.Clues.Get(c.Clue)
-			p.SkippedAt = received
-			frozen.Clues.Set(p)
-		}
 	}
 
 	frozen.undoBackdatedMoves(cutoff)
@@ -80,17 +74,19 @@ func (h *Ruleset) WithoutBackdating(t *Team, cutoff fsm.Time) *Team {
 	}
 
 	h.UpdateAwards(&frozen)
-	if h.ranksReleaseTime {
-		frozen.releaseTime = h.releaseTime(&frozen)
-	}
 	return &frozen
 }
 
-// WithFrozenAwards returns t with the awards that a cutoff shows, or t itself unless points fall with time. What the
-// cutoff hides must not change them. For example, a solve that was played offline before the freeze, and arrives
-// during it, can show that the team had another clue earlier.
+// WithFrozenAwards returns t with the start and the releases that a cutoff shows, and the awards that follow from them.
+// That is usually t itself. For example, a solve that was played offline before the freeze, and arrives during it, can
+// show that the team had another clue earlier.
 func (h *Ruleset) WithFrozenAwards(t *Team, cutoff fsm.Time) *Team {
-	if !h.HasTimeDecay || cutoff == fsm.Never {
+	var hidden []replacedRelease
+	if t.rare != nil {
+		all := t.rare.replaced
+		hidden = all[sort.Search(len(all), func(i int) bool { return all[i].until >= cutoff }):]
+	}
+	if len(hidden) == 0 && t.StartedAt < cutoff {
 		return t
 	}
 
@@ -98,14 +94,11 @@ func (h *Ruleset) WithFrozenAwards(t *Team, cutoff fsm.Time) *Team {
 	if t.StartedAt >= cutoff {
 		frozen.StartsAt = 0
 	}
-	frozen.Clues = t.Clues.Clone()
-	for _, row := range t.Clues.Rows {
-		if row.Solved && !row.Counts(cutoff) {
-			p := frozen.Clues.Get(uint32(row.Clue)).Recorded()
-			p.Solved = false
-			frozen.Clues.Set(p)
-		}
+	frozen.releases = slices.Clone(t.releases)
+	for _, r := range slices.Backward(hidden) {
+		frozen.SetRelease(r.Release)
 	}
+	frozen.Clues = t.Clues.Clone()
 	h.UpdateAwards(&frozen)
 	return &frozen
 }
@@ -115,7 +108,7 @@ func (h *Ruleset) WithFrozenAwards(t *Team, cutoff fsm.Time) *Team {
 func (t *Team) undoBackdatedMoves(cutoff fsm.Time) {
 	isBackdated := func(c Correction) bool { return c.ByClaim && c.At >= cutoff }
 	moved := map[uint16]bool{}
-	for _, c := range t.Corrections {
+	for _, c := range t.Corrections() {
 		p := t.Clues.Get(uint32(c.Clue))
 		if !isBackdated(c) || moved[c.Clue] || !p.CountsAsClaimed() || p.Accepted.Len() == 0 {
 			continue
@@ -128,5 +121,5 @@ func (t *Team) undoBackdatedMoves(cutoff fsm.Time) {
 		p.Offline = p.ClaimedAt < t.RecordTime(guess)
 		t.Clues.Set(p)
 	}
-	t.Corrections = slices.DeleteFunc(slices.Clone(t.Corrections), isBackdated)
+	t.SetCorrections(slices.DeleteFunc(slices.Clone(t.Corrections()), isBackdated))
 }

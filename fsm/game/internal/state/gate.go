@@ -12,16 +12,16 @@ import (
 	"cairn/fsm/wire"
 )
 
-// Unlock times are derived from the rules, so an edit could lock a clue that a team has already seen. To prevent
+// The rules decide which clues are open, so an edit could lock a clue that a team has got and not answered. To prevent
 // that, a version that changes a clue's gate (its condition, its route, the schedule and, for MinScore, the points)
 // keeps the replaced gate with the time of the change. A clue is unlocked at the first instant at which the gate then
 // in force was open. This covers idle teams and restores, and keeping a gate touches no team.
 //
-// The costs are a walk over a clue's past gates while it is locked, and a limit on their number. A division's rounds
-// are not part of a gate, so changing them can lock a clue again.
+// The costs are a walk over a clue's past gates since the team registered, and a limit on their number. A division's
+// rounds are not part of a gate, so changing them can lock a clue again.
 
 // Limits of the replaced gates that a hunt retains; LimitRevisions enforces a third. Beyond any of them, the oldest
-// revisions are dropped, and a clue that a team had only through them is locked again.
+// revisions are dropped, and a clue that a team had only through them is locked again. Solves keep their times.
 const (
 	MaxRevisions     = 1_000
 	MaxRevisionBytes = 2 << 20 // the newest revision is retained whatever its size
@@ -220,7 +220,7 @@ type gateIndex struct {
 	spreadRoutes map[string][]pastRoute // by round, oldest first
 
 	Cost  UnlockCost   // of all gates
-	costs []UnlockCost // of each revision, with the current one last
+	costs []UnlockCost // of the revisions before each revision, with the current one last
 
 	// Solving or skipping clue n can unlock only the clues in dependents[n] and in
 	// watchers. Both list positions in the rules, in order.
@@ -235,6 +235,7 @@ type gateRef struct {
 	since    fsm.Time // when it replaced the clue's previous gate, or 0
 	revision *revision
 	route    *route         // nil if the clue is on none
+	stop     int            // the position of the clue in route.Stops
 	pauses   fsm.PauseIndex // that its delays exclude
 }
 
@@ -299,10 +300,18 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 
 // add indexes a revision, which must follow those that x has.
 func (x *gateIndex) add(rev *revision, pauses fsm.PauseIndex) {
+	stops := map[uint16]int{}
+	for _, r := range rev.Routes {
+		for i, s := range r.Stops {
+			stops[s.Clue] = i
+		}
+	}
+
 	compiler := condCompiler{condGraph: &x.conds, known: map[condKey]nodeID{}}
 	for i := range rev.Gates {
 		g := &gateRef{gate: &rev.Gates[i], revision: rev}
 		g.route = rev.route(g.Round)
+		g.stop = stops[g.Clue]
 		g.pauses = pauses[:min(int(g.Pauses), len(pauses))]
 		if earlier := x.history[g.Clue]; len(earlier) > 0 {
 			g.since = earlier[len(earlier)-1].revision.Until
@@ -315,6 +324,6 @@ func (x *gateIndex) add(rev *revision, pauses fsm.PauseIndex) {
 	for i := range rev.Routes {
 		cost.Routes += x.routeSteps(&rev.Routes[i])
 	}
-	x.costs = append(x.costs, cost)
+	x.costs = append(x.costs, x.Cost)
 	x.Cost.add(cost)
 }

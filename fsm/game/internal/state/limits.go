@@ -83,12 +83,12 @@ const (
 	teamMemory       = 1100
 	TombstoneMemory  = 400
 	divisionMemory   = 400 // a team may be the only one of its division
-	rareMemory       = 192
+	rareMemory       = 256
 	itemMemory       = 256
 	hintMemory       = 80
 	chargeMemory     = 80
 	purchaseMemory   = 56
-	releaseMemory    = 40
+	releaseMemory    = 20
 	queuedMemory     = 56
 	lateMemory       = 16
 	wrongMemory      = 10
@@ -123,8 +123,8 @@ func (t *Team) EstimateMemory() int64 {
 	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta())) * 5 / 4 // see partition.Grow
 	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
 	n += wrongMemory*len(t.Wrong) + queuedMemory*len(t.Queued()) + purchaseMemory*len(t.Purchases())
-	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections) + RequestMemory*len(t.Retired)
-	n += len(t.Categories()) + releaseMemory*len(t.importedReleases()) + lateMemory*len(t.Late())
+	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections()) + RequestMemory*len(t.Retired)
+	n += len(t.Categories()) + releaseMemory*len(t.releases) + lateMemory*len(t.Late())
 	if t.Division != "" {
 		n += divisionMemory + len(t.Division)
 	}

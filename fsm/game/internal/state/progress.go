@@ -51,6 +51,10 @@ type rareProgress struct {
 	SolvedBy     uint32   // the adjustment that granted the solve, or 0
 	ClaimedAt    fsm.Time // the claimed time of the solve, if it is Offline or met a deadline by it
 
+	// AssumedRelease is what a solve counts from if it precedes the clue's release, as when staff enter results from
+	// paper. It is when the team would have got the clue, or AtStart if it would not: a time of 0 would be unearned.
+	AssumedRelease fsm.Time
+
 	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review
 	Spent     uint32   // journal position, from 1, of the wrong answer after which the team went on; see SpendsAt
 	PendingAt fsm.Time // of the first photo that was queued, whatever became of it; 0 if there was none
@@ -100,7 +104,7 @@ type ProgressRow struct {
 // Bytes of a ProgressRow and of a Progress. They are constants because they affect the results of commands.
 const (
 	rowSize      = 24
-	ProgressSize = 136
+	ProgressSize = 144
 )
 
 // Row returns p's stored form.

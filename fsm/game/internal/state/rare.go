@@ -12,6 +12,7 @@ type rareState struct {
 	queued      []QueuedRecord
 	late        []LateAction
 	wrongTerms  []wrongTerms
+	corrections []Correction
 	packVersion uint64
 	purchases   map[uint32]Purchase // by clue number
 	suspended   []Progress          // see Team.Suspended
@@ -21,7 +22,7 @@ type rareState struct {
 	meta        string
 	opened      fsm.Time
 	joined      fsm.Time
-	releases    map[uint32]fsm.Time // by clue number; see ExportedRelease
+	replaced    []replacedRelease // oldest first
 
 	fastForwards []fastForward // oldest first
 }
@@ -35,6 +36,17 @@ func (t *Team) editRare() *rareState {
 	t.rare = edited
 	return edited
 }
+
+// Corrections returns t's revocations and rejudges, oldest first.
+func (t *Team) Corrections() []Correction {
+	if t.rare == nil {
+		return nil
+	}
+	return t.rare.corrections
+}
+
+// SetCorrections replaces the result of Corrections. It does not affect copies of t.
+func (t *Team) SetCorrections(list []Correction) { t.editRare().corrections = list }
 
 // Categories returns the categories that t was given, including any that the hunt no longer has.
 func (t *Team) Categories() rules.CategorySet {

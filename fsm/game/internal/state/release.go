@@ -1,143 +1,165 @@
 package state
 
-import "cairn/fsm"
+import (
+	"cmp"
+	"slices"
 
-// The criterion ByReleaseTime sums, over a team's solves, the time from the clue's unlock to the solve.
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// A clue's release is the moment at which a team got it. Points that fall with time and the criterion ByReleaseTime
+// count from it. It is recorded in the team's journal, at the latest with the clue's solve, so scoring evaluates no
+// condition. Package game decides when; see rule_release.go.
 //
-// The unlock is the one that the team had, by the gate that was in force at the time; see gate.go. An edit that opens
-// a clue at once therefore counts from the edit, and one that postpones a clue changes nothing for the teams that
-// already have it.
+// A release is an instant or AtStart, and never a duration, because staff may still correct the team's start or declare
+// a pause. It is recorded in every hunt, because an edit may turn on the settings that need it. An organizer's unlock
+// of the clue is a separate fact, so that it can be backdated and undone.
 //
-// Unlocks follow the times of play, but a solve has its counted time; see queued.go. Unless claimed times count, a
+// Releases follow the times of play, but a solve has its counted time; see queued.go. Unless claimed times count, a
 // team that was offline is thus charged until the server received its solve, and never less than with a signal.
 
-// releaseTime returns the microseconds that ByReleaseTime compares. It evaluates the gate of every solved clue.
-func (h *Ruleset) releaseTime(t *Team) (sum fsm.Time) {
-	scorer := h.Scorer(t)
-	for _, row := range t.Clues.Rows {
-		if !row.Ranked || !h.BreaksTies(uint32(row.Clue)) {
-			continue
-		}
+// AtStart is the release of a clue that a team has had from its start, wherever that is moved.
+const AtStart fsm.Time = 0
 
-		// Without a grace period, imported play keeps its negative times; see solveTime.
-		us := scorer.timeSinceUnlock(uint32(row.Clue), row.SolvedAt)
-		if grace := Micros(h.Rules.ReleaseGrace); grace != 0 {
-			us = max(us-grace, 0)
-		}
-		sum += h.truncate(us)
-	}
-	return sum
+// Release says when a team got a clue through a gate or a purchase. At is never if the team has not.
+type Release struct {
+	Clue uint32
+	At   fsm.Time
 }
 
-// releasedAt returns when a gate, a purchase or an organizer unlocked a clue, or never. solvedAt is the time of the
-// solve that is being measured.
-func (u *Unlocks) releasedAt(clue uint16, solvedAt fsm.Time) fsm.Time {
-	if at, imported := u.T.importedReleases()[uint32(clue)]; imported {
+// replacedRelease is the release that a solved clue had until a record of offline play corrected it.
+type replacedRelease struct {
+	Release
+	until fsm.Time
+}
+
+func (t *Team) searchRelease(clue uint32) (int, bool) {
+	return slices.BinarySearchFunc(t.releases, clue, func(r Release, n uint32) int { return cmp.Compare(r.Clue, n) })
+}
+
+// SolveRelease returns the recorded release of a clue that t has solved.
+func (t *Team) SolveRelease(clue uint32) fsm.Time {
+	if i, found := t.searchRelease(clue); found {
+		return t.releases[i].At
+	}
+	return AtStart // this usual case takes no memory
+}
+
+// RecordedRelease returns the release of a clue that t's journal states, or never.
+func (h *Ruleset) RecordedRelease(t *Team, clue uint32) fsm.Time {
+	if i, played := t.Clues.Search(clue); played && t.Clues.Rows[i].Solved {
+		return t.SolveRelease(clue)
+	}
+	i, found := t.searchRelease(clue)
+	if !found {
+		return fsm.Never
+	}
+
+	// If the start was postponed past the release, the team's timers begin again, and it gets the clue anew.
+	at := t.releases[i].At
+	if at != AtStart && at < h.notBefore(t) {
+		return fsm.Never
+	}
+	return at
+}
+
+// SetRelease stores a release.
+func (t *Team) SetRelease(r Release) {
+	i, found := t.searchRelease(r.Clue)
+	if found {
+		t.releases[i] = r
+		return
+	}
+	t.AddWork(releaseMemory * (len(t.releases) - i) / BytesPerWork)
+	t.releases = slices.Insert(partition.Grow(t.releases, 1), i, r)
+}
+
+// CorrectRelease is SetRelease for a record of the given time, whose effect on a solve a freeze may have to hide.
+func (t *Team) CorrectRelease(r Release, at fsm.Time) {
+	if t.Progress(r.Clue).Solved {
+		rare := t.editRare()
+		rare.replaced = append(rare.replaced, replacedRelease{Release{r.Clue, t.SolveRelease(r.Clue)}, at})
+		t.Retained += 2 * releaseMemory
+	}
+	t.SetRelease(r)
+}
+
+// HasReleaseFrom reports whether a recorded release of t is at or after a time.
+func (t *Team) HasReleaseFrom(at fsm.Time) bool {
+	return slices.ContainsFunc(t.releases, func(r Release) bool { return r.At >= at })
+}
+
+// Release returns when the team got a clue: as recorded, or else as Evaluate finds.
+func (u *Unlocks) Release(clue uint32, now fsm.Time) fsm.Time {
+	if at := u.H.RecordedRelease(u.T, clue); at != fsm.Never {
 		return at
 	}
+	return u.Evaluate(clue, now)
+}
 
-	// If the gate was open when the team registered, the clue counts from when its condition began to hold. Otherwise
-	// a team could solve what others have passed on, and register afterwards; and the play of an import, which precedes
-	// the registration, would take no time. Edits from before then are ignored, because a partition has none from
-	// before its first team.
-	at, g := u.firstOpenGate(clue, false)
-	if at == u.T.Admitted(u.H) {
-		at = u.opensFrom(g, 0)
+// Evaluate returns the release that follows from a clue's gates and the team's present state, without regard to a
+// recorded release. It is never unless the team has the clue by now.
+func (u *Unlocks) Evaluate(clue uint32, now fsm.Time) fsm.Time {
+	at, g := u.firstOpenGate(uint16(clue), false)
+	switch {
+	case at > now:
+		at = fsm.Never
+	case at == max(u.start(g), u.T.Admitted(u.H)):
+		// The gate was open as soon as the team could play, so the clue counts from when its condition began to hold.
+		// Otherwise a team could solve what others have passed on, and register afterwards; and the play of an import,
+		// which precedes the registration, would take no time. Edits from before then are ignored, because a partition
+		// has none from before its first team.
+		at = u.opensFrom(g, AtStart)
 	}
 
-	// A rejudge dates a solve back to its guess, and with it the unlock of the next clue. The team must not lose that
-	// clue's points for the time in which it could not see it. The earlier unlock stays if the solve precedes the later
-	// one, as for a code that was scanned while its clue was locked. It also stays in a hunt with fixed points, where
-	// the times of the two clues keep their sum.
-	if u.H.HasTimeDecay {
-		if wentOn := u.wentOnAt(at); wentOn <= solvedAt {
-			at = wentOn
-		}
-	}
-
-	if p := u.T.Progress(uint32(clue)); p.Forced {
-		at = min(at, p.ForcedAt)
-	}
-	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought {
+	if purchase, bought := u.T.Purchases()[clue]; bought {
 		at = min(at, purchase.At)
 	}
 	return at
 }
 
-// wentOnAt returns when the team really got what a guess at a time has unlocked. That is the same time, unless only
-// a rejudge has made the guess a solve.
-func (u *Unlocks) wentOnAt(played fsm.Time) fsm.Time {
-	if u.wentOn == nil && len(u.T.Corrections) > 0 {
-		CountSteps(len(u.T.Corrections))
-		u.wentOn = map[fsm.Time]fsm.Time{}
-		for _, c := range u.T.Corrections {
-			if c.Guess != 0 { // the solve that it replaced may itself be due to a rejudge
-				u.wentOn[u.T.PlayTime(c.Guess)] = max(c.WentOnAt, u.wentOn[c.WentOnAt])
-			}
-		}
+// ShownUnlock returns the time that a team's view shows for the unlock of a clue, given the result of Unlocks.At.
+func (h *Ruleset) ShownUnlock(t *Team, p *Progress, evaluated fsm.Time) fsm.Time {
+	released := h.RecordedRelease(t, p.Clue)
+	if released == fsm.Never {
+		return evaluated
 	}
-	return max(played, u.wentOn[played])
+	return max(min(released, t.forcedAt(p.Clue), p.DoneAt(t)), h.firstPlay(t))
 }
 
-// WentOnBy returns when t solved, skipped or spent a clue, or now if it has not.
-func (t *Team) WentOnBy(clue uint32, now fsm.Time) fsm.Time {
-	return min(t.Progress(clue).doneAt(t), now)
+// forcedAt returns when an organizer unlocked a clue for t, or never.
+func (t *Team) forcedAt(clue uint32) fsm.Time {
+	if i, found := t.Clues.searchOverflow(clue); found && t.Clues.overflow[i].Forced {
+		return t.Clues.overflow[i].ForcedAt
+	}
+	return fsm.Never
 }
 
-// ExportedRelease returns the unlock that an archive must state for a solve, or 0 if the installed rules give it.
-// An archive has only the last version of the hunt, so a copy could not derive an unlock by an earlier gate.
-func (u *Unlocks) ExportedRelease(clue uint32) fsm.Time {
-	if at, imported := u.T.importedReleases()[clue]; imported {
-		return at
-	}
-	p := u.T.Progress(clue)
-	if !u.H.UsesUnlockTimes || len(u.H.Durable.Revisions) == 0 || !p.Solved {
-		return 0
+// timeToSolve returns the unpaused microseconds from a release to p.SolvedAt. The caller rounds them to the hunt's
+// precision. They are negative only for imported play that precedes the opening.
+func (h *Ruleset) timeToSolve(t *Team, p *Progress, released fsm.Time) fsm.Time {
+	from := min(released, t.forcedAt(p.Clue))
+	if from > p.SolvedAt {
+		from = p.AssumedRelease
 	}
 
-	const beforeAnyStart = 1 // such a clue counts from the team's start
-	if at := u.releasedAt(uint16(clue), p.SolvedAt); at <= p.SolvedAt {
-		return max(at, beforeAnyStart)
+	// A clue counts from the team's start at the earliest.
+	us := h.exactSolveTime(t, p.SolvedAt)
+	if from != AtStart && from <= p.SolvedAt {
+		us = min(us, h.Rules.Pauses.Between(from, p.SolvedAt))
 	}
-	return beforeAnyStart
+	return us
 }
 
-// ImportRelease records a result of ExportedRelease other than 0.
-func (t *Team) ImportRelease(clue uint32, at fsm.Time) {
-	if t.importedReleases() == nil {
-		t.editRare().releases = map[uint32]fsm.Time{}
-	}
-	t.rare.releases[clue] = at
-}
+// releaseTime returns the microseconds that t's solve of a clue adds to ByReleaseTime.
+func (h *Ruleset) releaseTime(t *Team, clue uint32) fsm.Time {
+	p := t.Progress(clue)
+	us := h.timeToSolve(t, &p, t.SolveRelease(clue))
 
-func (t *Team) importedReleases() map[uint32]fsm.Time {
-	if t.rare == nil {
-		return nil
+	// Without a grace period, imported play keeps its negative times; see solveTime.
+	if grace := Micros(h.Rules.ReleaseGrace); grace != 0 {
+		us = max(us-grace, 0)
 	}
-	return t.rare.releases
-}
-
-// visibleReleaseTime is releaseTime for the solves that a freeze shows; see VisibleTotal.
-func (h *Ruleset) visibleReleaseTime(visible, whole *Team) fsm.Time {
-	// The sum does not depend on the values of clues, so most queries can use the one that is stored.
-	var hidden []uint32
-	for _, row := range whole.Clues.Rows {
-		if _, shown := visible.Clues.Search(uint32(row.Clue)); row.Solved && !shown {
-			hidden = append(hidden, uint32(row.Clue))
-		}
-	}
-	if hidden == nil && visible.StartsAt == whole.StartsAt {
-		return whole.releaseTime
-	}
-
-	// Skips and pending photos unlock clues too, and visible lacks their rows. A hidden solve must unlock nothing,
-	// although it may have been played offline before the freeze.
-	frozen := *visible
-	frozen.Clues = whole.Clues.Clone()
-	for _, clue := range hidden {
-		p := frozen.Clues.Get(clue).Recorded()
-		p.Solved = false
-		frozen.Clues.Set(p)
-	}
-	return h.releaseTime(&frozen)
+	return h.truncate(us)
 }

@@ -44,11 +44,33 @@ func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
 		if i >= open {
 			times[s.Clue] = passed[i-open]
 		}
-		at := min(t.countedProgress(uint32(s.Clue)).passedAt(t), cmp.Or(s.Closes, fsm.Never))
+		at := s.passedAt(t)
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)
 	}
 	return times
+}
+
+// passedAt returns when a stop ceased to be pending for t, or never.
+func (s Stop) passedAt(t *Team) fsm.Time {
+	return min(t.countedProgress(uint32(s.Clue)).passedAt(t), cmp.Or(s.Closes, fsm.Never))
+}
+
+// heldBack reports whether the few stops before stop i suffice to show that a fixed route had not released it to t by
+// a time. That is the usual case for a past route, which then needs no releaseTimes.
+func (r *route) heldBack(t *Team, i int, by fsm.Time) bool {
+	const lookBack = 6
+	if r.Spread {
+		return false
+	}
+
+	pending := 0
+	for j := i - 1; j >= max(i-lookBack, 0) && pending < r.Open; j-- {
+		if r.Stops[j].passedAt(t) > by {
+			pending++
+		}
+	}
+	return pending == r.Open
 }
 
 // Order returns the stops in t's order.

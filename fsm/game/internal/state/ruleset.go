@@ -28,7 +28,6 @@ type Ruleset struct {
 	usesKeys       bool
 
 	ranksReleaseTime bool
-	UsesUnlockTimes  bool // see rules.Hunt.UsesUnlockTimes
 	HasTimeDecay     bool // see rules.Hunt.HasTimeDecay
 
 	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. It is nil between commands, because queries
@@ -68,7 +67,6 @@ func (h *Ruleset) IndexRules() {
 	h.Scoring = h.newScoring()
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
 	h.ranksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
-	h.UsesUnlockTimes = h.Rules.UsesUnlockTimes()
 	h.HasTimeDecay = h.Rules.HasTimeDecay()
 	h.Durable.NoTieBreak = h.cluesWithoutTieBreak()
 	h.usesKeys = h.Rules.UsesKeys()

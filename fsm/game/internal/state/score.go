@@ -89,11 +89,6 @@ type Correction struct {
 	// ByClaim means that a queued guess has moved the solve of Clue from PlayAt to an earlier time.
 	ByClaim bool
 	Clue    uint16
-
-	// Guess is the journal position, from 1, of the guess that a rejudge has made a solve, or 0. WentOnAt is then when
-	// the team really got past its clue: at its earlier solve or skip, or else at the rejudge. See release.go.
-	Guess    uint32
-	WentOnAt fsm.Time
 }
 
 // Totals summarize the events of a team that count.
@@ -108,7 +103,7 @@ type Totals struct {
 	lastTimed   fsm.Time // of such a solve; 0 if there is none
 	lastScore   fsm.Time // of the team's play that raised its score
 	solveTime   fsm.Time // microseconds from its start to each; 0 unless that ranks
-	releaseTime fsm.Time // likewise from each clue's unlock. AddSolve does not update it
+	releaseTime fsm.Time // likewise from each clue's release
 }
 
 // AddSolve adds a solve of t to sum.
@@ -131,6 +126,9 @@ func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {
 	if h.ranksSolveTime {
 		sum.solveTime += h.solveTime(t, p.SolvedAt)
 	}
+	if h.ranksReleaseTime {
+		sum.releaseTime += h.releaseTime(t, uint32(p.Clue))
+	}
 }
 
 // AddCharge adds what is due for a charge of t to sum.
@@ -144,29 +142,12 @@ func (h *Ruleset) AddCharge(sum *Totals, t *Team, c Charge) {
 
 // Total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
-	sum := h.totalWithoutReleaseTime(t, cutoff)
-	if h.ranksReleaseTime {
-		sum.releaseTime = h.releaseTime(t)
-	}
-	return sum
-}
-
-// VisibleTotal is Total for visible, a copy of whole whose table has only the solves that a cutoff shows.
-func (h *Ruleset) VisibleTotal(visible, whole *Team, cutoff fsm.Time) Totals {
-	sum := h.totalWithoutReleaseTime(visible, cutoff)
-	if h.ranksReleaseTime {
-		sum.releaseTime = h.visibleReleaseTime(visible, whole)
-	}
-	return sum
-}
-
-func (h *Ruleset) totalWithoutReleaseTime(t *Team, cutoff fsm.Time) Totals {
-	CountSteps(t.Clues.Len() + len(t.Corrections))
+	CountSteps(t.Clues.Len() + len(t.Corrections()))
 	sum := Totals{Score: t.AdjustedPoints, penalty: t.AdjustedTime, ChangedAt: t.CorrectedAt}
 	for _, row := range t.Clues.Rows {
 		h.AddSolve(&sum, t, row)
 	}
-	for _, c := range t.Corrections {
+	for _, c := range t.Corrections() {
 		if c.PlayAt < cutoff {
 			sum.ChangedAt = max(sum.ChangedAt, c.At)
 		}

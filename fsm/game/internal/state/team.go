@@ -62,6 +62,7 @@ type Team struct {
 
 	CodeStrikes, LastCodeStrike uint32 // as in Progress, of codes that belong to no unlocked clue
 
+	releases    []Release // ordered by clue number; see SolveRelease
 	Hints       map[HintKey]struct{}
 	Charges     []Charge // except for wrong answers
 	Wrong       []WrongAnswer
@@ -71,7 +72,25 @@ type Team struct {
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds
 	CorrectedAt    fsm.Time // when an organizer last changed the points or the start
-	Corrections    []Correction
+}
+
+// Clone returns a copy of t that is in no index. Guesses, hints, skips and repairs can be folded into the copy without
+// changing t, so it shares nothing that their events modify.
+func (t *Team) Clone() *Team {
+	c := *t
+	c.Unindexed = true
+	c.Journal = t.Journal.Clone()
+	c.Clues = t.Clues.Clone()
+	c.releases = slices.Clone(t.releases)
+	c.Items = slices.Clone(t.Items)
+	c.Charges = slices.Clone(t.Charges)
+	c.Wrong = slices.Clone(t.Wrong)
+	c.Adjustments = slices.Clone(t.Adjustments)
+	c.Hints = make(map[HintKey]struct{}, len(t.Hints))
+	for key := range t.Hints {
+		c.Hints[key] = struct{}{}
+	}
+	return &c // those events only append to the lists of rareState, beyond the elements of t
 }
 
 // Competes reports whether t counts for statistics, values and bonuses.

@@ -12,8 +12,9 @@ import (
 )
 
 // Unlocks computes when one team unlocks each clue if it does nothing more. A clue is
-// unlocked at time now if that time is not later. The times are never stored: they are
-// a function of the team's state and of the hunt's past and current gates.
+// unlocked at time now if that time is not later. The times are a function of the team's
+// state and of the hunt's past and current gates. They decide what the team can play. Scores use
+// recorded times instead; see release.go.
 //
 // Evaluating all clues takes time nearly linear in the size of the gates; see UnlockCost.
 //
@@ -27,8 +28,7 @@ type Unlocks struct {
 	times    []fsm.Time // of the nodes in condGraph.stored
 	released map[*route]map[uint16]fsm.Time
 	scores   map[*Scoring][]ScoreAt
-	solves   []fsm.Time            // sorted; includes skips
-	wentOn   map[fsm.Time]fsm.Time // see wentOnAt
+	solves   []fsm.Time // sorted; includes skips
 }
 
 // At returns when the team unlocks clue i of the rules, or never.
@@ -44,10 +44,7 @@ func (u *Unlocks) earliest(clue uint16) fsm.Time {
 
 // reached is earliest without regard to the clue's own solve or skip.
 func (u *Unlocks) reached(clue uint16) fsm.Time {
-	at := fsm.Never
-	if p := u.T.Progress(uint32(clue)); p.Forced {
-		at = p.ForcedAt
-	}
+	at := u.T.forcedAt(uint32(clue))
 	if purchase, bought := u.T.Purchases()[uint32(clue)]; bought && u.T.Counts(uint32(clue)) {
 		at = min(at, purchase.At)
 	}
@@ -94,7 +91,18 @@ func (u *Unlocks) gates(clue uint16) []*gateRef {
 	if u.CurrentOnly && len(gates) > 0 {
 		return gates[len(gates)-1:]
 	}
-	return gates
+	return inForceFrom(gates, u.T.Admitted(u.H))
+}
+
+// inForceFrom returns the gates of a clue that were not replaced before a time.
+func inForceFrom(gates []*gateRef, at fsm.Time) []*gateRef {
+	switch n := len(gates); {
+	case n == 0 || gates[0].revision.Until >= at:
+		return gates
+	case gates[n-1].since < at:
+		return gates[n-1:]
+	}
+	return gates[sort.Search(len(gates), func(i int) bool { return gates[i].revision.Until >= at }):]
 }
 
 // opensInForce returns the first time at which a gate was open while it applied, or never.
@@ -115,6 +123,10 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 	if g.route == nil || at == fsm.Never || at > g.revision.Until {
 		return at
 	}
+	if g.revision.Until != fsm.Never && g.route.heldBack(u.T, g.stop, g.revision.Until) {
+		return fsm.Never
+	}
+
 	if u.released == nil {
 		u.released = map[*route]map[uint16]fsm.Time{}
 	}
@@ -290,10 +302,10 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 }
 
 // doneAt returns when t solved, skipped or spent a clue. It is never if it has not, or if the clue does not count.
-func (t *Team) doneAt(clue uint32) fsm.Time { return t.countedProgress(clue).doneAt(t) }
+func (t *Team) doneAt(clue uint32) fsm.Time { return t.countedProgress(clue).DoneAt(t) }
 
-// doneAt is Team.doneAt for a progress of t, whether or not its clue counts.
-func (p Progress) doneAt(t *Team) fsm.Time {
+// DoneAt is Team.doneAt for a progress of t, whether or not its clue counts.
+func (p Progress) DoneAt(t *Team) fsm.Time {
 	at := fsm.Never
 	if p.Solved {
 		at = p.PlayedAt()
@@ -308,17 +320,18 @@ func (p Progress) doneAt(t *Team) fsm.Time {
 }
 
 // passedAt returns when the clue stopped holding up a route of t, or never. A photo need not have been judged.
-func (p Progress) passedAt(t *Team) fsm.Time { return min(p.doneAt(t), cmp.Or(p.PendingAt, fsm.Never)) }
+func (p Progress) passedAt(t *Team) fsm.Time { return min(p.DoneAt(t), cmp.Or(p.PendingAt, fsm.Never)) }
 
 // UnlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
 // should share one Unlocks instead.
 func (h *Ruleset) UnlockedAt(t *Team, i int) fsm.Time { return (&Unlocks{H: h, T: t}).At(i) }
 
 // UnlockedBy returns the numbers of the other clues that would be newly unlocked at time
-// now if p, a solve or a skip, replaced t's progress on its clue. They are in the hunt's order.
-func (h *Ruleset) UnlockedBy(t *Team, p Progress, now fsm.Time) (numbers []uint32) {
+// now if p, a solve or a skip, replaced the team's progress on its clue. They are in the hunt's order.
+func (u *Unlocks) UnlockedBy(p Progress, now fsm.Time) (numbers []uint32) {
+	h, t := u.H, u.T
 	candidates := slices.Concat(h.Gates.dependents[p.Clue], h.Gates.watchers)
-	if len(candidates) == 0 {
+	if len(candidates) == 0 || h.firstPlay(t) > now {
 		return nil
 	}
 	slices.Sort(candidates)
@@ -326,14 +339,27 @@ func (h *Ruleset) UnlockedBy(t *Team, p Progress, now fsm.Time) (numbers []uint3
 	changed := *t
 	changed.Clues = t.Clues.Clone()
 	changed.Clues.Set(p)
-	before := Unlocks{H: h, T: t}
 	after := Unlocks{H: h, T: &changed}
+
+	// Play cannot open a gate that was replaced before it. The past gates are therefore evaluated only for the few clues
+	// that seem to be new.
+	played := min(p.DoneAt(t), t.doneAt(p.Clue))
 	for _, j := range slices.Compact(candidates) {
-		if n := h.Numbers[j]; n != p.Clue && after.At(int(j)) <= now && before.At(int(j)) > now {
+		n := h.Numbers[j]
+		gates := inForceFrom(u.gates(uint16(n)), played)
+		if n != p.Clue && after.anyOpen(gates, now) && !u.anyOpen(gates, now) && u.At(int(j)) > now {
 			numbers = append(numbers, n)
 		}
 	}
 	return numbers
+}
+
+// anyOpen reports whether one of the gates has unlocked its clue by now.
+func (u *Unlocks) anyOpen(gates []*gateRef, now fsm.Time) bool {
+	return slices.ContainsFunc(gates, func(g *gateRef) bool {
+		u.H.count(1)
+		return !g.Priced && u.opensInForce(g) <= now
+	})
 }
 
 // Playable returns the index of a clue that t has unlocked. Only an organizer
@@ -353,7 +379,8 @@ func (h *Ruleset) Playable(t *Team, id fsm.ClueID, generation uint32, now fsm.Ti
 // isUnlocked reports whether UnlockedAt is not later than now.
 func (h *Ruleset) isUnlocked(t *Team, i int, now fsm.Time) bool {
 	// An open gate suffices, and most guesses are at such a clue. They need no look at the other ways to get a clue,
-	// such as a purchase or an organizer's unlock.
+	// such as a past gate, a purchase or an organizer's unlock.
 	u := Unlocks{H: h, T: t}
-	return max(u.firstOpen(uint16(h.Numbers[i]), false), h.firstPlay(t)) <= now || u.At(i) <= now
+	gateIsOpen := h.firstPlay(t) <= now && u.anyOpen(inForceFrom(u.gates(uint16(h.Numbers[i])), now), now)
+	return gateIsOpen || u.At(i) <= now
 }

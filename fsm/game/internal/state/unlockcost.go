@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"sort"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -16,8 +17,6 @@ const (
 
 	// ScoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
 	ScoringSteps = 1024
-	// bytesPerScoringStep estimates the histories of all teams' scores from the teams' memory.
-	bytesPerScoringStep = 32
 )
 
 // UnlockCost is the most work that evaluating some gates takes for one team, by its cause.
@@ -39,22 +38,24 @@ func UnlockCostOf(r *rules.Hunt) UnlockCost {
 }
 
 // CurrentCost returns the part of Cost that the installed rules cause.
-func (x *gateIndex) CurrentCost() UnlockCost { return x.costs[len(x.costs)-1] }
+func (x *gateIndex) CurrentCost() UnlockCost { return x.Cost.minus(x.costs[len(x.costs)-1]) }
 
-// PastCost returns the part of Cost that the past revisions cause.
-func (x *gateIndex) PastCost() (cost UnlockCost) {
-	for _, revision := range x.costs[:len(x.costs)-1] {
-		cost.add(revision)
+// CostFor returns the part of Gates.Cost that applies to t. Gates that were replaced before it registered cost nothing,
+// except that Unlocks.settle visits the anchored conditions of all revisions.
+func (h *Ruleset) CostFor(t *Team) UnlockCost {
+	past := h.Durable.Revisions
+	skipped := h.Gates.costs[sort.Search(len(past), func(i int) bool { return past[i].Until >= t.Admitted(h) })]
+	if skipped.Anchored > 0 {
+		return h.Gates.Cost
 	}
-	return cost
+	return h.Gates.Cost.minus(skipped)
 }
 
 // LimitRevisions drops the oldest past revisions until the cost of the others fits.
 func (h *Ruleset) LimitRevisions(fits func(UnlockCost) bool) {
 	past := h.Durable.Revisions
-	var kept UnlockCost
 	for i := range slices.Backward(past) {
-		if kept.add(h.Gates.costs[i]); !fits(kept) {
+		if kept := h.Gates.costs[len(past)].minus(h.Gates.costs[i]); !fits(kept) {
 			h.Durable.Revisions = append([]revision(nil), past[i+1:]...) // nil if empty, as after a restore
 			h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current)
 			return
@@ -72,11 +73,6 @@ func (c UnlockCost) StepsFor(t *Team) int {
 	return c.Conditions + c.Anchored + c.Routes + c.Scorings*t.ScoreHistorySteps()
 }
 
-// StepsForAll returns the cost for a number of teams that together take the given bytes of memory.
-func (c UnlockCost) StepsForAll(teams int, memory int64) int {
-	return teams*(c.Conditions+c.Anchored+c.Routes) + c.Scorings*int(memory/bytesPerScoringStep)
-}
-
 // ScoreHistorySteps returns what each revision with a MinScore condition costs for t.
 func (t *Team) ScoreHistorySteps() int {
 	return changeSteps * (t.Clues.Len() + len(t.Charges) + len(t.Wrong) + len(t.Adjustments))
@@ -87,6 +83,11 @@ func (c *UnlockCost) add(other UnlockCost) {
 	c.Anchored += other.Anchored
 	c.Routes += other.Routes
 	c.Scorings += other.Scorings
+}
+
+func (c UnlockCost) minus(other UnlockCost) UnlockCost {
+	c.add(UnlockCost{-other.Conditions, -other.Anchored, -other.Routes, -other.Scorings})
+	return c
 }
 
 // addNode adds a node to the cost of one revision.

@@ -1,0 +1,256 @@
+package game
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// A team can get a clue without any command, as when a timer ends. The release is therefore recorded later, while the
+// clue's gates still give the true time. Three kinds of records do that:
+//
+//   - A solve has the release of its clue.
+//   - A repair changes the past that the gates are evaluated on, so it records each release that it would falsify. For
+//     example, a team solves a at 10:08, which opens b, and staff then date that solve back to 10:00. Their record
+//     states that the team got b at 10:08. If b was still locked, it states that the team gets b now.
+//   - Offline play shows what really happened, in whatever order the phones return. It alone corrects recorded releases.
+//
+// An edit needs no record, because the hunt keeps the gates that it replaces; see gate.go in package state.
+
+func init() {
+	registerEvent[released](eventKind{number: 26, name: "released"})
+}
+
+// completeRecord adds to a decided record of t the releases that it must state, and the score after it.
+func (h *hunt) completeRecord(t *state.Team, rec *record) {
+	h.setScoreAfter(t, rec)
+	if len(rec.events) == 0 {
+		return
+	}
+
+	// Only a test team has clues before a hunt is first opened.
+	beforePlay := h.IsDraftFor(t) && !t.Retention.Played
+	isRepair := find[*submitted](rec) == nil && kindOfEvent(rec.events[0]).repair && !beforePlay
+	if !isRepair && !h.mayCorrectReleases(t, rec) {
+		return
+	}
+	after := h.teamAfter(t, rec)
+	if after == nil {
+		return // the journal is full, so the command is about to be rejected
+	}
+
+	change := h.compareUnlocks(t, after, rec.at)
+	for _, clue := range h.Numbers {
+		at := h.RecordedRelease(after, clue)
+		r := state.Release{Clue: clue, At: at}
+		switch solved := t.Progress(clue).Solved || rec.solves(clue); {
+		case isRepair && !solved:
+			r.At = change.afterRepair(clue, at)
+		case !isRepair && (solved || at != fsm.Never) && !rec.solves(clue):
+			r.At = change.afterPlay(clue, at)
+		}
+		if r.At != at {
+			rec.addRelease(r)
+			after.SetRelease(r)
+		}
+	}
+
+	// A corrected release changes the worth of an earlier solve, as does a backdated unlock or another start.
+	if h.HasTimeDecay {
+		h.ScoreSolves(after)
+		after.Totals = h.Total(after, fsm.Never)
+		rec.score = h.Score(after)
+	}
+}
+
+// mayCorrectReleases reports whether rec is play that precedes a recorded release. The queue of a team's only phone is
+// in the order of play, and needs no corrections.
+func (h *hunt) mayCorrectReleases(t *state.Team, rec *record) bool {
+	action, claims := findClaim(rec)
+	if !claims || h.tags(rec)&TagProgress == 0 {
+		return false
+	}
+	played := action.queued.PlayTime(rec.at)
+	return played < rec.at && t.HasReleaseFrom(played)
+}
+
+// teamAfter returns a copy of t with the events of rec, but with the old totals. It is nil if the journal is full.
+func (h *hunt) teamAfter(t *state.Team, rec *record) *state.Team {
+	h.scratch.steps += cloneSteps(t)
+	after := t.Clone()
+	if after.Journal.AppendReserved(0, "", marshal(rec)) != nil {
+		return nil
+	}
+	for _, e := range rec.events {
+		if err := e.fold(h, after, rec.at); err != nil {
+			panic("game: folding a decided record: " + err.Error())
+		}
+	}
+	return after
+}
+
+// unlockChange has the unlocks of a team before and after a command at time now.
+type unlockChange struct {
+	before, after state.Unlocks
+	now           fsm.Time
+}
+
+func (h *hunt) compareUnlocks(before, after *state.Team, now fsm.Time) *unlockChange {
+	return &unlockChange{state.Unlocks{H: &h.Ruleset, T: before}, state.Unlocks{H: &h.Ruleset, T: after}, now}
+}
+
+// afterRepair returns the release to record for an unsolved clue, given the recorded release. Either may be never.
+func (c *unlockChange) afterRepair(clue uint32, recorded fsm.Time) fsm.Time {
+	if recorded < c.now {
+		return recorded
+	}
+
+	before := c.before.Evaluate(clue, c.now)
+	after := c.after.Evaluate(clue, c.now)
+	switch {
+	case recorded != fsm.Never && after == fsm.Never:
+		// A move to another division has several records. No team has seen a clue that was open only between them.
+		return fsm.Never
+	case recorded != fsm.Never, before == after:
+		return recorded
+	case before != fsm.Never:
+		return before
+	case after == state.AtStart && c.before.H.Start(c.before.T) > c.now: // staff say that the team has already started
+		return state.AtStart
+	}
+	return c.now
+}
+
+// afterPlay returns a recorded release as offline play corrects it.
+func (c *unlockChange) afterPlay(clue uint32, recorded fsm.Time) fsm.Time {
+	before := c.before.Evaluate(clue, c.now)
+	after := c.after.Evaluate(clue, c.now)
+	switch {
+	case recorded == before: // it can also move forward, if the price of a hint delays an unlock by score
+		return after
+	case after < before: // a repair has made the gates disagree with the record, so only an earlier time is evidence
+		return min(recorded, after)
+	}
+	return recorded
+}
+
+// correct applies afterPlay to the releases that rec states. It is for a rewrite that has changed times of play.
+func (c *unlockChange) correct(rec *record) {
+	if e := find[*solved](rec); e != nil {
+		e.releasedAt = c.afterPlay(e.clue, e.releasedAt)
+	}
+	if e := find[*released](rec); e != nil {
+		for i, r := range e.list {
+			e.list[i].At = c.afterPlay(r.Clue, r.At)
+		}
+	}
+}
+
+// editRecords replaces the new journal by a copy in which edit has changed each record. Positions count from 1.
+func (w *rewrite) editRecords(edit func(seq int, rec *record)) *fsm.Error {
+	var edited partition.Journal
+	for i, stored := range recordsOf(&w.journal) {
+		rec := mustDecode(stored)
+		edit(i+1, rec)
+		if err := edited.AppendReserved(stored.Kind, string(stored.Key), marshal(rec)); err != nil {
+			return err
+		}
+	}
+	w.journal = edited
+	return nil
+}
+
+// addPastReleases adds to the last record of an export the releases of unsolved clues that follow only from past gates.
+// An archive has only the last version of the hunt.
+func (h *hunt) addPastReleases(t *state.Team, last *record, now fsm.Time) {
+	actual := state.Unlocks{H: &h.Ruleset, T: t}
+	inCopy := state.Unlocks{H: &h.Ruleset, T: t, CurrentOnly: true}
+	for _, clue := range h.Numbers {
+		if t.Progress(clue).Solved || h.RecordedRelease(t, clue) != fsm.Never {
+			continue
+		}
+		if at := actual.Evaluate(clue, now); at != fsm.Never && at != inCopy.Evaluate(clue, now) {
+			last.addRelease(state.Release{Clue: clue, At: at})
+		}
+	}
+}
+
+func (rec *record) solves(clue uint32) bool {
+	e := find[*solved](rec)
+	return e != nil && e.clue == clue
+}
+
+func (rec *record) addRelease(r state.Release) {
+	e := find[*released](rec)
+	if e == nil {
+		e = new(released)
+		rec.events = append(rec.events, e)
+	}
+	e.list = append(e.list, r)
+}
+
+// released is the event that states when the team got some clues. It is the last of its record. It unlocks nothing.
+type released struct{ list []state.Release }
+
+func (e *released) code(c *wire.Codec) {
+	wire.List(c, &e.list, anyLength, func(c *wire.Codec, r *state.Release) {
+		wire.Unsigned(c, &r.Clue)
+		wire.Signed(c, &r.At)
+	})
+}
+
+func (e *released) fields(f *field.Walker) {
+	type clueRelease struct {
+		Clue   fsm.ClueID `json:"clue"`
+		At     fsm.Time   `json:"released_at,omitempty"`
+		Locked bool       `json:"locked,omitempty"`
+	}
+	show := func(r state.Release) clueRelease {
+		at, locked := splitRelease(r.At)
+		return clueRelease{f.ClueID(r.Clue), at, locked}
+	}
+	store := func(r clueRelease) state.Release {
+		f.Require("clues", fsm.ValidID(string(r.Clue)) && 0 <= r.At && r.At <= rules.MaxTime)
+		return state.Release{Clue: f.Number(r.Clue), At: joinRelease(r.At, r.Locked)}
+	}
+	field.Elements(f, "clues", &e.list, show, store)
+}
+
+// splitRelease returns a release as archives have it, which cannot write never as a time. joinRelease is its inverse.
+func splitRelease(release fsm.Time) (at fsm.Time, locked bool) {
+	if release == fsm.Never {
+		return 0, true
+	}
+	return release, false
+}
+
+func joinRelease(at fsm.Time, locked bool) fsm.Time {
+	if locked {
+		return fsm.Never
+	}
+	return at
+}
+
+func (*released) points() int64 { return 0 }
+
+func (e *released) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	for _, r := range e.list {
+		if err := h.CheckClues(r.Clue); err != nil {
+			return err
+		}
+		t.CorrectRelease(r, at)
+	}
+	return nil
+}
+
+func (*released) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (e *released) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	for i := range e.list {
+		retimeOptional(&e.list[i].At, move)
+	}
+}
