@@ -73,7 +73,7 @@ func restAuditRecord(r *audit.Record) rest.AuditRecord {
 		Action: r.Action,
 		Hunt:   r.Hunt.ID,
 		Target: r.Target,
-		Detail: r.Detail,
+		Detail: audit.Details(r.Detail, audit.Flag(r.Confirmed, "confirmed")),
 		Count:  r.Count,
 		LastAt: r.Last,
 	}

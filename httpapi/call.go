@@ -93,6 +93,16 @@ func (c *call) parse(params, body any) (err error) {
 		}
 	}
 
+	if c.Route.Confirmable {
+		switch c.R.URL.Query().Get(rest.ConfirmParam) {
+		case "", "false":
+		case "true":
+			c.session.Confirm()
+		default:
+			return problem.Invalid(rest.ConfirmParam, "must be true or false")
+		}
+	}
+
 	return c.DecodeBody(body)
 }
 

@@ -72,23 +72,9 @@ func previewResults(c *call, _ rest.HuntPath, in rest.NewResultsPreview) (*rest.
 	}
 
 	return &rest.ResultsPreview{
-		Places:       show.List(preview.Places[:min(len(preview.Places), rest.MaxPreviewRows)], restPlaceChange),
+		Places:       append([]rest.PlaceChange{}, preview.Places[:min(len(preview.Places), rest.MaxPreviewRows)]...),
 		TotalPlaces:  len(preview.Places),
 		Changes:      show.List(preview.Changes[:min(len(preview.Changes), rest.MaxPreviewRows)], c.restRejudgeChange),
 		TotalChanges: len(preview.Changes),
 	}, nil
-}
-
-func restPlaceChange(c *standings.PlaceChange) rest.PlaceChange {
-	place := func(r standings.Result) rest.Place {
-		return rest.Place{
-			Rank:         r.Rank,
-			Division:     r.Division,
-			DivisionRank: r.DivisionRank,
-			Status:       r.Status,
-			Score:        r.Score,
-			Solves:       r.Solves,
-		}
-	}
-	return rest.PlaceChange{Team: c.After.Team, Name: c.After.Name, Before: place(c.Before), After: place(c.After)}
 }

@@ -23,7 +23,8 @@ func TestDelayedRoundUsesCurrentVersion(t *testing.T) {
 		version := uint64(1)
 		setPoints := func(points int) *compiled.Hunt {
 			const source = `{"id":"h","clues":[{"id":"a","answers":["yes"],"points":%d,"first_solves":[3]}]}`
-			h, err := aggregator.Editor.Put(t.Context(), audit.Act{}, "h", version, fmt.Appendf(nil, source, points))
+			confirmed := audit.Act{Confirmed: true}
+			h, err := aggregator.Editor.Put(t.Context(), confirmed, "h", version, fmt.Appendf(nil, source, points))
 			if err != nil {
 				t.Fatal(err)
 			}

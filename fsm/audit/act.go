@@ -65,6 +65,8 @@ type Act struct {
 	Detail string `cbor:"6,keyasint,omitempty"`
 	// Owner is the owner of hunts whose share of a Log holds the record, if any; see pool.loser.
 	Owner string `cbor:"7,keyasint,omitempty"`
+	// Confirmed means that the actor has agreed to whatever the act changes of a hunt's results.
+	Confirmed bool `cbor:"8,keyasint,omitempty"`
 }
 
 // Describe returns a copy of a with the given action, target and detail.

@@ -243,7 +243,7 @@ func TestLongFieldsAreTruncated(t *testing.T) {
 		Actor{long, long, long, fsm.NodeID(long)},
 		long,
 		fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63},
-		long, long, long,
+		long, long, long, true,
 	}
 	l.Add(a, 1, 1<<62)
 	l.Add(Act{Action: "without an id"}, 1, 1)

@@ -69,6 +69,9 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 	return res, next.Level().CheckSupported()
 }
 
+// Try returns the result that a command would have on s, which it does not change.
+func Try(s *State, c Command) Result { return begin(table.Begin(s.Table), s).apply(c) }
+
 // tx is the State under construction for one log entry.
 type tx struct {
 	table   *table.Tx

@@ -122,6 +122,16 @@ func (h *hunt) decodeState(data []byte) error {
 // Install implements partition.Hunt. Malformed rules are Internal, and rules that
 // would overflow the dictionary are TooLarge.
 func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
+	previous := h.Ruleset
+	if rejected, err := h.installRules(now, version, encoded); rejected != nil || err != nil {
+		return rejected, err
+	}
+	h.RescoreFrom(&previous)
+	return nil, nil
+}
+
+// installRules is the part of Install that changes no team. CompareResults relies on that.
+func (h *hunt) installRules(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
 	compiled, err := rules.Decode(encoded)
 	if errors.Is(err, wire.ErrUnknownField) {
 		return nil, err

@@ -1,10 +1,6 @@
 package game
 
 import (
-	"cmp"
-	"slices"
-
-	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
@@ -72,15 +68,8 @@ func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
 		return nil, nil
 	}
 	r.countAllTeams(true)
-	if q.Cutoff == 0 && len(q.Without) == 0 {
+	if q.Cutoff == 0 {
 		return h.Solves(), nil
 	}
-
-	cutoff := cmp.Or(q.Cutoff, fsm.Never)
-	return h.RecountSolves(cutoff, func(t *state.Team) *state.Team {
-		if _, excluded := slices.BinarySearch(q.Without, t.ID); excluded {
-			return nil
-		}
-		return r.hunt.WithoutBackdating(t, cutoff)
-	}), nil
+	return h.RecountSolves(q.Cutoff, func(t *state.Team) *state.Team { return h.WithoutBackdating(t, q.Cutoff) }), nil
 }

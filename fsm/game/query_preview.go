@@ -29,88 +29,50 @@ func (p PlannedCommand) Decode(e partition.Envelope) (Command, error) {
 	return Decode(&partition.Command{Kind: p.Kind, Envelope: e, Body: p.Body})
 }
 
-// PreviewTeam is the query for what a team would be after some commands of an organizer. It applies them to a copy of
-// the team, with the code that would commit them. It serves rejudges, moves to another division and late play.
-//
-// Except for AcceptClaims, the commands must only append to the journal. Guesses must be matched against Version. The
-// query fails with the first rejection, and with TooLarge if it exceeds state.MaxWork.
+// PreviewTeam holds the commands that an organizer is about to send for a team; see CompareResults. Except for
+// AcceptClaims, they must only append to the journal. Guesses must be matched against the installed version.
 type PreviewTeam struct {
 	Team     fsm.TeamID       `cbor:"1,keyasint,omitempty"`
-	Version  uint64           `cbor:"2,keyasint,omitempty"`
 	Commands []PlannedCommand `cbor:"3,keyasint,omitempty"`
 	// Late means that they are from PlanLatePlay, so a rejection that DoesNotCount is no error.
 	Late bool `cbor:"4,keyasint,omitempty"`
-	// ClaimsAccepted turns the hunt's setting of that name on.
-	ClaimsAccepted bool `cbor:"238,keyasint,omitempty"`
 }
 
-// TeamPreview is the result of PreviewTeam.
-type TeamPreview struct {
-	// Rows has the team's row on the leaderboard under the scope's valuation, unless it has none.
-	Rows []view.Row `cbor:"1,keyasint,omitempty"`
-	// Solves is the result of ListSolves for a partition with only this team.
-	Solves []view.ClueSolves `cbor:"2,keyasint,omitempty"`
-	// Changes are the ranked solves that it would gain or lose, or that would move in time, in the hunt's order.
-	Changes []view.ClueChange `cbor:"3,keyasint,omitempty"`
-}
-
-func (PreviewTeam) Number() view.Number[TeamPreview] { return 153 }
-
-func (r Reader) PreviewTeam(q PreviewTeam) (TeamPreview, error) {
-	if err := r.checkVersion(q.Version); err != nil {
-		return TeamPreview{}, err
-	}
-	h, actual, err := r.lookup(q.Team, 0)
-	if err != nil {
-		return TeamPreview{}, err
-	}
-
-	now := r.now()
+// applyPlan returns a copy of a team after the commands of a plan, and adds its work to total. It fails with the first
+// rejection, and with TooLarge if several commands exceed state.MaxWork.
+func (h *hunt) applyPlan(plan *PreviewTeam, actual *state.Team, now fsm.Time, total *int) (*state.Team, error) {
 	steps := teamSteps * (len(h.Durable.Dict) + len(h.Rules.Prizes))
 	var copied *hunt
 	var t *state.Team
 	startFrom := func(journal *partition.Journal) {
-		copied, t = q.previewedHunt(h).copyJournal(actual.ID, journal, now)
+		copied, t = h.copyJournal(actual.ID, journal, now)
 		copied.scratch.level = feature.Latest
 		copied.UnlockSteps = &steps
 		steps += entrySteps * journal.Len()
 	}
 	startFrom(actual.Journal)
-	defer func() { r.count(steps + copied.scratch.steps) }()
+	defer func() { *total += steps + copied.scratch.steps }()
 
-	for _, planned := range q.Commands {
+	for _, planned := range plan.Commands {
+		if steps+copied.scratch.steps > state.MaxWork && len(plan.Commands) > 1 {
+			return nil, fsm.Errorf(fsm.TooLarge, "too much of team %s changes for a preview", t.ID)
+		}
+
 		cmd, err := planned.Decode(partition.Envelope{Team: t.ID, Version: h.Version})
 		if err != nil {
-			return TeamPreview{}, fsm.Errorf(fsm.Internal, "cannot decode a planned command: %v", err)
+			return nil, fsm.Errorf(fsm.Internal, "cannot decode a planned command: %v", err)
 		}
 		rewritten, rejected := copied.simulate(cmd, t, now)
-		if rejected != nil && !(q.Late && DoesNotCount(rejected)) {
-			return TeamPreview{}, rejected
+		if rejected != nil && !(plan.Late && DoesNotCount(rejected)) {
+			return nil, rejected
 		}
 		if rewritten != nil {
 			steps += copied.scratch.steps
 			startFrom(rewritten)
 		}
-
 		steps += entrySteps + 4*len(h.Numbers) + t.Clues.Len() + len(t.Charges) + t.Journal.Len()/teamSteps
-		if steps+copied.scratch.steps > state.MaxWork {
-			return TeamPreview{}, fsm.Errorf(fsm.TooLarge, "too much of team %s changes for a preview", t.ID)
-		}
 	}
-
-	scan := copied.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1}, copied.Valuer(r.scope.Valuation, now))
-	return TeamPreview{Rows: scan.Rows, Solves: copied.Solves(), Changes: h.changedSolves(actual, t)}, nil
-}
-
-// previewedHunt returns h with the rules under which the commands would be applied. It must only be read.
-func (q *PreviewTeam) previewedHunt(h *hunt) *hunt {
-	if !q.ClaimsAccepted {
-		return h
-	}
-	previewed := *h
-	previewed.Rules = new(*h.Rules)
-	previewed.Rules.ClaimsAccepted = true
-	return &previewed
+	return t, nil
 }
 
 // sharingRules returns a hunt without teams that has the same rules. They are shared, and must not be changed.

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"reflect"
@@ -58,16 +59,16 @@ func planLate(r Reader, team partition.Envelope, sent []Command) (ids []uint32, 
 }
 
 // acceptLate accepts all late actions of the team of machineWithTeam. It returns what the preview had predicted.
-func acceptLate(t *testing.T, m *machine, now fsm.Time, sent []Command) TeamPreview {
+func acceptLate(t *testing.T, m *machine, now fsm.Time, sent []Command) Comparison {
 	r := m.At(now).of("h", 1)
 	ids, commands := planLate(r, to("red", ""), sent)
-	preview := PreviewTeam{Team: "red", Version: r.hunt.Version, Late: true}
+	preview := PreviewTeam{Team: "red", Late: true}
 	for _, cmd := range commands {
 		preview.Commands = append(preview.Commands, Plan(cmd))
 	}
 
 	before := m.Hash()
-	predicted := must(r.PreviewTeam(preview))
+	predicted := must(r.CompareResults(CompareResults{Version: r.hunt.Version, Plans: []PreviewTeam{preview}}))
 	if m.Hash() != before {
 		t.Fatal("the preview has changed the state")
 	}
@@ -131,8 +132,8 @@ func TestAcceptedLatePlayCountsAsPlayed(t *testing.T) {
 
 		reader := m.of("h", 1)
 		rows := must(reader.ScanBoard(view.ScanBoard{Unlisted: true, Limit: 1})).Rows
-		if !slices.Equal(rows, predicted.Rows) {
-			t.Fatalf("seed %d: the row is %+v, but the preview had %+v", seed, rows, predicted.Rows)
+		if want := cmp.Or(predicted.Teams[0].After, &predicted.Teams[0].Before).Row; rows[0] != want {
+			t.Fatalf("seed %d: the row is %+v, but the preview had %+v", seed, rows[0], want)
 		}
 		if left := must(reader.ScanLatePlay(view.ScanLatePlay{})).Teams; left != nil {
 			t.Fatalf("seed %d: late play is left: %+v", seed, left)

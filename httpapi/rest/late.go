@@ -129,7 +129,7 @@ type LateActions struct {
 
 // ResultsPreview is the effect that a correction would have. Each list has at most 1,000 elements.
 type ResultsPreview struct {
-	// Places are the teams whose rank, status, division or score would change, in the order of the new leaderboard.
+	// Places are the teams whose score, time, rank or division would change, in the order of the new leaderboard.
 	Places      []PlaceChange `json:"places"`
 	TotalPlaces int           `json:"total_places"` // the number of such teams
 	// Changes are the solves that would begin or cease to count, or move in time, ordered by team. They have no answer.

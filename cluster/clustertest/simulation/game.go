@@ -224,7 +224,7 @@ func (n *Node) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo,
 }
 
 func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
-	result, err := n.game().Editor.Put(ctx, audit.Act{}, id, ifVersion, document)
+	result, err := n.game().Editor.Put(ctx, audit.Act{Confirmed: true}, id, ifVersion, document)
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +232,7 @@ func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, doc
 }
 
 func (n *Node) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
-	return n.game().Editor.SetState(ctx, audit.Act{}, id, state, reason)
+	return n.game().Editor.SetState(ctx, audit.Act{Confirmed: true}, id, state, reason)
 }
 
 func (n *Node) DeleteHunt(ctx context.Context, id fsm.HuntID) error {

@@ -203,6 +203,7 @@ func (c *serialClient) edit(huntID fsm.HuntID, call sessionCall) {
 
 func (c *serialClient) put(huntID fsm.HuntID, document []byte) {
 	c.edit(huntID, func(ctx context.Context, s *gameSession) error {
+		s.Confirm()
 		return onlyErr(s.game.Hunts.Put(ctx, s.Session, s.Version(), document))
 	})
 }

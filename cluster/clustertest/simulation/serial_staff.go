@@ -193,6 +193,7 @@ func (o *staff) addPause() {
 	from := time.Now().Add(-Span(o.rng, time.Hour, 2*time.Hour))
 	pause := fsm.Pause{From: fsm.TimeOf(from), Until: fsm.TimeOf(from.Add(time.Minute))}
 	o.keyed("pause", o.as, func(ctx context.Context, s *gameSession, _ string) error {
+		s.Confirm()
 		return onlyErr(s.game.Hunts.EditPauses(ctx, s.Session, pause, false))
 	})
 	o.expect("the pauses", o.as, fsm.Pauses{pause}, func(_ context.Context, s *gameSession) (any, error) {

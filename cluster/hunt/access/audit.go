@@ -39,6 +39,9 @@ func (s *Session) Envelope(key, action, detail string) partition.Envelope {
 // IsStaff reports whether the caller's changes are recorded in the audit log.
 func (s *Session) IsStaff() bool { return s.req.Who != nil && !s.req.Who.IsTeam() }
 
+// Confirm lets the session's changes alter recorded results. The audit log marks them as confirmed.
+func (s *Session) Confirm() { s.confirmed = true }
+
 // Act starts the audit record of something that the caller is about to do, which the service that
 // does it describes. It is zero, and so not recorded, unless the caller is staff.
 func (s *Session) Act() audit.Act {
@@ -46,9 +49,10 @@ func (s *Session) Act() audit.Act {
 		return audit.Act{}
 	}
 	act := audit.Act{
-		Key:   audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()},
-		Actor: s.req.Who.actor(),
-		Hunt:  s.ref,
+		Key:       audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()},
+		Actor:     s.req.Who.actor(),
+		Hunt:      s.ref,
+		Confirmed: s.confirmed,
 	}
 	act.Owner = s.authorizer.meta.State().AuditOwner(&act)
 	return act

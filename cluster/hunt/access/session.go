@@ -73,6 +73,7 @@ type Session struct {
 	hunt       *compiled.Hunt   // nil until it is needed: a team's submission does not load it
 	age        engine.Staleness // of the oldest read so far
 	public     bool             // see ViewAsPublic
+	confirmed  bool             // see Confirm
 }
 
 // Authorize opens a session. Its errors are, in order of precedence:

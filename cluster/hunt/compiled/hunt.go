@@ -128,7 +128,6 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	}
 	doc.Series = entry.Run.Series
 
-	// The rules come from the document, and from what the controller has recorded about the hunt since.
 	state, ok := document.ParseState(entry.State)
 	if !ok {
 		return nil, fmt.Errorf("unknown state %q", entry.State)
@@ -138,16 +137,6 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 		// Not wrapped: TooLarge would blame the request for a document that was accepted earlier.
 		return nil, errors.New("compile the stored hunt: " + err.Error())
 	}
-	rules.Pauses = entry.Pauses
-	rules.Opened = entry.Opened
-	rules.Rewind = entry.Rewind
-	rules.Recovered = entry.Recovered
-	rules.Budget = PartitionsBudget(&entry, ReservedBytes(len(raw), rules))
-	if entry.Restoring { // all data must fit, and background work must not write to the journals
-		rules.Budget = 0
-		rules.Retain = 0
-		rules.Prizes = nil
-	}
 
 	h := &Hunt{
 		Hunt:     entry,
@@ -156,12 +145,28 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 		Summary:  summarizeAll(doc),
 		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
 		Matcher:  document.NewMatcher(doc),
-		Rules:    rules.Encode(),
+		Rules:    CompleteRules(*rules, &entry, len(raw)).Encode(),
 		work:     document.ReadWork(raw) + doc.MatcherWork(),
 	}
 	h.memory = compiledMemory(h)
 	h.variants = newVariants(doc.Languages, h, h.translate)
 	return h, nil
+}
+
+// CompleteRules returns the rules of a document with what the controller has recorded about the hunt since.
+func CompleteRules(r rules.Hunt, entry *catalog.Hunt, documentSize int) *rules.Hunt {
+	r.State, _ = document.ParseState(entry.State)
+	r.Pauses = entry.Pauses
+	r.Opened = entry.Opened
+	r.Rewind = entry.Rewind
+	r.Recovered = entry.Recovered
+	r.Budget = PartitionsBudget(entry, ReservedBytes(documentSize, &r))
+	if entry.Restoring { // all data must fit, and background work must not write to the journals
+		r.Budget = 0
+		r.Retain = 0
+		r.Prizes = nil
+	}
+	return &r
 }
 
 // compiledMemory returns the bytes that h holds, and an allowance for the indexes and translations that it derives on

@@ -28,6 +28,7 @@ func (e *Editor) AcceptClaims(ctx context.Context, act audit.Act, h *compiled.Hu
 	if err != nil {
 		return nil, err
 	}
+	act.Confirmed = true // a decision on late play is meant to change the results
 	result, err := e.Put(ctx, act, h.ID, h.Version, source)
 	if err != nil {
 		return nil, err
@@ -61,12 +62,9 @@ func (e *Editor) Put(
 	if err != nil {
 		return nil, err
 	}
-	if err := e.fencePrizes(ctx, ifVersion, doc); err != nil {
-		return nil, err
-	}
 
 	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
-	res, err := e.store(ctx, act, id, p.Stored, func(stored storedDocument) controller.Command {
+	res, err := e.store(ctx, act, id, p.Stored, p, func(stored storedDocument) controller.Command {
 		return &catalog.PutHunt{
 			Now:         e.meta.Now(),
 			Hunt:        id,

@@ -24,13 +24,13 @@ type storedDocument struct {
 	file catalog.FileSize
 }
 
-// store stores a document and proposes the command that refers to it.
+// store stores a document and proposes the command that refers to it. edit is nil for a new hunt.
 //
 // The hash depends on the deflated bytes, which differ between Go releases. A retry through another node may thus
 // have another hash for the same document, and be rejected. To keep it idempotent, the command is then proposed again
 // with the hunt's current hash.
 func (e *Editor) store(
-	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte,
+	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte, edit *prepared,
 	command func(storedDocument) controller.Command,
 ) (res controller.Result, rejection error) {
 	sealed, err := compiled.SealDocument(e.cipher, doc)
@@ -45,14 +45,11 @@ func (e *Editor) store(
 		hash: sha256.Sum256(sealed),
 		file: catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))},
 	}
-	if err := e.engine.Documents().Stage(ctx, command(stored), sealed); err != nil {
-		return res, err
-	}
-	res, rejection = e.commit(ctx, act, id, command(stored))
+	res, rejection = e.commitDocument(ctx, act, id, command(stored), sealed, edit)
 
 	kind := fsm.KindOf(rejection)
 	mayBeRetry := rejection != nil && (kind == fsm.Conflict || kind == fsm.PreconditionFailed)
-	if !mayBeRetry || e.meta.ReadIndex(ctx) != nil {
+	if !mayBeRetry || fsm.ReasonOf(rejection) == fsm.ReasonChangesResults || e.meta.ReadIndex(ctx) != nil {
 		return res, rejection
 	}
 
@@ -66,8 +63,37 @@ func (e *Editor) store(
 	return e.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
 }
 
+// commitDocument is commit for a command that refers to a new document. A change that lacks its confirmation must
+// leave nothing behind, so the comparison precedes the fences and the file.
+func (e *Editor) commitDocument(
+	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command, sealed []byte, edit *prepared,
+) (none controller.Result, _ error) {
+	if err := e.checkResults(ctx, act, cmd, edit); err != nil {
+		return none, err
+	}
+	if put, ok := cmd.(*catalog.PutHunt); ok {
+		if err := e.fencePrizes(ctx, put.IfVersion, edit.doc); err != nil {
+			return none, err
+		}
+	}
+	if err := e.engine.Documents().Stage(ctx, cmd, sealed); err != nil {
+		return none, err
+	}
+	return e.proposeChecked(ctx, act, hunt, cmd)
+}
+
 // commit proposes a change of a hunt, and records it as act unless that is zero.
 func (e *Editor) commit(
+	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
+) (controller.Result, error) {
+	if err := e.checkResults(ctx, act, cmd, nil); err != nil {
+		return controller.Result{}, err
+	}
+	return e.proposeChecked(ctx, act, hunt, cmd)
+}
+
+// proposeChecked proposes a command that has passed checkResults.
+func (e *Editor) proposeChecked(
 	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
 ) (controller.Result, error) {
 	act.Hunt.ID = hunt

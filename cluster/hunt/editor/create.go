@@ -78,7 +78,7 @@ func (e *Editor) create(
 	}
 
 	doc := p.doc
-	res, err := e.store(ctx, act, doc.ID, p.Stored, func(stored storedDocument) controller.Command {
+	res, err := e.store(ctx, act, doc.ID, p.Stored, nil, func(stored storedDocument) controller.Command {
 		cmd := &catalog.CreateHunt{
 			Now:       e.meta.Now(),
 			Hunt:      doc.ID,

@@ -32,7 +32,7 @@ func (e *Editor) BeginRestore(
 	entry.Restored = e.meta.Now()
 	entry.FirstIncarnation = cmp.Or(entry.FirstIncarnation, entry.Incarnation)
 
-	res, err := e.store(ctx, act, entry.ID, doc, func(stored storedDocument) controller.Command {
+	res, err := e.store(ctx, act, entry.ID, doc, nil, func(stored storedDocument) controller.Command {
 		entry.Hash = stored.hash
 		return &catalog.RestoreHunt{Hunt: entry, File: stored.file}
 	})

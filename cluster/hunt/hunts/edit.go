@@ -96,7 +96,6 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	if !lost {
 		view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 		view.warn(s.warnMovedStart(ctx, session, current, h))
-		view.warn(s.warnEarlierSolves(ctx, session, current, h))
 	}
 	view.warn(lint.OldCodes(h.Document))
 	view.warn(warnBudget(h))
@@ -170,30 +169,6 @@ func (s *Service) Transfer(ctx context.Context, session *access.Session, owner s
 
 // warningTimeout bounds a read that only decides whether to warn.
 const warningTimeout = time.Second
-
-// warnEarlierSolves returns a warning if an edit postpones the start of a hunt in which teams have solved clues.
-func (s *Service) warnEarlierSolves(
-	ctx context.Context, session *access.Session, before, after *compiled.Hunt,
-) document.Problems {
-	if after.Document.StartsAt <= before.Document.StartsAt {
-		return nil
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
-	defer cancel()
-	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, session.Ref(), engine.Default)
-	if err != nil {
-		return nil
-	}
-
-	const warning = "teams have already played, and what they solved before the new start no longer counts"
-	for _, clue := range stats.Clues {
-		if clue.Solved > 0 {
-			return document.Problems{{Path: "starts_at", Detail: message.Plain(warning)}}
-		}
-	}
-	return nil
-}
 
 // warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
 // already. An organizer who is still preparing the hunt would expect them to be locked again.

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -39,7 +40,7 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 		}
 
 		for _, p := range plans {
-			q := game.PreviewTeam{Team: p.Team, Version: src.Version}
+			q := game.PreviewTeam{Team: p.Team}
 			for i := range p.commands {
 				q.Commands = append(q.Commands, game.Plan(&p.commands[i]))
 			}
@@ -52,7 +53,7 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 			return nil, standings.ErrPreviewTooLarge
 		}
 		if after = b.until; after == "" {
-			return s.standings.Preview(ctx, session, teams)
+			return s.standings.Preview(ctx, session, standings.Change{Teams: teams})
 		}
 	}
 }
@@ -71,9 +72,8 @@ func (s *Guesses) PreviewMove(
 		return nil, err
 	}
 
-	move := game.Plan(&game.PatchTeam{Division: &division})
-	return s.standings.Preview(ctx, session,
-		[]game.PreviewTeam{{Team: team, Version: session.Version(), Commands: []game.PlannedCommand{move}}})
+	move := []game.PlannedCommand{game.Plan(&game.PatchTeam{Division: &division})}
+	return s.standings.Preview(ctx, session, standings.Change{Teams: []game.PreviewTeam{{Team: team, Commands: move}}})
 }
 
 // LateActions names some late actions of a team.
@@ -94,8 +94,16 @@ func (s *Guesses) PreviewLate(
 		return nil, fsm.Errorf(fsm.TooLarge, "late_play: may have at most %d teams", standings.MaxLateRows)
 	}
 
+	var change standings.Change
 	plans := map[fsm.TeamID][]game.PlannedCommand{}
 	if claimedTimes {
+		next, err := rules.Decode(session.Hunt().Rules)
+		if err != nil {
+			return nil, err
+		}
+		next.ClaimsAccepted = true
+		change.Rules = next.Encode()
+
 		claiming, err := s.claimingTeams(ctx, session)
 		if err != nil {
 			return nil, err
@@ -122,17 +130,10 @@ func (s *Guesses) PreviewLate(
 		plans[each.Team] = append(plans[each.Team], plan...)
 	}
 
-	var teams []game.PreviewTeam
 	for team, plan := range plans {
-		teams = append(teams, game.PreviewTeam{
-			Team:           team,
-			Version:        session.Version(),
-			Commands:       plan,
-			Late:           true,
-			ClaimsAccepted: claimedTimes,
-		})
+		change.Teams = append(change.Teams, game.PreviewTeam{Team: team, Commands: plan, Late: true})
 	}
-	return s.standings.Preview(ctx, session, teams)
+	return s.standings.Preview(ctx, session, change)
 }
 
 // matchPlan replaces the guesses of a plan with matched ones.

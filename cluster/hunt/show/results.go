@@ -1,6 +1,9 @@
 package show
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
 
 // MaxChangedPlaces limits ResultsChange.Places. Further teams are only counted.
 const MaxChangedPlaces = 20
@@ -38,7 +41,7 @@ type Place struct {
 	Solves       uint32 `json:"solves"`                  // the number of its ranked solves
 
 	// Status says why the team has no rank.
-	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest,test"`
+	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest,hidden,disqualified,test"`
 	// CategoryRanks has the team's rank in each of its categories, by their ids. It is absent with a status.
 	CategoryRanks map[string]int `json:"category_ranks,omitempty"`
 
@@ -48,4 +51,20 @@ type Place struct {
 	TimeToLastSolve string    `json:"time_to_last_solve,omitempty"` // as on the leaderboard, if last_solve ranks
 	SolveTime       string    `json:"solve_time,omitempty"`         // as on the leaderboard, if solve_time ranks
 	ReleaseTime     string    `json:"release_time,omitempty"`       // as on the leaderboard, if release_time ranks
+}
+
+// PlaceOf returns the place of a row, without its ranks.
+func PlaceOf(r *view.Row) Place {
+	return Place{
+		Division:        r.Division,
+		Score:           r.Score,
+		Solves:          r.Solves,
+		Status:          r.Key.Placing().String(),
+		FinishedAt:      Time(r.FinishedAt),
+		Elapsed:         Elapsed(r.Elapsed, r.FinishedAt != 0),
+		TimeToLastScore: Duration(max(r.ToLastScore, 0)),
+		TimeToLastSolve: Duration(max(r.ToLastSolve, 0)),
+		SolveTime:       Elapsed(r.SolveTime, r.RanksSolveTime),
+		ReleaseTime:     Elapsed(r.ReleaseTime, r.HasReleaseTime),
+	}
 }

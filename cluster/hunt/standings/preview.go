@@ -3,14 +3,18 @@ package standings
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -22,142 +26,214 @@ const MaxPreviewTeams = 5_000
 // ErrPreviewTooLarge rejects a preview beyond MaxPreviewTeams.
 var ErrPreviewTooLarge = fsm.Errorf(fsm.TooLarge, "a preview can change at most %d teams", MaxPreviewTeams)
 
-// Preview is the effect that some commands would have on the results.
-type Preview struct {
-	Changes []view.ClueChange // by team
-	Places  []PlaceChange     // in the order of the new leaderboard
+// Change is what staff are about to do to a hunt. A field that is nil changes nothing.
+type Change struct {
+	Rules    []byte             // of the next version, encoded
+	Document *document.Document // of the next version, for the values of its dynamic clues
+	Teams    []game.PreviewTeam // commands for distinct teams
 }
 
-// PlaceChange is a team whose rank, status, division or score would change.
-type PlaceChange struct{ Before, After Result }
+// Preview is the effect that a Change would have on the results.
+type Preview struct {
+	Changes []view.ClueChange  // of its commands, by team
+	Places  []show.PlaceChange // in the order of the new leaderboard
 
-// Preview compares the results with those after the commands of some distinct teams. It changes nothing, and ignores a
-// freeze. The hunt is not read at one instant, so play that goes on meanwhile can appear as a change. It needs
-// permission.Organize.
-func (s *Service) Preview(ctx context.Context, session *access.Session, teams []game.PreviewTeam) (*Preview, error) {
+	dropsUnlocks bool // see game.Comparison
+}
+
+// Preview compares the results with those after a change. It changes nothing, and ignores a freeze. Each team is read
+// once for both sides, so play that goes on meanwhile does not appear as a change. It needs permission.Organize.
+func (s *Service) Preview(ctx context.Context, session *access.Session, change Change) (*Preview, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	if len(teams) == 0 {
+	if len(change.Teams) == 0 && change.Rules == nil {
 		return &Preview{}, nil
 	}
-	if len(teams) > MaxPreviewTeams {
+	if len(change.Teams) > MaxPreviewTeams {
 		return nil, ErrPreviewTooLarge
 	}
 	if err := s.checkResultTeams(ctx, session); err != nil {
 		return nil, err
 	}
-
-	h := session.Hunt()
-	everyTeam := BoardQuery{Unlisted: true, Version: h.Version, Consistency: engine.Strong}
-	before, err := s.readBoard(ctx, h, compiled.Visibility{}, everyTeam)
-	if err != nil {
-		return nil, err
-	}
-
-	teams = slices.SortedFunc(slices.Values(teams), func(a, b game.PreviewTeam) int {
-		return cmp.Compare(a.Team, b.Team)
-	})
-	var changed []fsm.TeamID
-	for _, t := range teams {
-		changed = append(changed, t.Team)
-	}
-	scope := session.ScopeNow()
-	previews, err := s.previewTeams(ctx, scope, teams)
-	if err != nil {
-		return nil, err
-	}
-
-	var rows []view.Row
-	for _, row := range before.Rows() {
-		rows = append(rows, *row.Row)
-	}
-
-	// With dynamic values or bonuses, a team's solves change the scores of the others. So the clues are valued with
-	// the solves of the previewed teams in place of their real ones, and all rows are read again.
-	if h.Summary.Dynamic {
-		solves, _, err := call.ReadAll(ctx, s.engine, scope, engine.Strong, view.ListSolves{Without: changed})
-		if err != nil {
-			return nil, err
-		}
-		for _, p := range previews {
-			solves = append(solves, p.Solves)
-		}
-		scope.Valuation = newValues(h, 0, sumSolves(solves)).Valuation
-
-		if previews, err = s.previewTeams(ctx, scope, teams); err != nil {
-			return nil, err
-		}
-		page, _, err := ReadBoard(ctx, s.engine, scope, everyTeam)
-		if err != nil {
-			return nil, err
-		}
-		rows = page.Rows
-	}
-
-	out := new(Preview)
-	rows = slices.DeleteFunc(rows, func(row view.Row) bool {
-		_, found := slices.BinarySearch(changed, row.Team)
-		return found
-	})
-	for _, p := range previews {
-		rows = append(rows, p.Rows...)
-		out.Changes = append(out.Changes, p.Changes...)
-	}
-	out.Places = changedPlaces(before, rankRows(rows))
-	return out, nil
+	return preview(ctx, s.engine, session.Hunt(), change)
 }
 
-// previewTeams returns the result of each query.
-func (s *Service) previewTeams(
-	ctx context.Context, scope view.Scope, teams []game.PreviewTeam,
-) ([]game.TeamPreview, error) {
-	previews := make([]game.TeamPreview, len(teams))
-	reads, ctx := engine.NewGroup(ctx)
-	reads.SetLimit(previewReaders)
-	for i, q := range teams {
-		reads.Go(func() (err error) {
-			if err := admission.Pay(ctx, previewWork); err != nil {
-				return err
-			}
-			previews[i], _, err = call.ReadTeam(ctx, s.engine, scope, q.Team, engine.Default, q)
-			return err
-		})
+// preview implements Service.Preview. The error is game.ErrEdited if h is no longer the current version.
+func preview(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Change) (*Preview, error) {
+	scope := view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}
+	byTeam := func(a, b game.PreviewTeam) int { return cmp.Compare(a.Team, b.Team) }
+	q := game.CompareResults{
+		Version: h.Version,
+		Rules:   change.Rules,
+		Plans:   slices.SortedFunc(slices.Values(change.Teams), byTeam),
 	}
-	return previews, reads.Wait()
+
+	// With dynamic values or bonuses, a team's solves change the scores of the other teams. A first pass therefore
+	// counts the solves of both sides. A solve that arrives between the passes is missing from both counts alike.
+	next := cmp.Or(change.Document, h.Document)
+	if dynamicScoring(h.Document) != nil || dynamicScoring(next) != nil {
+		q.Solves = true
+		counted, err := compareAll(ctx, e, scope, q)
+		if err != nil {
+			return nil, err
+		}
+		scope.Valuation = FinalValuation(h.Document, counted.SolvesBefore)
+		q.Valuation = FinalValuation(next, counted.SolvesAfter)
+		q.Solves = false
+	}
+
+	compared, err := compareAll(ctx, e, scope, q)
+	if err != nil {
+		return nil, err
+	}
+	exists := map[fsm.TeamID]bool{}
+	for i := range compared.Teams {
+		exists[compared.Teams[i].Before.Row.Team] = true
+	}
+	for _, plan := range q.Plans {
+		if !exists[plan.Team] {
+			return nil, fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, plan.Team)
+		}
+	}
+
+	slices.SortStableFunc(compared.Changes, func(a, b view.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
+	return &Preview{
+		Changes:      compared.Changes,
+		Places:       changedPlaces(compared.Teams),
+		dropsUnlocks: compared.DropsUnlocks,
+	}, nil
+}
+
+// compareAll joins all pages of q from all partitions.
+func compareAll(
+	ctx context.Context, e engine.Engine, scope view.Scope, q game.CompareResults,
+) (all game.Comparison, _ error) {
+	scanPartition := func(read engine.ReadFunc) (pages []game.Comparison, _ error) {
+		for from := fsm.TeamID(""); ; {
+			page, err := comparePage(ctx, read, scope, pageQuery(q, from))
+			pages = append(pages, page)
+			if from = page.Next; err != nil || from == "" {
+				return pages, err
+			}
+		}
+	}
+
+	pages, _, err := engine.Gather(ctx, e, scope.Hunt, engine.Strong, scanPartition)
+	for _, page := range slices.Concat(pages...) {
+		all.Teams = append(all.Teams, page.Teams...)
+		all.Changes = append(all.Changes, page.Changes...)
+		all.SolvesBefore = append(all.SolvesBefore, page.SolvesBefore...)
+		all.SolvesAfter = append(all.SolvesAfter, page.SolvesAfter...)
+		all.DropsUnlocks = all.DropsUnlocks || page.DropsUnlocks
+	}
+	return all, err
 }
 
 const (
-	// previewReaders is the number of teams that are previewed at a time. Each holds the lock of a state machine.
-	previewReaders = 4
-	// previewWork is the least work of one team. Paying it in advance ends a preview whose caller has no credit left.
-	previewWork = 2 * admission.RequestWork
+	// pagePlanBytes is the size of planned commands at which a page ends, so that its query fits in a message.
+	pagePlanBytes = 16 << 10
+	// pageWork is the least work of a page. Paying it in advance ends a preview whose caller has no credit left.
+	pageWork = 2 * admission.RequestWork
 )
 
-// rankRows returns the leaderboard of rows that are in any order.
-func rankRows(rows []view.Row) *Leaderboard {
-	slices.SortFunc(rows, func(a, b view.Row) int { return a.Compare(b.Place) })
-	b := newLeaderboard(summary{}, compiled.Visibility{}, nil)
-	for i := range rows {
-		b.add(&rows[i], nextRank(b.Rows(), &rows[i]))
+// pageQuery returns q for the page that begins with a team, with only the plans that the page can reach.
+func pageQuery(q game.CompareResults, from fsm.TeamID) game.CompareResults {
+	q.From = from
+	for len(q.Plans) > 0 && q.Plans[0].Team < from {
+		q.Plans = q.Plans[1:]
 	}
-	return b
+
+	size := 0
+	for i, plan := range q.Plans {
+		if size >= pagePlanBytes {
+			q.Plans, q.Until = q.Plans[:i], plan.Team
+			break
+		}
+		for _, cmd := range plan.Commands {
+			size += fsm.MaxID + len(cmd.Key) + len(cmd.Body)
+		}
+	}
+	return q
 }
 
-// changedPlaces compares two leaderboards. It omits the teams that have not scored on either.
-func changedPlaces(before, after *Leaderboard) (places []PlaceChange) {
-	old := before.Results(Selection{})
-	for _, is := range after.Results(Selection{}) {
-		i, known := before.index()[is.Team]
-		neverListed := known && old[i].Unlisted && is.Unlisted
-		if !known || neverListed {
+// comparePage reads one page. It waits while the partition has yet to install the query's version.
+func comparePage(
+	ctx context.Context, read engine.ReadFunc, scope view.Scope, q game.CompareResults,
+) (game.Comparison, error) {
+	if err := admission.Pay(ctx, pageWork); err != nil {
+		return game.Comparison{}, err
+	}
+	for attempt := 0; ; attempt++ {
+		page, _, err := call.Read(read, scope, q)
+		switch {
+		case err != nil || page.OtherVersion == 0:
+			return page, err
+		case page.OtherVersion > q.Version:
+			return page, game.ErrEdited
+		case !delay.Backoff(ctx, attempt):
+			return page, errMixedVersions
+		}
+	}
+}
+
+// changedPlaces ranks both sides of a comparison. It omits the teams that have not scored on either.
+func changedPlaces(teams []game.ComparedTeam) (changes []show.PlaceChange) {
+	if !slices.ContainsFunc(teams, func(t game.ComparedTeam) bool { return t.After != nil }) {
+		return nil
+	}
+
+	var before, after []*game.TeamResult
+	scored := map[fsm.TeamID]bool{}
+	for i := range teams {
+		was := &teams[i].Before
+		is := cmp.Or(teams[i].After, was)
+		before, after = append(before, was), append(after, is)
+		scored[was.Row.Team] = !was.Row.Unlisted || !is.Row.Unlisted
+	}
+
+	oldPlaces, newPlaces := rankResults(before), rankResults(after)
+	for _, result := range after {
+		team := result.Row.Team
+		if was, is := oldPlaces[team], newPlaces[team]; scored[team] && !reflect.DeepEqual(was, is) {
+			changes = append(changes, show.PlaceChange{Team: team, Name: result.Row.Name, Before: *was, After: *is})
+		}
+	}
+	return changes
+}
+
+// rankResults sorts results into the order of the leaderboard, with the excluded teams last, and returns their places.
+func rankResults(results []*game.TeamResult) map[fsm.TeamID]*show.Place {
+	slices.SortFunc(results, func(a, b *game.TeamResult) int {
+		return cmp.Or(cmp.Compare(a.Excluded, b.Excluded), a.Row.Compare(b.Row.Place))
+	})
+
+	selections := map[Selection][]RankedRow{}
+	rankIn := func(s Selection, row *view.Row) int {
+		rank := nextRank(selections[s], row)
+		selections[s] = append(selections[s], RankedRow{Row: row, Rank: rank})
+		return rank
+	}
+
+	places := make(map[fsm.TeamID]*show.Place, len(results))
+	for _, result := range results {
+		row := &result.Row
+		place := show.PlaceOf(row)
+		place.Status = cmp.Or(result.Excluded, place.Status)
+		places[row.Team] = &place
+		if place.Status != "" {
 			continue
 		}
 
-		was := old[i]
-		samePlace := was.Rank == is.Rank && was.DivisionRank == is.DivisionRank && was.Status == is.Status
-		if !samePlace || was.Division != is.Division || was.Score != is.Score || was.Solves != is.Solves {
-			places = append(places, PlaceChange{was, is})
+		place.Rank = rankIn(Selection{}, row)
+		if row.Division != "" {
+			place.DivisionRank = rankIn(Selection{Division: row.Division}, row)
+		}
+		if row.Categories != "" {
+			place.CategoryRanks = map[string]int{}
+			for _, id := range row.Categories.IDs() {
+				place.CategoryRanks[id] = rankIn(Selection{Category: id}, row)
+			}
 		}
 	}
 	return places

@@ -3,6 +3,7 @@ package standings
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -45,24 +46,39 @@ func newValues(h *compiled.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Val
 	return v
 }
 
-// FinalValuation returns what the clues are worth after the solves of a hunt that has a single partition.
+// FinalValuation returns what the clues are worth after some solves, among which a clue may appear several times.
 func FinalValuation(doc *document.Document, solves []view.ClueSolves) *view.Valuation {
 	v := Values{solves: sumSolves([][]view.ClueSolves{solves})}
 	return v.computeValuation(doc, 0)
 }
 
+// SameValues reports whether two versions of a hunt value any solves of their dynamic clues alike.
+func SameValues(a, b *document.Document) bool {
+	return reflect.DeepEqual(dynamicScoring(a), dynamicScoring(b))
+}
+
+// dynamicScoring returns the dynamic clues with only the fields that their values depend on. A valuation sees nothing
+// else of a document, so SameValues cannot overlook a field.
+func dynamicScoring(doc *document.Document) (clues []*document.Clue) {
+	for i := range doc.Clues {
+		if c := &doc.Clues[i]; c.Dynamic() {
+			clues = append(clues,
+				&document.Clue{ID: c.ID, ClueSettings: c.ClueSettings, Scoring: c.Scoring, FirstSolves: c.FirstSolves})
+		}
+	}
+	return clues
+}
+
 // computeValuation computes the value and the bonuses of each dynamic clue.
 func (v *Values) computeValuation(doc *document.Document, cutoff fsm.Time) *view.Valuation {
 	out := &view.Valuation{Cutoff: cutoff}
-	for i := range doc.Clues {
-		if c := &doc.Clues[i]; c.Dynamic() {
-			s := v.solvesOf(c.ID)
-			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
-			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
-				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
-			}
-			out.Clues = append(out.Clues, value)
+	for _, c := range dynamicScoring(doc) {
+		s := v.solvesOf(c.ID)
+		value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
+		for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
+			value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
 		}
+		out.Clues = append(out.Clues, value)
 	}
 	return out
 }

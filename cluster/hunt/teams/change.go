@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -32,11 +35,42 @@ func (s *Service) Patch(ctx context.Context, session *access.Session, patch game
 	}
 
 	patch.Envelope = session.Envelope("", "team.update", describePatch(&patch))
+	if err := s.checkResults(ctx, session, patch); err != nil {
+		return nil, err
+	}
+
 	t, _, err := Propose(ctx, s.engine, admission.Operator, &patch)
 	if err == nil {
 		s.updateScore(ctx, session, t)
 	}
 	return t, err
+}
+
+// checkResults rejects an unconfirmed patch that would alter the recorded results; see standings.CheckCommand. Every
+// field is compared unless it is cleared here.
+func (s *Service) checkResults(ctx context.Context, session *access.Session, patch game.PatchTeam) error {
+	compared := patch
+	compared.Envelope = partition.Envelope{}
+	compared.Name, compared.Meta, compared.Reason = nil, nil, "" // texts
+	compared.Status = nil                                        // hiding and disqualifying are meant to change a result
+	if patch.Act.Confirmed || compared == (game.PatchTeam{}) {
+		return nil
+	}
+
+	load := session.Load
+	return standings.RetryCheck(func() error {
+		if err := load(ctx); err != nil {
+			return err
+		}
+		load = session.Refresh
+
+		// The status does not decide whether to ask, but the places that are shown must include its effect.
+		err := standings.CheckCommand(ctx, s.engine, session.Hunt(), patch.Team, &compared)
+		if asks, ok := errors.AsType[*show.ResultsChangeError](err); ok && !asks.Change.Unknown && patch.Status != nil {
+			return standings.CheckCommand(ctx, s.engine, session.Hunt(), patch.Team, &patch)
+		}
+		return err
+	})
 }
 
 // cleanPatch validates the fields that are set, and replaces them with their stored forms.

@@ -228,8 +228,6 @@ func (CountBetter) Number() Number[int] { return 13 }
 // solves. It takes time linear in the clues or, with a Cutoff other than 0, in the solves.
 type ListSolves struct {
 	Cutoff fsm.Time `cbor:"1,keyasint,omitempty"`
-	// Without are the sorted ids of teams to leave out.
-	Without []fsm.TeamID `cbor:"150,keyasint,omitempty"`
 }
 
 func (ListSolves) Number() Number[[]ClueSolves] { return 14 }

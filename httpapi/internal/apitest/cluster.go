@@ -5,6 +5,7 @@ package apitest
 
 import (
 	"context"
+	"strings"
 	"sync"
 
 	"cairn/cluster/engine"
@@ -39,6 +40,14 @@ const (
 	Organizer = "cairn_o_all"
 	OfMaze    = "cairn_o_maze"
 )
+
+// Confirmed returns the URL of a request with the confirmation that it may alter results.
+func Confirmed(url string) string {
+	if strings.Contains(url, "?") {
+		return url + "&confirm=true"
+	}
+	return url + "?confirm=true"
+}
 
 // New returns a cluster without hunts.
 func New() *Cluster { return NewWith(hunt.Config{}) }

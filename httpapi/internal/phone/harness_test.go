@@ -108,7 +108,7 @@ func (w *world) put(document any) *httptest.ResponseRecorder {
 	if old.Code == http.StatusNotFound {
 		return w.do("POST", "/v1/hunts", apitest.Organizer, document)
 	}
-	return w.do("PUT", huntPath, apitest.Organizer, document, "If-Match", old.Header().Get("ETag"))
+	return w.do("PUT", apitest.Confirmed(huntPath), apitest.Organizer, document, "If-Match", old.Header().Get("ETag"))
 }
 
 // join registers and starts a team, and gives it the phone.

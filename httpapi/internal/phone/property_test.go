@@ -199,7 +199,8 @@ func (r *run) intervene() {
 		post(huntPath+"/state", object{"state": pick(g, "paused", "closed")})
 		r.act(g.action(r.reconnect().Clues.Clues))
 		r.wait(time.Minute)
-		decode[object](r.world, r.do("POST", huntPath+"/state", apitest.Organizer, object{"state": "open"}))
+		reopened := r.do("POST", huntPath+"/state?confirm=true", apitest.Organizer, object{"state": "open"})
+		decode[object](r.world, reopened)
 	case 3:
 		post(r.teamPath+"/reset", nil)
 		r.input.Actions = nil

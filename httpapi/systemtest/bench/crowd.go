@@ -265,7 +265,7 @@ func (p *crowdBench) schedule(ctx context.Context, start time.Time) error {
 	if err != nil {
 		return err
 	}
-	_, err = client.Call(ctx, p.bed.client, rest.ReplaceHunt, path, doc, client.IfMatch(etag))
+	_, err = client.Call(ctx, p.bed.client, rest.ReplaceHunt, path, doc, client.IfMatch(etag), client.Confirm())
 	return err
 }
 

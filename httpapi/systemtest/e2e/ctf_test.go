@@ -67,7 +67,7 @@ func TestRealCTF(t *testing.T) {
 
 	doc := withBonuses(t)
 	if _, err := client.Call(t.Context(), c.admin(), rest.ReplaceHunt, rest.HuntPath{Hunt: id},
-		doc.JSON(), client.IfMatch("*")); err != nil {
+		doc.JSON(), client.IfMatch("*"), client.Confirm()); err != nil {
 		t.Fatal(err)
 	}
 	half := (doc.StartsAt + doc.EndsAt) / 2

@@ -87,10 +87,23 @@ func (s *server) do(t testing.TB, method, path, token, body string, headers ...s
 	return a
 }
 
-// must is do for a request that has to succeed; out, if not nil, is decoded.
+// doConfirming is do for a caller that confirms its change if it is asked to.
+func (s *server) doConfirming(t testing.TB, method, path, token, body string, headers ...string) response {
+	t.Helper()
+	if a := s.do(t, method, path, token, body, headers...); !a.needsConfirmation() {
+		return a
+	}
+	return s.do(t, method, apitest.Confirmed(path), token, body, headers...)
+}
+
+func (a response) needsConfirmation() bool {
+	return a.status == http.StatusConflict && strings.Contains(a.body, `"reason":"changes_results"`)
+}
+
+// must is doConfirming for a request that has to succeed; out, if not nil, is decoded.
 func (s *server) must(t testing.TB, out any, method, path, token, body string, headers ...string) response {
 	t.Helper()
-	a := s.do(t, method, path, token, body, headers...)
+	a := s.doConfirming(t, method, path, token, body, headers...)
 	if a.status >= 300 {
 		t.Fatalf("%s %s: %d %s", method, path, a.status, a.body)
 	}

@@ -175,17 +175,15 @@ func TestPostponedHuntWarnsOfItsStartList(t *testing.T) {
 	})
 }
 
-func TestPostponedHuntWarnsOfEarlierSolves(t *testing.T) {
+func TestPostponedHuntAsksAboutEarlierSolves(t *testing.T) {
 	withTimedHunt(t, startList, func(t *testing.T, h *timedHunt) {
 		h.add("one")
 		h.at("1m").solve("a", "one")
 
 		postponed := strings.Replace(startList, "@0m", "@30m", 1)
-		if w := startWarning(h.update(postponed)); !strings.Contains(w, "no longer counts") {
-			t.Errorf("the warning is %q", w)
-		}
-		if w := startWarning(h.update(startList)); w != "" {
-			t.Errorf("an earlier start warns: %s", w)
+		effect := h.wantQuestion(h.try("PUT", "", testDocument(postponed)))
+		if one := effect.Places[0]; one.Before.Score != 10 || one.After.Score != 0 {
+			t.Errorf("the effect is %+v", effect)
 		}
 	})
 }

@@ -59,7 +59,8 @@ func (h prizeHunt) status(token string) rest.Prize {
 
 func (h prizeHunt) expect(status int, method, path, body string) {
 	h.t.Helper()
-	if a := h.do(h.t, method, "/v1/hunts/h"+path, apitest.Organizer, body, "If-Match", "*"); a.status != status {
+	a := h.doConfirming(h.t, method, "/v1/hunts/h"+path, apitest.Organizer, body, "If-Match", "*")
+	if a.status != status {
 		h.t.Errorf("%s %s %s: %d %s, want %d", method, path, body, a.status, a.body, status)
 	}
 }

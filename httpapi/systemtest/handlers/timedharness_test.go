@@ -65,10 +65,13 @@ func (h *timedHunt) try(method, path, body string, headers ...string) response {
 		append(headers, "If-Match", "*")...)
 }
 
-// organize is try for a request that must succeed.
+// organize is try for a request that must succeed. It confirms the change if it is asked to.
 func (h *timedHunt) organize(method, path, body string, headers ...string) response {
 	h.t.Helper()
 	a := h.try(method, path, body, headers...)
+	if a.needsConfirmation() {
+		a = h.try(method, apitest.Confirmed(path), body, headers...)
+	}
 	if a.status >= 300 {
 		h.t.Fatalf("%s %s %s: %d %s", method, path, body, a.status, a.body)
 	}

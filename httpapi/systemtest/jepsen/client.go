@@ -137,7 +137,7 @@ func (c *Client) replaceDocument(ctx context.Context, node int, hunt fsm.HuntID,
 	if _, err := client.Call(ctx, admin, rest.GetHunt, path, nil, client.SaveETag(&etag)); err != nil {
 		return err
 	}
-	return onlyErr(client.Call(ctx, admin, rest.ReplaceHunt, path, document, client.IfMatch(etag)))
+	return onlyErr(client.Call(ctx, admin, rest.ReplaceHunt, path, document, client.IfMatch(etag), client.Confirm()))
 }
 
 // onlyErr discards the body of a response.
@@ -264,7 +264,8 @@ func (c *Client) Change(ctx context.Context, node int, team fsm.TeamID, r Reques
 // Edit implements Cluster.
 func (c *Client) Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error) {
 	base := client.IfMatch(fmt.Sprintf(etagFormat, onto, c.Target.Hunt))
-	h, err := client.Call(ctx, c.asAdmin(node), rest.ReplaceHunt, rest.HuntPath{Hunt: HuntID}, Document(number), base)
+	h, err := client.Call(ctx, c.asAdmin(node), rest.ReplaceHunt, rest.HuntPath{Hunt: HuntID}, Document(number), base,
+		client.Confirm())
 	if err != nil {
 		return 0, err
 	}

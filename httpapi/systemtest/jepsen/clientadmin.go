@@ -25,7 +25,8 @@ func (c *Client) DeleteHunt(ctx context.Context, node int, hunt fsm.HuntID) erro
 // SwitchHunt implements Admin.
 func (c *Client) SwitchHunt(ctx context.Context, node int, hunt fsm.HuntID, state string) error {
 	in := rest.HuntState{State: state, Reason: "the weather"}
-	return onlyErr(client.Call(ctx, c.asAdmin(node), rest.SetHuntState, rest.HuntPath{Hunt: hunt}, in))
+	return onlyErr(client.Call(ctx, c.asAdmin(node), rest.SetHuntState, rest.HuntPath{Hunt: hunt}, in,
+		client.Confirm()))
 }
 
 // RegisterTeam implements Admin.

@@ -80,7 +80,7 @@ func (r *timingRun) steps() script {
 	}
 	pause := scriptStep{"enter a pause", nil, func(ctx context.Context, node int, _ string) error {
 		in := rest.Pause{From: longAgo(50), Until: longAgo(60)}
-		return onlyErr(client.Call(ctx, c.asAdmin(node), rest.AddPause, timingHunt, in))
+		return onlyErr(client.Call(ctx, c.asAdmin(node), rest.AddPause, timingHunt, in, client.Confirm()))
 	}}
 	closeHunt := scriptStep{"close", nil, func(ctx context.Context, node int, _ string) error {
 		return c.SwitchHunt(ctx, node, timingHunt.Hunt, "closed")

@@ -237,7 +237,7 @@ func TestMoveAfterPurchase(t *testing.T) {
 			w.organize("POST", "/teams/red/purchases", object{"clue": "home"})
 			w.setTime(w.nextTime())
 
-			r := w.send("PATCH", huntPath+"/teams/red", adminToken, object{"division": "long"})
+			r := w.send("PATCH", huntPath+"/teams/red?confirm=true", adminToken, object{"division": "long"})
 			if r.Code != http.StatusConflict || !strings.Contains(r.Body.String(), "has bought clue home") {
 				tr.Fatalf("the move got %d: %s", r.Code, r.Body)
 			}
@@ -287,7 +287,8 @@ func checkMove(tr *trial, hunt object) {
 	}
 	w.setTime(w.now + 4*3600_000_000) // after all timers
 	before, atHome := everything(), w.result()
-	if r := w.send("PATCH", huntPath+"/teams/red", adminToken, object{"division": away}); r.Code != http.StatusOK {
+	r := w.send("PATCH", huntPath+"/teams/red?confirm=true", adminToken, object{"division": away})
+	if r.Code != http.StatusOK {
 		if !strings.Contains(r.Body.String(), "could not have reached") {
 			tr.Fatalf("the move failed: %s", r.Body)
 		}

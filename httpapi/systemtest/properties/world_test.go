@@ -187,6 +187,9 @@ func (w *world) send(method, path, token string, body any, headers ...string) *h
 func (w *world) mustSend(method, path string, body any, headers ...string) *httptest.ResponseRecorder {
 	w.Helper()
 	response := w.send(method, path, apitest.Admin, body, headers...)
+	if response.Code == 409 && decode[rest.Problem](w, response).Results != nil {
+		response = w.send(method, apitest.Confirmed(path), apitest.Admin, body, headers...)
+	}
 	if response.Code >= 300 {
 		w.Fatalf("%s %s: %d %s", method, path, response.Code, response.Body)
 	}

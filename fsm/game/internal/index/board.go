@@ -173,3 +173,14 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 	})
 	return view.BoardScan{Page: page.Page, Next: next}
 }
+
+// RowOf returns the row of a team that has one. v may be nil, and has no cutoff.
+func (h *Hunt) RowOf(t *state.Team, v *Valuer) view.Row {
+	s := h.Standing(t)
+	if v != nil {
+		t, s = v.visible(t)
+	}
+	row := state.NewRow(&h.Ruleset, t, s.Place)
+	row.Unlisted = !s.Listed
+	return row
+}

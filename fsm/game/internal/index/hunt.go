@@ -71,9 +71,10 @@ func (h *Hunt) Rescore() {
 	}
 }
 
-// rescoreFrom is Rescore after the installed rules have replaced others. Most versions, such as a
+// RescoreFrom is Rescore after the installed rules have replaced others. Most versions, such as a
 // pause or a corrected text, move few rows, so it keeps the leaderboards.
-func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
+func (h *Hunt) RescoreFrom(previous *state.Ruleset) {
+	defer h.rebuildPending()
 	if previous.Rules == nil || !slices.Equal(previous.Rules.Ranking, h.Rules.Ranking) {
 		h.Rescore()
 		return
@@ -106,12 +107,17 @@ func New() Hunt {
 	}
 }
 
-// SetRules is ReplaceRules for a hunt that has no rules yet. It keeps all past revisions.
+// SetRules is ReplaceRules and RescoreFrom for a hunt that has no rules yet. It keeps all past revisions.
 func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm.Error {
-	return h.ReplaceRules(now, version, compiled, nil)
+	previous := h.Ruleset
+	if rejected := h.ReplaceRules(now, version, compiled, nil); rejected != nil {
+		return rejected
+	}
+	h.RescoreFrom(&previous)
+	return nil
 }
 
-// ReplaceRules installs a version of the rules, and scores every team under it. Unless pastFits is nil, it drops the
+// ReplaceRules installs a version of the rules, and RescoreFrom must follow. Unless pastFits is nil, it drops the
 // oldest revisions until the cost of the others fits.
 func (h *Hunt) ReplaceRules(
 	now fsm.Time, version uint64, compiled *rules.Hunt, pastFits func(state.UnlockCost) bool,
@@ -146,8 +152,6 @@ func (h *Hunt) ReplaceRules(
 		h.LimitRevisions(pastFits)
 	}
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
-	h.rescoreFrom(&before)
-	h.rebuildPending()
 	return nil
 }
 

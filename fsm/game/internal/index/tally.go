@@ -180,11 +180,11 @@ func (h *Hunt) clueStats(n uint32) view.ClueStats {
 func (h *Hunt) Solves() []view.ClueSolves { return h.listSolves(h.Tally.clues) }
 
 // RecountSolves is Solves for the solves before a cutoff, which may be never. Each team is replaced with the result
-// of shown, and left out if that is nil.
+// of shown.
 func (h *Hunt) RecountSolves(cutoff fsm.Time, shown func(*state.Team) *state.Team) []view.ClueSolves {
 	clues := newTally(&h.Ruleset).clues
 	for t := range h.AllTeams() {
-		if t = shown(t); t == nil || !t.Competes() {
+		if t = shown(t); !t.Competes() {
 			continue
 		}
 		for i := range t.Clues.Rows {

@@ -212,6 +212,13 @@ func NewestRevisions(all []revision) []revision {
 	return all
 }
 
+// DropsRevisionsOf reports whether h lacks a past revision that the history of the previous version has. Only the
+// oldest revisions are ever dropped.
+func (h *History) DropsRevisionsOf(previous *History) bool {
+	kept := h.Revisions[:min(len(h.Revisions), len(previous.Revisions))]
+	return !slices.EqualFunc(kept, previous.Revisions, func(a, b revision) bool { return a.Until == b.Until })
+}
+
 // gateIndex holds the past and current gates of a hunt, by clue number.
 type gateIndex struct {
 	Current      *revision

@@ -201,7 +201,8 @@ func (r *phoneRig) editBehindCatalog() (behind func() bool) {
 	r.Hold(r.control, r.late)
 	time.AfterFunc(2*time.Second, r.RepairNetwork)
 	quiz := rest.HuntPath{Hunt: jepsen.HuntID}
-	_, err := client.Call(r.ctx, r.admin(r.control), rest.ReplaceHunt, quiz, jepsen.Document(1), client.IfMatch("*"))
+	_, err := client.Call(r.ctx, r.admin(r.control), rest.ReplaceHunt, quiz, jepsen.Document(1), client.IfMatch("*"),
+		client.Confirm())
 	r.check(err)
 
 	version := func(node int) uint64 {

@@ -1,0 +1,178 @@
+package standings
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// A change that staff have not confirmed must not alter the recorded results. Package editor passes each change of a
+// hunt to CheckChange, and package teams each change of a team to CheckCommand. They declare what is exempt.
+
+// Limits of a comparison. Beyond them the effect is unknown, so the change needs a confirmation.
+const (
+	MaxComparedTeams  = 50_000
+	MaxComparisonTime = 4 * time.Second // or half of the time that the request has left
+)
+
+const (
+	// comparedTeamBytes is the memory of a team's two rows and places.
+	comparedTeamBytes = 1024
+	// replicaTimeout bounds the read of any replica, after a leader has not responded.
+	replicaTimeout = time.Second
+)
+
+// CheckChange returns a *show.ResultsChangeError if a change of h would alter a score, a time or a rank, or if that is
+// unknown. The error ignores a freeze, so only an organizer may see it. h has no Document if that is lost.
+//
+// The other errors are the change's own rejection, RateLimited, and game.ErrEdited if h is not the current version.
+func CheckChange(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Change) error {
+	limited, cancel := limitComparison(ctx)
+	defer cancel()
+
+	play, err := ReadPlay(limited, e, h.Ref(), engine.Strong)
+	if err != nil {
+		return afterFailedRead(ctx, e, h, err)
+	}
+	if !play.Exists {
+		return nil
+	}
+	return checkPlay(limited, e, h, change, play)
+}
+
+// CheckCommand is CheckChange for one command on a team.
+func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team fsm.TeamID, cmd game.Command) error {
+	limited, cancel := limitComparison(ctx)
+	defer cancel()
+
+	// Most commands leave the team's own row as it is, as when a runner who has not started gets another start. The
+	// team is therefore compared alone first, which needs no other partition and is as fast in a hunt of any size.
+	plans := []game.PreviewTeam{{Team: team, Commands: []game.PlannedCommand{game.Plan(cmd)}}}
+	own := call.PartitionOf(limited, e, engine.Key{Hunt: h.Ref(), Team: team}, engine.Strong)
+	page, err := comparePage(limited, own, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()},
+		game.CompareResults{Version: h.Version, Plans: plans, Only: team})
+	if fsm.KindOf(err) == fsm.NotFound { // a partition without teams may not know the hunt either
+		return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
+	} else if err != nil {
+		return afterFailedRead(ctx, e, h, err)
+	}
+
+	alone := page.Teams[0]
+	needsValues := h.Summary.Dynamic && !alone.Before.Row.Unlisted
+	if alone.After == nil && !needsValues {
+		return nil
+	}
+
+	play, err := ReadPlay(limited, e, h.Ref(), engine.Strong)
+	if err != nil {
+		return afterFailedRead(ctx, e, h, err)
+	}
+	becomesListed := alone.After != nil && !alone.After.Row.Unlisted // a test team can bring the first result
+	if !play.Exists && !becomesListed {
+		return nil
+	}
+	return checkPlay(limited, e, h, Change{Teams: plans}, play)
+}
+
+// limitComparison leaves the request enough time to commit the change, or to report that its effect is unknown.
+func limitComparison(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := MaxComparisonTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	return context.WithTimeout(ctx, limit)
+}
+
+// ReadPlay reports whether any partition of a hunt has play.
+func ReadPlay(
+	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, c engine.Consistency,
+) (all game.RecordedPlay, _ error) {
+	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: hunt}, c, game.GetPlay{})
+	for _, part := range parts {
+		all.Teams += part.Teams
+		all.Exists = all.Exists || part.Exists
+	}
+	return all, err
+}
+
+// afterFailedRead decides about a change when the leader of a partition has not responded. A hunt without play needs
+// no confirmation even then, if the remaining replicas show that it has none.
+func afterFailedRead(ctx context.Context, e engine.Engine, h *compiled.Hunt, cause error) error {
+	if !call.Unconfirmed(cause) {
+		return cause
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
+	defer cancel()
+	if play, err := ReadPlay(ctx, e, h.Ref(), engine.Stale); err == nil && !play.Exists {
+		return nil
+	}
+	return errNotCompared
+}
+
+// checkPlay is CheckChange for a hunt that has play.
+func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Change, play game.RecordedPlay) error {
+	if play.Teams > MaxComparedTeams {
+		return errTooLargeToCompare
+	}
+	if h.Document == nil || admission.Reserve(ctx, play.Teams*comparedTeamBytes) != nil {
+		return errNotCompared
+	}
+
+	effect, err := preview(ctx, e, h, change)
+	switch {
+	case call.Unconfirmed(err):
+		return errNotCompared
+	case err != nil:
+		return err
+	case len(effect.Places) > 0:
+		teams := len(effect.Places)
+		return needsConfirmation(
+			fsm.Errorf(fsm.Conflict, "the change would alter scores, times or ranks (teams: %d); "+
+				"nothing was applied; confirm it to apply it", teams),
+			&show.ResultsChange{Teams: teams, Places: effect.Places[:min(teams, show.MaxChangedPlaces)]})
+	case effect.dropsUnlocks:
+		return errDropsUnlocks
+	}
+	return nil
+}
+
+// checkAttempts limits the calls of RetryCheck.
+const checkAttempts = 3
+
+// RetryCheck calls check again if the hunt was edited during its comparison. check must then read the new version.
+func RetryCheck(check func() error) error {
+	for range checkAttempts {
+		if err := check(); !errors.Is(err, game.ErrEdited) {
+			return err
+		}
+	}
+	return errNotCompared
+}
+
+var (
+	unknownEffect = &show.ResultsChange{Unknown: true, Places: []show.PlaceChange{}}
+
+	errNotCompared = needsConfirmation(fsm.Errorf(fsm.Conflict, "the effect of the change on the results is unknown, "+
+		"because they cannot be read now; nothing was applied; try again, or confirm it"), unknownEffect)
+	errTooLargeToCompare = needsConfirmation(fsm.Errorf(fsm.Conflict, "the effect of the change on the results is "+
+		"unknown, because the hunt is too large to compare; nothing was applied; confirm it to apply it"),
+		unknownEffect)
+	errDropsUnlocks = needsConfirmation(fsm.Errorf(fsm.Conflict, "the hunt would forget earlier unlock conditions, "+
+		"so teams may lose clues that they have not answered yet; nothing was applied; confirm it to apply it"),
+		unknownEffect)
+)
+
+func needsConfirmation(conflict *fsm.Error, effect *show.ResultsChange) error {
+	conflict.Reason = fsm.ReasonChangesResults
+	return &show.ResultsChangeError{Err: conflict, Change: effect}
+}

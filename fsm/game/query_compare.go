@@ -1,0 +1,220 @@
+package game
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// CompareResults is the query for the results of some teams before and after a change. The change is a new version of
+// the rules, commands for some teams, or both. The query applies it to copies, with the code that would commit it. Both
+// sides come from one read, so play that goes on meanwhile cannot appear as a difference.
+//
+// It covers one page of the partition's teams, in the order of their ids, and fails with the first rejection.
+type CompareResults struct {
+	Version uint64        `cbor:"1,keyasint,omitempty"` // of the hunt before the change
+	Rules   []byte        `cbor:"2,keyasint,omitempty"` // encoded; empty if the rules stay
+	Plans   []PreviewTeam `cbor:"3,keyasint,omitempty"` // sorted by team; those of other pages are ignored
+
+	// Valuation applies after the change, and that of the scope before it.
+	Valuation *view.Valuation `cbor:"4,keyasint,omitempty"`
+	// Solves asks for what the two valuations are computed from, instead of the teams.
+	Solves bool `cbor:"5,keyasint,omitempty"`
+
+	From  fsm.TeamID `cbor:"6,keyasint,omitempty"` // the page begins with this id
+	Until fsm.TeamID `cbor:"7,keyasint,omitempty"` // unless it is empty, the page ends before this id at the latest
+	Only  fsm.TeamID `cbor:"8,keyasint,omitempty"` // unless it is empty, the page has only this team, which must exist
+}
+
+func (CompareResults) Number() view.Number[Comparison] { return 153 }
+
+// Comparison is the result of CompareResults.
+type Comparison struct {
+	// OtherVersion is the installed version if that is not the query's. Nothing was compared then.
+	OtherVersion uint64     `cbor:"1,keyasint,omitempty"`
+	Next         fsm.TeamID `cbor:"2,keyasint,omitempty"` // From of the next page; empty after the last
+
+	Teams []ComparedTeam `cbor:"3,keyasint,omitempty"`
+	// Changes are the ranked solves that the plans would give, take away or move in time.
+	Changes []view.ClueChange `cbor:"4,keyasint,omitempty"`
+
+	SolvesBefore []view.ClueSolves `cbor:"5,keyasint,omitempty"`
+	SolvesAfter  []view.ClueSolves `cbor:"6,keyasint,omitempty"`
+
+	// DropsUnlocks means that the hunt would forget past unlock conditions, through which teams may have clues.
+	DropsUnlocks bool `cbor:"7,keyasint,omitempty"`
+}
+
+// ComparedTeam is a team's result before and after a change.
+type ComparedTeam struct {
+	Before TeamResult  `cbor:"1,keyasint,omitzero"`
+	After  *TeamResult `cbor:"2,keyasint,omitempty"` // nil if it equals Before
+}
+
+// TeamResult is a team's row, whether or not a leaderboard shows it.
+type TeamResult struct {
+	Row view.Row `cbor:"1,keyasint,omitzero"`
+	// Excluded is why the team is on no leaderboard: hidden, disqualified or test. It is empty for other teams.
+	Excluded string `cbor:"2,keyasint,omitempty"`
+}
+
+const (
+	// comparisonSteps is the work at which a page ends, because the partition applies no command meanwhile.
+	comparisonSteps = 200_000
+	// ruleBytesPerStep is how much of the rules' memory a step decodes and indexes.
+	ruleBytesPerStep = 8
+)
+
+func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
+	h := r.hunt
+	if q.Only != "" {
+		if _, _, err := r.lookup(q.Only, 0); err != nil {
+			return out, err
+		}
+		q.From, q.Until = q.Only, q.Only+"\x00"
+	}
+	if h == nil || h.Teams.Len() == 0 {
+		return out, nil
+	}
+	if h.Version != q.Version {
+		return Comparison{OtherVersion: h.Version}, nil
+	}
+
+	now := r.now()
+	steps := 0
+	defer func() { r.count(steps + teamSteps*len(h.Durable.Dict)) }()
+
+	before, after := h.sharingRules(), h.sharingRules()
+	if q.Rules != nil {
+		if after, err = h.withRules(q.Rules, now); err != nil {
+			return out, err
+		}
+		r.count(int(h.RulesMemory+after.RulesMemory) / ruleBytesPerStep)
+		out.DropsUnlocks = after.Durable.DropsRevisionsOf(&h.Durable)
+	}
+	before.UnlockSteps, after.UnlockSteps = &steps, &steps
+
+	h.Teams.Ascend(q.From, func(id fsm.TeamID, actual *state.Team) bool {
+		full := steps >= comparisonSteps || before.Teams.Len() == view.MaxPage
+		if full || (q.Until != "" && id >= q.Until) {
+			out.Next = id
+			return false
+		}
+
+		changed := actual
+		if plan := q.planOf(id); plan != nil {
+			if changed, err = after.applyPlan(plan, actual, now, &steps); err != nil {
+				return false
+			}
+			out.Changes = append(out.Changes, after.changedSolves(actual, changed)...)
+		} else if q.Rules != nil {
+			changed = new(*actual)
+			changed.Clues = actual.Clues.Clone() // scoring writes the awards into it
+			after.RescoreTeam(changed, state.Standing{})
+		}
+
+		before.Teams.Set(id, actual)
+		after.Teams.Set(id, changed)
+		steps += recordSteps + 3*scoreSteps(actual) // to score it, and for each of its two rows
+		return true
+	})
+	if err != nil {
+		return Comparison{}, err
+	}
+
+	if q.Solves {
+		asItIs := func(t *state.Team) *state.Team { return t }
+		out.SolvesBefore = before.RecountSolves(fsm.Never, asItIs)
+		out.SolvesAfter = after.RecountSolves(fsm.Never, asItIs)
+	} else {
+		out.Teams = compareTeams(before, after, r.valuer(), after.Valuer(q.Valuation, now))
+	}
+	return out, nil
+}
+
+// planOf returns the commands for a team, or nil.
+func (q *CompareResults) planOf(id fsm.TeamID) *PreviewTeam {
+	i, found := slices.BinarySearchFunc(q.Plans, id, func(p PreviewTeam, id fsm.TeamID) int {
+		return cmp.Compare(p.Team, id)
+	})
+	if !found {
+		return nil
+	}
+	return &q.Plans[i]
+}
+
+// withRules returns a hunt without teams that has installed h's next version.
+func (h *hunt) withRules(encoded []byte, now fsm.Time) (*hunt, error) {
+	// What an installation keeps of earlier versions depends on the teams. It only reads them.
+	next := h.withoutTeams()
+	next.Teams = h.Teams
+	next.teamsMemory = h.teamsMemory
+
+	rejected, err := next.installRules(now, h.Version+1, encoded)
+	if rejected != nil {
+		return nil, rejected
+	}
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Unavailable, "invalid rules: %v", err) // this node is older than its caller
+	}
+	return next.sharingRules(), nil
+}
+
+// compareTeams returns the results of two hunts that have the same teams.
+func compareTeams(before, after *hunt, valuesBefore, valuesAfter *index.Valuer) (teams []ComparedTeam) {
+	for t := range before.AllTeams() {
+		changed, _ := after.Teams.Get(t.ID)
+		compared := ComparedTeam{Before: before.resultOf(t, valuesBefore)}
+		if result := after.resultOf(changed, valuesAfter); result != compared.Before {
+			compared.After = &result
+		}
+		teams = append(teams, compared)
+	}
+	return teams
+}
+
+func (h *hunt) resultOf(t *state.Team, v *index.Valuer) (result TeamResult) {
+	if t.Kind == view.Test { // its play is no result
+		row := view.Row{Place: view.Place{Team: t.ID}, Name: t.Name, Unlisted: true}
+		return TeamResult{Row: row, Excluded: t.Kind.Name()}
+	}
+
+	// A hidden or disqualified team can return without a confirmation, so its score and times are results too.
+	if t.Status != view.Active {
+		result.Excluded = t.Status.Name()
+		t = new(*t)
+		t.Status = view.Active
+	}
+	result.Row = h.RowOf(t, v)
+	return result
+}
+
+// GetPlay is the query for whether a partition has results that a change could alter.
+type GetPlay struct{}
+
+func (GetPlay) Number() view.Number[RecordedPlay] { return 155 }
+
+// RecordedPlay is the result of GetPlay.
+type RecordedPlay struct {
+	Teams  int  `cbor:"1,keyasint,omitempty"` // all that are registered
+	Exists bool `cbor:"2,keyasint,omitempty"` // a team other than a test team has played, or has an adjustment
+}
+
+func (r Reader) GetPlay(GetPlay) (play RecordedPlay, _ error) {
+	if r.hunt == nil {
+		return play, nil
+	}
+	play.Teams = r.hunt.Teams.Len()
+	for t := range r.hunt.AllTeams() {
+		r.count(teamSteps)
+		if t.Kind != view.Test && (t.Retention.Played || len(t.Adjustments) > 0) {
+			play.Exists = true
+			break
+		}
+	}
+	return play, nil
+}

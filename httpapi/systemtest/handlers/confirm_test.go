@@ -1,0 +1,282 @@
+package handlers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+const sprint = `"starts_at":"@0m","ranking":["points","elapsed"],"finish_clue":"home","place_requires":"finish",
+	"clock":{"limit":"60m","late_penalty":{"points":2,"per":"1m"}},"categories":[{"id":"local"}],
+	"prizes":[{"id":"mug","clue":"a","count":5}],
+	"clues":[{"id":"a","title":"Oak","points":100,"answers":["x"]},{"id":"home","answers":["x"]}]`
+
+var sprintPlaces = []string{"1 red 100 10m0s", "2 blue 100 20m0s", "3 green 100"}
+
+// withSprint runs test on a hunt with sprintPlaces. Team idle has not played, and team tester is a test team.
+func withSprint(t *testing.T, test func(t *testing.T, h *timedHunt)) {
+	withTimedHunt(t, sprint, func(t *testing.T, h *timedHunt) {
+		h.add("red", "blue", "green", `idle,"starts_at":"@50m"`, `tester,"kind":"test","starts_at":"@0m"`)
+		h.at("4m").solve("a", "blue")
+		h.at("5m").solve("a", "red", "green", "tester")
+		h.at("10m").solve("home", "red")
+		h.at("20m").solve("home", "blue")
+		test(t, h.at("30m"))
+	})
+}
+
+func editedSprint(old, replacement string) string {
+	return testDocument(strings.Replace(sprint, old, replacement, 1))
+}
+
+// wantQuestion requires that a change needs a confirmation, and returns its effect.
+func (h *timedHunt) wantQuestion(a response) *rest.ResultsChange {
+	h.t.Helper()
+	var p rest.Problem
+	if !a.needsConfirmation() {
+		h.t.Fatalf("the change needs no confirmation: %d %s", a.status, a.body)
+	}
+	a.decode(h.t, &p)
+	return p.Results
+}
+
+func (h *timedHunt) auditLog() []rest.AuditRecord {
+	var log rest.AuditLog
+	h.must(h.t, &log, "GET", "/v1/audit?hunt=h", apitest.Organizer, "")
+	return log.Records
+}
+
+// newPlaces returns the places after a change, in the form of the function places.
+func newPlaces(effect *rest.ResultsChange) []string {
+	var rows []rest.Row
+	for _, c := range effect.Places {
+		p := c.After
+		rows = append(rows, rest.Row{Team: c.Team, Rank: p.Rank, Status: p.Status, Score: p.Score, Elapsed: p.Elapsed})
+	}
+	return places(rows)
+}
+
+func TestChangeOfResultsNeedsConfirmation(t *testing.T) {
+	for name, tt := range map[string]struct{ method, path, body, want string }{
+		"points": {
+			"PUT", "", editedSprint(`"points":100`, `"points":50`), "1 red 50 10m0s, 2 blue 50 20m0s, 3 green 50",
+		},
+		"a bonus": {
+			"PUT", "", editedSprint(`"points":100`, `"points":100,"first_solves":[7]`),
+			"1 blue 107 20m0s, 2 red 100 10m0s",
+		},
+		"an end before a solve": {
+			"PUT", "", editedSprint(`"ranking"`, `"ends_at":"@15m","ranking"`),
+			"not_finished blue 100, not_finished green 100",
+		},
+		"the hunt's start": {"PUT", "", editedSprint("@0m", "@1m"), "1 red 100 9m0s, 2 blue 100 19m0s"},
+		"a past pause":     {"POST", "/pauses", `{"from":"@12m","until":"@15m"}`, "2 blue 100 17m0s"},
+		"a team's start":   {"PATCH", "/teams/blue", `{"starts_at":"@15m"}`, "1 blue 100 5m0s, 2 red 100 10m0s"},
+		"a time limit":     {"PATCH", "/teams/blue", `{"time_limit":"15m"}`, "2 green 100, 3 blue 90 20m0s"},
+		"a division":       {"PATCH", "/teams/blue", `{"division":"kids"}`, "2 blue 100 20m0s"},
+		"a category":       {"PATCH", "/teams/blue", `{"categories":["local"]}`, "2 blue 100 20m0s"},
+		"a guest":          {"PATCH", "/teams/blue", `{"kind":"guest"}`, "2 green 100, guest blue 100 20m0s"},
+		"a test team":      {"PATCH", "/teams/blue", `{"kind":"test"}`, "2 green 100, test blue 0"},
+		"a start and a status": {
+			"PATCH", "/teams/blue", `{"starts_at":"@1m","status":"hidden"}`, "2 green 100, hidden blue 100 19m0s",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSprint(t, func(t *testing.T, h *timedHunt) {
+				h.organize("POST", "/freeze", `{"at":"@1m"}`) // it hides nothing from the comparison
+				records := len(h.auditLog())
+
+				effect := h.wantQuestion(h.try(tt.method, tt.path, tt.body))
+				shown := newPlaces(effect)
+				if strings.Join(shown, ", ") != tt.want || effect.Teams != len(shown) || effect.Unknown {
+					t.Errorf("the effect is %q in %+v, want %s", shown, effect, tt.want)
+				}
+				h.wantRows(apitest.Organizer, "", sprintPlaces...)
+
+				h.at("31m").wantStatus(200, h.try(tt.method, tt.path+"?confirm=true", tt.body), "")
+				if log := h.auditLog(); len(log) != records+1 || !strings.HasSuffix(log[0].Detail, ", confirmed") {
+					t.Errorf("the audit log had %d records, and is %+v", records, log)
+				}
+				var board rest.Leaderboard
+				h.get(&board, "/leaderboard?consistency=strong", apitest.Organizer)
+				for _, place := range shown {
+					excluded := strings.HasPrefix(place, "test") || strings.HasPrefix(place, "hidden")
+					if !excluded && !slices.Contains(places(board.Leaderboard), place) {
+						t.Errorf("the leaderboard %q lacks %s", places(board.Leaderboard), place)
+					}
+				}
+
+				h.wantStatus(200, h.try(tt.method, tt.path, tt.body), "") // a repetition changes nothing more
+			})
+		})
+	}
+}
+
+func TestChangeWithoutEffectIsApplied(t *testing.T) {
+	withSprint(t, func(_ *testing.T, h *timedHunt) {
+		for _, change := range [][3]string{
+			{"PUT", "", editedSprint(`"ranking"`, `"ends_at":"@2h","ranking"`)},
+			{"PUT", "", editedSprint(`"clues":[`, `"clues":[{"id":"new","points":5,"answers":["x"]},`)},
+			{"POST", "/pauses", `{"from":"@25m","until":"@28m"}`},
+			{"PATCH", "/teams/red", `{"time_limit":"30m"}`},
+			{"PATCH", "/teams/idle", `{"starts_at":"@40m","division":"kids","kind":"guest"}`},
+			{"PATCH", "/teams/tester", `{"starts_at":"@1m"}`},
+			{"POST", "/teams:shift", `{"by":"-1h"}`},
+		} {
+			h.wantStatus(200, h.try(change[0], change[1], change[2]), "")
+			h.wantRows(apitest.Organizer, "", sprintPlaces...)
+		}
+		h.wantStatus(400, h.try("PATCH", "/teams/red?confirm=yes", `{"name":"Red"}`), "true or false")
+	})
+}
+
+func TestIndirectChangesNeedConfirmation(t *testing.T) {
+	withSprint(t, func(_ *testing.T, h *timedHunt) {
+		h.wantQuestion(h.try("PATCH", "/teams/blue", `{"starts_at":"@90m"}`)) // after its finish
+
+		// A hidden team can return without a question.
+		h.wantStatus(200, h.try("PATCH", "/teams/red", `{"status":"hidden"}`), "")
+		h.wantQuestion(h.try("PATCH", "/teams/red", `{"starts_at":"@1m"}`))
+
+		// On a node that has not seen a pause yet, its removal looks like no change.
+		earlier := h.cluster.Metadata().State()
+		h.organize("POST", "/pauses", `{"from":"@12m","until":"@15m"}`)
+		h.cluster.Lag(earlier)
+		h.wantQuestion(h.try("DELETE", "/pauses?from=@12m&until=@15m", ""))
+		h.cluster.Lag(earlier)
+		h.wantText(h.try("PATCH", "/teams/blue", `{"starts_at":"@1m"}`), "changes_results", `"elapsed":"16m0s"`)
+
+		// The steepness of a curve is in the document, and not in the rules.
+		const curve = `"points":100,"scoring":{"minimum":10,"decay":%d}`
+		h.organize("PUT", "", editedSprint(`"points":100`, fmt.Sprintf(curve, 5)))
+		h.wantQuestion(h.try("PUT", "", editedSprint(`"points":100`, fmt.Sprintf(curve, 2))))
+
+		// Closing takes green's rank, and any other state gives it back.
+		h.wantStatus(200, h.try("POST", "/state", `{"state":"closed"}`), "")
+		for _, state := range []string{"open", "paused", "draft"} {
+			h.wantQuestion(h.try("POST", "/state", `{"state":"`+state+`"}`))
+		}
+	})
+}
+
+func TestRejectedEditCanBeConfirmedAndRetried(t *testing.T) {
+	withSprint(t, func(t *testing.T, h *timedHunt) {
+		etag := h.try("GET", "", "").header.Get("ETag")
+		edited := withTimes(strings.Replace(editedSprint(`"count":5`, `"count":4`), "100", "50", 1))
+		put := func(query, document string) response {
+			return h.do(t, "PUT", "/v1/hunts/h"+query, apitest.Organizer, document, "If-Match", etag)
+		}
+
+		h.wantQuestion(put("", edited))
+		if h.cluster.Calls("FencePrize") != 0 {
+			t.Error("the rejected edit has suspended a prize")
+		}
+		h.wantStatus(200, put("?confirm=true", edited), `"version":2`)
+		h.wantStatus(200, put("", edited), `"version":2`)
+		h.wantStatus(412, put("", withTimes(testDocument(sprint))), "")
+	})
+}
+
+func TestExemptChangesReadNoResults(t *testing.T) {
+	withSprint(t, func(t *testing.T, h *timedHunt) {
+		h.cluster.Fault = func(op string) error {
+			if op == "Read" || op == "Scatter" {
+				return fsm.Errorf(fsm.Unavailable, "no quorum")
+			}
+			return nil
+		}
+
+		if effect := h.wantQuestion(h.try("PUT", "", editedSprint("100", "50"))); !effect.Unknown {
+			t.Errorf("the effect is %+v", effect)
+		}
+		for _, change := range [][3]string{
+			{"PUT", "", editedSprint("Oak", "The old oak by the gate")},
+			{"PATCH", "/teams/red", `{"name":"Foxes","meta":{},"status":"disqualified","reason":"r"}`},
+			{"POST", "/state", `{"state":"paused"}`},
+			{"POST", "/state", `{"state":"open"}`},
+			{"POST", "/freeze", `{}`},
+			{"POST", "/reveal", ""},
+			{"POST", "/state", `{"state":"closed"}`},
+			{"PUT", "?confirm=true", editedSprint("100", "50")},
+		} {
+			h.wantStatus(200, h.try(change[0], change[1], change[2]), "")
+		}
+	})
+}
+
+// A team solves a dynamic clue before every read of the partitions, which changes all scores each time.
+func TestPlayDuringAComparisonIsNoChange(t *testing.T) {
+	const ctf = `"clues":[{"id":"a","points":500,"scoring":{"minimum":1,"decay":30},"first_solves":[9],"answers":["x"]}]`
+	withTimedHunt(t, ctf, func(t *testing.T, h *timedHunt) {
+		var waiting []string
+		for i := range 30 {
+			waiting = append(waiting, fmt.Sprint("t", i))
+		}
+		h.add(waiting...)
+		playing := false
+		h.cluster.Fault = func(op string) error {
+			if op == "Scatter" && !playing {
+				playing = true
+				h.adjust(waiting[0], `"kind":"solve","clue":"a"`)
+				waiting, playing = waiting[1:], false
+			}
+			return nil
+		}
+
+		h.wantStatus(200, h.try("PUT", "", testDocument(ctf+`,"ends_at":"@2h"`)), "")
+		h.wantText(h.try("POST", "/results/preview", `{"move":{"team":"t0","division":""}}`), `"total_places":0`)
+
+		h.cluster.Fault = nil
+		h.solve("a", waiting...)
+		effect := h.wantQuestion(h.try("PUT", "", testDocument(strings.Replace(ctf, "500", "900", 1))))
+		if effect.Teams != 30 || len(effect.Places) != 20 {
+			t.Errorf("%d teams change, and %d are shown", effect.Teams, len(effect.Places))
+		}
+	})
+}
+
+// unconfirmedWrites lists, by their reason, the operations that write and are not rest.Operation.Confirmable.
+var unconfirmedWrites = map[string]string{
+	"it is play, or adds teams and their play": `createTeam importTeams joinTeam submitGuess importSubmissions
+		importResults askQuestion setPageState confirmPack`,
+	"it is meant to change a result": `adjustTeam undoAdjustment rejudgeHunt acceptPhoto rejectInboxItem reopenInboxItem
+		answerQuestion decideLatePlay acceptClaimedTimes deleteTeam resetTeam resetHunt repairHuntTime recoverPartitions`,
+	"it leaves the teams alone that have played": `shiftTeams`,
+	"it creates or removes a whole hunt": `createHunt createRun createCopy importArchive restoreHunt deleteHunt
+		trashHunt untrashHunt deleteOwner`,
+	"it stores nothing": `validateHunt rehearseHunt rescheduleHunt tryGuess previewClue importHunt readRoster
+		previewResults findRun findHunt`,
+	"it changes texts, files, or what is shown": `importTexts sendNotice uploadMedia deleteMedia hidePhoto unhidePhoto
+		freezeHunt revealHunt eraseHunt claimInboxItem releaseInboxItem createWebhook deleteWebhook`,
+	"it concerns prizes": `redeemPrizeTicket unredeemPrizeTicket collectPrize uncollectPrize givePrize approveHeldWins
+		revokePrize resumePrize`,
+	"it concerns access": `inviteColleague revokeColleague acceptInvitation attachInvitation inviteOwner updateOwner
+		transferHunt replaceJoinCode rotateTeamToken signIn signOut startSignIn finishSignIn createToken revokeToken
+		createJudge revokeJudge createDisplay revokeDisplay`,
+	"it concerns the cluster": `createBackup drainNode undrainNode decommissionNode removeNode transferLeadership
+		splitPartition finalizeUpgrade checkConsistency rotateKeys repairFile updateDefaultQuota updateSite setBudget`,
+}
+
+func TestEveryWriteIsConfirmableOrExempt(t *testing.T) {
+	exempt := map[string]bool{}
+	for _, ids := range unconfirmedWrites {
+		for id := range strings.FieldsSeq(ids) {
+			exempt[id] = true
+		}
+	}
+
+	for _, op := range rest.Operations() {
+		if op.Method != "GET" && !op.Move && op.Confirmable == exempt[op.ID] {
+			t.Errorf("%s must either be compared with the results and be Confirmable, or be in unconfirmedWrites", op.ID)
+		}
+		delete(exempt, op.ID)
+	}
+	if len(exempt) > 0 {
+		t.Errorf("these operations do not exist: %v", exempt)
+	}
+}
