@@ -7,6 +7,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -41,23 +42,29 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 		return b, nil
 	}
 
-	merged := &slices.MaxFunc(states, compareHistories).(*hunt).Ruleset
+	merged := slices.MaxFunc(states, compareHistories).(*hunt).Durable
+	merged.Dict = slices.Clone(merged.Dict)
+	numbers := map[fsm.ClueID]uint32{}
+	for n, id := range merged.Dict {
+		numbers[id] = uint32(n)
+	}
+
 	for _, s := range states {
 		h := s.(*hunt)
-		var clues []ExcerptClue
-		for n := range h.Durable.Dict {
-			clues = append(clues, removedClue(&h.Ruleset, uint32(n)))
+		for _, id := range h.Durable.Dict {
+			if _, known := numbers[id]; !known {
+				numbers[id] = uint32(len(merged.Dict))
+				merged.Dict = append(merged.Dict, id)
+			}
 		}
-		extended, err := withClues(merged, clues)
-		if err != nil {
-			return nil, err
+		if len(merged.Dict) > rules.MaxClueIDs {
+			return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs)
 		}
-		merged = cmp.Or(extended, merged)
-		b.addPartition(h, merged.Number)
+		b.addPartition(h, numbers)
 	}
 
 	// The history is sent in one command, so its oldest revisions are dropped until it fits.
-	for history := merged.Durable; ; history.Revisions = history.Revisions[1:] {
+	for history := merged; ; history.Revisions = history.Revisions[1:] {
 		b.History = wire.Marshal(storedState{Durable: wire.Marshal(&history)})
 		if len(b.History) <= historyBytes || len(history.Revisions) == 0 {
 			return b, nil

@@ -21,15 +21,7 @@ type Excerpt struct {
 // ExcerptClue is a clue that the events of an Excerpt name.
 type ExcerptClue struct {
 	ID      fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	Removed bool       `cbor:"2,keyasint,omitempty"` // from the hunt
-	Points  int64      `cbor:"3,keyasint,omitempty"` // what a solve of a removed clue is still worth
-
-	NoTieBreak bool `cbor:"120,keyasint,omitempty"` // of a removed clue; see rules.Clue
-}
-
-// removedClue describes a clue of the dictionary to a hunt whose rules lack it.
-func removedClue(h *state.Ruleset, n uint32) ExcerptClue {
-	return ExcerptClue{ID: h.Durable.Dict[n], Removed: true, Points: h.Durable.Kept[n], NoTieBreak: !h.BreaksTies(n)}
+	Removed bool       `cbor:"2,keyasint,omitempty"` // the rules lack it, even as a deleted clue
 }
 
 // ExcerptRecord holds the events of one command.

@@ -131,7 +131,11 @@ func TestExportAndImport(t *testing.T) {
 			if o := applyAt(t, m, h.LogTime(), cmd); o.Err != nil {
 				t.Fatalf("seed %d: %v", seed, o.Err)
 			}
-			if slices.ContainsFunc(cmd.Clues, func(c ExcerptClue) bool { return c.Removed }) {
+			isDeleted := func(c ExcerptClue) bool {
+				_, present := m.hunt(h.ref.ID, h.ref.Incarnation).Index[c.ID]
+				return !present
+			}
+			if slices.ContainsFunc(cmd.Clues, isDeleted) {
 				removed++
 			}
 			for _, rec := range cmd.Records {

@@ -80,7 +80,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}
-	duplicate := marshal(&state.History{Dict: []fsm.ClueID{"a", "a"}, Kept: []int64{0, 0}})
+	duplicate := marshal(&state.History{Dict: []fsm.ClueID{"a", "a"}})
 	if _, err := NewHunt(marshal(storedState{Durable: duplicate})); err == nil {
 		t.Error("a dictionary with a duplicate was accepted")
 	}

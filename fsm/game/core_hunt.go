@@ -107,10 +107,6 @@ func (h *hunt) decodeState(data []byte) error {
 	switch {
 	case len(h.PastVisits.Submissions) > int(view.Verdicts):
 		return errors.New("the visits have an unknown verdict")
-	case len(s.Kept) != len(s.Dict):
-		return errors.New("the points do not match the dictionary")
-	case h.CheckClues(s.NoTieBreak...) != nil:
-		return errors.New("a clue that breaks no tie is not in the dictionary")
 	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > state.MaxRevisions || len(h.Claims) > MaxClaims:
 		return errors.New("the hunt has too many clues, revisions or claims")
 	case len(s.Prices) > state.MaxPastPrices:

@@ -24,7 +24,7 @@ import (
 //	RestoreTeam   the existing records, followed by those of a backup
 type rewrite struct {
 	journal     partition.Journal
-	rules       *state.Ruleset // replaces the hunt's if it is set; see withClues
+	rules       *state.Ruleset // replaces the hunt's if it is set; see RestoreTeam
 	removeFiles bool           // of the team
 	removePages bool           // the states of its interactive clues
 	keepsData   bool           // nothing is removed, so the log need not be compacted

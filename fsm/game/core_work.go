@@ -1,9 +1,6 @@
 package game
 
 import (
-	"math"
-	"slices"
-
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -85,10 +82,6 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 		return steps
 	}
 
-	if c.Kind == kindImportTeam && h.addsClues(c) {
-		return math.MaxInt // like a new version, it indexes the gates and scores every team again
-	}
-
 	// Staff can bring records, have a journal rewritten and folded again, or have the team's solves reconstructed.
 	const bodyByteSteps = 4
 	steps += bodyByteSteps * len(c.Body)
@@ -98,16 +91,6 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 		steps += h.Gates.Cost.Steps()
 	}
 	return steps
-}
-
-// addsClues reports whether an ImportTeam names clues that the dictionary lacks; see withClues.
-func (h *hunt) addsClues(c *partition.Command) bool {
-	var cmd ImportTeam
-	isNew := func(clue ExcerptClue) bool {
-		_, known := h.Number[clue.ID]
-		return !known
-	}
-	return unmarshal(c.Body, &cmd) == nil && slices.ContainsFunc(cmd.Clues, isNew)
 }
 
 // countingUnlocks returns a shallow copy of h that adds the work of its unlocks to steps. It must only be read.

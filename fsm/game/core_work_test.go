@@ -198,30 +198,6 @@ func TestPastScoreConditionsAreLimited(t *testing.T) {
 	}
 }
 
-// TestImportOfRemovedCluesIsExpensive checks the prediction for an import that makes the hunt score all teams again.
-func TestImportOfRemovedCluesIsExpensive(t *testing.T) {
-	m := populated(t, 200, 4)
-	if err := installNext(t, m, chainedRules(100, 100)); err != nil {
-		t.Fatal(err)
-	}
-	archive := newForged()
-	archive.Clues = append(archive.Clues, ExcerptClue{ID: "gone", Removed: true})
-
-	predictions := map[fsm.TeamID]int{}
-	for _, id := range []fsm.TeamID{"first", "second"} {
-		cmd := &ImportTeam{Envelope: to(id, ""), Excerpt: archive.Excerpt}
-		predictions[id] = m.MaxSteps(Encode(cmd))
-		var b batch
-		b.Add(epoch+fsm.Time(time.Hour.Microseconds()), cmd)
-		if res := apply(t, m, &b)[0]; res.Err != nil || predictions[id] < res.Steps {
-			t.Errorf("%s took %d steps, and %d were predicted: %v", id, res.Steps, predictions[id], res.Err)
-		}
-	}
-	if predictions["second"] > 10_000 {
-		t.Errorf("%d steps were predicted once the clue was known", predictions["second"])
-	}
-}
-
 // TestProgressQueriesAreLimited checks that no query evaluates the unlocks of many expensive teams at once.
 func TestProgressQueriesAreLimited(t *testing.T) {
 	m := populated(t, 200, 0)

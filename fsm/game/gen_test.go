@@ -3,6 +3,7 @@ package game
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -295,7 +296,7 @@ func (g *generator) rules() *rules.Hunt {
 			ClueSettings: rules.ClueSettings{Points: int64(g.pick(4) * 5)},
 			Parts:        g.parts(),
 		}
-		c.MaxDecay, c.Bonuses = c.Points/5*int64(g.pick(2)), uint32(g.pick(4))
+		c.Bonuses = uint32(g.pick(4))
 		if g.one(3) {
 			c.Limit = uint32(1 + g.pick(4))
 		}
@@ -323,7 +324,39 @@ func (g *generator) rules() *rules.Hunt {
 	if g.keyed || g.one(8) {
 		g.addKeys(r)
 	}
+	g.addDeleted(r)
 	return r
+}
+
+// addDeleted adds the clues that r lacks as deleted clues. Each has the terms of one of its clues.
+func (g *generator) addDeleted(r *rules.Hunt) {
+	all := &rules.Hunt{Divisions: r.Divisions}
+	for n := range generatedClues {
+		c := r.Clues[n%len(r.Clues)]
+		c.ID = fsm.ClueID("clue-" + strconv.Itoa(n))
+		all.Clues = append(all.Clues, c)
+	}
+	keepDeleted(r, all)
+}
+
+// keepDeleted gives next the clues of previous that it lacks as deleted clues, as an edit of the document does.
+func keepDeleted(next, previous *rules.Hunt) {
+	next.Deleted = nil
+	for old := range previous.AllClues() {
+		if slices.ContainsFunc(next.Clues, func(c rules.Clue) bool { return c.ID == old.ID }) {
+			continue
+		}
+		deleted := *old
+		deleted.Round = ""
+		deleted.Unlock = rules.Cond{}
+		deleted.Parts = rules.Parts{}
+		for _, d := range previous.Divisions {
+			if !d.HasRound(old.Round) {
+				deleted.NotInDivisions = append(deleted.NotInDivisions, d.ID)
+			}
+		}
+		next.Deleted = append(next.Deleted, deleted)
+	}
 }
 
 func (g *generator) hints() (hints []rules.Hint) {

@@ -70,6 +70,7 @@ func goldenRules() *rules.Hunt {
 		Registration: true,
 		Ranking:      []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.BySolveTime},
 		Opened:       epoch - 5, FinishRequired: true, Revoked: []fsm.ClueID{"lost"},
+		Deleted:   []rules.Clue{{ID: "former", ClueSettings: rules.ClueSettings{Points: 4}}},
 		Divisions: []rules.Division{{ID: "north", Rounds: []string{"one", "two"}, Limit: time.Hour}, {ID: "south"}},
 		Clock: rules.Clock{
 			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
@@ -214,7 +215,7 @@ func goldenCommands(rules []byte) []timedOperation {
 			},
 		},
 		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: "sealed 3", Excerpt: Excerpt{
-			Clues: []ExcerptClue{{ID: "former", Removed: true, Points: 4}},
+			Clues: []ExcerptClue{{ID: "former"}},
 			Records: []ExcerptRecord{
 				{Key: "make", At: epoch, Events: []Event{{&registered{name: "Blue", opened: epoch}}}},
 				{Key: "k1", At: epoch, Score: -1, Events: []Event{{&hintTaken{hint: "h1", cost: 1}}}},

@@ -150,7 +150,7 @@ func (h *modelHunt) finishTime(solved map[fsm.ClueID]*modelSolve) fsm.Time {
 	finish := h.finish(solved)
 	at := finish.At
 	for id, s := range solved {
-		if s.afterFinish && s.Ranked == finish.Ranked && !h.noTieBreak[id] {
+		if s.afterFinish && s.Ranked == finish.Ranked && !h.current().scored(id).NoTieBreak {
 			at = max(at, s.At)
 		}
 	}

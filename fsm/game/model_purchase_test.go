@@ -23,8 +23,8 @@ func (h *modelHunt) balance(t *modelTeam) int64 { return h.balanceAt(t, fsm.Neve
 
 func (h *modelHunt) balanceAt(t *modelTeam, at fsm.Time) int64 {
 	keys := int64(h.rules.StartKeys) + t.sum(view.AdjustKeys, "")
-	for _, rule := range h.rules.Clues {
-		if !t.inDivision(rule.ID) {
+	for rule := range h.rules.AllClues() {
+		if !t.inDivision(rule.ID) || h.current().revokes(rule.ID) {
 			continue
 		}
 		if purchase := t.purchase(rule.ID); purchase.At <= at {

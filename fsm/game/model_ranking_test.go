@@ -14,16 +14,6 @@ import (
 
 // The model of release times, of points that fall with time, of clues that break no tie, and of categories.
 
-// recordTieBreaks is called for each version. A removed clue keeps its last setting.
-func (h *modelHunt) recordTieBreaks(compiled *rules.Hunt) {
-	if h.noTieBreak == nil {
-		h.noTieBreak = map[fsm.ClueID]bool{}
-	}
-	for _, c := range compiled.Clues {
-		h.noTieBreak[c.ID] = c.NoTieBreak
-	}
-}
-
 func (h *modelHunt) releaseTime(t *modelTeam) fsm.Time {
 	if !slices.Contains(h.rules.Ranking, rules.ByReleaseTime) {
 		return 0
@@ -31,7 +21,7 @@ func (h *modelHunt) releaseTime(t *modelTeam) fsm.Time {
 
 	var sum fsm.Time
 	for id, s := range t.now().solved {
-		if !s.Ranked || h.noTieBreak[id] {
+		if !s.Ranked || h.current().scored(id).NoTieBreak {
 			continue
 		}
 
@@ -67,8 +57,8 @@ func (h *modelHunt) timeToSolve(t *modelTeam, id fsm.ClueID, s modelSolve, relea
 // decayed returns the points that a solve loses by time.
 func (t *modelTeam) decayed(id fsm.ClueID, s modelSolve) int64 {
 	h := t.hunt
-	rule := h.current().rule(id)
-	if rule == nil || rule.TimeDecay == nil {
+	rule := h.current().scored(id)
+	if rule.TimeDecay == nil {
 		return 0
 	}
 	return h.lostAfter(rule, h.timeToSolve(t, id, s, t.releases.recorded[id]))

@@ -1,7 +1,6 @@
 package game
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -59,6 +58,16 @@ func (v modelVersion) rule(id fsm.ClueID) *rules.Clue {
 	return nil
 }
 
+// scored returns the rules that value play on a clue, which may be deleted.
+func (v modelVersion) scored(id fsm.ClueID) *rules.Clue {
+	for c := range v.AllClues() {
+		if c.ID == id && !v.revokes(id) {
+			return c
+		}
+	}
+	return &rules.Clue{}
+}
+
 func (v modelVersion) revokes(id fsm.ClueID) bool {
 	return slices.Contains(v.Revoked, id) && v.rule(id) == nil
 }
@@ -72,7 +81,7 @@ type modelPrices struct {
 
 // find returns the price of a charge in the newest version that has one.
 func (p *modelPrices) find(c modelCharge) rules.WrongAnswer {
-	rule := cmp.Or(modelVersion{Hunt: p.Hunt}.rule(c.clue), &rules.Clue{})
+	rule := modelVersion{Hunt: p.Hunt}.scored(c.clue)
 	switch hint := rules.FindHint(rule.Hints, c.hint); {
 	case c.kind == "wrong":
 		return rule.Wrong
@@ -106,7 +115,7 @@ func (t *modelTeam) priced(
 	charges []modelCharge, solved map[fsm.ClueID]*modelSolve, v modelVersion,
 ) (due []modelCharge) {
 	for _, c := range charges {
-		rule := cmp.Or(v.rule(c.clue), &rules.Clue{})
+		rule := v.scored(c.clue)
 		solve := solved[c.clue]
 		if c.kind == "withheld" {
 			if c.cost *= c.withheldFrom(solve); c.cost != 0 {
@@ -232,13 +241,7 @@ func (a modelAccount) changedAt() (at fsm.Time) {
 // pointsAfter returns the points of every clue that has existed, once rules are installed.
 func (h *modelHunt) pointsAfter(compiled *rules.Hunt) map[fsm.ClueID]int64 {
 	points := map[fsm.ClueID]int64{}
-	if h.rules != nil {
-		maps.Copy(points, h.current().points)
-		for _, c := range h.rules.Clues {
-			points[c.ID] = c.Points - c.MaxDecay
-		}
-	}
-	for _, c := range compiled.Clues {
+	for c := range compiled.AllClues() {
 		points[c.ID] = c.Points
 	}
 	return points

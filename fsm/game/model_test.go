@@ -34,7 +34,6 @@ type modelHunt struct {
 	seen         []fsm.ClueID
 	now          *fsm.Time // the log time
 	versions     []modelVersion
-	noTieBreak   map[fsm.ClueID]bool
 	teams        map[fsm.TeamID]*modelTeam
 	currentOnly  bool // unlocks ignore the past versions
 }
@@ -185,7 +184,7 @@ func (w *model) install(c *partition.Command) outcome {
 	}
 	h.addVersion(compiled, w.now)
 	h.version, h.rules = c.Version, compiled
-	for _, clue := range compiled.Clues {
+	for clue := range compiled.AllClues() {
 		if !slices.Contains(h.seen, clue.ID) {
 			h.seen = append(h.seen, clue.ID)
 		}
@@ -548,10 +547,10 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
 	v.ChangedAt = max(t.correctedAt, t.now().changedAt())
 	for clue, s := range t.now().solved {
-		if s.Points > 0 && !s.untimed && !h.noTieBreak[clue] {
+		if s.Points > 0 && !s.untimed && !h.current().scored(clue).NoTieBreak {
 			lastScore = max(lastScore, s.At)
 		}
-		if s.Ranked && !h.noTieBreak[clue] {
+		if s.Ranked && !h.current().scored(clue).NoTieBreak {
 			lastTimed = max(lastTimed, s.At)
 			if us, fromOpening := h.timeTo(t, s.At); us > 0 || fromOpening {
 				solveTime += us

@@ -38,7 +38,6 @@ type modelUnlocks struct {
 
 // addVersion must be called before rules replace h.rules.
 func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
-	h.recordTieBreaks(compiled)
 	points := h.pointsAfter(compiled)
 	prices := &modelPrices{Hunt: compiled, from: now}
 	if len(h.versions) > 0 {
@@ -124,13 +123,14 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 
 // offers reports whether t's division has a clue under the installed rules.
 func (h *modelHunt) offers(t *modelTeam, id fsm.ClueID) bool {
-	rule := h.current().rule(id)
+	rule := h.current().scored(id)
 	divisions := h.rules.Divisions
 	if own := h.division(t); own.ID != "" {
 		divisions = []rules.Division{own}
 	}
-	return rule == nil || rule.Round == "" || !slices.ContainsFunc(divisions, func(d rules.Division) bool {
-		return d.Rounds != nil && !slices.Contains(d.Rounds, rule.Round)
+	return !slices.ContainsFunc(divisions, func(d rules.Division) bool {
+		lacksRound := rule.Round != "" && d.Rounds != nil && !slices.Contains(d.Rounds, rule.Round)
+		return lacksRound || slices.Contains(rule.NotInDivisions, d.ID)
 	})
 }
 
@@ -442,7 +442,7 @@ func (g *generator) addRoutes(r *rules.Hunt) {
 		if g.one(2) {
 			c.Unlock = g.cond(len(r.Clues), 1)
 		} else if g.one(2) {
-			c.Points, c.MaxDecay = int64(g.pick(6)*5), 0
+			c.Points = int64(g.pick(6) * 5)
 		} else if g.one(2) {
 			c.Wrong = g.wrongAnswer()
 			c.Hints = g.hints()

@@ -102,11 +102,16 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	for _, v := range deref(r.scope.Valuation).Clues {
-		if i, exists := h.Index[v.ID]; exists && unlocks.At(i) <= s.LogTime {
+		i, exists := h.Index[v.ID]
+		switch {
+		case exists && unlocks.At(i) <= s.LogTime:
 			v.ID = s.Rules.Rules.Clues[i].ID
-			v.Bonuses = slices.DeleteFunc(slices.Clone(v.Bonuses), func(b view.Bonus) bool { return b.Team != t.ID })
-			s.Values = append(s.Values, v)
+		case !exists && inTimeline[v.ID]: // a deleted clue that the team has played
+		default:
+			continue
 		}
+		v.Bonuses = slices.DeleteFunc(slices.Clone(v.Bonuses), func(b view.Bonus) bool { return b.Team != t.ID })
+		s.Values = append(s.Values, v)
 	}
 
 	return &Checkpoint{Team: shown, State: wire.Marshal(&s), Parts: foundParts(h, t)}, nil

@@ -5,6 +5,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/field"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -66,9 +67,9 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 
 	for i := range x.Clues {
 		clue := &x.Clues[i]
-		if _, present := h.Index[clue.ID]; !present {
-			*clue = removedClue(&h.Ruleset, h.Number[clue.ID])
-		}
+		_, present := h.Index[clue.ID]
+		isClue := func(deleted rules.Clue) bool { return deleted.ID == clue.ID }
+		clue.Removed = !present && !slices.ContainsFunc(h.Rules.Deleted, isClue)
 	}
 	return x, nil
 }

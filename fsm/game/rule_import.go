@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
-	"strings"
 
 	"cairn/fsm"
 	"cairn/fsm/game/field"
@@ -48,8 +47,8 @@ func (cmd *ImportTeam) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "the import has too many clues or events")
 	}
 	for _, clue := range cmd.Clues {
-		if !fsm.ValidID(string(clue.ID)) || clue.Points < 0 || clue.Points > rules.MaxPoints {
-			return fsm.Errorf(fsm.Invalid, "the id or the points of clue %.64q are not valid", clue.ID)
+		if !fsm.ValidID(string(clue.ID)) {
+			return fsm.Errorf(fsm.Invalid, "%.64q is not a valid clue id", clue.ID)
 		}
 	}
 	return cmd.JoinCode.Validate()
@@ -62,22 +61,25 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		return record{}, err
 	}
 
-	w := &rewrite{changed: len(fresh)}
-	if w.rules, err = withClues(&h.Ruleset, cmd.Clues); err != nil {
-		return record{}, err
+	for _, clue := range cmd.Clues {
+		if _, known := h.Number[clue.ID]; !known {
+			return record{}, fsm.Errorf(fsm.Conflict,
+				"the hunt has no clue %s; create it from the same archive", clue.ID)
+		}
 	}
 
 	// A record that Fold rejects after the commit would stop every replica, so a scratch hunt folds them all first.
 	// Each new record is checked against the team as the earlier ones have left it.
+	w := &rewrite{changed: len(fresh)}
 	scratch := emptyHunt()
-	scratch.Ruleset = *cmp.Or(w.rules, &h.Ruleset)
+	scratch.Ruleset = h.Ruleset
 	for i := range existing.Len() + len(fresh) {
 		var stored partition.Record
 		if i < existing.Len() {
 			stored = existing.At(i)
 		} else {
 			t, _ := scratch.Teams.Get(cmd.Team)
-			stored, err = cmd.encode(h, &scratch.Ruleset, t, &fresh[i-existing.Len()], now)
+			stored, err = cmd.encode(h, t, &fresh[i-existing.Len()], now)
 		}
 		if err == nil {
 			err = w.keep(stored)
@@ -102,7 +104,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		}
 	}
 
-	w.growth = scratch.teamsMemory - deref(t).Memory + scratch.RulesMemory - h.RulesMemory
+	w.growth = scratch.teamsMemory - deref(t).Memory
 	return record{rewrite: w}, w.journal.Validate()
 }
 
@@ -124,7 +126,7 @@ func (cmd *ImportTeam) newRecords(j *partition.Journal) ([]ExcerptRecord, *fsm.E
 
 // encode validates a record, and returns it as the given rules store it.
 func (cmd *ImportTeam) encode(
-	h *hunt, rules *state.Ruleset, t *state.Team, r *ExcerptRecord, now fsm.Time,
+	h *hunt, t *state.Team, r *ExcerptRecord, now fsm.Time,
 ) (partition.Record, *fsm.Error) {
 	kind, err := r.kind()
 	if err != nil {
@@ -132,7 +134,7 @@ func (cmd *ImportTeam) encode(
 	}
 
 	rec := record{at: r.At, score: r.Score}
-	renumber := field.Walker{ClueID: cmd.clueID, Number: func(id fsm.ClueID) uint32 { return rules.Number[id] }}
+	renumber := field.Walker{ClueID: cmd.clueID, Number: func(id fsm.ClueID) uint32 { return h.Number[id] }}
 	for _, e := range r.Events {
 		if err := walkEvent(&renumber, e.event); err != nil {
 			return partition.Record{}, err
@@ -143,7 +145,7 @@ func (cmd *ImportTeam) encode(
 			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
 		}
 		if cmd.WithoutPrices {
-			convertPrice(rules, e.event)
+			convertPrice(&h.Ruleset, e.event)
 		}
 		if local, ok := e.event.(localEvent); ok {
 			local.attach(h, t, cmd, now)
@@ -176,50 +178,6 @@ func (r *ExcerptRecord) kind() (kind partition.Kind, _ *fsm.Error) {
 		}
 	}
 	return kind, nil
-}
-
-// withClues returns a copy of h whose dictionary also has the removed clues of an excerpt, or nil if
-// it has them all. Imports may fill only half of the dictionary, so that they cannot prevent edits.
-func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Error) {
-	var missing []ExcerptClue
-	for _, clue := range clues {
-		if _, known := h.Number[clue.ID]; !known && !clue.Removed {
-			return nil, fsm.Errorf(fsm.Conflict, "the hunt has no clue %s; create it from the same archive", clue.ID)
-		} else if !known {
-			missing = append(missing, clue)
-		}
-	}
-	if len(missing) == 0 {
-		return nil, nil
-	}
-	if len(h.Durable.Dict)+len(missing) > rules.MaxClueIDs/2 {
-		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs/2)
-	}
-
-	next := *h
-	next.Durable.Dict = slices.Clone(h.Durable.Dict)
-	next.Durable.Kept = slices.Clone(h.Durable.Kept)
-	next.Durable.NoTieBreak = slices.Clone(h.Durable.NoTieBreak)
-	next.Number = map[fsm.ClueID]uint32{}
-	for n, id := range h.Durable.Dict {
-		next.Number[id] = uint32(n)
-	}
-	for _, clue := range missing {
-		if _, repeated := next.Number[clue.ID]; !repeated {
-			id := fsm.ClueID(strings.Clone(string(clue.ID)))
-			next.Number[id] = uint32(len(next.Durable.Dict))
-			next.Durable.Dict = append(next.Durable.Dict, id)
-			next.Durable.Kept = append(next.Durable.Kept, clue.Points)
-			if clue.NoTieBreak {
-				next.Durable.NoTieBreak = append(next.Durable.NoTieBreak, next.Number[id])
-			}
-		}
-	}
-
-	next.IndexRules()
-	next.RulesMemory = state.EstimateRules(next.Rules, &next.Durable)
-	next.Gates = next.IndexGates(next.Durable.Revisions, next.CompileGates())
-	return &next, nil
 }
 
 // checkImported returns an error unless a command could have appended rec to t's journal under some

@@ -147,7 +147,11 @@ func (s *script) run(w words, below []string) string {
 		}, 1))
 	case "install":
 		s.inc, s.version = inc, version
-		return s.apply(partition.InstallHunt(s.hunt, inc, version, fsm.Layout{}, s.rules(w, below).Encode()))
+		next := s.rules(w, below)
+		if h := s.m.hunt(s.hunt, inc); h != nil && h.Teams.Len() > 0 {
+			keepDeleted(next, h.Rules)
+		}
+		return s.apply(partition.InstallHunt(s.hunt, inc, version, fsm.Layout{}, next.Encode()))
 	case "delete":
 		return s.apply(partition.DeleteHunt(s.hunt, inc))
 	case "team":
@@ -448,7 +452,6 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 		}
 		if f := strings.Split(w.opt["decay"], "/"); len(f) == 3 {
 			c.TimeDecay = &rules.TimeDecay{After: s.duration(f[0]), Over: s.duration(f[1]), To: int64(s.number(f[2]))}
-			c.MaxDecay = c.Points - c.TimeDecay.To
 		}
 		c.Continues = w.opt["then"] == "continue"
 		c.Staff = w.opt["staff"] != ""

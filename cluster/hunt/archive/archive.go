@@ -56,14 +56,17 @@ type Origin struct {
 
 // results is the part of the manifest that only an archive with results has.
 type results struct {
-	State        string               `json:"state"`
-	Pauses       []pause              `json:"pauses"`
-	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
-	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
-	Revealed     bool                 `json:"revealed,omitempty"`
+	State      string   `json:"state"`
+	Pauses     []pause  `json:"pauses"`
+	OpenedAt   fsm.Time `json:"opened_at,omitempty"`
+	FreezeAt   fsm.Time `json:"freeze_at,omitempty"`
+	Revealed   bool     `json:"revealed,omitempty"`
+	PastVisits *visits  `json:"deleted_visitors,omitempty"`
+
+	// These describe the clues that events name and the hunt file lacks, even as deleted clues. Up to version 1.2,
+	// that was every deleted clue, with a fixed value.
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
 	NoTieBreak   map[fsm.ClueID]bool  `json:"removed_without_tie_break,omitempty"`
-	PastVisits   *visits              `json:"deleted_visitors,omitempty"`
 }
 
 type pause struct {

@@ -20,14 +20,15 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // reader parses an archive. It runs in a worker; see Service.Open.
 type reader struct {
 	Contents
 	doc     *document.Document
-	files   map[string]*zip.File            // by path
-	removed map[fsm.ClueID]game.ExcerptClue // the clues that have events, but are no longer in the document
+	files   map[string]*zip.File   // by path
+	removed []document.DeletedClue // see results.RemovedClues
 }
 
 func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
@@ -57,6 +58,8 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 	if a.doc, a.Dropped, err = draft.WithoutRemovedSettings(ctx); err != nil {
 		return nil, err
 	}
+
+	a.doc.DeletedClues = append(a.doc.DeletedClues, a.removed...)
 
 	if in.Hunt {
 		a.doc.ID = cmp.Or(in.ID, a.doc.ID)
@@ -190,9 +193,9 @@ func (a *reader) readManifest() error {
 	a.Version = m.Version
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
-	a.removed = map[fsm.ClueID]game.ExcerptClue{}
-	for id, points := range m.Results.RemovedClues {
-		a.removed[id] = game.ExcerptClue{ID: id, Removed: true, Points: points, NoTieBreak: m.Results.NoTieBreak[id]}
+	for _, id := range slices.Sorted(maps.Keys(m.Results.RemovedClues)) {
+		settings := rules.ClueSettings{Points: m.Results.RemovedClues[id], NoTieBreak: m.Results.NoTieBreak[id]}
+		a.removed = append(a.removed, document.DeletedClue{ID: id, ClueSettings: settings})
 	}
 	for _, p := range m.Results.Pauses {
 		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})
@@ -254,7 +257,7 @@ func (a *reader) readEvents(handle func(*Batch) error) error {
 	}
 	defer f.Close()
 
-	r := eventReader{removed: a.removed, handle: handle, seen: map[fsm.TeamID]bool{}}
+	r := eventReader{handle: handle, seen: map[fsm.TeamID]bool{}}
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, maxLine)
 	for r.line = 1; lines.Scan(); r.line++ {
@@ -280,11 +283,10 @@ func (a *reader) readEvents(handle func(*Batch) error) error {
 
 // eventReader groups lines into batches.
 type eventReader struct {
-	removed map[fsm.ClueID]game.ExcerptClue
-	handle  func(*Batch) error
-	seen    map[fsm.TeamID]bool
-	line    int
-	batch   *Batch
+	handle func(*Batch) error
+	seen   map[fsm.TeamID]bool
+	line   int
+	batch  *Batch
 }
 
 // add parses a line, and appends its record to the batch of its team.
@@ -325,11 +327,8 @@ func (r *eventReader) add(text []byte) (err error) {
 	b.Records = append(b.Records, rec)
 	b.size += rec.Size()
 
-	// The record may have added clues to the batch. The hunt does not know the points of a removed clue, so they
-	// come from the manifest.
-	for i := knownClues; i < len(b.Clues); i++ {
-		clue := &b.Clues[i]
-		*clue = cmp.Or(r.removed[clue.ID], *clue)
+	// The record may have added clues to the batch.
+	for _, clue := range b.Clues[knownClues:] {
 		b.size += len(clue.ID)
 	}
 	return nil

@@ -46,7 +46,9 @@ func newHuntFile(_ context.Context, in *huntFileSource, _ worker.Streams) (*hunt
 		return nil, err
 	}
 	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
-	doc.ClaimsAccepted = doc.ClaimsAccepted && in.Variant == WithResults
+	if in.Variant != WithResults {
+		doc.ForgetPlay()
+	}
 	if in.Variant == AsCopy {
 		doc.PrepareCopy()
 
@@ -79,7 +81,6 @@ func newWriter(out io.Writer, origin Origin, hunt *huntFile, schedule *Schedule)
 		Pauses:       []pause{},
 		OpenedAt:     schedule.Opened,
 		RemovedClues: map[fsm.ClueID]int64{},
-		NoTieBreak:   map[fsm.ClueID]bool{},
 		PastVisits:   encodeVisits(schedule.PastVisits),
 	}
 	for _, p := range schedule.Pauses {
@@ -106,10 +107,7 @@ func (w *Writer) create(name string, method uint16) (io.Writer, error) {
 func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
 	for _, clue := range x.Clues {
 		if clue.Removed {
-			w.manifest.Results.RemovedClues[clue.ID] = clue.Points
-		}
-		if clue.NoTieBreak {
-			w.manifest.Results.NoTieBreak[clue.ID] = true
+			w.manifest.Results.RemovedClues[clue.ID] = 0
 		}
 	}
 

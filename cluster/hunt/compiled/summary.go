@@ -64,6 +64,7 @@ func overviewOf(d *document.Document) show.Overview {
 		Language:      d.Language(),
 		EndsWithClues: d.EndsWithClues(),
 		OrderedClues:  d.OrderedClues(),
+		Dynamic:       len(d.DynamicClues()) > 0,
 		HasPrizes:     len(d.Prizes) > 0,
 	}
 
@@ -85,7 +86,6 @@ func overviewOf(d *document.Document) show.Overview {
 	}
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		o.Dynamic = o.Dynamic || c.Dynamic()
 		o.UsesLocation = o.UsesLocation || c.UsesLocation()
 		o.UsesCamera = o.UsesCamera || c.UsesCamera()
 	}

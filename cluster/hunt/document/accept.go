@@ -30,9 +30,9 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	if answer.NewMatcher(present).Match(answer.Guess{Text: text}).Match == game.Correct {
 		return nil, nil
 	}
-	selected := c.selected(text)
-	allowedSeveral := len(selected) > 1 && present.Multiple()
-	isSelection := len(selected) == 1 || allowedSeveral
+	chosen := selected(c.Choices, text)
+	allowedSeveral := len(chosen) > 1 && present.Multiple()
+	isSelection := len(chosen) == 1 || allowedSeveral
 	if present.Has(answer.Choice) && !isSelection {
 		return nil, fsm.Errorf(fsm.Invalid,
 			"clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)
@@ -49,7 +49,7 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	if present.Has(answer.Choice) {
 		// The text may have the aliases that teams see, but an answer names choices by their ids.
 		var ids []string
-		for _, choice := range selected {
+		for _, choice := range chosen {
 			ids = append(ids, choice.ID)
 		}
 		added = answer.Answer{Kind: answer.Choice, Value: strings.Join(ids, ","), Multiple: present.Multiple()}

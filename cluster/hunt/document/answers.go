@@ -45,13 +45,17 @@ func (d *Document) Guessable(c *Clue) *answer.Guessable {
 			out.Forgiving = []string{"en"}
 		}
 	}
-	for _, choice := range c.Choices {
-		out.Choices = append(out.Choices, choice.ID)
+	addChoices(out, c.Choices)
+	return out
+}
+
+func addChoices(to *answer.Guessable, choices []Choice) {
+	for _, choice := range choices {
+		to.Choices = append(to.Choices, choice.ID)
 		if choice.Alias != "" {
-			out.Aliases = append(out.Aliases, answer.Alias{Alias: choice.Alias, ID: choice.ID})
+			to.Aliases = append(to.Aliases, answer.Alias{Alias: choice.Alias, ID: choice.ID})
 		}
 	}
-	return out
 }
 
 // Alternatives groups the clue's answers that can stand in for each other. A clue that needs several parts has a group

@@ -13,7 +13,7 @@ import (
 
 // Choice is an option of a multiple-choice clue.
 type Choice struct {
-	// An answer of kind choice names it.
+	// An answer of kind choice names it. Once the hunt has teams, the server keeps each id with its text.
 	ID string `field:"id,required" as:"id"`
 	// What players see.
 	Text string `field:"text,required" as:"label" missing:"is empty"`
@@ -45,15 +45,35 @@ func (d *Document) shownChoices(c *Clue) (choices []content.Choice) {
 	return choices
 }
 
-// selected returns the choices that a list of ids or aliases names, in the clue's order. It returns nil if the list
+// AllChoices returns the choices that a guess may name: those of the clue, and then its deleted choices. The list must
+// not be modified.
+func (c *Clue) AllChoices() []Choice {
+	all := slices.Clip(c.Choices)
+	for _, deleted := range c.DeletedChoices {
+		all = append(all, deleted.choice())
+	}
+	return all
+}
+
+// ChoiceInAllLanguages returns the texts of choice i of a clue, or nil if there is no such clue or choice.
+func (d *Document) ChoiceInAllLanguages(clue fsm.ClueID, i int) []string {
+	n, exists := d.clueIndex()[clue]
+	if !exists || i >= len(d.Clues[n].Choices) {
+		return nil
+	}
+	path := at(under(at("clues", n), "choices"), i)
+	return d.InAllLanguages(under(path, "text"), d.Clues[n].Choices[i].Text)
+}
+
+// selected returns the choices that a list of ids or aliases names, in the order of all. It returns nil if the list
 // has any other element, as a typed answer does.
-func (c *Clue) selected(list string) (choices []Choice) {
-	if len(c.Choices) == 0 {
+func selected(all []Choice, list string) (choices []Choice) {
+	if len(all) == 0 {
 		return nil
 	}
 
 	ids := answer.Selection(list)
-	for _, choice := range c.Choices {
+	for _, choice := range all {
 		_, byID := slices.BinarySearch(ids, choice.ID)
 		_, aliasListed := slices.BinarySearch(ids, choice.Alias)
 		byAlias := aliasListed && choice.Alias != ""
@@ -70,7 +90,7 @@ func (c *Clue) selected(list string) (choices []Choice) {
 // TeamGuess returns the text with which a team selects the choices of an answer of kind choice.
 func (c *Clue) TeamGuess(a *answer.Answer) string {
 	var ids []string
-	for _, choice := range c.selected(a.Value) {
+	for _, choice := range selected(c.Choices, a.Value) {
 		ids = append(ids, cmp.Or(choice.Alias, choice.ID))
 	}
 	return strings.Join(ids, ",")
@@ -81,17 +101,16 @@ func (c *Clue) TeamGuess(a *answer.Answer) string {
 const maxChoiceTexts = 1 << 10
 
 // ChoiceTexts returns the texts of the choices that a guess selects, separated by commas. An ellipsis replaces the
-// choices beyond maxChoiceTexts. It returns "" for any other guess, and if the hunt no longer has the clue or one of
-// the choices.
+// choices beyond maxChoiceTexts. It returns "" for any other guess. The clue and the choices may be deleted.
 func (d *Document) ChoiceTexts(clue fsm.ClueID, guess string) string {
-	c := d.Clue(clue)
+	c := d.ClueOrDeleted(clue)
 	if c == nil {
 		return ""
 	}
 
 	var texts []string
 	size := 0
-	for _, choice := range c.selected(guess) {
+	for _, choice := range selected(c.AllChoices(), guess) {
 		if size += len(choice.Text); size > maxChoiceTexts {
 			texts = append(texts, "…")
 			break
@@ -105,54 +124,49 @@ func (d *Document) ChoiceTexts(clue fsm.ClueID, guess string) string {
 // guess, and there are more aliases than a document can have choices.
 const aliasDigits = 5
 
+// reserveAliases keeps the aliases of the previous version, which may be nil, from being given to other choices.
+func (g *generator) reserveAliases(before *Document) {
+	if before == nil {
+		return
+	}
+	for i := range before.Clues {
+		for _, choice := range before.Clues[i].Choices {
+			g.aliases[choice.Alias] = true
+		}
+	}
+}
+
 // fillAliases gives an alias to each choice of a clue that needs them, or once did: journals hold guesses as they were
 // sent, so a clue keeps its aliases. earlier is the clue's previous version.
 func (g *generator) fillAliases(c, earlier *Clue, needed bool) {
+	old := earlier.AllChoices()
 	hasAlias := func(choice Choice) bool { return choice.Alias != "" }
-	if !needed && !slices.ContainsFunc(c.Choices, hasAlias) && !slices.ContainsFunc(earlier.Choices, hasAlias) {
+	if !needed && !slices.ContainsFunc(c.Choices, hasAlias) && !slices.ContainsFunc(old, hasAlias) {
 		return
 	}
 
-	assign := func(choice *Choice, alias string) {
-		hasID := func(other Choice) bool { return other.ID == alias }
-		if choice.Alias == "" && alias != "" && !g.aliases[alias] && !slices.ContainsFunc(c.Choices, hasID) {
-			choice.Alias = alias
-			g.aliases[alias] = true
-		}
+	kept := map[string]string{}
+	for _, choice := range old {
+		kept[choice.ID] = choice.Alias
+		g.aliases[choice.Alias] = true
 	}
-
-	// An alias in the document stays, unless another clue has it too. In a clue that was copied and then edited, it
-	// would mark the position at which the original has its right choice.
-	for i := range c.Choices {
-		written := c.Choices[i].Alias
-		c.Choices[i].Alias = ""
-		assign(&c.Choices[i], written)
-	}
-
-	// The text identifies a choice better than its id. If a sheet gets a new first option, the ids a, b and c all
-	// move to other texts, and a team that chose "Oslo" must still have chosen "Oslo".
-	for _, same := range []func(a, b *Choice) bool{
-		func(a, b *Choice) bool { return a.Text == b.Text },
-		func(a, b *Choice) bool { return a.ID == b.ID },
-	} {
-		for i := range c.Choices {
-			for j := range earlier.Choices {
-				if same(&c.Choices[i], &earlier.Choices[j]) {
-					assign(&c.Choices[i], earlier.Choices[j].Alias)
-				}
-			}
-		}
-	}
+	all := c.AllChoices()
+	isID := func(alias string) bool { return slices.ContainsFunc(all, func(c Choice) bool { return c.ID == alias }) }
 
 	for i := range c.Choices {
 		choice := &c.Choices[i]
-		for n := 0; choice.Alias == ""; n++ {
+		if alias := kept[choice.ID]; alias != "" && !isID(alias) {
+			choice.Alias = alias
+			continue
+		}
+
+		// An alias in the document stays, unless another choice has it too. In a clue that was copied and then edited,
+		// it would mark the position at which the original has its right choice.
+		for n := 0; choice.Alias == "" || g.aliases[choice.Alias] || isID(choice.Alias); n++ {
 			// The letter keeps an alias from being read as a number.
 			random := g.derive("alias %s %s %q %d", c.ID, choice.ID, choice.Text, n)
-			alias := "x" + hex.EncodeToString(random)[:aliasDigits]
-			if !slices.ContainsFunc(earlier.Choices, func(old Choice) bool { return old.Alias == alias }) {
-				assign(choice, alias)
-			}
+			choice.Alias = "x" + hex.EncodeToString(random)[:aliasDigits]
 		}
+		g.aliases[choice.Alias] = true
 	}
 }

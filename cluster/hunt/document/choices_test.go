@@ -80,33 +80,12 @@ func TestShufflingKeepsTheGuessesOfOfflinePhones(t *testing.T) {
 // TestContentHidesTheListedOrder matters for offline packs, which hold the content as it is.
 func TestContentHidesTheListedOrder(t *testing.T) {
 	d := storeQuiz(t, nil, "shuffle: true", "Oslo", "Bergen", "Bodø")
-	reversed := storeQuiz(t, d, "shuffle: true", "Bodø", "Bergen", "Oslo")
+	reversed := parseValid(t, string(d.YAML()))
+	slices.Reverse(reversed.Clues[0].Choices)
 
 	a, b := d.ClueContent(&d.Clues[0]).Form, reversed.ClueContent(&reversed.Clues[0]).Form
 	if !a.Shuffle || !slices.Equal(a.Choices, b.Choices) {
 		t.Errorf("the forms are %+v and %+v", a, b)
-	}
-}
-
-func TestEditsKeepTheMeaningOfGuesses(t *testing.T) {
-	first := storeQuiz(t, nil, "shuffle: true", "Oslo", "Bregen", "Bodø")
-	guess := shownID(first, "Bregen")
-
-	for name, c := range map[string]struct {
-		edited *Document
-		want   string
-	}{
-		"a corrected text":   {storeQuiz(t, first, "shuffle: true", "Oslo", "Bergen", "Bodø"), "Bergen"},
-		"a new first choice": {storeQuiz(t, first, "shuffle: true", "Alta", "Oslo", "Bregen", "Bodø"), "Bregen"},
-		"no more shuffling":  {storeQuiz(t, first, "shuffle: false", "Oslo", "Bregen", "Bodø"), "Bregen"},
-		"a removed choice":   {storeQuiz(t, first, "shuffle: true", "Oslo", "Bodø"), ""},
-	} {
-		if got := c.edited.ChoiceTexts("q", guess); got != c.want {
-			t.Errorf("after %s, the guess means %q", name, got)
-		}
-		if shownID(c.edited, "Oslo") != shownID(first, "Oslo") {
-			t.Errorf("after %s, another choice has a new alias", name)
-		}
 	}
 }
 

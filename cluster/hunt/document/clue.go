@@ -89,7 +89,6 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 
 		ID:        c.ID,
 		Round:     c.Round,
-		MaxDecay:  c.Points - c.lowestValue(),
 		Bonuses:   uint32(len(c.FirstSolves)),
 		Parts:     c.partsRule(),
 		Unlock:    conditions.unlock(c),

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -136,11 +137,160 @@ func (c *Clue) AnswerTexts() (texts []string) {
 		case a.Center != nil:
 			texts = append(texts, fmt.Sprint(*a.Center))
 		case a.Kind == answer.Choice:
-			for _, choice := range c.selected(a.Value) {
+			for _, choice := range selected(c.Choices, a.Value) {
 				texts = append(texts, strings.ToLower(choice.Text))
 			}
 		}
 	}
 	slices.Sort(texts)
 	return texts[:min(len(texts), maxAnswers)]
+}
+
+// KeepDeleted sets the lists of deleted clues and choices: those of before, the document being replaced, without what
+// d has again. If add is true, it adds what this edit deletes, and reports whether there was any. before is nil for a
+// new hunt, which keeps its own lists because it may come from an archive.
+//
+// The ids of clues and choices must be final, and d must not be shared between goroutines yet.
+func (d *Document) KeepDeleted(before *Document, add bool) (added bool) {
+	before = cmp.Or(before, d)
+
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		earlier := cmp.Or(before.ClueOrDeleted(c.ID), &Clue{})
+		kept := c.lacking(earlier.DeletedChoices)
+		if lost := c.lacking(asDeleted(earlier.Choices)); add && len(lost) > 0 {
+			kept = append(kept, lost...)
+			added = true
+		}
+		c.DeletedChoices = kept
+	}
+
+	deleted := slices.Clone(before.DeletedClues)
+	for i := range before.Clues {
+		if c := &before.Clues[i]; add && d.Clue(c.ID) == nil {
+			deleted = append(deleted, before.asDeleted(c))
+			added = true
+		}
+	}
+	d.DeletedClues = slices.DeleteFunc(deleted, func(c DeletedClue) bool { return d.Clue(c.ID) != nil })
+
+	// A deleted clue moves between divisions with its round. If the round is deleted too, the clue stays where it was.
+	for i := range d.DeletedClues {
+		c := &d.DeletedClues[i]
+		if slices.ContainsFunc(d.Rounds, func(r Round) bool { return r.ID == c.Round }) {
+			c.NotInDivisions = d.divisionsWithout(c.Round)
+		}
+	}
+	return added
+}
+
+// lacking returns a copy of a list without the choices that c has.
+func (c *Clue) lacking(choices []DeletedChoice) []DeletedChoice {
+	return slices.DeleteFunc(slices.Clone(choices), func(old DeletedChoice) bool {
+		return slices.ContainsFunc(c.Choices, func(choice Choice) bool { return choice.ID == old.ID })
+	})
+}
+
+func asDeleted(choices []Choice) (out []DeletedChoice) {
+	for _, c := range choices {
+		out = append(out, DeletedChoice{ID: c.ID, Text: c.Text, Alias: c.Alias})
+	}
+	return out
+}
+
+// asDeleted returns what remains of a clue of d, with the prices that it inherits from the hunt.
+func (d *Document) asDeleted(c *Clue) DeletedClue {
+	wrong := d.WrongAnswer(c)
+	out := DeletedClue{
+		ClueSettings: c.ClueSettings,
+
+		ID:             c.ID,
+		Round:          c.Round,
+		NotInDivisions: d.divisionsWithout(c.Round),
+		Title:          c.Title,
+		Prompt:         c.Prompt,
+		Answers:        c.AnswerTexts(),
+		Choices:        asDeleted(c.Choices),
+		DeletedChoices: c.DeletedChoices,
+		Scoring:        c.Scoring,
+		FirstSolves:    c.FirstSolves,
+		WrongCost:      wrong.Cost,
+		WrongPenalty:   wrong.Penalty,
+		WrongIfSolved:  wrong.IfSolved,
+	}
+	out.Skip = d.SkipOf(c)
+	for _, h := range c.Hints {
+		out.Hints = append(out.Hints, DeletedHint{h.Hint})
+	}
+	return out
+}
+
+func (d *Document) divisionsWithout(round string) (ids []string) {
+	for _, division := range d.Divisions {
+		if round != "" && len(division.Rounds) > 0 && !slices.Contains(division.Rounds, round) {
+			ids = append(ids, division.ID)
+		}
+	}
+	return ids
+}
+
+// checkDeletedCount replaces the message about a list that is too long, because an organizer cannot shorten these.
+func (d *Document) checkDeletedCount() error {
+	hasTooMany := func(c Clue) bool { return len(c.DeletedChoices) > MaxDeletedChoices }
+	if len(d.DeletedClues) > rules.MaxClues || slices.ContainsFunc(d.Clues, hasTooMany) {
+		return fsm.Errorf(fsm.TooLarge, "a hunt with teams keeps at most %d deleted clues, and %d deleted choices of "+
+			"each clue; delete fewer, or continue in a copy of the hunt", rules.MaxClues, MaxDeletedChoices)
+	}
+	return nil
+}
+
+// ForgetPlay removes what the server has stored in the document for the sake of the hunt's results, for a hunt that
+// begins without them. It must be called before the document is shared between goroutines.
+func (d *Document) ForgetPlay() {
+	d.ClaimsAccepted = false
+	d.DeletedClues = nil
+	for i := range d.Clues {
+		d.Clues[i].DeletedChoices = nil
+	}
+}
+
+// deletedRules compiles the deleted clues.
+func (d *Document) deletedRules() (compiled []rules.Clue) {
+	for i := range d.DeletedClues {
+		c := &d.DeletedClues[i]
+		if d.Clue(c.ID) != nil { // a draft has restored it
+			continue
+		}
+
+		rule := rules.Clue{
+			ClueSettings: c.ClueSettings,
+
+			ID:             c.ID,
+			Bonuses:        uint32(len(c.FirstSolves)),
+			Wrong:          rules.WrongAnswer{Cost: c.WrongCost, Penalty: c.WrongPenalty, IfSolved: c.WrongIfSolved},
+			NotInDivisions: c.NotInDivisions,
+		}
+		for _, h := range c.Hints {
+			rule.Hints = append(rule.Hints, h.Hint)
+		}
+		compiled = append(compiled, rule)
+	}
+	return compiled
+}
+
+// DynamicClues returns the clues whose worth depends on other teams, including the deleted clues that still count.
+func (d *Document) DynamicClues() (clues []*Clue) {
+	for i := range d.Clues {
+		if c := &d.Clues[i]; c.Dynamic() {
+			clues = append(clues, c)
+		}
+	}
+	for i := range d.DeletedClues {
+		deleted := &d.DeletedClues[i]
+		c := Clue{Scoring: deleted.Scoring, FirstSolves: deleted.FirstSolves}
+		if c.Dynamic() && d.Clue(deleted.ID) == nil && !slices.Contains(d.RevokedClues, string(deleted.ID)) {
+			clues = append(clues, deleted.Clue())
+		}
+	}
+	return clues
 }

@@ -185,6 +185,7 @@ func (d *Document) Compile(state rules.State) *rules.Hunt {
 		CodeCooldown: Attempts{}.cooldown(d.Attempts),
 		Routes:       d.routes(),
 		Clues:        make([]rules.Clue, len(d.Clues)),
+		Deleted:      d.deletedRules(),
 		Divisions:    d.divisions(),
 		Categories:   d.categories(),
 		Prizes:       d.prizes(),

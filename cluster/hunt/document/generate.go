@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -37,6 +38,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 	}
 	g.fillStations(d, before)
 	g.fillSecrets(d, before)
+	g.reserveAliases(before)
 
 	for i := range d.Clues {
 		if ctx.Err() != nil {
@@ -44,8 +46,8 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		}
 		c := &d.Clues[i]
 		earlier := &Clue{}
-		if before != nil && before.Clue(c.ID) != nil {
-			earlier = before.Clue(c.ID)
+		if before != nil {
+			earlier = cmp.Or(before.ClueOrDeleted(c.ID), earlier)
 		}
 		g.fillCodes(c, earlier)
 		g.fillArea(c, earlier.Location)
@@ -70,7 +72,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 func (d *Document) PrepareCopy() {
 	d.State = "draft"
 	d.RunName = ""
-	d.ClaimsAccepted = false
+	d.ForgetPlay()
 
 	d.RemovePrizeCodes()
 	if d.RegistrationCode != "" {
@@ -109,7 +111,7 @@ func codesOf(list []answer.Answer) (codes []*answer.Answer) {
 type generator struct {
 	secret  []byte
 	codes   map[string]bool // the codes in use, as answer.CodeKey returns them
-	aliases map[string]bool // of the choices of the clues so far
+	aliases map[string]bool // of the previous version, and of the clues so far
 
 	replaceOld bool // earlier codes without a checksum are not kept
 }

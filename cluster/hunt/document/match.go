@@ -34,6 +34,12 @@ func (d *Document) matchableClue(c *Clue) *match.Matchable {
 		m.RequiredWithinM = l.RequiredWithinM
 	}
 
+	// A phone without a signal may still offer a deleted choice. That guess is wrong and not malformed: in a quiz, the
+	// phone has gone on to the next question, whose answer would be lost if this guess were rejected.
+	if len(c.Choices) > 0 {
+		addChoices(&m.Guessable, c.AllChoices()[len(c.Choices):])
+	}
+
 	if parts, _ := c.parts(); parts != nil {
 		m.Parts = make([]uint32, len(c.Answers))
 		for _, p := range parts {

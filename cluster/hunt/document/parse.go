@@ -207,7 +207,9 @@ func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error)
 // or nil. A hunt that started without points keeps its ranking when a clue gains points; otherwise all teams
 // that have not solved that clue would tie.
 func (d *Document) ChooseRanking(before *Document) {
-	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 || c.Dynamic() })
+	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 }) &&
+		!slices.ContainsFunc(d.DeletedClues, func(c DeletedClue) bool { return c.Points > 0 }) &&
+		len(d.DynamicClues()) == 0
 	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
 	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
 		d.Ranking = rankingWithoutPoints
@@ -217,6 +219,9 @@ func (d *Document) ChooseRanking(before *Document) {
 // checkStorable applies the checks of Stored that do not depend on the stored form.
 func (d *Document) checkStorable() error {
 	if err := d.requireUploaded(); err != nil {
+		return err
+	}
+	if err := d.checkDeletedCount(); err != nil {
 		return err
 	}
 	if err := d.checkAnswerText(); err != nil {

@@ -13,7 +13,7 @@ type Scoring struct {
 	// The curves of CTFd. It calls the parabola logarithmic.
 	Linear bool `field:"curve" enum:"parabola linear" use:"service"`
 	// The value never falls below it.
-	Minimum int64 `field:"minimum" max:"-" schema:"minimum: 0"`
+	Minimum int64 `field:"minimum" use:"service" max:"-" schema:"minimum: 0"`
 	// For a parabola, the further solves until the minimum. For linear, the points lost with each.
 	Decay int64 `field:"decay" max:"MaxPoints" use:"service"`
 	// The value after one, two and more solves. The last holds from then on.
@@ -42,8 +42,8 @@ func (c *Clue) Value(solves int) int64 {
 	return int64(max(value, float64(s.Minimum)))
 }
 
-// lowestValue returns the least that the clue can be worth.
-func (c *Clue) lowestValue() int64 {
+// LowestValue returns the least that the clue can be worth.
+func (c *Clue) LowestValue() int64 {
 	switch s := c.Scoring; {
 	case c.TimeDecay != nil:
 		return c.TimeDecay.To
@@ -104,8 +104,8 @@ func (v *validator) checkScoring(path string, c *Clue) {
 
 func (v *validator) checkBonuses(d *Document) {
 	total := 0
-	for i := range d.Clues {
-		total += len(d.Clues[i].FirstSolves)
+	for _, c := range d.DynamicClues() {
+		total += len(c.FirstSolves)
 	}
 	if total > maxHuntBonuses {
 		v.problem("clues", "have %d bonuses for first teams in total; at most %d are allowed", total, maxHuntBonuses)

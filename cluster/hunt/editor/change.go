@@ -99,7 +99,7 @@ func (p *prepared) keepsSettings() bool {
 	if json.Unmarshal(p.previous.JSON, &before) != nil || json.Unmarshal(p.Stored, &after) != nil {
 		return false
 	}
-	for _, content := range []string{"clues", "title", "description"} {
+	for _, content := range []string{"clues", "deleted_clues", "title", "description"} {
 		delete(before, content)
 		delete(after, content)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
@@ -21,6 +22,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // This file has the work on a posted document, which runs in a worker unless the document is small. The node itself
@@ -90,12 +92,17 @@ type completeInput struct {
 	ID       fsm.HuntID // replaces the id in Source
 	Previous []byte     // the stored document that is replaced, or nil
 	Secret   []byte     // of this hunt only
+	HasTeams *bool      // nil if that has not been read
 }
 
 // completed is a posted document with its generated values, such as codes.
 type completed struct {
 	Stored []byte
 	Advice Advice
+
+	// DependsOnTeams means that there is no result yet. The edit deletes clues or choices, or moves choices, which
+	// leaves a trace only in a hunt with teams. Other edits are spared the read of all partitions.
+	DependsOnTeams bool
 }
 
 var completeTask = worker.Define("store-hunt", complete)
@@ -120,6 +127,18 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 		if err := pairing.KeepHintIDs(ctx, doc, previous); err != nil {
 			return nil, err
 		}
+	}
+
+	mayHavePlay := previous != nil && (in.HasTeams == nil || *in.HasTeams)
+	var renamed bool
+	if mayHavePlay {
+		if renamed, err = pairing.KeepChoiceIDs(ctx, doc, previous); err != nil {
+			return nil, err
+		}
+	}
+	deleted := doc.KeepDeleted(previous, mayHavePlay)
+	if (renamed || deleted) && in.HasTeams == nil {
+		return &completed{DependsOnTeams: true}, nil
 	}
 
 	doc.ID = in.ID
@@ -179,7 +198,12 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 	}
 	in.Secret = e.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
 
-	if p.completed, err = completeTask.Run(ctx, e.workers, in, options); err != nil {
+	p.completed, err = completeTask.Run(ctx, e.workers, in, options)
+	if err == nil && p.DependsOnTeams {
+		in.HasTeams = new(e.mayHaveTeams(ctx, p.previous))
+		p.completed, err = completeTask.Run(ctx, e.workers, in, options)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return &p, e.parseStored(ctx, p.Stored, func(doc *document.Document) (err error) {
@@ -189,6 +213,15 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 		}
 		return admission.Hold(ctx, cache.HeapSize(doc, p.rules))
 	})
+}
+
+// mayHaveTeams is also true if a partition does not respond. A team counts even if it has no recorded play, because its
+// first guess may be on the way, or on a phone without a signal.
+func (e *Editor) mayHaveTeams(ctx context.Context, h *compiled.Hunt) bool {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	partitions, _, err := call.ReadAll(ctx, e.engine, view.Scope{Hunt: h.Ref()}, engine.Default, view.GetStats{})
+	return err != nil || slices.ContainsFunc(partitions, func(s view.Stats) bool { return s.Registered > 0 })
 }
 
 // parseStored calls use with a lease and a document that it may modify. The caller pays for parsing that.

@@ -35,7 +35,7 @@ func (e *Editor) CreateRun(
 		}
 		doc.RunName = run.Name
 		doc.State = "draft"
-		doc.ClaimsAccepted = false
+		doc.ForgetPlay()
 		doc.RemovePrizeCodes()
 
 		newStart := cmp.Or(run.StartsAt, max(cmp.Or(doc.StartsAt, assumedStart(source)), wholeMinute(e.meta.Now())))

@@ -344,7 +344,7 @@ func (c *course) skipsMustLose(t *team, skipped []int) bool {
 
 	first := c.rules.Ranking[0]
 	return slices.ContainsFunc(skipped, func(i int) bool {
-		lowestValue := c.clues[i].Points - c.clues[i].rule.MaxDecay
+		lowestValue := c.clues[i].LowestValue()
 		losesPoints := first == rules.ByPoints && lowestValue+c.clues[i].Skip.Cost > 0
 		return first == rules.BySolves || losesPoints
 	})

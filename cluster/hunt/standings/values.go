@@ -60,11 +60,9 @@ func SameValues(a, b *document.Document) bool {
 // dynamicScoring returns the dynamic clues with only the fields that their values depend on. A valuation sees nothing
 // else of a document, so SameValues cannot overlook a field.
 func dynamicScoring(doc *document.Document) (clues []*document.Clue) {
-	for i := range doc.Clues {
-		if c := &doc.Clues[i]; c.Dynamic() {
-			clues = append(clues,
-				&document.Clue{ID: c.ID, ClueSettings: c.ClueSettings, Scoring: c.Scoring, FirstSolves: c.FirstSolves})
-		}
+	for _, c := range doc.DynamicClues() {
+		clues = append(clues,
+			&document.Clue{ID: c.ID, ClueSettings: c.ClueSettings, Scoring: c.Scoring, FirstSolves: c.FirstSolves})
 	}
 	return clues
 }

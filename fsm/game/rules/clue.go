@@ -22,9 +22,7 @@ type Clue struct {
 	Parts    Parts      `cbor:"8,keyasint,omitempty"`
 
 	// Dynamic values and bonuses are applied on reading; see Valuation.
-	// MaxDecay is Points minus the lowest value, which solves keep if the clue is removed.
-	MaxDecay int64  `cbor:"11,keyasint,omitempty"`
-	Bonuses  uint32 `cbor:"12,keyasint,omitempty"` // the number of first solves that earn one
+	Bonuses uint32 `cbor:"12,keyasint,omitempty"` // the number of first solves that earn one
 
 	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
 	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
@@ -33,6 +31,9 @@ type Clue struct {
 
 	// Continues makes the wrong answer that reaches Limit unlock what a solve would, as in a quiz.
 	Continues bool `cbor:"190,keyasint,omitempty"`
+
+	// NotInDivisions replaces the Round of a deleted clue, because the round may have been deleted too.
+	NotInDivisions []string `cbor:"21,keyasint,omitempty"`
 }
 
 // Arrival is how a team shows that it has reached a clue, before it gets the task. Values are stored: append only.
@@ -65,8 +66,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("the clue costs or gives more than %d keys", MaxKeys)
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
-	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
-		return fmt.Errorf("the decay or the number of bonuses is out of range")
+	case c.Bonuses > MaxBonuses || len(c.NotInDivisions) > MaxDivisions:
+		return fmt.Errorf("the number of bonuses or divisions is out of range")
 	case c.TimeDecay != nil && !c.TimeDecay.valid(c.Points):
 		return fmt.Errorf("the after, over or to of the time decay is out of range")
 	}

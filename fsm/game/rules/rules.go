@@ -3,6 +3,7 @@
 package rules
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -41,6 +42,10 @@ type Hunt struct {
 	Divisions      []Division   `cbor:"19,keyasint,omitempty"` // empty if teams may have any
 	Revoked        []fsm.ClueID `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
 
+	// Deleted are the clues that no team can play any longer. Past play on them counts as before, unless they are
+	// Revoked. They have no unlock condition and no round.
+	Deleted []Clue `cbor:"21,keyasint,omitempty"`
+
 	// Categories are the sorted ids of the categories that teams can be in.
 	Categories []string `cbor:"120,keyasint,omitempty"`
 
@@ -68,6 +73,24 @@ func (r *Hunt) validDivisions() bool {
 	})
 }
 
+// AllClues yields the clues, and then the deleted clues.
+func (r *Hunt) AllClues() iter.Seq[*Clue] {
+	return func(yield func(*Clue) bool) {
+		for _, list := range [][]Clue{r.Clues, r.Deleted} {
+			for i := range list {
+				if !yield(&list[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// anyClue reports whether a clue or a deleted clue has a property.
+func (r *Hunt) anyClue(has func(Clue) bool) bool {
+	return slices.ContainsFunc(r.Clues, has) || slices.ContainsFunc(r.Deleted, has)
+}
+
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
@@ -76,7 +99,7 @@ func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) || r.HasTi
 
 // HasTimeDecay reports whether the points of some clue fall with time.
 func (r *Hunt) HasTimeDecay() bool {
-	return slices.ContainsFunc(r.Clues, func(c Clue) bool { return c.TimeDecay != nil })
+	return r.anyClue(func(c Clue) bool { return c.TimeDecay != nil })
 }
 
 // UsesKeys reports whether teams get or spend keys.
@@ -124,8 +147,8 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a division is out of range")
 	case !r.validCategories():
 		return fsm.Errorf(fsm.Invalid, "a category is out of range")
-	case !validDurations(r.TimePrecision) || len(r.Revoked) > MaxClues:
-		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
+	case !validDurations(r.TimePrecision) || max(len(r.Revoked), len(r.Deleted)) > MaxClues:
+		return fsm.Errorf(fsm.Invalid, "the precision or the number of deleted clues is out of range")
 	case !validDurations(r.ReleaseGrace):
 		return fsm.Errorf(fsm.Invalid, "release_grace is out of range")
 	case !r.validPrizes():
@@ -143,12 +166,11 @@ func (r *Hunt) Validate() error {
 	}
 
 	seen := make(map[fsm.ClueID]bool, len(r.Clues))
-	conds := NewCondValidator(len(r.Clues), MaxConds)
-	for i := range r.Clues {
-		c := &r.Clues[i]
+	conds := NewCondValidator(len(r.Clues), MaxConds+len(r.Deleted))
+	for c := range r.AllClues() {
 		switch {
 		case !fsm.ValidID(string(c.ID)):
-			return fsm.Errorf(fsm.Invalid, "clue %d has no valid id", i+1)
+			return fsm.Errorf(fsm.Invalid, "clue %d has no valid id", len(seen)+1)
 		case seen[c.ID]:
 			return fsm.Errorf(fsm.Invalid, "duplicate clue %s", c.ID)
 		}

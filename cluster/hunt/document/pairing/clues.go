@@ -117,7 +117,7 @@ func KeepClueIDs(d, before *document.Document, changed string) (unsure []Resembl
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		if earlier := before.Clue(m.kept[c.ID]); earlier != nil {
-			keepChoiceIDs(c, earlier)
+			keepChoiceIDs(d, before, c, earlier)
 		}
 	}
 	d.RenameClues(m.kept)
@@ -137,31 +137,15 @@ type comparedClue struct {
 
 func newComparedClue(c *document.Clue, index int) comparedClue {
 	task := strings.Join(strings.Fields(cmp.Or(c.Prompt, c.Title)), " ")
-	compared := comparedClue{
+	return comparedClue{
 		Clue:    c,
 		index:   index,
 		task:    task,
 		letters: answer.Alnum.Apply(task),
 		digits:  strings.Join(strings.FieldsFunc(task, func(r rune) bool { return !unicode.IsDigit(r) }), " "),
 		bigrams: bigrams(task),
+		answers: c.AnswerTexts(),
 	}
-
-	for _, a := range c.Answers {
-		switch {
-		case a.Kind == answer.Text, a.Kind == answer.Number:
-			compared.answers = append(compared.answers, strings.ToLower(a.Value))
-		case a.Center != nil:
-			compared.answers = append(compared.answers, fmt.Sprint(*a.Center))
-		case a.Kind == answer.Choice:
-			for _, option := range c.Choices {
-				if slices.Contains(strings.Split(a.Value, ","), option.ID) {
-					compared.answers = append(compared.answers, strings.ToLower(option.Text))
-				}
-			}
-		}
-	}
-	slices.Sort(compared.answers)
-	return compared
 }
 
 func (c comparedClue) sharesAnswer(other comparedClue) bool {
@@ -259,53 +243,4 @@ func (m *rowMatcher) pairSimilar(related func(c, earlier comparedClue, similarit
 		}
 	}
 	return bestPairs(candidates)
-}
-
-// keepChoiceIDs gives the options the ids that they have in earlier, because guesses are recorded by id. An option
-// that replaces another takes no id that a team may have guessed.
-func keepChoiceIDs(c, earlier *document.Clue) {
-	used := map[string]bool{}
-	oldBigrams := make([][]uint16, len(earlier.Choices))
-	for i, old := range earlier.Choices {
-		used[old.ID] = true
-		oldBigrams[i] = bigrams(old.Text)
-	}
-
-	var candidates []pair
-	for _, option := range c.Choices {
-		own := bigrams(option.Text)
-		for i, old := range earlier.Choices {
-			if option.Text == old.Text { // which outranks a text that differs only in its punctuation
-				candidates = append(candidates, pair{from: option.ID, to: old.ID, score: 2})
-			} else if similarity := dice(own, oldBigrams[i]); similarity >= minResemblance {
-				candidates = append(candidates, pair{from: option.ID, to: old.ID, score: similarity})
-			}
-		}
-	}
-
-	renamed := bestPairs(candidates)
-	for i := range c.Choices {
-		option := &c.Choices[i]
-		if renamed[option.ID] == "" {
-			id := option.ID
-			for n := 2; used[id]; n++ {
-				id = option.ID + strconv.Itoa(n)
-			}
-			used[id] = true
-			renamed[option.ID] = id
-		}
-		option.ID = renamed[option.ID]
-	}
-
-	for _, list := range [][]answer.Answer{c.Answers, c.Nudges} {
-		for i, a := range list {
-			if a.Kind == answer.Choice {
-				ids := strings.Split(a.Value, ",")
-				for j, id := range ids {
-					ids[j] = cmp.Or(renamed[strings.TrimSpace(id)], id)
-				}
-				list[i].Value = strings.Join(ids, ",")
-			}
-		}
-	}
 }

@@ -3,7 +3,7 @@
 // Teams keep their play by these ids. But an import does not know the hunt that it will replace, so it makes up ids
 // of a recognizable form ([ImportedClueIDs], [ImportedHintID]), which change when an organizer corrects a typo in the
 // source. An update therefore pairs what is new in the document with what has gone from it, by the similarity of their
-// texts. An id that an author chose is never replaced.
+// texts. An id that an author chose is never replaced, except that of an option; see [KeepChoiceIDs].
 //
 // The server pairs hints in every update ([KeepHintIDs]). For clues, a wrong pair would hand a solve to another
 // question, so the organizer may have to be asked. [KeepClueIDs] therefore runs before the update: in the command

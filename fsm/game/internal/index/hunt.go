@@ -130,7 +130,6 @@ func (h *Hunt) ReplaceRules(
 		id = fsm.ClueID(strings.Clone(string(id)))
 		h.Number[id] = uint32(len(h.Durable.Dict))
 		h.Durable.Dict = append(h.Durable.Dict, id)
-		h.Durable.Kept = append(h.Durable.Kept, 0)
 	}
 
 	before := h.Ruleset

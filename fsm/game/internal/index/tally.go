@@ -46,10 +46,7 @@ func (c *clueTally) add(t *state.Team, p *state.ProgressRow, attempts uint32, si
 func newTally(h *state.Ruleset) tally {
 	clues := make([]clueTally, len(h.Durable.Dict))
 	for n := range clues {
-		clues[n].first.limit = 1
-	}
-	for i, n := range h.Numbers {
-		clues[n].first.limit = max(1, int(h.Rules.Clues[i].Bonuses))
+		clues[n].first.limit = max(1, int(h.Scored(uint32(n)).Bonuses))
 	}
 	return tally{clues: clues}
 }
@@ -197,9 +194,8 @@ func (h *Hunt) RecountSolves(cutoff fsm.Time, shown func(*state.Team) *state.Tea
 }
 
 func (h *Hunt) listSolves(clues []clueTally) (out []view.ClueSolves) {
-	for i, n := range h.Numbers {
-		c := &clues[n]
-		rule := &h.Rules.Clues[i]
+	for rule := range h.Rules.AllClues() {
+		c := &clues[h.Number[rule.ID]]
 		if c.ranked > 0 {
 			first := c.first.solves[:min(len(c.first.solves), int(rule.Bonuses))]
 			out = append(out, view.ClueSolves{

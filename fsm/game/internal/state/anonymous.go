@@ -33,13 +33,12 @@ func (h *Ruleset) Anonymize(t *Team, known map[fsm.ClueID]bool) (*AnonymousRules
 
 	a.Rules.Budget = 0
 	a.Rules.Prizes = nil
-	for i := range a.Rules.Clues {
-		c := &a.Rules.Clues[i]
+	for c := range a.Rules.AllClues() {
 		for j := range c.Parts.IDs {
 			c.Parts.IDs[j] = uint32(j + 1)
 		}
 		for j := range c.Hints {
-			if !t.HasHint(h.Numbers[i], c.Hints[j].ID) {
+			if !t.HasHint(h.Number[c.ID], c.Hints[j].ID) {
 				RenameHint(c, j, placeholder(j))
 			}
 		}
@@ -95,8 +94,8 @@ func RenameHint(c *rules.Clue, j int, id string) {
 // RenameClues replaces each id of a clue.
 func (a *AnonymousRules) RenameClues(rename func(fsm.ClueID) fsm.ClueID) {
 	a.Rules.FinishClue = rename(a.Rules.FinishClue)
-	for i := range a.Rules.Clues {
-		a.Rules.Clues[i].ID = rename(a.Rules.Clues[i].ID)
+	for c := range a.Rules.AllClues() {
+		c.ID = rename(c.ID)
 	}
 	for _, ids := range [][]fsm.ClueID{a.Rules.Revoked, a.History.Dict} {
 		for i := range ids {

@@ -15,17 +15,18 @@ import (
 type courseClues struct {
 	division *rules.Division // nil for the teams that an edit has left in no declared division
 	common   map[string]bool // whether every division has the round; for those teams
-	rounds   []string        // by clue number; a removed clue is in none
+	clues    []*rules.Clue   // by clue number
 }
 
 func (c *courseClues) has(clue uint32) bool {
-	switch {
-	case c == nil || c.rounds[clue] == "":
+	if c == nil {
 		return true
-	case c.division == nil:
-		return c.common[c.rounds[clue]]
 	}
-	return c.division.HasRound(c.rounds[clue])
+	rule := c.clues[clue]
+	if c.division == nil {
+		return (rule.Round == "" || c.common[rule.Round]) && len(rule.NotInDivisions) == 0
+	}
+	return c.division.HasRound(rule.Round) && !slices.Contains(rule.NotInDivisions, c.division.ID)
 }
 
 // indexDivisions derives the tables of the divisions from Rules.
@@ -37,23 +38,21 @@ func (h *Ruleset) indexDivisions() {
 		return
 	}
 
-	rounds := make([]string, len(h.Durable.Dict))
 	common := map[string]bool{}
-	for i, n := range h.Numbers {
+	for i := range h.Rules.Clues {
 		round := h.Rules.Clues[i].Round
-		rounds[n] = round
 		if _, known := common[round]; !known {
 			common[round] = !slices.ContainsFunc(divisions, func(d rules.Division) bool { return !d.HasRound(round) })
 		}
 	}
 
 	h.divisions = map[string]*rules.Division{}
-	h.courses = map[*rules.Division]*courseClues{nil: {common: common, rounds: rounds}}
+	h.courses = map[*rules.Division]*courseClues{nil: {common: common, clues: h.scored}}
 	for i := range divisions {
 		d := &divisions[i]
 		h.divisions[d.ID] = d
 		if len(d.Rounds) > 0 {
-			h.courses[d] = &courseClues{division: d, rounds: rounds}
+			h.courses[d] = &courseClues{division: d, clues: h.scored}
 		}
 	}
 }

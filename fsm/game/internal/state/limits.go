@@ -134,8 +134,8 @@ func (t *Team) EstimateMemory() int64 {
 // EstimateRules returns the bytes that a partition is charged for rules, and for what earlier versions have left.
 func EstimateRules(compiled *rules.Hunt, past *History) int64 {
 	n := 0
-	for i := range compiled.Clues {
-		clue := &compiled.Clues[i]
+	for clue := range compiled.AllClues() {
+		n += divisionRoundMemory * len(clue.NotInDivisions)
 		n += clueMemory + 8*len(clue.Parts.IDs) + bonusMemory*int(clue.Bonuses)
 		for _, hint := range clue.Hints {
 			n += hintMemory + hintPriceMemory + 2*len(hint.ID) + len(hint.Requires)

@@ -29,7 +29,7 @@ func (t *Team) AddPurchase(clue uint32, p Purchase) {
 }
 
 // Balance returns t's keys under the installed rules. A purchase costs the lower of what was paid and the current
-// price, and a removed clue neither costs nor gives any. The result is negative if keys that t has spent were
+// price, and a revoked clue neither costs nor gives any. The result is negative if keys that t has spent were
 // taken back.
 //
 // It is derived so that a submission does no work for it. The cost is that each read of a team in a hunt with keys
@@ -39,11 +39,11 @@ func (h *Ruleset) Balance(t *Team) int64 { return h.balanceBefore(t, fsm.Never) 
 // balanceBefore is Balance with only the play before a time. Adjustments count whenever they were made.
 func (h *Ruleset) balanceBefore(t *Team, end fsm.Time) int64 {
 	keys := int64(h.Rules.StartKeys)
-	for i, n := range h.Numbers {
+	for _, n := range h.keyClues {
 		if !t.Counts(n) {
 			continue
 		}
-		rule := &h.Rules.Clues[i]
+		rule := h.scored[n]
 		if purchase := t.Purchases()[n]; purchase.At < end {
 			keys -= int64(min(purchase.Paid, uint32(rule.KeyCost)))
 		}
@@ -88,6 +88,6 @@ func (u *Unlocks) CouldBuy(i int) bool {
 		return true
 	}
 
-	u.H.count(len(u.H.Numbers) + len(u.T.Adjustments))
+	u.H.count(len(u.H.keyClues) + len(u.T.Adjustments))
 	return u.firstOpen(uint16(n), true) <= at && u.H.balanceBefore(u.T, at+1) >= 0
 }

@@ -20,8 +20,10 @@ type Ruleset struct {
 	Gates   gateIndex
 	Scoring Scoring
 
-	RulesMemory    int64  // see EstimateRules
-	finishClue     uint32 // the number of Rules.FinishClue, or NoClue
+	RulesMemory    int64         // see EstimateRules
+	finishClue     uint32        // the number of Rules.FinishClue, or NoClue
+	scored         []*rules.Clue // by clue number
+	keyClues       []uint32      // the numbers of the clues that cost or give keys
 	divisions      map[string]*rules.Division
 	courses        map[*rules.Division]*courseClues // nil is the key of undeclared divisions
 	ranksSolveTime bool
@@ -38,9 +40,9 @@ type Ruleset struct {
 // NewClues returns the ids that are not in the dictionary, or TooLarge if they
 // would not fit.
 func (h *Ruleset) NewClues(compiled *rules.Hunt) (ids []fsm.ClueID, err *fsm.Error) {
-	for i := range compiled.Clues {
-		if _, known := h.Number[compiled.Clues[i].ID]; !known {
-			ids = append(ids, compiled.Clues[i].ID)
+	for c := range compiled.AllClues() {
+		if _, known := h.Number[c.ID]; !known {
+			ids = append(ids, c.ID)
 		}
 	}
 	if len(h.Durable.Dict)+len(ids) > rules.MaxClueIDs {
@@ -58,8 +60,8 @@ func (h *Ruleset) IndexRules() {
 	for i := range clues {
 		h.Index[clues[i].ID] = i
 		h.Numbers[i] = h.Number[clues[i].ID]
-		h.Durable.Kept[h.Numbers[i]] = clues[i].Points - clues[i].MaxDecay
 	}
+	h.indexScored()
 	h.finishClue = NoClue
 	if i, exists := h.Index[h.Rules.FinishClue]; exists {
 		h.finishClue = h.Numbers[i]
@@ -68,33 +70,44 @@ func (h *Ruleset) IndexRules() {
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
 	h.ranksReleaseTime = h.Rules.Ranks(rules.ByReleaseTime)
 	h.HasTimeDecay = h.Rules.HasTimeDecay()
-	h.Durable.NoTieBreak = h.cluesWithoutTieBreak()
 	h.usesKeys = h.Rules.UsesKeys()
 	h.indexDivisions()
 }
 
-// cluesWithoutTieBreak returns History.NoTieBreak for the installed rules. It is a new list, because the Ruleset of the
-// previous version is still needed to find the teams' rows.
-func (h *Ruleset) cluesWithoutTieBreak() (numbers []uint32) {
-	for _, n := range h.Durable.NoTieBreak {
-		if _, present := h.Index[h.Durable.Dict[n]]; !present {
-			numbers = append(numbers, n)
+// indexScored derives the tables scored and keyClues.
+func (h *Ruleset) indexScored() {
+	h.scored = slices.Repeat([]*rules.Clue{&unscored}, len(h.Durable.Dict))
+	for c := range h.Rules.AllClues() {
+		h.scored[h.Number[c.ID]] = c
+	}
+	for _, id := range h.Rules.Revoked {
+		_, restored := h.Index[id]
+		if n, known := h.Number[id]; known && !restored {
+			h.scored[n] = &unscored
 		}
 	}
-	for i, n := range h.Numbers {
-		if h.Rules.Clues[i].NoTieBreak {
-			numbers = append(numbers, n)
+
+	h.keyClues = nil
+	for n, c := range h.scored {
+		if c.KeyCost+c.GivesKeys > 0 {
+			h.keyClues = append(h.keyClues, uint32(n))
 		}
 	}
-	slices.Sort(numbers)
-	return numbers
 }
 
-// BreaksTies reports whether the time of a clue's solve counts for the ranking.
-func (h *Ruleset) BreaksTies(clue uint32) bool {
-	_, listed := slices.BinarySearch(h.Durable.NoTieBreak, clue)
-	return !listed
+// Scored returns the rules that value past play on a clue, which may be deleted. They are zero for a revoked clue, and
+// for a clue that was deleted before the hunt had teams.
+func (h *Ruleset) Scored(clue uint32) *rules.Clue {
+	if int(clue) >= len(h.scored) {
+		return &unscored
+	}
+	return h.scored[clue]
 }
+
+var unscored rules.Clue // never modified
+
+// BreaksTies reports whether the time of a clue's solve counts for the ranking.
+func (h *Ruleset) BreaksTies(clue uint32) bool { return !h.Scored(clue).NoTieBreak }
 
 // ClueID returns the id of a clue number that CheckClues has accepted, or "" for NoClue.
 func (h *Ruleset) ClueID(n uint32) fsm.ClueID {
@@ -120,8 +133,6 @@ type History struct {
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
 	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	// Kept holds, by clue number, what a solve is worth once a version has removed the clue.
-	Kept []int64 `cbor:"2,keyasint,omitempty"`
 	// Opened is the log time at which the hunt last stopped being a draft.
 	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
 	// Prices are the prices that later versions changed or deleted, oldest first.
@@ -131,6 +142,4 @@ type History struct {
 	// Revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
 	Revisions []revision `cbor:"5,keyasint,omitempty"`
-	// NoTieBreak has the sorted numbers of the clues with that setting. A removed clue keeps it, like its points.
-	NoTieBreak []uint32 `cbor:"120,keyasint,omitempty"`
 }

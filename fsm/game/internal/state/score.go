@@ -21,15 +21,15 @@ type Scoring struct {
 	Ends   fsm.Time `cbor:"2,keyasint,omitempty"` // likewise
 	// An answer that claims to precede Ends counts if it is received before GraceEnds.
 	GraceEnds   fsm.Time     `cbor:"3,keyasint,omitempty"`
-	Points      []int64      `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
-	Prices      []cluePrices `cbor:"5,keyasint,omitempty"` // likewise, but a removed clue has none
+	Points      []int64      `cbor:"4,keyasint,omitempty"` // by clue number
+	Prices      []cluePrices `cbor:"5,keyasint,omitempty"` // likewise
 	WrongPriced bool         `cbor:"6,keyasint,omitempty"` // a wrong answer to some clue has a price
 }
 
 // newScoring returns the scoring of the installed rules.
 func (h *Ruleset) newScoring() Scoring {
 	r := h.Rules
-	s := Scoring{Starts: r.StartsAt, Ends: r.EndsAt, GraceEnds: r.EndsAt, Points: slices.Clone(h.Durable.Kept)}
+	s := Scoring{Starts: r.StartsAt, Ends: r.EndsAt, GraceEnds: r.EndsAt, Points: make([]int64, len(h.scored))}
 	if r.EndsAt != 0 && r.Clock.Grace != 0 {
 		s.GraceEnds = r.Pauses.Add(r.EndsAt, r.Clock.Grace)
 	}
@@ -39,9 +39,12 @@ func (h *Ruleset) newScoring() Scoring {
 			s.Prices[n].Revoked = true
 		}
 	}
-	for i, n := range h.Numbers {
-		s.Points[n] = r.Clues[i].Points
-		s.Prices[n] = h.pricesOf(&r.Clues[i])
+	for n, rule := range h.scored {
+		if rule == &unscored {
+			continue
+		}
+		s.Points[n] = rule.Points
+		s.Prices[n] = h.pricesOf(rule)
 		s.WrongPriced = s.WrongPriced || s.Prices[n].Wrong != Price{}
 	}
 	s.addDeleted(h.Durable.Prices)

@@ -107,7 +107,6 @@ func (r randomRules) ruleset() *Ruleset {
 		id := fsm.ClueID(fmt.Sprint("c", n))
 		h.Number[id] = n
 		h.Durable.Dict = append(h.Durable.Dict, id)
-		h.Durable.Kept = append(h.Durable.Kept, 0)
 	}
 
 	var current *revision

@@ -2,7 +2,6 @@ package state
 
 import (
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -20,28 +19,17 @@ import (
 // clue may have been removed, and is then not in Ruleset.Index.
 func (h *Ruleset) worth(t *Team, solve *Progress, released fsm.Time) int64 {
 	points := h.Scoring.basePoints(solve.Clue)
-	decay := h.timeDecay(solve.Clue)
+	decay := h.Scored(solve.Clue).TimeDecay
 	if decay == nil {
 		return points
 	}
 	return decay.Worth(points, h.truncate(h.timeToSolve(t, solve, released)))
 }
 
-// timeDecay returns nil unless the clue's points fall with time. A removed clue has its lowest value as base points.
-func (h *Ruleset) timeDecay(clue uint32) *rules.TimeDecay {
-	if !h.HasTimeDecay { // spares the guesses of other hunts the lookup
-		return nil
-	}
-	if i, exists := h.Index[h.ClueID(clue)]; exists {
-		return h.Rules.Clues[i].TimeDecay
-	}
-	return nil
-}
-
 // ViewDecay sets Decayed or DecaysFrom in the view of an unlocked clue, if its points fall with time.
 func (u *Unlocks) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 	h, t := u.H, u.T
-	decay := h.timeDecay(clue)
+	decay := h.Scored(clue).TimeDecay
 	if decay == nil {
 		return
 	}

@@ -20,8 +20,8 @@ func differences(old, now []byte) (out []string) {
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
 		return nil // the list is best effort
 	}
-	// An update does not change the state, and outdated translations get warnings.
-	for _, field := range []string{"state", "outdated_translations"} {
+	// An update does not change the state, outdated translations get warnings, and a removed clue is listed once.
+	for _, field := range []string{"state", "outdated_translations", "deleted_clues"} {
 		delete(a, field)
 		delete(b, field)
 	}
@@ -64,7 +64,7 @@ func listDifferences(field string, before, after map[string]map[string]json.RawM
 
 func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
 	for _, k := range slices.Sorted(maps.Keys(union(a, b))) {
-		if !bytes.Equal(a[k], b[k]) {
+		if !bytes.Equal(a[k], b[k]) && k != "deleted_choices" { // which follows from the choices
 			out = append(out, k)
 		}
 	}

@@ -22,6 +22,15 @@ test('the text fields are those of the schema', () => {
   expect(fields).toEqual(new Set([...TEXT_FIELDS, 'value', 'DocumentAnswer']));
 });
 
+test('deleted clues and choices are not translated', () => {
+  const deleted = {
+    clues: [{ id: 'oak', deleted_choices: [{ id: 'a', text: 'Eiche' }] }],
+    deleted_clues: [{ id: 'gate', title: 'Tor', answers: ['Eisen'] }],
+  };
+  expect(withLanguages({ languages, ...deleted }, ['es', 'de'])).toMatchObject(deleted);
+  expect(missingTexts({ languages, ...deleted }).get('es')).toEqual([]);
+});
+
 test('one language of a text is edited', () => {
   expect(withTranslation('Hof', languages, 'es', 'Patio')).toEqual(hunt.title);
   expect(withTranslation(hunt.title, languages, 'es', undefined)).toBe('Hof');

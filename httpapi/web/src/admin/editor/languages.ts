@@ -9,6 +9,9 @@ export const TEXT_FIELDS =
     ' ',
   );
 
+/** The fields in which nothing is a text, whatever its name. */
+const UNTRANSLATED = ['meta', 'deleted_clues', 'deleted_choices'];
+
 export const languagesOf = (document: JsonObject) => asList(document.languages).map(asText);
 
 const isAnswers = (step: unknown) => step === 'answers' || step === 'nudges';
@@ -17,7 +20,7 @@ const isAnswer = (path: Path) => path.at(-1) === 'value' || isAnswers(path.at(-2
 /** Whether the value at a path is a text, or a list of them. */
 export function isTextAt(document: JsonObject, path: Path): boolean {
   const field = path.filter((step) => typeof step === 'string').at(-1) ?? '';
-  if (path.includes('meta')) return false;
+  if (UNTRANSLATED.some((step) => path.includes(step))) return false;
   if (field === 'after') return path.length === 3; // except in a clue, it is a duration
   if (field === 'value') return (asObject(getIn(document, path.slice(0, 4))).kind ?? 'text') === 'text';
   return TEXT_FIELDS.includes(field) || isAnswers(path.at(-2));

@@ -1,0 +1,151 @@
+package handlers
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+// put replaces the hunt's document without a confirmation, and returns the stored document.
+func (h *timedHunt) put(fields string) string {
+	h.t.Helper()
+	var updated rest.Hunt
+	h.organize("PUT", "", testDocument(fields)).decode(h.t, &updated)
+	return string(updated.Document)
+}
+
+func TestDeletedClueKeepsItsWholeEffect(t *testing.T) {
+	const others = `"starts_at":"@0m","ranking":["points","solve_time"],"attempts":{"cost":1,"penalty":"1m"},
+		"skip":{"cost":7},"keys":{"start":1},"clues":[%s{"id":"b","points":1,"answers":["x"]}]`
+	for worth, want := range map[string][]string{
+		`"time_decay":{"over":"100m"}`:    {"1 red 79 11m0s", "2 blue 70 30m0s", "3 green -7 0s"},
+		`"scoring":{"values":[100,60,5]}`: {"1 blue 60 30m0s", "2 red 49 11m0s", "3 green -7 0s"},
+		`"first_solves":[30,5]`:           {"1 red 119 11m0s", "2 blue 105 30m0s", "3 green -7 0s"},
+	} {
+		whole := fmt.Sprintf(others, `{"id":"a","points":100,"answers":["x"],"gives_keys":2,
+			"hints":[{"id":"h","text":"t","cost":10}],`+worth+`},`)
+		without := fmt.Sprintf(others, "")
+
+		withTimedHunt(t, whole, func(t *testing.T, h *timedHunt) {
+			h.add("red", "blue", "green")
+			h.at("1m").play("red", "/hints", takeHint)
+			h.guess("red", "a", "y")
+			h.play("green", "/skips", `{"clue":"a"}`)
+			h.at("10m").solve("a", "red")
+			h.at("30m").solve("a", "blue")
+			h.wantPlaces(want...)
+
+			// A later document may leave the list out, or have a stale or altered copy of it.
+			for _, list := range []string{"", "", `,"deleted_clues":[]`, `,"deleted_clues":[{"id":"a","points":3}]`} {
+				h.put(without + list)
+				h.wantPlaces(want...)
+			}
+			h.wantText(h.try("GET", "/teams/red", ""), `"keys":3`)
+			h.wantInCopy("", want...)
+
+			if stored := h.put(whole); strings.Contains(stored, "deleted_clues") {
+				t.Errorf("the clue has returned, but the document is %s", stored)
+			}
+			h.wantText(h.play("red", "/submissions", `{"clue":"a","answer":"x"}`), "already_solved")
+			h.wantPlaces(want...)
+		})
+	}
+}
+
+func TestDeletedClueStaysInItsDivisions(t *testing.T) {
+	const hunt = `"ranking":["points"],"rounds":[{"id":"near"}%s],
+		"divisions":[{"id":"short","rounds":["near"]},{"id":"long","rounds":["near"%s]}],
+		"clues":[{"id":"b","round":"near","points":1,"answers":["x"]}%s]`
+	whole := fmt.Sprintf(hunt, `,{"id":"far"}`, `,"far"`, `,{"id":"a","round":"far","points":50,"answers":["x"]}`)
+
+	withTimedHunt(t, whole, func(_ *testing.T, h *timedHunt) {
+		h.add(`red,"division":"long"`, `blue,"division":"long"`)
+		h.at("1m").solve("a", "red", "blue")
+		h.solve("b", "red", "blue")
+		h.organize("PATCH", "/teams/blue?confirm=true", `{"division":"short"}`)
+
+		h.put(fmt.Sprintf(hunt, "", "", ""))
+
+		h.wantPlaces("1 red 51", "2 blue 1")
+	})
+}
+
+func TestOnlyHuntsWithTeamsKeepDeletedClues(t *testing.T) {
+	const hunt = `"clues":[{"id":%q,"answers":["x"]}]`
+	withTimedHunt(t, fmt.Sprintf(hunt, "a"), func(t *testing.T, h *timedHunt) {
+		h.put(fmt.Sprintf(hunt, "b"))
+		h.add("red")
+		h.put(fmt.Sprintf(hunt, "c"))
+		h.wantText(h.try("GET", "", ""), `"deleted_clues":[{"id":"b","answers":["x"]}]`)
+
+		for _, kind := range []string{"copies", "runs"} {
+			h.organize("POST", "/"+kind, fmt.Sprintf(`{"id":%q}`, kind))
+			made := h.do(t, "GET", "/v1/hunts/"+kind, apitest.Organizer, "")
+			if made.status != 200 || strings.Contains(made.body, "deleted_clues") {
+				t.Errorf("%s: got %d %s", kind, made.status, made.body)
+			}
+		}
+	})
+}
+
+// capitalQuiz returns a hunt whose choices have the ids a, b, c and so on. Oslo is right.
+func capitalQuiz(shuffle bool, texts ...string) string {
+	var choices []string
+	var right int
+	for i, text := range texts {
+		choices = append(choices, fmt.Sprintf(`{"id":"%c","text":%q}`, 'a'+i, text))
+		if text == "Oslo" {
+			right = i
+		}
+	}
+	return fmt.Sprintf(`"ranking":["points"],"shuffle":%t,"clues":[{"id":"q","points":10,"choices":[%s],
+		"answers":[{"kind":"choice","value":"%c"}]}]`, shuffle, strings.Join(choices, ","), 'a'+right)
+}
+
+func TestEditsKeepWhatTeamsChose(t *testing.T) {
+	for _, shuffle := range []bool{false, true} {
+		withTimedHunt(t, capitalQuiz(shuffle, "Bregen", "Oslo", "Bodø"), func(t *testing.T, h *timedHunt) {
+			h.add("red", "blue", "slow")
+			var shown struct{ Clues []rest.Clue }
+			h.do(t, "GET", "/v1/hunts/h/teams/red/clues", h.tokens["red"], "").decode(t, &shown)
+			ids := map[string]string{}
+			for _, choice := range shown.Clues[0].Choices {
+				ids[choice.Text] = choice.ID
+			}
+			h.at("1m").guess("red", "q", ids["Oslo"])
+			h.guess("blue", "q", ids["Bregen"])
+
+			for _, edit := range []struct{ name, hunt, chosen string }{
+				{"swapped", capitalQuiz(shuffle, "Oslo", "Bregen", "Bodø"), "Bregen"},
+				{"inserted and corrected", capitalQuiz(shuffle, "Alta", "Oslo", "Bodø", "Bergen"), "Bergen"},
+				{"replaced", capitalQuiz(shuffle, "Molde", "Oslo"), "Bergen"},
+				{"restored, without shuffling", capitalQuiz(false, "Oslo", "Molde", "Bergen"), "Bergen"},
+			} {
+				if stored := h.put(edit.hunt); h.put(edit.hunt) != stored {
+					t.Errorf("%s: the same file gives another document than %s", edit.name, stored)
+				}
+				h.wantRejudge(`{"revoke":true}`)
+				h.wantPlaces("1 red 10")
+				h.wantText(h.try("GET", "/teams/red/submissions", ""), `"answer_text":"Oslo"`)
+				h.wantText(h.try("GET", "/teams/blue/submissions", ""), `"answer_text":"`+edit.chosen+`"`)
+				if again := h.guess("blue", "q", ids["Bregen"]); again.Verdict != "duplicate" {
+					t.Errorf("%s: the same choice is %s", edit.name, again.Verdict)
+				}
+			}
+
+			// This phone still shows the first version.
+			h.guess("slow", "q", ids["Oslo"])
+			h.wantPlaces("1 red 10", "1 slow 10")
+
+			// The choices outlast their clue.
+			h.put(`"ranking":["points"],"clues":[{"id":"other","answers":["x"]}]`)
+			h.wantText(h.try("GET", "/teams/red/submissions", ""), `"answer_text":"Oslo"`)
+			h.put(capitalQuiz(true, "Bergen", "Bodø", "Oslo"))
+			h.wantRejudge(`{"revoke":true}`)
+			h.wantInCopy("", "1 red 10", "1 slow 10")
+		})
+	}
+}
