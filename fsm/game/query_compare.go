@@ -94,6 +94,9 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 			return out, err
 		}
 		r.count(int(h.RulesMemory+after.RulesMemory) / ruleBytesPerStep)
+		if h.Gates.Cost.Scorings > 0 { // see pastUnlockLimit
+			r.countAllTeams(false)
+		}
 		out.DropsUnlocks = after.Durable.DropsRevisionsOf(&h.Durable)
 	}
 	before.UnlockSteps, after.UnlockSteps = &steps, &steps
@@ -152,7 +155,6 @@ func (h *hunt) withRules(encoded []byte, now fsm.Time) (*hunt, error) {
 	// What an installation keeps of earlier versions depends on the teams. It only reads them.
 	next := h.withoutTeams()
 	next.Teams = h.Teams
-	next.teamsMemory = h.teamsMemory
 
 	rejected, err := next.installRules(now, h.Version+1, encoded)
 	if rejected != nil {

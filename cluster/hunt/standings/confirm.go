@@ -39,7 +39,7 @@ func CheckChange(ctx context.Context, e engine.Engine, h *compiled.Hunt, change 
 	limited, cancel := limitComparison(ctx)
 	defer cancel()
 
-	play, err := ReadPlay(limited, e, h.Ref(), engine.Strong)
+	play, err := findPlay(limited, e, h.Ref(), engine.Strong)
 	if err != nil {
 		return afterFailedRead(ctx, e, h, err)
 	}
@@ -72,7 +72,7 @@ func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team f
 		return nil
 	}
 
-	play, err := ReadPlay(limited, e, h.Ref(), engine.Strong)
+	play, err := findPlay(limited, e, h.Ref(), engine.Strong)
 	if err != nil {
 		return afterFailedRead(ctx, e, h, err)
 	}
@@ -92,8 +92,8 @@ func limitComparison(ctx context.Context) (context.Context, context.CancelFunc) 
 	return context.WithTimeout(ctx, limit)
 }
 
-// ReadPlay reports whether any partition of a hunt has play.
-func ReadPlay(
+// findPlay reports whether any partition of a hunt has play.
+func findPlay(
 	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, c engine.Consistency,
 ) (all game.RecordedPlay, _ error) {
 	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: hunt}, c, game.GetPlay{})
@@ -113,7 +113,7 @@ func afterFailedRead(ctx context.Context, e engine.Engine, h *compiled.Hunt, cau
 
 	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
 	defer cancel()
-	if play, err := ReadPlay(ctx, e, h.Ref(), engine.Stale); err == nil && !play.Exists {
+	if play, err := findPlay(ctx, e, h.Ref(), engine.Stale); err == nil && !play.Exists {
 		return nil
 	}
 	return errNotCompared
