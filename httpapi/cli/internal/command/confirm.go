@@ -54,8 +54,7 @@ func (a *App) Ask(question string) bool {
 func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error {
 	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 	if change := rejection.Results; change.Unknown {
-		p.Printf("This may change scores, times or ranks. Its effect is unknown, because the hunt is too large\n" +
-			"to compare or a part of the cluster did not respond.\n")
+		p.Printf("This may change scores, times or ranks: %s.\n", rejection.Detail)
 	} else {
 		p.Printf("This changes the results of %s:\n", term.Count(change.Teams, "team"))
 		PrintPlaces(p, change.Places, change.Teams)

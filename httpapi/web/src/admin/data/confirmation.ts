@@ -12,7 +12,7 @@ export class Canceled extends Error {}
 export interface Confirmation {
   id: number;
   change: ResultsChange;
-  /** A translated remark on the rows. */
+  /** A remark on the rows, or the server's reason why the effect is unknown. */
   note?: string;
   decide: (confirmed: boolean) => void;
 }
@@ -42,10 +42,10 @@ export async function withConfirmation(url: string, sendTo: (url: string) => Pro
   try {
     return await sendTo(url);
   } catch (cause) {
-    const { results } = asApiError(cause).problem;
+    const { results, detail, localized_detail = detail } = asApiError(cause).problem;
     const target = new URL(url);
     if (!results || target.searchParams.has('confirm')) throw cause;
-    if (!(await confirmResults(results))) throw new Canceled();
+    if (!(await confirmResults(results, results.unknown ? localized_detail : undefined))) throw new Canceled();
 
     target.searchParams.set('confirm', 'true');
     return sendTo(target.href);

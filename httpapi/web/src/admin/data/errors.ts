@@ -12,7 +12,7 @@ export class UserError extends Error {}
 /** Reports whether the server rejected a feature because an upgrade is not finalized. */
 export const awaitsUpgrade = ({ reason }: Partial<Problem>): boolean => reason === 'upgrade_pending';
 
-function sentence(detail: string): string {
+export function sentence(detail: string): string {
   return detail.charAt(0).toUpperCase() + detail.slice(1) + (/[.?!]$/.test(detail) ? '' : '.');
 }
 

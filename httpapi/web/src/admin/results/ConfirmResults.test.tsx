@@ -125,8 +125,9 @@ test('changed times, ranks in categories and solves are below their team', async
 });
 
 test('an unknown effect is said to be unknown, and simultaneous requests are decided in turn', async () => {
-  const outcomes = await removePauses(changesResults([], { unknown: true }), 2);
-  expect(shown()).toContain('Cairn cannot tell which teams would gain or lose');
+  const results = { teams: 0, places: [], unknown: true };
+  const outcomes = await removePauses(problem(409, 'conflict', { detail: 'the hunt is too large', results }), 2);
+  expect(shown()).toMatch(/Cairn cannot tell which teams would gain or lose.* The hunt is too large\./);
 
   await press('Cancel');
   await press('Apply anyway');

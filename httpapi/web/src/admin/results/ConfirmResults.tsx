@@ -8,6 +8,7 @@ import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { confirmations } from '../data/confirmation';
+import { sentence } from '../data/errors';
 import { CurrentHunt } from '../data/hunt';
 import { changedLeaders, type Change } from './changes';
 import { PlacesTable } from './PlacesTable';
@@ -27,7 +28,10 @@ export function ConfirmResults() {
   return (
     <Dialog key={id} persistent className="confirm-results" title={words.title} onClose={() => decide(false)}>
       {change.unknown ? (
-        <p>{t.unknown.help}</p>
+        <>
+          <p>{t.unknown.help}</p>
+          {note && <Callout tone="warn">{sentence(note)}</Callout>}
+        </>
       ) : (
         <>
           <p>

@@ -40,7 +40,8 @@ export async function saveStarts(hunt: string, starts: Start[], onProgress: (sen
   );
   if (effects.size === 0) return;
 
-  if (await confirmResults(combine(effects), effects.size > 1 ? text.plan.comparedAlone : undefined)) {
+  const effect = combine(effects);
+  if (await confirmResults(effect, effects.size > 1 && !effect.unknown ? text.plan.comparedAlone : undefined)) {
     const rejected = starts.filter(({ team }) => effects.has(team.id));
     return sendAll(rejected, ({ team, at }) => patch(team, at, true));
   }
