@@ -54,18 +54,16 @@ func acceptClaimedTimes(c *call, _ rest.HuntPath, _ rest.None) (*rest.AcceptedCl
 func previewResults(c *call, _ rest.HuntPath, in rest.NewResultsPreview) (*rest.ResultsPreview, error) {
 	var preview *standings.Preview
 	var err error
-	switch rejudge, move, late := in.Rejudge != nil, in.Move != nil, in.LatePlay != nil || in.ClaimedTimes; {
-	case rejudge && !move && !late:
+	switch rejudge, late := in.Rejudge != nil, in.LatePlay != nil || in.ClaimedTimes; {
+	case rejudge && !late:
 		preview, err = c.game.Guesses.PreviewRejudge(c.Ctx, c.session, rejudgeOf(in.Rejudge))
-	case move && !rejudge && !late:
-		preview, err = c.game.Guesses.PreviewMove(c.Ctx, c.session, in.Move.Team, in.Move.Division)
-	case late && !rejudge && !move:
+	case late && !rejudge:
 		teams := show.List(in.LatePlay, func(t *rest.LateActions) organize.LateActions {
 			return organize.LateActions(*t)
 		})
 		preview, err = c.game.Guesses.PreviewLate(c.Ctx, c.session, teams, in.ClaimedTimes)
 	default:
-		err = problem.Invalid("", "send exactly one of rejudge, move and late_play")
+		err = problem.Invalid("", "send exactly one of rejudge and late_play")
 	}
 	if err != nil {
 		return nil, err

@@ -50,7 +50,7 @@ var (
 	})
 	PreviewResults = declare[HuntPath, NewResultsPreview, ResultsPreview](Operation{
 		ID: "previewResults", Method: "POST", Path: huntPath + "/results/preview", Access: permission.Organize,
-		Summary: "Show the places that a rejudge, a move to another division, late play or claimed times would change",
+		Summary: "Show the places that a rejudge, late play or claimed times would change",
 		Doc: "Nothing is changed. The places ignore a freeze, and follow dynamic values and bonuses. The preview of a " +
 			"rejudge reads all guesses in one request, so give it a long `Cairn-Timeout` in a large hunt.",
 		Errors:     []fsm.Kind{fsm.Conflict},
@@ -104,21 +104,14 @@ type AcceptedClaims struct {
 	Teams int `json:"teams"` // the number of teams whose play was moved to its claimed times
 }
 
-// NewResultsPreview describes one correction. Exactly one of rejudge, move and late_play must be present, except that
+// NewResultsPreview describes one correction. Exactly one of rejudge and late_play must be present, except that
 // claimed_times needs no late_play.
 type NewResultsPreview struct {
 	Rejudge  *NewRejudge   `json:"rejudge,omitempty"`  // its dry_run and page_token are ignored
-	Move     *TeamMove     `json:"move,omitempty"`     // a team's move to another division
 	LatePlay []LateActions `json:"late_play,omitzero"` // the late actions to accept, of at most 100 teams
 
 	// ClaimedTimes also counts the queued play of all teams at its claimed times, as acceptClaimedTimes does.
 	ClaimedTimes bool `json:"claimed_times,omitempty"`
-}
-
-// TeamMove is the move of a team to another division.
-type TeamMove struct {
-	Team     fsm.TeamID `json:"team"`     // the team's id
-	Division string     `json:"division"` // the new division; empty for none
 }
 
 // LateActions names some late actions of a team.

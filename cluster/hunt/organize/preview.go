@@ -58,24 +58,6 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 	}
 }
 
-// PreviewMove returns the effect of moving a team to another division.
-func (s *Guesses) PreviewMove(
-	ctx context.Context, session *access.Session, team fsm.TeamID, division string,
-) (*standings.Preview, error) {
-	if err := session.Require(permission.Organize); err != nil {
-		return nil, err
-	}
-	if !fsm.ValidID(string(team)) {
-		return nil, input.Invalid("move.team", "must be the id of a team")
-	}
-	if err := input.CleanDivision(&division); err != nil {
-		return nil, err
-	}
-
-	move := []game.PlannedCommand{game.Plan(&game.PatchTeam{Division: &division})}
-	return s.standings.Preview(ctx, session, standings.Change{Teams: []game.PreviewTeam{{Team: team, Commands: move}}})
-}
-
 // LateActions names some late actions of a team.
 type LateActions struct {
 	Team    fsm.TeamID

@@ -415,17 +415,29 @@ func TestPreviewOfAMove(t *testing.T) {
 		h.run("slow", "long", 7, "a b c f")
 		h.setState("closed")
 
-		preview := h.wantPreview(`{"move":{"team":"quick","division":"long"}}`, "slow 2>1 0>0", "quick 1>0not_finished 0>0")
-		if preview.TotalChanges != 2 || preview.Places[1].After.Division != "long" {
-			t.Errorf("the preview is %+v", preview)
+		effect := h.wantQuestion(h.try("PATCH", "/teams/quick", `{"division":"long"}`))
+		if len(effect.Places) != 2 {
+			t.Fatalf("the effect is %+v", effect)
+		}
+		slow, quick := effect.Places[0].After, effect.Places[1].After
+		if slow.Rank != 1 || quick.Status != "not_finished" || quick.Division != "long" || quick.Solves != 0 {
+			t.Errorf("the effect is %+v", effect)
 		}
 		h.wantResults("1 quick 2, 2 slow 4")
 
-		for body, want := range map[string]int{
-			`{}`: 400, `{"rejudge":{},"late_play":[]}`: 400, `{"move":{"team":"quick","division":"none"}}`: 400,
-			`{"move":{"team":"nobody","division":"long"}}`: 404,
-		} {
-			if a := h.try("POST", "/results/preview", body); a.status != want {
+		if a := h.try("PATCH", "/teams/quick", `{"division":"none"}`); a.status != 400 {
+			t.Errorf("an unknown division: %d %s", a.status, a.body)
+		}
+		if a := h.try("PATCH", "/teams/nobody", `{"division":"long"}`); a.status != 404 {
+			t.Errorf("an unknown team: %d %s", a.status, a.body)
+		}
+	})
+}
+
+func TestPreviewNeedsOneCorrection(t *testing.T) {
+	withTimedHunt(t, twoCourses, func(t *testing.T, h *timedHunt) {
+		for _, body := range []string{`{}`, `{"rejudge":{},"late_play":[]}`} {
+			if a := h.try("POST", "/results/preview", body); a.status != 400 {
 				t.Errorf("%s: %d %s", body, a.status, a.body)
 			}
 		}
