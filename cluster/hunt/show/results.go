@@ -11,7 +11,7 @@ const MaxChangedPlaces = 20
 // ResultsChange is the effect that a change would have on the recorded results.
 type ResultsChange struct {
 	Teams   int           `json:"teams"`             // the number of teams whose score, time or rank would change
-	Places  []PlaceChange `json:"places"`            // the first 20 of those teams, in the order of the new leaderboard
+	Places  []PlaceChange `json:"places"`            // the 20 with the best rank before or after, in their new order
 	Unknown bool          `json:"unknown,omitempty"` // the results could not be compared, so teams is 0
 }
 

@@ -1,8 +1,11 @@
 package standings
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
+	"slices"
 	"time"
 
 	"cairn/cluster/admission"
@@ -139,11 +142,33 @@ func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Ch
 		return needsConfirmation(
 			fsm.Errorf(fsm.Conflict, "the change would alter scores, times or ranks (teams: %d); "+
 				"nothing was applied; confirm it to apply it", teams),
-			&show.ResultsChange{Teams: teams, Places: effect.Places[:min(teams, show.MaxChangedPlaces)]})
+			&show.ResultsChange{Teams: teams, Places: LeadingPlaces(effect.Places)})
 	case effect.dropsUnlocks:
 		return errDropsUnlocks
 	}
 	return nil
+}
+
+// LeadingPlaces returns the show.MaxChangedPlaces teams with the best rank before or after a change, in their given
+// order. The top of the new leaderboard would not do: when the winner drops to the end, it has only teams that gain.
+func LeadingPlaces(places []show.PlaceChange) []show.PlaceChange {
+	if len(places) <= show.MaxChangedPlaces {
+		return places
+	}
+
+	oldRank := func(i int) int { return cmp.Or(places[i].Before.Rank, math.MaxInt) }
+	bestRank := func(i int) int { return min(oldRank(i), cmp.Or(places[i].After.Rank, math.MaxInt)) }
+	indexes := make([]int, len(places))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	slices.SortFunc(indexes, func(a, b int) int {
+		return cmp.Or(cmp.Compare(bestRank(a), bestRank(b)), cmp.Compare(oldRank(a), oldRank(b)), a-b)
+	})
+
+	chosen := indexes[:show.MaxChangedPlaces]
+	slices.Sort(chosen)
+	return show.List(chosen, func(i *int) show.PlaceChange { return places[*i] })
 }
 
 // checkAttempts limits the calls of RetryCheck.

@@ -434,6 +434,20 @@ func TestPreviewOfAMove(t *testing.T) {
 	})
 }
 
+func TestPreviewOfAMoveShowsTheWinnerThatDrops(t *testing.T) {
+	withTimedHunt(t, twoCourses, func(t *testing.T, h *timedHunt) {
+		h.run("quick", "short", 1, "a f")
+		for i := range 22 {
+			h.run(fmt.Sprint("slow", i), "short", 3+2*i, "a f")
+		}
+
+		effect := h.wantQuestion(h.try("PATCH", "/teams/quick", `{"division":"long"}`))
+		if effect.Teams != 23 || len(effect.Places) != 20 || effect.Places[19].Team != "quick" {
+			t.Errorf("the effect is %+v", effect)
+		}
+	})
+}
+
 func TestPreviewNeedsOneCorrection(t *testing.T) {
 	withTimedHunt(t, twoCourses, func(t *testing.T, h *timedHunt) {
 		for _, body := range []string{`{}`, `{"rejudge":{},"late_play":[]}`} {
