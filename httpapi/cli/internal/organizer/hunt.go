@@ -20,7 +20,7 @@ func huntCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("hunt", "Create, change and list hunts", command.GroupHunt,
 		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
 		huntState(a,
-			"draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
+			"draft", "draft", "Make a hunt a draft: clues are hidden, and recorded play is kept"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),

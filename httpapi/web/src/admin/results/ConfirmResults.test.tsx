@@ -5,6 +5,7 @@ import {
   at,
   expectAccessible,
   fill,
+  fireEvent,
   MINUTE,
   problem,
   rows,
@@ -84,6 +85,7 @@ test('a save shows the new winner, and is applied after a confirmation that take
 
 test('Cancel keeps the draft, and is no error', async () => {
   await lowerPoints();
+  fireEvent.click(button('Change the results'), { detail: 2 }); // the end of a double tap on Save
 
   await press('Cancel');
 

@@ -44,7 +44,8 @@ export function ConfirmResults() {
       <div className="dialog-footer">
         <div className="dialog-actions">
           <Button onClick={() => decide(false)}>{player.common.cancel}</Button>
-          <Button variant="danger" onClick={() => decide(true)}>
+          {/* On a phone it appears just where the form's own button was, so a double tap must not confirm. */}
+          <Button variant="danger" onClick={({ detail: clicks }) => clicks < 2 && decide(true)}>
             {words.action}
           </Button>
         </div>
