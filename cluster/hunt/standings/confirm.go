@@ -142,16 +142,16 @@ func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Ch
 		return needsConfirmation(
 			fsm.Errorf(fsm.Conflict, "the change would alter scores, times or ranks (teams: %d); "+
 				"nothing was applied; confirm it to apply it", teams),
-			&show.ResultsChange{Teams: teams, Places: LeadingPlaces(effect.Places)})
+			&show.ResultsChange{Teams: teams, Places: leadingPlaces(effect.Places)})
 	case effect.dropsUnlocks:
 		return errDropsUnlocks
 	}
 	return nil
 }
 
-// LeadingPlaces returns the show.MaxChangedPlaces teams with the best rank before or after a change, in their given
+// leadingPlaces returns the show.MaxChangedPlaces teams with the best rank before or after a change, in their given
 // order. The top of the new leaderboard would not do: when the winner drops to the end, it has only teams that gain.
-func LeadingPlaces(places []show.PlaceChange) []show.PlaceChange {
+func leadingPlaces(places []show.PlaceChange) []show.PlaceChange {
 	if len(places) <= show.MaxChangedPlaces {
 		return places
 	}

@@ -53,7 +53,8 @@ func TestConfirmation(t *testing.T) {
 				Interactive: tc.terminal,
 			}
 			open := a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-				_, err := client.Call(ctx, c, rest.SetHuntState, rest.HuntPath{Hunt: "h"}, rest.HuntState{State: "open"})
+				state := rest.HuntState{State: "open"}
+				_, err := client.Call(ctx, c, rest.SetHuntState, rest.HuntPath{Hunt: "h"}, state)
 				return err
 			})
 			root := &cobra.Command{Use: "cairn"}
