@@ -5,6 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
 // TestEveryTextIsRedactedOrShown makes the author of a new text field decide whether its team may see it.
@@ -32,5 +37,37 @@ func TestEveryTextIsRedactedOrShown(t *testing.T) {
 		fill(v, []string{"clue"})
 		redactEvent(h, e, removedParts{})
 		check(v.Type().Name(), "", v)
+	}
+}
+
+func TestCheckpointValuesDeletedCluesWithoutNamingOthers(t *testing.T) {
+	m := populated(t, 1, 0)
+	team := benchTeam(0)
+	applyOne(t, m, &Adjust{Envelope: to(team, "a"), Kind: view.AdjustSolve, Clue: "clue-1", Reason: "r"})
+	edited := tenClues()
+	edited.Clues = edited.Clues[:1]
+	keepDeleted(edited, tenClues())
+	edited.Deleted = append(edited.Deleted, rules.Clue{ID: "secret", Hints: []rules.Hint{{ID: "secret-hint"}}})
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, edited.Encode()))
+
+	r := NewReader(m.Machine, fsm.HuntRef{ID: "h", Incarnation: 1})
+	r.scope.Valuation = &view.Valuation{Clues: []view.ClueValue{
+		{ID: "clue-1", Value: 4, Bonuses: []view.Bonus{{Team: team, Points: 3}}},
+		{ID: "secret", Value: 1},
+	}}
+	checkpoint, err := r.GetCheckpoint(GetCheckpoint{Team: team})
+	if err != nil {
+		t.Fatal(err)
+	}
+	fork, err := NewFork(checkpoint.State, make([]ClueNames, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if phone, server := fork.Team().Score, checkpoint.Team.Score; phone != 7 || server != 7 {
+		t.Errorf("the score is %d on the phone and %d on the server, want 7", phone, server)
+	}
+	if strings.Contains(string(checkpoint.State), "secret") {
+		t.Error("the checkpoint names a deleted clue that the team has not played")
 	}
 }

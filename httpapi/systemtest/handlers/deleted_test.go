@@ -149,3 +149,26 @@ func TestEditsKeepWhatTeamsChose(t *testing.T) {
 		})
 	}
 }
+
+// TestRemovedCluesOfOldArchives imports the form of version 1.2, which has deleted clues only in the manifest.
+func TestRemovedCluesOfOldArchives(t *testing.T) {
+	const hunt = `"starts_at":"@0m","clues":[{"id":"b","points":1,"answers":["x"]}%s]`
+	withTimedHunt(t, fmt.Sprintf(hunt, `,{"id":"a","points":50,"answers":["x"]}`), func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("1m").solve("b", "red")
+		h.at("2m").solve("a", "red")
+		h.put(fmt.Sprintf(hunt, ""))
+
+		files := unzip(t, h.organize("GET", "/export?results=true", "").body)
+		files["hunt.yaml"], _, _ = strings.Cut(files["hunt.yaml"], "deleted_clues:")
+		files["manifest.json"] = strings.Replace(files["manifest.json"], `"state":`,
+			`"removed_clues": {"a": 20}, "removed_without_tie_break": {"a": true}, "state":`, 1)
+
+		var copied rest.Leaderboard
+		h.must(t, nil, "POST", "/v1/archives?results=true&id=copy", apitest.Organizer, rezip(files))
+		h.must(t, &copied, "GET", "/v1/hunts/copy/leaderboard?consistency=strong", apitest.Organizer, "")
+		if got := fmt.Sprint(places(copied.Leaderboard)); got != "[1 red 21 1m0s]" {
+			t.Errorf("the copy has %s", got)
+		}
+	})
+}
