@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/merge"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
@@ -27,7 +29,8 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	if err != nil {
 		return nil, err
 	}
-	options := &importer.Options{
+	request := &importRequest{Answers: merge.Answers{Yes: strings.Split(p.Yes, ","), No: strings.Split(p.No, ",")}}
+	request.Options = importer.Options{
 		Name:     p.Name,
 		Course:   p.Course,
 		Columns:  columns,
@@ -37,16 +40,16 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 		Young:    p.Young,
 		Kind:     p.Kind,
 		Points:   p.Points,
-		Changed:  p.Changed,
+		ForMerge: p.Hunt != "",
 	}
 	if p.Hunt != "" {
 		// The result shows which tasks and answers that hunt has, so only its organizers may name it.
-		request := access.Request{Who: c.Principal, Level: permission.Organize, Hunt: p.Hunt, Fresh: true}
-		session, err := c.game.Access.Authorize(c.Ctx, request)
+		need := access.Request{Who: c.Principal, Level: permission.Organize, Hunt: p.Hunt, Fresh: true}
+		session, err := c.game.Access.Authorize(c.Ctx, need)
 		if err != nil {
 			return nil, err
 		}
-		options.Replaces = session.Hunt().JSON
+		request.Hunt = session.Hunt().JSON
 	}
 
 	file, err := c.receive(in, maxImport, pipeline.TooLarge(maxImport))
@@ -58,7 +61,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	ctx, cancel := c.afterUpload(c.Timeout)
 	defer cancel()
 	attachments := worker.NewBuffer(ctx, maxImport)
-	out, err := importTask.Run(ctx, c.game.Workers, options, worker.Options{File: file, Output: attachments})
+	out, err := importTask.Run(ctx, c.game.Workers, request, worker.Options{File: file, Output: attachments})
 	if errors.Is(err, worker.ErrTimeout) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fsm.Errorf(fsm.TooLarge,
 			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.Timeout)
@@ -75,6 +78,13 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	return &out.Import, nil
 }
 
+// importRequest is the argument of importTask.
+type importRequest struct {
+	Options importer.Options
+	Hunt    []byte // the stored document into which the source is merged, or nil
+	Answers merge.Answers
+}
+
 // imported is the result of importTask. The content of the files is its output, so that a worker need not copy that.
 type imported struct {
 	rest.Import
@@ -83,8 +93,8 @@ type imported struct {
 
 var importTask = worker.Define("import", convertImport)
 
-func convertImport(ctx context.Context, options *importer.Options, s worker.Streams) (*imported, error) {
-	r, err := importer.Read(ctx, s.File, s.File.Size(), *options)
+func convertImport(ctx context.Context, request *importRequest, s worker.Streams) (*imported, error) {
+	r, err := importer.Read(ctx, s.File, s.File.Size(), request.Options)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +110,20 @@ func convertImport(ctx context.Context, options *importer.Options, s worker.Stre
 		}
 		out.Files = append(out.Files, rest.ImportFile{Path: u.Path, ID: u.ID})
 		out.Sizes = append(out.Sizes, len(u.Data))
+	}
+
+	if request.Options.ForMerge {
+		merged, err := r.MergeInto(ctx, request.Hunt, request.Answers)
+		if err != nil {
+			return nil, err
+		}
+		r.Document = merged.Document
+		for _, change := range merged.Changes {
+			out.Changes = append(out.Changes, rest.ImportChange(change))
+		}
+		for _, question := range merged.Questions {
+			out.Questions = append(out.Questions, rest.ImportQuestion(question))
+		}
 	}
 
 	out.Format = r.Format

@@ -53,11 +53,15 @@ type ImportHuntParams struct {
 	Kind string `query:"kind"`
 	// The points of all rows, in place of their own. By default a row without points has 10.
 	Points int `query:"points" max:"1000000"`
-	// The id of a hunt that the document will replace, which needs the permission to edit that hunt. Rows that were
-	// moved or corrected get the ids of its clues, so that teams keep their solves.
+	// The id of a hunt into which the source is merged, which needs the permission to edit that hunt. The response's
+	// document is then that hunt with only the fields changed that the source has, so order, language and young do not
+	// apply. Read the hunt's ETag first, answer the `questions`, upload `files`, and replace the hunt with `document`.
 	Hunt fsm.HuntID `query:"hunt"`
-	// With hunt, what the rows are that have `resembles`: same, for corrections of those clues, or new.
-	Changed string `query:"changed"`
+	// With hunt, the questions to which the answer is yes: their ids or whole kinds, separated by commas. An id takes
+	// precedence over its kind.
+	Yes string `query:"yes"`
+	// Likewise for no.
+	No string `query:"no"`
 }
 
 // Import is a hunt that was converted from another format. Nothing has been stored.
@@ -70,7 +74,7 @@ type Import struct {
 	Title string `json:"title,omitempty"`
 	// Intro is the plain text above the first row of a list.
 	Intro string `json:"intro,omitempty"`
-	// Rows say what each row of a list or a table became, in the order of the document's clues.
+	// Rows say what each row of a list or a table became, in the order of the source.
 	Rows []ImportRow `json:"rows,omitempty"`
 	// Document is a valid hunt document. It refers to Files by their media ids.
 	Document json.RawMessage `json:"document" schema:"HuntDocument"`
@@ -87,6 +91,49 @@ type Import struct {
 	Columns []ImportColumn `json:"columns,omitempty"`
 	// Notes list everything that was left out or changed, and what should be checked.
 	Notes []ImportNote `json:"notes"`
+	// Changes list how Document differs from the parameter hunt.
+	Changes []ImportChange `json:"changes,omitempty"`
+	// Questions are the organizer's decisions about that hunt. To answer them, repeat the request with the parameters
+	// yes and no. In Document, a question without an answer counts as denied.
+	Questions []ImportQuestion `json:"questions,omitempty"`
+}
+
+// ImportChange is a change that an import makes to an existing hunt.
+type ImportChange struct {
+	// Kind says what happens to the clue. A restored clue was deleted earlier, and teams keep their solves of it.
+	Kind string `json:"kind" enum:"added,restored,changed,removed,reordered"`
+	// Clue is absent for a setting of the hunt, and for the order of its clues.
+	Clue fsm.ClueID `json:"clue,omitempty"`
+	// Title is the clue's title, or the first words of its task.
+	Title string `json:"title,omitempty"`
+	// Field is the name of the changed field in the hunt file.
+	Field string `json:"field,omitempty"`
+	// Before is an excerpt of its value for display, of about 200 characters at most.
+	Before string `json:"before,omitempty"`
+	// After is the same for its new value.
+	After string `json:"after,omitempty"`
+}
+
+// ImportQuestion is a decision about a clue of an existing hunt.
+type ImportQuestion struct {
+	// ID names the question in the parameters yes and no.
+	ID string `json:"id"`
+	// Kind is the question. same: is the row After a correction of the clue Before, whose solves teams then keep?
+	// remove: should the clue be removed, because the source lacks it? clear: should the value Before be removed from
+	// the clue's Field, because the source lacks it?
+	Kind string `json:"kind" enum:"same,remove,clear"`
+	// Clue is the id of the clue in the hunt.
+	Clue fsm.ClueID `json:"clue"`
+	// Title is the clue's title, or the first words of its task.
+	Title string `json:"title"`
+	// Field is the name of a field in the hunt file.
+	Field string `json:"field,omitempty"`
+	// Before is what the hunt has, for display.
+	Before string `json:"before,omitempty"`
+	// After is what the source has, for display.
+	After string `json:"after,omitempty"`
+	// Answer is what the request has answered, if anything.
+	Answer string `json:"answer,omitempty" enum:"yes,no"`
 }
 
 // ImportRow is a row of a list or a table, and the clue that it became.
@@ -118,10 +165,7 @@ type ImportRow struct {
 	Review string `json:"review,omitempty"`
 	// Checked is sent for a row that the organizer has confirmed as it is. Its clue gets no review.
 	Checked bool `json:"checked,omitempty"`
-	// Resembles is the id of a clue of the parameter hunt, of which this row may or may not be a correction. The row
-	// has a new id. To decide, use the parameter changed, or send the row back with this id as its clue.
-	Resembles fsm.ClueID `json:"resembles,omitempty"`
-	// Unsure is a sentence for the organizer that explains Review or Resembles.
+	// Unsure is a sentence for the organizer that explains Review.
 	Unsure string `json:"unsure,omitempty"`
 
 	// UnsureSpans serves the translation by the server.

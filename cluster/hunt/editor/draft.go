@@ -120,10 +120,8 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	// A program may put a fresh import into a hunt. With its new ids, teams would be paid again for every solve.
-	if previous != nil && pairing.ReplacesCluesWithRows(doc, previous) {
-		pairing.KeepClueIDs(doc, previous, pairing.ChangedNew)
-	}
 	if previous != nil {
+		pairing.KeepClueIDs(doc, previous)
 		if err := pairing.KeepHintIDs(ctx, doc, previous); err != nil {
 			return nil, err
 		}

@@ -190,6 +190,7 @@ func (c *clue) addChoices(options []string, right []int, t questionType) {
 		}
 		c.Prompt = paragraphs(c.Prompt, strings.Join(list, "\n"))
 		c.optionsInPrompt = true
+		c.defaulted("prompt")
 		return
 	}
 
@@ -217,8 +218,12 @@ func (c *clue) addChoices(options []string, right []int, t questionType) {
 	}
 
 	// Without a limit, a team could try every option. A wrong one must not hold up the rest of the quiz.
-	c.Attempts.Limit.Value = cmp.Or(c.Attempts.Limit.Value, 1)
+	if c.Attempts.Limit.Value == 0 {
+		c.Attempts.Limit.Value = 1
+		c.defaulted("attempts", "attempts.limit")
+	}
 	c.Attempts.Then = "continue"
+	c.defaulted("attempts.then")
 }
 
 // inOrder returns the text of each cell with a meaning. Blank ones are included, because they count as positions.

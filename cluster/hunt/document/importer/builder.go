@@ -19,6 +19,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/merge"
 	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -57,6 +58,7 @@ type clue struct {
 	requires []string // the keys or titles of the clues that must be solved first
 	hintIDs  ids
 	notes    *notes
+	origin   merge.Origin
 
 	timeLimit time.Duration // see applyTimeLimits
 
@@ -68,6 +70,22 @@ type clue struct {
 }
 
 func (c *clue) note(format string, args ...any) { c.notes.add(c.item, format, args...) }
+
+// defaulted records that the importer has filled in fields about which the source says nothing; see merge.Origin.
+func (c *clue) defaulted(paths ...string) { c.origin.Defaults = append(c.origin.Defaults, paths...) }
+
+// stated returns the text of a numeric field, and records if it is an explicit 0; see merge.Origin.
+func (c *clue) stated(path, s string) string {
+	if f, ok := number(s); ok && f == 0 {
+		c.origin.Zeros = append(c.origin.Zeros, path)
+	}
+	return s
+}
+
+// hintCost parses the cost of the hint that is added next.
+func (c *clue) hintCost(s string) int64 {
+	return c.integer("the hint's cost", c.stated(fmt.Sprintf("hints.%d.cost", len(c.Hints)), s))
+}
 
 func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
 	return &builder{
@@ -239,9 +257,12 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 		result.Making = b.making
 		result.Title = heading
 		result.Intro = b.intro
-		result.Rows, err = b.describeRows(doc)
+		result.Rows = b.describeRows(doc)
 	}
-	return result, err
+	for _, c := range b.clues {
+		result.origins = append(result.origins, c.origin)
+	}
+	return result, nil
 }
 
 // resolveRequirements turns the requirements of each clue into its unlock condition.

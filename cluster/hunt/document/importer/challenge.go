@@ -21,6 +21,7 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 	c.Prompt = paragraphs(n.raw("description"), connectionInfo(n.str("connection_info")), n.str("attribution"))
 	c.Attempts.Limit.Value = int(c.integer("attempts", cmp.Or(n.str("attempts"), n.str("max_attempts"))))
 	c.setValue(n, dynamic)
+	c.origin.Columns = []string{"attempts.limit", "files", "hints", "require", "scoring", "tags", "unlock"}
 
 	switch logic := n.str("logic"); logic {
 	case "", "any":
@@ -30,7 +31,11 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 		c.note("the logic %s is not supported, so any one flag solves it", quote(logic))
 	}
 
-	if state := n.str("state"); state != "" && state != "visible" {
+	state := n.str("state")
+	c.origin.Hidden = state != "" && state != "visible"
+	if c.origin.Hidden && b.options.ForMerge {
+		c.note("is %s in the source, so it is imported only if the hunt has it already", truncate(state, 20))
+	} else if c.origin.Hidden {
 		b.doc.State = "draft"
 		c.note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first",
 			truncate(state, 20))
@@ -80,7 +85,7 @@ func (c *clue) setValue(n, dynamic *node) {
 	}
 
 	if function == "static" || (kind == "standard" && function == "") || field("decay") == "" {
-		c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial")))
+		c.Points = c.integer("value", c.stated("points", cmp.Or(n.str("value"), field("initial"))))
 		if kind == "dynamic" {
 			c.note("is dynamic but has no decay, so its points are fixed")
 		}
@@ -146,7 +151,7 @@ func (c *clue) challengeHints(hints []*node, keyField string) {
 			text = paragraphs("**"+escape(oneLine(title))+"**", text)
 		}
 		key := n.str(keyField)
-		if c.addHint(key, text, c.integer("the hint's cost", n.str("cost"))) {
+		if c.addHint(key, text, c.hintCost(n.str("cost"))) {
 			byKey[key] = len(requirements)
 			requirements = append(requirements, prerequisites(n.get("requirements")))
 		}

@@ -83,8 +83,21 @@ func (r fieldSet) markdown(text string) string {
 	return text
 }
 
+// optionalFields has the field of a clue for each kind of column whose cells may be empty.
+var optionalFields = map[Meaning]string{
+	Title: "title", Solution: "solution", Tags: "tags", Requires: "unlock", Files: "files", Hint: "hints",
+	Round: "round", Attempts: "attempts.limit", TimeLimit: "time_decay",
+}
+
 // applyFields sets the fields of a clue and its place, other than the id and the title.
 func (b *builder) applyFields(c *clue, p *place, r fieldSet) {
+	for meaning, field := range optionalFields {
+		if len(r.cells[meaning]) > 0 {
+			c.origin.Columns = append(c.origin.Columns, field)
+		}
+	}
+	slices.Sort(c.origin.Columns)
+
 	for _, text := range r.each(Prompt, "") {
 		if !r.asTyped && htmlTag.MatchString(text) {
 			text = b.fromHTML(c.item, text)
@@ -100,7 +113,7 @@ func (b *builder) applyFields(c *clue, p *place, r fieldSet) {
 
 	c.Solution = b.linkFiles(c.item, c.ID, r.markdown(r.one(Solution)))
 	c.Round = cmp.Or(b.round(r.one(Round)), c.Round)
-	c.Points = c.integer("points", r.one(Points))
+	c.Points = c.integer("points", c.stated("points", r.one(Points)))
 	c.Attempts.Limit.Value = int(c.integer("attempts", r.one(Attempts)))
 	c.readTimeLimit(r)
 	c.Tags = r.each(Tags, ",|\n")
@@ -113,7 +126,7 @@ func (b *builder) applyFields(c *clue, p *place, r fieldSet) {
 			if costs := r.cells[HintCost]; len(costs) > 0 {
 				n := costs[min(i, len(costs)-1)]
 				n.read = true
-				cost = c.integer("the hint's cost", n.str())
+				cost = c.hintCost(n.str())
 			}
 			c.addHint("", r.markdown(text.str()), cost)
 		}

@@ -14,7 +14,7 @@
 //     what that rejects, with a note. A clue that is left without an answer is awarded by staff.
 //  3. The result depends only on the source and the options. Ids derive from ids and titles, so they
 //     survive edits and reordering of the source. Rows with a task are the exception: an update
-//     recognizes them by their content; see pairing.KeepClueIDs.
+//     recognizes them by their content; see package pairing.
 //
 // Lists and tables consist of rows, which share one way to a clue (rows.go) and the settings for what
 // is being made (making.go). Whatever was guessed about a row is in its clue's field review.
@@ -31,6 +31,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/merge"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 )
@@ -51,6 +52,8 @@ type Options struct {
 	Course string
 	// Columns overrides the meanings of a table's columns, by their letters; see ParseColumns.
 	Columns map[string]Meaning
+	// ForMerge means that the result goes to Result.MergeInto, so the hunt has its order and its settings already.
+	ForMerge bool
 
 	// The remaining options apply only to lists and tables.
 
@@ -66,10 +69,6 @@ type Options struct {
 	Kind string
 	// Points replace the points of every row, unless they are 0.
 	Points int
-	// Replaces is the stored document of a hunt whose ids the rows keep, if there is one.
-	Replaces []byte
-	// Changed says what a row is that only resembles a clue of that hunt; see pairing.KeepClueIDs.
-	Changed string
 }
 
 // Result is an imported hunt.
@@ -86,6 +85,25 @@ type Result struct {
 	Title  string // the heading of a list
 	Intro  string // the plain text above its first row
 	Rows   []Row  // one for each clue
+
+	origins []merge.Origin
+}
+
+// MergeInto is merge.Into for a result with Options.ForMerge, whose document names its files by their media ids.
+func (r *Result) MergeInto(ctx context.Context, stored []byte, answers merge.Answers) (*merge.Result, error) {
+	source := merge.Source{
+		Document:  r.Document,
+		Origins:   r.origins,
+		Unordered: r.Format == "ctfcli" || r.Format == "ctfd",
+	}
+	merged, err := merge.Into(ctx, stored, source, answers)
+	if err != nil {
+		return nil, err
+	}
+	for i := range r.Rows {
+		r.Rows[i].Clue = merged.IDs[i]
+	}
+	return merged, nil
 }
 
 // Read imports a file or a zip archive. A file that is not an archive brings no other files with

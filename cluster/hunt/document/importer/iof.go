@@ -333,7 +333,10 @@ func (b iofReader) addCourse(c *course, only bool) document.Condition {
 		if v.kind == "Start" {
 			visitClue.Tags = []string{document.StartTag}
 		} else if c.score && v.kind == "Control" {
-			visitClue.Points = visitClue.integer("Score", cmp.Or(v.str("Score"), "1"))
+			visitClue.Points = visitClue.integer("Score", visitClue.stated("points", cmp.Or(v.str("Score"), "1")))
+			if v.str("Score") == "" {
+				visitClue.defaulted("points")
+			}
 		}
 		if i == 0 {
 			visitClue.Meta = c.size()
@@ -365,6 +368,7 @@ func (c *course) size() string {
 
 // addVisit adds a clue that is solved at any of a visit's controls.
 func (b iofReader) addVisit(c *clue, v visit) {
+	c.defaulted("title", "tags")
 	for _, ctrl := range v.controls {
 		if ctrl.station == "" {
 			b.addStation(ctrl, v.kind)

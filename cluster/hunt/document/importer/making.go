@@ -12,7 +12,6 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm/game/rules"
 )
 
@@ -63,7 +62,6 @@ func (o Options) check() error {
 		{"making", o.Making, []string{Riddles, Quiz, Photos, Walk}},
 		{"order", o.Order, []string{FixedOrder, FreeOrder}},
 		{"kind", o.Kind, Kinds},
-		{"changed", o.Changed, []string{pairing.ChangedSame, pairing.ChangedNew}},
 	} {
 		if option.value != "" && !slices.Contains(option.allowed, option.value) {
 			return invalid("%s must be one of %s", option.name, strings.Join(option.allowed, ", "))
@@ -99,6 +97,7 @@ func (b *builder) applyDefaults() {
 		d.Shuffle = d.Shuffle || len(options) > 0
 		if document.KeepsOrder(options) {
 			c.Shuffle = new(false)
+			c.defaulted("shuffle")
 		}
 	}
 
@@ -112,7 +111,7 @@ func (b *builder) applyDefaults() {
 	if b.options.Making != "" || b.columns == nil {
 		order = cmp.Or(order, defaultsOf[b.making].order)
 	}
-	if order == FixedOrder {
+	if order == FixedOrder && !b.options.ForMerge {
 		b.fixOrder()
 	}
 	b.applyTimeLimits()

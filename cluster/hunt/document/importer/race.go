@@ -119,9 +119,15 @@ func (b *builder) detectRace() {
 
 	if len(b.doc.Rounds) == 0 {
 		b.newRound("Course")
+		for _, c := range b.clues {
+			c.defaulted("round")
+		}
 	}
 	round := &b.doc.Rounds[0]
 	round.Open = 0
+	if len(start.Tags) == 0 {
+		start.defaulted("tags")
+	}
 	start.Tags = append(start.Tags, document.StartTag)
 	finish.Round = round.ID
 	finish.Unlock = orderStops(round, stops, score)
@@ -186,7 +192,10 @@ func (b *builder) scorePoints(controls []*clue, name string) bool {
 			b.notes.add(wholeSource,
 				"the scoring scheme Score%s is unknown; set the points and clock.late_penalty", scheme)
 		}
-		c.Points = cmp.Or(c.Points, points)
+		if c.Points == 0 {
+			c.Points = points
+			c.defaulted("points")
+		}
 	}
 
 	minutes, _ := strconv.Atoi(m[2])

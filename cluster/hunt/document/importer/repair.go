@@ -133,6 +133,7 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 			if len(c.Answers) == 0 {
 				c.Answers = []answer.Answer{{Kind: answer.Staff}}
 				c.Require = 0
+				c.defaulted("answers")
 				c.note("has no usable answer or position, so only staff can award it; give it an answer")
 			}
 			doc.Clues = append(doc.Clues, c.Clue)

@@ -19,18 +19,17 @@ import (
 // Row is a row of a list or a table, and the clue that it became. The API's ImportRow has the same fields, and
 // describes them.
 type Row struct {
-	Line      int                  `json:"line"`
-	Clue      fsm.ClueID           `json:"clue"`
-	Kind      string               `json:"kind"`
-	Task      string               `json:"task"`
-	Answers   []string             `json:"answers"`
-	Options   []string             `json:"options"`
-	Points    *int64               `json:"points"`
-	Other     map[Meaning][]string `json:"other"`
-	Review    string               `json:"review"`
-	Checked   bool                 `json:"checked"`
-	Resembles fsm.ClueID           `json:"resembles"`
-	Unsure    string               `json:"unsure"`
+	Line    int                  `json:"line"`
+	Clue    fsm.ClueID           `json:"clue"`
+	Kind    string               `json:"kind"`
+	Task    string               `json:"task"`
+	Answers []string             `json:"answers"`
+	Options []string             `json:"options"`
+	Points  *int64               `json:"points"`
+	Other   map[Meaning][]string `json:"other"`
+	Review  string               `json:"review"`
+	Checked bool                 `json:"checked"`
+	Unsure  string               `json:"unsure"`
 
 	UnsureSpans message.Spans `json:"-"`
 }
@@ -174,6 +173,7 @@ func (b *builder) addRow(n *node, fields fieldSet, item itemName, r Row) {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code})
 		if c.Location == nil {
 			c.Review = document.ReviewNoPlace
+			c.defaulted("answers")
 		}
 	}
 	b.notes.unread(n, wholeSource)
@@ -299,6 +299,9 @@ func (b *builder) completeRows() {
 		if b.options.Points > 0 || c.row.Points == nil {
 			c.Points = cmp.Or(int64(b.options.Points), defaultPoints)
 		}
+		if b.options.Points == 0 && c.row.Points == nil {
+			c.defaulted("points")
+		}
 		if len(c.Answers) == 0 {
 			b.answerPlainRow(c, 2*answered > len(b.clues))
 		}
@@ -325,6 +328,7 @@ func (b *builder) answerPlainRow(c *clue, mostAnswered bool) {
 	}
 
 	c.Answers = []answer.Answer{{Kind: kind}}
+	c.defaulted("answers")
 	c.Review = cmp.Or(c.Review, review)
 	c.lacksAnswer = kind == answer.Staff
 }
@@ -372,28 +376,14 @@ func (c *clue) suspicion() string {
 	return ""
 }
 
-// describeRows returns what each row became in the valid document, after giving its clues the ids that they have in
-// the hunt that is being updated.
-func (b *builder) describeRows(doc *document.Document) (rows []Row, _ error) {
-	resembles := map[fsm.ClueID]*document.Clue{}
-	if b.options.Replaces != nil {
-		before, err := document.ParseStored(b.options.Replaces)
-		if err != nil {
-			return nil, err
-		}
-		doc.ID = before.ID
-		for _, r := range pairing.KeepClueIDs(doc, before, b.options.Changed) {
-			resembles[r.Clue.ID] = r.Earlier
-		}
-	}
-
+// describeRows returns what each row became in the valid document.
+func (b *builder) describeRows(doc *document.Document) (rows []Row) {
 	for i, c := range b.clues {
 		final := &doc.Clues[i]
 		r := *c.row
 		r.Clue = final.ID
 		r.Points = &final.Points
 		r.Review = final.Review
-		r.Resembles = ""
 		r.describeAnswers(final)
 		if c.optionsInPrompt && len(r.Options) == 0 { // they would be lost if the row were sent back
 			r.Task = paragraphs(r.Task, strings.Join(c.row.Options, "\n"))
@@ -406,16 +396,10 @@ func (b *builder) describeRows(doc *document.Document) (rows []Row, _ error) {
 		}
 
 		unsure := document.ExplainReview(r.Review)
-		if earlier := resembles[r.Clue]; earlier != nil {
-			r.Resembles = earlier.ID
-			unsure = message.New(
-				"This may be a correction of %s, or a new clue. Teams keep their solves only of a correction.",
-				quote(oneLine(cmp.Or(earlier.Prompt, earlier.Title))))
-		}
 		r.Unsure, r.UnsureSpans = unsure.Text, unsure.Spans
 		rows = append(rows, r)
 	}
-	return rows, nil
+	return rows
 }
 
 // describeAnswers sets the row's kind, and its answers and options if the clue has any.

@@ -10,7 +10,6 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
-	"cairn/cluster/hunt/document/pairing"
 	"cairn/fsm"
 )
 
@@ -90,7 +89,7 @@ func TestDefaults(t *testing.T) {
 
 func TestUnknownOptions(t *testing.T) {
 	for _, o := range []Options{
-		{Making: "x"}, {Order: "x"}, {Kind: "x"}, {Changed: "x"}, {Points: -1}, {Language: "?"},
+		{Making: "x"}, {Order: "x"}, {Kind: "x"}, {Points: -1}, {Language: "?"},
 	} {
 		if _, err := read([]byte("question,answer\nSky?,blue"), o); err == nil || fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%+v: got %v, want Invalid", o, err)
@@ -207,64 +206,6 @@ func TestIDsRevealNoAnswer(t *testing.T) {
 	}
 	if id("Sky?,blue\nSea?,wet") == id("Sky?,blue\nSun?,wet") {
 		t.Error("an id depends on its task alone, and so can confirm a guess at the task")
-	}
-}
-
-func TestUpdateKeepsIDs(t *testing.T) {
-	const before = `{id: q, clues: [
-		{id: line-2, title: Question 1, prompt: "What is the capital of Austria?", answers: [Vienna]},
-		{id: line-3, title: Question 2, prompt: "How many legs has a spider?", answers: ["8"]},
-		{id: wren, prompt: Name this bird, answers: [wren]},
-		{id: owl, prompt: Name this bird, answers: [owl]}]}`
-	earlier, err := document.ParseYAML([]byte(before))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, tt := range []struct{ name, rows, changed, want string }{
-		{"inserted", "Snow?,white\nWhat is the capital of Austria?,Vienna", "", "new line-2"},
-		{"moved", "Name this bird,owl\nName this bird,wren\nHow many legs has a spider?,8", "", "owl wren line-3"},
-		{"answer corrected", "What is the capital of Austria?,Wien", "", "line-2"},
-		{"task corrected", "How many legs has a spidder?,8", "", "line-3"},
-		{"similar", "What is the capital of Australia?,Canberra", "", "line-2?"},
-		{"same answer", "Half of sixteen?,8", "", "line-3?"},
-		{"repeated task", "Name this bird,owl\nName this bird,crow", "", "owl wren?"},
-		{"confirmed", "Half of sixteen?,8", pairing.ChangedSame, "line-3"},
-		{"denied", "Half of sixteen?,8", pairing.ChangedNew, "new"},
-	} {
-		r := mustReadWith(t, "question,answer\n"+tt.rows, Options{Replaces: earlier.JSON(), Changed: tt.changed})
-
-		var got []string
-		for _, row := range r.Rows {
-			switch {
-			case earlier.Clue(row.Clue) != nil:
-				got = append(got, string(row.Clue))
-			case row.Resembles != "" && row.Unsure != "":
-				got = append(got, string(row.Resembles)+"?")
-			default:
-				got = append(got, "new")
-			}
-		}
-		if strings.Join(got, " ") != tt.want {
-			t.Errorf("%s: got %q, want %s", tt.name, got, tt.want)
-		}
-	}
-}
-
-// TestUpdateKeepsReferences checks the ids by which guesses name options, and conditions name clues.
-func TestUpdateKeepsReferences(t *testing.T) {
-	const header = "title,question,option 1,option 2,option 3,correct,requires\n"
-	before := mustRead(t, header+"A,Sky?,blue,red,green,1,\nB,Sea?,wet,dry,,1,A").Document
-
-	after := mustReadWith(t, header+"B,Sea?,wet,dry,,1,A\nA,Sky?,amber,red,blue,3,",
-		Options{Replaces: before.JSON()}).Document
-
-	sky := after.Clues[1]
-	if sky.ID != before.Clues[0].ID || after.Clues[0].Unlock.Clue != sky.ID {
-		t.Errorf("got\n%s", after.YAML())
-	}
-	if got := fmt.Sprint(sky.Choices[0].ID, " ", sky.Choices[1].ID, " ", sky.Answers[0].Value); got != "a2 b a" {
-		t.Errorf("amber, red and the answer have the ids %s", got)
 	}
 }
 

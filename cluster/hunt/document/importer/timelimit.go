@@ -41,13 +41,16 @@ const readingTime = 5 * time.Second
 // counts from when a clue opens, so with all of them open at once, every limit would pass during the first question.
 func (b *builder) applyTimeLimits() {
 	for _, c := range b.clues {
+		decay := rules.TimeDecay{After: readingTime, Over: c.timeLimit, To: max(c.Points, 0) / 2}
 		switch {
 		case c.timeLimit == 0:
+		case b.options.ForMerge: // the hunt decides whether points fall
+			c.TimeDecay = &decay
 		case !b.doc.Ordered:
 			b.notes.add(wholeSource,
 				"the time limits were left out, because they need clues that open one after another")
 		default:
-			c.TimeDecay = &rules.TimeDecay{After: readingTime, Over: c.timeLimit, To: max(c.Points, 0) / 2}
+			c.TimeDecay = &decay
 			b.notes.add(wholeSource,
 				"during its time limit, the points of a question fall to half; teams can still answer later")
 		}

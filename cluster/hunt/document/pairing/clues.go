@@ -32,112 +32,152 @@ func ImportedClueIDs(tasks []string) []fsm.ClueID {
 // importedClueID matches a result of ImportedClueIDs, which may have gained a suffix that makes it unique.
 var importedClueID = regexp.MustCompile(`^row-[0-9a-f]{8}(-\d+)?$`)
 
-// HasImportedClueIDs reports whether KeepClueIDs may change the document.
-func HasImportedClueIDs(d *document.Document) bool {
-	return slices.ContainsFunc(d.Clues, func(c document.Clue) bool { return importedClueID.MatchString(string(c.ID)) })
-}
+func isRow(c *document.Clue) bool { return importedClueID.MatchString(string(c.ID)) }
 
-// ReplacesCluesWithRows reports whether d has lost a clue of before, and has gained an imported row. That row may be
-// the same clue under another id. It is false for a document that was only edited, in which every id is meant.
-func ReplacesCluesWithRows(d, before *document.Document) bool {
-	isNewRow := func(c document.Clue) bool {
-		return importedClueID.MatchString(string(c.ID)) && before.Clue(c.ID) == nil
-	}
-	isLost := func(c document.Clue) bool { return d.Clue(c.ID) == nil }
-	return slices.ContainsFunc(d.Clues, isNewRow) && slices.ContainsFunc(before.Clues, isLost)
-}
-
-// The answers to the question whether a changed row is still the same clue.
-const (
-	ChangedSame = "same" // it is a correction, and teams keep their solves
-	ChangedNew  = "new"  // it is another clue, which teams have yet to solve
-)
-
-// Resemblance is a clue that may or may not be a correction of a clue of the earlier version.
-type Resemblance struct {
-	Clue, Earlier *document.Clue
-}
-
-// KeepClueIDs gives the rows of an import that were moved or corrected the ids that they have in before, the document
-// being replaced. Their options keep their ids too. An id that an author chose is never replaced.
+// KeepClueIDs handles a fresh import that is put in the place of the document before. Rows that were moved, corrected
+// or restored get the ids that they had, and so do their options. An id that an author chose is never replaced, and
+// neither is any id of a document that was only edited.
 //
-// A wrong pair would hand a solve to another question, so a row that only resembles an earlier clue is treated as
-// changed says. If changed is empty, the row is a new clue, and is returned so that the organizer can be asked.
+// A wrong pair would hand a solve to another question, so a row that only resembles an earlier clue is a new clue.
 //
 // It must be called before the document is shared between goroutines.
-func KeepClueIDs(d, before *document.Document, changed string) (unsure []Resemblance) {
-	var m rowMatcher
-	chosen := map[fsm.ClueID]bool{}
-	for i := range d.Clues {
-		if c := &d.Clues[i]; importedClueID.MatchString(string(c.ID)) {
-			m.rows = append(m.rows, newComparedClue(c, i))
-		} else {
-			chosen[c.ID] = true
-		}
-	}
-	for i := range before.Clues {
-		if c := &before.Clues[i]; !chosen[c.ID] {
-			m.earlier = append(m.earlier, newComparedClue(c, i))
-		}
+func KeepClueIDs(d, before *document.Document) {
+	isNewRow := func(c document.Clue) bool { return isRow(&c) && before.ClueOrDeleted(c.ID) == nil }
+	isLost := func(c document.Clue) bool { return d.Clue(c.ID) == nil }
+	hasLostClues := len(before.DeletedClues) > 0 || slices.ContainsFunc(before.Clues, isLost)
+	if !hasLostClues || !slices.ContainsFunc(d.Clues, isNewRow) {
+		return
 	}
 
-	// The content comes before the id, because rows with the same task can swap places without changing any id.
-	m.kept = map[fsm.ClueID]fsm.ClueID{}
-	repeated := m.repeatedTasks()
-	m.pairEqual(func(c comparedClue) string { return fmt.Sprintf("%q %q", c.task, c.answers) })
-	m.pairEqual(func(c comparedClue) string { return string(c.ID) })
+	m := newRowMatcher(d, before)
+	m.rows = slices.DeleteFunc(m.rows, func(c comparedClue) bool { return !isRow(c.Clue) })
+	m.earlier = slices.DeleteFunc(m.earlier, func(c comparedClue) bool { return !isRow(c.Clue) && d.Clue(c.ID) != nil })
+	m.pairCertain(before)
+	m.rename(d, before, "row")
+}
 
-	// The same task has a corrected answer, unless it is one such as "Name this bird", which several rows have.
-	m.pairEqual(func(c comparedClue) string {
-		if repeated[c.task] {
-			return ""
-		}
-		return c.task
-	})
-	m.keep(m.pairSimilar(comparedClue.corrects))
+// Identify gives all clues of an import, and their options, the ids that they have or had in a hunt. Unlike
+// KeepClueIDs, it also replaces the ids of the source, because rows get renumbered and titles get corrected. isSame
+// decides about each row that only resembles a clue. The result has the ids that differ from the source's.
+//
+// It must be called before the document is shared between goroutines.
+func Identify(
+	d, hunt *document.Document, isSame func(row, earlier *document.Clue) bool,
+) (renamed map[fsm.ClueID]bool) {
+	m := newRowMatcher(d, hunt)
+	m.pairCertain(hunt)
 
 	resembled := m.pairSimilar(comparedClue.resembles)
-	if changed == ChangedSame {
-		m.keep(resembled)
-	}
-
 	for _, row := range m.rows {
-		if id := resembled[string(row.ID)]; id != "" && changed == "" {
-			unsure = append(unsure, Resemblance{row.Clue, before.Clue(fsm.ClueID(id))})
+		if id := resembled[string(row.ID)]; id != "" && !isSame(row.Clue, hunt.ClueOrDeleted(fsm.ClueID(id))) {
+			delete(resembled, string(row.ID))
 		}
+	}
+	m.keep(resembled)
 
-		// A new row must not have the id of a clue that another row has turned out to be.
+	// With the id of a row, a new clue would be paired again by KeepClueIDs, perhaps against the organizer's answer.
+	m.rename(d, hunt, "clue")
+
+	renamed = map[fsm.ClueID]bool{}
+	for from, to := range m.kept {
+		renamed[to] = from != to
+	}
+	return renamed
+}
+
+func newRowMatcher(d, before *document.Document) *rowMatcher {
+	m := &rowMatcher{kept: map[fsm.ClueID]fsm.ClueID{}}
+	for i := range d.Clues {
+		m.rows = append(m.rows, newComparedClue(&d.Clues[i], i))
+	}
+	for i := range before.Clues {
+		m.earlier = append(m.earlier, newComparedClue(&before.Clues[i], i))
+	}
+	for i := range before.DeletedClues {
+		m.earlier = append(m.earlier, newComparedClue(before.DeletedClues[i].Clue(), -1))
+	}
+	return m
+}
+
+// pairCertain pairs the rows about which the organizer need not be asked.
+func (m *rowMatcher) pairCertain(before *document.Document) {
+	// The same task has a corrected answer, unless it is one such as "Name this bird", which several rows have.
+	task := m.unique(func(c comparedClue) string { return c.task })
+	place := m.unique(func(c comparedClue) string { return c.place })
+	title := m.unique(func(c comparedClue) string { return c.Title })
+
+	// The content comes before the id, because a sheet may number its rows, and an inserted row then shifts all ids.
+	m.pairEqual(func(c comparedClue) string { return c.content(c.Title, c.Prompt, string(c.ID)) })
+	m.pairEqual(func(c comparedClue) string { return c.content(c.Title, c.Prompt, c.Round) })
+	m.pairEqual(func(c comparedClue) string { return c.content(string(c.ID)) })
+	m.pairEqual(func(c comparedClue) string { return c.content(c.Title) })
+	m.pairEqual(func(c comparedClue) string { return keyIf(len(c.answers) > 0, c.content()) })
+	m.pairEqual(task)
+
+	// An id is evidence only if no row has turned out to have the id of another clue. The id of a deleted clue may
+	// have been reused.
+	renumbered := false
+	for from, to := range m.kept {
+		renumbered = renumbered || (from != to && before.Clue(from) != nil)
+	}
+	m.pairEqual(func(c comparedClue) string { return keyIf(!renumbered && before.Clue(c.ID) != nil, string(c.ID)) })
+	m.keep(m.pairSimilar(comparedClue.corrects))
+
+	// A row without a task is a waypoint, or a line in a sheet of titles and points.
+	for _, key := range []func(comparedClue) string{title, place} {
+		m.pairEqual(func(c comparedClue) string { return keyIf(c.Prompt == "" || before.Clue(c.ID) == c.Clue, key(c)) })
+	}
+}
+
+func keyIf(applies bool, key string) string {
+	if applies {
+		return key
+	}
+	return ""
+}
+
+// rename gives the paired rows their earlier ids. The generated id of any other row gets a prefix.
+func (m *rowMatcher) rename(d, before *document.Document, prefix string) {
+	// A new row must not have the id of a clue that it has turned out not to be.
+	given := map[fsm.ClueID]bool{}
+	for _, row := range m.rows {
 		id := row.ID
-		for n := 2; before.Clue(id) != nil || (id != row.ID && d.Clue(id) != nil); n++ {
-			id = row.ID[:len("row-00000000")] + fsm.ClueID("-"+strconv.Itoa(n))
+		if isRow(row.Clue) {
+			id = fsm.ClueID(prefix) + id[len("row"):len("row-00000000")]
 		}
+		base := id[:min(len(id), fsm.MaxID-len("-0000"))]
+		for n := 2; given[id] || before.ClueOrDeleted(id) != nil || (id != row.ID && d.Clue(id) != nil); n++ {
+			id = base + fsm.ClueID("-"+strconv.Itoa(n))
+		}
+		given[id] = true
 		m.kept[row.ID] = id
 	}
 
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		if earlier := before.Clue(m.kept[c.ID]); earlier != nil {
+		if earlier := before.ClueOrDeleted(m.kept[c.ID]); earlier != nil {
 			keepChoiceIDs(d, before, c, earlier)
 		}
 	}
 	d.RenameClues(m.kept)
-	return unsure
 }
 
 // comparedClue is a clue with the parts by which it is recognized.
 type comparedClue struct {
 	*document.Clue
-	index   int      // in its document
-	task    string   // on one line
+	index   int      // in its document, or -1 if it is deleted
+	task    string   // on one line, without pictures
 	letters string   // of the task, and its digits
 	digits  string   // of the task
 	bigrams []uint16 // of the task
 	answers []string // that are typed, chosen or reached; sorted
+	place   string   // its position, or else its own code
 }
 
 func newComparedClue(c *document.Clue, index int) comparedClue {
-	task := strings.Join(strings.Fields(cmp.Or(c.Prompt, c.Title)), " ")
-	return comparedClue{
+	words, _ := CutPictures(c.Prompt)
+	task := strings.Join(strings.Fields(cmp.Or(words, c.Title, c.Prompt)), " ")
+	compared := comparedClue{
 		Clue:    c,
 		index:   index,
 		task:    task,
@@ -146,6 +186,29 @@ func newComparedClue(c *document.Clue, index int) comparedClue {
 		bigrams: bigrams(task),
 		answers: c.AnswerTexts(),
 	}
+
+	if c.Location != nil && c.Location.Point != nil {
+		compared.place = fmt.Sprint(*c.Location.Point)
+	} else if len(c.Answers) > 0 && c.Answers[0].Kind == answer.Code {
+		compared.place = c.Answers[0].Value
+	}
+	return compared
+}
+
+// picture matches a picture or a recording in Markdown.
+var picture = regexp.MustCompile(`!\[[^\]\n]*\]\([^)\n]*\)|\[[^\]\n]*\]\(media:\w+#\w+\)`)
+
+// CutPictures separates the pictures and recordings of a Markdown text, which organizers add to imported tasks.
+func CutPictures(markdown string) (words string, pictures []string) {
+	if !strings.Contains(markdown, "](") {
+		return strings.TrimSpace(markdown), nil
+	}
+	return strings.TrimSpace(picture.ReplaceAllString(markdown, "")), picture.FindAllString(markdown, -1)
+}
+
+// content returns a key of the task, the answers and further parts. It is empty for a clue without a task.
+func (c comparedClue) content(parts ...string) string {
+	return keyIf(c.task != "", fmt.Sprintf("%q %q %q", c.task, c.answers, parts))
 }
 
 func (c comparedClue) sharesAnswer(other comparedClue) bool {
@@ -177,7 +240,8 @@ func (c comparedClue) resembles(earlier comparedClue, similarity float64) bool {
 	sameTitle := c.Title != "" && c.Title == earlier.Title
 	sameStation := c.index == earlier.index && c.HasKind(answer.Code) && earlier.HasKind(answer.Code)
 	sameAnswer := c.sharesAnswer(earlier) && len(c.Choices) != 2
-	return similarity >= minResemblance || sameAnswer || sameTitle || sameStation
+	samePlace := c.place != "" && c.place == earlier.place
+	return similarity >= minResemblance || sameAnswer || sameTitle || sameStation || samePlace || c.ID == earlier.ID
 }
 
 // rowMatcher pairs the rows of an import with the clues of the earlier version.
@@ -201,7 +265,8 @@ func (m *rowMatcher) keep(pairs map[string]string) {
 func (m *rowMatcher) pairEqual(key func(comparedClue) string) {
 	waiting := map[string][]fsm.ClueID{}
 	for _, c := range m.earlier {
-		waiting[key(c)] = append(waiting[key(c)], c.ID)
+		k := key(c)
+		waiting[k] = append(waiting[k], c.ID)
 	}
 
 	pairs := map[string]string{}
@@ -214,17 +279,17 @@ func (m *rowMatcher) pairEqual(key func(comparedClue) string) {
 	m.keep(pairs)
 }
 
-// repeatedTasks returns the tasks that several rows have, or several earlier clues.
-func (m *rowMatcher) repeatedTasks() map[string]bool {
+// unique returns a key that is empty where several rows have the same key, or several clues of the hunt.
+func (m *rowMatcher) unique(key func(comparedClue) string) func(comparedClue) string {
 	repeated := map[string]bool{}
 	for _, clues := range [][]comparedClue{m.rows, m.earlier} {
 		seen := map[string]bool{}
 		for _, c := range clues {
-			repeated[c.task] = repeated[c.task] || seen[c.task]
-			seen[c.task] = true
+			repeated[key(c)] = seen[key(c)] || repeated[key(c)]
+			seen[key(c)] = true
 		}
 	}
-	return repeated
+	return func(c comparedClue) string { return keyIf(!repeated[key(c)], key(c)) }
 }
 
 // maxComparedRows bounds the work of an update that changes most rows of a long list. Among the changed rows, each is

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,6 +21,12 @@ func ImportedHintID(source string) string {
 }
 
 const importedHintPrefix = "hint-"
+
+// IsImportedHintID reports whether an id is a result of ImportedHintID, perhaps with a suffix that makes it unique. The
+// console's ids have the same prefix, but are longer.
+func IsImportedHintID(id string) bool { return importedHintID.MatchString(id) }
+
+var importedHintID = regexp.MustCompile(`^hint-[0-9a-f]{6}(-\d+)?$`)
 
 // KeepHintIDs gives each corrected hint of d the id that it has in before, the document being replaced.
 //

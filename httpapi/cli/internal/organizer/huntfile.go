@@ -2,7 +2,6 @@ package organizer
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
-	"cairn/cluster/hunt/document/pairing"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
 	"cairn/fsm"
@@ -87,7 +85,7 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 }
 
 func huntUpdate(a *command.App) *cobra.Command {
-	var file, ifMatch, changed string
+	var file, ifMatch string
 	cmd := &cobra.Command{
 		Use:   "update -f FILE",
 		Short: "Replace a hunt's document",
@@ -112,27 +110,21 @@ terminal, it applies such an edit only with --yes.
     list it under revoked_clues.
   - A clue with a changed ID is a new clue, which every team can solve again for points.
 
-Rows from "hunt import" that were moved or corrected keep the IDs that they have in the
-hunt. If a row may be either a correction or a new clue, the command changes nothing,
-and asks for --changed.`,
+To apply a corrected sheet, map or CTF, use "hunt import --into".`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			if changed != "" && changed != pairing.ChangedSame && changed != pairing.ChangedNew {
-				return command.Usagef("--changed must be same or new")
-			}
-			return updateHunt(ctx, a, c, file, ifMatch, changed)
+			return updateHunt(ctx, a, c, file, ifMatch)
 		}),
 	}
 
 	fileFlag(cmd, &file)
 	command.YesFlag(cmd)
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
-	cmd.Flags().StringVar(&changed, "changed", "", "`WHAT` imported rows are that only resemble a clue: same or new")
 	return cmd
 }
 
 // updateHunt replaces the version of a hunt that has the given ETag, or the current one if that is empty.
-func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag, changed string) error {
+func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string) error {
 	doc, files, err := readHunt(a, file)
 	if err != nil {
 		return err
@@ -145,11 +137,6 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	var before *rest.Hunt
 	if etag == "" {
 		if before, err = client.Call(ctx, c, rest.GetHunt, hunt, nil, client.SaveETag(&etag)); err != nil {
-			return err
-		}
-	}
-	if pairing.HasImportedClueIDs(doc) {
-		if err := keepClueIDs(ctx, a, c, doc, before, changed); err != nil {
 			return err
 		}
 	}
@@ -169,41 +156,13 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 		}
 	}
 	warnEdit(a, h, doc, files)
+	if stored, err := document.ParseStored(h.Document); err == nil { // in which imported rows have their earlier IDs
+		doc = stored
+	}
 	warnRemovedClues(ctx, a, c, doc)
 	return a.Print(h, func(p *term.Page) {
 		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
 	})
-}
-
-// keepClueIDs gives the imported rows of doc the IDs that they have in the hunt. current is nil if the hunt has not
-// been read yet. The error is Conflict if the organizer must say whether some rows are corrections.
-func keepClueIDs(
-	ctx context.Context, a *command.App, c *client.Client, doc *document.Document, current *rest.Hunt, changed string,
-) (err error) {
-	if current == nil {
-		if current, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: doc.ID}, nil); err != nil {
-			return err
-		}
-	}
-	if len(current.Document) == 0 {
-		return nil // the caller is no organizer of the hunt, which the update reports
-	}
-	before, err := document.ParseStored(current.Document)
-	if err != nil {
-		return err
-	}
-
-	unsure := pairing.KeepClueIDs(doc, before, changed)
-	for _, r := range unsure {
-		fmt.Fprintln(a.Stderr, term.Printable(fmt.Sprintf("Is %s a correction of clue %s, %s?",
-			quoteStart(r.Clue.Prompt), r.Earlier.ID, quoteStart(cmp.Or(r.Earlier.Prompt, r.Earlier.Title)))))
-	}
-	if len(unsure) > 0 {
-		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --changed same if teams keep "+
-			"their solves of these clues, or with --changed new if they must solve them again. To decide for "+
-			"one row, give it the clue's ID in the file")
-	}
-	return nil
 }
 
 // warnEdit reports a state in the file that an update has ignored, and the server's warnings that

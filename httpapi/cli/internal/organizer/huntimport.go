@@ -21,6 +21,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -29,6 +30,9 @@ type importFlags struct {
 	options       importer.Options
 	columns, dir  string
 	dryRun, force bool
+
+	into, changed, missing string
+	yes                    bool
 }
 
 func huntImport(a *command.App) *cobra.Command {
@@ -43,8 +47,7 @@ directory may be given as a zip archive, and - is standard input.
 
 For a list or a table, stderr shows what each row became. A row that may have been misread
 gets the field review, of which validation warns until you remove it. --making decides the
-hunt's settings, and what a row without an answer becomes. To correct a running hunt, import
-the corrected source and give the result to "hunt update", which recognizes its rows.
+hunt's settings, and what a row without an answer becomes.
 
 For a table, stderr shows what each column became, and --columns changes that. The templates
 of Kahoot, Blooket and Quizizz are recognized.
@@ -52,18 +55,36 @@ of Kahoot, Blooket and Quizizz are recognized.
 The hunt file goes to stdout, and everything that could not be carried over is listed on
 stderr. A note names up to 10 items, and all of them with -o json. Attachments and pictures
 are copied to files/ under --dir, where the hunt file must be saved too. They are taken
-only from inside the given directory or archive.`,
+only from inside the given directory or archive.
+
+With --into, the source corrects a hunt on the server, and the command lists the changes.
+Only the fields that the source has are changed, and an empty cell changes nothing. Teams
+keep their play in rows that were moved, corrected, renamed or restored. The command asks:
+
+  - whether a row that only resembles a clue is a correction of it; --changed answers;
+  - before it removes a clue that the source lacks; --missing or --yes answers;
+  - before it changes a score, a time or a rank; --yes answers.
+
+Without a terminal, it changes nothing while a question is open.`,
 		Example: "  cairn hunt import riddles.txt --making riddles > hunt.yaml\n" +
 			"  cairn hunt import stations.kmz > hunt.yaml\n" +
 			"  cairn hunt import courses.xml --course Long > hunt.yaml\n" +
 			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml\n" +
-			"  cairn hunt import quiz.xlsx --columns B=answer,C=wrong_option > hunt.yaml",
+			"  cairn hunt import quiz.xlsx --columns B=answer,C=wrong_option > hunt.yaml\n" +
+			"  cairn hunt import quiz.xlsx --into pub-quiz",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			columns, err := importer.ParseColumns(flags.columns)
 			if err != nil {
 				return command.Usagef("--columns: %v", err)
 			}
 			flags.options.Columns = columns
+			if flags.into != "" {
+				return a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+					return importInto(ctx, a, c, args[0], flags)
+				})(cmd, args)
+			} else if flags.changed+flags.missing != "" {
+				return command.Usagef("--changed and --missing need --into")
+			}
 			return withImport(cmd.Context(), a, args[0], flags.options, func(r *importer.Result) error {
 				return writeImport(a, r, flags)
 			})
@@ -81,8 +102,16 @@ only from inside the given directory or archive.`,
 	f.StringVar(&o.Course, "course", "", "import only the course with this `NAME` from IOF course data")
 	f.StringVar(&flags.columns, "columns", "", "the meanings of a table's columns, as a `LIST` such as C=answer,D=ignore")
 	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
-	f.BoolVar(&flags.dryRun, "dry-run", false, "print the hunt file and the notes, but copy no attachments")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "print the result, but copy no attachments and change no hunt")
 	f.BoolVar(&flags.force, "force", false, "replace attachments that exist with other content")
+
+	f.StringVar(&flags.into, "into", "", "correct the hunt with this `ID`, instead of printing a hunt file")
+	f.StringVar(&flags.changed, "changed", "", "`WHAT` rows are that only resemble a clue of that hunt: same or new")
+	f.StringVar(&flags.missing, "missing", "", "`WHAT` to do with clues and values that the source lacks: keep or remove")
+	f.BoolVarP(&flags.yes, "yes", "y", false, "remove the clues that the source lacks, and confirm a change of results")
+	for _, setting := range []string{"order", "language", "young", "dir", "force"} {
+		cmd.MarkFlagsMutuallyExclusive("into", setting)
+	}
 	return cmd
 }
 

@@ -1,0 +1,226 @@
+// Package merge imports a source, such as a corrected sheet, into an existing hunt.
+//
+// An importer makes a whole hunt of any source, and fills in whatever the source does not say. Meanwhile the organizer
+// has set points, added pictures and printed codes. [Into] therefore changes only what the source itself says:
+//
+//   - A value in the source replaces the hunt's value. A text keeps its translations and pictures.
+//   - An importer's default applies only to a new clue, and only if the hunt's clues suggest no other value.
+//   - What the source lacks stays, unless the organizer agrees to remove it. An empty cell thus changes nothing.
+//
+// The package knows no file format. It works on the JSON form of documents, in which a text carries its translations,
+// and in which a field that this package has never heard of is kept.
+package merge
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/pairing"
+	"cairn/fsm"
+)
+
+// Source is a file that an importer has converted. Its document must name files by their media ids.
+type Source struct {
+	Document *document.Document
+	// Origins has an element for each clue of Document.
+	Origins []Origin
+	// Unordered means that the order of the clues is accidental, as that of directories is.
+	Unordered bool
+}
+
+// Origin says what a clue's values alone cannot say about their source. It names fields by their paths in the clue,
+// such as "attempts.limit" or "hints.0.cost".
+type Origin struct {
+	// Defaults are the fields that the importer has filled in.
+	Defaults []string
+	// Zeros are the fields for which the source says 0. A document omits them, like fields that are not set.
+	Zeros []string
+	// Columns are the fields for which the source has a place, even if that is empty.
+	Columns []string
+	// Hidden means that the source does not show the clue to teams, so it is not added to the hunt.
+	Hidden bool
+}
+
+// The kinds of Question.
+const (
+	Same   = "same"   // is this row a correction of the clue, whose solves teams then keep?
+	Remove = "remove" // should the clue be removed, because the source lacks it?
+	Clear  = "clear"  // should a value of the clue be removed, because the source lacks it?
+)
+
+// Question is a decision of the organizer. The API's ImportQuestion describes its fields.
+type Question struct {
+	ID     string
+	Kind   string
+	Clue   fsm.ClueID
+	Title  string
+	Field  string
+	Before string
+	After  string
+	Answer string
+}
+
+// Answers has the ids of questions, or kinds of question. An id takes precedence over its kind.
+type Answers struct{ Yes, No []string }
+
+// Result is a hunt with a source merged into it. A question without an answer was treated as denied.
+type Result struct {
+	Document  *document.Document
+	Changes   []Change
+	Questions []Question
+	IDs       []fsm.ClueID // that the clues of the source have in Document
+}
+
+// merger is the state of one call of Into.
+type merger struct {
+	answers   Answers
+	questions []Question
+
+	before *document.Document // the hunt as it is stored
+	hunt   object             // the hunt as it is being changed
+	source object
+	// roundTags has the titles of the source's rounds by their ids, if the hunt has tags in their place.
+	roundTags map[string]string
+}
+
+// Into merges a source into the stored document of a hunt. The error is Invalid if the result would be no valid hunt,
+// or Unavailable if ctx ends.
+func Into(ctx context.Context, stored []byte, source Source, answers Answers) (*Result, error) {
+	before, err := document.ParseStored(stored)
+	if err != nil {
+		return nil, err
+	}
+	if source.Document, err = document.ParseStored(source.Document.JSON()); err != nil { // a copy, for its new ids
+		return nil, err
+	}
+	source.Origins = slices.Clone(source.Origins)
+	m := &merger{answers: answers, before: before}
+
+	undecided := m.identify(source)
+	if err := pairing.KeepHintIDs(ctx, source.Document, before); err != nil {
+		return nil, err
+	}
+	m.hunt = objectOf(before)
+	m.source = objectOf(source.Document)
+
+	// The title is left alone: an importer takes it from the file's name, and organizers replace it at once.
+	for _, field := range []string{"description", "intro", "starts_at", "ends_at", "freeze_at", "map"} {
+		m.mergeField(m.hunt, m.source, field)
+	}
+	m.mergeRounds(source.Origins)
+	m.mergeStations()
+	m.mergeDivisions()
+	m.removeMissing(source.Document, undecided)
+	if err := m.mergeClues(ctx, source); err != nil {
+		return nil, err
+	}
+	m.removeEmptiedRounds()
+
+	data, err := json.Marshal(m.hunt)
+	if err != nil {
+		return nil, err
+	}
+	after, err := document.ParseContext(ctx, data)
+	if bad, ok := errors.AsType[*document.Error](err); ok {
+		first := bad.Problems[0]
+		return nil, fsm.Errorf(fsm.Invalid, "the source does not fit the hunt; correct either of them first: %s: %s",
+			first.Path, first.Detail)
+	} else if err != nil {
+		return nil, err
+	}
+
+	result := &Result{Document: after, Changes: changesOf(before, after), Questions: m.questions}
+	for i := range source.Document.Clues {
+		result.IDs = append(result.IDs, source.Document.Clues[i].ID)
+	}
+	return result, nil
+}
+
+// identify gives the source's clues the ids that they have in the hunt. It returns the hunt's clues of which it is not
+// yet decided whether the source has them.
+func (m *merger) identify(source Source) (undecided map[fsm.ClueID]bool) {
+	undecided = map[fsm.ClueID]bool{}
+	renamed := pairing.Identify(source.Document, m.before, func(row, earlier *document.Clue) bool {
+		answer := m.ask(Question{Kind: Same, Clue: earlier.ID, Before: summary(earlier), After: summary(row)})
+		undecided[earlier.ID] = answer == ""
+		return answer == yes
+	})
+
+	// A default title, such as "Control 31", is made of the source's id. It must not go on naming a former id.
+	for i, c := range source.Document.Clues {
+		if origin := &source.Origins[i]; renamed[c.ID] {
+			origin.Defaults = slices.DeleteFunc(slices.Clone(origin.Defaults), func(f string) bool { return f == "title" })
+		}
+	}
+	return undecided
+}
+
+// The values of Question.Answer.
+const (
+	yes = "yes"
+	no  = "no"
+)
+
+// ask records a question, and returns its answer, or "" if it has none yet.
+func (m *merger) ask(q Question) string {
+	q.Title = titleOf(m.before.ClueOrDeleted(q.Clue))
+	q.ID = q.Kind + ":" + string(q.Clue)
+	if q.Field != "" {
+		q.ID += ":" + q.Field
+	}
+
+	for _, name := range []string{q.Kind, q.ID} {
+		if slices.Contains(m.answers.No, name) {
+			q.Answer = no
+		} else if slices.Contains(m.answers.Yes, name) {
+			q.Answer = yes
+		}
+	}
+	m.questions = append(m.questions, q)
+	return q.Answer
+}
+
+// removeMissing removes the clues that the source lacks, if the organizer agrees.
+func (m *merger) removeMissing(source *document.Document, undecided map[fsm.ClueID]bool) {
+	removed := map[string]object{}
+	var kept []object
+	for _, clue := range objects(m.hunt["clues"]) {
+		id := fsm.ClueID(idOf(clue))
+		isMissing := source.Clue(id) == nil && !undecided[id]
+		if isMissing && m.ask(Question{Kind: Remove, Clue: id}) == yes {
+			removed[string(id)] = clue
+		} else {
+			kept = append(kept, clue)
+		}
+	}
+	put(m.hunt, "clues", listOf(kept))
+
+	for _, item := range slices.Concat(kept, objects(m.hunt["rounds"])) {
+		put(item, "unlock", withoutClues(item["unlock"], removed))
+	}
+}
+
+// withoutClues returns an unlock condition that does not wait for removed clues, or nil if nothing remains of it. In
+// the chain a, b, c without b, the clue c follows a.
+//
+// Where the organizer's intent is unclear, as in "5 minutes after b", the reference stays, and validation reports it.
+func withoutClues(condition any, removed map[string]object) any {
+	isRemoved := func(condition any) bool { return removed[text(condition)] != nil }
+	for range removed { // a chain is no longer than that
+		if !isRemoved(condition) {
+			break
+		}
+		condition = removed[text(condition)]["unlock"]
+	}
+
+	compound, _ := condition.(object)
+	for _, operator := range []string{"all", "any"} {
+		if remaining := slices.DeleteFunc(slices.Clone(list(compound[operator])), isRemoved); len(remaining) > 0 {
+			return object{operator: remaining}
+		}
+	}
+	return condition
+}

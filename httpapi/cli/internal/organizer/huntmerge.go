@@ -1,0 +1,233 @@
+package organizer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/merge"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/huntfiles"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// importInto is "hunt import --into". It converts and merges on this computer, so that a source can be a directory, and
+// its attachments are not bound by the limit of the API.
+func importInto(ctx context.Context, a *command.App, c *client.Client, source string, flags importFlags) error {
+	answers, err := flags.answers()
+	if err != nil {
+		return err
+	}
+	var etag string
+	path := rest.HuntPath{Hunt: fsm.HuntID(flags.into)}
+	hunt, err := client.Call(ctx, c, rest.GetHunt, path, nil, client.SaveETag(&etag))
+	if err != nil {
+		return err
+	}
+	if len(hunt.Document) == 0 {
+		return fsm.Errorf(fsm.Forbidden, "only an organizer of hunt %s can import into it", hunt.ID)
+	}
+
+	// An upload reads a file at any offset, which an entry of a zip archive does not allow.
+	dir, err := os.MkdirTemp("", "cairn-import-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	imported, files, err := readForMerge(ctx, a, source, dir, flags.options)
+	if err != nil {
+		return err
+	}
+	files.SetHunt(hunt.ID)
+
+	// An answer can raise another question: if a row is no correction of a clue, then the source lacks that clue.
+	merged, err := imported.MergeInto(ctx, hunt.Document, answers)
+	for err == nil && a.Interactive && !flags.dryRun && askOpen(a, merged.Questions, &answers) {
+		merged, err = imported.MergeInto(ctx, hunt.Document, answers)
+	}
+	if err != nil {
+		return err
+	}
+	open := reportOpen(a, merged.Questions)
+	if flags.dryRun {
+		return printMerge(a, hunt, merged, false)
+	}
+	if open != nil {
+		return open
+	}
+	if len(merged.Changes) == 0 {
+		return printMerge(a, hunt, merged, false)
+	}
+	if reportMisread(a, imported.Rows, merged) && !flags.yes && !a.Ask("Import these rows as they were read?") {
+		return fsm.Errorf(fsm.Conflict, "nothing was changed; check these rows, then add --columns or --yes")
+	}
+
+	if err := uploadFiles(ctx, a, c, files); err != nil {
+		return err
+	}
+	if hunt, err = client.Call(ctx, c, rest.ReplaceHunt, path, merged.Document.JSON(), client.IfMatch(etag)); err != nil {
+		return err
+	}
+	printWarnings(a, hunt.Warnings)
+	return printMerge(a, hunt, merged, true)
+}
+
+// answers returns what the flags answer. --yes says nothing about a row that only resembles a clue, because either
+// answer can be wrong: a team would be paid twice, or for a question that it has never seen.
+func (f importFlags) answers() (answers merge.Answers, _ error) {
+	switch f.changed {
+	case "same":
+		answers.Yes = append(answers.Yes, merge.Same)
+	case "new":
+		answers.No = append(answers.No, merge.Same)
+	case "":
+	default:
+		return answers, command.Usagef("--changed must be same or new")
+	}
+
+	switch {
+	case f.missing == "remove":
+		answers.Yes = append(answers.Yes, merge.Remove, merge.Clear)
+	case f.missing == "keep":
+		answers.No = append(answers.No, merge.Remove, merge.Clear)
+	case f.missing != "":
+		return answers, command.Usagef("--missing must be keep or remove")
+	case f.yes:
+		answers.Yes = append(answers.Yes, merge.Remove)
+	}
+	return answers, nil
+}
+
+// readForMerge converts a source, prints its notes, and copies its attachments to dir.
+func readForMerge(
+	ctx context.Context, a *command.App, source, dir string, options importer.Options,
+) (imported *importer.Result, files *huntfiles.Set, _ error) {
+	options.ForMerge = true
+	err := withImport(ctx, a, source, options, func(r *importer.Result) error {
+		imported = r
+		return copyFiles(r.Files, dir, false)
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+
+	for _, column := range imported.Columns {
+		if column.Unsure {
+			fmt.Fprintln(a.Stderr, term.Printable(describeColumn(column)))
+		}
+	}
+	for _, n := range imported.Notes {
+		fmt.Fprintf(a.Stderr, "note: %s\n", term.Printable(n.String()))
+	}
+	files, err = huntfiles.Resolve(imported.Document, confinedDir(dir))
+	return imported, files, err
+}
+
+// wordingOf returns the words of a question. The command does not ask those of kind clear, but only reports them.
+func wordingOf(q merge.Question) string {
+	switch q.Kind {
+	case merge.Same:
+		return fmt.Sprintf("Is %q a correction of %q, so that teams keep their solves?", q.After, q.Before)
+	case merge.Remove:
+		return fmt.Sprintf("The source lacks %q. Remove that clue? Teams keep its points.", q.Title)
+	}
+	return fmt.Sprintf("note: %q keeps %q in its %s, which the source lacks; --missing remove would remove that",
+		q.Title, q.Before, q.Field)
+}
+
+// askOpen asks the questions that need an answer, and reports whether there were any.
+func askOpen(a *command.App, questions []merge.Question, answers *merge.Answers) (asked bool) {
+	for _, q := range questions {
+		if q.Answer != "" || q.Kind == merge.Clear {
+			continue
+		}
+		asked = true
+		if a.Ask(wordingOf(q)) {
+			answers.Yes = append(answers.Yes, q.ID)
+		} else {
+			answers.No = append(answers.No, q.ID)
+		}
+	}
+	return asked
+}
+
+// reportOpen prints the questions without an answer, and returns a Conflict if any of them needs one.
+func reportOpen(a *command.App, questions []merge.Question) error {
+	open := map[string]bool{}
+	for _, q := range questions {
+		if q.Answer == "" {
+			open[q.Kind] = true
+			fmt.Fprintln(a.Stderr, term.Printable(wordingOf(q)))
+		}
+	}
+
+	switch {
+	case open[merge.Same]:
+		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --changed same for corrections, "+
+			"with --changed new for new clues, or in a terminal to decide for each row")
+	case open[merge.Remove]:
+		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --yes to remove the clues that "+
+			"the source lacks, or with --missing keep")
+	}
+	return nil
+}
+
+// reportMisread prints the rows that change the hunt and may have been misread, and reports whether there are any.
+func reportMisread(a *command.App, rows []importer.Row, merged *merge.Result) (found bool) {
+	for _, row := range rows {
+		isOfRow := func(change merge.Change) bool { return change.Clue == row.Clue }
+		isMarked := row.Unsure != "" && merged.Document.Clue(row.Clue).Review != ""
+		if isMarked && slices.ContainsFunc(merged.Changes, isOfRow) {
+			fmt.Fprintf(a.Stderr, "%s\n  unsure: %s\n", term.Printable(describeRow(row)), row.Unsure)
+			found = true
+		}
+	}
+	return found
+}
+
+// printMerge lists the changes of an import.
+func printMerge(a *command.App, hunt *rest.Hunt, merged *merge.Result, applied bool) error {
+	body := struct {
+		*rest.Hunt
+		Applied   bool                  `json:"applied"`
+		Changes   []rest.ImportChange   `json:"changes"`
+		Questions []rest.ImportQuestion `json:"questions,omitempty"`
+	}{Hunt: hunt, Applied: applied, Changes: []rest.ImportChange{}}
+	for _, change := range merged.Changes {
+		body.Changes = append(body.Changes, rest.ImportChange(change))
+	}
+	for _, question := range merged.Questions {
+		body.Questions = append(body.Questions, rest.ImportQuestion(question))
+	}
+
+	return a.Print(body, func(p *term.Page) {
+		for _, change := range merged.Changes {
+			p.Printf("%s\n", term.Printable(describeMergeChange(change)))
+		}
+		switch {
+		case len(merged.Changes) == 0:
+			p.Printf("The source changes nothing in hunt %s.\n", hunt.ID)
+		case !applied:
+			p.Printf("Hunt %s was not changed, because of --dry-run.\n", hunt.ID)
+		default:
+			p.Printf("Hunt %s is now version %d, %s.\n", hunt.ID, hunt.Version, describeState(hunt))
+		}
+		if applied && slices.ContainsFunc(merged.Changes, func(c merge.Change) bool { return c.Field == "answers" }) {
+			p.Printf("Past guesses keep their verdicts until you run \"cairn hunt rejudge %s\".\n", hunt.ID)
+		}
+	})
+}
+
+// describeMergeChange returns a line such as `changed   Sky?: points from "10" to "20"`.
+func describeMergeChange(c merge.Change) string {
+	if c.Kind != merge.Changed {
+		return fmt.Sprintf("%-9s %s", c.Kind, cmp.Or(c.Title, "the clues"))
+	}
+	return fmt.Sprintf("%-9s %s: %s from %q to %q", c.Kind, cmp.Or(c.Title, "the hunt"), c.Field, c.Before, c.After)
+}
