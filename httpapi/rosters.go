@@ -7,12 +7,15 @@ import (
 	"io"
 	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document/importer"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/teams"
 	"cairn/cluster/worker"
 	"cairn/fsm"
+	"cairn/fsm/message"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/roster"
 	"cairn/httpapi/rest"
@@ -20,8 +23,9 @@ import (
 
 // Limits of a list of entrants. The command line reads longer lists by itself.
 const (
-	maxRoster      = 16 << 20 // bytes
-	maxRosterTeams = 50_000
+	maxRoster        = 16 << 20 // bytes
+	maxRosterTeams   = 50_000
+	maxComparedTeams = 10_000 // of the hunt; a note says if it has more
 )
 
 func readRoster(c *call, p rest.ReadRosterParams, in io.Reader) (*rest.TeamImport, error) {
@@ -51,6 +55,7 @@ type rosterRequest struct {
 	Options importer.RosterOptions
 	Now     fsm.Time
 	Zone    string
+	Teams   []rest.NewTeam // that the hunt has
 }
 
 func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) {
@@ -81,7 +86,28 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 	doc := session.Hunt().Document
 	request.Options.Hunt = importer.RosterHuntOf(doc)
 	request.Zone = cmp.Or(p.TimeZone, doc.Zone().String())
-	return request, nil
+	request.Teams, err = registeredTeams(c, session)
+	return request, err
+}
+
+// registeredTeams returns the teams with which a list of entrants is compared.
+func registeredTeams(c *call, session *access.Session) (entries []rest.NewTeam, _ error) {
+	const pageSize = 1000
+	var after fsm.TeamID
+	for len(entries) < maxComparedTeams {
+		page, err := c.game.Teams.List(c.Ctx, session, "", after, pageSize, engine.Strong)
+		if err != nil {
+			return nil, err
+		}
+		for i := range page {
+			entries = append(entries, roster.Entry(new(teams.ShowProfile(session, &page[i]))))
+			after = page[i].ID
+		}
+		if len(page) < pageSize {
+			break
+		}
+	}
+	return entries, nil
 }
 
 var rosterTask = worker.Define("roster", convertRoster)
@@ -100,5 +126,12 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 	if len(r.Teams) > maxRosterTeams {
 		return nil, errLongRoster
 	}
-	return roster.Describe(r), nil
+
+	if len(request.Teams) >= maxComparedTeams {
+		r.Notes = append(r.Notes, importer.Note{Detail: message.New(
+			"the list was compared with only %d of the hunt's teams; cairn team import compares all", maxComparedTeams)})
+	}
+	list := roster.Describe(r)
+	roster.Compare(list, request.Teams)
+	return list, nil
 }

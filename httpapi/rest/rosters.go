@@ -23,7 +23,8 @@ var ReadRoster = declare[ReadRosterParams, *io.SectionReader, TeamImport](Operat
 // ReadRosterParams are the parameters of ReadRoster.
 type ReadRosterParams struct {
 	// The hunt that the teams are for, which the caller must organize. Its divisions and categories are then found by
-	// their ids or titles, and a start without a date is on its first day.
+	// their ids or titles, and a start without a date is on its first day. The rows are compared with its first 10,000
+	// teams.
 	Hunt fsm.HuntID `query:"hunt"`
 	// The meanings of columns, where they differ from those that were detected. The columns are named by their
 	// letters, as in `A=given_name,B=family_name,C=ignore`.
@@ -64,8 +65,21 @@ type TeamImportRow struct {
 	Problem string `json:"problem,omitempty"`
 	// Unsure is a sentence that says what to check. The team can be registered.
 	Unsure string `json:"unsure,omitempty"`
+	// Existing is the team of the parameter hunt that the row is, or may be.
+	Existing *ExistingTeam `json:"existing,omitempty"`
 
 	// These serve the translation by the server.
 	ProblemSpans message.Spans `json:"-" cbor:"problem_spans,omitempty"`
 	UnsureSpans  message.Spans `json:"-" cbor:"unsure_spans,omitempty"`
+}
+
+// ExistingTeam is a registered team that a row of a list of entrants is, or may be.
+type ExistingTeam struct {
+	// Team is the team as it is registered.
+	Team NewTeam `json:"team"`
+	// Certain means that the row is this team, and has its id. Otherwise the row has the same name in another division,
+	// or nearly the same name: ask the organizer, and either update this team or register the row.
+	Certain bool `json:"certain"`
+	// Update is the body of updateTeam that gives the team the values of the row. It is absent if they do not differ.
+	Update *TeamPatch `json:"update,omitempty"`
 }

@@ -35,6 +35,14 @@ func TestRosterBecomesTeams(t *testing.T) {
 			t.Errorf("got %s, want %s", team, want)
 		}
 	}
+
+	s.must(t, &list, "POST", "/v1/team-imports?hunt=race", apitest.Organizer, strings.Replace(pasted, "Reed", "Reid", 1))
+	if same := list.Rows[0].Existing; same == nil || !same.Certain || same.Update != nil {
+		t.Errorf("an unchanged row has %+v", same)
+	}
+	if similar := list.Rows[1].Existing; similar == nil || similar.Certain || *similar.Update.Name != "Ada Reid" {
+		t.Errorf("a corrected name has %+v", similar)
+	}
 }
 
 func TestRosterIsRejected(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 
 	"cairn/cluster/hunt/document/importer"
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/roster"
 	"cairn/httpapi/rest"
 )
 
@@ -23,8 +23,8 @@ const importAttempts = 8
 
 // teamImportFlags are the flags of "team import".
 type teamImportFlags struct {
-	columns, header         string
-	monthFirst, dryRun, yes bool
+	columns, header, changed string
+	monthFirst, dryRun, yes  bool
 }
 
 func teamImport(a *command.App) *cobra.Command {
@@ -51,7 +51,11 @@ and a cell that a spreadsheet would evaluate as a formula gets a leading apostro
 Importing this output yields the same names; -o json prints them unescaped.
 
 The import is safe to repeat: a team from an earlier import keeps its token and has the
-status "exists". A team that was created in another way has the status "conflict".`,
+status "exists". A team that was created in another way has the status "conflict".
+
+If a row has another division, spelling, start or limit than its team, the command asks
+whether to update the team. --changed answers for all rows. So does --yes, if the list has
+most of the hunt's teams; the list of a further class may well have another Anna.`,
 		Example: "  cairn team import lighthouse teams.csv > tokens.tsv\n" +
 			"  cairn team import lighthouse entries.xlsx --columns B=name,E=division --dry-run",
 		Annotations: map[string]string{command.FreeLastArgument: ""},
@@ -65,7 +69,8 @@ status "exists". A team that was created in another way has the status "conflict
 	f.StringVar(&flags.header, "header", "", "`yes` or no: whether the table has a header, if that was detected wrongly")
 	f.BoolVar(&flags.monthFirst, "month-first", false, "read 1/2/2030 as a day in January")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what each row became, but register no team")
-	f.BoolVarP(&flags.yes, "yes", "y", false, "confirm the columns and rows that are unsure")
+	f.BoolVarP(&flags.yes, "yes", "y", false, "confirm the columns and rows that are unsure, and a change of results")
+	f.StringVar(&flags.changed, "changed", "", "`WHAT` rows are that differ from a team: same, which updates it, or new")
 	return cmd
 }
 
@@ -75,6 +80,10 @@ func runTeamImport(
 	columns, err := importer.ParseRosterColumns(flags.columns)
 	if err != nil {
 		return command.Usagef("--columns: %v", err)
+	}
+
+	if !slices.Contains([]string{"", "same", "new"}, flags.changed) {
+		return command.Usagef("--changed must be same or new")
 	}
 
 	file, err := openTeamFile(a, path)
@@ -87,6 +96,14 @@ func runTeamImport(
 	list, err := readForHunt(ctx, c, hunt, file)
 	if err != nil {
 		return err
+	}
+
+	isRevision, err := compareWithTeams(ctx, c, hunt, list, flags)
+	if err != nil {
+		return err
+	}
+	if isRevision && flags.yes && flags.changed == "" {
+		flags.changed = "same"
 	}
 
 	if flags.dryRun {
@@ -104,6 +121,9 @@ func runTeamImport(
 		printTeamList(p, list)
 		_, _ = p.WriteTo(a.Stderr) // the error below matters more
 		return fsm.Errorf(fsm.Invalid, "no team was registered; check the list, then add --yes or --columns")
+	}
+	if err := correctTeams(ctx, a, c, hunt, list.Rows, teams, flags.changed); err != nil {
+		return err
 	}
 	return importTeams(ctx, a, c, hunt, teams)
 }
@@ -203,17 +223,22 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 
 // warnUnchanged reports the values of an import that an existing team does not take.
 func warnUnchanged(progress *term.StatusLine, sent *rest.NewTeam, t *rest.Team) {
-	const help = ` (see "cairn team update --help")`
-	if t.Name != sent.Name {
+	const help = " (--changed same updates it)"
+	update := roster.UpdateOf(new(roster.Entry(t)), sent)
+	if update == nil {
+		return
+	}
+
+	if update.Name != nil {
 		progress.Printf("team %s already exists as %s and keeps that name"+help, sent.ID, term.Printable(t.Name))
 	}
-	if sent.Division != "" && t.Division != sent.Division {
+	if update.Division != nil {
 		progress.Printf("team %s exists and is not moved to division %s"+help, sent.ID, term.Printable(sent.Division))
 	}
-	if set, _ := rules.NewCategorySet(sent.Categories); set != "" && !slices.Equal(set.IDs(), t.Categories) {
+	if update.Categories != nil {
 		progress.Printf("team %s exists and keeps its categories"+help, sent.ID)
 	}
-	if keepsOtherClock(sent, t) {
+	if update.StartsAt != nil || update.TimeLimit != nil {
 		progress.Printf("team %s exists and keeps its start and time limit"+help, sent.ID)
 	}
 }
@@ -234,13 +259,4 @@ func teamRow(sent rest.NewTeam, line rest.TeamLine, n int, link func(code string
 		status = line.Error.Code
 	}
 	return append([]string{string(sent.ID), name, line.Token, status, division}[:n], code, link(code))
-}
-
-// keepsOtherClock reports whether an existing team differs from an imported start or time limit.
-func keepsOtherClock(sent *rest.NewTeam, t *rest.Team) bool {
-	want, _ := time.ParseDuration(sent.TimeLimit)
-	got, _ := time.ParseDuration(t.TimeLimit)
-	otherLimit := want != 0 && want != got
-	otherStart := sent.StartsAt != nil && (t.StartsAt == nil || *t.StartsAt != *sent.StartsAt)
-	return otherLimit || otherStart
 }

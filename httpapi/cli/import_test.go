@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"cairn/httpapi"
+	"cairn/httpapi/internal/apitest"
+)
+
+// importedHunt is the hunt q on a node of its own.
+type importedHunt struct {
+	*testing.T
+	addr string
+}
+
+// newImportedHunt creates the hunt from a sheet. edits are pairs of texts to replace once in its hunt file.
+func newImportedHunt(t *testing.T, sheet string, edits ...string) importedHunt {
+	node := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: apitest.New()}))
+	t.Cleanup(node.Close)
+	h := importedHunt{t, node.URL}
+
+	file := h.run(0, "hunt import "+h.file(sheet), "")
+	for i := 0; i < len(edits); i += 2 {
+		file = strings.Replace(file, edits[i], edits[i+1], 1)
+	}
+	h.run(0, "hunt create -f "+written(t, "q.yaml", file), "")
+	return h
+}
+
+func (h importedHunt) file(sheet string) string { return written(h.T, "q.csv", sheet) }
+
+// run returns the stdout of a command. want is a regular expression for stdout and stderr.
+func (h importedHunt) run(wantCode int, args, want string) string {
+	h.Helper()
+	code, out, errs := runCairn(h.T, h.addr, strings.Fields(args)...)
+	if code != wantCode || !regexp.MustCompile("(?s)"+want).MatchString(out+errs) {
+		h.Fatalf("%s: exit code %d, want %d and %s:\n%s%s", args, code, wantCode, want, out, errs)
+	}
+	return out
+}
+
+// guess sends a guess for the clue whose task begins with a text.
+func (h importedHunt) guess(team, task, answer string) {
+	h.Helper()
+	hunt := h.run(0, "api getHunt -f hunt=q", task)
+	id := regexp.MustCompile(`"id":"([^"]+)","prompt":"` + task).FindStringSubmatch(hunt)[1]
+	h.run(0, "submit q "+id+" "+answer+" --team "+team, "")
+}
+
+func (h importedHunt) wantScore(team, score string) {
+	h.Helper()
+	h.run(0, "api getTeam -f hunt=q -f team="+team, `"score":`+score+`\b`)
+}
+
+const (
+	quizHeader = "question,answer\n"
+	skyRow     = "What color is the sky?,blue\n"
+	snowRow    = "What falls in winter?,snow\n"
+	petRow     = "Which pet purrs?,cat\n"
+)
+
+func TestImportIntoChangesOnlyWhatTheSheetHas(t *testing.T) {
+	const sheet = quizHeader + skyRow + snowRow + petRow
+	h := newImportedHunt(t, sheet, "points: 10", "points: 30", "id: q\n", "id: q\nends_at: 2130-01-01T00:00:00Z\n")
+	h.run(0, "team add q red", "")
+	h.guess("red", "What color", "blue")
+
+	corrected := h.file(strings.Replace(sheet, "sky", "sky today", 1))
+	h.run(0, "hunt import --into q "+corrected, `^changed [^\n]*prompt[^\n]*\nHunt q is now version 2`)
+	h.run(0, "hunt import --into q "+corrected, "changes nothing")
+	h.run(0, "api getHunt -f hunt=q", `"ends_at":"2130-`)
+	h.wantScore("red", "30")
+
+	// Points in the sheet do apply, and need a confirmation.
+	points := h.file("question,answer,points\nWhat color is the sky today?,blue,5\n")
+	h.run(1, "hunt import --into q --missing keep "+points, "30 to 5.*--yes")
+	h.wantScore("red", "30")
+	h.run(0, "hunt import --into q --missing keep --yes "+points, "")
+	h.wantScore("red", "5")
+}
+
+func TestImportIntoKeepsTheChosenOption(t *testing.T) {
+	const start = "id,question,option 1,option 2,option 3,correct\nq2,Capital of Peru?,Lima,Cusco,Ica,1\n"
+	h := newImportedHunt(t, start+"q1,Capital of Norway?,Bergen,Oslo,Bodo,2\n")
+	for team, option := range map[string]string{"red": "b", "blue": "a"} {
+		h.run(0, "team add q "+team, "")
+		h.guess(team, "Capital of Norway", option)
+	}
+
+	for _, row := range []string{
+		"q1,Capital of Norway?,Oslo,Bergen,Bodo,1",     // moved
+		"norway,Capital of Norway?,Bodo,Oslo,Narvik,2", // renamed, and without Bergen
+		"", // deleted
+		"q1,Capital of Norway?,Bodo,Bergen,Oslo,3", // restored
+	} {
+		h.run(0, "hunt import --into q --yes "+h.file(start+row), "is now version")
+		h.run(0, "hunt rejudge q --revoke", "")
+
+		h.run(0, "hunt submissions q", `red[^\n]*Oslo`)
+		h.run(0, "hunt submissions q", `blue[^\n]*Bergen`)
+		h.wantScore("red", "10")
+		h.wantScore("blue", "0")
+	}
+}
+
+func TestRestoredRowPaysOnce(t *testing.T) {
+	for name, apply := range map[string]func(h importedHunt, file string){
+		"into": func(h importedHunt, file string) { h.run(0, "hunt import --into q --yes "+file, "") },
+		"update": func(h importedHunt, file string) {
+			h.run(0, "hunt update -f "+written(h.T, "q.yaml", h.run(0, "hunt import "+file, "")), "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newImportedHunt(t, quizHeader+skyRow+snowRow)
+			h.run(0, "team add q red", "")
+			h.guess("red", "What color", "blue")
+
+			apply(h, h.file(quizHeader+snowRow))
+			apply(h, h.file(quizHeader+skyRow+snowRow+petRow))
+			h.guess("red", "What color", "blue")
+
+			h.wantScore("red", "10")
+		})
+	}
+}
+
+func TestImportIntoUploadsAttachments(t *testing.T) {
+	h := newImportedHunt(t, quizHeader+skyRow)
+	dir := filepath.Dir(h.file("question,answer,files\nWhat color is the sky?,blue,notes.md\n"))
+	if err := os.WriteFile(filepath.Join(dir, "notes.md"), []byte("Look up."), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	h.run(0, "hunt import --into q "+dir, `files from "" to "notes.md".*Uploaded 1 file`)
+	h.run(0, "hunt import --into q "+dir, "changes nothing")
+}
+
+func TestRosterAsksAboutAnotherClass(t *testing.T) {
+	h := newImportedHunt(t, quizHeader+skyRow)
+	list := func(rows string) string { return h.file("Name,Class\n" + rows) }
+	h.run(0, "team import q "+list("Cy Moor,M21\nBo Reed,M21\n"), "")
+	h.guess("m21-cy-moor", "What color", "blue")
+
+	moved := list("Cy Moor,M35\nBo Reed,M21\n")
+	h.run(1, "team import q "+moved, `Has Cy Moor changed division from M21 to M35\?`)
+	h.run(1, "team import --changed same q "+moved, "changes the results")
+	h.run(0, "team import --yes q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
+	h.run(0, "team import q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
+
+	// In the list of a further class, the same name is more likely another person.
+	further := list("Bo Reed,M50\nEd Lake,M50\n")
+	h.run(1, "team import --yes q "+further, "--changed new")
+	h.run(0, "team import --changed new q "+further, `m50-bo-reed\tBo Reed\t\S+\tcreated`)
+}

@@ -1,0 +1,106 @@
+package organizer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document/importer"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/internal/roster"
+	"cairn/httpapi/rest"
+)
+
+// compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether the list has
+// most of the hunt's teams, and so is a new version of the hunt's list, rather than that of a further class.
+func compareWithTeams(
+	ctx context.Context, c *client.Client, hunt fsm.HuntID, list *rest.TeamImport, flags teamImportFlags,
+) (isRevision bool, _ error) {
+	// A list of ids and names cannot register a team twice, and programs import such lists into the largest hunts.
+	isID := func(c rest.ImportColumn) bool { return c.Meaning == importer.ID }
+	if len(list.Columns) <= 2 && slices.ContainsFunc(list.Columns, isID) && flags.changed == "" {
+		return false, nil
+	}
+
+	page, err := command.List(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: hunt}, 0)
+	if err != nil {
+		return false, err
+	}
+	teams := make([]rest.NewTeam, len(page.Teams))
+	for i := range teams {
+		teams[i] = roster.Entry(&page.Teams[i])
+	}
+	roster.Compare(list, teams)
+
+	found := 0
+	for _, row := range list.Rows {
+		if row.Existing != nil {
+			found++
+		}
+	}
+	return 2*found > len(teams), nil
+}
+
+// questionAbout returns what the organizer must say about a row's existing team, or "".
+func questionAbout(row rest.TeamImportRow) string {
+	existing := row.Existing
+	switch {
+	case existing == nil, existing.Certain && existing.Update == nil:
+		return ""
+	case existing.Certain:
+		return fmt.Sprintf("Change %s to %s?", describeEntry(existing.Team), describeEntry(row.Team))
+	case existing.Team.Name == row.Team.Name && existing.Team.Division != "" && row.Team.Division != "":
+		return fmt.Sprintf("Has %s changed division from %s to %s?",
+			row.Team.Name, existing.Team.Division, row.Team.Division)
+	}
+	return fmt.Sprintf("Is %s the same team as %s?", describeEntry(row.Team), describeEntry(existing.Team))
+}
+
+// describeEntry returns a text such as "Cy Moor (M21, 90m)".
+func describeEntry(t rest.NewTeam) string {
+	details := slices.Concat([]string{t.Division}, t.Categories, []string{t.TimeLimit})
+	if t.StartsAt != nil {
+		details = append(details, term.Time(t.StartsAt))
+	}
+	details = slices.DeleteFunc(details, func(s string) bool { return s == "" })
+	return strings.TrimSuffix(t.Name+" ("+strings.Join(details, ", ")+")", " ()")
+}
+
+// correctTeams asks about the rows that differ from their existing teams, and updates those teams. teams has the team
+// of each row, and gets the existing IDs. changed is same or new to answer all questions.
+func correctTeams(
+	ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID,
+	rows []rest.TeamImportRow, teams []rest.NewTeam, changed string,
+) error {
+	var corrected []rest.TeamImportRow
+	open := false
+	for i, row := range rows {
+		switch question := questionAbout(row); {
+		case question == "", changed == "new":
+		case changed == "same", a.Ask(question):
+			teams[i].ID = row.Existing.Team.ID
+			corrected = append(corrected, row)
+		case !a.Interactive && !row.Existing.Certain: // a certain team stays as it is, and the import says so
+			fmt.Fprintf(a.Stderr, "line %d: %s\n", row.Line, term.Printable(question))
+			open = true
+		}
+	}
+	if open {
+		return fsm.Errorf(fsm.Conflict, "no team was registered; repeat the command with --changed same to update "+
+			"these teams, with --changed new to add further teams, or in a terminal to decide for each row")
+	}
+
+	for _, row := range corrected {
+		if team, update := row.Existing.Team, row.Existing.Update; update != nil {
+			if _, err := client.Call(ctx, c, rest.UpdateTeam, rest.TeamPath{Hunt: hunt, Team: team.ID}, *update); err != nil {
+				return fmt.Errorf("team %s: %w", team.ID, err)
+			}
+			fmt.Fprintln(a.Stderr, term.Printable("Changed "+describeEntry(team)+" to "+describeEntry(row.Team)+"."))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,191 @@
+package roster
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/importer"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// Entry returns what a list of entrants can say about a team.
+func Entry(t *rest.Team) rest.NewTeam {
+	return rest.NewTeam{
+		ID:         t.ID,
+		Name:       t.Name,
+		Division:   t.Division,
+		Categories: t.Categories,
+		StartsAt:   t.StartsAt,
+		TimeLimit:  t.TimeLimit,
+	}
+}
+
+// Compare sets Existing in the rows of a list that are, or may be, teams of the hunt.
+//
+// Unless a list has ids, a row's id derives from its name and its division. A runner whose class or spelling is
+// corrected thus gets another id, and would be registered twice. But two classes may each have an Anna, so only the
+// organizer can decide. A team that another row accounts for is never suggested.
+func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
+	idColumn := slices.IndexFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Meaning == importer.ID })
+	hasOwnID := func(row *rest.TeamImportRow) bool { return idColumn >= 0 && row.Cells[idColumn] != "" }
+
+	paired := map[fsm.TeamID]bool{}
+	pair := func(certain, withOwnID bool, keys func(*rest.NewTeam) []string) {
+		isOpen := func(row rest.TeamImportRow) bool {
+			return row.Existing == nil && row.Problem == "" && hasOwnID(&row) == withOwnID
+		}
+		if len(paired) == len(teams) || !slices.ContainsFunc(list.Rows, isOpen) {
+			return
+		}
+		index := indexTeams(teams, paired, keys)
+		for i := range list.Rows {
+			row := &list.Rows[i]
+			if !isOpen(*row) {
+				continue
+			}
+			if team := index.take(keys(&row.Team), paired); team != nil {
+				row.Existing = &rest.ExistingTeam{Team: *team, Certain: certain, Update: UpdateOf(team, &row.Team)}
+			}
+		}
+	}
+
+	// The name and the division come before a derived id, which a team keeps when it moves to another division.
+	byID := func(t *rest.NewTeam) []string { return []string{string(t.ID)} }
+	pair(true, true, byID)
+	pair(true, false, func(t *rest.NewTeam) []string { return []string{string(t.ID) + "\n" + t.Division + "\n" + t.Name} })
+	pair(true, false, func(t *rest.NewTeam) []string { return []string{t.Division + "\n" + t.Name} })
+	pair(true, false, byID)
+	pair(false, false, func(t *rest.NewTeam) []string { return []string{strings.Join(wordsOf(t.Name), " ")} })
+	pair(false, false, nearSpellings)
+
+	assignIDs(list, teams)
+}
+
+// assignIDs gives a row the id of the team that it certainly is, and any other row an id that no team has.
+func assignIDs(list *rest.TeamImport, teams []rest.NewTeam) {
+	registered, listed := map[fsm.TeamID]bool{}, map[fsm.TeamID]bool{}
+	for i := range teams {
+		registered[teams[i].ID] = true
+	}
+	for i := range list.Rows {
+		listed[list.Rows[i].Team.ID] = true
+	}
+
+	for i := range list.Rows {
+		row := &list.Rows[i]
+		if row.Existing != nil && row.Existing.Certain {
+			row.Team.ID = row.Existing.Team.ID
+			continue
+		}
+		derived := row.Team.ID
+		for n := 2; registered[row.Team.ID] || (row.Team.ID != derived && listed[row.Team.ID]); n++ {
+			row.Team.ID = derived + fsm.TeamID("."+strconv.Itoa(n))
+		}
+	}
+}
+
+// teamIndex has the teams with each key.
+type teamIndex map[string][]*rest.NewTeam
+
+func indexTeams(teams []rest.NewTeam, paired map[fsm.TeamID]bool, keys func(*rest.NewTeam) []string) teamIndex {
+	index := teamIndex{}
+	for i := range teams {
+		if team := &teams[i]; !paired[team.ID] {
+			for _, key := range keys(team) {
+				index[key] = append(index[key], team)
+			}
+		}
+	}
+	return index
+}
+
+// take marks the first unpaired team with any of the keys as paired, and returns it. It returns nil if there is none.
+func (index teamIndex) take(keys []string, paired map[fsm.TeamID]bool) *rest.NewTeam {
+	for _, key := range keys {
+		for len(index[key]) > 0 {
+			team := index[key][0]
+			index[key] = index[key][1:]
+			if !paired[team.ID] {
+				paired[team.ID] = true
+				return team
+			}
+		}
+	}
+	return nil
+}
+
+// wordsOf returns the sorted words of a name without case and accents, so that "Moor, Cy" equals "Cy Moor".
+func wordsOf(name string) []string {
+	words := strings.Fields(name)
+	for i, word := range words {
+		words[i] = cmp.Or(answer.Alnum.Apply(word), word)
+	}
+	slices.Sort(words)
+	return words
+}
+
+const (
+	// minMisspelled is the length of a word from which another letter is a typo. "Team A" and "Team B" are two teams.
+	minMisspelled = 4
+	// maxMisspelled bounds the keys of a name. A longer name, in bytes, is not searched for typos.
+	maxMisspelled = 40
+)
+
+// nearSpellings returns a team's division with its name, and with each way to omit one letter from that. Two names
+// share a key if they differ by one wrong, missing or swapped letter. A single word does not count: Lena is not Lina.
+func nearSpellings(t *rest.NewTeam) (keys []string) {
+	words := strings.Fields(strings.ToLower(t.Name))
+	if len(words) < 2 || len(t.Name) > maxMisspelled {
+		return nil
+	}
+	add := func() { keys = append(keys, t.Division+"\n"+strings.Join(words, " ")) }
+
+	add()
+	for i, word := range words {
+		letters := []rune(word)
+		if len(letters) < minMisspelled || strings.ContainsFunc(word, unicode.IsDigit) {
+			continue
+		}
+		for j := range letters {
+			words[i] = string(letters[:j]) + string(letters[j+1:])
+			add()
+		}
+		words[i] = word
+	}
+	return keys
+}
+
+// UpdateOf returns what a row would change in a team, or nil. An empty cell changes nothing.
+func UpdateOf(team, row *rest.NewTeam) *rest.TeamPatch {
+	var patch rest.TeamPatch
+	if row.Name != "" && row.Name != team.Name {
+		patch.Name = &row.Name
+	}
+	if row.Division != "" && row.Division != team.Division {
+		patch.Division = &row.Division
+	}
+
+	sorted := func(ids []string) []string { return slices.Compact(slices.Sorted(slices.Values(ids))) }
+	if len(row.Categories) > 0 && !slices.Equal(sorted(row.Categories), sorted(team.Categories)) {
+		patch.Categories = &row.Categories
+	}
+
+	if row.StartsAt != nil && (team.StartsAt == nil || *team.StartsAt != *row.StartsAt) {
+		patch.StartsAt = new(row.StartsAt.Std().UTC().Format(time.RFC3339Nano))
+	}
+	listed, _ := time.ParseDuration(row.TimeLimit) // an absent limit is 0
+	if own, _ := time.ParseDuration(team.TimeLimit); listed != 0 && listed != own {
+		patch.TimeLimit = &row.TimeLimit
+	}
+
+	if patch == (rest.TeamPatch{}) {
+		return nil
+	}
+	return &patch
+}
