@@ -198,3 +198,47 @@ test('an organizer plays a draft in a frame, at a pretended place and time', asy
   expect(await countSolves()).toBe(0);
   expect(await cluster.api('GET', '/hunts/park')).toMatchObject({ state: 'draft' });
 });
+
+test('a corrected sheet changes only what it has, in a hunt with play', async ({ cluster, organizer }) => {
+  const clues = [
+    { id: 'sky', prompt: 'What color is the sky?', points: 30, answers: ['blue', 'azure'] },
+    { id: 'snow', prompt: 'What falls in winter?', points: 10, answers: ['snow'] },
+    { id: 'pet', prompt: 'Which pet purrs?', points: 10, answers: ['cat'] },
+    { id: 'moon', prompt: 'Who was first on the moon?', points: 10, answers: ['Armstrong'] },
+  ];
+  const sheet = `question,answer,points
+What color is the sky today?,blue,
+What falls in winter?,snow,20
+Name the animal that chases mice.,cat,
+How many legs has a spider?,8,`;
+  await cluster.api('POST', '/hunts', { id: 'pub', title: 'Pub quiz', ends_at: '2130-01-01T00:00:00Z', clues });
+  await cluster.addTeam('pub', { id: 'red', name: 'Red Foxes' });
+  for (const { id, answers } of clues) await cluster.cli('submit', 'pub', id, answers[0]!, '--team', 'red');
+
+  const device = await organizer('/h/pub/build', { viewport: { width: 390, height: 844 } });
+  const { page } = device;
+  await button(page, 'More actions').click();
+  await page.getByRole('menuitem', { name: 'Import' }).click();
+  await upload(button(page, 'Choose a file'), 'quiz.csv', 'text/csv', sheet);
+  await page.getByRole('radio', { name: 'Same clue' }).check();
+  await expect(button(page, 'Import and save')).toBeDisabled();
+  await device.audit('import-phone');
+
+  await page.setViewportSize({ width: 1280, height: 1400 });
+  await page.getByRole('radiogroup', { name: 'moon' }).getByRole('radio', { name: 'Remove' }).check();
+  await expect(page.getByRole('listitem').filter({ hasText: 'Removed' })).toContainText('moon');
+  await device.audit('import-desktop');
+  await button(page, 'Import and save').click();
+
+  // The 20 points change a result.
+  await page.getByRole('dialog').filter({ hasText: 'Red Foxes' }).getByRole('button').last().click();
+  await expect(button(page, 'Saved')).toBeVisible();
+  expect(await storedClues(cluster, 'pub')).toMatchObject([
+    { ...clues[0], prompt: 'What color is the sky today?' },
+    { id: 'snow', points: 20 },
+    { id: 'pet', prompt: 'Name the animal that chases mice.' },
+    { answers: ['8'], points: 10 },
+  ]);
+  expect(await cluster.api('GET', '/hunts/pub')).toMatchObject({ ends_at: expect.stringContaining('2130') });
+  expect(await cluster.api('GET', '/hunts/pub/teams/red')).toMatchObject({ score: 70 });
+});

@@ -1,6 +1,7 @@
 import {
   Check,
   CircleAlert,
+  FileUp,
   Footprints,
   Gamepad2,
   IdCard,
@@ -37,6 +38,7 @@ import { ConflictsDialog, ProblemsDialog } from './dialogs';
 import { Editor, isDirty, type SaveResult } from './editor';
 import { pathOf } from './findings';
 import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
+import { ImportDialog } from './ImportDialog';
 import { affectsVerdicts, idOf, subjectOf } from './items';
 import { settingName } from './names';
 import { RehearsalDialog, useRehearsal } from './Rehearsal';
@@ -100,6 +102,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[], keptUnlocks: false });
   const [resetting, setResetting] = useState(false);
   const [rejudging, setRejudging] = useState(false);
+  const [importing, setImporting] = useState(false);
   const { query } = useRoute();
   const [ready, setReady] = useState(query.has('ready'));
   const [moved, setMoved] = useState<Move>();
@@ -137,6 +140,10 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   function play() {
     navigation.show('play');
     if (dirty) void save();
+  }
+  function startImport() {
+    if (dirty) toast(editorText.reimport.unsaved, { tone: 'bad' });
+    else setImporting(true);
   }
   function print() {
     if (dirty) toast(editorText.save.beforePrinting, { tone: 'bad' });
@@ -178,6 +185,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         items={[
           state.redo.length > 0 &&
             unparsed === undefined && { label: editorText.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          { label: editorText.reimport.open, icon: FileUp, onSelect: startImport },
           hasSheets && { label: editorText.save.print, icon: Printer, onSelect: print },
           dirty && {
             label: editorText.save.discard,
@@ -262,6 +270,14 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           offline={state.offline}
           onSelect={showSetting}
           onClose={() => setRehearsing(false)}
+        />
+      )}
+      {importing && (
+        <ImportDialog
+          hunt={hunt}
+          version={state.base.etag}
+          onImport={(merged) => (editor.edit(() => merged), void save())}
+          onClose={() => setImporting(false)}
         />
       )}
       {conflict && (

@@ -11,10 +11,19 @@ import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
 import { Progress } from '../../ui/Progress';
-import { defaultZone, errorMessage, refresh, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
+import { api, defaultZone, errorMessage, refresh, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
 import { useReading } from '../data/reading';
 import { Checkbox, FormDialog, TextArea, toast } from '../ui';
-import { Columns, columnsParameter, Notes, ReadingError, type ChosenColumns } from '../ui/imports';
+import {
+  Columns,
+  columnsParameter,
+  Difference,
+  Notes,
+  Questions,
+  ReadingError,
+  type Answers,
+  type ChosenColumns,
+} from '../ui/imports';
 import { rememberPasted } from './order';
 import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';
 
@@ -35,6 +44,15 @@ interface Choices {
 }
 
 const NO_CHOICES: Choices = { columns: {} };
+
+/** A registered team stays as it is by default, because staff may have moved its start since the list was written. */
+const NO_ANSWERS: Answers = { update: 'no' };
+
+/** Returns what the organizer is asked about a row: whether it is a registered team, or whether to update that team. */
+function questionOf({ existing }: Row) {
+  if (!existing) return undefined;
+  return existing.certain ? existing.update && 'update' : 'same';
+}
 
 /** Reports whether the browser's locale writes the month before the day. */
 function isMonthFirst(): boolean {
@@ -78,6 +96,7 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const [list, setList] = useState<string | File>('');
   const [choices, setChoices] = useState(NO_CHOICES);
+  const [answers, setAnswers] = useState(NO_ANSWERS);
   const [sent, setSent] = useState<number>();
   /** The errors of the teams that the server did not add, by line. */
   const [rejected, setRejected] = useState(new Map<number, string>());
@@ -91,19 +110,29 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
   const warnings = new Set(rows.flatMap((row) => warningOf(row) ?? []));
   const invalid = rows.filter(({ problem }) => problem).length;
 
+  const answerTo = (row: Row) => questionOf(row) && (answers[row.line] ?? answers[questionOf(row)!]);
+  const isUndecided = rows.some((row) => questionOf(row) && !answerTo(row));
+  const corrected = rows.filter((row) => answerTo(row) === 'yes' && row.existing!.update);
+  const isNew = (row: Row) => !row.existing?.certain && answerTo(row) !== 'yes';
+  const added = rows.filter(isNew);
+
   async function submit() {
     const errors = new Map<number, string>();
     let created = 0;
     rememberPasted(
       hunt.id,
-      rows.map(({ team }) => team.id!),
+      rows.map((row) => (isNew(row) ? row : row.existing!).team.id!),
     );
 
     try {
-      for (let from = 0; from < rows.length; from += CHUNK) {
+      for (const { existing } of corrected) {
+        const params = { path: { hunt: hunt.id, team: existing!.team.id! } };
+        await api.PATCH('/v1/hunts/{hunt}/teams/{team}', { params, body: existing!.update! });
+      }
+      for (let from = 0; from < added.length; from += CHUNK) {
         setSent(from);
-        const results = await send(hunt.id, rows.slice(from, from + CHUNK), closed.signal);
-        results.forEach(({ error }, i) => error && errors.set(rows[from + i]!.line, errorMessage(error)));
+        const results = await send(hunt.id, added.slice(from, from + CHUNK), closed.signal);
+        results.forEach(({ error }, i) => error && errors.set(added[from + i]!.line, errorMessage(error)));
         created += results.filter(({ status }) => status === 'created').length;
       }
     } finally {
@@ -113,7 +142,8 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     }
 
     if (errors.size > 0) throw new UserError(words.partly({ added: rows.length - errors.size, failed: errors.size }));
-    toast(words.done({ created, existing: rows.length - created }));
+    const existing = rows.length - created;
+    toast(corrected.length > 0 ? words.corrected({ created, n: corrected.length }) : words.done({ created, existing }));
   }
 
   /** The choices outlast the correction of a line, but not a change to a list with another first line. */
@@ -122,6 +152,7 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     const isSameList = typeof list === 'string' && typeof next === 'string' && firstLine(list) === firstLine(next);
     if (!isSameList) setChoices(NO_CHOICES);
     setList(next);
+    setAnswers(NO_ANSWERS);
     setRejected(new Map());
   }
 
@@ -129,8 +160,8 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     <FormDialog
       wide
       title={words.title}
-      action={words.action({ n: rows.length })}
-      disabled={!reading.current || rows.length === 0 || invalid > 0}
+      action={corrected.length > 0 ? words.apply : words.action({ n: added.length })}
+      disabled={!reading.current || rows.length === 0 || invalid > 0 || isUndecided}
       onSubmit={submit}
       onClose={onClose}
     >
@@ -150,16 +181,26 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
           />
         </Columns>
       )}
+      {(['same', 'update'] as const).map((kind) => (
+        <Questions
+          key={kind}
+          kind={kind}
+          texts={words.questions[kind]}
+          items={rows.filter((row) => questionOf(row) === kind).map((row) => asItem(hunt, row))}
+          answers={answers}
+          onChange={setAnswers}
+        />
+      ))}
       {rows.length > 0 && <Preview {...{ rows, rejected, warningOf }} />}
       <Notes notes={roster?.notes ?? []} />
       {warnings.size > 0 && (
         <Callout tone="warn">{[...warnings].map((warning) => text.startProblems[warning].help).join(' ')}</Callout>
       )}
       {invalid > 0 && <Callout tone="warn">{words.invalid({ n: invalid })}</Callout>}
-      {sent !== undefined && rows.length > CHUNK && (
+      {sent !== undefined && added.length > CHUNK && (
         <div className="stack tight" role="status">
-          <Progress value={sent} max={rows.length} />
-          <span className="muted small">{words.progress({ sent, total: rows.length })}</span>
+          <Progress value={sent} max={added.length} />
+          <span className="muted small">{words.progress({ sent, total: added.length })}</span>
         </div>
       )}
     </FormDialog>
@@ -236,6 +277,13 @@ function describe(hunt: Hunt, team: Row['team'], field: (typeof DETAILS)[number]
 
   const start = timeOf(team.starts_at);
   return (start % MINUTE ? format.exactTime : format.time)(start, WITH_DATE);
+}
+
+/** Shows a row beside the registered team that it is, or may be. */
+function asItem(hunt: Hunt, { line, team, existing }: Row) {
+  const summary = (of: Row['team']) =>
+    [of.name, ...DETAILS.flatMap((field) => describe(hunt, of, field) || [])].join(' · ');
+  return { id: String(line), subject: <Difference before={summary(existing!.team)} after={summary(team)} /> };
 }
 
 interface PreviewProps {

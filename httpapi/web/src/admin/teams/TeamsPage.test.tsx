@@ -109,6 +109,28 @@ test('a file shows what each row became, and its columns can be changed', async 
   ]);
 });
 
+test.each([
+  ['Same team', 'Apply the list', 1],
+  ['Another team', 'Add 1 team', 2],
+])('a runner in another class needs an answer: %s', async (answer, action, count) => {
+  const registered = { id: 'm21-cy-moor', name: 'Cy Moor', division: 'M21' };
+  register(team('Cy Moor', registered));
+  const existing = { team: registered, certain: false, update: { division: 'M35' } };
+  const read = [{ ...rowOf(1, 'Cy Moor', 'M35'), existing }];
+  server.on('POST /v1/team-imports', { format: 'csv', header: false, columns: [], rows: read, notes: [] });
+  server.on('PATCH /v1/hunts/{hunt}/teams/{team}', ({ text }) =>
+    Object.assign(teams.get(registered.id)!, JSON.parse(text) as object),
+  );
+  await openConsole('h/old-town/teams');
+
+  await pasteList('Cy Moor,M35');
+  expect(button('Add 1 team')).toBeDisabled();
+  await user.click(screen.getByRole('radio', { name: answer }));
+  await press(action);
+
+  expect([...teams.values()].map(({ division }) => division)).toEqual(['M21', 'M35'].slice(-count));
+});
+
 test('the teams of an earlier text are not added if the present one could not be read', async () => {
   await openConsole('h/old-town/teams');
   await pasteList('Owls');
