@@ -162,6 +162,11 @@ func (d *detector) findPrompt() {
 	case len(asking) > 0:
 		d.set(asking[:1], Prompt)
 	case d.has(Title):
+	case d.forMerge && d.has(ID):
+		// The hunt has its tasks, so a sheet may have only ids and hints. Beside answers, those may still be riddles.
+		if d.has(Answer, someAnswer) {
+			d.guess(firstOf(d.with(Hint)), Prompt)
+		}
 	case d.has(Hint):
 		d.set(d.with(Hint)[:1], Prompt)
 	default:

@@ -369,6 +369,7 @@ func (c *course) size() string {
 // addVisit adds a clue that is solved at any of a visit's controls.
 func (b iofReader) addVisit(c *clue, v visit) {
 	c.defaulted("title", "tags")
+	c.origin.Columns = []string{"unlock"}
 	for _, ctrl := range v.controls {
 		if ctrl.station == "" {
 			b.addStation(ctrl, v.kind)

@@ -150,6 +150,7 @@ func (b *builder) layOut(t *table, v vocabulary, hasHeader string) (*detector, e
 
 	d := newDetector(v, names, rows)
 	d.hasHeader = slices.ContainsFunc(names, isFilled)
+	d.forMerge = b.options.ForMerge
 	for i := range d.columns {
 		c := &d.columns[i]
 		c.Letter = columnLetter(i)
@@ -254,6 +255,7 @@ type detector struct {
 	hasHeader bool
 	rows      []row // below the header
 	sample    []row // of rows
+	forMerge  bool  // see Options.ForMerge
 }
 
 // newDetector gives each column the meaning of its name.

@@ -60,7 +60,9 @@ func (m *merger) mergeAnswers(clue, row object) {
 		case merged[family]:
 		case at >= 0:
 			members, further := m.mergeFamily(inFamily(own, family), inFamily(imported, family))
-			own = slices.Insert(slices.DeleteFunc(own, isMember), at, members...)
+			if encode(members) != encode(inFamily(own, family)) { // which otherwise keep their positions
+				own = slices.Insert(slices.DeleteFunc(own, isMember), at, members...)
+			}
 			extra = append(extra, further...)
 		case family == "code" && a["value"] != nil:
 			own = append(own, inFamily(imported, family)...)

@@ -34,13 +34,18 @@ func (m *merger) mergeClues(ctx context.Context, source Source) error {
 		stated := statedFields(row, origin)
 		if clue == nil {
 			clue = m.newClue(row, stated, models.of(row), origin.Columns)
-			restore(clue, deleted[idOf(row)])
+			m.restore(clue, deleted[idOf(row)])
 			added = append(added, clue)
 		} else {
 			m.offerToClear(clue, stated, origin)
 		}
 		m.mergeClue(clue, stated, origin)
 		merged = append(merged, clue)
+
+		// When a race gets a second course, its finish leaves the round of the first, so that all runners have it.
+		if row["id"] == m.source["finish_clue"] && row["round"] == nil {
+			delete(clue, "round")
+		}
 	}
 
 	all := arrange(own, merged)

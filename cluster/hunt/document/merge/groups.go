@@ -30,7 +30,16 @@ func (m *merger) mergeRounds(origins []Origin) {
 	imported := slices.DeleteFunc(objects(m.source["rounds"]), func(round object) bool { return !stated[idOf(round)] })
 
 	hasSameClues := func(own, round object) bool { return slices.Equal(movedTo[idOf(own)], []string{idOf(round)}) }
-	m.mergeList("round", imported, hasSameClues, "description")
+	paired := m.mergeList("round", imported, hasSameClues, "description")
+
+	// Only a race says whether a round has an order: a course may have become a score course, or the reverse.
+	for _, round := range imported {
+		own := paired[idOf(round)]
+		if m.source["finish_clue"] != nil && (own["order"] == nil) != (round["order"] == nil) {
+			put(own, "order", round["order"])
+			put(own, "open", round["open"])
+		}
+	}
 }
 
 // roundAsTag replaces the round of a row by a tag, if the hunt has tags for rounds.
@@ -78,30 +87,32 @@ func (m *merger) mergeDivisions() {
 }
 
 // mergeList merges items into the hunt's list of a kind, such as "round", and corrects the source's references to them.
-// An item is found by its id, by its title, or else by isRenamed. It then takes only the given fields.
-func (m *merger) mergeList(kind string, imported []object, isRenamed func(own, item object) bool, fields ...string) {
+// An item is found by its id, by its title, or else by isRenamed. It then takes only the given fields. The result has
+// the items that were found, by their ids in the source.
+func (m *merger) mergeList(
+	kind string, imported []object, isRenamed func(own, item object) bool, fields ...string,
+) map[string]object {
 	all := objects(m.hunt[kind+"s"])
 	unpaired := slices.Clone(all)
-	ids := map[string]string{} // the hunt's id for the source's id
+	paired := map[string]object{}
 	for _, isSame := range []func(own, item object) bool{
 		func(own, item object) bool { return own["id"] == item["id"] },
 		func(own, item object) bool { return item["title"] == m.original(own["title"]) },
 		isRenamed,
 	} {
 		for _, item := range imported {
-			if ids[idOf(item)] != "" {
+			if paired[idOf(item)] != nil {
 				continue
 			}
 			if i := slices.IndexFunc(unpaired, func(own object) bool { return isSame(own, item) }); i >= 0 {
-				ids[idOf(item)] = idOf(unpaired[i])
+				paired[idOf(item)] = unpaired[i]
 				unpaired = slices.Delete(unpaired, i, i+1)
 			}
 		}
 	}
 
-	existing := byID(listOf(all))
 	for _, item := range imported {
-		own := existing[ids[idOf(item)]]
+		own := paired[idOf(item)]
 		if own == nil {
 			all = append(all, item)
 			continue
@@ -116,7 +127,8 @@ func (m *merger) mergeList(kind string, imported []object, isRenamed func(own, i
 	}
 
 	put(m.hunt, kind+"s", listOf(all))
-	replaceReferences(m.source, kind, func(id string) string { return cmp.Or(ids[id], id) })
+	replaceReferences(m.source, kind, func(id string) string { return cmp.Or(idOf(paired[id]), id) })
+	return paired
 }
 
 // removeEmptiedRounds removes the rounds that have lost their last clue, unless a condition or a division names them.

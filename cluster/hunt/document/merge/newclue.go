@@ -103,7 +103,7 @@ func (m *merger) newClue(row, stated, model object, columns []string) object {
 
 // restore gives a clue that returns what it was worth and what it cost, so that its return changes no result. deleted
 // is a document.DeletedClue, or nil.
-func restore(clue, deleted object) {
+func (m *merger) restore(clue, deleted object) {
 	if deleted == nil {
 		return
 	}
@@ -111,6 +111,10 @@ func restore(clue, deleted object) {
 		"title", "points", "time_decay", "scoring", "first_solves", "tie_break", "key_cost", "gives_keys", "closes_at",
 	} {
 		put(clue, field, deleted[field])
+	}
+
+	if encode(deleted["skip"]) != encode(m.hunt["skip"]) { // otherwise the clue inherited it
+		put(clue, "skip", deleted["skip"])
 	}
 
 	prices := byID(deleted["hints"])
@@ -124,7 +128,9 @@ func restore(clue, deleted object) {
 		clue["attempts"] = object{}
 	}
 	for _, field := range []string{"cost", "penalty", "only_if_solved"} {
-		put(clue, "attempts."+field, deleted["wrong_"+field])
+		if price := deleted["wrong_"+field]; price != get(m.hunt, "attempts."+field) {
+			put(clue, "attempts."+field, price)
+		}
 	}
 }
 
