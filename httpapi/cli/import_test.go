@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cairn/httpapi"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/apitest"
 )
 
@@ -78,7 +79,7 @@ func TestImportIntoChangesOnlyWhatTheSheetHas(t *testing.T) {
 
 	// Points in the sheet do apply, and need a confirmation.
 	points := h.file("question,answer,points\nWhat color is the sky today?,blue,5\n")
-	h.run(1, "hunt import --into q --missing keep "+points, "30 to 5.*--yes")
+	h.run(command.ExitRejected, "hunt import --into q --missing keep "+points, "30 to 5.*--yes")
 	h.wantScore("red", "30")
 	h.run(0, "hunt import --into q --missing keep --yes "+points, "")
 	h.wantScore("red", "5")
@@ -147,13 +148,13 @@ func TestRosterAsksAboutAnotherClass(t *testing.T) {
 	h.guess("m21-cy-moor", "What color", "blue")
 
 	moved := list("Cy Moor,M35\nBo Reed,M21\n")
-	h.run(1, "team import q "+moved, `Has Cy Moor changed division from M21 to M35\?`)
-	h.run(1, "team import --changed same q "+moved, "changes the results")
+	h.run(command.ExitRejected, "team import q "+moved, `Has Cy Moor changed division from M21 to M35\?`)
+	h.run(command.ExitRejected, "team import --changed same q "+moved, "changes the results")
 	h.run(0, "team import --yes q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
 	h.run(0, "team import q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
 
 	// In the list of a further class, the same name is more likely another person.
 	further := list("Bo Reed,M50\nEd Lake,M50\n")
-	h.run(1, "team import --yes q "+further, "--changed new")
+	h.run(command.ExitRejected, "team import --yes q "+further, "--changed new")
 	h.run(0, "team import --changed new q "+further, `m50-bo-reed\tBo Reed\t\S+\tcreated`)
 }
