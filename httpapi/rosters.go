@@ -129,7 +129,9 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 
 	if len(request.Teams) >= maxComparedTeams {
 		r.Notes = append(r.Notes, importer.Note{Detail: message.New(
-			"the list was compared with only %d of the hunt's teams; cairn team import compares all", maxComparedTeams)})
+			"the list was compared with only %d of the hunt's teams; cairn team import compares all",
+			maxComparedTeams,
+		)})
 	}
 	list := roster.Describe(r)
 	roster.Compare(list, request.Teams)

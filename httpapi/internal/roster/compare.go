@@ -36,35 +36,46 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 	hasOwnID := func(row *rest.TeamImportRow) bool { return idColumn >= 0 && row.Cells[idColumn] != "" }
 
 	paired := map[fsm.TeamID]bool{}
-	pair := func(certain, withOwnID bool, keys func(*rest.NewTeam) []string) {
+	pair := func(m match) {
 		isOpen := func(row rest.TeamImportRow) bool {
-			return row.Existing == nil && row.Problem == "" && hasOwnID(&row) == withOwnID
+			return row.Existing == nil && row.Problem == "" && hasOwnID(&row) == m.ownID
 		}
 		if len(paired) == len(teams) || !slices.ContainsFunc(list.Rows, isOpen) {
 			return
 		}
-		index := indexTeams(teams, paired, keys)
+		index := indexTeams(teams, paired, m.keys)
 		for i := range list.Rows {
 			row := &list.Rows[i]
 			if !isOpen(*row) {
 				continue
 			}
-			if team := index.take(keys(&row.Team), paired); team != nil {
-				row.Existing = &rest.ExistingTeam{Team: *team, Certain: certain, Update: UpdateOf(team, &row.Team)}
+			if team := index.take(m.keys(&row.Team), paired); team != nil {
+				row.Existing = &rest.ExistingTeam{Team: *team, Certain: m.certain, Update: UpdateOf(team, &row.Team)}
 			}
 		}
 	}
 
-	// The name and the division come before a derived id, which a team keeps when it moves to another division.
 	byID := func(t *rest.NewTeam) []string { return []string{string(t.ID)} }
-	pair(true, true, byID)
-	pair(true, false, func(t *rest.NewTeam) []string { return []string{string(t.ID) + "\n" + t.Division + "\n" + t.Name} })
-	pair(true, false, func(t *rest.NewTeam) []string { return []string{t.Division + "\n" + t.Name} })
-	pair(true, false, byID)
-	pair(false, false, func(t *rest.NewTeam) []string { return []string{strings.Join(wordsOf(t.Name), " ")} })
-	pair(false, false, nearSpellings)
+	byEntry := func(t *rest.NewTeam) []string { return []string{t.Division + "\n" + t.Name} }
+	byBoth := func(t *rest.NewTeam) []string { return []string{string(t.ID) + "\n" + t.Division + "\n" + t.Name} }
+	byWords := func(t *rest.NewTeam) []string { return []string{strings.Join(wordsOf(t.Name), " ")} }
+
+	// The name and the division come before a derived id, which a team keeps when it moves to another division.
+	pair(match{keys: byID, certain: true, ownID: true})
+	pair(match{keys: byBoth, certain: true})
+	pair(match{keys: byEntry, certain: true})
+	pair(match{keys: byID, certain: true})
+	pair(match{keys: byWords})
+	pair(match{keys: nearSpellings})
 
 	assignIDs(list, teams)
+}
+
+// match is a way to find the team of a row.
+type match struct {
+	keys    func(*rest.NewTeam) []string // of which the row and the team must share any
+	certain bool                         // see rest.ExistingTeam
+	ownID   bool                         // it applies to the rows that have an id in the list, and otherwise to the other rows
 }
 
 // assignIDs gives a row the id of the team that it certainly is, and any other row an id that no team has.

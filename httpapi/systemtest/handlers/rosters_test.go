@@ -36,7 +36,8 @@ func TestRosterBecomesTeams(t *testing.T) {
 		}
 	}
 
-	s.must(t, &list, "POST", "/v1/team-imports?hunt=race", apitest.Organizer, strings.Replace(pasted, "Reed", "Reid", 1))
+	corrected := strings.Replace(pasted, "Reed", "Reid", 1)
+	s.must(t, &list, "POST", "/v1/team-imports?hunt=race", apitest.Organizer, corrected)
 	if same := list.Rows[0].Existing; same == nil || !same.Certain || same.Update != nil {
 		t.Errorf("an unchanged row has %+v", same)
 	}

@@ -40,7 +40,8 @@ func changesOf(before, after *document.Document) (changes []Change) {
 			if isListed && encode(old[field]) != encode(now[field]) {
 				subject.Kind = Changed
 				subject.Field = field
-				subject.Before, subject.After = excerpts(describeField(before, old, field), describeField(after, now, field))
+				from, to := describeField(before, old, field), describeField(after, now, field)
+				subject.Before, subject.After = excerpts(from, to)
 				changes = append(changes, subject)
 			}
 		}

@@ -150,9 +150,10 @@ func (m *merger) identify(source Source) (undecided map[fsm.ClueID]bool) {
 	})
 
 	// A default title, such as "Control 31", is made of the source's id. It must not go on naming a former id.
+	isTitle := func(field string) bool { return field == "title" }
 	for i, c := range source.Document.Clues {
 		if origin := &source.Origins[i]; renamed[c.ID] {
-			origin.Defaults = slices.DeleteFunc(slices.Clone(origin.Defaults), func(f string) bool { return f == "title" })
+			origin.Defaults = slices.DeleteFunc(slices.Clone(origin.Defaults), isTitle)
 		}
 	}
 	return undecided

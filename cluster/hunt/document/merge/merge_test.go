@@ -36,7 +36,8 @@ func parse(t *testing.T, fields string) *document.Document {
 }
 
 func into(t *testing.T, hunt *document.Document, source string, answers merge.Answers) (*merge.Result, error) {
-	r := must(importer.Read(t.Context(), strings.NewReader(source), int64(len(source)), importer.Options{ForMerge: true}))
+	in := strings.NewReader(source)
+	r := must(importer.Read(t.Context(), in, in.Size(), importer.Options{ForMerge: true}))
 	return r.MergeInto(t.Context(), hunt.JSON(), answers)
 }
 

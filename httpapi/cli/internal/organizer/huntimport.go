@@ -107,7 +107,8 @@ Without a terminal, it changes nothing while a question is open.`,
 
 	f.StringVar(&flags.into, "into", "", "correct the hunt with this `ID`, instead of printing a hunt file")
 	f.StringVar(&flags.changed, "changed", "", "`WHAT` rows are that only resemble a clue of that hunt: same or new")
-	f.StringVar(&flags.missing, "missing", "", "`WHAT` to do with clues and values that the source lacks: keep or remove")
+	f.StringVar(&flags.missing, "missing", "",
+		"`WHAT` to do with clues and values that the source lacks: keep or remove")
 	f.BoolVarP(&flags.yes, "yes", "y", false, "remove the clues that the source lacks, and confirm a change of results")
 	for _, setting := range []string{"order", "language", "young", "dir", "force"} {
 		cmd.MarkFlagsMutuallyExclusive("into", setting)

@@ -71,7 +71,8 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if err := uploadFiles(ctx, a, c, files); err != nil {
 		return err
 	}
-	if hunt, err = client.Call(ctx, c, rest.ReplaceHunt, path, merged.Document.JSON(), client.IfMatch(etag)); err != nil {
+	hunt, err = client.Call(ctx, c, rest.ReplaceHunt, path, merged.Document.JSON(), client.IfMatch(etag))
+	if err != nil {
 		return err
 	}
 	printWarnings(a, hunt.Warnings)

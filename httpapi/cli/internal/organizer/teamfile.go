@@ -94,7 +94,8 @@ func printTeamList(p *term.Page, list *rest.TeamImport) {
 	for _, row := range list.Rows {
 		team := row.Team
 		t.Add(row.Line, team.ID, team.Name, term.OrDash(team.Division), term.OrDash(strings.Join(team.Categories, " ")),
-			team.StartsAt, term.OrDash(team.TimeLimit), term.OrDash(cmp.Or(row.Problem, row.Unsure, questionAbout(row))))
+			team.StartsAt, term.OrDash(team.TimeLimit),
+			term.OrDash(cmp.Or(row.Problem, row.Unsure, questionAbout(row))))
 	}
 	p.Table(t.WithoutEmpty("DIVISION", "CATEGORIES", "START", "LIMIT", "CHECK"))
 }

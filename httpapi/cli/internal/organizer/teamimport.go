@@ -70,7 +70,8 @@ most of the hunt's teams; the list of a further class may well have another Anna
 	f.BoolVar(&flags.monthFirst, "month-first", false, "read 1/2/2030 as a day in January")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what each row became, but register no team")
 	f.BoolVarP(&flags.yes, "yes", "y", false, "confirm the columns and rows that are unsure, and a change of results")
-	f.StringVar(&flags.changed, "changed", "", "`WHAT` rows are that differ from a team: same, which updates it, or new")
+	f.StringVar(&flags.changed, "changed", "",
+		"`WHAT` rows are that differ from a team: same, which updates it, or new")
 	return cmd
 }
 

@@ -96,7 +96,8 @@ func correctTeams(
 
 	for _, row := range corrected {
 		if team, update := row.Existing.Team, row.Existing.Update; update != nil {
-			if _, err := client.Call(ctx, c, rest.UpdateTeam, rest.TeamPath{Hunt: hunt, Team: team.ID}, *update); err != nil {
+			path := rest.TeamPath{Hunt: hunt, Team: team.ID}
+			if _, err := client.Call(ctx, c, rest.UpdateTeam, path, *update); err != nil {
 				return fmt.Errorf("team %s: %w", team.ID, err)
 			}
 			fmt.Fprintln(a.Stderr, term.Printable("Changed "+describeEntry(team)+" to "+describeEntry(row.Team)+"."))
