@@ -111,7 +111,7 @@ func (h *modelHunt) gateRelease(t *modelTeam, id fsm.ClueID) fsm.Time {
 	admitted := max(t.Created, h.opened)
 	for _, v := range h.versions {
 		i := slices.IndexFunc(v.Clues, func(c rules.Clue) bool { return c.ID == id })
-		if i < 0 || v.Clues[i].KeyCost > 0 || !h.offers(t, id) {
+		if i < 0 || v.Clues[i].KeyCost > 0 || !h.offers(t, id) || v.withholds(t, i) {
 			continue
 		}
 

@@ -102,7 +102,7 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 			}
 			last := min(v.until, times[id]-1, *h.now+horizon)
 			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
-			if first > last || !h.offers(t, id) {
+			if first > last || !h.offers(t, id) || v.withholds(t, i) {
 				continue
 			}
 			order := h.routeOrder(t, v.Hunt, v.Clues[i].Round)
@@ -119,6 +119,13 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// withholds reports whether t's division lacked clue i of a version.
+func (v modelVersion) withholds(t *modelTeam, i int) bool {
+	return slices.ContainsFunc(v.Divisions, func(d rules.Division) bool {
+		return d.ID == t.Division && !d.HasRound(v.Clues[i].Round)
+	})
 }
 
 // offers reports whether t's division has a clue under the installed rules.

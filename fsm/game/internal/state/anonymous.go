@@ -122,14 +122,19 @@ func (a *AnonymousRules) hideRounds() {
 	for i := range a.Routes {
 		hide(&a.Routes[i].Round)
 	}
-	for _, d := range a.Rules.Divisions {
-		for i := range d.Rounds {
-			hide(&d.Rounds[i])
+
+	hideIn := func(divisions []rules.Division) {
+		for _, d := range divisions {
+			for i := range d.Rounds {
+				hide(&d.Rounds[i])
+			}
+			slices.Sort(d.Rounds)
 		}
-		slices.Sort(d.Rounds)
 	}
+	hideIn(a.Rules.Divisions)
 
 	for _, past := range a.History.Revisions {
+		hideIn(past.Divisions)
 		for i := range past.Gates {
 			hide(&past.Gates[i].Round)
 		}

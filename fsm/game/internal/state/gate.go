@@ -17,8 +17,8 @@ import (
 // keeps the replaced gate with the time of the change. A clue is unlocked at the first instant at which the gate then
 // in force was open. This covers idle teams and restores, and keeping a gate touches no team.
 //
-// The costs are a walk over a clue's past gates since the team registered, and a limit on their number. A division's
-// rounds are not part of a gate, so changing them can lock a clue again.
+// The costs are a walk over a clue's past gates since the team registered, and a limit on their number. An edit that
+// takes a round from a division does lock its clues, because they no longer count there.
 
 // Limits of the replaced gates that a hunt retains; LimitRevisions enforces a third. Beyond any of them, the oldest
 // revisions are dropped, and a clue that a team had only through them is locked again. Solves keep their times.
@@ -32,7 +32,7 @@ const (
 type gate struct {
 	Clue  uint16     `cbor:"1,keyasint,omitempty"`
 	Cond  rules.Cond `cbor:"2,keyasint,omitempty"`
-	Round string     `cbor:"3,keyasint,omitempty"` // of the route that the clue is on; empty if there is none
+	Round string     `cbor:"3,keyasint,omitempty"` // empty unless it is a route, or the hunt has divisions
 	// Pauses is the number of the hunt's pauses that Cond's delays exclude. A pause
 	// reaches a partition shortly after it began, and must not take back what was
 	// unlocked in between.
@@ -54,6 +54,17 @@ type revision struct {
 	// Pauses is set if an organizer changed past pauses at Until. It holds the earlier ones, which apply to this
 	// revision and those before it, so that the change locks nothing again.
 	Pauses fsm.Pauses `cbor:"7,keyasint,omitempty"`
+	// Divisions are those that have only some rounds, ordered by id. If an edit adds a round to a division, its teams
+	// get the clues at the edit, and not in the past.
+	Divisions []rules.Division `cbor:"8,keyasint,omitempty"`
+}
+
+// withholds reports whether a division lacks a round.
+func (rev *revision) withholds(division, round string) bool {
+	i, found := slices.BinarySearchFunc(rev.Divisions, division, func(d rules.Division, id string) int {
+		return strings.Compare(d.ID, id)
+	})
+	return found && !rev.Divisions[i].HasRound(round)
 }
 
 // route returns the route of a round, or nil.
@@ -74,7 +85,7 @@ func (rev *revision) Check(clues int) error {
 		if err := v.Validate(&g.Cond, rules.MaxDepth); err != nil {
 			return err
 		}
-		if int(g.Clue) >= clues || (g.Round != "" && rev.route(g.Round) == nil) {
+		if int(g.Clue) >= clues {
 			return fmt.Errorf("the past gate of clue number %d is invalid", g.Clue)
 		}
 	}
@@ -103,6 +114,18 @@ func (h *Ruleset) CompileGates() *revision {
 		Scoring:   h.Scoring,
 	}
 
+	for _, d := range r.Divisions {
+		if len(d.Rounds) == 0 {
+			continue
+		}
+		kept := rules.Division{ID: strings.Clone(d.ID)} // a past revision must not retain the decoded rules
+		for _, round := range d.Rounds {
+			kept.Rounds = append(kept.Rounds, strings.Clone(round))
+		}
+		rev.Divisions = append(rev.Divisions, kept)
+	}
+	slices.SortFunc(rev.Divisions, func(a, b rules.Division) int { return strings.Compare(a.ID, b.ID) })
+
 	for _, rule := range r.Routes {
 		if route := h.compileRoute(rule); len(route.Stops) > 0 {
 			rev.Routes = append(rev.Routes, route)
@@ -113,6 +136,8 @@ func (h *Ruleset) CompileGates() *revision {
 		g := gate{Clue: uint16(h.Numbers[i]), Cond: h.numbered(r.Clues[i].Unlock), Priced: r.Clues[i].KeyCost > 0}
 		if route := rev.route(r.Clues[i].Round); route != nil {
 			g.Round = route.Round
+		} else if len(rev.Divisions) > 0 {
+			g.Round = strings.Clone(r.Clues[i].Round)
 		}
 		g.Cond.Visit(func(c *rules.Cond) {
 			if c.Op.HasDelay() {
@@ -161,7 +186,11 @@ func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) rev
 	past := revision{Until: now, Starts: rev.Starts, TeamStart: rev.TeamStart}
 	rescheduled := rev.Starts != next.Starts || rev.TeamStart != next.TeamStart
 	rescored := !reflect.DeepEqual(rev.Scoring, next.Scoring)
+	divisionsDiffer := !reflect.DeepEqual(rev.Divisions, next.Divisions)
 	rerouted := map[string]bool{}
+	for _, r := range next.Routes {
+		rerouted[r.Round] = true // unless rev has the same route
+	}
 	for i := range rev.Routes {
 		r := &rev.Routes[i]
 		rerouted[r.Round] = !reflect.DeepEqual(r, next.route(r.Round))
@@ -178,14 +207,18 @@ func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) rev
 		g.Cond.Visit(func(c *rules.Cond) { usesScore = usesScore || c.Op == rules.MinScore })
 		byScore := usesScore && rescored
 		byPauses := g.Pauses > 0 && repaused
-		affected := rescheduled || rerouted[g.Round] || byScore || byPauses
+		byRound := g.Round != "" && (divisionsDiffer || rerouted[g.Round])
+		affected := rescheduled || byRound || byScore || byPauses
 		if affected || !reflect.DeepEqual(g, unmatched[g.Clue]) {
 			past.Gates = append(past.Gates, *g)
 			if usesScore {
 				past.Scoring = rev.Scoring
 			}
-			if g.Round != "" && past.route(g.Round) == nil {
-				past.Routes = append(past.Routes, *rev.route(g.Round))
+			if g.Round != "" {
+				past.Divisions = rev.Divisions
+			}
+			if r := rev.route(g.Round); r != nil && past.route(g.Round) == nil {
+				past.Routes = append(past.Routes, *r)
 			}
 		}
 		delete(unmatched, g.Clue)

@@ -161,6 +161,9 @@ func EstimateRules(compiled *rules.Hunt, past *History) int64 {
 		for j := range rev.Gates {
 			rev.Gates[j].Cond.Visit(func(*rules.Cond) { n += condMemory })
 		}
+		for _, d := range rev.Divisions {
+			n += divisionRoundMemory * len(d.Rounds)
+		}
 		for _, r := range rev.Routes {
 			n += stopMemory * len(r.Stops)
 		}

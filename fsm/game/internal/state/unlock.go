@@ -107,6 +107,10 @@ func inForceFrom(gates []*gateRef, at fsm.Time) []*gateRef {
 
 // opensInForce returns the first time at which a gate was open while it applied, or never.
 func (u *Unlocks) opensInForce(g *gateRef) fsm.Time {
+	if g.revision.Until != fsm.Never && g.revision.withholds(u.T.Division, g.Round) {
+		return fsm.Never
+	}
+
 	opens := u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
 	if !u.CurrentOnly {
 		opens = max(opens, g.since)
