@@ -59,7 +59,7 @@ func (t *modelTeam) releaseSolves() {
 		if r.solved[id] == s {
 			continue
 		}
-		if t.recordedRelease(id, r.solved[id] != nil) == fsm.Never {
+		if r.solved[id] == nil && t.recordedRelease(id, false) == fsm.Never {
 			r.recorded[id] = r.evaluated[id]
 		}
 		if r.recorded[id] > s.At && r.evaluated[id] <= s.At {

@@ -38,6 +38,11 @@ func (t *Team) searchRelease(clue uint32) (int, bool) {
 	return slices.BinarySearchFunc(t.releases, clue, func(r Release, n uint32) int { return cmp.Compare(r.Clue, n) })
 }
 
+func (t *Team) hasSolved(clue uint32) bool {
+	i, played := t.Clues.Search(clue)
+	return played && t.Clues.Rows[i].Solved
+}
+
 // SolveRelease returns the recorded release of a clue that t has solved.
 func (t *Team) SolveRelease(clue uint32) fsm.Time {
 	if i, found := t.searchRelease(clue); found {
@@ -48,7 +53,7 @@ func (t *Team) SolveRelease(clue uint32) fsm.Time {
 
 // RecordedRelease returns the release of a clue that t's journal states, or never.
 func (h *Ruleset) RecordedRelease(t *Team, clue uint32) fsm.Time {
-	if i, played := t.Clues.Search(clue); played && t.Clues.Rows[i].Solved {
+	if t.hasSolved(clue) {
 		return t.SolveRelease(clue)
 	}
 	i, found := t.searchRelease(clue)
@@ -77,7 +82,7 @@ func (t *Team) SetRelease(r Release) {
 
 // CorrectRelease is SetRelease for a record of the given time, whose effect on a solve a freeze may have to hide.
 func (t *Team) CorrectRelease(r Release, at fsm.Time) {
-	if t.Progress(r.Clue).Solved {
+	if t.hasSolved(r.Clue) {
 		rare := t.editRare()
 		rare.replaced = append(rare.replaced, replacedRelease{Release{r.Clue, t.SolveRelease(r.Clue)}, at})
 		t.Retained += 2 * releaseMemory
@@ -92,7 +97,7 @@ func (t *Team) HasReleaseFrom(at fsm.Time) bool {
 
 // Release returns when the team got a clue: as recorded, or else as Evaluate finds.
 func (u *Unlocks) Release(clue uint32, now fsm.Time) fsm.Time {
-	if at := u.H.RecordedRelease(u.T, clue); at != fsm.Never {
+	if at := u.H.RecordedRelease(u.T, clue); at != fsm.Never || u.T.hasSolved(clue) {
 		return at
 	}
 	return u.Evaluate(clue, now)

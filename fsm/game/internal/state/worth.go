@@ -37,9 +37,7 @@ func (u *Unlocks) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 	// An open clue is valued as if it were solved now. A photo counts from when it was sent, however long the judge
 	// takes.
 	p := t.Progress(clue)
-	released := t.SolveRelease(clue)
 	if !p.Solved {
-		released = u.Release(clue, now)
 		p.SolvedAt = now
 		if p.Pending != 0 {
 			p.SolvedAt = t.CountedTime(p.Pending)
@@ -47,7 +45,7 @@ func (u *Unlocks) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 	}
 
 	// A test team plays before the hunt's start, when no time passes for the ranking. Its points must fall too.
-	elapsed := h.timeToSolve(t, &p, released)
+	elapsed := h.timeToSolve(t, &p, u.Release(clue, now))
 	if t.Kind == view.Test && !p.Ranked {
 		elapsed = h.Rules.Pauses.Between(v.UnlockedAt, p.SolvedAt)
 	}
