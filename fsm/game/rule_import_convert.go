@@ -20,7 +20,7 @@ func (h *hunt) convertReleases(t *state.Team, w *rewrite, now fsm.Time) *fsm.Err
 		if e := find[*solved](rec); e != nil && e.releasedAt == state.AtStart {
 			e.releasedAt = unlocks.Evaluate(e.clue, now)
 
-			// The clue counted from the guess that a rejudge has accepted only if it was solved before the team went on.
+			// The clue counted from a rejudged guess only if it was solved before the team went on.
 			if later := wentOn[e.releasedAt]; later > e.releasedAt && later <= rec.at-e.age {
 				e.releasedAt = later
 			}

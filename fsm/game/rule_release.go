@@ -17,7 +17,7 @@ import (
 //   - A repair changes the past that the gates are evaluated on, so it records each release that it would falsify. For
 //     example, a team solves a at 10:08, which opens b, and staff then date that solve back to 10:00. Their record
 //     states that the team got b at 10:08. If b was still locked, it states that the team gets b now.
-//   - Offline play shows what really happened, in whatever order the phones return. It alone corrects recorded releases.
+//   - Offline play shows what really happened, in whatever order the phones return. It alone corrects a release.
 //
 // An edit needs no record, because the hunt keeps the gates that it replaces; see gate.go in package state.
 

@@ -120,7 +120,7 @@ func TestArchiveHasReleasesOfOpenClues(t *testing.T) {
 	q := newQuiz(t, 3, onePointPerSecond)
 	q.register(0, 1)
 	q.reorder(1)
-	export := must(NewReader(q.m.Machine, fsm.HuntRef{ID: "h", Incarnation: 1}).ExportTeam(ExportTeam{Team: benchTeam(0)}))
+	export := must(q.m.of("h", 1).ExportTeam(ExportTeam{Team: benchTeam(0)}))
 
 	copied := newQuiz(t, 3, onePointPerSecond)
 	copied.reorder(1)

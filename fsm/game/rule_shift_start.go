@@ -14,7 +14,9 @@ import (
 
 func init() {
 	registerCommand[ShiftStart](commandKind{number: 36})
-	registerEvent[shifted](eventKind{number: 19, name: "shifted", command: new(ShiftStart), repair: true, profile: true})
+	registerEvent[shifted](eventKind{
+		number: 19, name: "shifted", command: new(ShiftStart), repair: true, profile: true,
+	})
 }
 
 // ShiftStart moves a team's assigned start; its result is a bool that reports whether it did. It has no effect

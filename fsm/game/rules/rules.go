@@ -94,9 +94,6 @@ func (r *Hunt) anyClue(has func(Clue) bool) bool {
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
-// UsesUnlockTimes reports whether a team's score or rank depends on when it unlocked its clues.
-func (r *Hunt) UsesUnlockTimes() bool { return r.Ranks(ByReleaseTime) || r.HasTimeDecay() }
-
 // HasTimeDecay reports whether the points of some clue fall with time.
 func (r *Hunt) HasTimeDecay() bool {
 	return r.anyClue(func(c Clue) bool { return c.TimeDecay != nil })

@@ -144,7 +144,8 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	if pricedAlike || !strings.Contains(randomhunt.Encode(right), `"score"`) {
 		tr.requireEqual("the solves after the rejudge", got.Solves, want.Solves)
 	}
-	if pricedAlike && !original.document.Compile(rules.Open).UsesUnlockTimes() {
+	usesReleases := original.document.HasTimeDecay() || slices.Contains(original.document.Ranking, "release_time")
+	if pricedAlike && !usesReleases {
 		tr.count("the leaderboards are compared", true)
 		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
 	}

@@ -345,8 +345,8 @@ func (u *Unlocks) UnlockedBy(p Progress, now fsm.Time) (numbers []uint32) {
 	changed.Clues.Set(p)
 	after := Unlocks{H: h, T: &changed}
 
-	// Play cannot open a gate that was replaced before it. The past gates are therefore evaluated only for the few clues
-	// that seem to be new.
+	// Play cannot open a gate that was replaced before it. The past gates are therefore evaluated only for the few
+	// clues that seem to be new.
 	played := min(p.DoneAt(t), t.doneAt(p.Clue))
 	for _, j := range slices.Compact(candidates) {
 		n := h.Numbers[j]
