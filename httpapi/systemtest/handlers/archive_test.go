@@ -139,7 +139,7 @@ func TestBadArchives(t *testing.T) {
 		{"events.ndjson", "Team gray", `a\u0000b`, "field name"},
 		{"events.ndjson", registration, "", "must register"},
 		{"events.ndjson", "\n", "\n" + strings.Replace(registration, "gray", "teal", 1) + "\n", "consecutive"},
-		{"events.ndjson", "\n", strings.Repeat(" ", 1<<20), "exceeds 256 KiB"},
+		{"events.ndjson", "\n", strings.Repeat(" ", 1<<20), "exceeds 512 KiB"},
 	} {
 		files := maps.Clone(good)
 		files[c.file] = strings.Replace(files[c.file], c.old, c.new, 1)

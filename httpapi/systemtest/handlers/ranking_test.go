@@ -90,9 +90,9 @@ func TestReleaseTime(t *testing.T) {
 		h.wantRows(h.tokens["late"], "", "1 second 0 10m0s", "2 late 0 1h1m0s", "3 first 0 2h0m0s")
 		h.organize("POST", "/reveal", "")
 
-		// A clue whose unlock was taken back does not become free of time.
+		// A clue whose unlock was taken back keeps its time.
 		h.adjust("late", `"kind":"unsolve","clue":"tuesday"`)
-		h.wantPlaces("1 first 0 5h0m0s", "2 second 0 10m0s", "3 late 0 26h0m0s")
+		h.wantPlaces("1 first 0 5h0m0s", "2 second 0 10m0s", "3 late 0 59m0s")
 	})
 }
 
