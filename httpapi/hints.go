@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -71,7 +72,7 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 	return 0, problem.Invalid("value", `must be a duration like "10m" or "-90s"`)
 }
 
-func restAdjustment(a *view.Adjustment) rest.Adjustment {
+func restAdjustment(a *teams.Adjusted) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
 		ID:       strconv.FormatUint(uint64(a.ID), 10),
@@ -85,6 +86,7 @@ func restAdjustment(a *view.Adjustment) rest.Adjustment {
 		Score:    a.Score,
 		Undone:   a.Undone,
 		Replayed: a.Replayed,
+		Results:  a.Results,
 	}
 }
 

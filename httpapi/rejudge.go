@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -43,6 +44,7 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 	out := rest.Rejudge{
 		Changes:     show.List(step.Changes, c.restRejudgeChange),
 		Done:        step.Done,
+		Results:     step.Results,
 		HuntVersion: c.session.Version(),
 		Progress:    rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
 	}
@@ -87,15 +89,16 @@ func readRejudgeToken(l listing, token string, into *organize.Rejudge) error {
 
 func (c *call) restRejudgeChange(change *view.ClueChange) rest.RejudgeChange {
 	return rest.RejudgeChange{
-		Team:       change.Team,
-		Name:       change.Name,
-		Clue:       change.Clue,
-		Before:     change.Before.String(),
-		After:      change.After.String(),
-		At:         show.Time(change.At),
-		Answer:     change.Answer,
-		AnswerText: c.answerText(change.Clue, change.Answer),
-		Points:     change.Points,
+		Team:        change.Team,
+		Name:        change.Name,
+		Clue:        change.Clue,
+		Before:      change.Before.String(),
+		After:       change.After.String(),
+		At:          show.Time(change.At),
+		Answer:      change.Answer,
+		AnswerText:  c.answerText(change.Clue, change.Answer),
+		Points:      change.Points,
+		WrongAnswer: cmp.Or(c.answerText(change.Clue, change.WrongAnswer), change.WrongAnswer),
 	}
 }
 

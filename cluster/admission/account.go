@@ -115,6 +115,13 @@ func ErrDebt(debt time.Duration) error {
 // UnlimitedCredit is the credit of an operator, who must be able to act whatever has been spent.
 const UnlimitedCredit time.Duration = math.MaxInt64 / 2
 
+// HasSpareCredit reports whether the caller has used at most half of its credit. Optional work is done only then, so
+// that it does not get the caller's next requests rate-limited.
+func HasSpareCredit(ctx context.Context) bool {
+	a := accountOf(ctx)
+	return a == nil || a.Quota().Debt() <= a.Credit()/2
+}
+
 // IsOperator reports whether the account of ctx has UnlimitedCredit.
 func IsOperator(ctx context.Context) bool {
 	a := accountOf(ctx)

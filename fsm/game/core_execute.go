@@ -107,6 +107,9 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 	}
 	if t != nil {
 		h.completeRecord(t, rec)
+		if effect := rec.sideEffect(); effect != nil {
+			effect.otherPoints = rec.score - h.Score(t) - rec.points()
+		}
 		tags |= inboxTag(t, rec, tags)
 	}
 

@@ -362,7 +362,8 @@ func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adju
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID,
 			Value: a.Value, PlayedAt: a.PlayedAt,
 		})
-		a.Points = t.now().earned() - t.valued(before, h.current()).earned()
+		was := t.valued(before, h.current())
+		a.Points = h.score(t) - (was.score() - h.late(t, was))
 	}
 	a.Score = h.score(t)
 	return outcome{Adjustment: &a}

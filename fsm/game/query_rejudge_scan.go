@@ -133,7 +133,9 @@ func chooseGuess(
 		g.At = at
 		wrong := e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate ||
 			e.verdict == view.VerdictNudge
-		return g, wrong && g.AcceptedFor == nil && e.answer != ""
+		// An answer that was judged right is wrong too, if a rejudge has revoked it. The caller matches it again.
+		wasRight := e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial
+		return g, (wrong || wasRight) && g.AcceptedFor == nil && e.answer != ""
 	default:
 		return g, true
 	}

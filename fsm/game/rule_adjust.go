@@ -200,6 +200,26 @@ type adjusted struct {
 	// keepsCharges occurs only in archives. Version 1.1 accepted a late solve with an AdjustSolve at the time that its
 	// guess claims. The clue's hints and wrong answers preceded that guess, so they remain due after that solve.
 	keepsCharges bool
+
+	sideEffect
+}
+
+// sideEffect is the part of an adjustment's change of the score that the points of its events lack, such as a refunded
+// hint or a late penalty. It is stored for the response to a retry.
+type sideEffect struct{ otherPoints int64 }
+
+// sideEffect returns nil unless rec is an adjustment or an undo.
+func (rec *record) sideEffect() *sideEffect {
+	if len(rec.events) == 0 {
+		return nil
+	}
+	switch e := rec.events[0].(type) {
+	case *adjusted:
+		return &e.sideEffect
+	case *undone:
+		return &e.sideEffect
+	}
+	return nil
 }
 
 func (e *adjusted) code(c *wire.Codec) {
@@ -214,6 +234,7 @@ func (e *adjusted) code(c *wire.Codec) {
 	wire.String(c, &e.reason)
 	wire.Signed(c, &e.playedAt)
 	wire.Added(c, 1, &e.keepsCharges, wire.Bool)
+	wire.Added(c, 2, &e.otherPoints, wire.Signed)
 }
 
 // retime moves playedAt, because the solve that follows is moved too.
@@ -327,6 +348,7 @@ func (e *adjusted) fields(f *field.Walker) {
 	field.Bounded(f, "reason", &e.reason, MaxReason)
 	f.Time("played_at", &e.playedAt)
 	f.Visit("keeps_charges", &e.keepsCharges)
+	f.Visit("other_points", &e.otherPoints)
 }
 
 func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
@@ -351,7 +373,7 @@ func (h *hunt) viewAdjustment(c state.Change, id uint32, reason string, rec *rec
 		Value:    c.Value,
 		Reason:   reason,
 		At:       rec.at,
-		Points:   rec.points(),
+		Points:   rec.points() + deref(rec.sideEffect()).otherPoints,
 		Score:    rec.score,
 		Replayed: rec.replayed,
 	}

@@ -86,12 +86,14 @@ type undone struct {
 	id     uint32
 	refund int64 // reverses an AdjustPoints
 	reason string
+	sideEffect
 }
 
 func (e *undone) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.id)
 	wire.Signed(c, &e.refund)
 	wire.String(c, &e.reason)
+	wire.Added(c, 1, &e.otherPoints, wire.Signed)
 }
 
 func (e *undone) points() int64 { return e.refund }
@@ -161,6 +163,7 @@ func (e *undone) fields(f *field.Walker) {
 	f.Count("id", &e.id)
 	field.Ranged(f, "points", &e.refund, -rules.MaxPoints, rules.MaxPoints)
 	field.Bounded(f, "reason", &e.reason, MaxReason)
+	f.Visit("other_points", &e.otherPoints)
 }
 
 func (e *undone) checkImported(t *state.Team, c consequences) *fsm.Error {

@@ -80,7 +80,7 @@ func IntValue(n int64) json.RawMessage { return strconv.AppendInt(nil, n, 10) }
 func DurationValue(d time.Duration) json.RawMessage { return strconv.AppendQuote(nil, d.String()) }
 
 // Adjustment is the response to NewAdjustment, and to undoing an adjustment. Points
-// is the change of the score that the request caused.
+// is the change of the score, with charges and the late penalty, but at initial values and without bonuses.
 type Adjustment struct {
 	ID       string          `json:"id"`                  // unique in the team
 	Kind     string          `json:"kind"`                // as in the request
@@ -93,6 +93,10 @@ type Adjustment struct {
 	Score    int64           `json:"score"`               // the team's score afterwards
 	Undone   bool            `json:"undone"`              // it has been undone
 	Replayed bool            `json:"replayed"`            // this is the stored response to an earlier request with the same key
+
+	// Results is the effect on all teams, with dynamic values and bonuses. Its places always include this team if
+	// it changes. The effect is unknown in a hunt of more than 2,000 teams or under load. A replayed response lacks it.
+	Results *ResultsChange `json:"results,omitempty"`
 }
 
 // Timeline is a page of a team's events, oldest first.

@@ -96,6 +96,9 @@ type NewRejudge struct {
 type Rejudge struct {
 	// Changes are those that this step made, or would make in a dry run, ordered by team.
 	Changes []RejudgeChange `json:"changes"`
+	// Results is the effect of all steps on all teams' scores, times and ranks. Only the first step of a real run has
+	// it; previewResults has that of a dry run. It is unknown in a hunt of more than 2,000 teams or under load.
+	Results *ResultsChange `json:"results,omitempty"`
 	// Done is true if all teams have been judged.
 	Done bool `json:"done"`
 	// Progress counts the teams of this and the earlier steps.
@@ -129,6 +132,9 @@ type RejudgeChange struct {
 	Answer string `json:"answer,omitempty"`
 	// AnswerText has the texts of the choices that the guess selects, if it does.
 	AnswerText string `json:"answer_text,omitempty"`
+	// WrongAnswer is the answer that the team had been credited for, and that is now wrong. For choices it has their
+	// texts. Only a rejudge with revoke looks for such answers.
+	WrongAnswer string `json:"wrong_answer,omitempty"`
 	// Points is the change of the team's score, by the clue's initial points and without
 	// bonuses or late penalties.
 	Points int64 `json:"points,omitempty"`

@@ -99,6 +99,7 @@ func (s *Guesses) rejudgeSource(ctx context.Context, session *access.Session, r 
 
 	src := s.source(session, matcher)
 	src.Team = r.Team
+	src.Session = session
 	return src, nil
 }
 

@@ -28,17 +28,26 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 		return nil, err
 	}
 
-	var teams []game.PreviewTeam
-	for after := fsm.TeamID(""); ; {
-		b, err := src.nextBatch(ctx, after)
-		if err != nil {
-			return nil, err
-		}
-		plans, err := src.plan(ctx, r.RejudgeOptions, b)
-		if err != nil {
-			return nil, err
-		}
+	b, err := src.nextBatch(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	plans, err := src.plan(ctx, r.RejudgeOptions, b)
+	if err != nil {
+		return nil, err
+	}
+	teams, err := src.planFrom(ctx, r.RejudgeOptions, b, plans)
+	if err != nil {
+		return nil, err
+	}
+	return s.standings.Preview(ctx, session, standings.Change{Teams: teams})
+}
 
+// planFrom returns the commands of a batch that has the given plans, and those of all later batches.
+func (s source) planFrom(
+	ctx context.Context, o RejudgeOptions, b batch, plans []*teamPlan,
+) (teams []game.PreviewTeam, err error) {
+	for {
 		for _, p := range plans {
 			q := game.PreviewTeam{Team: p.Team}
 			for i := range p.commands {
@@ -48,12 +57,18 @@ func (s *Guesses) PreviewRejudge(ctx context.Context, session *access.Session, r
 				teams = append(teams, q)
 			}
 		}
-
 		if len(teams) > standings.MaxPreviewTeams {
 			return nil, standings.ErrPreviewTooLarge
 		}
-		if after = b.until; after == "" {
-			return s.standings.Preview(ctx, session, standings.Change{Teams: teams})
+		if b.until == "" {
+			return teams, nil
+		}
+
+		if b, err = s.nextBatch(ctx, b.until); err != nil {
+			return nil, err
+		}
+		if plans, err = s.plan(ctx, o, b); err != nil {
+			return nil, err
 		}
 	}
 }

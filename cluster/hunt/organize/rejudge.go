@@ -10,6 +10,8 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -47,6 +49,8 @@ type RejudgeStep struct {
 	Next    RejudgeCursor
 	Done    bool
 	Total   int // teams of the hunt
+
+	Results *show.ResultsChange // of all steps; only in the first step of a real run
 }
 
 // Rejudge does one step of a rejudge: it judges the guesses of a bounded number of teams that follow the cursor. It
@@ -86,6 +90,12 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 		return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", s.Hunt.ID, s.Team)
 	}
 
+	// Ranks depend on all teams, so the effect of the whole rejudge is found before its first change.
+	if !o.DryRun && b.after == "" && step.Results == nil {
+		planAll := func(ctx context.Context) ([]game.PreviewTeam, error) { return s.planFrom(ctx, o, b, plans) }
+		step.Results = standings.ReportRepair(ctx, s.Engine, s.Session, planAll)
+	}
+
 	// The response lists every change, so the step ends early once it has maxChanges. The cursor is a team's id, so
 	// a step ends only between teams.
 	next := b.until
@@ -118,6 +128,13 @@ type teamPlan struct {
 	game.TeamRejudges
 	commands []game.Rejudge // parallel to changes, until commit
 	changes  []view.ClueChange
+
+	wrongAnswers map[fsm.ClueID]string // see view.ClueChange
+}
+
+func (p *teamPlan) addChange(change view.ClueChange) {
+	change.WrongAnswer = p.wrongAnswers[change.Clue]
+	p.changes = append(p.changes, change)
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
@@ -136,7 +153,7 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 			if err := admission.Pay(ctx, s.cost(&teams[i])); err != nil {
 				return nil, err
 			}
-			plans[i] = &teamPlan{TeamRejudges: s.matchTeam(&teams[i], o)}
+			plans[i] = s.matchTeam(&teams[i], o)
 		}
 		return plans, s.preview(read, o, plans)
 	}
@@ -155,12 +172,12 @@ func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
 	return work
 }
 
-// matchTeam matches a team's guesses. It returns a command for each clue that may change.
+// matchTeam matches a team's guesses. Its plan has a command for each clue that may change.
 //
 // A code without a clue can match other clues than the clue that is being rejudged, but counts for only one. The
 // partition needs the commands of all those clues to decide which gets the code, and changes only the selected clue.
-func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudges {
-	out := game.TeamRejudges{Team: t.Team}
+func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) *teamPlan {
+	out := &teamPlan{TeamRejudges: game.TeamRejudges{Team: t.Team}, wrongAnswers: map[fsm.ClueID]string{}}
 	commandFor := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
 			out.Clues = append(out.Clues, game.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
@@ -201,6 +218,7 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) game.TeamRejudg
 			if o.Revoke && !right && decidable(g, outcome.Match) {
 				cmd := commandFor(clue)
 				cmd.Wrong = append(cmd.Wrong, g.Seq)
+				out.wrongAnswers[clue] = view.Abbreviate(g.Answer)
 			}
 		}
 	}
@@ -250,7 +268,7 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 		for _, each := range planned {
 			if p := byTeam[each.Change.Team]; p != nil {
 				p.commands = append(p.commands, each.Command)
-				p.changes = append(p.changes, each.Change)
+				p.addChange(each.Change)
 			}
 		}
 	}
@@ -275,7 +293,7 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 					return asTeamChanged(err)
 				}
 				if made.Changed {
-					p.changes = append(p.changes, *made)
+					p.addChange(*made)
 				}
 			}
 			return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/match"
@@ -22,7 +23,8 @@ type source struct {
 	Act     *audit.Act // that the changes of a rejudge are recorded as
 
 	// Only for Rejudge.
-	Team fsm.TeamID // if it is set, no other team is read
+	Team    fsm.TeamID      // if it is set, no other team is read
+	Session *access.Session // of the request
 
 	Document *document.Document // only for FindSharedAnswers
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"cairn/cluster/admission"
@@ -179,7 +180,7 @@ func Propose(
 // idempotency key. The session supplies the envelope. It needs permission.Organize.
 func (s *Service) Adjust(
 	ctx context.Context, session *access.Session, key string, cmd game.Adjust,
-) (*view.Adjustment, error) {
+) (*Adjusted, error) {
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
@@ -197,8 +198,39 @@ func (s *Service) Adjust(
 	}
 
 	cmd.Envelope = session.Envelope(key, "team.adjust", describeAdjustment(&cmd))
-	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &cmd)
-	return result, err
+	return s.repair(ctx, session, &cmd)
+}
+
+// Adjusted is the outcome of an adjustment or of its undo.
+type Adjusted struct {
+	view.Adjustment
+	Results *show.ResultsChange // nil for a retry, because the results from before the first attempt are gone
+}
+
+// repair commits an Adjust or an Undo, and reports its effect on all teams.
+func (s *Service) repair(ctx context.Context, session *access.Session, cmd game.Command) (*Adjusted, error) {
+	results := standings.NoEffect()
+	if mayChangeResults(cmd) {
+		results = standings.ReportRepair(ctx, s.engine, session, func(context.Context) ([]game.PreviewTeam, error) {
+			return []game.PreviewTeam{{Team: session.Team(), Commands: []game.PlannedCommand{game.Plan(cmd)}}}, nil
+		})
+	}
+
+	made, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, cmd)
+	if err != nil {
+		return nil, err
+	}
+	if made.Replayed {
+		results = nil
+	}
+	return &Adjusted{Adjustment: *made, Results: results}, nil
+}
+
+// mayChangeResults returns false for the adjustments that only allow further play.
+func mayChangeResults(cmd game.Command) bool {
+	allowPlay := []view.AdjustmentKind{view.AdjustAttempts, view.AdjustCooldownReset, view.AdjustKeys}
+	adjust, ok := cmd.(*game.Adjust)
+	return !ok || !slices.Contains(allowPlay, adjust.Kind)
 }
 
 func describeAdjustment(a *game.Adjust) string {
@@ -216,7 +248,7 @@ func describeAdjustment(a *game.Adjust) string {
 // The reason is optional. It needs permission.Organize.
 func (s *Service) Undo(
 	ctx context.Context, session *access.Session, key string, id uint32, reason string,
-) (*view.Adjustment, error) {
+) (*Adjusted, error) {
 	if err := session.RequireTeam(permission.Organize); err != nil {
 		return nil, err
 	}
@@ -224,12 +256,11 @@ func (s *Service) Undo(
 		return nil, err
 	}
 
-	result, _, err := call.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &game.Undo{
+	return s.repair(ctx, session, &game.Undo{
 		Envelope: session.Envelope(key, "team.undo", fmt.Sprint("adjustment ", id)),
 		ID:       id,
 		Reason:   reason,
 	})
-	return result, err
 }
 
 // Delete deletes the team with its events and photos. A retry with the same key succeeds, and does

@@ -29,7 +29,7 @@ type ScanPurpose uint8
 const (
 	ScanAll   ScanPurpose = iota
 	ScanGains             // omits the guesses that were made after their clue was solved
-	ScanWrong             // only the typed guesses that named a clue and were not accepted
+	ScanWrong             // only the typed guesses that named a clue and are not accepted
 )
 
 // WholeTeam as ScanGuesses.After starts with the team that follows ScanGuesses.Team.
@@ -86,6 +86,8 @@ type ClueChange struct {
 	Answer string   `cbor:"8,keyasint,omitempty"` // of the guess at that time, abbreviated
 	// Points is the change of the score, without dynamic values, bonuses and the late penalty.
 	Points int64 `cbor:"9,keyasint,omitempty"`
+	// WrongAnswer is an accepted answer that no longer matches, abbreviated. The node that has matched it sets it.
+	WrongAnswer string `cbor:"-"`
 }
 
 // Completion is how far a team has come with a clue. Values are stored: append only.

@@ -142,7 +142,7 @@ type Adjustment struct {
 	Value    int64          `cbor:"4,keyasint,omitempty"`
 	Reason   string         `cbor:"5,keyasint,omitempty"`
 	At       fsm.Time       `cbor:"6,keyasint,omitempty"`
-	Points   int64          `cbor:"7,keyasint,omitempty"`  // awarded or revoked, without charges and lateness
+	Points   int64          `cbor:"7,keyasint,omitempty"`  // the change of Score
 	Score    int64          `cbor:"8,keyasint,omitempty"`  // of the team afterwards
 	Undone   bool           `cbor:"9,keyasint,omitempty"`  // this is the result of Undo
 	Replayed bool           `cbor:"10,keyasint,omitempty"` // this is the response to a retry

@@ -212,7 +212,7 @@ func TestProgrammingContest(t *testing.T) {
 		h.update(strings.Replace(contest, "20m", "10m", 1))
 		h.wantPlaces("1 hasty 0 35m0s", "2 careful 0 50m0s", "2 equal 0 50m0s", "4 single 0 0s")
 		h.update(strings.Replace(contest, "true", "false", 1))
-		h.wantPlaces("1 equal 0 50m0s", "2 hasty 0 55m0s", "3 careful 0 1h10m0s", "4 single 0 0s")
+		h.wantPlaces(want...) // the wrong answers were given on the condition of a solve
 	})
 }
 

@@ -33,7 +33,7 @@ func TestFreeHintIsChargedIfPlayGoesOn(t *testing.T) {
 	}
 }
 
-func TestCorrectedPricesApplyToThePast(t *testing.T) {
+func TestLoweredPricesApplyToThePast(t *testing.T) {
 	const hunt = `"ranking":["points"],"attempts":{"cost":1},"clues":[{"id":"b","answers":["x"],"skip":{"cost":20}},
 		{"id":"a","points":1000,"answers":["x"],"hints":[{"id":"h","text":"t","cost":300}]}]`
 	withTimedHunt(t, hunt, func(_ *testing.T, h *timedHunt) {
@@ -44,7 +44,7 @@ func TestCorrectedPricesApplyToThePast(t *testing.T) {
 		h.at("3m").solve("a", "red")
 		h.wantPlaces("1 red 679")
 		h.update(strings.NewReplacer(`"cost":1}`, `"cost":2}`, `:20}`, `:10}`, `:300}`, `:100}`).Replace(hunt))
-		h.wantPlaces("1 red 888")
+		h.wantPlaces("1 red 889") // the wrong answer still costs 1
 		h.update(hunt)
 		h.wantPlaces("1 red 679")
 		h.wantRejudge(`{"clue":"a","accept":"y"}`, "red a solved solved y 301")

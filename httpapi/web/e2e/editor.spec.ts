@@ -3,7 +3,7 @@
 import type { Locator, Page } from '@playwright/test';
 import type { Cluster } from './cluster';
 import { expect, test } from './fixtures';
-import { button, showAdvanced } from './player';
+import { button, createHunt, join, showAdvanced } from './player';
 
 interface StoredClue {
   answers: { lon: number; radius_m: number }[];
@@ -241,4 +241,55 @@ How many legs has a spider?,8,`;
   ]);
   expect(await cluster.api('GET', '/hunts/pub')).toMatchObject({ ends_at: expect.stringContaining('2130') });
   expect(await cluster.api('GET', '/hunts/pub/teams/red')).toMatchObject({ score: 70 });
+});
+
+test('a teacher corrects a key, and takes away the points of the wrong choice', async ({
+  cluster,
+  device,
+  organizer,
+}) => {
+  const choices = [
+    { id: 'a', text: 'Oxygen' },
+    { id: 'b', text: 'Nitrogen' },
+  ];
+  const air = {
+    id: 'air',
+    title: 'Air',
+    prompt: 'Which gas is most of the air?',
+    points: 10,
+    choices,
+    answers: [{ kind: 'choice', value: 'a' }],
+    attempts: { limit: 1, then: 'continue' },
+  };
+  const card = await createHunt(cluster, { id: 'gases', title: 'Gases', clues: [air, { id: 'ice', answers: ['0'] }] });
+  await cluster.addTeam('gases', { id: 'ben', name: 'Ben' });
+  await cluster.api('POST', '/hunts/gases/teams/ben/submissions', { clue: 'air', answer: 'b' });
+  const pupil = await device('pupil');
+  await join(pupil, 'gases', card);
+  await pupil.page.getByRole('link', { name: 'Air' }).click();
+  await pupil.page.getByRole('radio', { name: 'Oxygen' }).check();
+  await button(pupil.page, 'Submit choice').click();
+  await expect(pupil.page.getByText('Correct!')).toBeVisible();
+
+  const teacher = await organizer('/h/gases/build?clue=air');
+  const { page } = teacher;
+  await page.getByLabel('Choice 2 is right').check();
+  await page.getByLabel('Choice 1 is right').uncheck();
+  await button(page, 'Save').click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog.getByRole('list', { name: '1 accepted answer is now wrong' })).toHaveText(/Otters.*Oxygen/);
+  await teacher.audit('rejudge-question');
+
+  await page.setViewportSize({ width: 390, height: 844 });
+  await dialog.getByRole('radio', { name: 'Take them away' }).check();
+  await expect(dialog.getByRole('table')).toContainText('Otters');
+  await teacher.audit('rejudge-decided');
+  await button(page, 'Rejudge').click();
+  await page.getByText('The results of 2 teams have changed').click();
+  await teacher.audit('rejudge-effect');
+
+  await expect(pupil.page.getByText('Correct!')).toBeHidden();
+  await pupil.audit('rejudge-pupil');
+  const report = await cluster.api<{ clues: unknown[] }>('GET', '/hunts/gases/report');
+  expect(report.clues[0]).toMatchObject({ clue: 'air', wrong: 1, wrong_answers: [{ answer_text: 'Oxygen' }] });
 });

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/rest"
@@ -59,7 +60,7 @@ a finish, which otherwise has the time of this command. It also moves a later so
 		}
 		return err
 	}
-	return c.Print(adjustmentText)
+	return c.Print(func(p *term.Page, adj *rest.Adjustment) { adjustmentText(p, c.Params.Team, adj) })
 }
 
 func adjustmentValue(kind, value string) (json.RawMessage, error) {
@@ -77,14 +78,40 @@ func adjustmentValue(kind, value string) (json.RawMessage, error) {
 	return rest.IntValue(n), nil
 }
 
-func adjustmentText(p *term.Page, adj *rest.Adjustment) {
+func adjustmentText(p *term.Page, team fsm.TeamID, adj *rest.Adjustment) {
 	state := "applied"
 	if adj.Undone {
 		state = "undone"
 	}
+
+	// Only the team's place has dynamic values and bonuses.
+	points, score := adj.Points, adj.Score
+	if adj.Results != nil {
+		for _, change := range adj.Results.Places {
+			if change.Team == team {
+				points, score = change.After.Score-change.Before.Score, change.After.Score
+			}
+		}
+	}
+
 	t := term.NewTable("=ID", "=KIND", "=CLUE", ">VALUE", ">POINTS", ">SCORE", "=STATE")
-	t.Add(adj.ID, adj.Kind, term.OrDash(adj.Clue), term.OrDash(valueText(adj.Value)), adj.Points, adj.Score, state)
+	t.Add(adj.ID, adj.Kind, term.OrDash(adj.Clue), term.OrDash(valueText(adj.Value)), points, score, state)
 	p.Table(t)
+	effectText(p, adj.Results)
+}
+
+// effectText prints what a repair has done to the results, if its response says so.
+func effectText(p *term.Page, effect *rest.ResultsChange) {
+	switch {
+	case effect == nil:
+	case effect.Unknown:
+		p.Printf("\nThe hunt is too large or too busy to list the changed places; see \"cairn leaderboard\".\n")
+	case effect.Teams == 0:
+		p.Printf("\nNo score, time or rank has changed.\n")
+	default:
+		p.Printf("\n")
+		command.PrintPlaces(p, effect.Places, effect.Teams)
+	}
 }
 
 func valueText(value json.RawMessage) string { return strings.Trim(string(value), `"`) }
@@ -99,5 +126,5 @@ adjustment and its reversal stay in the timeline. Repeating the command has no e
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Team, &c.Params.Adjustment)
 	c.Cmd.Flags().StringVar(&c.Params.Reason, "reason", "", "`TEXT` that the team sees")
-	return c.Print(adjustmentText)
+	return c.Print(func(p *term.Page, adj *rest.Adjustment) { adjustmentText(p, c.Params.Team, adj) })
 }

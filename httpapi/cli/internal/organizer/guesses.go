@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -24,8 +25,11 @@ func huntRejudge(a *command.App) *cobra.Command {
 		Long: `Judge all recorded guesses again, after an answer or a course was corrected, or a team was
 moved to another division. A team gets the solve at the time of its first guess that is now
 right, and a refund of the clue's hints that it bought later. Solves are taken away only with
---revoke, and never those that staff granted. If the command is interrupted, repeat it: it
-makes the changes that are missing.
+--revoke, and never those that staff granted. Without --revoke, the command names the teams
+that keep such solves. If it is interrupted, repeat it: it makes the changes that are missing.
+
+POINTS is the change at one clue. A second table has the whole effect on all teams' scores,
+times and ranks.
 
 To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 		Example: `  cairn hunt rejudge lighthouse --clue tide-table --accept "low tide" --dry-run
@@ -36,6 +40,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			status := a.StatusLine()
 			err := c.Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
 				step.Changes = append(all.Changes, step.Changes...)
+				step.Results = cmp.Or(all.Results, step.Results)
 				all = step
 				status.Update(func(columns int) string {
 					return term.Bar(columns, step.Progress.Teams, step.Progress.Total, time.Since(began))
@@ -51,6 +56,11 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 				rejudgeReport(p, all, in.DryRun, readTitles(ctx, c, fsm.HuntID(args[0])))
 				if in.DryRun && len(all.Changes) > 0 {
 					printRejudgedPlaces(ctx, c, p, fsm.HuntID(args[0]), in)
+				} else if err == nil && len(all.Changes) > 0 {
+					effectText(p, all.Results)
+				}
+				if err == nil && !in.Revoke && in.Accept == "" { // a further answer makes no other answer wrong
+					printKeptSolves(ctx, c, p, fsm.HuntID(args[0]), in, all.Changes)
 				}
 			}))
 		}),
@@ -70,7 +80,7 @@ func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool, titles clueTitles
 	t := term.NewTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
 	for _, c := range r.Changes {
 		teams[c.Team] = true
-		answer := term.OrDash(cmp.Or(c.AnswerText, c.Answer))
+		answer := term.OrDash(cmp.Or(c.AnswerText, c.Answer, c.WrongAnswer))
 		t.Add(c.Team, c.Name, c.Clue, rejudgeText(c.Before, c.After), c.At, answer, c.Points)
 	}
 	if len(teams) > 0 {
@@ -95,6 +105,50 @@ func printRejudgedPlaces(ctx context.Context, c *client.Client, p *term.Page, hu
 		return
 	}
 	placesText(p, preview)
+}
+
+// maxKeptRows limits the table of printKeptSolves.
+const maxKeptRows = 50
+
+// printKeptSolves names the teams at which --revoke would go beyond the listed changes.
+func printKeptSolves(
+	ctx context.Context, c *client.Client, p *term.Page,
+	hunt fsm.HuntID, in rest.NewRejudge, listed []rest.RejudgeChange,
+) {
+	outcome := func(change rest.RejudgeChange) string {
+		return fmt.Sprintln(change.Team, change.Clue, change.After, change.At)
+	}
+	isListed := map[string]bool{}
+	for _, change := range listed {
+		isListed[outcome(change)] = true
+	}
+
+	var kept []rest.RejudgeChange
+	in.Revoke, in.DryRun = true, true
+	err := c.Rejudge(ctx, hunt, in, func(step *rest.Rejudge) {
+		for _, change := range step.Changes {
+			if !isListed[outcome(change)] {
+				kept = append(kept, change)
+			}
+		}
+	})
+	if err != nil {
+		p.Printf("\nThe accepted answers that are now wrong cannot be shown: %v\n", err)
+	}
+	if err != nil || len(kept) == 0 {
+		return
+	}
+
+	p.Printf("\nThese teams keep their points for an answer that is now wrong or out of order:\n")
+	t := term.NewTable("=TEAM", "NAME", "=CLUE", "WRONG ANSWER", ">POINTS")
+	for _, change := range kept[:min(len(kept), maxKeptRows)] {
+		t.Add(change.Team, change.Name, change.Clue, term.OrDash(change.WrongAnswer), -change.Points)
+	}
+	p.Table(t)
+	if more := len(kept) - maxKeptRows; more > 0 {
+		p.Printf("and %s\n", term.Count(more, "more answer"))
+	}
+	p.Printf("To take these away, repeat the command with --revoke.\n")
 }
 
 // rejudgeText describes a change of a team's state of a clue.

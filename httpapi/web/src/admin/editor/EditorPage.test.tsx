@@ -195,7 +195,38 @@ describe('after teams have played', () => {
 
     expect(dialog().getByLabelText('Clue')).toHaveValue('');
     expect(textOf(dialog().getByRole('list', { name: 'What would change' }))).toMatch(/^Red Foxes The gate \+10/);
-    expect(server.bodies('POST /v1/hunts/{hunt}/rejudge')).toEqual([{ dry_run: true, revoke: false }]);
+    expect(server.bodies('POST /v1/hunts/{hunt}/rejudge')).toEqual([
+      { clue: 'gate', dry_run: true, revoke: true },
+      { dry_run: true, revoke: false },
+      { dry_run: true, revoke: true },
+    ]);
+  });
+
+  test.each([
+    ['Take them away', [{ revoke: true, dry_run: false }], 'The result of 1 team has changed'],
+    ['Keep the points', [], 'The teams keep their points.'],
+  ])('a corrected key names the teams whose answer is now wrong: %s', async (choice, applied, outcome) => {
+    const REJUDGE = 'POST /v1/hunts/{hunt}/rejudge';
+    const red = { team: 'red', name: 'Red Foxes' };
+    const loss = { ...red, clue: 'gate', before: 'solved', after: 'unsolved', wrong_answer: 'door' } as const;
+    const places = [{ ...red, before: { rank: 1, score: 10, solves: 1 }, after: { rank: 2, score: 0, solves: 0 } }];
+    server.on(REJUDGE, ({ body }) =>
+      example(REJUDGE, { changes: body.revoke ? [loss] : [], done: true, results: { teams: 1, places } }),
+    );
+    server.allow('GET /v1/hunts/{hunt}/submissions', 'POST /v1/hunts/{hunt}/results/preview');
+    await openEditor(park(), 'clue=gate');
+
+    await type('Text', 'portal');
+    await save();
+    expect(textOf(dialog().getByRole('list', { name: '1 accepted answer is now wrong' }))).toBe(
+      'Red Foxes The gate door',
+    );
+    expect(dialog().getByRole('button', { name: 'Rejudge' })).toBeDisabled();
+
+    await user.click(dialog().getByRole('radio', { name: choice }));
+    await press('Rejudge');
+    expect(server.bodies(REJUDGE).filter((body) => !body.dry_run)).toEqual(applied);
+    expect(screen.getByText(outcome)).toBeVisible();
   });
 
   test('deleting a clue that no team has solved offers a rejudge too, because later clues may count now', async () => {

@@ -32,6 +32,7 @@ import { openSheets } from '../teams/shared';
 import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
+import { makesAnswersWrong } from './correctedAnswers';
 import './editor.css';
 import { asText, type JsonObject } from './json';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
@@ -129,6 +130,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         warnings: describeWarnings(result.after, warnings),
         keptUnlocks: warnings.some(({ path }) => path === 'clues'),
       }));
+      if (affected && (await makesAnswersWrong(hunt, result.before, result.after))) setRejudging(true);
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
   useLeaveWarning(editor, dirty);

@@ -7,6 +7,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { Link } from '../../ui/router';
 import { api, body, useHunt, useQuery } from '../data';
+import { RepairEffect } from '../repair/RepairEffect';
 import { timestamp } from '../teams/starts';
 import { When } from '../teams/When';
 import { FormDialog, Loaded, toast } from '../ui';
@@ -103,8 +104,8 @@ function Adjust({ kind, team, clue, onClose }: { kind: Kind; team: TeamProgress;
     const params = { path: { hunt, team: team.team }, header: { 'Idempotency-Key': key } };
     const value = kind === 'attempts' ? ADDED_ATTEMPTS : undefined;
     const adjustment = { kind, clue, value, reason, at: at ? timestamp(at) : undefined };
-    await api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment });
-    toast(t.done[kind]);
+    const { results } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
+    toast(t.done[kind], { detail: <RepairEffect results={results} team={team.team} /> });
   }
   return (
     <FormDialog title={t.actions[kind]} action={t.actions[kind]} onSubmit={send} onClose={onClose}>

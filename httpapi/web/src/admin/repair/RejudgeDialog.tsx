@@ -3,16 +3,21 @@ import { t as common, format } from '../../i18n';
 import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
+import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useHunt, UserError, type Schemas } from '../data';
 import { useClues } from '../live/clues';
 import { GuessText } from '../live/GuessText';
 import { ChangedPlaces, usePreview } from '../results/Preview';
-import { Checkbox, FormDialog, Select, toast } from '../ui';
-import { effectOf, notStarted, runSteps, type Outcome } from './rejudge';
+import { FormDialog, Select, toast } from '../ui';
+import { RepairEffect } from './RepairEffect';
+import { compareRuns, effectOf, notStarted, runSteps, type Doubtful, type Outcome } from './rejudge';
 import './repair.css';
 
 const t = live.rejudge;
 const tones = { gain: 'good', loss: 'bad', moved: 'info', parts: 'info' } as const;
+
+/** Whether teams keep the points of answers that are now wrong. It is empty until the organizer has chosen. */
+type Decision = '' | 'keep' | 'revoke';
 
 interface Props {
   /** The clue that is selected at first. The default is all clues. */
@@ -31,34 +36,50 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
   const { id: hunt } = useHunt();
   const { options, titleOf } = useClues();
   const [clue, setClue] = useState(initial);
-  const [revoke, setRevoke] = useState(false);
+  const [decision, setDecision] = useState<Decision>('');
   const [attempt, setAttempt] = useState(0);
-  const [preview, setPreview] = useState(notStarted);
+  const [keeping, setKeeping] = useState(notStarted);
+  const [compared, setCompared] = useState<{ revoking: Outcome; doubtful: Doubtful }>();
   const [error, setError] = useState<string>();
   const [applied, setApplied] = useState<Outcome>();
 
-  const step = (dry_run: boolean) => (page_token?: string) => {
+  const revoke = decision === 'revoke';
+  const preview = revoke && compared ? compared.revoking : keeping;
+  const doubtful = compared?.doubtful.total ? compared.doubtful : undefined;
+  // A further answer makes no other answer wrong. If only the search for wrong answers fails, the rest can be applied.
+  const checked = keeping.done && (accept !== undefined || !!compared || !!error);
+  const decided = checked && (!doubtful || decision !== '');
+  const changesNothing = accept === undefined && preview.total === 0;
+
+  const step = (dry_run: boolean, revoke: boolean, page_token?: string) => {
     const request = { clue: clue || undefined, accept, team, revoke, dry_run, page_token };
     return body(api.POST('/v1/hunts/{hunt}/rejudge', { params: { path: { hunt } }, body: request }));
   };
 
   useEffect(() => {
     const stop = new AbortController();
-    setPreview(notStarted);
+    setKeeping(notStarted);
+    setCompared(undefined);
+    setDecision('');
     setError(undefined);
-    runSteps(step(true), setPreview, stop.signal).catch(
-      (cause) => stop.signal.aborted || setError(errorMessage(cause)),
-    );
+    async function check() {
+      if (accept !== undefined) return runSteps((token) => step(true, false, token), setKeeping, stop.signal);
+      const both = await compareRuns((revoking, token) => step(true, revoking, token), setKeeping, stop.signal);
+      if (!stop.signal.aborted) setCompared(both);
+    }
+    check().catch((cause) => stop.signal.aborted || setError(errorMessage(cause)));
     return () => stop.abort();
-  }, [clue, revoke, attempt]);
+  }, [clue, attempt]);
 
   // It continues if the dialog is closed, because half a rejudge would be unfair. A repetition changes no team twice.
   async function apply() {
+    if (changesNothing) return toast(t.doubtful.kept);
     let steps = 0;
     setApplied(notStarted);
     try {
       const report = (outcome: Outcome) => (steps++, setApplied(outcome));
-      toast(t.done({ n: (await runSteps(step(false), report, new AbortController().signal)).total }));
+      const made = await runSteps((token) => step(false, revoke, token), report, new AbortController().signal);
+      toast(t.done({ n: made.total }), { detail: <RepairEffect results={made.results} team={team} /> });
     } catch (cause) {
       setApplied(undefined);
       if (steps === 0) throw cause;
@@ -72,39 +93,81 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
       title={team ? t.teamTitle : accept === undefined ? t.title : t.acceptTitle}
       action={accept === undefined ? t.apply : t.acceptAndApply}
       danger={preview.counts.loss > 0}
-      disabled={!preview.done || (accept === undefined && preview.total === 0)}
+      disabled={!decided || (changesNothing && !doubtful)}
       onSubmit={apply}
       onClose={onClose}
     >
       {accept !== undefined && <Quoted answer={acceptText ?? accept} clue={titleOf(clue)} />}
       <p className="muted">{accept === undefined ? t.help : t.acceptHelp}</p>
       {accept === undefined && !applied && (
-        <div className="stack tight">
-          <Select
-            label={t.clue}
-            value={clue}
-            options={[{ value: '', label: t.allClues }, ...options]}
-            onChange={setClue}
-          />
-          <Checkbox label={t.revoke} value={revoke} onChange={setRevoke} />
-        </div>
+        <Select
+          label={t.clue}
+          value={clue}
+          options={[{ value: '', label: t.allClues }, ...options]}
+          onChange={setClue}
+        />
+      )}
+      {doubtful && !applied && (
+        <Question {...{ doubtful, decision }} titleOf={clue ? undefined : titleOf} onDecide={setDecision} />
       )}
       <Alert>{error}</Alert>
       {error && <Button onClick={() => setAttempt(attempt + 1)}>{common.common.retry}</Button>}
-      <div role="status" hidden={!!error}>
+      <div role="status" hidden={!!error || (checked && !decided)}>
         {applied ? (
           <Running label={t.applying} outcome={applied} />
-        ) : preview.done ? (
+        ) : checked ? (
           <Summary outcome={preview} />
         ) : (
           <Running label={t.checking} outcome={preview} />
         )}
       </div>
-      {preview.total > 0 && <Changes outcome={preview} titleOf={clue ? undefined : titleOf} />}
-      {preview.done && preview.total > 0 && !applied && (
+      {decided && preview.total > 0 && <Changes outcome={preview} titleOf={clue ? undefined : titleOf} />}
+      {decided && preview.total > 0 && !applied && (
         <RejudgedPlaces clue={clue || undefined} {...{ accept, team, revoke }} />
       )}
     </FormDialog>
+  );
+}
+
+interface QuestionProps {
+  doubtful: Doubtful;
+  titleOf?: (clue: string) => string;
+  decision: Decision;
+  onDecide: (decision: Decision) => void;
+}
+
+/** Names the teams whose accepted answer no longer counts, and asks whether they keep the points. */
+function Question({ doubtful: { changes, total }, titleOf, decision, onDecide }: QuestionProps) {
+  const allWrong = changes.every((change) => change.wrong_answer);
+  const title = (allWrong ? t.doubtful.wrong : t.doubtful.wrongOrLocked)({ n: total });
+  return (
+    <div className="rejudge-question stack tight tone-warn">
+      <strong role="alert">{title}</strong>
+      <ul className="rejudge-changes plain divided" aria-label={title} tabIndex={0}>
+        {changes.map((change) => (
+          <li key={`${change.team} ${change.clue}`} className="row">
+            <strong dir="auto" className="grow">
+              {change.name}
+            </strong>
+            <span className="facts">
+              {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
+              {change.wrong_answer && <bdi>{change.wrong_answer}</bdi>}
+            </span>
+          </li>
+        ))}
+        {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}
+      </ul>
+      <p>{t.doubtful.question}</p>
+      <Segmented<Decision>
+        label={t.doubtful.question}
+        options={[
+          { value: 'keep', label: t.doubtful.keep },
+          { value: 'revoke', label: t.doubtful.revoke },
+        ]}
+        value={decision}
+        onChange={onDecide}
+      />
+    </div>
   );
 }
 

@@ -14,6 +14,7 @@ export interface Outcome {
   counts: Record<Effect, number>;
   total: number;
   progress?: Schemas['RejudgeProgress'];
+  results?: Schemas['ResultsChange'];
   done: boolean;
   token?: string;
 }
@@ -38,12 +39,45 @@ export async function runSteps(
 ): Promise<Outcome> {
   let outcome = notStarted;
   while (!outcome.done && !signal.aborted) {
-    const { changes, progress, done, next_page_token: token } = await step(outcome.token);
+    const { changes, progress, done, results, next_page_token: token } = await step(outcome.token);
     const counts = { ...outcome.counts };
     for (const change of changes) counts[effectOf(change)]++;
     const kept = outcome.changes.concat(changes).slice(0, MAX_CHANGES);
-    outcome = { changes: kept, counts, total: outcome.total + changes.length, progress, done, token };
+    outcome = {
+      changes: kept,
+      counts,
+      total: outcome.total + changes.length,
+      progress,
+      done,
+      token,
+      results: outcome.results ?? results,
+    };
     if (!signal.aborted) report(outcome);
   }
   return outcome;
+}
+
+/** The changes that only a rejudge with `revoke` makes, at answers that were accepted and would not be now. */
+export type Doubtful = Pick<Outcome, 'changes' | 'total'>;
+
+/** Makes a dry run without `revoke` and another with it, and returns the second with what sets it apart. */
+export async function compareRuns(
+  dryRun: (revoke: boolean, token?: string) => Promise<Schemas['Rejudge']>,
+  reportKeeping: (outcome: Outcome) => void,
+  signal: AbortSignal,
+): Promise<{ revoking: Outcome; doubtful: Doubtful }> {
+  const anyway = new Set<string>();
+  const doubtful: Doubtful = { changes: [], total: 0 };
+  const step = (revoke: boolean) => async (token?: string) => {
+    const response = await dryRun(revoke, token);
+    for (const change of response.changes) {
+      const outcome = [change.team, change.clue, change.after, change.at].join(' ');
+      if (!revoke) anyway.add(outcome);
+      else if (!anyway.has(outcome) && ++doubtful.total <= MAX_CHANGES) doubtful.changes.push(change);
+    }
+    return response;
+  };
+
+  await runSteps(step(false), reportKeeping, signal);
+  return { revoking: await runSteps(step(true), () => {}, signal), doubtful };
 }

@@ -91,6 +91,7 @@ test('all teams are rejudged after a preview', async () => {
 
   expect(server.bodies(REJUDGE)).toEqual([
     { revoke: false, dry_run: true },
+    { revoke: true, dry_run: true },
     { revoke: false, dry_run: false },
   ]);
   expect(shown()).toContain('Rejudged: 1 change.');

@@ -3,6 +3,7 @@ import { teams as text } from '../../i18n/console';
 import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, type Schemas } from '../data';
+import { RepairEffect } from '../repair/RepairEffect';
 import { FormDialog, Select, toast } from '../ui';
 import type { TeamDialogProps } from './forms';
 import { timestamp } from './starts';
@@ -43,9 +44,11 @@ export function applies(kind: Kind, clue?: Schemas['TeamClue'], hasParts = false
   }
 }
 
-export function undoAdjustment(hunt: string, team: string, adjustment: string, key: string) {
+/** Undoes an adjustment, and reports the effect. */
+export async function undoAdjustment(hunt: string, team: string, adjustment: string, key: string) {
   const params = { path: { hunt, team, adjustment }, header: { 'Idempotency-Key': key } };
-  return api.DELETE('/v1/hunts/{hunt}/teams/{team}/adjustments/{adjustment}', { params });
+  const { results } = await body(api.DELETE('/v1/hunts/{hunt}/teams/{team}/adjustments/{adjustment}', { params }));
+  toast(text.adjust.undone, { detail: <RepairEffect results={results} team={team} /> });
 }
 
 export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { preset: Preset }) {
@@ -70,8 +73,14 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
     const value = kind === 'time' ? `${Math.round(n * 60)}s` : hasAmount(kind) ? n : undefined;
     const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
     const adjustment = { kind, clue: clue || undefined, value, reason, at: timed && at ? timestamp(at) : undefined };
-    const { id } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
-    toast(text.adjust.done, { undo: (undoKey) => undoAdjustment(hunt.id, team.id, id, undoKey) });
+    const { id, results } = await body(
+      api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }),
+    );
+    toast(text.adjust.done, {
+      detail: <RepairEffect results={results} team={team.id} />,
+      undo: (undoKey) => undoAdjustment(hunt.id, team.id, id, undoKey),
+      undoReports: true,
+    });
   }
   const placeholder = !needsClue
     ? text.adjust.allClues

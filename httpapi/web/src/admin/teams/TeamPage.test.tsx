@@ -53,8 +53,12 @@ test('the timeline follows the team’s guesses', async () => {
 test('points are deducted, and the deduction is undone from the timeline', async () => {
   server.on(ADJUST, () => {
     record({ type: 'adjustment', kind: 'points', adjustment: '7', points: -7 });
-    return example(ADJUST);
+    const places = [
+      { team: 'kim', name: 'Kim', before: { rank: 1, score: 20, solves: 2 }, after: { rank: 2, score: 13, solves: 2 } },
+    ];
+    return example(ADJUST, { results: { teams: 2, places } });
   });
+  server.on(UNDO, example(UNDO, { results: { teams: 0, places: [], unknown: true } }));
   await openTeam();
 
   await press('Adjust');
@@ -63,10 +67,12 @@ test('points are deducted, and the deduction is undone from the timeline', async
   await fill(field('Reason'), 'Ran across the road');
   await press('Apply');
   expect(server.bodies(ADJUST)).toEqual([{ kind: 'points', value: -7, reason: 'Ran across the road' }]);
+  expect(shown()).toMatch(/Kim: .7, now 13 ?The results of 2 teams have changed/);
   await expectAccessible();
 
   await press('Undo: Score adjusted');
   expect(server.last(UNDO).params).toMatchObject({ team: 'kim', adjustment: '7' });
+  expect(shown()).toContain('See Results for the new ranks.');
 });
 
 test('a clue is unlocked among what the team sees, and a reset locks it again', async () => {

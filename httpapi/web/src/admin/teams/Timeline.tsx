@@ -32,7 +32,7 @@ import { Chip, type Tone } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { ClaimedTimesDialog } from '../results/LatePlay';
-import { attempt, Checkbox, Loaded, Panel, toast } from '../ui';
+import { attempt, Checkbox, Loaded, Panel } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
 import { delayedClaim, describeClaim, isSolve } from './claims';
 import { CountedTime } from './CountedTime';
@@ -182,7 +182,7 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
     </>
   );
   async function undo() {
-    if (await attempt((key) => undoAdjustment(hunt.id, team.id, event.adjustment!, key))) toast(text.adjust.undone);
+    await attempt((key) => undoAdjustment(hunt.id, team.id, event.adjustment!, key));
   }
   return (
     <Item

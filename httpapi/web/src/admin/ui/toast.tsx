@@ -1,4 +1,5 @@
 import { CircleAlert, CircleCheck, X } from 'lucide-preact';
+import type { ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { frame as text } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
@@ -7,15 +8,19 @@ import { errorMessage, newKey, refresh } from '../data';
 
 interface Options {
   tone?: 'good' | 'bad';
+  /** Follows the message, on its own line. */
+  detail?: ReactNode;
+  /** Set if `undo` shows its own toast. */
+  undoReports?: boolean;
   /** Adds a button that reverts the action. It gets an idempotency key. */
   undo?: (key: string) => unknown;
 }
 
 /** Reports the outcome of an action for a few seconds. */
-export function toast(message: string, { tone = 'good', undo }: Options = {}): void {
+export function toast(message: string, { tone = 'good', detail, undo, undoReports }: Options = {}): void {
   async function revert() {
     dismiss();
-    if (await attempt(undo!)) toast(text.undone);
+    if ((await attempt(undo!)) && !undoReports) toast(text.undone);
   }
   const dismiss = showToast(
     <div className={`snackbar tone-${tone}`}>
@@ -23,8 +28,9 @@ export function toast(message: string, { tone = 'good', undo }: Options = {}): v
       <span className="grow">{message}</span>
       {undo && <Button onClick={revert}>{text.undo}</Button>}
       <IconButton variant="quiet" icon={X} label={t.common.close} onClick={() => dismiss()} />
+      {detail}
     </div>,
-    undo || tone === 'bad' ? 12_000 : 5000,
+    undo || detail || tone === 'bad' ? 12_000 : 5000,
   );
 }
 

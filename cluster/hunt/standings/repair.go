@@ -1,0 +1,78 @@
+package standings
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// Limits of ReportRepair, beyond which the effect is unknown. They are lower than those of CheckChange, because staff
+// may grant hundreds of solves in a row.
+const (
+	MaxReportedTeams = 2_000
+	MaxReportTime    = time.Second // or a quarter of the time that the request has left
+)
+
+// ReportRepair returns the effect of an adjustment or a rejudge that is about to be proposed. plan returns its
+// commands. The places include the session's team, if that changes. They ignore a freeze, so the caller must have
+// checked permission.Organize.
+//
+// A repair must not depend on its report, so any failure makes the effect unknown.
+func ReportRepair(
+	ctx context.Context, e engine.Engine, session *access.Session,
+	plan func(context.Context) ([]game.PreviewTeam, error),
+) *show.ResultsChange {
+	limit := MaxReportTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/4)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	if !admission.HasSpareCredit(ctx) || session.Load(ctx) != nil {
+		return unknownEffect
+	}
+	play, err := findPlay(ctx, e, session.Ref(), engine.Default)
+	if err != nil || play.Teams > MaxReportedTeams || admission.Reserve(ctx, play.Teams*comparedTeamBytes) != nil {
+		return unknownEffect
+	}
+
+	teams, err := plan(ctx)
+	if err != nil {
+		return unknownEffect
+	}
+	if len(teams) == 0 {
+		return NoEffect()
+	}
+
+	// An adjustment is valid under any version, so its node may not have seen the latest edit.
+	effect, err := preview(ctx, e, session.Hunt(), Change{Teams: teams})
+	if errors.Is(err, game.ErrEdited) && session.Team() != "" && session.Refresh(ctx) == nil {
+		effect, err = preview(ctx, e, session.Hunt(), Change{Teams: teams})
+	}
+	if err != nil {
+		return unknownEffect
+	}
+	return &show.ResultsChange{Teams: len(effect.Places), Places: firstPlaces(effect.Places, session.Team())}
+}
+
+// NoEffect is the report of a repair that changes no result.
+func NoEffect() *show.ResultsChange { return &show.ResultsChange{Places: []show.PlaceChange{}} }
+
+// firstPlaces shortens a list to show.MaxChangedPlaces, and keeps the place of one team. A team that falls far would
+// otherwise be cut off, behind all the teams that pass it.
+func firstPlaces(all []show.PlaceChange, team fsm.TeamID) []show.PlaceChange {
+	first := append([]show.PlaceChange{}, all[:min(len(all), show.MaxChangedPlaces)]...)
+	if i := slices.IndexFunc(all, func(c show.PlaceChange) bool { return c.Team == team }); i >= len(first) {
+		first[len(first)-1] = all[i]
+	}
+	return first
+}
