@@ -54,8 +54,8 @@ The import is safe to repeat: a team from an earlier import keeps its token and 
 status "exists". A team that was created in another way has the status "conflict".
 
 If a row has another division, spelling, start or limit than its team, the command asks
-whether to update the team. --changed answers for all rows. So does --yes, if the list has
-most of the hunt's teams; the list of a further class may well have another Anna.`,
+whether to update the team. --changed answers for all rows. So does --yes, if most rows
+match a registered team; the list of a further class may well have another Anna.`,
 		Example: "  cairn team import lighthouse teams.csv > tokens.tsv\n" +
 			"  cairn team import lighthouse entries.xlsx --columns B=name,E=division --dry-run",
 		Annotations: map[string]string{command.FreeLastArgument: ""},

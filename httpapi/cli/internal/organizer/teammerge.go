@@ -15,8 +15,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether the list has
-// most of the hunt's teams, and so is a new version of the hunt's list, rather than that of a further class.
+// compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether most rows
+// have such a team, so that the list corrects an earlier list, rather than adding a further class.
 func compareWithTeams(
 	ctx context.Context, c *client.Client, hunt fsm.HuntID, list *rest.TeamImport, flags teamImportFlags,
 ) (isRevision bool, _ error) {
@@ -42,7 +42,7 @@ func compareWithTeams(
 			found++
 		}
 	}
-	return 2*found > len(teams), nil
+	return 2*found > len(list.Rows), nil
 }
 
 // questionAbout returns what the organizer must say about a row's existing team, or "".
