@@ -62,7 +62,7 @@ func (p festivalPlay) step() {
 	team := hunt + "/teams/" + id
 	send := func(method, path, body string) response {
 		p.cluster.Tick()
-		a := p.do(p.t, method, path, apitest.Organizer, body, "If-Match", "*")
+		a := p.doConfirming(p.t, method, path, apitest.Organizer, body, "If-Match", "*")
 		if a.status >= 500 {
 			p.t.Fatalf("%s %s: %d %s", method, path, a.status, a.body)
 		}

@@ -229,7 +229,7 @@ func TestPlayDuringAComparisonIsNoChange(t *testing.T) {
 		}
 
 		h.wantStatus(200, h.try("PUT", "", testDocument(ctf+`,"ends_at":"@2h"`)), "")
-		h.wantText(h.try("POST", "/results/preview", `{"move":{"team":"t0","division":""}}`), `"total_places":0`)
+		h.wantText(h.try("POST", "/results/preview", `{"claimed_times":true}`), `"total_places":0`)
 
 		h.cluster.Fault = nil
 		h.solve("a", waiting...)

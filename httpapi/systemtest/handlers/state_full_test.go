@@ -137,7 +137,7 @@ func playTangle(t *testing.T, s *pipeServer, seed uint64) {
 			wrong := fmt.Sprintf(`{"clue":%q,"answer":%q}`, pick("a", "b", "c", "d"), pick("x", "y", "z"))
 			steady.send(guessMessage(fmt.Sprint("own-", step), wrong))
 		}
-		a := s.do(t, r[0], r[1], apitest.Organizer, r[2], "If-Match", "*")
+		a := s.doConfirming(t, r[0], r[1], apitest.Organizer, r[2], "If-Match", "*")
 		outsidePlay := strings.Contains(a.body, `"at: is `)
 		if (a.status == 400 && !outsidePlay) || a.status == 422 {
 			t.Fatalf("%s %s: %s", r[0], r[1], a.body)

@@ -203,7 +203,7 @@ func readRoutes(hunt string) (routes []string) {
 func (h *hostileCreator) editOften(ctx context.Context, hunt string) {
 	h.send(ctx, "POST "+hunt+"/teams", `{"id":"t0","name":"Team"}`)
 	for _, clues := range []int{50, 50, 50, 50, 50, 100, 200, 900, 1200} {
-		h.send(ctx, "PUT "+hunt, h.document(strings.TrimPrefix(hunt, "/v1/hunts/"), clues))
+		h.send(ctx, "PUT "+hunt+"?confirm=true", h.document(strings.TrimPrefix(hunt, "/v1/hunts/"), clues))
 		h.send(ctx, "GET "+hunt+"/teams/t0/clues", "")
 	}
 }
