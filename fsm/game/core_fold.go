@@ -117,7 +117,8 @@ func movesRelease(rec *record) bool {
 // in time is no milestone. The times of a team's milestones never decrease.
 func indexMilestone(t *state.Team, rec *record) {
 	seq := uint32(t.Journal.Len())
-	newSolve := find[*solved](rec) != nil && find[*unsolved](rec) == nil
+	replaced := find[*unsolved](rec)
+	newSolve := find[*solved](rec) != nil && (replaced == nil || replaced.void)
 	if newSolve || t.Item(seq) != nil {
 		t.MarkLast(state.MarkMilestone)
 		t.LastMilestone = rec.at

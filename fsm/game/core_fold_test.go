@@ -193,6 +193,8 @@ func drawField(t *rapid.T, field reflect.Value) {
 		*v = rapid.Make[partition.Envelope]().Draw(t, "envelope")
 	case *Contact:
 		*v = rapid.Make[Contact]().Draw(t, "contact")
+	case *Resent:
+		drawField(t, reflect.ValueOf(&v.ProvenAt).Elem())
 	case *Offline: // it is not encoded
 	case *bool:
 		*v = rapid.Bool().Draw(t, "flag")

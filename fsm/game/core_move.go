@@ -1,6 +1,7 @@
 package game
 
 import (
+	"errors"
 	"reflect"
 
 	"cairn/fsm"
@@ -25,7 +26,7 @@ type Inputs struct {
 	Player *string // defaults to the name with which the caller joined
 }
 
-// OfflineMove is a Move that a phone can make without a connection, and send later. It embeds an Offline.
+// OfflineMove is a Move that a phone can send later than it was made. It embeds an Offline or a Resent.
 type OfflineMove interface {
 	Move
 	Claim() Offline
@@ -35,13 +36,34 @@ type OfflineMove interface {
 
 // Offline is what a phone says about a move that it could not send at once. It is zero for any other move.
 type Offline struct {
-	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when it was taken offline; ignored without a valid contact
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when it was made; ignored without a valid contact
 	Contact   string    `json:"contact,omitempty"`    // as in a submission
 	Phone     string    `json:"phone,omitempty"`      // as in a submission
 }
 
 // Claim implements OfflineMove.
 func (o *Offline) Claim() Offline { return *o }
+
+// Resent is embedded in a Move that needs a connection, and that a phone sends again if a restore has lost it.
+type Resent struct {
+	Offline `cbor:"-"`
+
+	// ProvenAt is when the move first arrived, by its receipt. It is 0 for a new move.
+	ProvenAt fsm.Time `cbor:"10,keyasint,omitempty" json:"-"`
+}
+
+// SetVerified implements OfflineMove. The move cannot have been made offline, so only a receipt counts.
+func (r *Resent) SetVerified(_ fsm.Time, contact Contact) {
+	if contact.Phone == ReceiptPhone {
+		r.ProvenAt = contact.At
+	}
+}
+
+func (r *Resent) timeClaim() timeClaim {
+	return timeClaim{at: r.ProvenAt, contact: Contact{At: r.ProvenAt, Phone: ReceiptPhone}}
+}
+
+var errProvenTime = errors.New("the time of play follows the time of the record")
 
 // AuditAction returns the name under which the audit log records a move that staff make for a team.
 func AuditAction(m Move) string { return kindOf(m).action }

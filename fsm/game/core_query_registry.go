@@ -8,6 +8,7 @@ func init() {
 	registerQuery(Reader.CheckToken)
 	registerQuery(Reader.ListTeams)
 	registerQuery(Reader.GetStarts)
+	registerQuery(Reader.WasPlayed)
 	registerQuery(Reader.GetDeadlines)
 	registerQuery(Reader.FindJoinCode)
 	registerQuery(Reader.FindHuntsByJoinCode)

@@ -100,8 +100,8 @@ func (r *reconstruction) couldBuy(i int) bool {
 // evaluate prepares the unlocks for one question, and counts the work.
 func (r *reconstruction) evaluate() {
 	if !r.evaluated {
-		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, CurrentOnly: true}
-		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team}
+		r.current = state.Unlocks{H: &r.h.Ruleset, T: &r.team, WithVoid: true, CurrentOnly: true}
+		r.historical = state.Unlocks{H: &r.h.Ruleset, T: &r.team, WithVoid: true}
 		r.evaluated = true
 		r.work += (len(r.h.Numbers) + len(r.h.encoded)/8 + len(r.team.Charges) + len(r.team.Wrong)) / 4
 	}
@@ -121,7 +121,8 @@ func (r *reconstruction) wasPlaying(clue uint32, timing state.Timing) bool {
 		return true
 	}
 	n := h.Numbers[finish]
-	return n == clue || !r.team.Counts(n) || r.solvedAt(n) >= timing.Played()
+	voidFinish := h.Scoring.BeforeHunt(&r.team, r.solvedAt(n)) && !h.Scoring.BeforeHunt(&r.team, timing.Played())
+	return n == clue || !r.team.Counts(n) || voidFinish || r.solvedAt(n) >= timing.Played()
 }
 
 // tooMuchWork reports whether the reconstruction must be abandoned, because it would hold up the partition for too

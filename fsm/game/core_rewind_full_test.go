@@ -132,7 +132,11 @@ func TestRewindKeepsResults(t *testing.T) {
 		wantOrder, wantPoints := parts.eventOrder(h.ref)
 		install := parts.rewind(t, h.ref, h.gen.now)
 		order, points := parts.eventOrder(h.ref)
-		if !slices.Equal(order, wantOrder) || !slices.Equal(points, wantPoints) {
+
+		// The repair shortens the time to a solve, and so gives back points that have fallen with time.
+		decays := h.hunt(h.ref.ID, h.ref.Incarnation).HasTimeDecay
+		kept := func(after, before int64) bool { return after == before || (decays && after > before) }
+		if !slices.Equal(order, wantOrder) || !slices.EqualFunc(points, wantPoints, kept) {
 			t.Fatalf("seed %d: order %v and points %v, want %v and %v", seed, order, points, wantOrder, wantPoints)
 		}
 		for _, m := range parts {

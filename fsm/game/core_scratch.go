@@ -21,7 +21,7 @@ type scratch struct {
 	level   feature.Level
 	command Submit
 	record  record
-	events  [1]event // of a record that has only decided
+	events  [2]event // of a record that has only decided and a solve
 	decided submitted
 	guesses guessDecoder
 	result  view.Submission

@@ -100,10 +100,13 @@ func (t *modelTeam) nextAttempt(rule *rules.Clue, pauses fsm.Pauses) fsm.Time {
 // record appends to the timeline, and returns the change of the score.
 func (t *modelTeam) record(e view.Entry) (points int64) {
 	t.unlocks = modelUnlocks{} // the team has changed, but not yet its timeline
+	t.recordReplaced(e)
 	t.recordReleases(e)
 	if n := len(t.accounts); n > 0 {
 		points = t.score() - t.valued(t.accounts[n-1], t.hunt.current()).score()
-		if before := t.accounts[n-1]; len(before.solved) > len(t.solved) || before.points != t.account().points {
+		before := t.accounts[n-1]
+		revoked := len(before.solved) > len(t.solved) && e.Type != "submission"
+		if revoked || before.points != t.account().points {
 			t.correctedAt = e.At
 		}
 	}
@@ -260,7 +263,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
 		}
 		t.hints = append(t.hints, result)
-		if t.Kind != view.Test && t.done(c.Clue) == fsm.Never {
+		if t.Kind != view.Test && t.playable(c.Clue) {
 			ended := r.EndsAt != 0 && now >= r.EndsAt
 			over := ended || r.State == rules.Closed || !h.meets(h.current().rule(c.Clue).ClosesAt, 1, now)
 			t.charge(modelCharge{kind: "hint", clue: c.Clue, hint: c.Hint, at: now, whileClosed: over})
@@ -293,7 +296,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		return rejected(fsm.Conflict)
 	case c.Kind == view.AdjustSolve && solve != nil && solve.At <= c.At,
 		c.Kind == view.AdjustSolve && solve != nil && c.At == 0,
-		c.Kind == view.AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
+		c.Kind == view.AdjustUnsolve && t.solved[c.Clue] == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == view.AdjustSolve:
 		a.granted = modelSolve{At: cmp.Or(c.At, now), practice: t.Kind == view.Test, by: a.ID}
@@ -335,7 +338,7 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 		return rejected(fsm.NotFound)
 	}
 	a := t.adjustments[c.ID-1]
-	switch solve := t.solve(a.Clue); {
+	switch solve := t.solved[a.Clue]; {
 	case a.Undone:
 	case a.Kind == view.AdjustSolve && (solve == nil || solve.by != a.ID), a.Kind == view.AdjustUnsolve && solve != nil:
 		return rejected(fsm.Conflict)

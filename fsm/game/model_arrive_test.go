@@ -13,7 +13,7 @@ import (
 func (t *modelTeam) away(rule *rules.Clue) bool {
 	id := rule.ID
 	admitted := t.arrivals[id] != 0 || t.inEffect(view.AdjustArrive, id) != nil
-	worked := t.solve(id) != nil || t.attempts(id) > 0 || len(t.guessesOf(id)) > 0 || t.firstPhoto[id] != 0 ||
+	worked := t.solve(id) != nil || t.attempts(id) > 0 || len(t.guessesShown(id)) > 0 || t.firstPhoto[id] != 0 ||
 		slices.ContainsFunc(rule.Hints, func(h rules.Hint) bool { return t.took(id, h.ID) })
 	return rule.Arrive != rules.NoArrival && !admitted && !worked
 }

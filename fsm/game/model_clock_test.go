@@ -142,15 +142,15 @@ func (h *modelHunt) finished(t *modelTeam) bool {
 }
 
 func (h *modelHunt) hasFinish(t *modelTeam) bool {
-	return h.finish(t.solved) != nil && t.inDivision(h.rules.FinishClue)
+	return h.finish(t.solved) != nil && !t.isVoid(h.finish(t.solved)) && t.inDivision(h.rules.FinishClue)
 }
 
 // finishTime returns the time of a valued finish, or of the last solve that arrived after it.
 func (h *modelHunt) finishTime(solved map[fsm.ClueID]*modelSolve) fsm.Time {
 	finish := h.finish(solved)
 	at := finish.At
-	for id, s := range solved {
-		if s.afterFinish && s.Ranked == finish.Ranked && !h.current().scored(id).NoTieBreak {
+	for _, s := range solved {
+		if s.afterFinish && s.Ranked == finish.Ranked {
 			at = max(at, s.At)
 		}
 	}
@@ -293,7 +293,7 @@ func (h *modelHunt) starts() view.Starts {
 // elapsed returns the elapsed time, and its rank key.
 func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 	finish, start := h.finish(t.now().solved), h.start(t)
-	if !h.hasFinish(t) {
+	if !h.hasFinish(t) || h.finishTime(t.now().solved) < h.scheduled(t) {
 		return 0, int64(fsm.Never)
 	}
 	if start == fsm.Never {
@@ -361,11 +361,24 @@ func (h *modelHunt) startClock(now fsm.Time, c *Start) outcome {
 		return rejected(fsm.HuntNotOpen)
 	case h.over(now):
 		return rejected(fsm.HuntOver)
+	case t.hasWorked():
+		return rejected(fsm.Conflict)
 	default:
 		t.StartsAt, t.keyTimes["start "+c.Key] = now, now
 		t.record(view.Entry{At: now, Type: "started", Player: c.Player})
 	}
 	return outcome{Team: new(h.viewAt(t, now))}
+}
+
+func (t *modelTeam) hasWorked() bool {
+	played := slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
+		play := []string{"submission", "hint", "skip", "purchase"}
+		return slices.Contains(play, string(e.Type)) && !t.early(t.hunt.rules, e.At)
+	})
+	for _, s := range t.now().solved {
+		played = played || (s.Ranked && !s.untimed)
+	}
+	return played && t.Kind != view.Test
 }
 
 // addClock gives some rules a clock, and all of them the pauses so far.

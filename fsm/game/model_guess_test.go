@@ -37,10 +37,32 @@ func (t *modelTeam) foundParts(rule *rules.Clue) (parts []uint32) {
 	return parts
 }
 
+// guessesShown is guessesOf without the guesses of a void solve.
+func (t *modelTeam) guessesShown(clue fsm.ClueID) []*modelGuess {
+	if t.isVoid(t.solved[clue]) {
+		return nil
+	}
+	return t.guessesOf(clue)
+}
+
+func (t *modelTeam) partsShown(rule *rules.Clue) uint32 {
+	return uint32(min(len(t.foundParts(rule)), len(t.guessesShown(rule.ID))))
+}
+
 // accept returns the verdict of a matching guess for an unsolved clue.
 func (t *modelTeam) accept(c *Submit, rule *rules.Clue) (verdict view.Verdict, reply string) {
+	reopened := t.isVoid(t.solved[rule.ID])
+	if reopened && c.Match != Pending && rule.Parts.Needed > 0 && !slices.Contains(rule.Parts.IDs, c.Part) {
+		return view.VerdictDuplicate, c.Reply
+	}
+	if reopened {
+		replaced := t.guessesOf(rule.ID)
+		t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool { return slices.Contains(replaced, g) })
+		delete(t.solved, rule.ID)
+		delete(t.firstPhoto, rule.ID)
+	}
 	for i, s := range t.subs {
-		if c.Media != "" && s.Clue == rule.ID && t.sent[i].Digest == c.Digest &&
+		if !reopened && c.Media != "" && s.Clue == rule.ID && t.sent[i].Digest == c.Digest &&
 			slices.Contains([]view.Verdict{view.VerdictCorrect, view.VerdictPartial, view.VerdictPending}, s.Verdict) {
 			return view.VerdictDuplicate, ""
 		}
@@ -74,11 +96,11 @@ func (t *modelTeam) accept(c *Submit, rule *rules.Clue) (verdict view.Verdict, r
 }
 
 func (t *modelTeam) viewGuesses(c *view.UnlockedClue, rule *rules.Clue) {
-	c.Found, c.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
+	c.Found, c.Needed = t.partsShown(rule), rule.Parts.Needed
 	solve := t.solve(rule.ID)
 	var photo *modelGuess
 	shown := map[uint32]bool{}
-	for _, g := range t.guessesOf(rule.ID) {
+	for _, g := range t.guessesShown(rule.ID) {
 		if g.pending {
 			photo = g
 		} else if (solve != nil || slices.Contains(rule.Parts.IDs, g.part)) && !shown[g.part] {
@@ -121,11 +143,11 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 			continue
 		}
 		unlocked = append(unlocked, &one)
-		found := slices.ContainsFunc(t.guessesOf(one.Target), func(g *modelGuess) bool {
+		found := slices.ContainsFunc(t.guessesShown(one.Target), func(g *modelGuess) bool {
 			return one.Part != 0 && g.part == one.Part
 		})
 		switch {
-		case t.done(one.Target) != fsm.Never || !h.meets(h.rules.Clues[i].ClosesAt, h.claim(t, &one, at), at):
+		case !t.playable(one.Target) || !h.meets(h.rules.Clues[i].ClosesAt, h.claim(t, &one, at), at):
 		case !found && t.away(&h.rules.Clues[i]) == (one.Match == Arrived):
 			advancing = append(advancing, &one)
 		case one.Match == Arrived:

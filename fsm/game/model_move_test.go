@@ -94,7 +94,10 @@ func (h *modelHunt) wasPossible(past *modelTeam, s modelOwnSolve) bool {
 	if h.rules.Clock.LatePer == 0 && !h.meets(h.limitAt(past, h.rules.Pauses), s.claimed, s.At) {
 		return false
 	}
-	if h.finished(past) && !s.afterFinish && s.clue != h.rules.FinishClue && h.finish(past.solved).At < s.At {
+	finish := h.finish(past.solved)
+	finished := h.rules.Clock.Enabled && finish != nil && past.inDivision(h.rules.FinishClue) && finish.At < s.At &&
+		past.early(h.rules, finish.At) == past.early(h.rules, s.At)
+	if finished && !s.afterFinish && s.clue != h.rules.FinishClue {
 		return false
 	}
 	return h.wasUnlocked(past, s.clue, s.At)
@@ -126,6 +129,7 @@ func (h *modelHunt) clueIndex(id fsm.ClueID) int {
 func (h *modelHunt) reconstructMove(t *modelTeam) (kept map[fsm.ClueID]*modelSolve, past modelTeam) {
 	past = *t
 	past.solved = maps.Clone(t.solved)
+	past.withVoid = true
 	for _, rule := range h.rules.Clues {
 		delete(past.solved, rule.ID)
 		if grant := t.grant(rule.ID); grant != nil {

@@ -22,6 +22,8 @@ func (t *modelTeam) purchase(clue fsm.ClueID) view.Entry {
 func (h *modelHunt) balance(t *modelTeam) int64 { return h.balanceAt(t, fsm.Never-1) }
 
 func (h *modelHunt) balanceAt(t *modelTeam, at fsm.Time) int64 {
+	all := *t
+	all.withVoid = true
 	keys := int64(h.rules.StartKeys) + t.sum(view.AdjustKeys, "")
 	for rule := range h.rules.AllClues() {
 		if !t.inDivision(rule.ID) || h.current().revokes(rule.ID) {
@@ -30,7 +32,7 @@ func (h *modelHunt) balanceAt(t *modelTeam, at fsm.Time) int64 {
 		if purchase := t.purchase(rule.ID); purchase.At <= at {
 			keys -= min(purchase.Value, int64(rule.KeyCost))
 		}
-		if t.done(rule.ID) <= at {
+		if all.done(rule.ID) <= at {
 			keys += int64(rule.GivesKeys)
 		}
 	}
@@ -63,7 +65,7 @@ func (h *modelHunt) listOffer(t *modelTeam, i int, shown *view.Team) fsm.Time {
 
 func (h *modelHunt) buy(t *modelTeam, now fsm.Time, c *BuyClue) outcome {
 	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
-	result := view.Purchase{Clue: c.Clue}
+	result := view.Purchase{Clue: c.Clue, At: now}
 	switch byState := h.moveRejection(t, now); {
 	case byState != fsm.Internal:
 		return rejected(byState)

@@ -45,6 +45,10 @@ func (h *modelHunt) timeToSolve(t *modelTeam, id fsm.ClueID, s modelSolve, relea
 		us = max(us, 0)
 	}
 
+	if s.Ranked && !s.untimed && at < t.StartsAt {
+		us = 2 * fsm.Time(rules.MaxDuration.Microseconds())
+	}
+
 	if released = min(released, t.forcedAt(id)); released > at {
 		released = s.assumed
 	}
@@ -82,7 +86,7 @@ func (h *modelHunt) viewDecay(t *modelTeam, rule *rules.Clue, c *view.UnlockedCl
 	}
 
 	var stoppedAt fsm.Time
-	for _, g := range t.guessesOf(rule.ID) {
+	for _, g := range t.guessesShown(rule.ID) {
 		if g.pending {
 			stoppedAt = t.timeline[g.seq-1].At
 		}
@@ -90,7 +94,7 @@ func (h *modelHunt) viewDecay(t *modelTeam, rule *rules.Clue, c *view.UnlockedCl
 	stoppedAt = cmp.Or(c.SolvedAt, stoppedAt)
 
 	at := cmp.Or(stoppedAt, now)
-	solve := t.solved[rule.ID]
+	solve := t.solve(rule.ID)
 	released := t.recordedRelease(rule.ID, solve != nil)
 	if solve == nil && released == fsm.Never {
 		released = t.evaluateRelease(rule.ID)

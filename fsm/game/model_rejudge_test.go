@@ -52,7 +52,8 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue &&
 				!t.adjustments[e.Adjustment-1].Undone
 		})
-		possible := !unsolvedLater && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At)
+		void := t.isVoid(&modelSolve{At: s.At, practice: t.practiced[g.Seq]})
+		possible := !unsolvedLater && !void && h.meets(rule.ClosesAt, t.claims[s.Number-1], s.At)
 		if possible || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}
@@ -123,9 +124,9 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 	case t.timeline[c.Mark.Seq-1].At != c.Mark.At:
 		return rejected(fsm.PreconditionFailed)
 	}
-	rule, old := &h.rules.Clues[i], t.solve(c.Clue)
+	rule, old := &h.rules.Clues[i], t.recordedSolve(c.Clue)
 	guesses, solve := t.playAgain(rule, h.counting(t, c, i))
-	if grant := t.grant(c.Clue); grant != nil && (solve == nil || grant.At < solve.At) {
+	if grant := t.grant(c.Clue); grant != nil && !t.isVoid(grant) && (solve == nil || grant.At < solve.At) {
 		solve = grant
 	}
 	if revoked := t.solved[c.Clue]; revoked != nil && solve == nil { // the parts that count without that solve
@@ -156,6 +157,7 @@ func (t *modelTeam) recordRejudge(
 	now fsm.Time, key string, rule *rules.Clue, guesses []*modelGuess, solve *modelSolve,
 ) outcome {
 	change := &view.ClueChange{Changed: true, Team: t.ID, Name: t.Name, Clue: rule.ID, Before: t.completion(rule)}
+	before := t.score()
 	replaced := t.guessesOf(rule.ID)
 	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
 		return !g.pending && g.Media == "" && slices.Contains(replaced, g)
@@ -177,6 +179,7 @@ func (t *modelTeam) recordRejudge(
 	}
 	change.After = t.completion(rule)
 	entry.Detail = change.After.String()
-	change.Points, t.correctedAt, t.rejudges[key] = t.record(entry), now, change
+	t.record(entry)
+	change.Points, t.correctedAt, t.rejudges[key] = t.score()-before, now, change
 	return outcome{Change: change}
 }

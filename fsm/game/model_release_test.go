@@ -59,7 +59,7 @@ func (t *modelTeam) releaseSolves() {
 		if r.solved[id] == s {
 			continue
 		}
-		if r.solved[id] == nil && t.recordedRelease(id, false) == fsm.Never {
+		if (r.solved[id] == nil || t.isVoid(r.solved[id])) && t.recordedRelease(id, false) == fsm.Never {
 			r.recorded[id] = r.evaluated[id]
 		}
 		if r.recorded[id] > s.At && r.evaluated[id] <= s.At {
@@ -104,8 +104,13 @@ func (t *modelTeam) forcedAt(id fsm.ClueID) fsm.Time {
 
 func (h *modelHunt) shownUnlock(t *modelTeam, i int) fsm.Time {
 	id := h.rules.Clues[i].ID
-	if at := t.recordedRelease(id, t.solved[id] != nil); at != fsm.Never {
-		return max(min(at, t.forcedAt(id), t.done(id)), t.Created, h.opened, h.start(t))
+	if at := t.recordedRelease(id, t.solve(id) != nil); at != fsm.Never {
+		played := *t
+		played.withVoid = true
+		if t.isVoid(t.solved[id]) {
+			played.solved = nil
+		}
+		return max(min(at, t.forcedAt(id), played.done(id)), t.Created, h.opened, h.start(t))
 	}
 	return h.unlockedAt(t, i)
 }

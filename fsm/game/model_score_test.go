@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -128,7 +129,7 @@ func (t *modelTeam) priced(
 		if c.inGrace {
 			claimed = 1
 		}
-		afterSolve := c.kind != "bonus" && solve != nil && solve.At < c.at
+		afterSolve := c.kind != "bonus" && solve != nil && solve.At < c.at && !t.isVoidUnder(v.Hunt, solve)
 		if v.revokes(c.clue) || !t.inDivision(c.clue) || !t.within(v.Hunt, claimed, c.at) || afterSolve {
 			continue
 		}
@@ -177,6 +178,27 @@ func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
 	afterOwnStart := t.StartsAt != 0 && at >= t.StartsAt
 	started := at >= r.StartsAt || afterOwnStart
 	return started && (&modelHunt{rules: r}).meets(r.EndsAt, claimed, at)
+}
+
+// early reports whether an event of t precedes both the start of r and its own.
+func (t *modelTeam) early(r *rules.Hunt, at fsm.Time) bool {
+	return at < min(r.StartsAt, cmp.Or(t.StartsAt, fsm.Never))
+}
+
+func (t *modelTeam) isVoid(s *modelSolve) bool { return t.isVoidUnder(t.hunt.rules, s) }
+
+func (t *modelTeam) isVoidUnder(r *rules.Hunt, s *modelSolve) bool {
+	return s != nil && !s.practice && !s.untimed && t.early(r, s.At)
+}
+
+// recordedSolve is solve, but returns a void solve too.
+func (t *modelTeam) recordedSolve(clue fsm.ClueID) *modelSolve {
+	return cmp.Or(t.solve(clue), t.solved[clue])
+}
+
+// playable reports whether a clue is neither solved nor skipped.
+func (t *modelTeam) playable(clue fsm.ClueID) bool {
+	return t.skips[clue] == nil && (t.solved[clue] == nil || t.isVoid(t.solved[clue]))
 }
 
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {
@@ -279,7 +301,7 @@ func (h *modelHunt) stats() view.Stats {
 		c := view.ClueStats{ID: id}
 		for _, t := range competing {
 			c.Attempts += int(t.attempts(id))
-			if solve := t.solve(id); solve != nil {
+			if solve := t.recordedSolve(id); solve != nil {
 				c.Solved++
 				if solve.Ranked {
 					c.Ranked++

@@ -30,6 +30,7 @@ type modelHunt struct {
 	version      uint64
 	rules        *rules.Hunt
 	opened       fsm.Time
+	postponed    fsm.Time
 	closed       fsm.Time // since when its state is Closed
 	seen         []fsm.ClueID
 	now          *fsm.Time // the log time
@@ -69,6 +70,8 @@ type modelTeam struct {
 	accounts    []modelAccount      // after each entry
 	keyTimes    map[string]fsm.Time // of the commands whose result is a Team
 
+	replaced     map[fsm.ClueID]fsm.Time // the times of the void solves that it has replaced
+	withVoid     bool                    // void solves unlock clues
 	divisionOnly bool
 	divisions    []string // at each entry of the timeline
 	suspended    []modelOwnSolve
@@ -176,11 +179,15 @@ func (w *model) install(c *partition.Command) outcome {
 		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, now: new(fsm.Time), teams: map[fsm.TeamID]*modelTeam{}}
 	}
 	w.advance(h)
-	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft {
+	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft &&
+		(compiled.Opened == 0 || compiled.Opened != h.rules.Opened) {
 		h.opened = w.now
 	}
 	if h.rules == nil || h.rules.State != rules.Closed {
 		h.closed = w.now
+	}
+	if compiled.StartsAt < h.postponed || (h.rules != nil && compiled.StartsAt > w.now) {
+		h.postponed = compiled.StartsAt
 	}
 	h.addVersion(compiled, w.now)
 	h.version, h.rules = c.Version, compiled
@@ -266,7 +273,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
 		codes: map[string]joincode.Sealed{}, arrivals: map[fsm.ClueID]uint32{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
-		divisionOnly: c.Division != "",
+		divisionOnly: c.Division != "", replaced: map[fsm.ClueID]fsm.Time{},
 	}
 	if c.Public {
 		h.teams[c.Team].JoinedAt = now
@@ -495,7 +502,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		Media: c.Media, ClaimedAt: s.ClaimedAt, InGrace: s.InGrace, AfterFinish: t.afterFinish[s.Number-1],
 	})
 	t.addPhoto(&s)
-	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
+	s.Found, s.Needed = t.partsShown(rule), rule.Parts.Needed
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	last := &t.subs[len(t.subs)-1]
 	last.Score, last.Solves, last.Attempts = h.score(t), t.solves(), t.attempts(s.Clue)
@@ -508,9 +515,9 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	return outcome{Submission: &s}
 }
 
-// solve returns the team's solve of a clue under the installed rules, or nil.
+// solve returns the team's solve of a clue under the installed rules, or nil if it has none or a void one.
 func (t *modelTeam) solve(clue fsm.ClueID) *modelSolve {
-	if t.solved[clue] == nil {
+	if t.solved[clue] == nil || t.isVoid(t.solved[clue]) {
 		return nil
 	}
 	return t.valuedSolve(clue, *t.solved[clue], t.hunt.current())
@@ -545,6 +552,7 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 	solveTime := state.Micros(t.penalty())
 	elapsed, elapsedKey := h.elapsed(t)
 	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
+	start, earlyPlay := h.scheduled(t), false
 	v.ChangedAt = max(t.correctedAt, t.now().changedAt())
 	for clue, s := range t.now().solved {
 		if s.Points > 0 && !s.untimed && !h.current().scored(clue).NoTieBreak {
@@ -552,6 +560,7 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 		}
 		if s.Ranked && !h.current().scored(clue).NoTieBreak {
 			lastTimed = max(lastTimed, s.At)
+			earlyPlay = earlyPlay || (!s.untimed && s.At < start)
 			if us, fromOpening := h.timeTo(t, s.At); us > 0 || fromOpening {
 				solveTime += us
 			}
@@ -563,6 +572,15 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 				v.FinishedAt = h.finishTime(t.now().solved)
 			}
 		}
+	}
+	for _, event := range []*fsm.Time{&v.FinishedAt, &lastTimed, &lastScore} {
+		if *event < start {
+			*event = 0
+		}
+	}
+	lastSummed := lastTimed
+	if earlyPlay {
+		lastSummed = 0
 	}
 	if v.Kind == view.Test || v.Status != view.Active {
 		return v
@@ -587,9 +605,9 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 			rules.ByLastSolve: orLast(lastTimed, toLastSolve),
 			rules.ByLastScore: orLast(lastScore, toLastScore),
 			rules.ByElapsed:   elapsedKey,
-			rules.BySolveTime: orLast(lastTimed, solveTime),
+			rules.BySolveTime: orLast(lastSummed, solveTime),
 
-			rules.ByReleaseTime: orLast(lastTimed, h.releaseTime(t)),
+			rules.ByReleaseTime: orLast(lastSummed, h.releaseTime(t)),
 		}[by]
 	}
 	return v

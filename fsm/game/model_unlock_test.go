@@ -44,7 +44,7 @@ func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 		prices.previous = h.current().prices
 	}
 
-	if len(h.teams) == 0 || h.rules.State == rules.Draft {
+	if len(h.teams) == 0 || compiled.ForgetsUnlocks(h.rules) {
 		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil, prices}}
 		return
 	}
@@ -143,14 +143,42 @@ func (h *modelHunt) offers(t *modelTeam, id fsm.ClueID) bool {
 
 // done returns when the team solved or skipped a clue, or never.
 func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
-	at := fsm.Never
-	if s := t.solved[clue]; s != nil { // not t.solve, whose points depend on the unlocks
-		at = s.At
-	}
+	at := t.firstSolve(clue)
 	if s := t.skips[clue]; s != nil {
 		at = min(at, s.at)
 	}
 	return at
+}
+
+// firstSolve returns the time from which a solve of a clue, or a replaced solve, unlocks other clues.
+func (t *modelTeam) firstSolve(clue fsm.ClueID) fsm.Time {
+	at := cmp.Or(t.replaced[clue], fsm.Never)
+	if !t.withVoid && at < t.hunt.postponed {
+		at = fsm.Never
+	}
+	if s := t.solved[clue]; s != nil && !t.ignoresVoid(clue) { // not t.solve, whose points depend on the unlocks
+		at = min(at, s.At)
+	}
+	return at
+}
+
+func (t *modelTeam) ignoresVoid(clue fsm.ClueID) bool {
+	return !t.withVoid && t.isVoid(t.solved[clue]) && t.solved[clue].At < t.hunt.postponed
+}
+
+// recordReplaced is called once the team has changed by an entry.
+func (t *modelTeam) recordReplaced(e view.Entry) {
+	if len(t.accounts) == 0 {
+		return
+	}
+	earns := e.Type == "submission" || (e.Type == "adjustment" && e.Detail == "solve")
+	switch was := t.accounts[len(t.accounts)-1].solved[e.Clue]; {
+	case was == nil || was == t.solved[e.Clue]:
+	case earns && t.isVoid(was):
+		t.replaced[e.Clue] = was.At
+	default:
+		delete(t.replaced, e.Clue)
+	}
 }
 
 func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Time) bool {
@@ -200,9 +228,11 @@ func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	var changes []state.ScoreAt
 	solved := map[fsm.ClueID]*modelSolve{}
 	for id, s := range t.solved {
-		solved[id] = &modelSolve{At: s.At, untimed: s.untimed, Ranked: true}
-		if !v.revokes(id) && t.inDivision(id) {
-			changes = append(changes, state.ScoreAt{At: s.At, Points: v.points[id]})
+		solved[id] = &modelSolve{At: s.At, practice: s.practice, untimed: s.untimed, Ranked: true}
+	}
+	for _, id := range t.hunt.seen {
+		if at := t.firstSolve(id); at != fsm.Never && !v.revokes(id) && t.inDivision(id) {
+			changes = append(changes, state.ScoreAt{At: at, Points: v.points[id]})
 		}
 	}
 	for _, a := range t.inEffect(view.AdjustPoints, "") {
@@ -279,7 +309,8 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 	pending := 0
 	for _, j := range order[:max(slices.Index(order, i), 0)] {
 		c := &r.Clues[j]
-		passed := t.inDivision(c.ID) && min(t.done(c.ID), cmp.Or(t.firstPhoto[c.ID], fsm.Never)) <= at
+		sentPhoto := cmp.Or(t.firstPhoto[c.ID], fsm.Never) <= at && !t.ignoresVoid(c.ID)
+		passed := t.inDivision(c.ID) && (t.done(c.ID) <= at || sentPhoto)
 		if !passed && (c.ClosesAt == 0 || at < c.ClosesAt) {
 			pending++
 		}
@@ -307,7 +338,7 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 		}
 		c := h.clue(t, i, *h.now)
 		shown.Clues = append(shown.Clues, c)
-		if c.ClosesAt != 0 && t.done(c.ID) == fsm.Never {
+		if c.ClosesAt != 0 && t.playable(c.ID) {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
 	}
@@ -329,13 +360,13 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 // viewSkip adds closing and skipping to a clue's view. It reports whether no answer can count.
 func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.UnlockedClue, now fsm.Time) (useless bool) {
 	c.ClosesAt, c.Closed, c.Skipped = rule.ClosesAt, !h.meets(rule.ClosesAt, 0, now), t.skips[rule.ID] != nil
-	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == fsm.Never {
+	if s := rule.Skip; s != nil && !c.Closed && t.playable(rule.ID) {
 		c.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: fsm.Duration(s.Penalty),
 			AvailableAt: timer(h.resumed(now), h.unlockedAt(t, h.clueIndex(rule.ID)), s.After),
 		}
 	}
-	return t.done(rule.ID) != fsm.Never || !h.meets(rule.ClosesAt, 1, now)
+	return !t.playable(rule.ID) || !h.meets(rule.ClosesAt, 1, now)
 }
 
 type modelSkip struct{ at fsm.Time }
@@ -362,9 +393,9 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	case i < 0 || !h.open(t, i):
 		return rejected(fsm.ClueLocked)
 	}
-	clue, result := h.clue(t, i, now), view.SkipResult{Clue: c.Clue}
+	clue, result := h.clue(t, i, now), view.SkipResult{Clue: c.Clue, At: now}
 	switch {
-	case t.done(c.Clue) != fsm.Never:
+	case !t.playable(c.Clue):
 	case clue.Closed:
 		return rejected(fsm.ClueClosed)
 	case clue.Skip == nil || now < clue.Skip.AvailableAt:

@@ -121,7 +121,7 @@ func foundParts(h *hunt, t *state.Team) map[fsm.ClueID][]uint32 {
 	found := map[fsm.ClueID][]uint32{}
 	for i := range h.Rules.Clues {
 		c := &h.Rules.Clues[i]
-		p := t.Progress(h.Numbers[i])
+		p := h.EffectiveProgress(t, h.Numbers[i])
 		if c.Arrive != rules.NoArrival && !t.Away(c, &p) {
 			found[c.ID] = nil
 		}

@@ -359,7 +359,8 @@ func (g *rejudgePlanner) wasPossible(use guessUse, seq uint32, e *submitted, tim
 	// A guess at a solved clue uses no attempt. If the rejudge finds that the solve was a wrong answer to a quiz
 	// question, the team must not get the points for having tried the other choices afterwards.
 	afterLastAttempt := e.verdict == view.VerdictAlreadySolved && g.wasSpentBefore(p.Clue, seq)
-	if revokedByStaff || closed || afterLastAttempt || !g.wasPlaying(p.Clue, timing) {
+	tooEarly := !use.accepted && h.precedesHunt(g.actual, e, timing.Received)
+	if revokedByStaff || tooEarly || closed || afterLastAttempt || !g.wasPlaying(p.Clue, timing) {
 		return false
 	}
 

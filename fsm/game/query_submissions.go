@@ -133,7 +133,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 		return nil //nolint:nilerr // Apply reports it
 	}
 
-	if t.Progress(n).Solved || c.repeatsMiss(t, n) {
+	if h.EffectiveProgress(t, n).Solved || c.repeatsMiss(t, n) {
 		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
 			"and is too close to its submission limit for repetitions to be accepted")
 	}

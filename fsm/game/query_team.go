@@ -16,7 +16,7 @@ import (
 // viewClue returns what t sees of clue i of the rules, which it has unlocked.
 func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.UnlockedClue {
 	rule := &h.Rules.Clues[i]
-	p := t.Progress(h.Numbers[i])
+	p := h.EffectiveProgress(t, h.Numbers[i])
 	v := view.UnlockedClue{
 		ID:            rule.ID,
 		Attempts:      p.Attempts,
@@ -258,6 +258,22 @@ func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {
 		}
 	}
 	return starts, nil
+}
+
+func (r Reader) WasPlayed(q view.WasPlayed) (bool, error) {
+	if r.hunt == nil {
+		return false, nil
+	}
+
+	// Staff may have entered all solves, as in a hunt that is played on paper.
+	solvedBy := func(solve state.ProgressRow) bool { return solve.Ranked && solve.SolvedAt <= q.By }
+	for t := range r.hunt.AllTeams() {
+		r.count(teamSteps + t.Journal.Len())
+		if r.hunt.playedBy(t, q.By) || slices.ContainsFunc(t.Clues.Rows, solvedBy) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 func (r Reader) GetDeadlines(view.GetDeadlines) (deadlines view.Deadlines, _ error) {

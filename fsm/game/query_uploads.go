@@ -53,7 +53,7 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 		return err
 	}
 
-	p := t.Progress(h.Numbers[i])
+	p := h.EffectiveProgress(t, h.Numbers[i])
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}

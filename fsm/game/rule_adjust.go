@@ -125,6 +125,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
 
+	hasSolve := h.EffectiveProgress(t, e.Clue).Solved
 	switch p := t.Progress(e.Clue); {
 	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
@@ -138,7 +139,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	case cmd.Kind == view.AdjustFastForward && t.FastForwards() >= state.MaxFastForwards:
 		return record{}, fsm.Errorf(fsm.TooLarge,
 			"time can pass faster only %d times for a team; start over", state.MaxFastForwards)
-	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
+	case cmd.Kind == view.AdjustSolve && hasSolve && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
 		// If the clue is solved already, At is earlier, and the revocation makes room for the moved solve.
@@ -149,6 +150,9 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 			grant:      cmd.grant(h, t, i, now),
 			age:        now - cmp.Or(cmd.At, now),
 		}, now, now)
+		if p.Solved && !hasSolve {
+			return newRecord(now, e, &unsolved{clue: p.Clue, void: true}, solve), nil
+		}
 		return newRecord(now, slices.Concat([]event{e}, revocation(p), []event{solve})...), nil
 	case cmd.Kind == view.AdjustUnsolve && !p.Solved && p.Pending == 0 && p.Accepted.Len() == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
@@ -305,8 +309,7 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		h.SetProgress(t, p)
 	case view.AdjustUnsolve:
 		a.Before = []state.Progress{p.Recorded()}
-		p.Accepted = state.Acceptances{}
-		p.Pending = 0
+		p.ClearGuesses()
 		h.SetProgress(t, p)
 	}
 
@@ -360,8 +363,7 @@ func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	case c.solve != nil && c.solve.adjustment != e.id:
 		return impossible("the solve names another adjustment")
 	}
-	setsSolveTime := e.Kind == view.AdjustSolve && e.playedAt != 0
-	replaces := e.Kind == view.AdjustUnsolve || setsSolveTime
+	replaces := e.Kind == view.AdjustUnsolve || e.Kind == view.AdjustSolve
 	return c.require(e.Clue, replaces && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
 }
 

@@ -80,7 +80,7 @@ func (cmd *TakeHint) terms(h *hunt, t *state.Team, i int, timing state.Timing) v
 	if rule == nil {
 		return view.Hint{}
 	}
-	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), timing)
+	p := h.AsPlayed(t, h.EffectiveProgress(t, h.Numbers[i]), timing)
 	return h.HintTerms(t, clue, p, rule, h.UnlockedAt(t, i), timing.Played())
 }
 
@@ -105,7 +105,7 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 	rule := rules.FindHint(h.Rules.Clues[i].Hints, cmd.Hint)
-	p := t.Progress(h.Numbers[i])
+	p := h.EffectiveProgress(t, h.Numbers[i])
 	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
 		return record{}, err
 	}
@@ -172,7 +172,7 @@ func (cmd *TakeHint) isLate(h *hunt, t *state.Team, i int, claim timeClaim, timi
 	}
 
 	timing.Queued.PlayedAt = claim.earliest()
-	p := h.AsPlayed(t, t.Progress(h.Numbers[i]), timing)
+	p := h.AsPlayed(t, h.EffectiveProgress(t, h.Numbers[i]), timing)
 	return !p.Solved && !p.Skipped && (!t.HasHint(p.Clue, cmd.Hint) || h.PrecedesHint(t, p.Clue, cmd.Hint, timing))
 }
 

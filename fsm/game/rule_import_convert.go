@@ -17,6 +17,10 @@ func (h *hunt) convertReleases(t *state.Team, w *rewrite, now fsm.Time) *fsm.Err
 	wentOn := h.timesOfGoingOn(t, now)
 
 	return w.editRecords(func(seq int, rec *record) {
+		// In version 1.2, the solve of a clue that breaks no tie did not move the finish.
+		if e := find[*solved](rec); e != nil && h.FinishedPlay(t) && !h.BreaksTies(e.clue) {
+			e.keepsFinish = true
+		}
 		if e := find[*solved](rec); e != nil && e.releasedAt == state.AtStart {
 			e.releasedAt = unlocks.Evaluate(e.clue, now)
 

@@ -87,7 +87,7 @@ func (cmd *SetPageState) checkPlayable(h *hunt, t *state.Team, now fsm.Time) *fs
 	if err != nil {
 		return err
 	}
-	if p := t.Progress(h.Numbers[i]); t.Away(&h.Rules.Clues[i], &p) {
+	if p := h.EffectiveProgress(t, h.Numbers[i]); t.Away(&h.Rules.Clues[i], &p) {
 		return fsm.Errorf(fsm.NotArrived, "the team has not arrived at clue %s", cmd.Clue)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 
 	"cairn/fsm"
@@ -39,6 +40,7 @@ type BuyClue struct {
 
 	Clue   fsm.ClueID `cbor:"1,keyasint,omitempty" json:"clue"`             // the clue's id
 	Player string     `cbor:"2,keyasint,omitempty" json:"player,omitempty"` // who asked; the default is the name given when joining
+	Resent
 }
 
 // Inputs implements Move.
@@ -49,12 +51,26 @@ func (cmd *BuyClue) validate() *fsm.Error {
 }
 
 func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if err := h.CheckPlay(t, now, now); err != nil {
+	claim := cmd.timeClaim()
+	if err := claim.checkReset(t); err != nil {
 		return record{}, err
 	}
+	timing := state.Timing{Received: now}
+	if claim.hasContact() {
+		timing = claim.timing(h, t, "", now, now) // without the clue, whose unlock is the purchase itself
+	}
+	if err := h.CheckTiming(t, timing, now); err != nil {
+		return record{}, err
+	}
+	e := &purchased{clue: h.Number[cmd.Clue], player: cmd.Player, provenAt: timing.Queued.PlayedAt}
 
 	_, locked := h.Playable(t, cmd.Clue, cmd.Generation, now)
 	if locked == nil { // the team has the clue, perhaps because a teammate has just bought it
+		// If the teammate has bought it after a restore, the purchase moves back to the time of the lost purchase.
+		if later := t.Purchases()[e.clue]; timing.Played() < later.At {
+			e.balance = h.Balance(t)
+			return newRecord(now, e), nil
+		}
 		return newRecord(now), nil
 	}
 
@@ -65,7 +81,7 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 		return record{}, locked
 	}
 	rule := &h.Rules.Clues[i]
-	if h.Missed(rule.ClosesAt, 0, now) {
+	if h.Missed(rule.ClosesAt, 0, timing.Played()) {
 		return record{}, fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", rule.ID, rule.ClosesAt)
 	}
 	if err := t.CheckQuota(cmd.Generation); err != nil {
@@ -78,7 +94,8 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 		return record{}, fsm.Errorf(NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
 			rule.ID, rule.KeyCost, balance)
 	}
-	e := &purchased{clue: h.Numbers[i], cost: uint32(rule.KeyCost), balance: left, player: cmd.Player}
+	e.cost = uint32(rule.KeyCost)
+	e.balance = left
 	return newRecord(now, e), nil
 }
 
@@ -88,18 +105,20 @@ func (cmd *BuyClue) matches(h *hunt, rec *record) bool {
 
 func (cmd *BuyClue) result(h *hunt, t *state.Team, rec *record) any {
 	if e := find[*purchased](rec); e != nil {
-		return &view.Purchase{Clue: cmd.Clue, KeyCost: e.cost, Keys: e.balance, Replayed: rec.replayed}
+		return &view.Purchase{Clue: cmd.Clue, KeyCost: e.cost, Keys: e.balance, At: rec.at, Replayed: rec.replayed}
 	}
-	return &view.Purchase{Clue: cmd.Clue, Keys: h.Balance(t)}
+	return &view.Purchase{Clue: cmd.Clue, Keys: h.Balance(t), At: rec.at}
 }
 
 // purchased is the event that unlocks a clue for keys. The balance is not stored but derived, so that edits and
 // rejudges need no event; see state.Ruleset.Balance.
 type purchased struct {
 	clue    uint32
-	cost    uint32 // keys
+	cost    uint32 // keys; 0 if it only moves a purchase to an earlier time
 	balance int64  // afterwards; only for retries
 	player  string
+
+	provenAt fsm.Time // see Resent
 }
 
 func (e *purchased) code(c *wire.Codec) {
@@ -107,6 +126,11 @@ func (e *purchased) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.cost)
 	wire.Signed(c, &e.balance)
 	wire.String(c, &e.player)
+	wire.Added(c, 1, &e.provenAt, wire.Signed)
+}
+
+func (e *purchased) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	retimeOptional(&e.provenAt, move)
 }
 
 func (e *purchased) points() int64 { return 0 }
@@ -115,10 +139,19 @@ func (e *purchased) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
-	if _, bought := t.Purchases()[e.clue]; bought {
-		return errors.New("the clue is already bought")
+	if e.provenAt > at {
+		return errProvenTime
 	}
-	t.AddPurchase(e.clue, state.Purchase{At: at, Paid: e.cost, Seq: uint32(t.Journal.Len())})
+
+	later, bought := t.Purchases()[e.clue]
+	if moves := e.cost == 0; bought != moves {
+		return errors.New("a clue is paid for exactly once")
+	}
+	t.AddPurchase(e.clue, state.Purchase{
+		At:   cmp.Or(e.provenAt, at),
+		Paid: later.Paid + e.cost,
+		Seq:  uint32(t.Journal.Len()),
+	})
 	t.Retention.Play(at)
 	return t.Advance(at)
 }
@@ -127,12 +160,14 @@ func (e *purchased) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = view.EntryPurchase
 	entry.Clue = h.ClueID(e.clue)
 	entry.Value = int64(e.cost)
+	entry.PlayedAt = e.provenAt
 	entry.Player = view.Abbreviate(e.player)
 }
 
 func (e *purchased) fields(f *field.Walker) {
 	f.Clue("clue", &e.clue)
-	field.Ranged(f, "key_cost", &e.cost, 1, rules.MaxKeys)
+	field.Ranged(f, "key_cost", &e.cost, 0, rules.MaxKeys)
+	f.Time("played_at", &e.provenAt)
 	f.Visit("keys", &e.balance)
 	f.Label("player", &e.player, rules.MaxName)
 }

@@ -166,7 +166,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
 		tooLate := r.h.Missed(r.rule.ClosesAt, e.graceClaim, e.queued.DeadlineTime(at))
-		barred := g.Seq < unsolvedAt || tooLate
+		barred := g.Seq < unsolvedAt || tooLate || r.h.precedesHunt(r.t, e, at)
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
@@ -231,6 +231,19 @@ func (r *review) solveTime(seq uint32) fsm.Time {
 	return r.t.CountedTime(seq)
 }
 
+// precedesHunt reports whether a solve by a guess would be void. Such a guess must not displace the guess with which
+// the team has earned the clue again.
+func (h *hunt) precedesHunt(t *state.Team, e *submitted, received fsm.Time) bool {
+	return !e.practice && h.Scoring.BeforeHunt(t, e.queued.DeadlineTime(received))
+}
+
+// isVoidGrant is precedesHunt for the AdjustSolve with an id.
+func (r *review) isVoidGrant(id uint32) bool {
+	a := r.t.Adjustment(id)
+	e := find[*solved](recordAt(r.t, a.Seq))
+	return !e.practice && e.grant == state.GrantPlay && r.h.Scoring.BeforeHunt(r.t, a.At)
+}
+
 func (r *review) isPhoto(a state.Acceptance) bool {
 	e, _ := new(guessDecoder).decode(r.t, a.Seq)
 	return e.isForStaff()
@@ -275,7 +288,7 @@ func (r *review) events(now fsm.Time) []event {
 		solvedAt = r.solveTime(e.guess)
 	}
 	// The grant is looked up among the adjustments, because an earlier rejudge may have replaced its solve.
-	if grant := r.staffDecisions().grant; grant != 0 && r.t.Adjustment(grant).At < solvedAt {
+	if grant := r.staffDecisions().grant; grant != 0 && r.t.Adjustment(grant).At < solvedAt && !r.isVoidGrant(grant) {
 		e.guess = 0
 		solvedAt = r.t.Adjustment(grant).At
 		solvedBy = grant

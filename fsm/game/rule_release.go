@@ -70,6 +70,13 @@ func (h *hunt) completeRecord(t *state.Team, rec *record) {
 // mayCorrectReleases reports whether rec is play that precedes a recorded release. The queue of a team's only phone is
 // in the order of play, and needs no corrections.
 func (h *hunt) mayCorrectReleases(t *state.Team, rec *record) bool {
+	if e := find[*purchased](rec); e != nil {
+		return e.provenAt != 0 && t.HasReleaseFrom(e.provenAt)
+	}
+	if e := find[*started](rec); e != nil {
+		return e.provenAt != 0 && t.HasReleaseFrom(e.provenAt)
+	}
+
 	action, claims := findClaim(rec)
 	if !claims || h.tags(rec)&TagProgress == 0 {
 		return false

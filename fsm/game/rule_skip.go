@@ -69,7 +69,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 	timing := claim.timingOnceAvailable(h, t, cmd.Clue, now, func(i int, _ state.Timing) fsm.Time {
-		terms := h.SkipTerms(&h.Rules.Clues[i], t.Progress(h.Numbers[i]))
+		terms := h.SkipTerms(&h.Rules.Clues[i], h.EffectiveProgress(t, h.Numbers[i]))
 		return h.Estimate(t, h.UnlockedAt(t, i), deref(terms).After, now)
 	})
 	if err := h.CheckTiming(t, timing, now); err != nil {
@@ -81,7 +81,12 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 	rule := &h.Rules.Clues[i]
-	p := t.Progress(h.Numbers[i])
+	p := h.EffectiveProgress(t, h.Numbers[i])
+
+	// If a teammate has skipped the clue again after a restore, that skip moves back to the time of the lost skip.
+	if p.Skipped && timing.Proven && timing.Played() < p.SkippedAt {
+		return newRecord(now, &skipped{clue: p.Clue, player: cmd.Player, free: true, queued: queued{timing.Queued}}), nil
+	}
 	// A queued skip that was played before a teammate's solve still takes effect.
 	if p.Skipped || h.AsPlayed(t, p, timing).Solved {
 		return newRecord(now), nil
@@ -125,7 +130,7 @@ func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
 }
 
 func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
-	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
+	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, At: rec.at, Replayed: rec.replayed}
 	if e := find[*skipped](rec); e != nil {
 		r.Cost = e.cost
 		r.Penalty = fsm.Duration(e.penalty)
@@ -206,10 +211,10 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return err
 	}
 
+	// The clue may be solved: the solve is then void, or a queued skip precedes it.
 	p := t.Progress(e.clue)
-	solvedBefore := p.Solved && e.queued.Phone == 0 // a queued skip may precede a teammate's solve
-	if p.Skipped || solvedBefore {
-		return errors.New("the clue is already solved or skipped")
+	if moves := e.free && e.queued.Phone == ReceiptPhone; p.Skipped && !moves {
+		return errors.New("the clue is already skipped")
 	}
 	p.Skipped = true
 	p.SkippedAt = e.queued.PlayTime(at)

@@ -35,6 +35,7 @@ type solved struct {
 	assumedRelease fsm.Time // see state.Progress
 
 	acceptedLate bool // see state.Progress
+	keepsFinish  bool // likewise
 
 	// The outcome under the rules of that time. It is for the response, and Fold ignores it.
 	ranked   bool
@@ -125,6 +126,7 @@ func (h *hunt) restoreSolve(t *state.Team, was state.Progress, now fsm.Time) *so
 		claimedAt:   was.ClaimedAt,
 		offline:     was.Offline,
 		afterFinish: was.AfterFinish,
+		keepsFinish: was.KeepsFinish,
 
 		acceptedLate:   was.AcceptedLate,
 		assumedRelease: was.AssumedRelease,
@@ -141,6 +143,7 @@ func (e *solved) apply(p state.Progress, at fsm.Time) state.Progress {
 	p.ClaimedAt = e.claimedAt
 	p.Offline = e.offline
 	p.AfterFinish = e.afterFinish
+	p.KeepsFinish = e.keepsFinish
 	p.AcceptedLate = e.acceptedLate
 	p.AssumedRelease = e.assumedRelease
 	return p
@@ -164,6 +167,7 @@ func (e *solved) code(c *wire.Codec) {
 	wire.Added(c, 3, &e.releasedAt, wire.Signed)
 	wire.Added(c, 4, &e.acceptedLate, wire.Bool)
 	wire.Added(c, 5, &e.assumedRelease, wire.Signed)
+	wire.Added(c, 6, &e.keepsFinish, wire.Bool)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -210,6 +214,7 @@ func (e *solved) fields(f *field.Walker) {
 	f.Time("claimed_at", &e.claimedAt)
 	f.Visit("offline", &e.offline)
 	f.Visit("after_finish", &e.afterFinish)
+	f.Visit("keeps_finish", &e.keepsFinish)
 	f.Visit("accepted_late", &e.acceptedLate)
 
 	releasedAt, locked := splitRelease(e.releasedAt)
@@ -252,11 +257,13 @@ func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
 type unsolved struct {
 	clue  uint32
 	award int64 // of the solve at that time; for the response
+	void  bool  // the solve was void, and is replaced; that is no correction
 }
 
 func (e *unsolved) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.clue)
 	wire.Signed(c, &e.award)
+	wire.Added(c, 1, &e.void, wire.Bool)
 }
 
 func (e *unsolved) points() int64 { return -e.award }
@@ -268,28 +275,24 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the revocation matches no solve")
 	}
 
-	// Within the record of a guess, only earlierSolve revokes a solve.
+	// Within the record of a guess, only earlierSolve makes a correction.
 	c := state.Correction{At: at, Clue: uint16(e.clue), ByClaim: t.IsSubmission(uint32(t.Journal.Len()))}
 	if p.Grant != state.GrantCorrection {
 		c.PlayAt = p.SolvedAt
 	}
 
-	p.Solved = false
-	p.Practice = false
-	p.Offline = false
-	p.AfterFinish = false
-	p.AcceptedLate = false
-	p.Ranked = false
-	p.SolvedAt = 0
-	p.Award = 0
-	p.SolvedBy = 0
-	p.Grant = state.GrantPlay
-	p.AssumedRelease = state.AtStart
+	p.ReplacedAt = 0
+	if e.void {
+		p.ReplacedAt = p.PlayedAt()
+	}
+	p.ClearSolve()
 	h.SetProgress(t, p)
 	t.SetRelease(state.Release{Clue: e.clue, At: t.SolveRelease(e.clue)}) // the release outlasts the solve
 
 	t.AddWork(int(p.Attempts) + len(t.Charges)) // see scoreLedger.reprice
-	t.SetCorrections(append(t.Corrections(), c))
+	if !e.void {
+		t.SetCorrections(append(t.Corrections(), c))
+	}
 	return nil
 }
 
@@ -298,6 +301,7 @@ func (*unsolved) describe(*hunt, *state.Team, *view.Entry) {}
 func (e *unsolved) fields(f *field.Walker) {
 	f.Clue("clue", &e.clue)
 	f.Points("points", &e.award)
+	f.Visit("void", &e.void)
 }
 
 func (e *unsolved) changedClue() uint32 { return e.clue }

@@ -1,7 +1,9 @@
 package game
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -25,10 +27,13 @@ func init() {
 
 // Start starts a team's clock; its result is a Team. It has no effect if the clock
 // has started, so teammates who send it under different keys cause one start.
+//
+// It fails with Conflict if the team has played and has no start, as after staff have removed the start.
 type Start struct {
 	partition.Envelope `cbor:"-" json:"-"`
 
 	Player string `cbor:"1,keyasint,omitempty" json:"player,omitempty"` // who pressed Start; the default is the name given when joining
+	Resent
 }
 
 // Inputs implements Move.
@@ -39,16 +44,52 @@ func (cmd *Start) validate() *fsm.Error {
 }
 
 func (cmd *Start) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
-	if h.Start(t) <= now && !h.IsDraftFor(t) {
+	if err := cmd.timeClaim().checkReset(t); err != nil {
+		return record{}, err
+	}
+
+	// After a restore, a teammate may press Start before the phone with the receipt is back. The first start then
+	// replaces the second. It does not replace a start that staff have entered.
+	e := &started{player: cmd.Player, provenAt: min(max(cmd.ProvenAt, 0), now)}
+	at := cmp.Or(e.provenAt, now)
+	if h.Start(t) <= now && !h.IsDraftFor(t) && at >= t.StartedAt {
 		return newRecord(now), nil
 	}
+
 	if err := h.CheckOpen(t, now, now); err != nil {
 		return record{}, err
 	}
-	if h.Rules.Over(now) {
+	if h.Rules.Over(at) {
 		return record{}, state.ErrEnded(h.Rules)
 	}
-	return newRecord(now, &started{player: cmd.Player}), nil
+	if h.playedBy(t, at) {
+		return record{}, fsm.Errorf(fsm.Conflict,
+			"the team has already played; ask the organizers to enter its start or to reset it")
+	}
+	return newRecord(now, e), nil
+}
+
+// playedBy reports whether t had worked on a clue by a time. What precedes the hunt does not count, and neither does
+// what a test team does.
+func (h *hunt) playedBy(t *state.Team, by fsm.Time) bool {
+	if t.Kind == view.Test {
+		return false
+	}
+
+	purchase := kindOf((*BuyClue)(nil)).number
+	for i := range t.Journal.Len() {
+		if kind := t.Journal.At(i).Kind; !isMove(kind) && kind != purchase {
+			continue
+		}
+		if at := t.PlayTime(uint32(i + 1)); at <= by && !h.Scoring.BeforeHunt(t, at) {
+			return true
+		}
+	}
+
+	// A clue that staff judge is played without a guess.
+	return slices.ContainsFunc(t.Clues.Rows, func(solve state.ProgressRow) bool {
+		return solve.Ranked && solve.Grant == state.GrantPlay && solve.SolvedAt <= by
+	})
 }
 
 func (*Start) matches(*hunt, *record) bool { return true }
@@ -56,29 +97,45 @@ func (*Start) matches(*hunt, *record) bool { return true }
 func (*Start) result(h *hunt, t *state.Team, rec *record) any { return h.ViewAt(t, rec.at) }
 
 // started is the event of a team starting its own clock.
-type started struct{ player string }
+type started struct {
+	player   string
+	provenAt fsm.Time // see Resent
+}
 
-func (e *started) code(c *wire.Codec) { wire.String(c, &e.player) }
+func (e *started) code(c *wire.Codec) {
+	wire.String(c, &e.player)
+	wire.Added(c, 1, &e.provenAt, wire.Signed)
+}
+
+func (e *started) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { retimeOptional(&e.provenAt, move) }
 
 func (*started) points() int64 { return 0 }
 
-func (*started) fold(h *hunt, t *state.Team, at fsm.Time) error {
+func (e *started) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Retention.Play(at)
-	if t.StartsAt != 0 {
+	if e.provenAt > at {
+		return errProvenTime
+	}
+	if t.StartsAt != 0 && (e.provenAt == 0 || e.provenAt > t.StartedAt) {
 		return errors.New("the team already has a start")
 	}
-	t.StartsAt = at
-	t.StartedAt = at
+
+	t.StartsAt = cmp.Or(e.provenAt, at)
+	t.StartedAt = t.StartsAt
 	h.RescoreSolves(t)
 	return t.Advance(at)
 }
 
 func (e *started) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = view.EntryStarted
+	entry.PlayedAt = e.provenAt
 	entry.Player = view.Abbreviate(e.player)
 }
 
-func (e *started) fields(f *field.Walker) { f.Label("player", &e.player, rules.MaxName) }
+func (e *started) fields(f *field.Walker) {
+	f.Label("player", &e.player, rules.MaxName)
+	f.Time("played_at", &e.provenAt)
+}
 
 func (e *started) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }
 

@@ -194,8 +194,8 @@ func (cmd *Submit) timeClaim() timeClaim {
 // a rejection, which is not recorded and costs nothing, or a record with these events:
 //
 //	submitted   always, with the verdict
-//	unsolved    if a queued guess moves an existing solve to an earlier time; solved then follows
-//	solved      in that case, and if the verdict is correct
+//	unsolved    if a queued guess moves an existing solve to an earlier time, or if the guess replaces a void solve
+//	solved      if a solve moves, and if the verdict is correct
 //	spent       if it is the last wrong answer to a clue that continues
 //	arrived     if the guess reveals the tasks of clues
 //
@@ -229,7 +229,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, err
 	}
 	rule := &h.Rules.Clues[i]
-	p := t.Progress(h.Numbers[i]) // before this guess
+	p := h.EffectiveProgress(t, h.Numbers[i]) // before this guess
 	if err := h.CheckClueOpen(rule, t, p, timing); err != nil {
 		return record{}, err
 	}
@@ -237,6 +237,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, err
 	}
 
+	e.reopened = !p.Solved && h.Rules.StartsAt != 0 && t.Progress(p.Clue).Solved
 	cmd.setVerdict(h, t, rule, p, timing, e)
 	e.provisional = e.needsReview()
 	if !p.Solved {
@@ -245,6 +246,11 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 	if e.isWrong() {
 		e.setPrice(h, t, p.Solved, timing)
+	}
+
+	rec := newRecord(at, append(h.scratch.events[:0], e)...)
+	if e.replacesVoidSolve() {
+		rec.events = append(rec.events, &unsolved{clue: p.Clue, void: true})
 	}
 
 	if e.verdict == view.VerdictCorrect {
@@ -258,11 +264,10 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 		solve := e.solve(p.Clue, at, at)
 		solve.followParts(t, p, at)
-		rec := newRecord(at, e, h.completeSolve(t, solve, at, now))
+		rec.events = append(rec.events, h.completeSolve(t, solve, at, now))
 		return cmd.withArrivals(h, t, rec, timing, now), nil
 	}
 
-	rec := newRecord(at, append(h.scratch.events[:0], e)...)
 	if p.Solved {
 		// A teammate's solve was received first, but this guess may have been played before it.
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)

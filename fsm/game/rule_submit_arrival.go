@@ -49,7 +49,7 @@ func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, timing state
 
 		// rec is not folded yet, so t does not show what its solve unlocks.
 		rule := &h.Rules.Clues[i]
-		p := t.Progress(h.Numbers[i])
+		p := h.EffectiveProgress(t, h.Numbers[i])
 		solve := find[*solved](&rec)
 		unlockedByGuess := solve != nil && slices.Contains(solve.unlocked, p.Clue)
 		unlocked := unlocks.At(i) <= now || unlockedByGuess

@@ -50,7 +50,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		if cmd.Accepted {
 			counted = claimed
 		}
-		p := t.Progress(h.Numbers[i])
+		p := h.EffectiveProgress(t, h.Numbers[i])
 		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].ClosesAt, claimed, counted)
 		away := t.Away(&h.Rules.Clues[i], &p)
 		isArrival := target.Match == Arrived

@@ -48,7 +48,8 @@ type submitted struct {
 
 	album bool // see state.Item
 
-	price state.Terms // that was in force, for a wrong answer
+	price    state.Terms // that was in force, for a wrong answer
+	reopened bool        // the clue had a void solve; see state.Scoring.IsVoid
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -75,10 +76,15 @@ func (e *submitted) isForStaff() bool {
 }
 
 // needsReview reports whether the submission is a photo for the inbox.
-func (e *submitted) needsReview() bool {
-	return e.isForStaff() &&
-		(e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial)
+func (e *submitted) needsReview() bool { return e.isForStaff() && e.advances() }
+
+// advances reports whether the guess is accepted or awaits a judge.
+func (e *submitted) advances() bool {
+	return e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial
 }
+
+// replacesVoidSolve is false for a wrong answer, so that the solve still returns if the start is moved back.
+func (e *submitted) replacesVoidSolve() bool { return e.reopened && e.advances() }
 
 // isWrong reports whether the submission is a wrong answer that some rules have a price for.
 func (e *submitted) isWrong() bool {
@@ -140,6 +146,10 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 
 	// Update the progress on the clue. A solve is left to the solved event that follows.
 	p := t.Progress(e.clue)
+	if e.replacesVoidSolve() {
+		p.ClearGuesses()
+		p.PendingAt = 0
+	}
 	seq := uint32(t.Journal.Len())
 	changed := true
 	switch {
@@ -249,6 +259,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 9, &e.album, wire.Bool)
 	wire.Added(c, 10, &e.price.Price, codePrice)
 	wire.Added(c, 11, &e.price.IfSolved, wire.Bool)
+	wire.Added(c, 12, &e.reopened, wire.Bool)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -316,6 +327,7 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Visit("practice", &e.practice)
 	f.Visit("without_clue", &e.implicit)
 	f.Visit("withheld", &e.withheld)
+	f.Visit("reopened", &e.reopened)
 	f.Visit("erased", &e.erased)
 	f.Visit("photo_erased", &e.photoErased)
 	f.Visit("hunt_version", &e.version)
@@ -344,14 +356,14 @@ func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
 		return tooMany(rules.MaxSubmissions, "submissions")
 	case t.Size() >= rules.MaxHistory+renumbering:
 		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
-	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved) && !queuedMistake:
+	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved || e.reopened) && !queuedMistake:
 		return impossible("the verdict contradicts the earlier solves")
 	case c.solve != nil && (c.solve.adjustment != 0 || unexpectedAge):
 		return impossible("the solve of a correct answer has no adjustment or age")
 	}
 
 	moves := e.verdict == view.VerdictAlreadySolved && e.queued.Phone != 0 && c.solve != nil // see earlierSolve
-	return c.require(e.clue, moves, moves || e.verdict == view.VerdictCorrect)
+	return c.require(e.clue, moves || e.replacesVoidSolve(), moves || e.verdict == view.VerdictCorrect)
 }
 
 func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {

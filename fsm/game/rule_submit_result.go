@@ -55,7 +55,7 @@ func (h *hunt) effect(t *state.Team, key string, rec *record) view.Effect {
 	if e.clue == state.NoClue {
 		return effect
 	}
-	p := t.Progress(e.clue)
+	p := h.EffectiveProgress(t, e.clue)
 	if e.isPriced(&h.Scoring) {
 		// A price also changes the elapsed time of a team that has finished. At a solved clue, it belongs to the past.
 		if p.Solved || h.SolvedFinish(t) {

@@ -68,8 +68,8 @@ func (e *spent) fold(h *hunt, t *state.Team, _ fsm.Time) error {
 	}
 
 	p := t.Progress(e.clue)
-	if p.Solved || p.Spent != 0 || e.attempts < p.Attempts || !t.IsSubmission(e.guess) {
-		return errors.New("the clue is solved or spent, or the team has not given that answer")
+	if p.Spent != 0 || e.attempts < p.Attempts || !t.IsSubmission(e.guess) {
+		return errors.New("the clue is spent, or the team has not given that answer")
 	}
 	p.Spent = e.guess
 	p.Attempts = e.attempts

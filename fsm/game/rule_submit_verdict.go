@@ -102,8 +102,8 @@ func (cmd *Submit) isFirstTypo(h *hunt, t *state.Team, clue uint32) bool {
 func (cmd *Submit) verdictOfMatch(
 	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted,
 ) view.Verdict {
-	// Without this check, a revoked photo could be sent again.
-	if e.isForStaff() && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
+	// Without this check, a revoked photo could be sent again. The photo of a void solve may be.
+	if e.isForStaff() && !e.reopened && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
 		return view.VerdictDuplicate
 	}
 	if cmd.Match == Pending {

@@ -30,7 +30,7 @@ type PatchTeam struct {
 	Meta               *string          `cbor:"5,keyasint,omitempty"` // a JSON object; not interpreted here
 	Reason             string           `cbor:"6,keyasint,omitempty"` // kept only in the Raft log
 
-	// A StartsAt of 0 removes the team's own start, so it may start its clock again.
+	// A StartsAt of 0 removes the team's own start, so it may start its clock again unless it has played.
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
 	TimeLimit *time.Duration `cbor:"8,keyasint,omitempty"` // 0 removes its own limit
 

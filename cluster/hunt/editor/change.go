@@ -151,7 +151,13 @@ func (e *Editor) SetState(
 	if _, ok := document.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
-	return e.Change(ctx, act, id, &catalog.SetHuntState{Now: e.meta.Now(), Hunt: id, State: state, Reason: reason})
+
+	opened, err := e.keptOpening(ctx, id, state)
+	if err != nil {
+		return nil, err
+	}
+	cmd := &catalog.SetHuntState{Now: e.meta.Now(), Hunt: id, State: state, Reason: reason, Opened: opened}
+	return e.Change(ctx, act, id, cmd)
 }
 
 // SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.

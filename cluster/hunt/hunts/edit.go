@@ -199,8 +199,8 @@ func (s *Service) warnKeptUnlocks(
 		{
 			Path: "clues",
 			Detail: message.New("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
-				"even if they have not played; to apply it to them, make the hunt a draft and open it again, "+
-				"or move its start into the future, which can restart their clocks and timers", clues),
+				"even if they have not played; before play has begun, make the hunt a draft and open it again "+
+				"to apply it to them", clues),
 		},
 	}
 }

@@ -57,12 +57,11 @@ func (s *Service) propose(ctx context.Context, session *access.Session, key stri
 		}
 	}
 
-	proposed := s.meta.Now()
 	if _, err := call.ProposeInto(ctx, s.engine, admission.Player, move, result); err != nil {
 		return s.recordLate(ctx, session, move, err)
 	}
 	if mayBeQueued {
-		s.addReceipt(ctx, session, offline, proposed, result)
+		s.addReceipt(ctx, session, offline, result)
 	}
 	return nil
 }
@@ -88,12 +87,20 @@ func (s *Service) Start(
 		return nil, err
 	}
 
+	var receipt string
+	if started.StartsAt != 0 {
+		receipt = s.receipt(ctx, session, move.Claim(), describeMove(move), started.StartsAt)
+	}
+
 	if current, err := s.teams.GetShown(ctx, session); err == nil {
+		current.Team.Receipt = receipt
 		return &current.Team, nil
 	}
 	// The start is committed, so the failed read must not be reported as its outcome. The command's result has
 	// the team without its clues.
-	return new(teams.ShowProfile(session, s.teams.Complete(session, started))), nil
+	profile := teams.ShowProfile(session, s.teams.Complete(session, started))
+	profile.Receipt = receipt
+	return &profile, nil
 }
 
 // TakeHint is Move for a hint, and adds its text. That is empty only if an edit has removed the hint since it was

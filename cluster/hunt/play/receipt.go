@@ -48,15 +48,15 @@ func (s *Service) timeMatters(session *access.Session, result *view.Submission) 
 	return clue != nil && h.Document.WrongAnswer(clue) != rules.WrongAnswer{}
 }
 
-// addReceipt completes the result of a hint or a skip that was proposed at the given time.
-func (s *Service) addReceipt(
-	ctx context.Context, session *access.Session, move game.OfflineMove, proposed fsm.Time, result any,
-) {
+// addReceipt completes the result of a hint, a skip or a purchase.
+func (s *Service) addReceipt(ctx context.Context, session *access.Session, move game.OfflineMove, result any) {
 	switch result := result.(type) {
 	case *view.HintResult:
 		result.Receipt = s.receipt(ctx, session, move.Claim(), describeMove(move), result.At)
 	case *view.SkipResult:
-		result.Receipt = s.receipt(ctx, session, move.Claim(), describeMove(move), proposed)
+		result.Receipt = s.receipt(ctx, session, move.Claim(), describeMove(move), result.At)
+	case *view.Purchase:
+		result.Receipt = s.receipt(ctx, session, move.Claim(), describeMove(move), result.At)
 	}
 }
 
@@ -106,7 +106,7 @@ func describeGuess(key string, clue fsm.ClueID, g *input.Guess) string {
 	return fmt.Sprintf(" guess %q %q %q %q %d %d %d", key, clue, g.Answer, g.Media, p.Lat, p.Lon, p.Accuracy)
 }
 
-// describeMove is describeGuess for a hint or a skip.
+// describeMove is describeGuess for any other move.
 func describeMove(move game.Move) string {
 	return fmt.Sprintf(" %s %q %q", game.AuditAction(move), move.Header().Key, auditDetail(move.Inputs()))
 }

@@ -64,6 +64,8 @@ type Team struct {
 
 	// Warnings are in the response to an organizer who sets a start or a time limit that the hunt's end cuts short.
 	Warnings []FieldError `json:"warnings,omitempty"`
+
+	Receipt string `json:"receipt,omitempty"` // in the response to the team's own start; as in a submission
 }
 
 // TeamClock is the state of a team's play.
@@ -151,7 +153,7 @@ func teamClock(t *view.Team) *TeamClock {
 		StartsAt:   Time(t.Clock.Start),
 		Deadline:   Time(t.Clock.Deadline),
 		Remaining:  Duration(t.Clock.Remaining),
-		Elapsed:    Elapsed(t.Elapsed, t.Clock.Finished),
+		Elapsed:    Elapsed(t.Elapsed, hasElapsed(t)),
 		LatePoints: t.LatePoints,
 	}
 }
@@ -191,4 +193,9 @@ func teamClue(c *view.UnlockedClue, now fsm.Time) TeamClue {
 		}
 	}
 	return out
+}
+
+// hasElapsed is false for a team whose start follows its finish. An unranked finish has a time, but no FinishedAt.
+func hasElapsed(t *view.Team) bool {
+	return t.Clock.Finished && (t.FinishedAt != 0 || t.Elapsed != 0 || t.Kind == view.Test)
 }

@@ -36,7 +36,7 @@ type Hunt struct {
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 	// FirstSlots are those of the home partition when the hunt was created or restored; see Catalog.OnlyPartition.
 	FirstSlots fsm.Range `cbor:"19,keyasint,omitempty"`
-	Opened     fsm.Time  `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
+	Opened     fsm.Time  `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft without play
 
 	Listing Listing `cbor:"185,keyasint,omitempty"`
 

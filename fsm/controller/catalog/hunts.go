@@ -223,7 +223,7 @@ type SetHuntState struct {
 	State  string     `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"`
 	Pauses fsm.Pauses `cbor:"5,keyasint,omitempty"` // of an imported hunt; unless empty, they replace the recorded ones
-	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // likewise; ranked times are measured from it
+	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // of an imported or played hunt; times are measured from it
 }
 
 // Kind implements Command.

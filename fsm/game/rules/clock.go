@@ -31,3 +31,16 @@ func (r *Clock) valid() bool {
 
 // MaxGrace limits Clock.Grace, which is the extra time that a false claim can gain.
 const MaxGrace = time.Hour
+
+// Restarts reports whether the teams' clocks and timers start anew when r replaces previous. They do when a hunt leaves
+// draft, unless it has been played. The catalog then keeps Opened.
+func (r *Hunt) Restarts(previous *Hunt) bool {
+	keepsStart := r.Opened != 0 && r.Opened == previous.Opened
+	return previous.State == Draft && r.State != Draft && !keepsStart
+}
+
+// ForgetsUnlocks reports whether teams lose the clues that only past versions have unlocked when r replaces previous.
+func (r *Hunt) ForgetsUnlocks(previous *Hunt) bool {
+	editsDraft := previous.State == Draft && r.State == Draft
+	return editsDraft || r.Restarts(previous)
+}

@@ -35,7 +35,7 @@ type Hunt struct {
 	// OfflineAll means that phones hold every clue, answer and hint.
 	OfflineAll bool `cbor:"61,keyasint,omitempty"`
 
-	// Opened is when the hunt was created or last left draft. It comes from the catalog.
+	// Opened is when the hunt was created or last left draft without play. It comes from the catalog.
 	Opened fsm.Time `cbor:"16,keyasint,omitempty"`
 	// FinishRequired leaves a team without a finish without a rank, once play has ended.
 	FinishRequired bool         `cbor:"17,keyasint,omitempty"`

@@ -29,4 +29,7 @@ type Purchase struct {
 	KeyCost  uint32     `cbor:"2,keyasint,omitempty" json:"key_cost"` // the keys that this request spent: none if the team already had the clue
 	Keys     int64      `cbor:"3,keyasint,omitempty" json:"keys"`     // the team's keys afterwards
 	Replayed bool       `cbor:"4,keyasint,omitempty" json:"replayed"` // this is the stored response to an earlier request with the same Idempotency-Key
+	At       fsm.Time   `cbor:"5,keyasint,omitempty" json:"-"`
+
+	Receipt string `cbor:"-" json:"receipt,omitempty"` // as in a submission
 }

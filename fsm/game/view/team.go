@@ -234,7 +234,8 @@ type SkipResult struct {
 	Penalty  fsm.Duration `cbor:"3,keyasint,omitempty" json:"penalty,omitzero"` // time charged for this request, as a duration
 	Score    int64        `cbor:"4,keyasint,omitempty" json:"score"`            // the team's score afterwards
 	Unlocked ClueIDs      `cbor:"5,keyasint,omitempty" json:"unlocked"`         // the clues that it unlocked
-	Replayed bool         `cbor:"6,keyasint,omitempty" json:"replayed"`         // this is the stored response to an earlier request with the same key
+	At       fsm.Time     `cbor:"7,keyasint,omitempty" json:"-"`
+	Replayed bool         `cbor:"6,keyasint,omitempty" json:"replayed"` // this is the stored response to an earlier request with the same key
 
 	Receipt string `cbor:"-" json:"receipt,omitempty"` // as in a submission
 }
@@ -320,6 +321,14 @@ func (s *Starts) Add(other Starts) {
 		s.Last = max(s.Last, other.Last)
 	}
 }
+
+// WasPlayed reports whether a team had played by a time. Test teams do not count, and neither does play that a reset
+// has discarded or that precedes the hunt's start.
+type WasPlayed struct {
+	By fsm.Time `cbor:"1,keyasint,omitempty"`
+}
+
+func (WasPlayed) Number() Number[bool] { return 197 }
 
 // GetDeadlines returns the deadlines of the teams on the leaderboard. It visits teams until their deadlines differ.
 type GetDeadlines struct{}

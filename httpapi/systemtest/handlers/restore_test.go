@@ -394,16 +394,6 @@ const raceWithPenalties = `"starts_at":"@0m","clock":{"limit":"1h"},"ranking":["
 func TestReceiptsRestoreTheResults(t *testing.T) {
 	for _, restoredAt := range []string{"30m", "3h"} { // before and after the teams' time has run out
 		withTimedHunt(t, raceWithPenalties, func(t *testing.T, h *timedHunt) {
-			results := func() string {
-				var board map[string]any
-				h.get(&board, "/leaderboard?consistency=strong", apitest.Organizer)
-				var rows []any
-				for _, row := range board["leaderboard"].([]any) {
-					r := row.(map[string]any)
-					rows = append(rows, []any{r["team"], r["score"], r["elapsed"]})
-				}
-				return fmt.Sprint(rows)
-			}
 			h.add("red", "blue")
 			extract := h.at("0m").extract(t, "h")
 
@@ -419,7 +409,7 @@ func TestReceiptsRestoreTheResults(t *testing.T) {
 					lost[team] = append(lost[team], h.playAndKeep(team, action[0], action[1]))
 				}
 			}
-			want := results()
+			want := h.scoresAndTimes()
 
 			h.at(restoredAt).deleteAndRestore(extract)
 			for _, team := range []string{"blue", "red"} {
@@ -427,7 +417,7 @@ func TestReceiptsRestoreTheResults(t *testing.T) {
 					h.resend(team, action)
 				}
 			}
-			if got := results(); got != want || strings.Contains(want, "nil") {
+			if got := h.scoresAndTimes(); got != want || strings.Contains(want, "nil") {
 				t.Errorf("after a restore at %s the results are %s, want %s", restoredAt, got, want)
 			}
 		})

@@ -75,7 +75,7 @@ export class Player {
       case 'join':
         return game.join(code!, '');
       case 'start':
-        return game.move('start', {});
+        return game.startClock();
       case 'hint':
         return game.takeHint(clue!, hint!);
       case 'skip':

@@ -133,9 +133,13 @@ func (h *Hunt) ReplaceRules(
 	}
 
 	before := h.Ruleset
-	if h.Rules != nil && h.Rules.State == rules.Draft && compiled.State != rules.Draft {
+	if h.Rules != nil && compiled.Restarts(h.Rules) {
 		h.Durable.Opened = now
 	}
+	if h.Rules != nil && compiled.StartsAt > now {
+		h.Durable.Postponed = compiled.StartsAt
+	}
+	h.Durable.Postponed = min(h.Durable.Postponed, compiled.StartsAt)
 	if compiled.State != rules.Closed {
 		h.Durable.Closed = 0
 	} else if h.Durable.Closed == 0 {
@@ -162,7 +166,7 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 	past := h.Durable.Revisions
 	switch {
 	case previous == nil:
-	case previous.State == rules.Draft || h.Teams.Len() == 0: // no team has seen a clue
+	case h.Rules.ForgetsUnlocks(previous) || h.Teams.Len() == 0: // no team has seen a clue
 		past = nil
 	default:
 		// An organizer may have edited past pauses. A rewind also changes them, but has moved the past gates too.

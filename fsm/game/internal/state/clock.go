@@ -99,11 +99,22 @@ func (h *Ruleset) limitUnder(t *Team, pauses fsm.Pauses) fsm.Time {
 
 // finish returns t's progress on the finish clue, which is unsolved if there is none.
 func (h *Ruleset) finish(t *Team) Progress {
-	if h.finishClue == NoClue {
+	if h.finishClue == NoClue || !t.Counts(h.finishClue) {
 		return Progress{}
 	}
-	return t.countedProgress(h.finishClue)
+	return h.EffectiveProgress(t, h.finishClue)
 }
+
+// finishRanks reports whether t ranks as a team that has finished.
+func (h *Ruleset) finishRanks(t *Team) bool {
+	return h.finish(t).Ranked && h.hasTime(t, h.finishTime(&t.Clues))
+}
+
+// hasTime reports whether there is a time from t's start to an event, which is 0 if it has not happened. Staff may
+// have put the start after the event, and a time of 0 or less would then beat every honest time.
+//
+// Only a scheduled start is compared. All play of an import precedes the registration of its teams.
+func (h *Ruleset) hasTime(t *Team, event fsm.Time) bool { return event != 0 && event >= h.notBefore(t) }
 
 // FinishedPlay reports whether t has ended its play by finishing. Without a clock, a team plays on afterwards.
 func (h *Ruleset) FinishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h.finish(t).Solved }
@@ -112,9 +123,9 @@ func (h *Ruleset) FinishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h
 func (h *Ruleset) SolvedFinish(t *Team) bool { return h.finish(t).Solved }
 
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
-// its time penalties. It is 0 if the team has not finished.
+// its time penalties. It is 0 if the team has not finished, or has no time.
 func (h *Ruleset) elapsed(t *Team) fsm.Time {
-	if !h.finish(t).Solved {
+	if !h.finish(t).Solved || !h.hasTime(t, h.finishTime(&t.Clues)) {
 		return 0
 	}
 	return h.truncate(h.Rules.Pauses.Between(h.timedStart(t), h.finishTime(&t.Clues))) + t.penalty

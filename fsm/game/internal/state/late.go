@@ -110,6 +110,12 @@ func (q Queued) CountAtArrival(arrived fsm.Time) Queued {
 // teammate has taken since the restore cannot have helped with it, and so does not delay it.
 func (h *Ruleset) ProvenTime(t *Team, clue fsm.ClueID, phone uint32, proven, now fsm.Time) Queued {
 	at := h.firstPossible(t, clue, proven, proven, now)
+
+	// Staff may have opened the hunt or entered the team's start only after the restore. If the action moved to that
+	// start, it would take no time.
+	if at == h.firstPlay(t) && proven >= t.Created {
+		at = proven
+	}
 	return Queued{Phone: phone, PlayedAt: min(at, now), Counts: at < now}
 }
 

@@ -233,7 +233,7 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 
 	prices := s.prices(c.Clue)
 	afterSolve := solve.Solved && solves.playedAt(&solve) < c.playTime(t) && c.Kind != ChargeBonus &&
-		!t.keepsCharges(solves, &solve)
+		!t.keepsCharges(solves, &solve) && !s.isVoidRow(t, solves, &solve)
 	inGrace := c.InGrace || c.playTime(t) < s.Ends
 	at := c.deadlineTime(t)
 	if prices.Revoked || afterSolve || !s.DuringHunt(t, inGrace, at) || !t.Counts(c.Clue) {

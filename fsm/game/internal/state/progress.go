@@ -45,11 +45,14 @@ type rareProgress struct {
 	Practice    bool // solved by a test team, so never ranked
 	Offline     bool // the solve was played at ClaimedAt, before it was received
 	AfterFinish bool // the solve was received after the team's finish, which it moves
+	KeepsFinish bool // the solve never moves the finish; only from archives of version 1
 	// AcceptedLate means that an Offline solve meets deadlines by ClaimedAt, however late it is; see Queued.ArrivedAt.
 	AcceptedLate bool
 	Grant        Grant
 	SolvedBy     uint32   // the adjustment that granted the solve, or 0
 	ClaimedAt    fsm.Time // the claimed time of the solve, if it is Offline or met a deadline by it
+
+	ReplacedAt fsm.Time // the time of play of a void solve that the team has replaced, or 0; see void.go
 
 	// AssumedRelease is what a solve counts from if it precedes the clue's release, as when staff enter results from
 	// paper. It is when the team would have got the clue, or AtStart if it would not: a time of 0 would be unearned.
@@ -85,6 +88,28 @@ func (p Progress) Recorded() Progress {
 	return p
 }
 
+// ClearSolve makes the clue unsolved.
+func (p *Progress) ClearSolve() {
+	p.Solved = false
+	p.Practice = false
+	p.Offline = false
+	p.AfterFinish = false
+	p.KeepsFinish = false
+	p.AcceptedLate = false
+	p.Ranked = false
+	p.SolvedAt = 0
+	p.Award = 0
+	p.SolvedBy = 0
+	p.Grant = GrantPlay
+	p.AssumedRelease = AtStart
+}
+
+// ClearGuesses removes the guesses that are accepted or await a judge.
+func (p *Progress) ClearGuesses() {
+	p.Accepted = Acceptances{}
+	p.Pending = 0
+}
+
 // ProgressRow is the stored form of a progress. A partition has about one per submission, so it
 // takes 24 bytes and has no pointers for the garbage collector to follow.
 type ProgressRow struct {
@@ -104,7 +129,7 @@ type ProgressRow struct {
 // Bytes of a ProgressRow and of a Progress. They are constants because they affect the results of commands.
 const (
 	rowSize      = 24
-	ProgressSize = 144
+	ProgressSize = 152
 )
 
 // Row returns p's stored form.

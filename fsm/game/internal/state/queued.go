@@ -135,6 +135,11 @@ func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed
 		return Queued{Phone: phone, PlayedAt: now}
 	}
 
+	// Staff may have put the start after a finish that was played offline. At the start, that finish would take no time.
+	if clue == h.Rules.FinishClue && clue != "" && claimed < at && at == h.notBefore(t) {
+		return Queued{Phone: phone, PlayedAt: now}
+	}
+
 	// A sealed pack runs no timers, so a false claim must not shorten them. It is needed only to meet a deadline.
 	if !h.Rules.OfflineAll && !h.Rules.CountsClaims() && !h.inAnyGrace(t, at, now) {
 		return Queued{Phone: phone, PlayedAt: now}
@@ -222,9 +227,11 @@ func (t *Team) missedSkip(clue uint32, timing Timing) bool {
 	})
 }
 
-// PrecedesHint reports whether a phone took a hint offline before the team paid for it, if it ever did.
+// PrecedesHint reports whether a phone took a hint before the team paid for it, if it ever did. The phone was
+// offline then, or has a receipt.
 func (h *Ruleset) PrecedesHint(t *Team, clue uint32, hint string, timing Timing) bool {
-	if !h.Rules.OfflineAll || timing.Played() == timing.Received {
+	believed := h.Rules.OfflineAll || timing.Proven
+	if !believed || timing.Played() == timing.Received {
 		return false
 	}
 	i := findHint(t.Charges, clue, hint)
@@ -283,7 +290,7 @@ func (t *Team) claimedSolves() (n uint32) {
 // finishTime returns when a team with the given solves finished, or 0. So that no team can stop its clock and
 // go on scoring, the finish follows each solve that was received after it, and a claimed finish follows all solves.
 // The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve. A clue that breaks no
-// tie does not move it.
+// tie moves it too, because that clue earns points.
 func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time { return h.moveFinish(solves, true) }
 
 // FinishDeadline returns the time before which late play of t, which has finished, must have been played. It is
@@ -303,16 +310,13 @@ func (h *Ruleset) moveFinish(solves *ProgressTable, withLatePlay bool) fsm.Time 
 		return at
 	}
 
-	// Without a clock a team may play on after its finish, so accepting its claims must not move the finish.
+	// Without a clock a team may play on after its finish, so neither an accepted claim nor a receipt moves it.
 	endsPlay := h.Rules.Clock.Enabled
-	followsAll := finish.CountsAsClaimed() && (endsPlay || !h.Rules.ClaimsAccepted)
+	followsAll := finish.CountsAsClaimed() && endsPlay
 
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		if row.SolvedAt <= at || row.Ranked != finish.Ranked || row.Grant != GrantPlay {
-			continue
-		}
-		if !h.BreaksTies(uint32(row.Clue)) {
 			continue
 		}
 
@@ -322,7 +326,7 @@ func (h *Ruleset) moveFinish(solves *ProgressTable, withLatePlay bool) fsm.Time 
 		if solve.AcceptedLate {
 			moves = withLatePlay && endsPlay
 		}
-		if moves {
+		if moves && !solve.KeepsFinish {
 			at = row.SolvedAt
 		}
 	}

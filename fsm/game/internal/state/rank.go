@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -41,7 +42,7 @@ func (h *Ruleset) placing(t *Team, ended bool) view.Placing {
 	switch latest := h.Rules.Clock.LateMax; {
 	case t.Kind == view.Guest:
 		return view.GuestPlacing
-	case ended && h.Rules.FinishRequired && !h.finish(t).Ranked:
+	case ended && h.Rules.FinishRequired && !h.finishRanks(t):
 		return view.NotFinished
 	case latest != 0 && h.lateness(t, &t.Clues) > Micros(latest):
 		return view.OverTime
@@ -64,20 +65,30 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 		return -h.Score(t)
 	case by == rules.BySolves:
 		return -int64(t.Solves)
-	case by == rules.ByFinish && h.finish(t).Ranked:
+	case by == rules.ByFinish && h.finishRanks(t):
 		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.StartsAt))
-	case by == rules.ByElapsed && h.finish(t).Ranked:
+	case by == rules.ByElapsed && h.finishRanks(t):
 		return int64(h.elapsed(t))
-	case by == rules.ByLastSolve && t.lastTimed != 0:
+	case by == rules.ByLastSolve && h.hasTime(t, t.lastTimed):
 		return int64(h.sinceStart(t, t.lastTimed))
-	case by == rules.ByLastScore && t.lastScore != 0:
+	case by == rules.ByLastScore && h.hasTime(t, t.lastScore):
 		return int64(h.sinceStart(t, t.lastScore))
-	case by == rules.BySolveTime && t.lastTimed != 0:
+	case by == rules.BySolveTime && h.hasAllTimes(t):
 		return int64(t.solveTime + t.penalty)
-	case by == rules.ByReleaseTime && t.lastTimed != 0:
+	case by == rules.ByReleaseTime && h.hasAllTimes(t):
 		return int64(t.releaseTime)
 	}
 	return int64(fsm.Never)
+}
+
+// hasAllTimes reports whether t has a sum of solve times. It has no sum if staff have put its start after any of its
+// play, because that play would take no time.
+func (h *Ruleset) hasAllTimes(t *Team) bool {
+	precedesStart := func(solve ProgressRow) bool {
+		played := solve.Ranked && solve.Grant == GrantPlay
+		return played && solve.SolvedAt < t.StartsAt && h.BreaksTies(uint32(solve.Clue))
+	}
+	return h.hasTime(t, t.lastTimed) && (t.StartsAt == 0 || !slices.ContainsFunc(t.Clues.Rows, precedesStart))
 }
 
 // sinceStart returns the microseconds of unpaused time from t's start to a time, truncated. It is negative for
@@ -102,7 +113,7 @@ func (h *Ruleset) sharesStart(t *Team) bool {
 	return t.StartsAt == 0 && !h.Rules.Clock.TeamStart && h.timeLimit(t) == 0
 }
 
-// solveTime returns what a solve adds to BySolveTime. One that precedes the start adds nothing. If there is only
+// solveTime returns what a solve adds to BySolveTime. A grant before the start adds nothing. If there is only
 // the hunt's opening, which follows all play of an import, the negative time keeps the order of the teams.
 func (h *Ruleset) solveTime(t *Team, at fsm.Time) fsm.Time {
 	return h.truncate(h.exactSolveTime(t, at))
@@ -127,7 +138,7 @@ func (h *Ruleset) truncate(us fsm.Time) fsm.Time {
 
 // finishedAt returns the time of the team's ranked solve of the finish clue, or 0.
 func (h *Ruleset) finishedAt(t *Team) fsm.Time {
-	if h.finish(t).Ranked {
+	if h.finishRanks(t) {
 		return h.finishTime(&t.Clues)
 	}
 	return 0
@@ -149,7 +160,7 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 	}
 
 	// A team whose only solves break no tie ranks last by solve time, so it must not be shown with a time of 0.
-	row.RanksSolveTime = h.ranksSolveTime && (t.Solves == 0 || t.lastTimed != 0)
+	row.RanksSolveTime = h.ranksSolveTime && (t.Solves == 0 || h.hasAllTimes(t))
 
 	for i, by := range h.Rules.Ranking {
 		switch us := fsm.Time(place.Key[1+i]); {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -53,16 +54,15 @@ func (t *Team) SolveRelease(clue uint32) fsm.Time {
 
 // RecordedRelease returns the release of a clue that t's journal states, or never.
 func (h *Ruleset) RecordedRelease(t *Team, clue uint32) fsm.Time {
-	if t.hasSolved(clue) {
+	if h.hasSolve(t, clue) {
 		return t.SolveRelease(clue)
 	}
-	i, found := t.searchRelease(clue)
-	if !found {
+	if _, found := t.searchRelease(clue); !found && !t.hasSolved(clue) {
 		return fsm.Never
 	}
 
 	// If the start was postponed past the release, the team's timers begin again, and it gets the clue anew.
-	at := t.releases[i].At
+	at := t.SolveRelease(clue)
 	if at != AtStart && at < h.notBefore(t) {
 		return fsm.Never
 	}
@@ -97,7 +97,7 @@ func (t *Team) HasReleaseFrom(at fsm.Time) bool {
 
 // Release returns when the team got a clue: as recorded, or else as Evaluate finds.
 func (u *Unlocks) Release(clue uint32, now fsm.Time) fsm.Time {
-	if at := u.H.RecordedRelease(u.T, clue); at != fsm.Never || u.T.hasSolved(clue) {
+	if at := u.H.RecordedRelease(u.T, clue); at != fsm.Never || u.H.hasSolve(u.T, clue) {
 		return at
 	}
 	return u.Evaluate(clue, now)
@@ -149,8 +149,12 @@ func (h *Ruleset) timeToSolve(t *Team, p *Progress, released fsm.Time) fsm.Time 
 		from = p.AssumedRelease
 	}
 
-	// A clue counts from the team's start at the earliest.
+	// A clue counts from the team's start at the earliest. If staff have put that start after the solve, a time of 0
+	// would be unearned. The clue then counts from its release, or else has taken so long that its points are lowest.
 	us := h.exactSolveTime(t, p.SolvedAt)
+	if p.Ranked && p.Grant == GrantPlay && p.SolvedAt < t.StartsAt {
+		us = 2 * Micros(rules.MaxDuration)
+	}
 	if from != AtStart && from <= p.SolvedAt {
 		us = min(us, h.Rules.Pauses.Between(from, p.SolvedAt))
 	}

@@ -48,7 +48,7 @@ func (u *Unlocks) Done(k *view.Clock) bool {
 		return false
 	}
 	for i, n := range u.H.Numbers {
-		p := u.T.Progress(n)
+		p := u.H.EffectiveProgress(u.T, n)
 		if u.H.DivisionHas(u.T, uint16(n)) && !p.Solved && !p.Skipped && !Exhausted(&u.H.Rules.Clues[i], p) {
 			return false
 		}
@@ -86,7 +86,7 @@ func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
 		}
 	}
 	for i := 0; i < len(u.H.Numbers) && since > advanced; i++ {
-		if u.state(i, u.T.Progress(u.H.Numbers[i]), now) == view.ClueOpen {
+		if u.state(i, u.H.EffectiveProgress(u.T, u.H.Numbers[i]), now) == view.ClueOpen {
 			since = min(since, u.At(i))
 		}
 	}
@@ -96,7 +96,7 @@ func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
 // ReportClue returns what organizers see of the team's progress on clue i of the rules.
 func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.Time) view.ClueProgress {
 	rule := &u.H.Rules.Clues[i]
-	p := u.T.Progress(u.H.Numbers[i])
+	p := u.H.EffectiveProgress(u.T, u.H.Numbers[i])
 	c := view.ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.Attempts}
 	c.Away = u.T.Away(rule, &p)
 	if p.Arrival != 0 {

@@ -32,11 +32,11 @@ func (r *route) stations() []Stop {
 	return r.Stops
 }
 
-// releaseTimes returns when the route releases each clue to t, by clue number.
-func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
+// releaseTimes returns when the route releases each clue to a team, by clue number.
+func (r *route) releaseTimes(u *Unlocks) map[uint16]fsm.Time {
 	times := make(map[uint16]fsm.Time, len(r.Stops))
 	passed := make([]fsm.Time, 0, len(r.Stops)) // when the earlier stops ceased to be pending, sorted
-	for i, s := range r.Order(h, t) {
+	for i, s := range r.Order(u.H, u.T) {
 		open := r.Open
 		if r.Finish && i == len(r.Stops)-1 {
 			open = 1
@@ -44,21 +44,21 @@ func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
 		if i >= open {
 			times[s.Clue] = passed[i-open]
 		}
-		at := s.passedAt(t)
+		at := s.passedAt(u)
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)
 	}
 	return times
 }
 
-// passedAt returns when a stop ceased to be pending for t, or never.
-func (s Stop) passedAt(t *Team) fsm.Time {
-	return min(t.countedProgress(uint32(s.Clue)).passedAt(t), cmp.Or(s.Closes, fsm.Never))
+// passedAt returns when a stop ceased to be pending for a team, or never.
+func (s Stop) passedAt(u *Unlocks) fsm.Time {
+	return min(u.progress(uint32(s.Clue)).passedAt(u.T), cmp.Or(s.Closes, fsm.Never))
 }
 
-// heldBack reports whether the few stops before stop i suffice to show that a fixed route had not released it to t by
+// heldBack reports whether the few stops before stop i suffice to show that a fixed route had not released it by
 // a time. That is the usual case for a past route, which then needs no releaseTimes.
-func (r *route) heldBack(t *Team, i int, by fsm.Time) bool {
+func (r *route) heldBack(u *Unlocks, i int, by fsm.Time) bool {
 	const lookBack = 6
 	if r.Spread {
 		return false
@@ -66,7 +66,7 @@ func (r *route) heldBack(t *Team, i int, by fsm.Time) bool {
 
 	pending := 0
 	for j := i - 1; j >= max(i-lookBack, 0) && pending < r.Open; j-- {
-		if r.Stops[j].passedAt(t) > by {
+		if r.Stops[j].passedAt(u) > by {
 			pending++
 		}
 	}

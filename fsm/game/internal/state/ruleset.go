@@ -133,8 +133,11 @@ type History struct {
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
 	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	// Opened is the log time at which the hunt last stopped being a draft.
+	// Opened is the log time at which the hunt last stopped being a draft; see rules.Hunt.Restarts.
 	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
+	// Postponed is the latest start that still lay ahead when it was set, but no later than the present start. Void
+	// solves before it unlock nothing.
+	Postponed fsm.Time `cbor:"12,keyasint,omitempty"`
 	// Prices are the prices that later versions changed or deleted, oldest first.
 	Prices []pastPrice `cbor:"9,keyasint,omitempty"`
 	// Closed is the log time at which the hunt was closed, or 0 if it is in another state.

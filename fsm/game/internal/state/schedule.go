@@ -101,16 +101,17 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 // checkClock returns an error unless t's clock has started and its play has not ended. A hunt with Unranked allows
 // play after its end, without points, and one with LatePer allows it past the team's limit, for a penalty.
 func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
+	trusted := timing.Accepted || timing.Proven
 	switch r := h.Rules; {
 	case !r.UnrankedAfterEnd && h.Missed(r.EndsAt, timing.GraceClaim, timing.DeadlineTime()):
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
 	case timing.Proven && timing.Contact < t.StartedAt:
-		// A restore has lost the start, and the team has started again. All its earlier play would be moved to the new
-		// start, and so take no time.
+		// A restore has lost the start, and the team has started again. Its earlier play would have no time, so the
+		// play waits until a teammate's phone or staff have supplied the first start.
 		return fsm.Errorf(fsm.HuntNotOpen, "the team's first start was lost; ask the organizers to enter it")
-	case h.FinishedPlay(t) && !timing.AfterFinish && (!timing.Accepted || timing.Played() >= h.FinishDeadline(t)):
+	case h.FinishedPlay(t) && !timing.AfterFinish && (!trusted || timing.Played() >= h.FinishDeadline(t)):
 		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finishTime(&t.Clues))
 	case h.OutOfTime(t, timing):
 		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))

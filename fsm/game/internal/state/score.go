@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	"cairn/fsm"
@@ -52,10 +51,9 @@ func (h *Ruleset) newScoring() Scoring {
 }
 
 // DuringHunt reports whether what t did at the given time lies within the hunt. inGrace means that it claims to
-// precede the end. A team's own start overrides the hunt's only if it is earlier, so that letting a team start
-// again does not revoke its solves.
+// precede the end.
 func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
-	if at < min(s.Starts, cmp.Or(t.StartsAt, fsm.Never)) {
+	if s.BeforeHunt(t, at) {
 		return false
 	}
 	savedByGrace := inGrace && at < s.GraceEnds
@@ -65,12 +63,7 @@ func (s *Scoring) DuringHunt(t *Team, inGrace bool, at fsm.Time) bool {
 // isRanked reports whether p is a solve that counts for t.
 func (s *Scoring) isRanked(t *Team, p *Progress) bool {
 	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
-	at := p.SolvedAt
-	if p.AcceptedLate {
-		at = p.ClaimedAt
-	}
-
-	outside := p.Grant == GrantPlay && !s.DuringHunt(t, inGrace, at)
+	outside := p.Grant == GrantPlay && !s.DuringHunt(t, inGrace, p.deadlineTime())
 	return p.Solved && !p.Practice && !outside && !s.prices(p.Clue).Revoked && t.Counts(p.Clue)
 }
 

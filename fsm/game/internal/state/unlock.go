@@ -24,6 +24,8 @@ type Unlocks struct {
 	T *Team
 	// CurrentOnly ignores the past gates, as if the installed rules had always applied.
 	CurrentOnly bool
+	// WithVoid lets all void solves unlock clues, as they did when they were played.
+	WithVoid bool
 
 	times    []fsm.Time // of the nodes in condGraph.stored
 	released map[*route]map[uint16]fsm.Time
@@ -39,7 +41,7 @@ func (u *Unlocks) At(i int) fsm.Time {
 // earliest returns the first time at which a gate of a clue was open while it applied. A
 // clue that is solved, skipped, spent or bought, or that an organizer unlocked, needs no gate.
 func (u *Unlocks) earliest(clue uint16) fsm.Time {
-	return min(max(u.T.doneAt(uint32(clue)), u.H.firstPlay(u.T)), u.reached(clue))
+	return min(max(u.doneAt(uint32(clue)), u.H.firstPlay(u.T)), u.reached(clue))
 }
 
 // reached is earliest without regard to the clue's own solve or skip.
@@ -127,7 +129,7 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 	if g.route == nil || at == fsm.Never || at > g.revision.Until {
 		return at
 	}
-	if g.revision.Until != fsm.Never && g.route.heldBack(u.T, g.stop, g.revision.Until) {
+	if g.revision.Until != fsm.Never && g.route.heldBack(u, g.stop, g.revision.Until) {
 		return fsm.Never
 	}
 
@@ -136,7 +138,7 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 	}
 	if u.released[g.route] == nil {
 		u.H.count(u.H.Gates.routeSteps(g.route))
-		u.released[g.route] = g.route.releaseTimes(u.H, u.T)
+		u.released[g.route] = g.route.releaseTimes(u)
 	}
 	return max(at, u.released[g.route][g.Clue])
 }
@@ -174,11 +176,11 @@ func (u *Unlocks) evaluate(node *condNode) fsm.Time {
 	cond := node.cond
 	switch cond.Op {
 	case rules.Solved:
-		return u.T.doneAt(uint32(cond.Clue))
+		return u.doneAt(uint32(cond.Clue))
 	case rules.SinceStart:
 		return u.timer(node, u.start(node.gate))
 	case rules.SinceSolve:
-		return u.timer(node, u.T.doneAt(uint32(cond.Clue)))
+		return u.timer(node, u.doneAt(uint32(cond.Clue)))
 	case rules.AtTime:
 		if u.T.IgnoresDates { // a test team tries the hunt days before its clues are released
 			return 0
@@ -228,7 +230,7 @@ func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
 	}
 	if u.scores[s] == nil {
 		u.H.count(u.T.ScoreHistorySteps())
-		u.scores[s] = highScores(s.scoreChanges(u.T))
+		u.scores[s] = highScores(s.scoreChanges(u))
 	}
 	highs := u.scores[s]
 	i := sort.Search(len(highs), func(i int) bool { return highs[i].Points >= threshold })
@@ -251,20 +253,22 @@ func highScores(changes []ScoreAt) []ScoreAt {
 	return changes
 }
 
-// scoreChanges returns the changes of t's score that are in effect, in the order of time, for unlocks by score.
+// scoreChanges returns the changes of a team's score that are in effect, in the order of time, for unlocks by score.
 //
 // A solve counts at its clue's base points, even if it is not ranked, and not at its worth. The worth may depend on
 // other teams, which a partition does not know. It may also depend on when the clue was unlocked, which may in turn
 // depend on this list.
-func (s *Scoring) scoreChanges(t *Team) []ScoreAt {
+func (s *Scoring) scoreChanges(u *Unlocks) []ScoreAt {
+	t := u.T
 	changes := []ScoreAt{}
 	solves := t.Clues.Clone()
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
 		row.Ranked = row.Solved
 		row.Award = 0 // so that nothing is withheld: part of the points is a matter of the solve's worth
-		if points := s.basePoints(uint32(row.Clue)); row.Solved && points > 0 && t.Counts(uint32(row.Clue)) {
-			changes = append(changes, ScoreAt{solves.playedAt(row), points})
+		p := u.progress(uint32(row.Clue))
+		if points := s.basePoints(uint32(row.Clue)); points > 0 && p.firstSolve() != fsm.Never {
+			changes = append(changes, ScoreAt{p.firstSolve(), points})
 		}
 	}
 
@@ -293,7 +297,7 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 	}
 	if u.solves == nil {
 		for _, row := range u.T.Clues.Rows {
-			at := u.T.doneAt(uint32(row.Clue))
+			at := u.doneAt(uint32(row.Clue))
 			// Revoking a clue locks nothing again. But under the installed rules alone, it could not have been solved.
 			if u.CurrentOnly && u.H.Scoring.prices(uint32(row.Clue)).Revoked {
 				at = fsm.Never
@@ -305,15 +309,14 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 	return u.solves[k-1]
 }
 
+func (u *Unlocks) doneAt(clue uint32) fsm.Time { return u.progress(clue).DoneAt(u.T) }
+
 // doneAt returns when t solved, skipped or spent a clue. It is never if it has not, or if the clue does not count.
 func (t *Team) doneAt(clue uint32) fsm.Time { return t.countedProgress(clue).DoneAt(t) }
 
 // DoneAt is Team.doneAt for a progress of t, whether or not its clue counts.
 func (p Progress) DoneAt(t *Team) fsm.Time {
-	at := fsm.Never
-	if p.Solved {
-		at = p.PlayedAt()
-	}
+	at := p.firstSolve()
 	if p.Skipped {
 		at = min(at, p.SkippedAt)
 	}

@@ -36,7 +36,7 @@ func (u *Unlocks) ViewDecay(v *view.UnlockedClue, clue uint32, now fsm.Time) {
 
 	// An open clue is valued as if it were solved now. A photo counts from when it was sent, however long the judge
 	// takes.
-	p := t.Progress(clue)
+	p := h.EffectiveProgress(t, clue)
 	if !p.Solved {
 		p.SolvedAt = now
 		if p.Pending != 0 {

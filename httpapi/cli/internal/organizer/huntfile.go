@@ -96,7 +96,8 @@ replaces the current version and lists the changes, so check that it did not rev
 someone else's edit.
 
 Teams keep the clues that they have unlocked, even if they have not played yet. To apply
-a stricter unlock condition or a new route to them, run "hunt draft" and "hunt open".
+a stricter unlock condition or a new route to them before play has begun, run
+"hunt draft" and "hunt open".
 
 Changes of points, scoring, first_solves, starts_at and ends_at apply to past solves too:
 a solve counts if it lies within the new schedule, at the clue's new value. If the edit

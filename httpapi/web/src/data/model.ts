@@ -64,6 +64,8 @@ export interface Guess {
   skip?: boolean;
   /** A purchase of the clue with keys. It is never queued, except to send it again after a restore. */
   buy?: boolean;
+  /** The start of the team's clock. Like a purchase, it is queued only after a restore. */
+  start?: boolean;
 }
 
 /** The outcome that the phone computed and showed before the server had an action. */

@@ -35,6 +35,8 @@ type Recorded = TeamEvent & { key: string };
 
 /** A hunt with a fixed route, a cooldown after each typed answer, and a grace period after the finish. */
 class Server {
+  /** The receipts that phones have presented. */
+  readonly receipts: string[] = [];
   signal: 'good' | 'none' | 'no responses' = 'good';
   journal: Recorded[] = [];
   uploads = new Set<string>();
@@ -94,7 +96,9 @@ class Server {
     const known = this.journal.find((record) => record.key === key);
     if (known && known.type !== 'late') return json(known);
 
-    const { clue, answer, media, hint, no_finish, claimed_at }: Body = await request.json();
+    const { clue, answer, media, hint, no_finish, claimed_at, contact }: Body & { contact?: string } =
+      await request.json();
+    if (claimed_at && contact) this.receipts.push(contact);
     if (this.closed) {
       if (claimed_at && !known) this.record(key, { type: 'late', answer });
       return problem(409, 'hunt_over', { late: !!claimed_at });
@@ -103,6 +107,8 @@ class Server {
     const solves = this.solves();
     const finish = solves[ROUTE.length - 1];
     if (finish && !(Date.parse(claimed_at ?? '') <= Date.parse(finish.at))) return problem(409, 'hunt_over');
+    if (request.url.endsWith('/start'))
+      return json({ ...this.record(key, { type: 'started' }), id: request.url.split('/').at(-2) });
     if (request.url.endsWith('/hints')) return json(this.record(key, { type: 'hint', clue, hint }));
     if (request.url.endsWith('/skips')) return json(this.record(key, { type: 'skip', clue }));
     if (request.url.endsWith('/purchases')) return json(this.record(key, { type: 'purchase', clue }));
@@ -349,6 +355,29 @@ describe('after a restore', () => {
     await phone.sync();
     expect(phone.entries()).toEqual([]);
   });
+
+  test.each([false, true])(
+    'a start and a purchase present their receipts; a teammate was first: %s',
+    async (repeated) => {
+      const server = new Server();
+      const phone = new Phone(server);
+      for (const [key, guess] of Object.entries({ start: { start: true }, buy: { clue: 'c', buy: true } })) {
+        await phone.outbox.sendInTurn(async () => ({ receipt: `of ${key}` }), { key, guess, player: '' });
+      }
+      await phone.play({ answer: '31' });
+
+      server.restore(0);
+      await advance(1000);
+      if (repeated) {
+        server.record('second start', { type: 'started' });
+        server.record('second purchase', { type: 'purchase', clue: 'c' });
+      }
+      await phone.drain();
+
+      expect(server.receipts).toEqual(['of start', 'of buy']);
+      expect(server.journal.slice(-3).map(({ type }) => type)).toEqual(['started', 'purchase', 'submission']);
+    },
+  );
 
   test('lost actions wait for a lost start', async () => {
     const { server, phone, answers } = await restored();

@@ -70,9 +70,9 @@ export function isMiss({ problem }: Entry): boolean {
   return problem?.code === 'poor_fix' || problem?.code === 'not_there';
 }
 
-/** Whether an entry is a request for a hint, a skip or a clue that costs keys. */
-export function isPurchase({ guess }: Entry): boolean {
-  return !!(guess.hint || guess.skip || guess.buy);
+/** Whether an entry is not a guess, but a hint, a skip, a purchase with keys or the start. */
+export function isMove({ guess }: Entry): boolean {
+  return !!(guess.hint || guess.skip || guess.buy || guess.start);
 }
 
 /** Whether a queued code would finish, by the server or by the phone's engine, so that the player must be asked. */
@@ -287,7 +287,7 @@ export class Outbox {
     for (const { key } of unchecked) {
       await this.table.modify(key, (entry) => {
         if (!predates(entry)) return undefined;
-        if (isRecorded(entry, server.timeline)) return { receipt: { ...entry.receipt!, restoredAt: restored } };
+        if (isRecorded(entry, server)) return { receipt: { ...entry.receipt!, restoredAt: restored } };
         return asResent(entry);
       });
     }
@@ -317,8 +317,8 @@ export class Outbox {
     this.early &&= !!first;
     if (!first) return undefined;
 
-    // Purchases and photos need a request in any case, and a guess must not miss a deadline by waiting.
-    if (!isPurchase(first) && !needsUpload(first) && !this.options.nearDeadline?.()) await this.options.awaitSocket?.();
+    // Moves and photos need a request in any case, and a guess must not miss a deadline by waiting.
+    if (!isMove(first) && !needsUpload(first) && !this.options.nearDeadline?.()) await this.options.awaitSocket?.();
 
     const wait = needsUpload(first) ? uploadTimeout(first.guess.photo!) : LOCK_TIMEOUT;
     return exclusively(`cairn outbox ${this.options.owner}`, wait, (lost) => this.drain(lost));
@@ -358,7 +358,7 @@ export class Outbox {
   private async send(entry: StoredEntry, server: ServerState): Promise<Acceptance> {
     const { key, guess, player, claimedAt, delayed, afterFinish, media, origin, countedFor } = entry;
     const { hunt, team } = this.options;
-    const { photo, mayFinish, hint, skip, buy, ...fields } = guess;
+    const { photo, mayFinish, hint, skip, buy, start, ...fields } = guess;
     const params = { path: { hunt, team }, header: { 'Idempotency-Key': key, ...restoreHeader(server) } };
 
     // The grace period of a finish is for the guesses of teammates. A claim would let this phone's own use it too,
@@ -368,17 +368,18 @@ export class Outbox {
     const proof = claimed_at ? { contact: entry.receipt?.stamp ?? origin?.contact, phone: origin?.phone } : {};
     const common = { player: player || undefined, claimed_at, ...proof };
 
-    if (buy) {
-      const purchase = { clue: guess.clue!, player: common.player };
-      const { clue } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/purchases', { params, body: purchase }));
-      if (clue !== guess.clue) throw new Error('the response is not from a node');
-      return {};
+    if (start) {
+      const { id, receipt } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/start', { params, body: common }));
+      if (id !== team) throw new Error('the response is not from a node');
+      return { receipt };
     }
-    if (hint || skip) {
+    if (hint || skip || buy) {
       const purchase = { ...common, clue: guess.clue! };
       const { clue, receipt } = hint
         ? await body(api.POST('/v1/hunts/{hunt}/teams/{team}/hints', { params, body: { ...purchase, hint } }))
-        : await body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: purchase }));
+        : skip
+          ? await body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: purchase }))
+          : await body(api.POST('/v1/hunts/{hunt}/teams/{team}/purchases', { params, body: purchase }));
       if (clue !== guess.clue) throw new Error('the response is not from a node');
       return { receipt };
     }

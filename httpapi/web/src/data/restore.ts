@@ -50,16 +50,21 @@ export function isDecided(entry: StoredEntry, timeline: TeamEvent[]): boolean {
   return isLate(entry) && !!entry.receipt && entry.receipt.at <= decidedAt;
 }
 
-/** Reports whether the timeline has an accepted action, or the same hint, skip or purchase by a teammate. */
-export function isRecorded({ status, guess, result }: StoredEntry, timeline: TeamEvent[]): boolean {
+/** Reports whether the backup had an accepted action, or the same move by a teammate. */
+export function isRecorded({ status, guess, result }: StoredEntry, server: ServerState): boolean {
+  const { timeline } = server;
+
   // Late play cannot be told apart in the timeline. If the server still has it, sending it again has no effect.
   if (status === 'rejected') return false;
 
   // A submission's number is used again after a restore, but not its time, which has microseconds.
   if (result) return timeline.some(({ type, at }) => type === 'submission' && at === result.at);
 
-  const type = guess.hint ? 'hint' : guess.skip ? 'skip' : 'purchase';
-  return timeline.some((event) => event.type === type && event.clue === guess.clue && event.hint === guess.hint);
+  // A teammate may have repeated the move since the restore. The receipt must then still give it its first time.
+  const type = guess.start ? 'started' : guess.hint ? 'hint' : guess.skip ? 'skip' : 'purchase';
+  return timeline
+    .filter(({ at }) => Date.parse(at) <= restoredAt(server))
+    .some((event) => event.type === type && event.clue === guess.clue && event.hint === guess.hint);
 }
 
 /** Returns the changes that queue an accepted action again. */

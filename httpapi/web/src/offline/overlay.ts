@@ -10,7 +10,7 @@
 import { isVisible, sleep } from '../data/browser';
 import type { Connection, Entry, GameState, Guess, Provisional } from '../data/model';
 import type { Observable } from '../data/observable';
-import { isPurchase, type Outbox } from '../data/outbox';
+import { isMove, type Outbox } from '../data/outbox';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { isOverruled } from './differences';
@@ -162,8 +162,8 @@ export class Overlay {
 
   /** Returns the entries that a base may lack, except those on which the server has ruled otherwise. */
   private entriesAfter(base: Base): Entry[] {
-    // Only the server sells clues for keys.
-    const known = this.entries().filter((entry) => !entry.guess.buy);
+    // Only the server sells clues for keys, and starts the clock.
+    const known = this.entries().filter((entry) => !entry.guess.buy && !entry.guess.start);
     return known.filter((entry) =>
       entry.status === 'queued'
         ? entry.provisional || entry.problem?.status !== 409
@@ -183,7 +183,7 @@ export class Overlay {
 
   /** Returns the time from which an entry's provisional outcome is shown. */
   private dueAt(entry: Entry): number {
-    if (this.active || !this.isConnected() || entry.delayed || isPurchase(entry)) return 0;
+    if (this.active || !this.isConnected() || entry.delayed || isMove(entry)) return 0;
     return Date.parse(entry.claimedAt) + (entry.guess.photo ? UPLOAD_WAIT : SERVER_WAIT);
   }
 

@@ -178,6 +178,8 @@ export class Game {
     }, entry);
   };
 
+  startClock = () => this.move('start', {}, { start: true });
+
   takeHint = async (clue: string, hint: string) => {
     if (await this.offline.get()?.buy({ clue, hint })) return;
     await this.move('hints', { clue, hint }, { clue, hint });

@@ -11,7 +11,7 @@ export { ApiError, asApiError } from '../../data/api';
 export { useNow } from '../../data/live';
 export type { Game };
 export type * from '../../data/model';
-export { asShown, awaitsConfirmation, isMiss, isPurchase } from '../../data/outbox';
+export { asShown, awaitsConfirmation, isMiss, isMove } from '../../data/outbox';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from '../../data/page';
 export { serverClock } from '../../data/time';
 

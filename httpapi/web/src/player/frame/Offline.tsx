@@ -8,7 +8,7 @@ import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import { usePath } from '../../ui/router';
-import { isPurchase, useConnection, useGame, useOfflinePlay, useOutbox, type Entry } from '../data';
+import { isMove, useConnection, useGame, useOfflinePlay, useOutbox, type Entry } from '../data';
 import { describeEntry, rejection, verdictStyle } from '../guess/entries';
 import { useCell, useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
@@ -144,7 +144,7 @@ function Differences() {
     // Other rejected guesses stay, because the player can send them again. So does a hint that is still to be paid.
     for (const { entry, reason } of shown) {
       const unpaid = entry?.guess.hint && reason === 'locked';
-      if (entry && ((isPurchase(entry) && !unpaid) || reason === 'reset')) void game.discard(entry.key);
+      if (entry && ((isMove(entry) && !unpaid) || reason === 'reset')) void game.discard(entry.key);
     }
   }
   return (

@@ -3,7 +3,7 @@ import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
-import { isMiss, isPurchase, mediaUrl, useGame, type Clue, type Entry } from '../data';
+import { isMiss, isMove, mediaUrl, useGame, type Clue, type Entry } from '../data';
 import { rejectionMessage } from '../errors';
 import { usePlay } from '../usePlay';
 import {
@@ -180,7 +180,7 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
         <>
           {sender.feedback}
           <div className="row">
-            {phase === 'playing' && !isPurchase(entry) && (
+            {phase === 'playing' && !isMove(entry) && (
               <Button busy={sender.busy} onClick={() => sender.send(entry.guess, discard)}>
                 {t.outbox.resend}
               </Button>

@@ -18,7 +18,7 @@ import type { Tone } from '../../ui/Callout';
 import {
   asShown,
   isMiss,
-  isPurchase,
+  isMove,
   useConnection,
   useNow,
   useOutbox,
@@ -51,7 +51,7 @@ export function useEntries(): ClueEntry[] {
   return useMemo(
     () =>
       entries
-        .filter((entry) => !isPurchase(entry))
+        .filter((entry) => !isMove(entry))
         .map((stored) => {
           const entry = asShown(stored);
           const clue = entry.guess.clue ?? entry.result?.clue ?? origins[entry.key];

@@ -25,7 +25,7 @@ export function StartVisit({ hunt }: { hunt: Hunt }) {
     const atStation = !!openedCodes.station.get();
     navigate(atStation ? 'c' : '', { replace: true });
     await game.register({}, '');
-    if (game.state.get().team?.clock?.state === 'ready') await game.move('start', {});
+    if (game.state.get().team?.clock?.state === 'ready') await game.startClock();
     if (!atStation) openFirstTask(game);
   }
   return (

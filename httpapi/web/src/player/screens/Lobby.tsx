@@ -91,7 +91,7 @@ function StartButton() {
         <Confirm
           title={t.lobby.confirmTitle}
           action={t.lobby.confirm}
-          onConfirm={() => action.run(() => game.move('start', {}))}
+          onConfirm={() => action.run(() => game.startClock())}
           onClose={() => setAsking(false)}
         >
           <p>{t.lobby.confirmHelp}</p>
