@@ -275,6 +275,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 }
 
 func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
+	before := h.score(t)
 	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
 	a := &modelAdjustment{Adjustment: view.Adjustment{
 		ID: uint32(len(t.adjustments) + 1), Kind: c.Kind, Clue: c.Clue, Value: c.Value, Reason: c.Reason, At: now,
@@ -324,7 +325,7 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		}
 	}
 	t.adjustments = append(t.adjustments, a)
-	return h.adjusted(t, "adjustment", a.Adjustment, true)
+	return h.adjusted(t, "adjustment", a.Adjustment, before, true)
 }
 
 // counts reports whether t can play at a time, and would score.
@@ -334,6 +335,7 @@ func (h *modelHunt) counts(t *modelTeam, now fsm.Time) bool {
 }
 
 func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
+	before := h.score(t)
 	if c.ID == 0 || int(c.ID) > len(t.adjustments) {
 		return rejected(fsm.NotFound)
 	}
@@ -355,18 +357,18 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	result := a.Adjustment
 	result.At, result.Reason = now, c.Reason
 	result.PlayedAt = 0
-	return h.adjusted(t, "undo", result, first)
+	return h.adjusted(t, "undo", result, before, first)
 }
 
-func (h *modelHunt) adjusted(t *modelTeam, entryType view.EntryType, a view.Adjustment, recorded bool) outcome {
+func (h *modelHunt) adjusted(
+	t *modelTeam, entryType view.EntryType, a view.Adjustment, before int64, recorded bool,
+) outcome {
 	if recorded {
-		before := t.accounts[len(t.accounts)-1]
 		t.record(view.Entry{
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID,
 			Value: a.Value, PlayedAt: a.PlayedAt,
 		})
-		was := t.valued(before, h.current())
-		a.Points = h.score(t) - (was.score() - h.late(t, was))
+		a.Points = h.score(t) - before
 	}
 	a.Score = h.score(t)
 	return outcome{Adjustment: &a}

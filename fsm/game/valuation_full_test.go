@@ -107,7 +107,7 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 
 func compareSolves(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, cutoff fsm.Time) {
 	var want []view.ClueSolves
-	for _, c := range h.rules.Clues {
+	for c := range h.rules.AllClues() {
 		var solves []view.FirstSolve
 		for _, team := range h.sorted() {
 			s := team.solve(c.ID)
