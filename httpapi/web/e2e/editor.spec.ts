@@ -269,12 +269,11 @@ test('a teacher corrects a key, and takes away the points of the wrong choice', 
   await pupil.page.getByRole('link', { name: 'Air' }).click();
   await pupil.page.getByRole('radio', { name: 'Oxygen' }).check();
   await button(pupil.page, 'Submit choice').click();
-  await expect(pupil.page.getByText('Correct!')).toBeVisible();
+  await expect(pupil.page.getByText('Correct!').first()).toBeVisible();
 
   const teacher = await organizer('/h/gases/build?clue=air');
   const { page } = teacher;
   await page.getByLabel('Choice 2 is right').check();
-  await page.getByLabel('Choice 1 is right').uncheck();
   await button(page, 'Save').click();
   const dialog = page.getByRole('dialog');
   await expect(dialog.getByRole('list', { name: '1 accepted answer is now wrong' })).toHaveText(/Otters.*Oxygen/);
@@ -288,7 +287,8 @@ test('a teacher corrects a key, and takes away the points of the wrong choice', 
   await page.getByText('The results of 2 teams have changed').click();
   await teacher.audit('rejudge-effect');
 
-  await expect(pupil.page.getByText('Correct!')).toBeHidden();
+  await expect(pupil.page.getByText('No longer counts')).toBeVisible();
+  await expect(pupil.page.getByText('Correct!')).toHaveCount(0);
   await pupil.audit('rejudge-pupil');
   const report = await cluster.api<{ clues: unknown[] }>('GET', '/hunts/gases/report');
   expect(report.clues[0]).toMatchObject({ clue: 'air', wrong: 1, wrong_answers: [{ answer_text: 'Oxygen' }] });

@@ -293,7 +293,10 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       )}
       {moved && <FollowStartDialog move={moved} onClose={() => setMoved(undefined)} />}
       {rejudging && (
-        <RejudgeDialog onClose={() => (setRejudging(false), setAfterSave({ ...afterSave, rejudge: false }))} />
+        <RejudgeDialog
+          onDone={() => setAfterSave({ ...afterSave, rejudge: false })}
+          onClose={() => setRejudging(false)}
+        />
       )}
     </div>
   );

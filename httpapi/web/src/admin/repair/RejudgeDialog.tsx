@@ -28,11 +28,13 @@ interface Props {
   acceptText?: string;
   /** The only team to rejudge. The default is all teams. */
   team?: string;
+  /** Called unless the dialog is canceled or the rejudge fails. */
+  onDone?: () => void;
   onClose: () => void;
 }
 
 /** Shows what a rejudge of the saved hunt would change, and then applies it. */
-export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, onClose }: Props) {
+export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, onDone, onClose }: Props) {
   const { id: hunt } = useHunt();
   const { options, titleOf } = useClues();
   const [clue, setClue] = useState(initial);
@@ -94,7 +96,7 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
       action={accept === undefined ? t.apply : t.acceptAndApply}
       danger={preview.counts.loss > 0}
       disabled={!decided || (changesNothing && !doubtful)}
-      onSubmit={apply}
+      onSubmit={() => apply().then(onDone)}
       onClose={onClose}
     >
       {accept !== undefined && <Quoted answer={acceptText ?? accept} clue={titleOf(clue)} />}
@@ -151,7 +153,11 @@ function Question({ doubtful: { changes, total }, titleOf, decision, onDecide }:
             </strong>
             <span className="facts">
               {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
-              {change.wrong_answer && <bdi>{change.wrong_answer}</bdi>}
+              {change.wrong_answer && (
+                <Chip tone="bad">
+                  <bdi>{change.wrong_answer}</bdi>
+                </Chip>
+              )}
             </span>
           </li>
         ))}

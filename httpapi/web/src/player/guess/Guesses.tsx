@@ -74,6 +74,7 @@ function GuessList({ clue }: { clue: Clue }) {
   const events = recorded.filter((event) => !misses.includes(event) && !isPastArrival(clue, event, event.verdict));
   if (unsent.length + events.length === 0 || clue.kinds.includes('continue')) return null;
   const reviewed = reviews(timeline);
+  const rejudgedAt = timeline.findLast((event) => event.type === 'rejudged' && event.clue === clue.id)?.seq ?? 0;
   return (
     <section className="stack tight">
       <h2>{t.guesses.title}</h2>
@@ -91,7 +92,10 @@ function GuessList({ clue }: { clue: Clue }) {
               }
               by={player}
               at={at}
-              verdict={reviewed.get(seq)?.outcome ?? verdict}
+              verdict={
+                reviewed.get(seq)?.outcome ??
+                (seq < rejudgedAt && !media && !form ? rejudgedVerdict(clue, answer, verdict) : verdict)
+              }
             >
               {media && (
                 <Thumbnail src={mediaUrl(media)} alt={describeGuess({ media }, clue)} video={form === 'video'} />
@@ -105,6 +109,17 @@ function GuessList({ clue }: { clue: Clue }) {
       )}
     </section>
   );
+}
+
+/** The timeline keeps the verdict that a guess received. After a rejudge, the clue says which guesses count. */
+function rejudgedVerdict(clue: Clue, answer = '', verdict?: string): string | undefined {
+  // The timeline abbreviates a long answer more than the clue does.
+  const counts = clue.accepted?.some(({ answer: accepted = '' }) =>
+    answer.endsWith('…') ? accepted.startsWith(answer.slice(0, -1)) : accepted === answer,
+  );
+  if (verdict === 'correct' || verdict === 'partial') return counts ? verdict : 'revoked';
+  if (!counts || !answer || verdict === 'duplicate') return verdict;
+  return clue.state === 'solved' ? 'correct' : 'partial';
 }
 
 /** The rejected guesses of all clues or `only` one, so that a guess that was sent from a pocket is noticed. */

@@ -40,3 +40,18 @@ test('a skipped clue leads on', async () => {
 
   expect(location.pathname).toMatch(/clues\/octopus$/);
 });
+
+test('after a corrected key, the list of guesses shows which one counts now', async () => {
+  await openApp('clues/spider', {
+    clues: [{ ...question('spider'), state: 'solved', accepted: [{ answer: 'eight' }] }],
+  });
+  const guess = { type: 'submission', clue: 'spider' } as const;
+  backend.set({ timeline: backend.timelineWith({ ...guess, answer: 'eight', verdict: 'incorrect' }) });
+  backend.set({ timeline: backend.timelineWith({ ...guess, answer: 'six', verdict: 'correct' }) });
+  backend.set({
+    timeline: backend.timelineWith({ type: 'rejudged', clue: 'spider', before: 'solved', after: 'solved' }),
+  });
+
+  await screen.findByText('No longer counts');
+  expect(screenText()).toMatch(/Six.*No longer counts.*Eight.*Correct!/);
+});

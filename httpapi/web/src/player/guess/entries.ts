@@ -127,6 +127,7 @@ export function rejection(entry: Entry): string {
 
 /** Returns the words, the color and the icon of a verdict, or of the status of a guess that has none. */
 export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: LucideIcon } {
+  if (verdict === 'revoked') return { ...verdictStyle('incorrect'), label: t.guesses.revoked };
   const known = verdict in styles ? (verdict as keyof typeof styles) : 'pending';
   return { ...styles[known], label: t.verdict[known] };
 }
