@@ -90,10 +90,15 @@ func (p *modelPrices) find(c modelCharge) rules.WrongAnswer {
 		return rules.WrongAnswer{Cost: hint.Cost, Penalty: hint.Penalty}
 	case c.kind == "skip" && rule.Skip != nil:
 		return rules.WrongAnswer{Cost: rule.Skip.Cost, Penalty: rule.Skip.Penalty}
-	case p.previous == nil:
-		return rules.WrongAnswer{Cost: c.cost, Penalty: c.penalty}
 	}
-	return p.previous.find(c)
+
+	// Only the prices at which a team could play are remembered, and not those of a deleted clue.
+	for p = p.previous; p != nil; p = p.previous {
+		if (modelVersion{Hunt: p.Hunt}).rule(c.clue) != nil {
+			return p.find(c)
+		}
+	}
+	return rules.WrongAnswer{Cost: c.cost, Penalty: c.penalty}
 }
 
 // charge records a hint, a skip or a wrong answer with the price at its time. An imported guess can precede its clue,

@@ -43,7 +43,7 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 // TestModelValuations compares the queries under random valuations with the model.
 func TestModelValuations(t *testing.T) {
 	rows := 0
-	for seed := range uint64(40) {
+	for seed := range uint64(45) {
 		gen, m, naive := newGenerator(seeded(seed), 1, 12, 400, 1_000), newMachine(), &model{}
 		for n := 1; n <= 500; n++ {
 			now, op := gen.next()
