@@ -109,8 +109,11 @@ func inForceFrom(gates []*gateRef, at fsm.Time) []*gateRef {
 
 // opensInForce returns the first time at which a gate was open while it applied, or never.
 func (u *Unlocks) opensInForce(g *gateRef) fsm.Time {
-	if g.revision.Until != fsm.Never && g.revision.withholds(u.T.Division, g.Round) {
-		return fsm.Never
+	if until := g.revision.Until; until != fsm.Never {
+		heldBack := g.route != nil && g.route.heldBack(u, g.stop, until)
+		if heldBack || g.revision.withholds(u.T.Division, g.Round) {
+			return fsm.Never
+		}
 	}
 
 	opens := u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
@@ -129,8 +132,10 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 	if g.route == nil || at == fsm.Never || at > g.revision.Until {
 		return at
 	}
-	if g.revision.Until != fsm.Never && g.route.heldBack(u, g.stop, g.revision.Until) {
-		return fsm.Never
+
+	// Each reordering gives the teams a new first stop, whose time needs no look at the rest of that past route.
+	if g.revision.Until != fsm.Never && g.stop == 0 && !g.route.Spread {
+		return at
 	}
 
 	if u.released == nil {
