@@ -88,13 +88,14 @@ func (cmd *BuyClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.E
 		return record{}, err
 	}
 
+	cost := h.KeyCostAt(t, i, timing.Played())
 	balance := h.Balance(t)
-	left := balance - int64(rule.KeyCost)
+	left := balance - int64(cost)
 	if left < 0 {
 		return record{}, fsm.Errorf(NotEnoughKeys, "not enough keys: clue %s costs %d, and the team has %d",
-			rule.ID, rule.KeyCost, balance)
+			rule.ID, cost, balance)
 	}
-	e.cost = uint32(rule.KeyCost)
+	e.cost = uint32(cost)
 	e.balance = left
 	return newRecord(now, e), nil
 }

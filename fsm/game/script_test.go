@@ -216,6 +216,9 @@ func (s *script) move(w words, inc fsm.Incarnation) Move {
 		if clue := move.Inputs().Clue; clue != nil {
 			*clue = fsm.ClueID(w.get(2))
 		}
+		if purchase, ok := move.(*BuyClue); ok {
+			purchase.ProvenAt = s.instant(w.opt["receipt"])
+		}
 		return move
 	}
 	return nil

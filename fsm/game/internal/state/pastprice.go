@@ -38,6 +38,8 @@ func (h *Ruleset) ListedTerms(key PriceKey) (_ Terms, listed bool) {
 		return Terms{Price: PriceOf(clue.Wrong.Cost, clue.Wrong.Penalty), IfSolved: clue.Wrong.IfSolved}, true
 	case key.Kind == ChargeSkip && clue.Skip != nil:
 		return Terms{Price: PriceOf(clue.Skip.Cost, clue.Skip.Penalty)}, true
+	case key.Kind == chargeKeys && clue.KeyCost > 0:
+		return Terms{Price: Price{Cost: int64(clue.KeyCost)}}, true
 	case key.Kind == ChargeHint:
 		if hint := rules.FindHint(clue.Hints, key.Hint); hint != nil {
 			return Terms{Price: PriceOf(hint.Cost, hint.Penalty)}, true
@@ -78,6 +80,15 @@ func (h *Ruleset) TermsAt(t *Team, key PriceKey, at fsm.Time) (terms Terms, know
 	return terms, known
 }
 
+// KeyCostAt returns what clue i of the rules costs t in a purchase at a time, which is past if a restore has lost it.
+func (h *Ruleset) KeyCostAt(t *Team, i int, at fsm.Time) int {
+	cost := h.Rules.Clues[i].KeyCost
+	if past, _ := h.TermsAt(t, PriceKey{Clue: h.Numbers[i], Kind: chargeKeys}, at); past.Price.Cost > 0 {
+		return min(cost, int(past.Price.Cost))
+	}
+	return cost
+}
+
 // RetainPrices adds the prices of the previous version that the installed rules change or lack to the history.
 func (h *Ruleset) RetainPrices(previous *Ruleset, now fsm.Time) {
 	var replaced []pastPrice
@@ -92,6 +103,7 @@ func (h *Ruleset) RetainPrices(previous *Ruleset, now fsm.Time) {
 	for i, n := range previous.Numbers {
 		compare(PriceKey{Clue: n, Kind: ChargeWrong})
 		compare(PriceKey{Clue: n, Kind: ChargeSkip})
+		compare(PriceKey{Clue: n, Kind: chargeKeys})
 		for _, hint := range previous.Rules.Clues[i].Hints {
 			compare(PriceKey{Clue: n, Kind: ChargeHint, Hint: hint.ID})
 		}
@@ -104,7 +116,7 @@ func (h *Ruleset) RetainPrices(previous *Ruleset, now fsm.Time) {
 	excess := max(0, len(all)-MaxPastPrices)
 	all = slices.DeleteFunc(all, func(p pastPrice) bool {
 		_, listed := h.ListedTerms(p.Key)
-		mayStillApply := !listed && p.Key.Kind != ChargeWrong
+		mayStillApply := !listed && (p.Key.Kind == ChargeHint || p.Key.Kind == ChargeSkip)
 		if mayStillApply || excess == 0 {
 			return false
 		}

@@ -62,6 +62,9 @@ const (
 	// ChargeWithheld is what a judge has not given of a clue's points. Its cost is a view.Fraction of the solve's
 	// award, so that half of the points remain half when the clue's value changes.
 	ChargeWithheld
+
+	// chargeKeys is only for the PriceKey of a clue's key cost; a Purchase is no Charge.
+	chargeKeys
 )
 
 // Charge is an event of a team that has a price under some rules.
