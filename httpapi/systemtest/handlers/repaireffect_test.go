@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	ranking "cairn/cluster/hunt/standings"
@@ -27,6 +28,10 @@ func (h *testHunt) wantEffect(effect *rest.ResultsChange, want ...string) {
 }
 
 func TestRepairsReportTheirWholeEffect(t *testing.T) {
+	synctest.Test(t, testRepairsReportTheirWholeEffect)
+}
+
+func testRepairsReportTheirWholeEffect(t *testing.T) {
 	const hunt = `"ranking":["points"],"clues":[{"id":"a","points":100,"first_solves":[30],"answers":[%q],
 		"attempts":{"cost":5,"only_if_solved":true}}]`
 	h := newTestHunt(t, fmt.Sprintf(hunt, "oxygen"), "ada", "ben")
@@ -58,6 +63,10 @@ func TestRepairsReportTheirWholeEffect(t *testing.T) {
 }
 
 func TestReportOfAnAdjustmentIsBounded(t *testing.T) {
+	synctest.Test(t, testReportOfAnAdjustmentIsBounded)
+}
+
+func testReportOfAnAdjustmentIsBounded(t *testing.T) {
 	h := newTestHunt(t, `"ranking":["points"],"clues":[{"id":"a","points":10,"answers":["x"]}]`)
 	adjust := func(points int) (a rest.Adjustment) {
 		h.post(&a, "/teams/t0/adjustments", apitest.Organizer,
