@@ -81,6 +81,9 @@ func (w *world) drawChange(hunt object) change {
 
 	switch w.Rand.IntN(14) {
 	case 0:
+		if len(clues) == 1 {
+			break
+		}
 		i := w.Rand.IntN(len(clues))
 		id := fsm.ClueID(clues[i].(object)["id"].(string))
 		edited["clues"] = slices.Delete(clues, i, i+1)
@@ -127,7 +130,8 @@ func (w *world) drawChange(hunt object) change {
 // interrupt closes the hunt or makes it a draft, and returns the change that opens it again a little later.
 func (w *world) interrupt() change {
 	if w.oneIn(2) {
-		w.organize("POST", "/state", object{"state": "closed"}) // closing now never asks
+		response := w.sendChange(change{method: "POST", path: "/state", body: object{"state": "closed"}})
+		w.requireEqual("closing now, which never asks", response.Code, http.StatusOK)
 	} else {
 		w.checkChange(change{subject: "state", method: "POST", path: "/state", body: object{"state": "draft"}})
 	}
@@ -160,9 +164,10 @@ type refusal struct {
 
 // checkChange sends a change, and usually confirms it if that is needed. It reports whether the change was applied.
 func (w *world) checkChange(c change) (applied bool) {
-	before, played := w.standings(), w.result()
+	before, played := w.standings(allTeams), w.result()
+	listed := w.standings(listedTeams)
 	response := w.sendChange(c)
-	w.requireStandings("without a confirmation", w.standings(), before)
+	w.requireStandings("without a confirmation", w.standings(listedTeams), listed)
 
 	if response.Code < http.StatusMultipleChoices {
 		w.count("applied at once: "+c.subject, true)
@@ -193,6 +198,7 @@ func (w *world) checkChange(c change) (applied bool) {
 
 // checkConfirmed repeats a refused change with a confirmation, and compares its effect with the refusal.
 func (w *world) checkConfirmed(c change, before map[fsm.TeamID]standing, refused refusal) (applied bool) {
+	listed := w.standings(listedTeams)
 	shownBefore, shownAfter := maps.Clone(before), maps.Clone(before)
 	for _, place := range refused.Results.Places {
 		shownBefore[place.Team] = place.Before
@@ -209,7 +215,17 @@ func (w *world) checkConfirmed(c change, before map[fsm.TeamID]standing, refused
 	if response := w.sendChange(c); response.Code >= http.StatusMultipleChoices {
 		w.Fatalf("the confirmed change got %d: %s", response.Code, response.Body)
 	}
-	w.requireStandings("after the confirmation", w.standings(), shownAfter)
+
+	// A refusal omits the teams that have no result on either side, although they move when other teams pass them.
+	after := w.standings(allTeams)
+	maps.Copy(listed, w.standings(listedTeams))
+	for _, team := range w.teamIDs() {
+		if _, hasResult := listed[team]; !hasResult {
+			delete(after, team)
+			delete(shownAfter, team)
+		}
+	}
+	w.requireStandings("after the confirmation", after, shownAfter)
 	w.count("confirmed: "+c.subject, true)
 	return true
 }
@@ -229,13 +245,19 @@ type standing struct {
 	ReleaseTime string `json:"release_time"`
 }
 
-func (w *world) standings() map[fsm.TeamID]standing {
+// The leaderboard lists the teams that have a result. The organizer's results, and a refusal, rank all teams.
+const (
+	listedTeams = "/leaderboard?consistency=strong"
+	allTeams    = listedTeams + "&include=all"
+)
+
+func (w *world) standings(leaderboard string) map[fsm.TeamID]standing {
 	type row struct {
 		Team fsm.TeamID
 		standing
 	}
 	standings := map[fsm.TeamID]standing{}
-	for _, r := range read[struct{ Leaderboard []row }](w, "/leaderboard?consistency=strong").Leaderboard {
+	for _, r := range read[struct{ Leaderboard []row }](w, leaderboard).Leaderboard {
 		standings[r.Team] = r.standing
 		if strings.Contains(r.Elapsed+r.ToLastScore+r.ToLastSolve+r.SolveTime+r.ReleaseTime, "-") {
 			w.Fatalf("%s has a negative time: %+v", r.Team, r.standing)
