@@ -27,7 +27,9 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 		}
 	}
 	hunt, team := *h, *t
-	hunt.versions, team.hunt = []modelVersion{version}, &hunt
+	hunt.versions = slices.Clone(h.versions) // the past versions have the prices of removed hints
+	hunt.versions[len(h.versions)-1] = version
+	team.hunt = &hunt
 	hunt.now = new(min(*h.now, cutoff))
 	team.solved = maps.Clone(t.solved)
 	maps.DeleteFunc(team.solved, func(_ fsm.ClueID, s *modelSolve) bool { return !s.public && s.At >= cutoff })
