@@ -30,6 +30,7 @@ type modelHunt struct {
 	version      uint64
 	rules        *rules.Hunt
 	opened       fsm.Time
+	wasOpen      bool
 	postponed    fsm.Time
 	closed       fsm.Time // since when its state is Closed
 	seen         []fsm.ClueID

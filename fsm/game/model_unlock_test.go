@@ -44,7 +44,8 @@ func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 		prices.previous = h.current().prices
 	}
 
-	if len(h.teams) == 0 || compiled.ForgetsUnlocks(h.rules) {
+	h.wasOpen = h.wasOpen || compiled.State != rules.Draft
+	if len(h.teams) == 0 || !h.wasOpen || compiled.Restarts(h.rules) {
 		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil, prices}}
 		return
 	}

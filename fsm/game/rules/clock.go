@@ -38,9 +38,3 @@ func (r *Hunt) Restarts(previous *Hunt) bool {
 	keepsStart := r.Opened != 0 && r.Opened == previous.Opened
 	return previous.State == Draft && r.State != Draft && !keepsStart
 }
-
-// ForgetsUnlocks reports whether teams lose the clues that only past versions have unlocked when r replaces previous.
-func (r *Hunt) ForgetsUnlocks(previous *Hunt) bool {
-	editsDraft := previous.State == Draft && r.State == Draft
-	return editsDraft || r.Restarts(previous)
-}

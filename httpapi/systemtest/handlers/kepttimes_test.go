@@ -59,6 +59,22 @@ func TestReopeningKeepsTheStartOfPlay(t *testing.T) {
 	})
 }
 
+func TestEditOfAPlayedDraftKeepsOpenClues(t *testing.T) {
+	const clues = `"clues":[{"id":"a","answers":["x"]},{"id":"c","answers":["x"]},
+		{"id":"b","points":100,"time_decay":{"over":"100m"},"answers":["x"],"unlock":%q}]`
+	withTimedHunt(t, fmt.Sprintf(clues, "a"), func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("10m").solve("a", "red")
+
+		h.at("11m").setState("draft")
+		h.update(fmt.Sprintf(clues, "c"))
+		h.setState("open")
+
+		h.at("30m").solve("b", "red")
+		h.wantScoresAndTimes("[[red 80 <nil>]]")
+	})
+}
+
 func TestReceiptKeepsAFinishWithoutAClock(t *testing.T) {
 	withTimedHunt(t, `"starts_at":"@0m","ranking":["finish"],`+raceWithoutClock, func(_ *testing.T, h *timedHunt) {
 		h.add("red", "blue")

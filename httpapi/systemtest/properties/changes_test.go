@@ -182,7 +182,13 @@ func (w *world) checkChange(c change) (applied bool) {
 	}
 
 	w.note("%s", response.Body)
-	if shown := refused.Results; shown.Unknown || shown.Teams == 0 || shown.Teams != len(shown.Places) {
+
+	// If a postponed start has voided all play, opening a draft begins the hunt anew. That asks, because teams lose
+	// the clues of earlier versions, but it has no rows to show.
+	beginsAnew := c.subject == "state" && len(listed) == 0
+	shown := refused.Results
+	showsTeams := !shown.Unknown && shown.Teams > 0 && shown.Teams == len(shown.Places)
+	if !showsTeams && !beginsAnew {
 		w.Fatalf("the refusal does not show its teams: %s", response.Body)
 	}
 	if c.deletes != "" {

@@ -140,6 +140,8 @@ func (h *Hunt) ReplaceRules(
 		h.Durable.Postponed = compiled.StartsAt
 	}
 	h.Durable.Postponed = min(h.Durable.Postponed, compiled.StartsAt)
+	wasOpen := h.Durable.BackInDraft || (h.Rules != nil && h.Rules.State != rules.Draft)
+	h.Durable.BackInDraft = wasOpen && compiled.State == rules.Draft
 	if compiled.State != rules.Closed {
 		h.Durable.Closed = 0
 	} else if h.Durable.Closed == 0 {
@@ -164,9 +166,12 @@ func (h *Hunt) ReplaceRules(
 func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 	current := h.CompileGates()
 	past := h.Durable.Revisions
+	neverOpen := h.Rules.State == rules.Draft && !h.Durable.BackInDraft
 	switch {
 	case previous == nil:
-	case h.Rules.ForgetsUnlocks(previous) || h.Teams.Len() == 0: // no team has seen a clue
+	case neverOpen || h.Teams.Len() == 0: // no team has seen a clue
+		past = nil
+	case h.Rules.Restarts(previous): // no team has played
 		past = nil
 	default:
 		// An organizer may have edited past pauses. A rewind also changes them, but has moved the past gates too.

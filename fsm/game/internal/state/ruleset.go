@@ -142,6 +142,8 @@ type History struct {
 	Prices []pastPrice `cbor:"9,keyasint,omitempty"`
 	// Closed is the log time at which the hunt was closed, or 0 if it is in another state.
 	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
+	// BackInDraft means that the hunt is a draft, and has been open.
+	BackInDraft bool `cbor:"13,keyasint,omitempty"`
 	// Revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
 	Revisions []revision `cbor:"5,keyasint,omitempty"`
