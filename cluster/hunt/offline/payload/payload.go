@@ -13,7 +13,7 @@ import (
 
 // Format changes if a field is renamed, retyped or given another meaning. That includes the fields of other
 // packages' types in sections. TestStoredPack in package phone plays by a pack of this format.
-const Format = 1
+const Format = 2
 
 // Header begins a pack and a checkpoint of every format.
 type Header struct {
