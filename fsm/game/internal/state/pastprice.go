@@ -51,7 +51,12 @@ func (h *Ruleset) ListedTerms(key PriceKey) (_ Terms, listed bool) {
 // TermsInForce returns the price that the event of an action records. That is the price at its time of play, so a
 // claimed time selects an earlier price only where the hunt believes the claim.
 func (h *Ruleset) TermsInForce(t *Team, key PriceKey, timing Timing) Terms {
-	terms, _ := h.TermsAt(t, key, timing.Played())
+	// Unless phones hold all clues, only the server sells hints and skips, so a mere claim is no evidence.
+	at := timing.Played()
+	if key.Kind != ChargeWrong && !h.Rules.OfflineAll && !timing.Proven && !timing.Accepted {
+		at = timing.Received
+	}
+	terms, _ := h.TermsAt(t, key, at)
 
 	// A phone that plays by itself has shown the price of its last contact, because no later edit has reached it.
 	playedOffline := h.Rules.OfflineAll && timing.Contact != 0 && timing.Played() < timing.Received
