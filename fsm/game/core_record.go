@@ -18,6 +18,7 @@ type record struct {
 	events []event
 
 	replayed bool            // read from the journal for a retry; not stored
+	isRight  bool            // its guess is a complete right answer to a clue that is solved already; not stored
 	rewrite  *rewrite        // set by a command that replaces the journal; not stored
 	cell     *partition.Cell // set by a command that overwrites one; not stored
 	cellTags partition.Tags  // of the change of cell; 0 if no subscriber shows it

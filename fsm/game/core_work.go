@@ -74,7 +74,11 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 		// A solve evaluates the unlock of its clue, and those of all clues before and after itself.
 		unlocks = h.unlockSteps(t)
 		steps = 3*unlocks + scoreSteps(t) + j.Len()/marksPerStep
-		if t.HasReleaseFrom(state.AtStart) { // offline play may correct it; see completeRecord
+
+		// Offline play may correct releases; see completeRecord.
+		if repairs := possibleRepairs(t); repairs > 0 {
+			steps += 3*unlocks + cloneSteps(t) + recordSteps*repairs + j.Len()/marksPerStep
+		} else if t.HasReleaseFrom(state.AtStart) {
 			steps += 2*unlocks + cloneSteps(t)
 		}
 	}

@@ -35,7 +35,8 @@ func (h *hunt) completeRecord(t *state.Team, rec *record) {
 	// Only a test team has clues before a hunt is first opened.
 	beforePlay := h.IsDraftFor(t) && !t.Retention.Played
 	isRepair := find[*submitted](rec) == nil && kindOfEvent(rec.events[0]).repair && !beforePlay
-	if !isRepair && !h.mayCorrectReleases(t, rec) {
+	missed := h.missedRepairs(t, rec)
+	if !isRepair && missed == nil && !h.mayCorrectReleases(t, rec) {
 		return
 	}
 	after := h.teamAfter(t, rec)
@@ -44,6 +45,11 @@ func (h *hunt) completeRecord(t *state.Team, rec *record) {
 	}
 
 	change := h.compareUnlocks(t, after, rec.at)
+	actual := change.after
+	if missed != nil {
+		change = h.compareUnlocks(missed.undo(t, nil), missed.undo(after, rec), rec.at)
+	}
+
 	for _, clue := range h.Numbers {
 		at := h.RecordedRelease(after, clue)
 		r := state.Release{Clue: clue, At: at}
@@ -52,6 +58,13 @@ func (h *hunt) completeRecord(t *state.Team, rec *record) {
 			r.At = change.afterRepair(clue, at)
 		case !isRepair && (solved || at != fsm.Never) && !rec.solves(clue):
 			r.At = change.afterPlay(clue, at)
+		case missed != nil && !solved:
+			// The team got the clue by its own play, or else through the repairs.
+			if opens := actual.Evaluate(clue, rec.at); opens < missed[0].at {
+				if got := min(change.after.Evaluate(clue, rec.at), missed[0].at); got > opens {
+					r.At = got
+				}
+			}
 		}
 		if r.At != at {
 			rec.addRelease(r)
@@ -83,6 +96,80 @@ func (h *hunt) mayCorrectReleases(t *state.Team, rec *record) bool {
 	}
 	played := action.queued.PlayTime(rec.at)
 	return played < rec.at && t.HasReleaseFrom(played)
+}
+
+// datedSolve is a solve with a past time, which a repair has made at the given time.
+type datedSolve struct {
+	clue uint32
+	at   fsm.Time
+}
+
+// datedSolves are ordered from the newest repair to the oldest.
+type datedSolves []datedSolve
+
+// missedRepairs returns the solves that repairs have dated back while rec was queued on a phone. The phone knew nothing
+// of them. For example, a team solves a offline at 10:08, which opens b. Before the phone returns, a rejudge accepts a
+// guess at a from 10:00. The team has still got b at 10:08.
+func (h *hunt) missedRepairs(t *state.Team, rec *record) (missed datedSolves) {
+	action, claims := findClaim(rec)
+	if !claims || possibleRepairs(t) == 0 {
+		return nil
+	}
+
+	h.scratch.steps += t.Journal.Len() / marksPerStep
+	adjust, rejudge, decide := kindOf((*Adjust)(nil)), kindOf((*Rejudge)(nil)), kindOf((*Decide)(nil))
+	for seq := t.Journal.Len(); seq > 0; seq-- {
+		stored := t.Journal.At(seq - 1)
+		if stored.Kind != adjust.number && stored.Kind != rejudge.number && stored.Kind != decide.number {
+			continue
+		}
+		at := t.RecordTime(uint32(seq))
+		if at <= action.queued.PlayTime(rec.at) {
+			break
+		}
+
+		h.scratch.steps += recordSteps
+		if e := find[*solved](mustDecode(stored)); e != nil && e.age > 0 {
+			missed = append(missed, datedSolve{e.clue, at})
+		}
+	}
+	return missed
+}
+
+// possibleRepairs estimates the number of t's adjustments, rejudges and verdicts. It is 0 only if there are none.
+func possibleRepairs(t *state.Team) int {
+	return len(t.Adjustments) + len(t.Corrections()) + len(t.Items)
+}
+
+// undo returns a copy of t, only for evaluating unlocks, in which each of the solves has the time at which the team
+// really got past its clue. That is the earliest of the repair, the solve that it replaced, and a right answer in rec,
+// which may be nil.
+func (missed datedSolves) undo(t *state.Team, rec *record) *state.Team {
+	copied := *t
+	copied.Clues = t.Clues.Clone()
+	move := func(clue uint32, to fsm.Time) {
+		if p := t.Progress(clue); p.Solved {
+			p.SolvedAt, p.Offline = max(to, p.PlayedAt()), false
+			copied.Clues.Set(p)
+		}
+	}
+
+	for _, solve := range missed {
+		move(solve.clue, solve.at)
+	}
+	for _, c := range t.Corrections() {
+		clue := uint32(c.Clue)
+		replacedSolve := c.PlayAt != 0 && c.PlayAt != t.Progress(clue).SolvedAt
+		if replacedSolve && c.At == copied.Progress(clue).SolvedAt {
+			move(clue, c.PlayAt)
+		}
+	}
+	if rec != nil && rec.isRight {
+		guess := find[*submitted](rec)
+		p := copied.Progress(guess.clue)
+		move(guess.clue, min(p.PlayedAt(), guess.queued.PlayTime(rec.at)))
+	}
+	return &copied
 }
 
 // teamAfter returns a copy of t with the events of rec, but with the old totals. It is nil if the journal is full.

@@ -271,6 +271,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if p.Solved {
 		// A teammate's solve was received first, but this guess may have been played before it.
 		rec.events = append(rec.events, cmd.earlierSolve(h, t, p, e, timing)...)
+		rec.isRight = cmd.solvesAlone(e)
 	} else if e.verdict == view.VerdictIncorrect && p.Spent == 0 && state.SpendsAt(rule, e.attempts) {
 		rec.events = append(rec.events, h.spend(t, p, e, timing, now))
 	}

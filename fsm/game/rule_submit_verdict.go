@@ -206,15 +206,19 @@ func (cmd *Submit) earlierMistake(
 	return (limit == 0 || p.Attempts < limit) && h.CheckTiming(t, timing, timing.Received) == nil
 }
 
+// solvesAlone reports whether e is a right answer that needs neither further parts nor a judge.
+func (cmd *Submit) solvesAlone(e *submitted) bool {
+	return cmd.Match == Correct && e.needed == 0 && !e.isForStaff()
+}
+
 // earlierSolve returns the events that move a solve back to e, a right answer that was played before it but
 // received later. Unlocks and timers then do not depend on which of two phones reconnects first, and neither does the
 // rank if the hunt uses claimed times. The verdict of e remains already_solved. It returns nil for any other guess,
 // including a part, one that a judge decides, and one for a clue that staff have solved.
 func (cmd *Submit) earlierSolve(h *hunt, t *state.Team, p state.Progress, e *submitted, timing state.Timing) []event {
-	solvesAlone := cmd.Match == Correct && e.needed == 0 && !e.isForStaff()
 	playedEarlier := e.queued.Phone != 0 && timing.Played() < p.PlayedAt()
 	grantedByStaff := p.SolvedBy != 0
-	if !solvesAlone || !playedEarlier || grantedByStaff {
+	if !cmd.solvesAlone(e) || !playedEarlier || grantedByStaff {
 		return nil
 	}
 	// If the hunt ranks by the time received, a team must not improve a solve by sending its answer again after the
