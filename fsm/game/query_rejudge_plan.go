@@ -22,7 +22,7 @@ import (
 //
 // Without Revoke, every accepted guess keeps counting, and a clue is unlocked if either the installed rules or the
 // rules of that time unlock it. With Revoke and without a Clue, the reconstruction is strict: only the installed rules
-// decide.
+// decide, except in a quiz; see rejudgePlanner.hadClue.
 //
 // The query fails with TooLarge if a team's reconstruction exceeds state.MaxWork.
 type PlanRejudges struct {
@@ -94,6 +94,7 @@ type rejudgePlanner struct {
 	// strict means that an accepted guess must have been possible under the installed rules.
 	strict  bool
 	courses courseHistory
+	quizzes map[string]bool // the rounds that have a quiz question; "" stands for the clues in no round
 	// lastDecision is the journal position of staff's latest adjustment, undo or decision about an item, or 0.
 	lastDecision  uint32
 	actualUnlocks state.Unlocks
@@ -133,6 +134,7 @@ func newRejudgePlanner(h *hunt, t *state.Team, q *PlanRejudges) *rejudgePlanner 
 		strict:         q.Revoke && q.Clue == "",
 		courses:        newCourseHistory(h, t, t.Division),
 		actualUnlocks:  state.Unlocks{H: &h.Ruleset, T: t},
+		quizzes:        map[string]bool{},
 		arrivals:       map[uint32][]int{},
 		arrived:        map[int]bool{},
 		uses:           map[uint32][]guessUse{},
@@ -365,14 +367,13 @@ func (g *rejudgePlanner) wasPossible(use guessUse, seq uint32, e *submitted, tim
 	}
 
 	// A code without a clue is recorded whatever the state of its clue, so the reconstruction must check that the team
-	// had the clue. Any other guess was recorded only because the team had the clue, under the rules and in the
-	// division of that time. That suffices unless the reconstruction is strict, or the team was then on another course.
+	// had the clue.
 	if newForClue := e.clue != p.Clue && !use.accepted; newForClue {
 		skippedBefore := p.Skipped && p.SkippedAt < played
 		if g.isAway(use.clue, seq) || skippedBefore {
 			return false
 		}
-	} else if !g.strict && !g.courses.onOtherCourse(seq) {
+	} else if g.hadClue(use.clue, seq, e) {
 		return true
 	}
 	if g.wasUnlocked(use.clue, played, !g.strict) {
@@ -383,6 +384,17 @@ func (g *rejudgePlanner) wasPossible(use guessUse, seq uint32, e *submitted, tim
 	// that counted until a judge rejected it. That decision left the team's later solves in place, and so does a
 	// rejudge.
 	return use.accepted && seq < g.lastDecision && !g.actualUnlocks.ReachedBy(use.clue, played)
+}
+
+// hadClue reports whether the record of a guess at clue i of the rules suffices as proof that the team had the clue. It
+// was recorded under the rules and in the division of its time, so it is no proof if the team was then on another
+// course, or if the reconstruction is strict.
+//
+// A quiz is never strict, because its order is no part of the task. Otherwise, after an organizer has inserted or moved
+// one question, all later answers of all teams would be out of order.
+func (g *rejudgePlanner) hadClue(i int, seq uint32, e *submitted) bool {
+	answersQuiz := g.quizzes[g.h.Rules.Clues[i].Round] && !e.implicit
+	return (!g.strict || answersQuiz) && !g.courses.onOtherCourse(seq)
 }
 
 // count lets a guess count for a clue, and solves the clue in the reconstruction once it is complete.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -17,13 +16,16 @@ import (
 // prepareSpending adds the guesses at quiz questions to the reconstruction. In a strict reconstruction, it also forgets
 // which clues the team has spent under earlier rules.
 func (g *rejudgePlanner) prepareSpending() {
-	for _, n := range g.h.Numbers {
+	for i, n := range g.h.Numbers {
+		if rule := &g.h.Rules.Clues[i]; rule.Continues {
+			g.quizzes[rule.Round] = true
+		}
 		if p := g.team.Progress(n); g.strict && p.Spent != 0 {
 			p.Spent = 0
 			g.team.Clues.Set(p)
 		}
 	}
-	if !slices.ContainsFunc(g.h.Rules.Clues, func(c rules.Clue) bool { return c.Continues }) {
+	if len(g.quizzes) == 0 {
 		return
 	}
 
@@ -53,10 +55,10 @@ func (g *rejudgePlanner) spendAttempt(seq uint32, e *submitted, timing state.Tim
 		return
 	}
 
-	// A strict reconstruction ignores an answer to a locked question. As in wasPossible, the exception is a question
-	// that is locked only because staff have since taken away what had unlocked it.
+	// A strict reconstruction ignores an answer to a locked question of another course. As in wasPossible, the
+	// exception is a question that is locked only because staff have since taken away what had unlocked it.
 	lockedByStaff := seq < g.lastDecision && !g.actualUnlocks.ReachedBy(i, played)
-	if g.strict && !g.wasUnlocked(i, played, false) && !lockedByStaff {
+	if g.strict && !g.hadClue(i, seq, e) && !g.wasUnlocked(i, played, false) && !lockedByStaff {
 		return
 	}
 
