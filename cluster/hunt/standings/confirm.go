@@ -142,7 +142,7 @@ func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Ch
 		return needsConfirmation(
 			fsm.Errorf(fsm.Conflict, "the change would alter scores, times or ranks (teams: %d); "+
 				"nothing was applied; confirm it to apply it", teams),
-			&show.ResultsChange{Teams: teams, Places: leadingPlaces(effect.Places)})
+			&show.ResultsChange{Teams: teams, Places: leadingPlaces(effect.Places, "")})
 	case effect.dropsUnlocks:
 		return errDropsUnlocks
 	}
@@ -151,13 +151,23 @@ func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Ch
 
 // leadingPlaces returns the show.MaxChangedPlaces teams with the best rank before or after a change, in their given
 // order. The top of the new leaderboard would not do: when the winner drops to the end, it has only teams that gain.
-func leadingPlaces(places []show.PlaceChange) []show.PlaceChange {
+// The given team, if any, takes precedence, and so do the teams that win or lose a division.
+func leadingPlaces(places []show.PlaceChange, team fsm.TeamID) []show.PlaceChange {
 	if len(places) <= show.MaxChangedPlaces {
-		return places
+		return append([]show.PlaceChange{}, places...)
 	}
 
 	oldRank := func(i int) int { return cmp.Or(places[i].Before.Rank, math.MaxInt) }
-	bestRank := func(i int) int { return min(oldRank(i), cmp.Or(places[i].After.Rank, math.MaxInt)) }
+	bestRank := func(i int) int {
+		switch p := &places[i]; {
+		case p.Team == team:
+			return 0
+		case (p.Before.DivisionRank == 1) != (p.After.DivisionRank == 1):
+			return 1
+		default:
+			return min(oldRank(i), cmp.Or(p.After.Rank, math.MaxInt))
+		}
+	}
 	indexes := make([]int, len(places))
 	for i := range indexes {
 		indexes[i] = i

@@ -3,14 +3,12 @@ package standings
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/show"
-	"cairn/fsm"
 	"cairn/fsm/game"
 )
 
@@ -61,18 +59,8 @@ func ReportRepair(
 	if err != nil {
 		return unknownEffect
 	}
-	return &show.ResultsChange{Teams: len(effect.Places), Places: firstPlaces(effect.Places, session.Team())}
+	return &show.ResultsChange{Teams: len(effect.Places), Places: leadingPlaces(effect.Places, session.Team())}
 }
 
 // NoEffect is the report of a repair that changes no result.
 func NoEffect() *show.ResultsChange { return &show.ResultsChange{Places: []show.PlaceChange{}} }
-
-// firstPlaces shortens a list to show.MaxChangedPlaces, and keeps the place of one team. A team that falls far would
-// otherwise be cut off, behind all the teams that pass it.
-func firstPlaces(all []show.PlaceChange, team fsm.TeamID) []show.PlaceChange {
-	first := append([]show.PlaceChange{}, all[:min(len(all), show.MaxChangedPlaces)]...)
-	if i := slices.IndexFunc(all, func(c show.PlaceChange) bool { return c.Team == team }); i >= len(first) {
-		first[len(first)-1] = all[i]
-	}
-	return first
-}
