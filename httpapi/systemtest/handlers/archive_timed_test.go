@@ -32,7 +32,7 @@ func importTimed(t *testing.T, name string) (s *server, want []timedRow) {
 		t.Fatal(err)
 	}
 
-	afterExport := time.Date(2027, 1, 2, 20, 0, 0, 0, time.UTC)
+	afterExport := time.Date(2027, 1, 2, 21, 0, 0, 0, time.UTC)
 	s = newServerFrom(t, fsm.TimeOf(afterExport))
 	s.must(t, nil, "POST", "/v1/archives?results=true", apitest.Organizer, string(read(".zip")))
 	return s, want
@@ -41,7 +41,7 @@ func importTimed(t *testing.T, name string) (s *server, want []timedRow) {
 // TestMovingKeepsTimedResults converts archives that do not state when teams got their clues. An archive of the
 // converted hunt must carry those times.
 func TestMovingKeepsTimedResults(t *testing.T) {
-	for _, name := range []string{"decay", "edited", "release"} {
+	for _, name := range []string{"decay", "edited", "release", "removed"} {
 		s, want := importTimed(t, name)
 		archive := s.must(t, nil, "GET", "/v1/hunts/"+name+"/export?results=true", apitest.Organizer, "").body
 		s.must(t, nil, "POST", "/v1/archives?results=true&id=copy", apitest.Organizer, archive)
