@@ -85,6 +85,52 @@ func TestImportIntoChangesOnlyWhatTheSheetHas(t *testing.T) {
 	h.wantScore("red", "5")
 }
 
+func TestImportIntoAsksAboutARewordedOption(t *testing.T) {
+	const start = "question,option 1,option 2,correct\nWhere is Ohio?,"
+	for changed, score := range map[string]string{"same": "10", "new": "0"} {
+		h := newImportedHunt(t, start+"Canada,USA,2\n")
+		h.run(0, "team add q red", "")
+		h.run(0, "team add q slow", "")
+		h.guess("red", "Where", "b")
+
+		command := "hunt import --into q --yes " + h.file(start+"United States,Canada,1\n")
+		h.run(4, command, `"United States" mean the same as "USA"`)
+		h.run(0, command+" --changed "+changed, "is now version")
+		h.guess("slow", "Where", "b") // its phone still shows the first version
+		h.run(0, "hunt rejudge q --revoke", "")
+		h.wantScore("red", score)
+		h.wantScore("slow", score)
+
+		// The answer does not apply to the next edit.
+		h.run(0, "hunt import --into q --changed new "+h.file(start+"Mexico,Canada,1\n"), "is now version")
+		h.run(0, "hunt submissions q", `red[^\n]*(USA|United States)`)
+	}
+}
+
+func TestRejudgeKeepsAnswersOfAReorderedQuiz(t *testing.T) {
+	const (
+		header = "question,option 1,option 2,correct,time limit\n"
+		peru   = "Capital of Peru?,Lima,Cusco,1,\n"
+		sky    = "Color of the sky?,,,blue,\n"
+		norway = "Capital of Norway?,Bergen,Oslo,"
+	)
+	h := newImportedHunt(t, header+norway+"1,\n"+peru+sky+"Which pet purrs?,Cat,Dog,1,30\n")
+	h.run(0, "api getHunt -f hunt=q", `"order":"fixed"`)
+	for team, option := range map[string]string{"red": "b", "blue": "a"} {
+		h.run(0, "team add q "+team, "")
+		h.guess(team, "Capital of Norway", option)
+		h.guess(team, "Capital of Peru", "a")
+		h.guess(team, "Color", "blue")
+	}
+
+	corrected := header + "How many legs has a spider?,Six,Eight,2,\n" + sky + peru + norway + "2,\n"
+	h.run(0, "hunt import --into q --yes "+h.file(corrected), "is now version")
+	h.run(0, "hunt rejudge q --revoke", "")
+
+	h.wantScore("red", "30")
+	h.wantScore("blue", "20")
+}
+
 func TestImportIntoKeepsTheChosenOption(t *testing.T) {
 	const start = "id,question,option 1,option 2,option 3,correct\nq2,Capital of Peru?,Lima,Cusco,Ica,1\n"
 	h := newImportedHunt(t, start+"q1,Capital of Norway?,Bergen,Oslo,Bodo,2\n")

@@ -120,8 +120,9 @@ type ImportQuestion struct {
 	ID string `json:"id"`
 	// Kind is the question. same: is the row After a correction of the clue Before, whose solves teams then keep?
 	// remove: should the clue be removed, because the source lacks it? clear: should the value Before be removed from
-	// the clue's Field, because the source lacks it?
-	Kind string `json:"kind" enum:"same,remove,clear"`
+	// the clue's Field, because the source lacks it? reworded: is the right option After the option Before in other
+	// words, so that teams keep their choice?
+	Kind string `json:"kind" enum:"same,reworded,remove,clear"`
 	// Clue is the id of the clue in the hunt.
 	Clue fsm.ClueID `json:"clue"`
 	// Title is the clue's title, or the first words of its task.

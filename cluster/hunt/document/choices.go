@@ -22,6 +22,9 @@ type Choice struct {
 	Image string `field:"image" as:"image"`
 	// Set by the server if the choices are shuffled. Teams get it instead of the id, which might give the answer away.
 	Alias string `field:"alias" as:"id"`
+	// In an edit: the text says in other words what the choice with this id said before, so teams that chose that have
+	// chosen this. The server does not store the field.
+	Reworded bool `field:"reworded"`
 }
 
 // Shuffles reports whether each team sees the choices of a clue in its own order.

@@ -163,6 +163,9 @@ func (d *Document) KeepDeleted(before *Document, add bool) (added bool) {
 			added = true
 		}
 		c.DeletedChoices = kept
+		for j := range c.Choices {
+			c.Choices[j].Reworded = false // it must not apply to the next edit too
+		}
 	}
 
 	deleted := slices.Clone(before.DeletedClues)

@@ -292,4 +292,16 @@ test('a teacher corrects a key, and takes away the points of the wrong choice', 
   await pupil.audit('rejudge-pupil');
   const report = await cluster.api<{ clues: unknown[] }>('GET', '/hunts/gases/report');
   expect(report.clues[0]).toMatchObject({ clue: 'air', wrong: 1, wrong_answers: [{ answer_text: 'Oxygen' }] });
+
+  await test.step('the right choice in other words remains the choice that Ben made', async () => {
+    const sameMeaning = page.getByLabel('Means the same as “Nitrogen”');
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await page.reload();
+    await page.getByLabel('Choice 2', { exact: true }).fill('N2');
+    await sameMeaning.check();
+    await button(page, 'Save').click();
+    await expect(sameMeaning).toBeHidden();
+    const guesses = await cluster.api('GET', '/hunts/gases/teams/ben/submissions');
+    expect(guesses).toMatchObject({ submissions: [{ answer_text: 'N2' }] });
+  });
 });

@@ -176,6 +176,9 @@ func (m *merger) mergeChoices(clue object, imported []object) (answers []object)
 	for i, option := range imported {
 		if earlier := existing[idOf(option)]; earlier != nil {
 			earlier["text"] = m.mergeText(earlier["text"], option["text"], "title")
+			if option["reworded"] != nil {
+				earlier["reworded"] = true
+			}
 			imported[i] = earlier
 		}
 	}

@@ -136,7 +136,7 @@ func describe(d *document.Document, value any) string {
 		var name string
 		for _, field := range slices.Sorted(maps.Keys(value)) {
 			switch {
-			case slices.Contains([]string{"id", "alias", "media", "image", "part_id"}, field):
+			case slices.Contains([]string{"id", "alias", "reworded", "media", "image", "part_id"}, field):
 			case slices.Contains([]string{"text", "title", "name", "value", d.Language()}, field):
 				name = describe(d, value[field])
 			case !slices.Contains(d.Languages, field):

@@ -46,9 +46,10 @@ type Origin struct {
 
 // The kinds of Question.
 const (
-	Same   = "same"   // is this row a correction of the clue, whose solves teams then keep?
-	Remove = "remove" // should the clue be removed, because the source lacks it?
-	Clear  = "clear"  // should a value of the clue be removed, because the source lacks it?
+	Same     = "same"     // is this row a correction of the clue, whose solves teams then keep?
+	Reworded = "reworded" // is this option an earlier option of the clue in other words?
+	Remove   = "remove"   // should the clue be removed, because the source lacks it?
+	Clear    = "clear"    // should a value of the clue be removed, because the source lacks it?
 )
 
 // Question is a decision of the organizer. The API's ImportQuestion describes its fields.
@@ -143,11 +144,16 @@ func Into(ctx context.Context, stored []byte, source Source, answers Answers) (*
 // yet decided whether the source has them.
 func (m *merger) identify(source Source) (undecided map[fsm.ClueID]bool) {
 	undecided = map[fsm.ClueID]bool{}
-	renamed := pairing.Identify(source.Document, m.before, func(row, earlier *document.Clue) bool {
+	isSame := func(row, earlier *document.Clue) bool {
 		answer := m.ask(Question{Kind: Same, Clue: earlier.ID, Before: summary(earlier), After: summary(row)})
 		undecided[earlier.ID] = answer == ""
 		return answer == yes
-	})
+	}
+	isReworded := func(clue fsm.ClueID, choice, earlier document.Choice) bool {
+		field := "choices." + choice.ID
+		return m.ask(Question{Kind: Reworded, Clue: clue, Field: field, Before: earlier.Text, After: choice.Text}) == yes
+	}
+	renamed := pairing.Identify(source.Document, m.before, isSame, isReworded)
 
 	// A default title, such as "Control 31", is made of the source's id. It must not go on naming a former id.
 	isTitle := func(field string) bool { return field == "title" }
@@ -190,7 +196,8 @@ func (m *merger) removeMissing(source *document.Document, undecided map[fsm.Clue
 	var kept []object
 	for _, clue := range objects(m.hunt["clues"]) {
 		id := fsm.ClueID(idOf(clue))
-		isMissing := source.Clue(id) == nil && !undecided[id]
+		isOwnFinish := id == m.before.FinishClue && source.FinishClue == "" // a list of controls has no finish
+		isMissing := source.Clue(id) == nil && !undecided[id] && !isOwnFinish
 		if isMissing && m.ask(Question{Kind: Remove, Clue: id}) == yes {
 			removed[string(id)] = clue
 		} else {
@@ -205,22 +212,37 @@ func (m *merger) removeMissing(source *document.Document, undecided map[fsm.Clue
 }
 
 // withoutClues returns an unlock condition that does not wait for removed clues, or nil if nothing remains of it. In
-// the chain a, b, c without b, the clue c follows a.
+// the chain a, b, c without b, the clue c follows a, and "5 minutes after b" becomes "5 minutes after a".
 //
-// Where the organizer's intent is unclear, as in "5 minutes after b", the reference stays, and validation reports it.
+// Where that cannot be written, as when b had a timer too, the reference stays, and validation reports it.
 func withoutClues(condition any, removed map[string]object) any {
 	isRemoved := func(condition any) bool { return removed[text(condition)] != nil }
-	for range removed { // a chain is no longer than that
-		if !isRemoved(condition) {
-			break
+	predecessor := func(condition any) any {
+		for i := 0; i < len(removed) && isRemoved(condition); i++ { // a chain is no longer than that
+			condition = removed[text(condition)]["unlock"]
 		}
-		condition = removed[text(condition)]["unlock"]
+		return condition
 	}
-
+	condition = clone(predecessor(condition))
 	compound, _ := condition.(object)
-	for _, operator := range []string{"all", "any"} {
-		if remaining := slices.DeleteFunc(slices.Clone(list(compound[operator])), isRemoved); len(remaining) > 0 {
-			return object{operator: remaining}
+
+	for _, field := range []string{"since", "since_unlock"} {
+		if since := predecessor(compound[field]); isRemoved(compound[field]) && (since == nil || text(since) != "") {
+			delete(compound, field)
+			put(compound, "since", since)
+		}
+	}
+	for _, field := range []string{"all", "any", "of"} {
+		remaining := slices.DeleteFunc(slices.Clone(list(compound[field])), isRemoved)
+		if len(remaining) == 0 {
+			continue
+		}
+		for i, operand := range remaining {
+			remaining[i] = withoutClues(operand, removed)
+		}
+		compound[field] = remaining
+		if field == "of" {
+			compound["at_least"] = number(min(integer(compound["at_least"]), int64(len(remaining))))
 		}
 	}
 	return condition

@@ -170,11 +170,12 @@ func TestUnchangedSources(t *testing.T) {
 }
 
 func TestRemovalThatBreaksTheHuntIsRejected(t *testing.T) {
-	hunt := parse(t, `finish_clue: b, clues: [{id: a, answers: [x]}, {id: b, answers: [z]}]`)
+	hunt := parse(t, `clues: [{id: a, unlock: {after: 1m, since: b}, answers: [x]},
+		{id: b, unlock: {after: 1h}, answers: [z]}]`)
 
 	_, err := into(t, hunt, "id,answer\na,x", merge.Answers{Yes: []string{merge.Remove}})
 
-	if fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "finish_clue") {
+	if fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "unlock.since") {
 		t.Errorf("got %v", err)
 	}
 }

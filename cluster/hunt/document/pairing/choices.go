@@ -3,6 +3,7 @@ package pairing
 import (
 	"cmp"
 	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -30,20 +31,55 @@ func KeepChoiceIDs(ctx context.Context, d, before *document.Document) (changed b
 		}
 		c := &d.Clues[i]
 		if earlier := before.ClueOrDeleted(c.ID); earlier != nil {
-			changed = keepChoiceIDs(d, before, c, earlier) || changed
+			changed = keepChoiceIDs(d, before, c, earlier, nil) || changed
 		}
 	}
 	return changed, nil
 }
 
-// keepChoiceIDs is KeepChoiceIDs for the clue c of d, which is the clue earlier of before.
-func keepChoiceIDs(d, before *document.Document, c, earlier *document.Clue) (changed bool) {
+// keepChoiceIDs is KeepChoiceIDs for the clue c of d, which is the clue earlier of before. isReworded may be nil.
+func keepChoiceIDs(d, before *document.Document, c, earlier *document.Clue, isReworded IsReworded) (changed bool) {
 	if slices.EqualFunc(c.Choices, earlier.Choices, isUnchanged) {
 		return false
 	}
-	ids := pairChoices(comparedChoices(d, c)[:len(c.Choices)], comparedChoices(before, earlier))
+	choices, former := comparedChoices(d, c)[:len(c.Choices)], comparedChoices(before, earlier)
+	ids := pairChoices(choices, former)
+
+	// Only a right choice is worth a question: a team that chose a wrong one has no points either way.
+	for i, choice := range choices {
+		if isReworded == nil || !choice.right || ids[choice.ID] != "" {
+			continue
+		}
+		if old := replacedBy(i, former, ids); old != nil && isReworded(earlier.ID, choice.Choice, old.Choice) {
+			ids[choice.ID] = old.ID
+			c.Choices[i].Reworded = true
+		}
+	}
+
 	nameNewChoices(ids, c, earlier)
 	return renameChoices(c, ids)
+}
+
+// IsReworded decides whether a choice of a clue is an earlier choice in other words, as "United States" is "USA".
+type IsReworded func(clue fsm.ClueID, choice, earlier document.Choice) bool
+
+// replacedBy returns the unpaired choice that a new right choice at a position has most likely replaced, or nil.
+func replacedBy(position int, former []*comparedChoice, ids map[string]string) *comparedChoice {
+	paired := slices.Collect(maps.Values(ids))
+	var right, inPlace, first *comparedChoice
+	for i, old := range former {
+		if old.deleted || slices.Contains(paired, old.ID) {
+			continue
+		}
+		first = cmp.Or(first, old)
+		if i == position {
+			inPlace = old
+		}
+		if old.right && (right == nil || i == position) {
+			right = old
+		}
+	}
+	return cmp.Or(right, inPlace, first)
 }
 
 func isUnchanged(c, old document.Choice) bool {
@@ -88,6 +124,7 @@ var sameChoice = []func(c, old *comparedChoice) bool{
 	func(c, old *comparedChoice) bool { return c.Text == old.Text },
 	func(c, old *comparedChoice) bool { return slices.Contains(c.texts, old.Text) }, // a new default language
 	func(c, old *comparedChoice) bool { return slices.Contains(old.texts, c.Text) },
+	func(c, old *comparedChoice) bool { return c.Reworded && c.ID == old.ID },
 	(*comparedChoice).hasSameLetters,
 	(*comparedChoice).corrects,
 }

@@ -38,6 +38,7 @@ func TestKeepChoiceIDs(t *testing.T) {
 		"more words":            {"*Oslo|Bergen", "*Oslo (Christiania)|Bergen", "a b = a"},
 		"a similar right one":   {"Iran|*Oman", "*Iraq|Oman", "a2 b = a2"},
 		"another word":          {"North America|*Asia", "South America|*Asia", "a2 b = b"},
+		"other words":           {"*USA|UK", "*America, reworded: true|Britain", "a b2 = a"},
 		"other numbers":         {"In 1912|5 m|*Never", "In 1913|-5 m|*Never", "a2 b2 c = c"},
 		"other signs":           {"'+'|C|*Go", "'/'|D|*Go", "a2 b2 c = c"},
 		"equal texts":           {"Up|Up|*Down", "*Down|Up|Up", "c b a = c"},

@@ -53,7 +53,7 @@ func KeepClueIDs(d, before *document.Document) {
 	m.rows = slices.DeleteFunc(m.rows, func(c comparedClue) bool { return !isRow(c.Clue) })
 	m.earlier = slices.DeleteFunc(m.earlier, func(c comparedClue) bool { return !isRow(c.Clue) && d.Clue(c.ID) != nil })
 	m.pairCertain(before)
-	m.rename(d, before, "row")
+	m.rename(d, before, "row", nil)
 }
 
 // Identify gives all clues of an import, and their options, the ids that they have or had in a hunt. Unlike
@@ -62,7 +62,7 @@ func KeepClueIDs(d, before *document.Document) {
 //
 // It must be called before the document is shared between goroutines.
 func Identify(
-	d, hunt *document.Document, isSame func(row, earlier *document.Clue) bool,
+	d, hunt *document.Document, isSame func(row, earlier *document.Clue) bool, isReworded IsReworded,
 ) (renamed map[fsm.ClueID]bool) {
 	m := newRowMatcher(d, hunt)
 	m.pairCertain(hunt)
@@ -76,7 +76,7 @@ func Identify(
 	m.keep(resembled)
 
 	// With the id of a row, a new clue would be paired again by KeepClueIDs, perhaps against the organizer's answer.
-	m.rename(d, hunt, "clue")
+	m.rename(d, hunt, "clue", isReworded)
 
 	renamed = map[fsm.ClueID]bool{}
 	for from, to := range m.kept {
@@ -137,7 +137,7 @@ func keyIf(applies bool, key string) string {
 }
 
 // rename gives the paired rows their earlier ids. The generated id of any other row gets a prefix.
-func (m *rowMatcher) rename(d, before *document.Document, prefix string) {
+func (m *rowMatcher) rename(d, before *document.Document, prefix string, isReworded IsReworded) {
 	// A new row must not have the id of a clue that it has turned out not to be.
 	given := map[fsm.ClueID]bool{}
 	for _, row := range m.rows {
@@ -156,7 +156,7 @@ func (m *rowMatcher) rename(d, before *document.Document, prefix string) {
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		if earlier := before.ClueOrDeleted(m.kept[c.ID]); earlier != nil {
-			keepChoiceIDs(d, before, c, earlier)
+			keepChoiceIDs(d, before, c, earlier, isReworded)
 		}
 	}
 	d.RenameClues(m.kept)

@@ -61,7 +61,7 @@ With --into, the source corrects a hunt on the server, and the command lists the
 Only the fields that the source has are changed, and an empty cell changes nothing. Teams
 keep their play in rows that were moved, corrected, renamed or restored. The command asks:
 
-  - whether a row that only resembles a clue is a correction of it; --changed answers;
+  - whether a row or a right option in other words is a correction; --changed answers;
   - before it removes a clue that the source lacks; --missing or --yes answers;
   - before it changes a score, a time or a rank; --yes answers.
 

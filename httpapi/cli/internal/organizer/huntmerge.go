@@ -84,9 +84,9 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 func (f importFlags) answers() (answers merge.Answers, _ error) {
 	switch f.changed {
 	case "same":
-		answers.Yes = append(answers.Yes, merge.Same)
+		answers.Yes = append(answers.Yes, merge.Same, merge.Reworded)
 	case "new":
-		answers.No = append(answers.No, merge.Same)
+		answers.No = append(answers.No, merge.Same, merge.Reworded)
 	case "":
 	default:
 		return answers, command.Usagef("--changed must be same or new")
@@ -135,6 +135,9 @@ func wordingOf(q merge.Question) string {
 	switch q.Kind {
 	case merge.Same:
 		return fmt.Sprintf("Is %q a correction of %q, so that teams keep their solves?", q.After, q.Before)
+	case merge.Reworded:
+		return fmt.Sprintf("In %q, does %q mean the same as %q, so that teams keep their choice?",
+			q.Title, q.After, q.Before)
 	case merge.Remove:
 		return fmt.Sprintf("The source lacks %q. Remove that clue? Teams keep its points.", q.Title)
 	}
@@ -169,9 +172,9 @@ func reportOpen(a *command.App, questions []merge.Question) error {
 	}
 
 	switch {
-	case open[merge.Same]:
+	case open[merge.Same], open[merge.Reworded]:
 		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --changed same for corrections, "+
-			"with --changed new for new clues, or in a terminal to decide for each row")
+			"with --changed new for new clues or options, or in a terminal to decide for each row")
 	case open[merge.Remove]:
 		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --yes to remove the clues that "+
 			"the source lacks, or with --missing keep")
@@ -218,6 +221,9 @@ func printMerge(a *command.App, hunt *rest.Hunt, merged *merge.Result, applied b
 			p.Printf("Hunt %s was not changed, because of --dry-run.\n", hunt.ID)
 		default:
 			p.Printf("Hunt %s is now version %d, %s.\n", hunt.ID, hunt.Version, describeState(hunt))
+		}
+		if slices.ContainsFunc(merged.Changes, func(c merge.Change) bool { return c.Kind == merge.Restored }) {
+			p.Printf("Check the restored clues: pictures, hints, answers and unlocks that you had added do not return.\n")
 		}
 		if applied && slices.ContainsFunc(merged.Changes, func(c merge.Change) bool { return c.Field == "answers" }) {
 			p.Printf("Past guesses keep their verdicts until you run \"cairn hunt rejudge %s\".\n", hunt.ID)

@@ -203,7 +203,7 @@ describe('after teams have played', () => {
   });
 
   test.each([
-    ['Take them away', [{ revoke: true, dry_run: false }], 'The result of 1 team has changed'],
+    ['Take them away', [{ clue: 'gate', revoke: true, dry_run: false }], 'The result of 1 team has changed'],
     ['Keep the points', [], 'The teams keep their points.'],
   ])('a corrected key names the teams whose answer is now wrong: %s', async (choice, applied, outcome) => {
     const REJUDGE = 'POST /v1/hunts/{hunt}/rejudge';
@@ -218,9 +218,7 @@ describe('after teams have played', () => {
 
     await type('Text', 'portal');
     await save();
-    expect(textOf(dialog().getByRole('list', { name: '1 accepted answer is now wrong' }))).toBe(
-      'Red Foxes The gate door',
-    );
+    expect(textOf(dialog().getByRole('list', { name: '1 accepted answer is now wrong' }))).toBe('Red Foxes door');
     expect(dialog().getByRole('button', { name: 'Rejudge' })).toBeDisabled();
 
     await user.click(dialog().getByRole('radio', { name: choice }));

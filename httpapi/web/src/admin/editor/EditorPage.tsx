@@ -32,7 +32,7 @@ import { openSheets } from '../teams/shared';
 import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
-import { makesAnswersWrong } from './correctedAnswers';
+import { neededRejudge } from './correctedAnswers';
 import './editor.css';
 import { asText, type JsonObject } from './json';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
@@ -102,7 +102,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
   const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[], keptUnlocks: false });
   const [resetting, setResetting] = useState(false);
-  const [rejudging, setRejudging] = useState(false);
+  const [rejudging, setRejudging] = useState<{ clue?: string }>();
   const [importing, setImporting] = useState(false);
   const { query } = useRoute();
   const [ready, setReady] = useState(query.has('ready'));
@@ -130,7 +130,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         warnings: describeWarnings(result.after, warnings),
         keptUnlocks: warnings.some(({ path }) => path === 'clues'),
       }));
-      if (affected && (await makesAnswersWrong(hunt, result.before, result.after))) setRejudging(true);
+      const needed = affected && (await neededRejudge(hunt, result.before, result.after));
+      if (needed) setRejudging(needed);
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
   useLeaveWarning(editor, dirty);
@@ -246,7 +247,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           )}
           {afterSave.rejudge && (
             <Banner text={editorText.save.rejudge}>
-              <Button onClick={() => setRejudging(true)}>{editorText.save.previewRejudge}</Button>
+              <Button onClick={() => setRejudging({})}>{editorText.save.previewRejudge}</Button>
               <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: false })}>
                 {editorText.save.dismiss}
               </Button>
@@ -294,8 +295,9 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       {moved && <FollowStartDialog move={moved} onClose={() => setMoved(undefined)} />}
       {rejudging && (
         <RejudgeDialog
+          clue={rejudging.clue}
           onDone={() => setAfterSave({ ...afterSave, rejudge: false })}
-          onClose={() => setRejudging(false)}
+          onClose={() => setRejudging(undefined)}
         />
       )}
     </div>

@@ -104,7 +104,7 @@ export function ImportDialog({ hunt, version, onImport, onClose }: Props) {
           onChange={(chosen) => setInput({ ...input, columns: chosen })}
         />
       )}
-      {(['same', 'remove', 'clear'] as const).map((kind) => (
+      {(['same', 'reworded', 'remove', 'clear'] as const).map((kind) => (
         <Questions
           key={kind}
           kind={kind}
@@ -127,7 +127,10 @@ function asItem({ id, kind, title, field, before, after }: Schemas['ImportQuesti
   const subject = (
     <>
       <bdi>{title}</bdi>
-      {field && <span className="muted small">{words.value({ field: fieldName(field), value: before ?? '' })}</span>}
+      {kind === 'reworded' && <Difference before={before} after={after} />}
+      {kind === 'clear' && (
+        <span className="muted small">{words.value({ field: fieldName(field!), value: before ?? '' })}</span>
+      )}
     </>
   );
   return { id, subject };
@@ -197,6 +200,7 @@ function Changes({ changes, rows }: { changes: Change[]; rows: Schemas['ImportRo
                   ))}
                 </dl>
               )}
+              {kind === 'restored' && <Callout tone="warn">{words.restored}</Callout>}
               {doubts.get(clue) && <Callout tone="warn">{doubts.get(clue)}</Callout>}
             </li>
           );

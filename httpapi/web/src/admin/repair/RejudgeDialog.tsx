@@ -147,18 +147,16 @@ function Question({ doubtful: { changes, total }, titleOf, decision, onDecide }:
       <strong role="alert">{title}</strong>
       <ul className="rejudge-changes plain divided" aria-label={title} tabIndex={0}>
         {changes.map((change) => (
-          <li key={`${change.team} ${change.clue}`} className="row">
-            <strong dir="auto" className="grow">
-              {change.name}
-            </strong>
-            <span className="facts">
+          <li key={`${change.team} ${change.clue}`}>
+            <strong dir="auto">{change.name}</strong>
+            <div className="facts">
               {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
               {change.wrong_answer && (
                 <Chip tone="bad">
                   <bdi>{change.wrong_answer}</bdi>
                 </Chip>
               )}
-            </span>
+            </div>
           </li>
         ))}
         {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}

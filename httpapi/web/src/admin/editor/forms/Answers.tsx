@@ -4,6 +4,7 @@ import { Plus, X } from 'lucide-preact';
 import { use, type ReactNode } from 'preact/compat';
 import { editor as editorText, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
+import { CurrentHunt } from '../../data/hunt';
 import { usesMap } from '../../data/uses';
 import { Checkbox, CopyButton } from '../../ui';
 import { Advanced, IsAdvanced } from '../advanced';
@@ -18,7 +19,8 @@ import {
   type JsonObject,
   type Value,
 } from '../json';
-import { idOf, newId, titleOf } from '../items';
+import { idOf, itemsOf, newId, titleOf } from '../items';
+import { languagesOf, translationOf } from '../languages';
 import { plainNumber } from '../numbers';
 import * as places from '../places';
 import { stationsOf } from '../stations';
@@ -377,6 +379,22 @@ function Corners({ answer }: Props) {
   return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={editorText.place.unreadable} />;
 }
 
+/** Only the organizer knows whether a new text is another option, or the saved option in other words. */
+function Reworded({ clue, choice }: { clue: string; choice: Cursor }) {
+  const hunt = use(CurrentHunt);
+  const saved = asObject(hunt?.document as Value);
+  const languages = languagesOf(saved);
+  const original = (text: Value) => asText(translationOf(text, languages, languages[0] ?? ''));
+
+  const savedChoices = asList(itemsOf(saved, 'clues').find(({ id }) => id === clue)?.choices).map(asObject);
+  const text = original(savedChoices.find(({ id }) => id === choice.at('id').text)?.text);
+  if (hunt?.state === 'draft' || !text || text === original(choice.at('text').value)) return null;
+
+  const at = choice.at('reworded');
+  const label = editorText.answers.reworded({ text });
+  return <Checkbox label={label} value={!!at.value} onChange={(on) => at.set(on || undefined)} />;
+}
+
 /** The clue's choices, with those of this answer marked. */
 function Choices({ clue, answer, shuffles }: Props) {
   const [choices, value] = [clue.at('choices'), answer.at('value')];
@@ -427,6 +445,7 @@ function Choices({ clue, answer, shuffles }: Props) {
               />
             </TextField>
             <ChoicePicture at={imageOf(choice)} name={name} />
+            {selected.includes(id) && <Reworded clue={clue.at('id').text} choice={choice} />}
           </div>
         );
       })}
