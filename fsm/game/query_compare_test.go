@@ -64,7 +64,8 @@ func TestComparisonPredictsTheChange(t *testing.T) {
 
 			before, after := must(h.At(now).of(h.ref.ID, h.ref.Incarnation).CompareResults(q)).sides()
 			if err := h.Check(); err != nil || !slices.Equal(before, rowsOf(h.machine)) {
-				t.Fatalf("seed %d: the rows are %+v (%v), but were compared as %+v", seed, rowsOf(h.machine), err, before)
+				t.Fatalf("seed %d: the rows are %+v (%v), but were compared as %+v",
+					seed, rowsOf(h.machine), err, before)
 			}
 			if !slices.Equal(after, rowsOf(changed)) {
 				t.Fatalf("seed %d, %T:\n      got %+v\npredicted %+v", seed, op, rowsOf(changed), after)
@@ -102,10 +103,11 @@ func TestComparisonReportsDroppedUnlocks(t *testing.T) {
 // staffCommands says why each command that only staff or a node can send cannot alter results unseen.
 var staffCommands = map[string]string{
 	"it passes standings.CheckCommand":           "PatchTeam",
-	"it is meant to change a result":             "Adjust Undo Rejudge Decide DecideLate AcceptClaims ResetTeam DeleteTeam",
 	"it adds recorded play":                      "ImportTeam RestoreTeam ImportVisits",
 	"it leaves the teams alone that have played": "ShiftStart",
 	"it concerns access or personal data":        "RotateToken ReplaceJoinCode Erase Expire HidePhoto Claim",
+	"it is meant to change a result": `Adjust Undo Rejudge Decide DecideLate AcceptClaims ResetTeam
+		DeleteTeam`,
 	"it concerns prizes": `ClaimPrize AckWinners MarkWinner ReconcilePrize ResumePrize AwardPrize ForgetAddresses
 		FencePrize RecordPrize`,
 }

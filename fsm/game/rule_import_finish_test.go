@@ -19,7 +19,8 @@ install inc=1 v=1 starts=0s clock=hunt grace=5m finish=home
 	}
 	played := newHunt()
 	played.block("team red\ntick 10m\nsubmit red home right:x 1\ntick 2m\nsubmit red survey right:x 2 claimed=9m")
-	export := must(NewReader(played.m.Machine, fsm.HuntRef{ID: "h", Incarnation: 1}).ExportTeam(ExportTeam{Team: "red"}))
+	reader := NewReader(played.m.Machine, fsm.HuntRef{ID: "h", Incarnation: 1})
+	export := must(reader.ExportTeam(ExportTeam{Team: "red"}))
 
 	for old, want := range map[bool]string{false: "elapsed=12m", true: "elapsed=10m"} {
 		copied := newHunt()

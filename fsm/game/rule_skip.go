@@ -85,7 +85,8 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 
 	// If a teammate has skipped the clue again after a restore, that skip moves back to the time of the lost skip.
 	if p.Skipped && timing.Proven && timing.Played() < p.SkippedAt {
-		return newRecord(now, &skipped{clue: p.Clue, player: cmd.Player, free: true, queued: queued{timing.Queued}}), nil
+		moved := &skipped{clue: p.Clue, player: cmd.Player, free: true, queued: queued{timing.Queued}}
+		return newRecord(now, moved), nil
 	}
 	// A queued skip that was played before a teammate's solve still takes effect.
 	if p.Skipped || h.AsPlayed(t, p, timing).Solved {

@@ -53,7 +53,7 @@ func (s *Service) checkResults(ctx context.Context, session *access.Session, pat
 	compared := patch
 	compared.Envelope = partition.Envelope{}
 	compared.Name, compared.Meta, compared.Reason = nil, nil, "" // texts
-	compared.Status = nil                                        // hiding and disqualifying are meant to change a result
+	compared.Status = nil                                        // hiding and disqualifying are deliberate
 	if patch.Act.Confirmed || compared == (game.PatchTeam{}) {
 		return nil
 	}

@@ -75,7 +75,9 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 type match struct {
 	keys    func(*rest.NewTeam) []string // of which the row and the team must share any
 	certain bool                         // see rest.ExistingTeam
-	ownID   bool                         // it applies to the rows that have an id in the list, and otherwise to the other rows
+
+	// ownID makes it apply to the rows that have an id in the list. Otherwise it applies to the other rows.
+	ownID bool
 }
 
 // assignIDs gives a row the id of the team that it certainly is, and any other row an id that no team has.

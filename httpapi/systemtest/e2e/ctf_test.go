@@ -76,12 +76,13 @@ func TestRealCTF(t *testing.T) {
 	c.mustCLI("api", "revealHunt", "-f", "hunt="+id)
 	sameLines(t, "the revealed leaderboard", board("--limit", "20", "--public"), recount(t, doc, doc.EndsAt)[:20])
 
-	checkDeletions(t, c.admin(), doc)
+	checkDeletions(t, c.admin())
 }
 
 // checkDeletions deletes each clue in turn, which brings the previous clue back. No edit may need a confirmation, or
 // change a row of the leaderboard.
-func checkDeletions(t *testing.T, admin *client.Client, whole *document.Document) {
+func checkDeletions(t *testing.T, admin *client.Client) {
+	whole := withBonuses(t)
 	rows := func() string {
 		params := rest.LeaderboardParams{Hunt: whole.ID, Consistency: rest.Strong, PageSize: 1000}
 		board, err := client.Call(t.Context(), admin, rest.GetLeaderboard, params, nil)
@@ -93,8 +94,8 @@ func checkDeletions(t *testing.T, admin *client.Client, whole *document.Document
 	want := rows()
 
 	for i, deleted := range whole.Clues {
-		edited := *whole
-		edited.Clues = slices.Delete(slices.Clone(whole.Clues), i, i+1)
+		edited := withBonuses(t)
+		edited.Clues = slices.Delete(edited.Clues, i, i+1)
 		_, err := client.Call(t.Context(), admin, rest.ReplaceHunt, rest.HuntPath{Hunt: whole.ID}, edited.JSON(),
 			client.IfMatch("*"))
 		if err != nil {

@@ -24,6 +24,7 @@ import (
 func newServerFrom(t testing.TB, start fsm.Time) *server {
 	s, began := newServer(t), time.Now()
 	s.cluster.Clock = func() fsm.Time { return start + fsm.Time(time.Since(began).Microseconds()) }
+	s.cluster.Tick() // or the controller would keep the default time until the first command of a partition
 	return s
 }
 

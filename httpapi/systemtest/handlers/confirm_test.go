@@ -272,7 +272,8 @@ func TestEveryWriteIsConfirmableOrExempt(t *testing.T) {
 
 	for _, op := range rest.Operations() {
 		if op.Method != "GET" && !op.Move && op.Confirmable == exempt[op.ID] {
-			t.Errorf("%s must either be compared with the results and be Confirmable, or be in unconfirmedWrites", op.ID)
+			t.Errorf("%s must either be compared with the results and be Confirmable, or be in unconfirmedWrites",
+				op.ID)
 		}
 		delete(exempt, op.ID)
 	}

@@ -151,7 +151,8 @@ func (m *merger) identify(source Source) (undecided map[fsm.ClueID]bool) {
 	}
 	isReworded := func(clue fsm.ClueID, choice, earlier document.Choice) bool {
 		field := "choices." + choice.ID
-		return m.ask(Question{Kind: Reworded, Clue: clue, Field: field, Before: earlier.Text, After: choice.Text}) == yes
+		question := Question{Kind: Reworded, Clue: clue, Field: field, Before: earlier.Text, After: choice.Text}
+		return m.ask(question) == yes
 	}
 	renamed := pairing.Identify(source.Document, m.before, isSame, isReworded)
 

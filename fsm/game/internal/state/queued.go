@@ -135,7 +135,8 @@ func (h *Ruleset) BoundTimeClaim(t *Team, clue fsm.ClueID, phone uint32, claimed
 		return Queued{Phone: phone, PlayedAt: now}
 	}
 
-	// Staff may have put the start after a finish that was played offline. At the start, that finish would take no time.
+	// Staff may have put the start after a finish that was played offline. At the start, that finish would take no
+	// time.
 	if clue == h.Rules.FinishClue && clue != "" && claimed < at && at == h.notBefore(t) {
 		return Queued{Phone: phone, PlayedAt: now}
 	}

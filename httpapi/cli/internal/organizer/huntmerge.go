@@ -223,7 +223,8 @@ func printMerge(a *command.App, hunt *rest.Hunt, merged *merge.Result, applied b
 			p.Printf("Hunt %s is now version %d, %s.\n", hunt.ID, hunt.Version, describeState(hunt))
 		}
 		if slices.ContainsFunc(merged.Changes, func(c merge.Change) bool { return c.Kind == merge.Restored }) {
-			p.Printf("Check the restored clues: pictures, hints, answers and unlocks that you had added do not return.\n")
+			p.Printf("Check the restored clues: " +
+				"pictures, hints, answers and unlocks that you had added do not return.\n")
 		}
 		if applied && slices.ContainsFunc(merged.Changes, func(c merge.Change) bool { return c.Field == "answers" }) {
 			p.Printf("Past guesses keep their verdicts until you run \"cairn hunt rejudge %s\".\n", hunt.ID)
