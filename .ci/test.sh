@@ -69,11 +69,14 @@ quietly() {
 	"$@" >/dev/null 2>"$results/errors" || { cat "$results/errors" && false; }
 }
 
+# Listing the packages already downloads modules, so that must be quiet too.
+download_fast() { "$go" list -test -deps $(fast_packages); }
+
 # The Jepsen-style run prints a report, which "go test" shows only for the package of its working directory. The
 # report is held back until the other tests have ended.
 fast() {
 	local jepsen=httpapi/systemtest/jepsen/simulated
-	step "Downloading what the tests import" quietly "$go" list -test -deps $(fast_packages)
+	step "Downloading what the tests import" quietly download_fast
 	step "A Jepsen-style test" "$go" test -C $jepsen -vet=off >"$results/jepsen" 2>&1 &
 	step "Building the test runner" quietly gotestsum --version
 	step "Running the Go tests; the first run also compiles them" go_test $(fast_packages | grep -vx cairn/$jepsen)
