@@ -43,10 +43,9 @@ func NextRelease() []Change {
 		insert("cluster/hunt/play/moves.go", "started := new(view.Team)",
 			`move.Lanterns = lanternstrings.Count(move.Player, "*")`),
 		insert("fsm/game/rule_start.go", "type Start struct {", "Lanterns int `"+key+` json:"-" `+level+"`"),
-		insert("fsm/game/rule_start.go", "type started struct{", "lanterns int `"+level+"`"),
+		insert("fsm/game/rule_start.go", "type started struct {", "lanterns int `"+level+"`"),
 		insert("fsm/game/rule_start.go", "&started{", "lanterns: h.Rules.Lanterns + cmd.Lanterns,"),
 		insert("fsm/game/rule_start.go", "*started) code(c *wire.Codec) {", added),
-		{File: "fsm/game/rule_start.go", Old: "(*started) fold(", New: "(e *started) fold("},
 		insert("fsm/game/rule_start.go", "*started) fold(h *hunt, t *state.Team, at fsm.Time) error {",
 			"t.Lanterns += e.lanterns"),
 

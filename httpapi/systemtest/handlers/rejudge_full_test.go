@@ -125,7 +125,12 @@ func TestRejudgeEqualsPlay(t *testing.T) {
 		edited.edit(mutableHunt(to))
 		request := fmt.Sprintf(`{"revoke":%v`, !widened)
 		dry, _ := json.Marshal(edited.rejudge(request + `,"dry_run":true}`))
-		if made, _ := json.Marshal(edited.rejudge(request + "}")); string(made) != string(dry) {
+		rejudged := edited.rejudge(request + "}")
+		if rejudged.Results == nil {
+			r.Fatalf("the rejudge did not report its effect on the results")
+		}
+		rejudged.Results = nil // a dry run leaves that to previewResults
+		if made, _ := json.Marshal(rejudged); string(made) != string(dry) {
 			r.Fatalf("the dry run showed %s, and the rejudge made %s", dry, made)
 		}
 		if got, want := edited.outcome(), reference.outcome(); got != want {
