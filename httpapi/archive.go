@@ -125,7 +125,7 @@ func (c *call) finishImport(
 ) (*rest.ArchiveImport, error) {
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
-	for _, w := range a.Dropped {
+	for _, w := range a.Warnings {
 		out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
 	}
 

@@ -28,7 +28,7 @@ type Contents struct {
 	Version    int                 // of the format; only with a Schedule
 	Document   []byte              // as JSON; only with Parts.Hunt
 	References []document.MediaRef // of Document
-	Dropped    document.Problems   // names the settings of an earlier release that the import leaves out
+	Warnings   document.Problems   // about what differs from the earlier release that wrote the archive
 	Schedule   *Schedule           // nil if the archive has no results
 	Media      []File              // of the hunt
 	Photos     []File              // of the teams

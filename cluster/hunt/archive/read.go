@@ -55,7 +55,7 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 	if err != nil {
 		return nil, err
 	}
-	if a.doc, a.Dropped, err = draft.WithoutRemovedSettings(ctx); err != nil {
+	if a.doc, a.Warnings, err = draft.WithoutRemovedSettings(ctx); err != nil {
 		return nil, err
 	}
 
@@ -278,6 +278,10 @@ func (a *reader) readEvents(handle func(*Batch) error) error {
 	} else if err != nil {
 		return err
 	}
+
+	if a.Version == 1 {
+		a.Warnings = append(a.Warnings, r.starts.warnings()...)
+	}
 	return r.flush(true)
 }
 
@@ -287,6 +291,7 @@ type eventReader struct {
 	seen   map[fsm.TeamID]bool
 	line   int
 	batch  *Batch
+	starts startCheck
 }
 
 // add parses a line, and appends its record to the batch of its team.
@@ -296,6 +301,7 @@ func (r *eventReader) add(text []byte) (err error) {
 	if err != nil {
 		return fail(err)
 	}
+	r.starts.observe(l)
 
 	sameTeam := r.batch != nil && r.batch.Team == l.Team
 	switch b := r.batch; {
