@@ -59,8 +59,9 @@ func changesOf(before, after *document.Document) (changes []Change) {
 			compare(subject, was, clue)
 			continue
 		}
-		if before.ClueOrDeleted(c.ID) != nil {
-			subject.Kind = Restored
+		if deleted := before.ClueOrDeleted(c.ID); deleted != nil {
+			changes = append(changes, restoration(subject, deleted, c)...)
+			continue
 		}
 		changes = append(changes, subject)
 	}
@@ -74,6 +75,22 @@ func changesOf(before, after *document.Document) (changes []Change) {
 	}
 	if !slices.Equal(oldOrder, order) {
 		changes = append(changes, Change{Kind: Reordered})
+	}
+	return changes
+}
+
+// restoration lists a clue that returns. An organizer often removes a question because its key is wrong, and brings it
+// back corrected. Past guesses then need a rejudge, so the new answers are listed like any other change of them.
+func restoration(subject Change, deleted, restored *document.Clue) []Change {
+	subject.Kind = Restored
+	changes := []Change{subject}
+
+	from, to := strings.Join(deleted.AnswerTexts(), "; "), strings.Join(restored.AnswerTexts(), "; ")
+	if from != to {
+		subject.Kind = Changed
+		subject.Field = "answers"
+		subject.Before, subject.After = excerpts(from, to)
+		changes = append(changes, subject)
 	}
 	return changes
 }

@@ -135,6 +135,18 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
+func TestRestoredWithAnotherKey(t *testing.T) {
+	hunt := parse(t, `clues: [{id: a, prompt: "Sky?", answers: [blue]}],
+		deleted_clues: [{id: b, prompt: "Capital of Australia?", answers: [sydney]}]`)
+
+	r := must(into(t, hunt, "question,answer\nSky?,blue\nCapital of Australia?,Canberra", merge.Answers{}))
+
+	const want = "[{restored b Capital of Australia?   } {changed b Capital of Australia? answers sydney canberra}]"
+	if got := fmt.Sprint(r.Changes); got != want {
+		t.Errorf("\n got %s\nwant %s", got, want)
+	}
+}
+
 // TestUnchangedSources imports the sample of every format, edits the hunt, and imports the sample into it.
 func TestUnchangedSources(t *testing.T) {
 	for _, name := range must(filepath.Glob("../../../../testdata/imports/*.txtar")) {

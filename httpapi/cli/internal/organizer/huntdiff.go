@@ -20,6 +20,8 @@ func differences(old, now []byte) (out []string) {
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
 		return nil // the list is best effort
 	}
+	deleted := byID(a["deleted_clues"])
+
 	// An update does not change the state, outdated translations get warnings, and a removed clue is listed once.
 	for _, field := range []string{"state", "outdated_translations", "deleted_clues"} {
 		delete(a, field)
@@ -28,7 +30,7 @@ func differences(old, now []byte) (out []string) {
 
 	for _, field := range fieldsThatDiffer(a, b) {
 		if slices.Contains([]string{"clues", "rounds", "stations", "divisions", "categories", "prizes"}, field) {
-			out = append(out, listDifferences(field, byID(a[field]), byID(b[field]))...)
+			out = append(out, listDifferences(field, byID(a[field]), byID(b[field]), deleted)...)
 		} else {
 			out = append(out, field)
 		}
@@ -41,10 +43,12 @@ func differences(old, now []byte) (out []string) {
 }
 
 // listDifferences describes the changes of a list that is known to differ, given its items by id.
-func listDifferences(field string, before, after map[string]map[string]json.RawMessage) (out []string) {
+func listDifferences(field string, before, after, deletedClues map[string]map[string]json.RawMessage) (out []string) {
 	noun := strings.TrimSuffix(field, "s")
 	for _, id := range slices.Sorted(maps.Keys(union(before, after))) {
 		switch {
+		case before[id] == nil && field == "clues" && deletedClues[id] != nil:
+			out = append(out, "clue "+id+" restored")
 		case before[id] == nil:
 			out = append(out, "new "+noun+" "+id)
 		case after[id] == nil:

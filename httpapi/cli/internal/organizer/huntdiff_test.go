@@ -24,6 +24,10 @@ func TestDifferences(t *testing.T) {
 			t.Errorf("%s: %q, want %q", tt.now, got, tt.want)
 		}
 	}
+	restored := differences([]byte(`{"clues":[],"deleted_clues":[{"id":"a"}]}`), []byte(`{"clues":[{"id":"a"}]}`))
+	if !slices.Equal(restored, []string{"clue a restored"}) {
+		t.Errorf("of a clue that returns: %q", restored)
+	}
 	many := `{"clues":[` + strings.TrimSuffix(strings.Repeat(`{"id":"n"},`, 1), ",")
 	for i := range 20 {
 		many += `,{"id":"` + string(rune('a'+i)) + `z"}`

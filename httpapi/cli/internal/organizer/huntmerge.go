@@ -237,5 +237,8 @@ func describeMergeChange(c merge.Change) string {
 	if c.Kind != merge.Changed {
 		return fmt.Sprintf("%-9s %s", c.Kind, cmp.Or(c.Title, "the clues"))
 	}
+	if c.Before == c.After { // as for a file with the same name and other content
+		return fmt.Sprintf("%-9s %s: %s %q replaced", c.Kind, cmp.Or(c.Title, "the hunt"), c.Field, c.Before)
+	}
 	return fmt.Sprintf("%-9s %s: %s from %q to %q", c.Kind, cmp.Or(c.Title, "the hunt"), c.Field, c.Before, c.After)
 }

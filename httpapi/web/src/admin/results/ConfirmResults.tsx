@@ -10,7 +10,7 @@ import { Dialog } from '../../ui/Dialog';
 import { confirmations } from '../data/confirmation';
 import { sentence } from '../data/errors';
 import { CurrentHunt } from '../data/hunt';
-import { changedLeaders, type Change } from './changes';
+import { causesFirst, changedLeaders, type Change } from './changes';
 import { PlacesTable } from './PlacesTable';
 
 const t = results.confirm;
@@ -38,7 +38,7 @@ export function ConfirmResults() {
             {t.known.help({ n: change.teams })} {note}
           </p>
           <Leaders changes={change.places} />
-          <PlacesTable rows={change.places} more={change.teams - change.places.length} />
+          <PlacesTable rows={causesFirst(change.places)} more={change.teams - change.places.length} />
         </>
       )}
       <div className="dialog-footer">

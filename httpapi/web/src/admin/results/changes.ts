@@ -51,6 +51,12 @@ export function changedLeaders(changes: Change[]): { division?: string; gain: Ch
   });
 }
 
+/** Puts the teams whose own score or time changes before those that only move up or down because of them. */
+export function causesFirst(changes: Change[]): Change[] {
+  const isCause = (change: Change) => Number(changesScore(change) || changedTimes(change).length > 0);
+  return [...changes].sort((a, b) => isCause(b) - isCause(a));
+}
+
 /** Returns the changes that a row would show. That of the given team comes first. */
 export function visibleChanges(changes: Change[], first?: string): Change[] {
   const isVisible = (change: Change) =>
