@@ -17,6 +17,8 @@ const (
 	marksPerStep = 32
 	// textBytesPerStep is how much of a record's texts a step copies, encodes and hashes.
 	textBytesPerStep = 32
+	// allocatedBytesPerStep is how much new memory a step pays for, with its share of the garbage collection.
+	allocatedBytesPerStep = 64
 )
 
 // Steps returns the steps that evaluating the query has taken.

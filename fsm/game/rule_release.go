@@ -174,7 +174,7 @@ func (missed datedSolves) undo(t *state.Team, rec *record) *state.Team {
 
 // teamAfter returns a copy of t with the events of rec, but with the old totals. It is nil if the journal is full.
 func (h *hunt) teamAfter(t *state.Team, rec *record) *state.Team {
-	h.scratch.steps += cloneSteps(t)
+	h.scratch.steps += int(t.Memory / allocatedBytesPerStep) // the append below copies the journal
 	after := t.Clone()
 	if after.Journal.AppendReserved(0, "", marshal(rec)) != nil {
 		return nil
