@@ -8,8 +8,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
 )
 
@@ -19,21 +19,19 @@ const (
 	boardMiss = "miss" // fetched from the partitions
 )
 
-// encodedBoardOf returns the encoding of a leaderboard, which is computed once and lives as long as b.
+// encodedBoardOf returns the encodings of a leaderboard, which live as long as b.
 func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
-	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
+	return b.Rendering(func() any { return newEncodedBoard() }).(*encodedBoard)
 }
 
-// encodedBoard holds the JSON of a leaderboard's rows, so that a page costs little
-// more than copying bytes.
+// encodedBoard holds the JSON of those rows of a leaderboard that were read, so that a further page costs little more
+// than copying bytes.
 type encodedBoard struct {
-	rows     [][]byte // each row's object without its opening brace and its rank
-	rowBytes int      // their sum
-
 	eventOnce sync.Once
 	event     []byte // the server-sent event
 
 	mu    sync.Mutex
+	rows  map[*view.Row][]byte // each row's object without its opening brace and its rank
 	pages map[pageKey]*boardPage
 	size  int // bytes of pages
 }
@@ -51,15 +49,20 @@ type pageKey struct {
 // rowPrefix begins the JSON of a rest.Row with a rank.
 const rowPrefix = `{"rank":`
 
-func encodeBoard(board *standings.Leaderboard) *encodedBoard {
-	b := &encodedBoard{pages: map[pageKey]*boardPage{}}
-	b.rows = show.List(board.Rows(), func(r *standings.RankedRow) []byte {
-		row := appendJSON(nil, restRow(r.Row, 0))[len("{"):]
-		b.rowBytes += len(row)
-		return row
-	})
-	board.Count(b.rowBytes)
-	return b
+func newEncodedBoard() *encodedBoard {
+	return &encodedBoard{rows: map[*view.Row][]byte{}, pages: map[pageKey]*boardPage{}}
+}
+
+// addRows encodes those rows of a page that are new. It requires b.mu.
+func (b *encodedBoard) addRows(page *standings.LeaderboardPage) {
+	const entryBytes = 64 // of b.rows
+	for _, row := range page.Rows {
+		if b.rows[row.Row] == nil {
+			encoded := appendJSON(nil, restRow(row.Row, 0))[len("{"):]
+			b.rows[row.Row] = encoded
+			page.Board.Count(entryBytes + len(encoded))
+		}
+	}
 }
 
 // The pages that one board compresses and keeps are bounded. Further pages are encoded per request and sent
@@ -69,6 +72,8 @@ const (
 	// wholeCopies is the additional room for whole selections, as a multiple of the size of the rows. It suffices for
 	// the overall ranking and every division in every format.
 	wholeCopies = 8
+	// usualRowBytes is the size of a row with a long name.
+	usualRowBytes = 200
 )
 
 // keep caches a page, if that is worthwhile and there is room. It requires b.mu.
@@ -78,7 +83,7 @@ const (
 func (b *encodedBoard) keep(board *standings.Leaderboard, key pageKey, p *boardPage, whole bool) {
 	room := maxPageBytes
 	if whole {
-		room += wholeCopies * b.rowBytes
+		room += wholeCopies * usualRowBytes * board.Teams()
 	}
 	if b.size >= room || len(p.plain) < pipeline.MinGzip {
 		return
@@ -107,11 +112,12 @@ func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boar
 }
 
 // encode returns the JSON of a rest.Leaderboard. A team's rank depends on the division that is listed, so it is
-// the only part of a row that is encoded here.
+// the only part of a row that is encoded for each page. It requires b.mu.
 func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []byte {
+	b.addRows(page)
 	size := 128 + maxCursor
 	for _, row := range page.Rows {
-		size += len(rowPrefix) + 8 + len(b.rows[row.Index])
+		size += len(rowPrefix) + 8 + len(b.rows[row.Row])
 	}
 
 	out := append(make([]byte, 0, size), '{')
@@ -137,7 +143,7 @@ func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []b
 			out = strconv.AppendInt(out, int64(row.Rank), 10)
 			out = append(out, ',')
 		}
-		out = append(out, b.rows[row.Index]...)
+		out = append(out, b.rows[row.Row]...)
 	}
 	out = append(out, ']')
 

@@ -194,6 +194,8 @@ func (w *eventWriter) Outdated(since fsm.Time) {
 func (w *eventWriter) Leaderboard(page *standings.LeaderboardPage) {
 	b := encodedBoardOf(page.Board)
 	b.eventOnce.Do(func() { // the body ends with a line break
+		b.mu.Lock()
+		defer b.mu.Unlock()
 		b.event = fmt.Appendf(nil, "event: %s\ndata: %s\n", rest.EventLeaderboard, b.encode(page, listing{}))
 	})
 	w.write(b.event)

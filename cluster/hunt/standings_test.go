@@ -45,7 +45,7 @@ func TestDelayedRoundUsesCurrentVersion(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				score <- head.Rows()[0].Score
+				score <- head.Top(1).Rows[0].Score
 			}()
 			synctest.Wait()
 			return score

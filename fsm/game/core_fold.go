@@ -83,6 +83,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	}
 	h.Inbox.Update(t)
 	h.UpdatePending(t)
+	h.LogChange(t.ID)
 	return nil
 }
 

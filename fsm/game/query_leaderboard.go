@@ -14,6 +14,22 @@ func (r Reader) ScanBoard(q view.ScanBoard) (view.BoardScan, error) {
 	return h.ScanBoard(q, r.valuer()), nil
 }
 
+// RowCursor follows the leaderboard rows of a partition's teams, and RowStep is a part of one round of it.
+type (
+	RowCursor = index.RowCursor
+	RowStep   = index.RowStep
+)
+
+// NextRows evaluates up to limit teams whose rows may have changed. The cursor stays on this node, so this is not a
+// query that other nodes can send. A cursor must always be used with the same cutoff.
+func (r Reader) NextRows(c *RowCursor, limit int) RowStep {
+	if r.hunt == nil {
+		*c = RowCursor{}
+		return RowStep{Scan: true, Last: true}
+	}
+	return r.hunt.NextRows(c, r.scope.Valuation, r.now(), limit)
+}
+
 func (r Reader) GetBoard(q view.GetBoard) ([]view.Page, error) {
 	pages := []view.Page{r.page(false, q.Division, q.After, q.Limit)}
 	if q.Unlisted {

@@ -57,5 +57,8 @@ type Map[K cmp.Ordered, V any] interface {
 	Delete(key K) (V, bool)
 }
 
+// CloneMap is Clone for a map.
+func CloneMap[K cmp.Ordered, V any](m Map[K, V]) Map[K, V] { return m.(*btree.Map[K, V]).Copy() }
+
 // NewMap returns an empty map.
 func NewMap[K cmp.Ordered, V any]() Map[K, V] { return btree.NewMap[K, V](0) }

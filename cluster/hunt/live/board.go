@@ -167,7 +167,9 @@ func replace(page *atomic.Pointer[standings.LeaderboardPage], b *standings.Leade
 	case last != nil && last.Board == b:
 		return false
 	}
-	page.Store(&standings.LeaderboardPage{Board: b, Rows: b.Rows()[:min(len(b.Rows()), streamRows)]})
+	top := b.Top(streamRows)
+	top.More = false // an event has no next page
+	page.Store(top)
 	return true
 }
 

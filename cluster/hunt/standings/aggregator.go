@@ -1,6 +1,7 @@
 package standings
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"reflect"
@@ -72,14 +73,27 @@ func (s *Snapshots) serve(
 
 // aggregation merges the standings of a hunt's partitions, as of one cutoff.
 type aggregation struct {
-	parts  map[fsm.Range]*mirror
+	parts  map[fsm.Range]*partMirror
 	solves []view.ClueSolves // of all partitions
 
 	log    rowLog
-	logged map[fsm.Range]position // of the parts, when log was last replaced
+	logged map[fsm.Range]*partMirror // the parts from which log was last updated
 }
 
-// update reads all partitions, and replaces the log with their rows. Rank keys of two versions of the hunt are not
+// partMirror is the aggregator's mirror of one partition.
+type partMirror struct {
+	mirror
+	unlogged map[fsm.TeamID]*view.Row // the changes that the aggregation's log lacks; nil for a removed row
+}
+
+func (p *partMirror) observe(before, after *view.Row) {
+	if p.unlogged == nil {
+		p.unlogged = map[fsm.TeamID]*view.Row{}
+	}
+	p.unlogged[cmp.Or(after, before).Team] = after
+}
+
+// update reads all partitions, and brings the log up to date. Rank keys of two versions of the hunt are not
 // comparable, so it retries while an edit is being installed. A stale read does not wait for that.
 func (a *aggregation) update(
 	ctx context.Context, e engine.Engine, h *compiled.Hunt, cutoff fsm.Time, c engine.Consistency,
@@ -125,11 +139,11 @@ func (a *aggregation) read(
 	scope.Now = e.Metadata().Now()
 
 	var mu sync.Mutex
-	parts := map[fsm.Range]*mirror{} // a new map, so that the mirror of a partition that has split is dropped
+	parts := map[fsm.Range]*partMirror{} // a new map, so that the mirror of a partition that has split is dropped
 	err := e.Scatter(ctx, scope.Hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
 		part := a.parts[slots]
 		if part == nil {
-			part = new(mirror)
+			part = new(partMirror)
 		}
 
 		var staleness engine.Staleness
@@ -137,7 +151,7 @@ func (a *aggregation) read(
 			d, age, err := call.Read(read, scope, RowsQuery{From: from})
 			staleness = max(staleness, age)
 			return d, err
-		})
+		}, part.observe)
 		if err != nil {
 			return err
 		}
@@ -166,36 +180,43 @@ func (a *aggregation) size() int {
 // pages describes the parts for oneVersion.
 func (a *aggregation) pages() (pages []view.Page) {
 	for _, part := range a.parts {
-		pages = append(pages, view.Page{Total: len(part.byTeam), Version: part.summary.Version})
+		pages = append(pages, view.Page{Total: part.byTeam.Len(), Version: part.summary.Version})
 	}
 	return pages
 }
 
-// publish replaces the log with the rows of all parts, unless nothing has changed.
+// publish adds the changes of all parts to the log.
 func (a *aggregation) publish() {
-	positions := map[fsm.Range]position{}
 	s := &summary{Solves: a.solves}
-	for slots, part := range a.parts {
-		positions[slots] = part.at
-		s.include(part.summary.Version, part.summary.AsOf, part.summary.Divisions)
+	for _, part := range a.parts {
+		s.Version = max(s.Version, part.summary.Version)
+		s.AsOf = max(s.AsOf, part.summary.AsOf)
 	}
 
-	// Equal positions are not enough. A round that reads twice keeps the solves of its first read, so the next round
-	// can find other solves in the same parts.
-	if maps.Equal(positions, a.logged) && reflect.DeepEqual(s, a.log.summary) {
-		return
+	// After a split, no part names the rows that were removed from the partition that it replaces.
+	if maps.Equal(a.parts, a.logged) {
+		a.log.update(s, a.rows(func(part *partMirror) rowChanges { return maps.All(part.unlogged) }))
+	} else {
+		a.log.replace(s, a.rows(func(part *partMirror) rowChanges { return part.byTeam.Scan }))
 	}
 
-	a.logged = positions
-	a.log.replace(s, func(yield func(*view.Row) bool) {
+	a.logged = a.parts
+	for _, part := range a.parts {
+		part.unlogged = nil
+	}
+}
+
+// rows joins the rows that a function selects from each part.
+func (a *aggregation) rows(of func(*partMirror) rowChanges) rowChanges {
+	return func(yield func(fsm.TeamID, *view.Row) bool) {
 		for _, part := range a.parts {
-			for _, row := range part.byTeam {
-				if !yield(row) {
+			for team, row := range of(part) {
+				if !yield(team, row) {
 					return
 				}
 			}
 		}
-	})
+	}
 }
 
 // sumSolves merges the solves of several partitions, and orders them by clue.

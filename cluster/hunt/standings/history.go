@@ -66,13 +66,12 @@ func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args histor
 		return nil, err
 	}
 	of := Selection{args.Division, args.Category}
-	board := current.Value.board(boardKey{whole: of != Selection{}, frozen: args.Frozen}, args.Cutoff)
+	board := current.Value.board(boardKey{frozen: args.Frozen}, args.Cutoff)
 	if known, ok := board.histories.Load(of); ok {
 		return known.(*History), nil
 	}
 
-	rows := board.selected(of)
-	rows = rows[:min(len(rows), MaxHistoryTeams)]
+	rows := board.page(BoardQuery{Division: of.Division, Category: of.Category, Limit: MaxHistoryTeams}).Rows
 	out := &History{AsOf: board.AsOf, Frozen: board.Frozen, Teams: make([]TeamHistory, len(rows))}
 	scope := current.Value.values.Scope(h.Ref())
 	var reads engine.Group

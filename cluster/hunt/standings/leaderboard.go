@@ -3,7 +3,6 @@ package standings
 import (
 	"context"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,14 +19,12 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// topRows is the length of the head of a leaderboard. A page that lies
-// within it does not need the ranks of all teams.
+// topRows is the number of first rows that Leaderboard.Equal compares.
 const topRows = 100
 
 // boardKey identifies one of the leaderboards of a snapshot, from which pages of every
-// size, division and position are cut.
+// size, selection and position are cut.
 type boardKey struct {
-	whole    bool // all rows, rather than topRows
 	unlisted bool // see BoardQuery
 	frozen   bool
 }
@@ -40,14 +37,38 @@ type Leaderboard struct {
 	Version    uint64 // see BoardPage
 	Visibility compiled.Visibility
 
-	hasValuation bool                      // its scores depend on a view.Valuation
-	index        func() map[fsm.TeamID]int // of each team in Rows; built on first use
-	rows         map[string][]RankedRow    // by division; "" has all
-	more         bool                      // there are further rows
-	histories    sync.Map                  // a *History by Selection, on the aggregator
-	categories   sync.Map                  // a []RankedRow by Selection; see selected
-	derived      *atomic.Int64             // of its snapshot; nil if it is not cached
+	rows         *rankedRows
+	unlisted     bool          // see BoardQuery
+	hasValuation bool          // its scores depend on a view.Valuation
+	selections   sync.Map      // a *selectedRows by Selection; see selected
+	histories    sync.Map      // a *History by Selection, on the aggregator
+	derived      *atomic.Int64 // of its snapshot; nil if it is not cached
 	rendered
+}
+
+// selectedRows is the ranking of a Selection.
+type selectedRows struct {
+	ranking
+	all func() []RankedRow // built on first use, for those who read without pages
+}
+
+func (b *Leaderboard) selected(s Selection) *selectedRows {
+	if known, ok := b.selections.Load(s); ok {
+		return known.(*selectedRows)
+	}
+
+	r := &selectedRows{ranking: b.rows.ranking(list{s, b.unlisted})}
+	r.all = sync.OnceValue(func() []RankedRow {
+		b.Count(r.length * rankedRowBytes)
+		return r.rows(0, r.length)
+	})
+
+	// The caller chooses the division, and must not be able to fill the cache with names that no team has.
+	if r.length > 0 {
+		b.selections.Store(s, r)
+		b.Count(selectionBytes)
+	}
+	return r
 }
 
 // Count charges the cache of leaderboards for bytes that live as long as b, such as an encoded page. A team can be in
@@ -73,19 +94,21 @@ func (r *rendered) Rendering(build func() any) any {
 // RankedRow is a row with its rank in a Selection.
 type RankedRow struct {
 	*view.Row
-	Rank  int // 0 if the row has a status instead; see view.Placing
-	Index int // in Leaderboard.Rows
+	Rank int // 0 if the row has a status instead; see view.Placing
 }
 
-// Rows returns the rows of all divisions.
-func (b *Leaderboard) Rows() []RankedRow { return b.rows[""] }
+// Teams returns the number of competing teams.
+func (b *Leaderboard) Teams() int { return b.rows.byTeam.Len() }
 
-// Equal reports whether two leaderboards look the same, and are of the same version of the hunt.
+// Top returns the first rows of all divisions.
+func (b *Leaderboard) Top(n int) *LeaderboardPage { return b.page(BoardQuery{Limit: n}) }
+
+// Equal reports whether the first rows of two leaderboards look the same, and are of the same version of the hunt.
 func (b *Leaderboard) Equal(o *Leaderboard) bool {
-	return b.AsOf == o.AsOf && b.Visibility == o.Visibility && b.Version == o.Version && b.more == o.more &&
-		slices.Equal(b.Divisions, o.Divisions) && slices.EqualFunc(b.Rows(), o.Rows(), func(x, y RankedRow) bool {
-		return *x.Row == *y.Row
-	})
+	x, y := b.Top(topRows), o.Top(topRows)
+	sameRows := x.More == y.More && slices.EqualFunc(x.Rows, y.Rows, func(r, s RankedRow) bool { return *r.Row == *s.Row })
+	sameHead := b.AsOf == o.AsOf && b.Visibility == o.Visibility && b.Version == o.Version
+	return sameRows && sameHead && slices.Equal(b.Divisions, o.Divisions)
 }
 
 // CacheResult says how a page relates to the leaderboard cache.
@@ -153,7 +176,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	}
 
 	if !session.SeesRanks() {
-		empty := newLeaderboard(summary{Version: session.Version()}, compiled.Visibility{}, nil)
+		empty := &Leaderboard{Version: session.Version(), rows: rankRows(nil, q)}
 		return empty.page(q), nil
 	}
 
@@ -192,14 +215,20 @@ func (s *Service) uncachedPage(ctx context.Context, session *access.Session, q B
 		read.Limit = 0
 	}
 
-	b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), read)
-	switch {
-	case err != nil:
+	b, page, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), read)
+	if err != nil {
 		return nil, err
-	case q.Category != "":
+	}
+	if read.Limit == 0 {
 		return b.page(q), nil
 	}
-	return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
+
+	// b has only this page, so the ranks are those that the partitions have counted.
+	out := &LeaderboardPage{Board: b, Whole: true, More: page.More}
+	for i := range page.Rows {
+		out.Rows = append(out.Rows, RankedRow{&page.Rows[i], page.Ranks[i]})
+	}
+	return out, nil
 }
 
 // boardFor returns the key of the leaderboard from which a caller's page is cut.
@@ -208,29 +237,27 @@ func boardFor(session *access.Session, q BoardQuery) boardKey {
 	if session.Who().IsTeam() && compiled.IsDraft(&session.Hunt().Hunt) {
 		q.Unlisted = false
 	}
-
-	withinTop := q.selection() == Selection{} && q.After == nil && 0 < q.Limit && q.Limit <= topRows
-	return boardKey{whole: !withinTop, unlisted: q.Unlisted}
+	return boardKey{unlisted: q.Unlisted}
 }
 
+// page takes time linear in the page, and logarithmic in the teams.
 func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
-	rows := b.selected(q.selection())
-	start := 0
-	end := len(rows)
+	r := b.selected(q.selection())
+	start, end := 0, r.length
 	if q.After != nil {
-		start = sort.Search(len(rows), func(i int) bool { return q.After.Less(rows[i].Place) })
+		start = r.countUntil(func(row *view.Row) bool { return q.After.Less(row.Place) })
 	}
 	if q.Limit > 0 {
 		end = min(end, start+q.Limit)
 	}
 
-	return &LeaderboardPage{
-		Board: b,
-		Rows:  rows[start:end],
-		Start: start,
-		Whole: end-start == len(rows),
-		More:  b.more || end < len(rows),
+	page := &LeaderboardPage{Board: b, Start: start, Whole: end-start == r.length, More: end < r.length}
+	if page.Whole {
+		page.Rows = r.all()
+	} else {
+		page.Rows = r.rows(start, end)
 	}
+	return page
 }
 
 // cachedBoard returns a leaderboard from the hunt's aggregator. A strong read waits for its
@@ -267,94 +294,57 @@ func (s *Service) cachedBoard(
 	return b, CacheMiss, nil
 }
 
-// board returns a leaderboard of the snapshot, which it builds on first use.
+// board returns a leaderboard of the snapshot. It is the same for each call with the same key.
 func (f *fetched) board(key boardKey, cutoff fsm.Time) *Leaderboard {
-	if build, ok := f.boards.Load(key); ok {
-		return build.(func() *Leaderboard)()
+	if known, ok := f.boards.Load(key); ok {
+		return known.(*Leaderboard)
 	}
 
-	// The map holds functions, so that concurrent requests wait for one build instead of each making its own.
-	build, _ := f.boards.LoadOrStore(key, sync.OnceValue(func() *Leaderboard {
-		b := newLeaderboard(f.summary, compiled.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
-		b.derived = &f.derived
-		f.rows.Scan(func(row *view.Row) bool {
-			if row.Unlisted && !key.unlisted {
-				return true
-			}
-			b.more = !key.whole && len(b.Rows()) == topRows
-			if !b.more {
-				b.add(row, nextRank(b.Rows(), row))
-			}
-			return !b.more
-		})
-		return b
-	}))
-	return build.(func() *Leaderboard)()
+	b, _ := f.boards.LoadOrStore(key, &Leaderboard{
+		AsOf:       f.summary.AsOf,
+		Frozen:     key.frozen,
+		Divisions:  f.rows.divisions,
+		Version:    f.summary.Version,
+		Visibility: compiled.Visibility{Cutoff: cutoff, Frozen: key.frozen},
+
+		rows:         f.rows,
+		unlisted:     key.unlisted,
+		hasValuation: f.values.Valuation != nil,
+		derived:      &f.derived,
+	})
+	return b.(*Leaderboard)
 }
 
 // BoardComputations returns how often this node has merged the standings of partitions.
 func (s *Service) BoardComputations() uint64 { return s.snapshots.computations.Load() }
 
-// readBoard reads a page from the partitions, under values that it reads first. It sets q.Version.
+// readBoard reads a page from the partitions, under values that it reads first. It sets q.Version. The leaderboard has
+// only the rows of that page.
 func (s *Service) readBoard(
 	ctx context.Context, h *compiled.Hunt, visible compiled.Visibility, q BoardQuery,
-) (*Leaderboard, error) {
+) (*Leaderboard, *BoardPage, error) {
 	valuation, err := s.values.valuation(ctx, h, visible.Cutoff, q.Consistency)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	q.Version = h.Version
 	page, _, err := ReadBoard(ctx, s.engine, view.Scope{Hunt: h.Ref(), Valuation: valuation}, q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 
-	b := newLeaderboard(summary{Version: page.Version, AsOf: page.AsOf, Divisions: page.Divisions}, visible, valuation)
-	b.more = page.More
-	for i := range page.Rows {
-		b.add(&page.Rows[i], page.Ranks[i])
-	}
-	return b, nil
-}
-
-// newLeaderboard returns a leaderboard without rows.
-func newLeaderboard(s summary, visible compiled.Visibility, valuation *view.Valuation) *Leaderboard {
 	b := &Leaderboard{
-		AsOf:         s.AsOf,
-		Frozen:       visible.Frozen,
-		Divisions:    s.Divisions,
-		Version:      s.Version,
-		Visibility:   visible,
-		hasValuation: valuation != nil,
-		rows:         map[string][]RankedRow{},
-	}
-	b.index = sync.OnceValue(func() map[fsm.TeamID]int {
-		index := make(map[fsm.TeamID]int, len(b.Rows()))
-		for i, row := range b.Rows() {
-			index[row.Team] = i
-		}
-		return index
-	})
-	return b
-}
+		AsOf:       page.AsOf,
+		Frozen:     visible.Frozen,
+		Divisions:  page.Divisions,
+		Version:    page.Version,
+		Visibility: visible,
 
-// add appends a row with its overall rank, and ranks it within its division.
-func (b *Leaderboard) add(row *view.Row, rank int) {
-	index := len(b.Rows())
-	b.rows[""] = append(b.rows[""], RankedRow{Row: row, Rank: rank, Index: index})
-	if row.Division != "" {
-		rows := b.rows[row.Division]
-		b.rows[row.Division] = append(rows, RankedRow{Row: row, Rank: nextRank(rows, row), Index: index})
+		rows:     rankRows(page.Rows, q),
+		unlisted: q.Unlisted,
 	}
-}
-
-// nextRank returns the rank of the row that follows rows. Rows with equal keys share a rank.
-func nextRank(rows []RankedRow, next *view.Row) int {
-	if n := len(rows); n > 0 && rows[n-1].Key == next.Key {
-		return rows[n-1].Rank
-	}
-	return next.Key.Rank(len(rows))
+	return b, page, nil
 }
 
 // rankWait is how long a team's read waits for its ranks, which need all partitions of the hunt.
@@ -398,7 +388,7 @@ func (s *Service) readRanks(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
 ) (overall, division int, err error) {
 	if !session.Organizes() || t.Division != "" {
-		b, _, err := s.cachedBoard(ctx, session, boardKey{whole: true}, c)
+		b, _, err := s.cachedBoard(ctx, session, boardKey{}, c)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -425,8 +415,8 @@ func (b *Leaderboard) ranks(t *view.Team) (overall, division int) {
 func (b *Leaderboard) rank(division string, t *view.Team) int {
 	key := t.Rank
 	ownRowsAhead := 0
-	if i, listed := b.index()[t.ID]; listed {
-		switch own := b.Rows()[i]; {
+	if own := b.rowOf(t.ID); own != nil {
+		switch {
 		case b.hasValuation:
 			// t may have been read under other clue values, so its key is not comparable with those of b.
 			key = own.Key
@@ -436,12 +426,18 @@ func (b *Leaderboard) rank(division string, t *view.Team) int {
 		}
 	}
 
-	rows := b.rows[division]
-	better := sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) })
-	return key.Rank(better - ownRowsAhead)
+	return key.Rank(b.selected(Selection{Division: division}).better(key) - ownRowsAhead)
 }
 
-// Head is the head of a leaderboard, for streams.
+// rowOf returns the row of a team, or nil if b does not show it.
+func (b *Leaderboard) rowOf(team fsm.TeamID) *view.Row {
+	if row, found := b.rows.byTeam.Get(team); found && (b.unlisted || !row.Unlisted) {
+		return row
+	}
+	return nil
+}
+
+// Head is the latest leaderboard of a hunt, for streams.
 type Head struct {
 	*Leaderboard
 	Expires time.Time // before this, Service.Head returns the same
@@ -457,15 +453,13 @@ func (h *Head) Page(session *access.Session, q BoardQuery) *LeaderboardPage {
 
 // Ranks returns a team's ranks in those standings, or none if they do not list it.
 func (h *Head) Ranks(team fsm.TeamID) (ranks Ranks) {
-	b := h.source.board(boardKey{whole: true, frozen: h.Frozen}, h.Visibility.Cutoff)
-	if i, listed := b.index()[team]; listed {
-		row := b.Rows()[i]
-		ranks.Overall, ranks.Division = b.ranks(&view.Team{ID: team, Division: row.Division, Rank: row.Key})
+	if row := h.rowOf(team); row != nil {
+		ranks.Overall, ranks.Division = h.ranks(&view.Team{ID: team, Division: row.Division, Rank: row.Key})
 	}
 	return ranks
 }
 
-// Head returns the first rows of a leaderboard. Its Leaderboard is the same for as long as no row changes.
+// Head returns the latest leaderboard. Its Leaderboard is the same for as long as no row changes.
 // It authorizes nothing.
 func (s *Service) Head(ctx context.Context, h *compiled.Hunt, visible compiled.Visibility) (Head, error) {
 	f, _, err := s.snapshots.get(ctx, h, visible.Cutoff, engine.Default)

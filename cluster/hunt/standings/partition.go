@@ -19,7 +19,13 @@ type RowsQuery struct {
 // Number implements view.Query.
 func (RowsQuery) Number() view.Number[delta] { return view.ServiceQueries }
 
-// Evaluate evaluates a RowsQuery. It scans the hunt's teams in steps, between which entries are applied.
+// partitionRows is a partition's side of a hunt's standings, as of one cutoff.
+type partitionRows struct {
+	cursor game.RowCursor
+	log    rowLog
+}
+
+// Evaluate evaluates a RowsQuery. It reads the rows that may have changed in steps, between which entries are applied.
 func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *game.Query) ([]byte, error) {
 	var cutoff fsm.Time
 	if v := q.Scope.Valuation; v != nil {
@@ -36,66 +42,66 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 	}
 
 	return game.Answer(q, func(args RowsQuery) (d delta, _ error) {
-		err := s.logs.Update(ctx, q.Scope.Hunt.Incarnation, cutoff, first, func(log *rowLog) (int, error) {
-			scan := &partitionScan{query: q, cutoff: cutoff}
-			for !scan.done {
-				if err := inView(scan.step); err != nil {
-					return log.size(), err
-				}
+		err := s.partitions.Update(ctx, q.Scope.Hunt.Incarnation, cutoff, first, func(p *partitionRows) (int, error) {
+			err := p.readRound(inView, q)
+			if err == nil {
+				d = p.log.since(args.From)
 			}
-
-			log.replace(&scan.summary, scan.rows)
-			d = log.since(args.From)
-			return log.size(), nil
+			return p.cursor.Size() + p.log.size(), err
 		})
 		return d, err
 	})
 }
 
-// partitionScan collects the rows of all competing teams under one version of a hunt.
-type partitionScan struct {
-	query  *game.Query
-	cutoff fsm.Time
+// readRound brings the log up to date. The log changes only after the last step, so its rows are of one version of the
+// hunt.
+func (p *partitionRows) readRound(inView engine.ViewFunc, q *game.Query) error {
+	var steps []game.RowStep
+	for len(steps) == 0 || !steps[len(steps)-1].Last {
+		err := inView(func(m *partition.Machine) error {
+			r, err := q.Reader(m)
+			if err != nil {
+				return err
+			}
+			step := r.NextRows(&p.cursor, view.MaxPage)
+			if step.Scan {
+				steps = nil
+			}
+			steps = append(steps, step)
+			return nil
+		})
 
-	summary summary
-	pages   [][]view.Row
-	after   fsm.TeamID
-	done    bool
+		// The cursor has passed rows that the log will not get, so the next round must scan all teams.
+		if err != nil {
+			if steps != nil {
+				p.cursor = game.RowCursor{}
+			}
+			return err
+		}
+	}
+
+	last := &steps[len(steps)-1]
+	s := &summary{Version: last.Version, AsOf: last.AsOf, Solves: last.Solves}
+	if steps[0].Scan {
+		p.log.replace(s, changesOf(steps))
+	} else {
+		p.log.update(s, changesOf(steps))
+	}
+	return nil
 }
 
-// step reads the next page of teams. The last step also reads the solves.
-func (s *partitionScan) step(m *partition.Machine) error {
-	r, err := s.query.Reader(m)
-	if err != nil {
-		return err
-	}
-	page, err := r.ScanBoard(view.ScanBoard{Unlisted: true, After: s.after, Limit: view.MaxPage})
-	if err != nil {
-		return err
-	}
-
-	// An edit of the hunt was installed between two steps. The rank keys of two versions are not comparable, so the
-	// scan starts again.
-	if s.after != "" && page.Version != s.summary.Version {
-		*s = partitionScan{query: s.query, cutoff: s.cutoff}
-		return nil
-	}
-
-	s.summary.include(page.Version, page.AsOf, page.Divisions)
-	s.pages = append(s.pages, page.Rows)
-	s.after = page.Next
-	s.done = page.Next == ""
-	if s.done {
-		s.summary.Solves, err = r.ListSolves(view.ListSolves{Cutoff: s.cutoff})
-	}
-	return err
-}
-
-func (s *partitionScan) rows(yield func(*view.Row) bool) {
-	for _, page := range s.pages {
-		for i := range page {
-			if !yield(&page[i]) {
-				return
+func changesOf(steps []game.RowStep) rowChanges {
+	return func(yield func(fsm.TeamID, *view.Row) bool) {
+		for _, step := range steps {
+			for _, team := range step.Removed {
+				if !yield(team, nil) {
+					return
+				}
+			}
+			for i := range step.Rows {
+				if !yield(step.Rows[i].Team, &step.Rows[i]) {
+					return
+				}
 			}
 		}
 	}

@@ -238,3 +238,11 @@ func rankResults(results []*game.TeamResult) map[fsm.TeamID]*show.Place {
 	}
 	return places
 }
+
+// nextRank returns the rank of the row that follows rows. Rows with equal keys share a rank.
+func nextRank(rows []RankedRow, next *view.Row) int {
+	if n := len(rows); n > 0 && rows[n-1].Key == next.Key {
+		return rows[n-1].Rank
+	}
+	return next.Key.Rank(len(rows))
+}

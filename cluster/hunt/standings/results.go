@@ -56,8 +56,8 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 	if err := s.checkResultTeams(ctx, session); err != nil {
 		return nil, err
 	}
-	board, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
-		BoardQuery{Unlisted: true, Consistency: engine.Strong})
+	board, _, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
+		BoardQuery{Category: category, Unlisted: true, Consistency: engine.Strong})
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 
 	// A team that was disqualified or hidden between the two reads is in both lists.
 	others = slices.DeleteFunc(others, func(r Result) bool {
-		_, listed := board.index()[r.Team]
+		listed := board.rowOf(r.Team) != nil
 		otherCategory := category != "" && !r.Categories.Has(category)
 		return listed || otherCategory
 	})
@@ -98,16 +98,12 @@ func (s *Service) checkResultTeams(ctx context.Context, session *access.Session)
 
 // Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.
 func (b *Leaderboard) Results(of Selection) []Result {
-	rows := b.selected(of)
+	rows := b.selected(of).all()
 	results := make([]Result, len(rows))
 	for i, row := range rows {
 		results[i] = Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
 		if row.Division != "" {
-			division := b.rows[row.Division]
-			j, _ := slices.BinarySearchFunc(division, row.Index, func(r RankedRow, index int) int {
-				return r.Index - index
-			})
-			results[i].DivisionRank = division[j].Rank
+			results[i].DivisionRank = row.Key.Rank(b.selected(Selection{Division: row.Division}).better(row.Key))
 		}
 	}
 	return results

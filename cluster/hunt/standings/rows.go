@@ -32,10 +32,9 @@ type position struct {
 
 // summary is what standings have besides their rows; see view.Page. It is immutable.
 type summary struct {
-	Version   uint64            `cbor:"1,keyasint,omitempty"`
-	AsOf      fsm.Time          `cbor:"2,keyasint,omitempty"`
-	Divisions []string          `cbor:"3,keyasint,omitempty"`
-	Solves    []view.ClueSolves `cbor:"4,keyasint,omitempty"`
+	Version uint64            `cbor:"1,keyasint,omitempty"`
+	AsOf    fsm.Time          `cbor:"2,keyasint,omitempty"`
+	Solves  []view.ClueSolves `cbor:"4,keyasint,omitempty"`
 }
 
 // size estimates the memory of the summary, and of the clue values that derive from it.
@@ -45,13 +44,6 @@ func (s *summary) size() (bytes int) {
 		bytes += solveBytes * (1 + len(clue.First))
 	}
 	return bytes
-}
-
-// include adds the summary of other teams, except for their solves.
-func (s *summary) include(version uint64, asOf fsm.Time, divisions []string) {
-	s.Version = max(s.Version, version)
-	s.AsOf = max(s.AsOf, asOf)
-	s.Divisions = view.FirstDivisions(append(s.Divisions, divisions...))
 }
 
 // delta holds the changes from a mirror's position to End.
@@ -72,6 +64,7 @@ type rowLog struct {
 	byTeam     map[fsm.TeamID]*logEntry
 	bySeq      ordered.Map[uint64, *logEntry]
 	pass       uint64 // counts the calls of replace
+	removed    int    // entries without a row
 	bytes      int
 }
 
@@ -86,10 +79,34 @@ func sizeOf(r *view.Row) int {
 	return rowBytes + len(r.Team) + len(r.Name) + len(r.Division) + len(r.Categories)
 }
 
-// replace records the differences from the previous call. It takes time linear in the rows.
-func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
+// rowChanges yields teams with their rows, and with nil if they have none. A row may be the same as before.
+type rowChanges = iter.Seq2[fsm.TeamID, *view.Row]
+
+// update records the changes of some rows. It takes time linear in their number.
+func (l *rowLog) update(s *summary, changes rowChanges) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.record(s, changes)
+	l.limitTombstones()
+}
+
+// replace is update for all rows: it removes those that are not among them.
+func (l *rowLog) replace(s *summary, all rowChanges) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	l.pass++
+	l.record(s, all)
+	for team, e := range l.byTeam {
+		if e.pass != l.pass {
+			l.remove(team)
+		}
+	}
+	l.limitTombstones()
+}
+
+// record appends the summary and the rows that differ from the last ones, and marks all given rows as present.
+func (l *rowLog) record(s *summary, changes rowChanges) {
 	if l.byTeam == nil {
 		l.end.Log = rand.Uint64() | 1 // never 0, the log of an empty mirror
 		l.byTeam = map[fsm.TeamID]*logEntry{}
@@ -102,34 +119,37 @@ func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
 		l.summarySeq = l.end.Seq
 	}
 
-	// Record the rows that are new or have changed, and mark all that are present.
-	l.pass++
-	live := 0
-	for row := range rows {
-		e := l.byTeam[row.Team]
+	for team, row := range changes {
+		if row == nil {
+			l.remove(team)
+			continue
+		}
+		e := l.byTeam[team]
 		if e == nil || e.removed || e.row != *row {
 			e = l.put(logEntry{row: *row})
 		}
 		e.pass = l.pass
-		live++
 	}
-	if live == len(l.byTeam) {
+}
+
+// remove replaces a team's row, if it has one, with a tombstone, from which mirrors learn of the removal.
+func (l *rowLog) remove(team fsm.TeamID) {
+	if e := l.byTeam[team]; e != nil && !e.removed {
+		l.put(logEntry{row: view.Row{Place: view.Place{Team: team}}, removed: true})
+	}
+}
+
+// limitTombstones drops all tombstones once there are too many. The log then takes a new identity, so that every
+// mirror starts afresh.
+func (l *rowLog) limitTombstones() {
+	if l.removed <= max(len(l.byTeam)-l.removed, minRemoved) {
 		return
 	}
 
-	// The unmarked rows are gone. Each leaves a tombstone, from which mirrors learn of the removal. Once there are
-	// too many tombstones, the log drops them all and takes a new identity, so that every mirror starts afresh.
-	forget := len(l.byTeam)-live > max(live, minRemoved)
-	if forget {
-		l.end.Log = rand.Uint64() | 1
-	}
+	l.end.Log = rand.Uint64() | 1
 	for team, e := range l.byTeam {
-		switch {
-		case e.pass == l.pass:
-		case forget:
+		if e.removed {
 			l.delete(team)
-		case !e.removed:
-			l.put(logEntry{row: view.Row{Place: view.Place{Team: team}}, removed: true})
 		}
 	}
 }
@@ -142,6 +162,9 @@ func (l *rowLog) put(e logEntry) *logEntry {
 	l.byTeam[e.row.Team] = &e
 	l.bySeq.Set(e.seq, &e)
 	l.bytes += sizeOf(&e.row)
+	if e.removed {
+		l.removed++
+	}
 	return &e
 }
 
@@ -150,6 +173,9 @@ func (l *rowLog) delete(team fsm.TeamID) {
 		delete(l.byTeam, team)
 		l.bySeq.Delete(old.seq)
 		l.bytes -= sizeOf(&old.row)
+		if old.removed {
+			l.removed--
+		}
 	}
 }
 
@@ -200,20 +226,26 @@ func (l *rowLog) size() int {
 type mirror struct {
 	at      position
 	summary summary
-	byTeam  map[fsm.TeamID]*view.Row
-	byPlace ordered.Set[*view.Row]
+	byTeam  ordered.Map[fsm.TeamID, *view.Row]
 	bytes   int
 }
 
+// rowObserver is called for each change of a mirror. before is nil for a new row, and after for a removed one.
+type rowObserver func(before, after *view.Row)
+
 // sync applies deltas until it has the last one. After an error the mirror may be inconsistent, and the next
 // call continues.
-func (m *mirror) sync(next func(position) (delta, error)) error {
+func (m *mirror) sync(next func(position) (delta, error), changed rowObserver) error {
+	if m.byTeam == nil {
+		m.byTeam = ordered.NewMap[fsm.TeamID, *view.Row]()
+	}
+
 	for {
 		d, err := next(m.at)
 		if err != nil {
 			return err
 		}
-		m.apply(&d)
+		m.apply(&d, changed)
 		if !d.More {
 			return nil
 		}
@@ -222,11 +254,11 @@ func (m *mirror) sync(next func(position) (delta, error)) error {
 
 func (m *mirror) size() int { return m.bytes + m.summary.size() }
 
-func (m *mirror) apply(d *delta) {
+func (m *mirror) apply(d *delta, changed rowObserver) {
 	// A delta from another log starts at that log's beginning, and does not name the rows that it lacks.
+	removed := d.Removed
 	if d.End.Log != m.at.Log {
-		less := func(a, b *view.Row) bool { return a.Less(b.Place) }
-		*m = mirror{byTeam: map[fsm.TeamID]*view.Row{}, byPlace: ordered.NewSet(less)}
+		removed = m.byTeam.Keys()
 	}
 
 	m.at = d.End
@@ -234,21 +266,18 @@ func (m *mirror) apply(d *delta) {
 		m.summary = *d.Summary
 	}
 
-	for _, team := range d.Removed {
-		m.delete(team)
+	for _, team := range removed {
+		if before, found := m.byTeam.Delete(team); found {
+			m.bytes -= sizeOf(before)
+			changed(before, nil)
+		}
 	}
 	for _, row := range d.Rows { // a copy, so that one row does not keep a whole delta in memory
-		m.delete(row.Team)
-		m.byTeam[row.Team] = &row
-		m.byPlace.Set(&row)
+		before, found := m.byTeam.Set(row.Team, &row)
+		if found {
+			m.bytes -= sizeOf(before)
+		}
 		m.bytes += sizeOf(&row)
-	}
-}
-
-func (m *mirror) delete(team fsm.TeamID) {
-	if old := m.byTeam[team]; old != nil {
-		delete(m.byTeam, team)
-		m.byPlace.Delete(old)
-		m.bytes -= sizeOf(old)
+		changed(before, &row)
 	}
 }

@@ -3,6 +3,7 @@ package standings
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -19,27 +20,41 @@ func testRow(team, score int, name string) *view.Row {
 	return &view.Row{Place: place, Score: int64(score), Name: name}
 }
 
+func allRows(rows iter.Seq[*view.Row]) rowChanges {
+	return func(yield func(fsm.TeamID, *view.Row) bool) {
+		rows(func(row *view.Row) bool { return yield(row.Team, row) })
+	}
+}
+
 // TestMirrorFollowsLog changes rows between and during syncs, some of which fail, with deltas of a few rows.
 func TestMirrorFollowsLog(t *testing.T) {
 	name := strings.Repeat("x", maxDeltaBytes/4)
 	rapid.Check(t, func(t *rapid.T) {
 		log := new(rowLog)
 		var m mirror
+		var order rowOrder
 		rows := map[int]*view.Row{}
 		var s summary
 		change := func() {
+			changed := map[fsm.TeamID]*view.Row{}
 			for range rapid.IntRange(0, 6).Draw(t, "changes") {
 				team := rapid.IntRange(0, 9).Draw(t, "team")
 				rows[team] = testRow(team, rapid.IntRange(0, 3).Draw(t, "score"), name)
+				id := rows[team].Team
 				if rows[team].Score == 0 {
 					delete(rows, team)
 				}
+				changed[id] = rows[team]
 			}
 			s.Version = rapid.Uint64Range(1, 2).Draw(t, "version")
 			if rapid.IntRange(0, 9).Draw(t, "failover") == 0 {
 				log = new(rowLog)
 			}
-			log.replace(new(s), maps.Values(rows))
+			if log.byTeam == nil || rapid.Bool().Draw(t, "scan") {
+				log.replace(new(s), allRows(maps.Values(rows)))
+			} else {
+				log.update(new(s), maps.All(changed))
+			}
 		}
 		for range 10 {
 			change()
@@ -55,15 +70,16 @@ func TestMirrorFollowsLog(t *testing.T) {
 					}
 				}
 				return log.since(from), nil
-			})
+			}, order.move)
 			if err != nil {
 				continue
 			}
 			want := slices.SortedFunc(maps.Values(rows), func(a, b *view.Row) int { return a.Compare(b.Place) })
-			equal := slices.EqualFunc(m.byPlace.Items(), want, func(a, b *view.Row) bool { return *a == *b })
+			got := (&Leaderboard{rows: order.freeze(m.byTeam)}).page(BoardQuery{}).Rows
+			equal := slices.EqualFunc(got, want, func(a RankedRow, b *view.Row) bool { return *a.Row == *b })
 			if !equal || m.summary.Version != s.Version {
 				t.Fatalf("the mirror has %d rows of version %d, want %d of %d",
-					m.byPlace.Len(), m.summary.Version, len(want), s.Version)
+					len(got), m.summary.Version, len(want), s.Version)
 			}
 		}
 	})
@@ -77,7 +93,7 @@ func TestOnlyChangedRowsTravel(t *testing.T) {
 	}
 	var at position
 	next := func() delta {
-		log.replace(&summary{Version: 1}, slices.Values(rows))
+		log.replace(&summary{Version: 1}, allRows(slices.Values(rows)))
 		d := log.since(at)
 		at = d.End
 		return d

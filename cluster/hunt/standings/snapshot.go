@@ -12,8 +12,6 @@ import (
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
-	"cairn/fsm/game/view"
-	"cairn/fsm/ordered"
 )
 
 const (
@@ -32,7 +30,7 @@ type Snapshots struct {
 	huntCache *compiled.Cache
 
 	// As a partition's replica.
-	logs cache.States[fsm.Slot, rowLog] // by the first slot of the partition
+	partitions cache.States[fsm.Slot, partitionRows] // by the first slot of the partition
 
 	// As a hunt's aggregator.
 	rounds       cache.Recent[fetchKey, merged]
@@ -68,7 +66,7 @@ func NewSnapshots(
 	s := &Snapshots{
 		engine:       e,
 		huntCache:    hunts,
-		logs:         cache.NewStates[fsm.Slot, rowLog](hunts.Memory()),
+		partitions:   cache.NewStates[fsm.Slot, partitionRows](hunts.Memory()),
 		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
 		aggregations: cache.NewStates[bool, aggregation](hunts.Memory()),
 		watches:      newWatches(e),
@@ -89,7 +87,7 @@ func (s *Snapshots) server(c engine.Consistency) aggregate.Method[standingsReque
 
 // Maintain drops the state of hunts that are deleted or no longer read.
 func (s *Snapshots) Maintain(context.Context) {
-	s.logs.Expire(s.huntCache.Exists)
+	s.partitions.Expire(s.huntCache.Exists)
 	s.aggregations.Expire(s.huntCache.Exists)
 	s.copies.Expire(s.huntCache.Exists)
 }
@@ -98,9 +96,9 @@ func (s *Snapshots) Maintain(context.Context) {
 type snapshot struct {
 	at      position
 	summary summary
-	rows    ordered.Set[*view.Row] // of all competing teams, in the order of the leaderboard
+	rows    *rankedRows // of all competing teams
 
-	boards  sync.Map     // a func() *Leaderboard by boardKey
+	boards  sync.Map     // a *Leaderboard by boardKey
 	derived atomic.Int64 // bytes; see Leaderboard.Count
 }
 
@@ -115,7 +113,8 @@ type fetched struct {
 // localCopy is a node's mirror of an aggregator's log.
 type localCopy struct {
 	mirror
-	last *snapshot
+	order rowOrder
+	last  *snapshot
 }
 
 // get returns standings whose read began at most cache.MaxAge before the call, or for a strong read after it.
@@ -158,14 +157,14 @@ func (s *Snapshots) fetch(
 		err := c.sync(func(from position) (_ delta, err error) {
 			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from})
 			return resp.Delta, err
-		})
+		}, c.order.move)
 		if err != nil {
-			return c.size(), err
+			return c.size() + c.order.size(), err
 		}
 
 		// The snapshot is kept while the rows stay the same, and with it the leaderboards that were built from it.
 		if c.last == nil || c.last.at != c.at {
-			c.last = &snapshot{at: c.at, summary: c.summary, rows: ordered.Clone(c.byPlace)}
+			c.last = &snapshot{at: c.at, summary: c.summary, rows: c.order.freeze(c.byTeam)}
 		}
 		f = &fetched{
 			snapshot:  c.last,
@@ -175,7 +174,7 @@ func (s *Snapshots) fetch(
 		}
 
 		// Readers add to a snapshot after its fetch, so their bytes are counted with the next fetch.
-		return c.size() + int(c.last.derived.Load()), nil
+		return c.size() + c.order.size() + int(c.last.derived.Load()), nil
 	})
 	return f, resp.Age, err
 }

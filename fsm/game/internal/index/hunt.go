@@ -42,6 +42,7 @@ type Hunt struct {
 	Visited *int
 
 	pending []*pendingClaims // for each prize of the rules
+	changes *changeLog
 }
 
 // countAllTeams must be called by a change that goes through all teams. Queries run concurrently, and count for
@@ -62,6 +63,7 @@ func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
 
 // Rescore derives all scores, statistics and leaderboards from the installed rules.
 func (h *Hunt) Rescore() {
+	h.changes = new(changeLog)
 	h.Tally = newTally(&h.Ruleset)
 	h.Boards = newBoards(false)
 	h.Unlisted = newBoards(true)
@@ -79,6 +81,7 @@ func (h *Hunt) RescoreFrom(previous *state.Ruleset) {
 		h.Rescore()
 		return
 	}
+	h.changes = new(changeLog)
 	h.Tally = newTally(&h.Ruleset)
 	for t := range h.AllTeams() {
 		h.RescoreTeam(t, previous.Standing(t))
@@ -104,6 +107,7 @@ func New() Hunt {
 		JoinCodes: newJoinIndex(),
 		Inbox:     newInbox(),
 		Visitors:  newVisitors(),
+		changes:   new(changeLog),
 	}
 }
 
@@ -211,6 +215,7 @@ func (h *Hunt) AllTeams() iter.Seq[*state.Team] {
 // Remove deletes a team.
 func (h *Hunt) Remove(t *state.Team) {
 	h.Teams.Delete(t.ID)
+	h.LogChange(t.ID)
 	h.Move(h.Standing(t), state.Standing{})
 	h.SetJoinCode(t, "")
 	h.Inbox.remove(t)

@@ -22,6 +22,7 @@ func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
 	h.Claims = slices.DeleteFunc(h.Claims, func(c Claim) bool { return moves(c.Team) })
 	h.Visitors, child.Visitors = h.Visitors.split(moves)
 	child.PastVisits = view.Visits{} // they belong to no slot, and must count once
+	h.changes = new(changeLog)
 	h.recount()
 	child.recount()
 	h.rebuildPending()

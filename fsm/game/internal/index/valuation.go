@@ -15,7 +15,7 @@ import (
 // A clue's dynamic value and the bonuses for its first solves depend on teams in other partitions, so they are not
 // stored. The service collects each clue's count and first solves, computes the values, and sends them with its
 // query. A frozen leaderboard is the same with a cutoff, which hides later events and teams that registered later.
-// The indexes know of neither, so a leaderboard is then a scan of all teams.
+// The indexes know of neither, so a page is then a scan of all teams. A RowCursor avoids repeating that scan.
 type Valuer struct {
 	h       *Hunt
 	cutoff  fsm.Time // or never
