@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the system packages that some tests need: iptables for network partitions, fuse3 for
-# a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, Chromium,
+# a file system that drops unsynced writes, prometheus (with promtool), wrk, nginx, HAProxy, Chromium,
 # zbar-tools and poppler-utils to scan printed sheets, geographiclib-tools to check distances,
 # jq for the API guide, openssl for a certificate, and SeaweedFS as an S3 server.
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
@@ -10,7 +10,7 @@
 # "deps.sh check" prints what the full tier will skip, and installs nothing.
 set -euo pipefail
 
-packages=(iptables fuse3 prometheus wrk nginx zbar-tools poppler-utils chromium geographiclib-tools jq systemd openssl)
+packages=(iptables fuse3 prometheus wrk nginx haproxy zbar-tools poppler-utils chromium geographiclib-tools jq systemd openssl)
 # From conda-forge, as program:package. Debian has no S3 server, and its Caddy and Compose are too old.
 programs=(weed:seaweedfs caddy:caddy docker-compose:docker-compose)
 
@@ -26,7 +26,7 @@ if [ "${1:-}" = interop ]; then
 	packages+=(glewlwyd dbconfig-sqlite3)
 
 	# Proxies
-	packages+=(lighttpd haproxy apache2-bin)
+	packages+=(lighttpd apache2-bin)
 	programs+=(traefik:traefik)
 
 	# Recordings

@@ -44,6 +44,11 @@ func (c *call) Handle() error {
 		c.vary("Accept-Language")
 	}
 
+	// Only the team's own routes give advice. A response about the whole hunt may be stored by a shared cache.
+	if c.Principal.IsTeam() && c.Param("team") != "" {
+		c.adviseNode(c.Principal.Hunt, c.Principal.Team)
+	}
+
 	err := c.handle(c)
 
 	// Authorize does not always check whether a team's token is revoked, so the handler may be the first to find

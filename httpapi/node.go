@@ -75,6 +75,11 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 	return out, nil
 }
 
+// LeaderName implements Operator.
+func (n Node) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string {
+	return n.Admin().LeaderName(hunt, team)
+}
+
 func (n Node) view(ctx context.Context, c Consistency) (*clusteradmin.View, error) {
 	if c == Stale {
 		return n.Admin().StaleView(ctx)

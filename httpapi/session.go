@@ -72,6 +72,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		out.Token = joined.Token
 		if checkOrigin(c) == nil { // see checkJoinOrigin
 			c.cookies().set(teamCookiePrefix+string(p.Hunt), joined.Token)
+			c.adviseNode(c.session.Ref(), joined.Team.ID)
 		}
 	}
 	return &out, nil
@@ -111,6 +112,9 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 		}
 	}
 	c.cookies().set(cookieOf(who), secret)
+	if who.IsTeam() {
+		c.adviseNode(who.Hunt, who.Team)
+	}
 	return c.whoAmI(who), nil
 }
 

@@ -128,6 +128,28 @@ func (s *Service) Routes() (version uint64, routes []Route) {
 	return st.TableVersion(), routes
 }
 
+// LeaderName returns the name of the node that presumably leads a team. It is empty in a cluster of one node, and while
+// that leader is down or being drained.
+//
+// Unlike Routes, it ignores the router's hints. A node that no longer forwards to a partition keeps its last hint, and
+// would go on sending clients to a former leader. The table's preferred leader has a replica, and knows better.
+func (s *Service) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string {
+	st := s.meta.State()
+	row, _ := st.Partition(st.PartitionOf(st.Layout(hunt).Slot(fsm.SlotOf(hunt.ID, team))))
+	if len(row.Target) < 2 {
+		return ""
+	}
+
+	leader := row.Preferred
+	if r := s.replicas.Get(row.ID); r != nil {
+		leader = cmp.Or(r.Raft().Leader().Node, leader)
+	}
+	if m, known := st.Member(leader); known && m.State == table.Alive && m.AdminState == table.Serving {
+		return m.Name
+	}
+	return ""
+}
+
 // Snapshots returns the newest registered snapshot of each partition. The read is linearizable.
 func (s *Service) Snapshots(ctx context.Context) ([]table.Snapshot, error) {
 	if err := s.meta.ReadIndex(ctx); err != nil {

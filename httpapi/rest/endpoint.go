@@ -111,6 +111,10 @@ const ConfirmParam = "confirm"
 // StaffCookie is the name of the cookie that holds the session of staff.
 const StaffCookie = "cairn_staff"
 
+// NodeCookie is the name of the cookie by which a load balancer can send a team's requests to its leader. Its value is
+// that node's name, escaped as in a query.
+const NodeCookie = "cairn_node"
+
 const (
 	huntPath = "/v1/hunts/{hunt}"
 	teamPath = huntPath + "/teams/{team}"

@@ -22,6 +22,8 @@ type Cluster struct {
 	*hunttest.Engine
 	// Failing is the detail of a failed readiness check. Empty means ready.
 	Failing string
+	// Leader is the result of LeaderName for every team.
+	Leader string
 
 	game     *hunt.Service
 	mu       sync.Mutex

@@ -298,6 +298,9 @@ const nodeID = "01J0000000000000000000000A"
 // SetHostReplaced implements httpapi.Operator.
 func (*Cluster) SetHostReplaced(bool) {}
 
+// LeaderName implements httpapi.Operator.
+func (c *Cluster) LeaderName(fsm.HuntRef, fsm.TeamID) string { return c.Leader }
+
 // Routing implements httpapi.Operator.
 func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {
 	return &rest.Routing{Version: 1, SlotFunction: fsm.SlotVersion, Partitions: []rest.RoutePartition{

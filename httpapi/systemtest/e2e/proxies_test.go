@@ -28,7 +28,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// proxy is nginx or Caddy with its file from docs/deploy, in front of the nodes of the unit.
+// proxy is nginx, HAProxy or Caddy with its file from docs/deploy, in front of the nodes of the unit.
 type proxy struct {
 	*deployment
 	dir           string
@@ -61,6 +61,16 @@ func (p *proxy) startNginx(program string) {
 		"listen 443", "listen "+p.public, "127.0.0.1:8081", p.admin, "/etc/letsencrypt/live/hunt.example.org", p.dir)
 	config := writeTo(t, filepath.Join(p.dir, "nginx.conf"), fmt.Appendf(nil, nginxMain, site))
 	p.run(exec.Command(program, "-e", "stderr", "-p", p.dir, "-c", config))
+}
+
+func (p *proxy) startHAProxy(program string) {
+	t := p.t
+	cert, key := certstest.New(t, time.Hour)
+	p.roots = writeTo(t, filepath.Join(p.dir, "both.pem"), append(cert, key...))
+	config := substitute(t, p.resolve(-1, deployFile(t, "haproxy.cfg")), "bind :80\n", "bind "+unusedAddr(t)+"\n",
+		"bind :443", "bind "+p.public, "127.0.0.1:8081", p.admin, "/etc/haproxy/hunt.example.org.pem", p.roots,
+		"maxconn 50000", "maxconn 200") // more would exceed a user's limit on open files
+	p.run(exec.Command(program, "-db", "-f", writeTo(t, filepath.Join(p.dir, "haproxy.cfg"), []byte(config))))
 }
 
 func (p *proxy) startCaddy(program string) {
@@ -108,6 +118,7 @@ func (p *proxy) from(ip string) *http.Client {
 	conf.RootCAs.AppendCertsFromPEM(roots)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
 	transport := &http.Transport{TLSClientConfig: conf, DialContext: dialer.DialContext, ForceAttemptHTTP2: true}
+	transport.ExpectContinueTimeout = settleWithin // an upload waits until it is accepted, as that of the command line does
 	p.t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport}
 }
@@ -136,7 +147,7 @@ func deployBehind(t *testing.T, name string, start func(*proxy, string)) *proxy 
 
 func TestProxies(t *testing.T) {
 	for name, start := range map[string]func(*proxy, string){
-		"nginx": (*proxy).startNginx, "caddy": (*proxy).startCaddy,
+		"nginx": (*proxy).startNginx, "haproxy": (*proxy).startHAProxy, "caddy": (*proxy).startCaddy,
 	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
@@ -146,7 +157,15 @@ func TestProxies(t *testing.T) {
 			p.checkArchives()
 			p.checkSocket()
 			checkLongPoll(t, p.client(deployToken, 0))
+			if name == "caddy" { // it cannot route by a cookie that it has not set
+				p.checkKilledNode()
+				return
+			}
+
+			phone := p.newPhone()
+			phone.checkSteering()
 			p.checkKilledNode()
+			phone.checkDeadLeader()
 		})
 	}
 }
@@ -264,6 +283,9 @@ func checkLongPoll(t *testing.T, cl *client.Client) {
 	failOn(t, <-guessed)
 }
 
+// killedNode is the index of the node that checkKilledNode kills.
+const killedNode = 1
+
 // checkKilledNode kills a node while it has event streams. Each stream must then deliver each
 // notice once, and requests must succeed without retries by the client.
 func (p *proxy) checkKilledNode() {
@@ -296,7 +318,7 @@ func (p *proxy) checkKilledNode() {
 		}
 	}
 	announce("before the failure")
-	p.stop(1, syscall.SIGKILL)
+	p.stop(killedNode, syscall.SIGKILL)
 	receive(ctx, t, resumed)
 
 	// These need no leader, so only the proxy can make them fail.

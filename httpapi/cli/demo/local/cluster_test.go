@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -17,7 +18,7 @@ import (
 )
 
 // TestMain lets the test binary stand in for cairn: as a node that only binds
-// its ports, and as a parent that starts a cluster and then dies.
+// its ports and serves its pid, and as a parent that starts a cluster and then dies.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 {
 		switch os.Args[1] {
@@ -50,7 +51,7 @@ func fakeNode(args []string) int {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	http, err := net.Listen("tcp", flag("--http"))
+	public, err := net.Listen("tcp", flag("--http"))
 	if err != nil {
 		return 1
 	}
@@ -62,10 +63,14 @@ func fakeNode(args []string) int {
 		return 1
 	}
 	if err := WriteReady(flag("--ready-file"), Ready{
-		HTTP: "http://" + http.Addr().String(), Cluster: cluster.Addr().String(),
+		HTTP: "http://" + public.Addr().String(), Cluster: cluster.Addr().String(),
 	}); err != nil {
 		return 1
 	}
+	go http.Serve(public, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Connection", "close")
+		fmt.Fprint(w, os.Getpid())
+	}))
 	<-ctx.Done()
 	fmt.Fprintln(os.Stderr, "stopped")
 	return 0
