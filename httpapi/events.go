@@ -178,6 +178,8 @@ func (w *eventWriter) Notice(n *notices.Notice) { w.send(rest.EventNotice, restN
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
+func (w *eventWriter) Progress(p live.Progress) { w.send(rest.EventProgress, rest.ProgressEvent(p)) }
+
 func (w *eventWriter) Hunt(version uint64, state string, frozen bool) {
 	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state, Frozen: frozen})
 }

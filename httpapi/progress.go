@@ -31,6 +31,8 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 		Done:     report.Done,
 		Progress: show.List(report.Teams, c.restTeamProgress),
 		More:     report.More,
+
+		NextChange: show.Time(report.NextChange),
 	}, nil
 }
 

@@ -116,8 +116,11 @@ func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {
 	row.Done = u.Done(clock)
 
 	for i := range h.Numbers {
-		if at := u.At(i); at <= now && !h.IsDraftFor(t) {
+		at := u.At(i)
+		row.NextChange = view.Sooner(row.NextChange, at, now)
+		if at <= now && !h.IsDraftFor(t) {
 			row.Clues = append(row.Clues, u.ReportClue(i, at, clock.Playing() && !clock.Finished, now))
+			row.NextChange = view.Sooner(row.NextChange, h.Rules.Clues[i].ClosesAt, now)
 		}
 	}
 

@@ -22,6 +22,7 @@ var (
 | reset | ResetEvent, an empty object: events were omitted, so read everything again | everyone |
 | team | Event, for each entry of the timeline | the team |
 | submission | SubmissionEvent | organizers |
+| progress | ProgressEvent | organizers |
 | inbox | InboxEvent | judges and organizers |`,
 		Headers: []string{"Last-Event-ID"}, Media: "text/event-stream",
 		Events: map[string]any{
@@ -32,6 +33,7 @@ var (
 			EventReset:       ResetEvent{},
 			EventTeam:        Event{},
 			EventSubmission:  SubmissionEvent{},
+			EventProgress:    ProgressEvent{},
 			EventInbox:       InboxEvent{},
 		},
 		BigScreen: true,
@@ -66,6 +68,7 @@ const (
 	EventNotice      = "notice"      // Notice
 	EventTeam        = "team"        // Event
 	EventSubmission  = "submission"  // SubmissionEvent
+	EventProgress    = "progress"    // ProgressEvent
 	EventInbox       = "inbox"       // InboxEvent
 	EventReset       = "reset"       // ResetEvent
 )
@@ -90,6 +93,16 @@ type ResetEvent struct{}
 type SubmissionEvent struct {
 	Team fsm.TeamID `json:"team"` // the team's id
 	Event
+}
+
+// ProgressEvent reports to an organizer that a team has changed: it has registered, joined, started or played, or
+// staff have changed it. In a burst, one event may stand for the changes of several teams.
+type ProgressEvent struct {
+	Team fsm.TeamID `json:"team,omitempty"` // the team's id; absent if several teams have changed
+	// Clue is present if the change is a guess that has left this clue open. The team's progress then differs only in
+	// attempts.
+	Clue     fsm.ClueID `json:"clue,omitempty"`
+	Attempts uint32     `json:"attempts,omitempty"` // with clue: the team's incorrect answers to it so far
 }
 
 // NewNotice is an organizer's message. With Clue, it reaches the teams that have unlocked the

@@ -12,8 +12,8 @@ var (
 		Summary: "Get each team's state of each clue, the longest stuck first",
 		Doc: "The response counts all teams and lists the first ones. It has no further pages, because the order " +
 			"changes with every solve; use the filters to see other teams. It lists fewer than `limit` teams if " +
-			"teams times clues would exceed 40000. Every request scans all teams, so a client should wait some " +
-			"seconds between requests in a large hunt.",
+			"teams times clues would exceed 40000. Every request scans all teams, so read it again only after a " +
+			"`progress` event or at `next_change`, and wait some seconds between requests in a large hunt.",
 	})
 )
 
@@ -34,6 +34,10 @@ type Progress struct {
 	Totals   ProgressTotals `json:"totals"`   // of the division, or of the hunt; not_back and limit do not affect them
 	Progress []TeamProgress `json:"progress"` // the longest stuck first, or with not_back the earliest deadline first
 	More     bool           `json:"more"`     // whether more teams match than are listed
+
+	// NextChange is when a team's clock, or a clue of a listed team, next changes its state unless there is an event
+	// before. Until then, only the durations grow. It is absent if nothing is scheduled.
+	NextChange *fsm.Time `json:"next_change,omitempty"`
 
 	// Test counts the test teams of totals. Neither absent nor done counts them.
 	Test ProgressTotals `json:"test"`

@@ -34,6 +34,7 @@ func (r *recorder) Team(e *view.Entry) {
 }
 func (r *recorder) Reset()                               { r.update(func() { r.resets++ }) }
 func (*recorder) Hunt(uint64, string, bool)              {}
+func (*recorder) Progress(live.Progress)                 {}
 func (*recorder) Inbox(fsm.TeamID)                       {}
 func (*recorder) Submission(fsm.TeamID, *view.Entry)     {}
 func (*recorder) Notice(*notices.Notice)                 {}

@@ -120,10 +120,18 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 			continue
 		}
 
+		// Most teams have no stream on this node, and most hunts no organizer.
+		var guess *view.Submission
+		withTeam := team != nil && team.stateStreams.Load() > 0
+		if withTeam || len(w.organizers) > 0 {
+			guess = guessOf(&change)
+		}
+		w.reportProgress(change.Team, guess)
+
 		// A state stream can apply the result of a guess, unless it waits for a read that may include the guess.
 		i, ok := index[key{w, change.Team}]
-		withTeam := team != nil && team.stateStreams.Load() > 0
-		if withTeam && !(ok && requests[w][i].WithTeam) && team.addGuess(change.Result) {
+		if withTeam && !(ok && requests[w][i].WithTeam) && guess != nil {
+			team.addGuess(guess)
 			withTeam = false
 		}
 
@@ -145,23 +153,37 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 	return requests
 }
 
-// addGuess passes the partition.Change.Result of a guess to the team's state streams. It reports whether there is one.
-// It requires Hub.mu.
-func (t *watchedTeam) addGuess(result []byte) bool {
-	if result == nil {
-		return false
+// guessOf returns the result of a change if that is a guess with a view.Effect, and otherwise nil.
+func guessOf(change *partition.Change) *view.Submission {
+	if change.Result == nil {
+		return nil
 	}
-	guess, err := game.DecodeResult[view.Submission](result)
+	guess, err := game.DecodeResult[view.Submission](change.Result)
 	if err != nil || guess.Effect.Seq == 0 { // a later release may publish other results
-		return false
+		return nil
 	}
+	return guess
+}
 
+// reportProgress passes a team's change to the organizers' streams. guess may be nil. It requires Hub.mu.
+func (w *watchedHunt) reportProgress(team fsm.TeamID, guess *view.Submission) {
+	p := Progress{Team: team}
+	if guess != nil {
+		p.Clue = guess.Clue
+		p.Attempts = guess.Attempts
+	}
+	for s := range w.organizers {
+		s.mailbox.addProgress(p)
+	}
+}
+
+// addGuess passes a guess to the team's state streams. It requires Hub.mu.
+func (t *watchedTeam) addGuess(guess *view.Submission) {
 	for s := range t.streams {
 		if s.mailbox.wantsTeam {
 			s.mailbox.addGuess(guess)
 		}
 	}
-	return true
 }
 
 // invalidateStates makes the state streams of t, which may be nil, read the team again. It requires Hub.mu.

@@ -16,6 +16,9 @@ const (
 	maxStaffBacklog = 8192
 )
 
+// maxProgressBacklog limits the changes of teams that wait for an organizer. Further ones are reported as one.
+const maxProgressBacklog = 256
+
 // mailbox holds what the hub has left for a stream. It is safe for concurrent use.
 type mailbox struct {
 	ready      chan struct{} // capacity 1
@@ -37,6 +40,9 @@ type delivery struct {
 
 	// guesses are those of a StateStream's team that have a view.Effect. No tail need have their entries.
 	guesses []*view.Submission
+
+	// progress has the changes of all teams, for an organizer.
+	progress []Progress
 
 	// These describe the last tail of the stream's own team.
 	hasTail bool       // a tail has arrived; otherwise the next five fields are zero
@@ -178,6 +184,19 @@ func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 			default:
 				d.entries = append(d.entries, teamEntry{team, &entries[i]})
 			}
+		}
+	})
+}
+
+// addProgress records a change of any team, for an organizer.
+func (m *mailbox) addProgress(p Progress) {
+	m.update(func(d *delivery) {
+		switch n := len(d.progress); {
+		case n > 0 && d.progress[n-1] == p: // already recorded
+		case n == maxProgressBacklog:
+			d.progress[n-1] = Progress{}
+		default:
+			d.progress = append(d.progress, p)
 		}
 	})
 }

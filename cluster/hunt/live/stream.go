@@ -40,6 +40,8 @@ type Sink interface {
 	Team(*view.Entry)
 	// Submission reports any team's submission to an organizer.
 	Submission(fsm.TeamID, *view.Entry)
+	// Progress reports to an organizer that a team has changed.
+	Progress(Progress)
 	// Inbox reports to a judge or organizer that a team's inbox items may have changed.
 	Inbox(fsm.TeamID)
 	// Notice reports a notice once, when the caller first may see it.
@@ -50,6 +52,13 @@ type Sink interface {
 	Outdated(since fsm.Time)
 	// Flush sends any buffered events. Poll calls it last, and before a read that may be slow.
 	Flush()
+}
+
+// Progress is a change of a team. Its fields are those of rest.ProgressEvent.
+type Progress struct {
+	Team     fsm.TeamID // empty for several teams
+	Clue     fsm.ClueID // of a guess with a view.Effect
+	Attempts uint32
 }
 
 // Stream yields the events of a hunt that one caller may see. It has no goroutine:
@@ -247,6 +256,9 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		for _, e := range d.entries {
 			sink.Submission(e.team, e.entry)
 		}
+	}
+	for _, p := range d.progress {
+		sink.Progress(p)
 	}
 	for _, team := range d.inbox {
 		sink.Inbox(team)

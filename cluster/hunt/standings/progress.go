@@ -35,6 +35,9 @@ type Progress struct {
 	Teams  []TeamProgress
 	More   bool // teams that match the filter were left out
 
+	// NextChange is when a clock, or a clue of a listed team, next changes without an event; zero if none does.
+	NextChange fsm.Time
+
 	// These are as in view.ProgressScan.
 	Test, Absent view.ProgressTotals
 	Done         int
@@ -94,6 +97,7 @@ func (s *Service) Progress(
 		for _, key := range chunk {
 			if row := rows[key.Team]; row != nil { // nil if the team was deleted after the scan
 				out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
+				out.NextChange = view.Sooner(out.NextChange, row.NextChange, out.At)
 			}
 		}
 	}
@@ -115,6 +119,7 @@ func scanProgress(
 			part.Test.Add(step.Test)
 			part.Absent.Add(step.Absent)
 			part.Done += step.Done
+			part.NextChange = view.Sooner(part.NextChange, step.NextChange, p.At)
 			if err != nil || part.Next == "" {
 				return part, err
 			}
@@ -128,6 +133,7 @@ func scanProgress(
 		p.Test.Add(part.Test)
 		p.Absent.Add(part.Absent)
 		p.Done += part.Done
+		p.NextChange = view.Sooner(p.NextChange, part.NextChange, p.At)
 	}
 	return view.FirstKeys(keys, limit), oldest, err
 }

@@ -59,11 +59,21 @@ type ProgressScan struct {
 	Keys   []ProgressKey  `cbor:"1,keyasint,omitempty"` // of the teams that match: the first Limit, in order
 	Totals ProgressTotals `cbor:"2,keyasint,omitzero"`
 	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
+	// NextChange is when a team's clock next changes its state if there is no event until then; zero if none does.
+	NextChange fsm.Time `cbor:"4,keyasint,omitempty"`
 
 	// These count some teams of Totals again. A team is in at most one of them, the first that applies.
 	Test   ProgressTotals `cbor:"192,keyasint,omitzero"`  // the test teams
 	Absent ProgressTotals `cbor:"190,keyasint,omitzero"`  // those that have neither joined nor played
 	Done   int            `cbor:"191,keyasint,omitempty"` // those whose clock runs although they have nothing left to answer
+}
+
+// Sooner returns the earlier of two values of a NextChange. It ignores a time that is never or not after now.
+func Sooner(next, at, now fsm.Time) fsm.Time {
+	if at <= now || at == fsm.Never {
+		return next
+	}
+	return min(cmp.Or(next, at), at)
 }
 
 // TeamProgress is one row of a progress report.
@@ -77,6 +87,9 @@ type TeamProgress struct {
 	Position     Position   `cbor:"5,keyasint,omitempty"`
 	PositionAt   fsm.Time   `cbor:"6,keyasint,omitempty"`
 	PositionClue fsm.ClueID `cbor:"7,keyasint,omitempty"`
+
+	// NextChange is when a clue next unlocks or closes if there is no event until then; zero if none does.
+	NextChange fsm.Time `cbor:"8,keyasint,omitempty"`
 
 	Absent bool `cbor:"190,keyasint,omitempty"` // it has neither joined nor played
 	Done   bool `cbor:"191,keyasint,omitempty"` // its clock runs although it has nothing left to answer

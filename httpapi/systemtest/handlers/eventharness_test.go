@@ -92,11 +92,12 @@ type subscriber struct {
 
 	received strings.Builder // the whole stream, with its comments; read it after synctest.Wait
 
-	mu     sync.Mutex
-	events []string // see summarize
-	boards []rest.Leaderboard
-	id     string
-	ended  bool
+	mu       sync.Mutex
+	events   []string // see summarize
+	boards   []rest.Leaderboard
+	progress []rest.ProgressEvent
+	id       string
+	ended    bool
 }
 
 func (p *pipeServer) subscribe(token, lastID string) *subscriber {
@@ -131,6 +132,15 @@ func (p *pipeServer) follow(resp *http.Response) *subscriber {
 
 // summarize records an event as its type and the fields that identify it.
 func (s *subscriber) summarize(kind, data string) {
+	if kind == rest.EventProgress {
+		var p rest.ProgressEvent
+		if err := json.Unmarshal([]byte(data), &p); err != nil {
+			s.t.Errorf("%s: %v", data, err)
+		}
+		s.progress = append(s.progress, p)
+		return
+	}
+
 	var v struct {
 		rest.Leaderboard
 		Seq                              json.Number
@@ -148,7 +158,7 @@ func (s *subscriber) summarize(kind, data string) {
 	s.events = append(s.events, strings.Join(strings.Fields(strings.Join(words, " ")), " "))
 }
 
-// expect checks the events since the last call, apart from leaderboards. No time passes.
+// expect checks the events since the last call, apart from leaderboards and progress. No time passes.
 func (s *subscriber) expect(want ...string) {
 	s.t.Helper()
 	synctest.Wait()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -61,6 +62,46 @@ func TestEventsByRole(t *testing.T) {
 		}
 		if open, closed := s.metric(t, "cairn_event_streams"), s.metric(t, `cairn_event_streams_closed_total{reason="client"}`); open != "0" || closed != "6" {
 			t.Errorf("%s streams open and %s closed by their client", open, closed)
+		}
+	})
+}
+
+// A console reads nothing unless its stream reports a change, so every change of a team must be reported.
+func TestProgressEvents(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
+		organizer, rival, spectator := s.subscribe(apitest.OfMaze, ""), s.subscribe(blue, ""), s.subscribe("", "")
+		const team = "/v1/hunts/maze/teams/red"
+		changed := rest.ProgressEvent{Team: "red"}
+		for _, step := range []struct {
+			method, path, token, body string
+			want                      rest.ProgressEvent
+		}{
+			{"POST", "/v1/hunts/maze/join", "", `{"code":"` + s.joinCode(t, "maze", "red") + `"}`, changed},
+			{"POST", team + "/submissions", red, `{"clue":"door","answer":"a"}`, rest.ProgressEvent{Team: "red", Clue: "door", Attempts: 1}},
+			{"POST", team + "/submissions", red, `{"clue":"door","answer":"b"}`, changed}, // the last attempt
+			{"POST", team + "/hints", red, `{"clue":"gate","hint":"h1"}`, changed},
+			{"POST", team + "/submissions", red, `{"clue":"gate","answer":"friend"}`, changed},
+			{"POST", team + "/skips", red, `{"clue":"door"}`, changed},
+			{"POST", team + "/adjustments", apitest.OfMaze, `{"kind":"points","value":5,"reason":"r"}`, changed},
+			{"PATCH", team, apitest.OfMaze, `{"name":"Crimson"}`, changed},
+			{"POST", "/v1/hunts/maze/teams", apitest.OfMaze, `{"id":"new","name":"New"}`, rest.ProgressEvent{Team: "new"}},
+		} {
+			s.must(t, nil, step.method, step.path, step.token, step.body)
+			synctest.Wait()
+			if got := slices.Compact(organizer.progress); len(got) != 1 || got[0] != step.want {
+				t.Errorf("%s %s %s: got %+v, want %+v", step.method, step.path, step.body, got, step.want)
+			}
+			organizer.progress = nil
+		}
+
+		organizer.events = nil
+		s.must(t, nil, "POST", team+"/reset", apitest.OfMaze, "")
+		organizer.expect("reset")
+		s.must(t, nil, "DELETE", team, apitest.OfMaze, "")
+		organizer.expect("reset")
+
+		if len(rival.progress)+len(spectator.progress) > 0 {
+			t.Errorf("a rival got %v, and a spectator %v", rival.progress, spectator.progress)
 		}
 	})
 }

@@ -68,6 +68,33 @@ func (h *ridgeHunt) expect(query string, want ...string) (report rest.Progress) 
 	return report
 }
 
+// A console reads the report again at next_change, and otherwise only after an event.
+func TestProgressNamesItsNextChange(t *testing.T) {
+	h := newRidge(t, "bee")
+	expect := func(when string, minutes int) {
+		t.Helper()
+		var report rest.Progress
+		h.must(t, &report, "GET", "/v1/hunts/ridge/progress", apitest.Organizer, "")
+		got, want := report.NextChange, afterStart(time.Duration(minutes)*time.Minute)
+		if (got == nil) != (minutes == 0) || (got != nil && *got != want) {
+			t.Errorf("%s, next_change is %v, want minute %d", when, got, minutes)
+		}
+	}
+
+	expect("before the start", 0)
+	h.post("teams/bee/start", "")
+	expect("with a running clock", 120)
+
+	h.at(10)
+	h.post("teams/bee/submissions", `{"answer":"OAK-CODE-1234"}`)
+	h.post("teams/bee/submissions", `{"clue":"well","position":{"lat":47.2,"lon":8.2,"accuracy_m":5}}`)
+	expect("while a clue waits for its time", 40)
+	h.at(40)
+	expect("once that clue is open", 120)
+	h.at(120)
+	expect("when the time is over", 0)
+}
+
 func TestProgressFollowsPlay(t *testing.T) {
 	h := newRidge(t, "ant", "bee", "cat")
 	h.post("teams/bee/start", "")

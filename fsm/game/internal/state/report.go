@@ -14,6 +14,10 @@ func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) 
 	clock := u.H.clock(u.T, now)
 	notBack := u.NotBack(clock)
 
+	for _, at := range [...]fsm.Time{u.H.notBefore(u.T), u.H.limitAt(u.T), u.H.Rules.EndsAt} {
+		s.NextChange = view.Sooner(s.NextChange, at, now)
+	}
+
 	s.Totals.AddTeam(clock, notBack)
 	switch {
 	case u.T.Kind == view.Test:

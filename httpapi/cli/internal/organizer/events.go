@@ -21,7 +21,7 @@ const eventAttempts = 30
 
 var eventTypes = []string{
 	rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventInbox,
-	rest.EventOutdated, rest.EventReset,
+	rest.EventProgress, rest.EventOutdated, rest.EventReset,
 }
 
 func eventsCommand(a *command.App) *cobra.Command {
@@ -34,8 +34,8 @@ func eventsCommand(a *command.App) *cobra.Command {
 		GroupID: command.GroupHunt,
 		Long: `Print one line per event until interrupted: its type and its data, or with -o json an
 object with event, id and data. Everyone gets hunt, leaderboard and notice events. A team's
-token adds team (its timeline), and an organizer's adds submission and inbox. If a node fails, the
-command continues on another. A reset event reports that events were omitted.`,
+token adds team (its timeline), and an organizer's adds submission, progress and inbox. If a node
+fails, the command continues on another. A reset event reports that events were omitted.`,
 		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
   cairn events lighthouse --type notice --count 1`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {

@@ -45,6 +45,37 @@ test('an error keeps the last value', async () => {
   expect(result.get()).toMatchObject({ data: 1, error: { code: 'offline' } });
 });
 
+test('a quiet query is read only after some event, after a failure, or when time changes its value', async () => {
+  let listener!: (update: Update) => void;
+  const stream = { subscribe: (l: typeof listener) => ((listener = l), () => {}) };
+  const server = { reads: 0, connected: true, down: false, changesAt: Infinity };
+  const read = async () => (server.reads++, server.down ? networkError() : server.changesAt);
+  const query = { read, changedBy: 'hunt', spacing: 1000, changesAt: (at: number) => at } as const;
+  watch({ ...query, quiet: () => server.connected }, stream, openTab().signal);
+  async function readsIn(duration: number) {
+    const before = server.reads;
+    await advance(duration);
+    return server.reads - before;
+  }
+  await settle();
+  expect(await readsIn(10 * REFRESH_INTERVAL)).toBe(0);
+
+  server.changesAt = Date.now() + 5 * REFRESH_INTERVAL;
+  listener({ type: 'leaderboard' });
+  expect(await readsIn(4 * REFRESH_INTERVAL)).toBe(1);
+  server.changesAt = Infinity;
+  expect(await readsIn(10 * REFRESH_INTERVAL)).toBe(1);
+
+  server.down = true;
+  listener({ type: 'leaderboard' });
+  expect(await readsIn(4 * REFRESH_INTERVAL)).toBeGreaterThan(1);
+  server.down = false;
+  expect(await readsIn(10 * REFRESH_INTERVAL)).toBe(1);
+
+  server.connected = false;
+  expect(await readsIn(10 * REFRESH_INTERVAL)).toBeGreaterThan(8);
+});
+
 /** Standings whose default reads fail after 10 s while the server is down. */
 function openStandings(down: boolean, stale: () => Promise<Aged<string>>) {
   let listener!: (update: Update) => void;

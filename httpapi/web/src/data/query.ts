@@ -8,7 +8,7 @@ import type { EventStream, Update } from './stream';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
 
-/** A value is read this often without an event, in milliseconds. Events report changes of the top ten only. */
+/** A value is read this often without an event, in milliseconds, unless its query is `quiet`. */
 export const REFRESH_INTERVAL = 15_000;
 
 /** Milliseconds after which the first read of standings is joined by a stale one. In an outage it takes 10 s to fail. */
@@ -26,6 +26,10 @@ export interface Query<T> {
   changedBy: Update['type'] | ((update: Update) => boolean);
   /** The time between two reads without an event, in milliseconds. The default is REFRESH_INTERVAL. */
   interval?: number;
+  /** Reports whether the value cannot have changed without any event. The read after the interval is then left out. */
+  quiet?(): boolean;
+  /** Returns when a value changes by the passage of time, in milliseconds on the server's clock. */
+  changesAt?(value: T): number;
   /** The least time between two reads, in milliseconds. */
   spacing: number;
   /** Reports whether a value is older than another. */
@@ -41,6 +45,8 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
   let failures = 0;
   let announced = false;
   let wasOlder = false;
+  /** Whether the value may be out of date: there was an event since the last read began, or that read failed. */
+  let doubtful = true;
   /** When the data of the result was current. */
   let currentAt = -Infinity;
   /** Whether a read has failed, or the stream has reported an outage, since the last successful read. */
@@ -65,11 +71,20 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
     result.set({ data: stale.data, asOf: outdated || stale.age > CURRENT_AGE ? currentAt : undefined });
   }
 
+  /** Returns the milliseconds until the value changes by the passage of time. */
+  function untilChange(): number {
+    const { data } = result.get();
+    return data === undefined || !query.changesAt ? Infinity : query.changesAt(data) - serverClock.now();
+  }
+  const nextTurn = () => Math.max(0, Math.min(query.interval ?? REFRESH_INTERVAL, untilChange()));
+
   const task = new Task(async () => {
     if (!isVisible()) return undefined;
-    // Nodes cache for a second, so the read that follows an event may miss its change.
+    if (!doubtful && query.quiet?.() && untilChange() > 0) return nextTurn();
+
     const again = announced;
     announced = false;
+    doubtful = again;
     const began = serverClock.now();
     const slow = result.get().data === undefined ? setTimeout(fallBack, STALE_AFTER) : undefined;
     try {
@@ -78,11 +93,13 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
       // Another node may be a moment behind. A value that stays older is real: a team was removed, say.
       wasOlder = !wasOlder && shown !== undefined && !!query.isOlder?.(data, shown);
       result.set({ data: wasOlder ? shown : data });
+      doubtful ||= wasOlder;
       failures = 0;
       currentAt = began;
       outdated = false;
       fallback = undefined;
     } catch (error) {
+      doubtful = true;
       const { problem } = asApiError(error);
       const stale = problem.status >= 500 ? fallBack() : undefined;
       // Without data, the error would be shown until the stale read returns.
@@ -93,16 +110,19 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
       return backoff(failures++, problem.retry_after_ms);
     }
     await sleep(query.spacing, stopped);
-    return again || wasOlder ? 0 : (query.interval ?? REFRESH_INTERVAL);
+    return again || wasOlder ? 0 : nextTurn();
   }, stopped);
   const unsubscribe = stream.subscribe((update) => {
+    doubtful = true;
     if (update.type === 'outdated') {
       markOutdated();
       void fallBack();
       return;
     }
     const changed = typeof query.changedBy === 'function' ? query.changedBy(update) : update.type === query.changedBy;
-    announced ||= changed;
+
+    // Nodes cache standings for a second, so the read that follows such an event may miss its change.
+    announced ||= changed && update.type === 'leaderboard';
     if (changed || update.type === 'reset') void task.run();
   });
   stopped.addEventListener('abort', unsubscribe);

@@ -18,10 +18,14 @@ export const POLL_INTERVAL = 10_000;
 
 /** "reset" means that events may have been missed, so that everything must be read again. */
 export type Update =
-  | { type: 'reset' | 'leaderboard' | 'outdated' | 'notice' }
+  | { type: 'reset' | 'outdated' | 'notice' }
+  | { type: 'leaderboard'; data?: { divisions?: string[] } }
+  | { type: 'progress'; data: { team?: string; clue?: string; attempts?: number } }
   | { type: 'hunt'; data: { version: number; state: string } }
   | { type: 'team'; data: TeamEvent }
   | { type: 'submission' | 'inbox'; data: { team?: string } };
+
+const UPDATE_TYPES = ['reset', 'outdated', 'notice', 'leaderboard', 'progress', 'hunt', 'team', 'submission', 'inbox'];
 
 interface ServerEvent {
   type?: string;
@@ -184,10 +188,7 @@ export class EventStream {
     this.setStatus(status!);
     for (const { type, id, data } of events ?? []) {
       this.lastId = id ?? this.lastId;
-      if (type === 'hunt' || type === 'team' || type === 'submission' || type === 'inbox')
-        this.emit({ type, data: JSON.parse(data) });
-      else if (type === 'reset' || type === 'leaderboard' || type === 'outdated' || type === 'notice')
-        this.emit({ type });
+      if (UPDATE_TYPES.includes(type!)) this.emit({ type, data: JSON.parse(data) } as Update);
     }
   }
 

@@ -7,7 +7,7 @@ import type { Connection, Hunt, Live } from '../../data/model';
 import { EventStream } from '../../data/stream';
 import { hunts as text } from '../../i18n/console';
 import { api, LONG_TIMEOUT, withTimeout } from './api';
-import { refresh, updates, useQuery } from './query';
+import { NEVER, refresh, updates, useQuery } from './query';
 import { checkSession, session, type Staff } from './session';
 
 export type HuntDocument = NonNullable<Hunt['document']>;
@@ -107,13 +107,18 @@ export function useHuntSource(id: string): Live<Hunt | undefined> & { connection
     const stop = new AbortController();
     const stream = new EventStream(id, stop.signal, '?session=staff');
     stream.subscribe(updates.emit);
-    stream.connection.subscribe(() => stop.signal.aborted || setConnection(stream.connection.get()));
+    stream.connection.subscribe(() => {
+      if (stop.signal.aborted) return;
+      updates.connected = stream.connection.get() === 'live';
+      setConnection(stream.connection.get());
+    });
     stream.follow(`staff ${role}`);
     return () => {
       stop.abort();
+      updates.connected = false;
       setConnection(undefined);
     };
   }, [id, role]);
   const read = async () => (id ? (await readHunt(id)).hunt : undefined);
-  return { ...useQuery(`${id} ${role}`, read, { on: ['hunt'], spacing: 200 }), connection };
+  return { ...useQuery(`${id} ${role}`, read, { on: ['hunt'], spacing: 200, interval: NEVER }), connection };
 }

@@ -6,7 +6,7 @@ export type { Hunt, Live, Problem, Schemas, Team } from '../../data/model';
 export { api, apiUrl, LONG_TIMEOUT, mediaUrl, request, saveFile, withTimeout } from './api';
 export { errorMessage, useAction, UserError } from './errors';
 export { editHunt, readHunt, useHunt, useStaff, writeHunt, type HuntDocument } from './hunt';
-export { refresh, updates, useQuery } from './query';
+export { NEVER, refresh, updates, useQuery } from './query';
 export { downloadUrl } from './session';
 export { allowTiles, defaultMap } from './tiles';
 export { textOf } from './text';

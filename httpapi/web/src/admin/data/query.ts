@@ -1,15 +1,20 @@
-/** Data that is read again after events, after the user's own changes, and periodically. */
+/**
+ * Data that is read again after events, and after the user's own changes. While a hunt's stream is connected, a value is
+ * read only if something has happened in the hunt. Without a stream it is read periodically.
+ */
 
 import { useEffect, useRef, useState } from 'preact/compat';
 import type { Aged } from '../../data/api';
 import type { Live } from '../../data/model';
-import { watch } from '../../data/query';
+import { watch, type Query } from '../../data/query';
 import type { Update } from '../../data/stream';
 
 const listeners = new Set<(update: Update) => void>();
 
 /** The events of the current hunt's stream, and the resets of `refresh`. */
 export const updates = {
+  /** Whether the stream is connected, so that it reports every change of the hunt and its teams. */
+  connected: false,
   subscribe(listener: (update: Update) => void): () => void {
     listeners.add(listener);
     return () => void listeners.delete(listener);
@@ -24,6 +29,9 @@ export function refresh(): void {
   updates.emit({ type: 'reset' });
 }
 
+/** The interval of a value whose every change is among the events that it is read `on`. */
+export const NEVER = Infinity;
+
 interface Options<T> {
   /** For standings; see Query. */
   readStale?: () => Promise<Aged<T>>;
@@ -31,23 +39,39 @@ interface Options<T> {
   on?: Update['type'][] | ((update: Update) => boolean);
   /** The least time between two reads, in milliseconds. */
   spacing?: number;
-  /** The time between two reads without an event, in milliseconds. The default is 15 s. */
+  /** The longest time until the value is read after any other event, in milliseconds. The default is 15 s. */
   interval?: number;
+  /** No event announces some of its changes, so it is read after each interval even in a quiet hunt. */
+  poll?: boolean;
+  /** See Query. */
+  changesAt?: (value: T) => number;
   /** Keeps the data of the previous key until the new data arrives, so that a filtered list does not flash. */
   keep?: boolean;
 }
 
 /** Watches a value while the component is mounted and the tab is visible. A new key starts a new query. */
 export function useQuery<T>(key: string, read: () => Promise<T>, options: Options<T> = {}): Live<T> {
-  const { on = [], spacing = 500, interval, keep } = options;
+  const { spacing = 500, keep } = options;
   const [state, setState] = useState<{ key: string; result: Live<T> }>();
   const latest = useRef({ read, options });
   latest.current = { read, options };
   useEffect(() => {
     const stop = new AbortController();
-    const changedBy = typeof on === 'function' ? on : ({ type }: Update) => on.includes(type);
-    const readStale = options.readStale && (() => latest.current.options.readStale!());
-    const query = { read: () => latest.current.read(), readStale, changedBy, spacing, interval };
+    const current = () => latest.current.options;
+    const query: Query<T> = {
+      read: () => latest.current.read(),
+      readStale: options.readStale && (() => current().readStale!()),
+      changedBy(update) {
+        const { on = [] } = current();
+        return typeof on === 'function' ? on(update) : on.includes(update.type);
+      },
+      quiet: () => updates.connected && !current().poll,
+      changesAt: (value) => current().changesAt?.(value) ?? Infinity,
+      spacing,
+      get interval() {
+        return current().interval;
+      },
+    };
     const result = watch(query, updates, stop.signal);
     result.subscribe(() => stop.signal.aborted || setState({ key, result: result.get() }));
     return () => stop.abort();

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { isVisible } from '../../data/browser';
 import { frame as text } from '../../i18n/console';
 import { chime, prepareChime } from '../../player/device/chime';
-import { api, body, useQuery } from '../data';
+import { api, body, NEVER, useQuery } from '../data';
 import { titleCount } from '../ui/layout';
 
 /** How often a tab in the background asks, in milliseconds. Browsers may stretch that to a minute. */
@@ -12,7 +12,7 @@ const HIDDEN_POLL_MS = 15_000;
 function useOpenItems(hunt: string): number | undefined {
   const params = { path: { hunt }, query: { page_size: 1 } };
   const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
-  const { data } = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 });
+  const { data } = useQuery(hunt, read, { on: ['inbox'], spacing: 1000, interval: NEVER });
 
   const [open, setOpen] = useState<number>();
   useEffect(() => setOpen(data?.open), [data]);

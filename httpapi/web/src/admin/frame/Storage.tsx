@@ -15,7 +15,7 @@ const inMiB = (bytes: number) => format.number(Math.ceil((bytes / MIB) * 10) / 1
 function useBudget(hunt: string) {
   const params = { path: { hunt }, query: { consistency: 'stale' } } as const;
   const read = () => body(api.GET('/v1/hunts/{hunt}/budget', { params }));
-  return useQuery(hunt, read, { on: ['hunt'], spacing: 1000 }).data;
+  return useQuery(hunt, read, { on: ['hunt'], spacing: 1000, interval: 60_000 }).data;
 }
 
 export function StoragePanel({ hunt }: { hunt: string }) {

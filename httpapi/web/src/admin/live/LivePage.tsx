@@ -30,10 +30,8 @@ const views = ['grid', 'guesses', 'map', 'notices'] as const;
 
 /** The teams that the grid has at first. */
 const FIRST_ROWS = 50;
-/** No event announces that a phone has joined, so the lobby asks this often, in milliseconds. */
-const LOBBY_POLL_MS = 3000;
 /** Late play can wait for the results, so this page looks for it seldom. */
-const LATE_POLL_MS = 30_000;
+const LATE_POLL_MS = 60_000;
 
 export default function LivePage() {
   const hunt = useHunt();
@@ -48,7 +46,7 @@ export default function LivePage() {
   const lobby = ['draft', 'upcoming'].includes(phaseOf(hunt, useNow(5000)));
   // Every report scans all teams, so one serves both the totals and the view.
   const limit = { grid: lobby ? 500 : rows, map: 500, guesses: 1, notices: 1 }[view];
-  const progress = useProgress({ division: limit > 1 ? division : '', limit }, lobby ? LOBBY_POLL_MS : undefined);
+  const progress = useProgress({ division: limit > 1 ? division : '', limit }, view === 'map');
   const late = useLatePlay(LATE_POLL_MS);
 
   // A report begins with the teams that have not come, which must not take the rows of those that play.

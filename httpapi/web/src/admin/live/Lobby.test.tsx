@@ -44,9 +44,9 @@ test('a quiz is followed from its lobby until the only team that came is done', 
   await openConsole('h/old-town/live', { hunt: quiz });
   expect(shown()).toContain('0 of 3 teams have joined');
 
-  // No event announces that a phone has joined.
   report('waiting', { joined_at: at(0) });
-  await advance(5 * SECOND);
+  await server.emit('progress', { team: 'Otters' });
+  await advance(2 * SECOND);
   expect(shown()).toContain('1 of 3 teams have joined');
   await expectAccessible();
 
@@ -64,7 +64,7 @@ test('a quiz is followed from its lobby until the only team that came is done', 
 
   const wrong = { clue: 'spider', state: 'open', spent: true, attempts: 1, unlocked_at: at(0) } as const;
   report('playing', { done: true, clues: [wrong] }, { done: 1 });
-  await server.emit('submission', { team: 'Otters' });
+  await server.emit('progress', { team: 'Otters' });
   expect(counts()).toContain('finished 1 not joined 2');
   expect(screen.getByRole('button', { name: /^The spider: Wrong/ })).toBeVisible();
   await expectAccessible();

@@ -6,7 +6,7 @@ import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, useHunt, useQuery, UserError, type Schemas } from '../data';
+import { api, body, NEVER, useHunt, useQuery, UserError, type Schemas } from '../data';
 import { toMarkdown } from '../data/typed';
 import { Checkbox, FormDialog, Loaded, Panel, SearchBox, Select, TextArea, toast } from '../ui';
 import { useClues } from './clues';
@@ -109,6 +109,7 @@ export function Notices() {
   const known = useTeams().data?.teams;
   const notices = useQuery(hunt, () => body(api.GET('/v1/hunts/{hunt}/notices', { params: { path: { hunt } } })), {
     on: ['notice'],
+    interval: NEVER,
   });
   function recipients({ clue, teams }: Schemas['Notice']): string {
     if (!teams) return clue ? t.toClue({ clue: titleOf(clue) }) : t.toAll;

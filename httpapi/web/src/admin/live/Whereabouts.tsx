@@ -56,7 +56,7 @@ export default function Whereabouts({ progress, division, setDivision }: Divisio
 }
 
 function NotBack({ division, onShow }: { division: string; onShow: (team: TeamProgress) => void }) {
-  const report = useProgress({ division, limit: MAX_LISTED, not_back: true });
+  const report = useProgress({ division, limit: MAX_LISTED, not_back: true }, true);
   const count = report.data?.totals.not_back;
   return (
     <Panel title={t.notBack} hint={count !== undefined && t.out({ n: count })} flush>

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { cellsOf, finishedBeforeEnd, presentTotals, type ClueProgress } from './cells';
+import type { Schemas } from '../data';
+import { advanced, cellsOf, finishedBeforeEnd, presentTotals, withAttempt, type ClueProgress } from './cells';
 
 const MINUTE = 60_000;
 
@@ -39,4 +40,33 @@ test('neither test teams nor absent teams take part', () => {
     playing: 2,
     finished: 1,
   });
+});
+
+const row = (team: string, state: string) => ({
+  team,
+  clock: { state },
+  stuck: '1m0s',
+  clues: [{ clue: 'oak', attempts: 2, open_for: '2m0s' }, { clue: 'elm' }],
+});
+const report = {
+  at: new Date(0).toISOString(),
+  progress: [row('ant', 'running'), row('bee', 'paused')],
+} as Schemas['Progress'];
+
+test('a wrong guess raises the attempts of one cell, and an old event does not lower them', () => {
+  const attempts = (event: Schemas['ProgressEvent']) =>
+    withAttempt(report, event).progress.flatMap(({ clues }) => clues.map((cell) => cell.attempts));
+  expect(attempts({ team: 'bee', clue: 'oak', attempts: 3 })).toEqual([2, undefined, 3, undefined]);
+  expect(attempts({ team: 'bee', clue: 'oak', attempts: 1 })).toEqual([2, undefined, 2, undefined]);
+});
+
+test('the durations of a report grow without a read, except during a pause', () => {
+  const durations = advanced(report, MINUTE).progress.map(({ stuck, clues }) => [
+    stuck,
+    ...clues.map((cell) => cell.open_for),
+  ]);
+  expect(durations).toEqual([
+    ['120s', '180s', undefined],
+    ['1m0s', '2m0s', undefined],
+  ]);
 });

@@ -76,3 +76,27 @@ export function presentFirst(teams: TeamProgress[]): TeamProgress[] {
   const isAway = ({ absent, kind }: TeamProgress) => Number(absent || kind === 'test');
   return [...teams].sort((a, b) => isAway(a) - isAway(b));
 }
+
+type Report = Schemas['Progress'];
+
+/** Returns a report in which a team has made at least so many attempts at a clue. */
+export function withAttempt(report: Report, { team, clue, attempts = 0 }: Partial<Schemas['ProgressEvent']>): Report {
+  const raise = (cell: ClueProgress) =>
+    cell.clue === clue && attempts > (cell.attempts ?? 0) ? { ...cell, attempts } : cell;
+  const progress = report.progress.map((row) => (row.team === team ? { ...row, clues: row.clues.map(raise) } : row));
+  return { ...report, progress };
+}
+
+/** Returns a report with its durations at a later time, in milliseconds. They stand still during a pause. */
+export function advanced(report: Report, now: number): Report {
+  const passed = now - Date.parse(report.at);
+  if (passed < 1000) return report;
+
+  const later = (duration?: string) => duration && `${Math.floor((parseDuration(duration) + passed) / 1000)}s`;
+  const advance = (row: TeamProgress) => ({
+    ...row,
+    stuck: later(row.stuck),
+    clues: row.clues.map((cell) => ({ ...cell, open_for: later(cell.open_for) })),
+  });
+  return { ...report, progress: report.progress.map((row) => (row.clock.state === 'paused' ? row : advance(row))) };
+}

@@ -1,34 +1,81 @@
-import { useRef } from 'preact/compat';
+import { useEffect, useRef, useState } from 'preact/compat';
 import { divisionTitle } from '../../data/divisions';
+import type { Update } from '../../data/stream';
 import { live as t } from '../../i18n/console';
-import { aged, api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
+import { aged, api, body, NEVER, updates, useHunt, useNow, useQuery, type Live, type Schemas } from '../data';
 import { Select } from '../ui';
+import { advanced, withAttempt } from './cells';
 
 export type Progress = Schemas['Progress'];
 
-/** A report scans all teams, so reports of a hunt with more teams than this are read less often. */
+/** A report scans all teams, so a hunt with more teams than this is read at most once in LARGE_INTERVAL. */
 const LARGE_HUNT = 2000;
+const LARGE_INTERVAL = 10_000;
 
-/** Returns a report that is kept up to date. The previous one stays while that of a new query loads. */
+/** How often the durations of a report advance, in milliseconds. The pages show them in minutes. */
+const TICK = 10_000;
+
+type Attempt = Extract<Update, { type: 'progress' }>['data'];
+
+/**
+ * Returns a report that is kept up to date. The previous one stays while that of a new query loads. Most guesses are
+ * wrong, and change only a number that their event has. They cause a read only if the page shows their positions.
+ */
 export function useProgress(
   query: { division: string; limit: number; not_back?: boolean },
-  interval = 10_000,
+  positions = false,
 ): Live<Progress> {
   const { id: hunt } = useHunt();
-  const large = useRef(false);
-  async function read(consistency?: 'stale') {
+  const last = useRef<Progress | undefined>(undefined);
+  const isLarge = () => (last.current?.totals.teams ?? 0) > LARGE_HUNT;
+
+  // The wrong guesses that the report may lack. A read that begins after an event includes its guess.
+  const [attempts, setAttempts] = useState<Attempt[]>([]);
+  const received = useRef<Attempt[]>([]);
+  useEffect(
+    () =>
+      updates.subscribe((update) => {
+        if (update.type !== 'progress' || !update.data.clue || isLarge()) return;
+        const { team, clue } = update.data;
+        received.current = [...received.current.filter((a) => a.team !== team || a.clue !== clue), update.data];
+        setAttempts(received.current);
+      }),
+    [],
+  );
+
+  function readReport(consistency?: 'stale') {
     const params = { path: { hunt }, query: { ...query, division: query.division || undefined, consistency } };
-    const report = await aged(api.GET('/v1/hunts/{hunt}/progress', { params }));
-    large.current = report.data.totals.teams > LARGE_HUNT;
-    return report;
+    return aged(api.GET('/v1/hunts/{hunt}/progress', { params }));
   }
-  return useQuery(JSON.stringify([hunt, query, interval]), async () => (await read()).data, {
-    readStale: () => read('stale'),
-    on: ({ type }) => type === 'hunt' || (!large.current && (type === 'submission' || type === 'leaderboard')),
+  async function read() {
+    const included = new Set(received.current);
+    last.current = (await readReport()).data;
+    received.current = received.current.filter((attempt) => !included.has(attempt));
+    setAttempts(received.current);
+    return last.current;
+  }
+
+  function needsRead(update: Update): boolean {
+    if (update.type !== 'progress' || isLarge()) return update.type === 'hunt';
+    const firstPlay = last.current?.progress.some((row) => row.absent && row.team === update.data.team);
+    return !update.data.clue || positions || !!firstPlay;
+  }
+  function changesAt({ at, next_change }: Progress): number {
+    return next_change ? Math.max(Date.parse(next_change), Date.parse(at) + (isLarge() ? LARGE_INTERVAL : 0)) : NEVER;
+  }
+  const live = useQuery(JSON.stringify([hunt, query, positions]), read, {
+    readStale: () => readReport('stale'),
+    on: needsRead,
     spacing: 1500,
-    interval: large.current ? Math.max(interval, 10_000) : interval,
+    get interval() {
+      return isLarge() ? LARGE_INTERVAL : NEVER;
+    },
+    changesAt,
     keep: true,
   });
+
+  const now = useNow(TICK);
+  return { ...live, data: live.data && advanced(attempts.reduce(withAttempt, live.data), now) };
 }
 
 /** Returns when the time limit runs out, if that is the same for all teams. */
@@ -36,7 +83,7 @@ export function useSharedDeadline(): string | undefined {
   const { id, version, clock, divisions } = useHunt();
   const limited = !!clock?.limit || !!divisions?.some(({ limit }) => limit);
   const read = () => body(api.GET('/v1/hunts/{hunt}/screen', { params: { path: { hunt: id } } }));
-  return useQuery(`${id} ${version}`, async () => (limited ? read() : undefined)).data?.deadline;
+  return useQuery(`${id} ${version}`, async () => (limited ? read() : undefined), { interval: 60_000 }).data?.deadline;
 }
 
 export interface DivisionProps {
@@ -48,7 +95,12 @@ export interface DivisionProps {
 export function DivisionSelect({ division, setDivision }: DivisionProps) {
   const hunt = useHunt();
   const params = { path: { hunt: hunt.id }, query: { page_size: 1 } };
-  const { data } = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params })));
+  const read = () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params }));
+  const { data }: Live<Schemas['Leaderboard']> = useQuery(hunt.id, read, {
+    on: (update): boolean =>
+      update.type === 'leaderboard' && String(update.data?.divisions) !== String(data?.divisions),
+    interval: NEVER,
+  });
   if (!data?.divisions?.length) return null;
   const options = ['', ...data.divisions].map((value) => ({
     value,

@@ -10,7 +10,7 @@ const words = text.held;
 export function Held({ prize }: { prize: Schemas['Prize'] }) {
   const params = { path: { hunt: useHunt().id, prize: prize.id } };
   const read = () => body(api.GET('/v1/hunts/{hunt}/prizes/{prize}/held', { params }));
-  const { data } = useQuery('', read, { on: ['hunt', 'leaderboard'], spacing: 2000, interval: 5000 });
+  const { data } = useQuery('', read, { on: ['hunt', 'leaderboard'], spacing: 2000, interval: 5000, poll: true });
   const { busy, error, run } = useAction();
   if (!data?.teams) return null;
 

@@ -27,6 +27,7 @@ export default function PrizesPage() {
     on: ['hunt', 'leaderboard'],
     spacing: 2000,
     interval: 5000,
+    poll: true, // no event announces that a colleague has handed a prize over
     keep: true,
   });
   const [scanning, setScanning] = useState(false);

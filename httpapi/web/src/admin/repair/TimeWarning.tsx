@@ -20,7 +20,12 @@ interface Props {
 export function TimeWarning({ hunt, title, className }: Props) {
   const [confirming, setConfirming] = useState(false);
   const read = () => body(api.GET('/v1/hunts/{hunt}/time', { params: { path: { hunt } } }));
-  const { data } = useQuery(hunt, read, { on: ['hunt'], spacing: 2000 });
+  const { data } = useQuery(hunt, read, {
+    on: ['hunt'],
+    spacing: 2000,
+    interval: 60_000,
+    changesAt: (time) => (time.ahead ? Date.parse(time.now) + 15_000 : Infinity), // the clock may catch up
+  });
   if (!data?.ahead) return null;
   return (
     <div className={className} role="alert">

@@ -73,7 +73,7 @@ test('a save shows the new winner, and is applied after a confirmation that take
   await lowerPoints();
 
   expect(shown()).toContain('Owls would take first place. Foxes would lose first place.');
-  expect(rows(front())).toEqual(['Owls 2 1 10', 'Foxes 1 2 50 5']);
+  expect(rows(front())).toEqual(['Foxes 1 2 50 5', 'Owls 2 1 10']);
   expect(shown()).toContain('23 more teams change too.');
   await expectAccessible();
 
@@ -118,10 +118,10 @@ test('changed times, ranks in categories and solves are below their team', async
   expect(rows(front())).toEqual([
     'Owls 2 10',
     'Time 9:00, changes by less than a second',
-    'Bees 4 3 10',
-    'Rank in Veterans 2 1',
     'Foxes 3 Did not finish 10',
     'Time 10:03 – Solved 2 1',
+    'Bees 4 3 10',
+    'Rank in Veterans 2 1',
   ]);
   expect(shown()).not.toContain('First place');
 });

@@ -24,11 +24,11 @@ const MAX_NAMED = 8;
 /** The longest time that the server allows a request, in seconds. */
 const TIMEOUT = 60;
 
-/** No event announces late play or a phone's report, so they are polled. */
+/** No event announces a phone's report, which only hunts with offline play have. */
 export function useLatePlay(interval = 5000): Live<Report> {
-  const { id: hunt } = useHunt();
+  const { id: hunt, offline } = useHunt();
   const read = () => body(api.GET('/v1/hunts/{hunt}/late_play', { params: { path: { hunt } } }));
-  return useQuery(hunt, read, { on: ['hunt'], interval });
+  return useQuery(hunt, read, { on: ['hunt'], interval, poll: !!offline });
 }
 
 function decideLatePlay(hunt: string, team: string, decision: 'accept' | 'dismiss', actions: number[]) {

@@ -19,7 +19,7 @@ const types = Object.keys(t.types) as EventType[];
 export function Webhooks() {
   const { id: hunt } = useHunt();
   const read = () => body(api.GET('/v1/hunts/{hunt}/webhooks', { params: { path: { hunt } } }));
-  const { data, error } = useQuery(hunt, read, { interval: 5000 });
+  const { data, error } = useQuery(hunt, read, { interval: 5000, poll: true });
   const [adding, setAdding] = useState(false);
   const [secret, setSecret] = useState<string>();
   const [removing, setRemoving] = useState<Webhook>();

@@ -13,7 +13,7 @@ const words = teams.packs;
 const MAX_COUNTED = 2000;
 const MAX_NAMED = 8;
 /** No event announces a download. */
-export const PACK_POLL_MS = 5000;
+const PACK_POLL_MS = 5000;
 const POLL_MS_PER_100_TEAMS = 2000;
 
 const looks = {

@@ -27,7 +27,7 @@ export function TeamClues({ team, onAdjust }: Props) {
   const query = useQuery(
     team.id,
     () => body(api.GET('/v1/hunts/{hunt}/teams/{team}/clues', { params })),
-    followTeam(team.id),
+    { ...followTeam(team.id), poll: true }, // a clue can unlock or close by time
   );
   return (
     <Loaded query={query}>

@@ -29,7 +29,7 @@ import { AdjustDialog, type Preset } from './AdjustDialog';
 import { clueCount } from './divisions';
 import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
-import { clueTitle, followTeam, TeamChips } from './shared';
+import { clueTitle, followTeam, nextClockChange, TeamChips } from './shared';
 import { TeamClues } from './TeamClues';
 import { Timeline } from './Timeline';
 
@@ -39,7 +39,10 @@ export default function TeamPage() {
   const hunt = useHunt();
   const id = useRoute().rest[0]!;
   const params = { path: { hunt: hunt.id, team: id }, query: { rank: true } };
-  const query = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params })), followTeam(id));
+  const query = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params })), {
+    ...followTeam(id),
+    changesAt: (team) => nextClockChange(hunt, [team]),
+  });
   const [view, setView] = useState<'timeline' | 'clues'>('timeline');
   const [dialog, setDialog] = useState<'edit' | 'message' | Destructive | Preset>();
   const [rejudging, setRejudging] = useState(false);

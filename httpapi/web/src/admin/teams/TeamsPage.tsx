@@ -31,10 +31,10 @@ import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } fro
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
 import { OpenInvitation } from './OpenInvitation';
-import { PACK_POLL_MS, PackChip, PackSummary } from './Packs';
+import { PackChip, PackSummary } from './Packs';
 import { PasteDialog } from './PasteDialog';
 import { PlanDialog } from './PlanDialog';
-import { byDivisionAndName, openSheets, TeamChips } from './shared';
+import { byDivisionAndName, nextClockChange, openSheets, TeamChips } from './shared';
 import { ShiftDialog } from './ShiftStarts';
 import { MINUTE, timeOf } from './starts';
 
@@ -65,7 +65,13 @@ export default function TeamsPage() {
       tokens,
       ...(await body(api.GET('/v1/hunts/{hunt}/teams', { params: { path: { hunt: hunt.id }, query } }))),
     }),
-    { on: ['leaderboard'], spacing: 1000, keep: true, interval: hunt.offline && PACK_POLL_MS },
+    {
+      on: (update) =>
+        ['leaderboard', 'hunt'].includes(update.type) || (update.type === 'progress' && !update.data.clue),
+      changesAt: ({ teams }) => nextClockChange(hunt, teams),
+      spacing: 1000,
+      keep: true,
+    },
   );
   const none = page.data?.teams.length === 0 && !page.data.search && page.data.tokens.length === 0;
   const selfRegistered = hunt.registration === 'open' || hunt.registration === 'code';

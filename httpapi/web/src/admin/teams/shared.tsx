@@ -44,9 +44,19 @@ export function TeamChips({ team }: { team: Team }) {
 
 /** The options of a query about one team. Organizers get no event for a hint or a skip, so it also polls. */
 export function followTeam(id: string) {
-  const on = (update: Update) =>
-    update.type === 'submission' || update.type === 'inbox' ? update.data.team === id : update.type !== 'leaderboard';
-  return { on, interval: 4000 };
+  function on(update: Update): boolean {
+    if (update.type === 'progress' || update.type === 'inbox') return (update.data.team ?? id) === id;
+    return update.type === 'hunt' || update.type === 'notice';
+  }
+  return { on };
+}
+
+/** Returns when the clock of any team next changes its state without an event, in milliseconds. */
+export function nextClockChange(hunt: Hunt, teams: Team[]): number {
+  const next = ({ clock }: Team) =>
+    clock?.state === 'waiting' ? clock.starts_at : clock?.state === 'running' ? clock.deadline : undefined;
+  const times = hunt.state === 'open' ? teams.map(next) : [];
+  return Math.min(...times.filter((time) => time !== undefined).map(Date.parse));
 }
 
 const collator = new Intl.Collator(undefined, { numeric: true });

@@ -36,7 +36,7 @@ export function AccessDialog({
   onClose,
   children,
 }: Props) {
-  const tokens = useQuery(text.title, list);
+  const tokens = useQuery(text.title, list, { poll: true });
   const [name, setName] = useState('');
   const [invited, setInvited] = useState<Created>();
   const { busy, error, run } = useAction();
