@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -85,7 +86,7 @@ phones on the same private network can reach it.`,
 			ctx, interrupt := context.WithCancel(cmd.Context())
 			defer interrupt()
 
-			d := &demo{App: a, flags: f, began: time.Now(), ledger: newLedger(), interrupt: interrupt}
+			d := &demo{App: a, flags: f, began: time.Now(), ledger: load.NewLedger(), interrupt: interrupt}
 			defer d.close()
 			if err := d.start(ctx); err != nil {
 				if ctx.Err() == nil {
@@ -128,7 +129,7 @@ type demo struct {
 	*command.App
 	flags
 	began     time.Time
-	ledger    *ledger
+	ledger    *load.Ledger
 	interrupt func() // has the effect of Ctrl-C
 
 	site       *demoSite

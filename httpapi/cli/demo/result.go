@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/organizer"
 	"cairn/httpapi/cli/internal/term"
@@ -29,7 +30,7 @@ const (
 // result is the output of "-o json".
 type result struct {
 	Steps []stepResult `json:"steps"`
-	audit
+	load.Audit
 }
 
 // stepResult is one row of the final table. Its figures cover the guesses of the background hunts during the step.
@@ -63,7 +64,7 @@ func (d *demo) finish(ctx context.Context, r result) (err error) {
 	defer cancel()
 
 	d.announce("audit", "Every acknowledged guess is read back from the cluster.")
-	if r.audit, err = d.ledger.audit(ctx, d.admin); err != nil {
+	if r.Audit, err = d.ledger.Audit(ctx, d.admin); err != nil {
 		return fmt.Errorf("the audit is incomplete: %w", err)
 	}
 	if d.WantsJSON() {
@@ -72,8 +73,8 @@ func (d *demo) finish(ctx context.Context, r result) (err error) {
 		err = d.printResult(ctx, r)
 	}
 
-	if !r.passed() {
-		reasons := append([]string{r.summary()}, r.Violations...)
+	if !r.Passed() {
+		reasons := append([]string{summarize(r.Audit)}, r.Violations...)
 		reasons = append(reasons, "If you have reset, deleted or rejudged a team in the console, that is the cause.")
 		return fsm.Errorf(fsm.Internal, "the audit has failed:\n  %s", strings.Join(reasons, "\n  "))
 	}
@@ -98,7 +99,7 @@ func (d *demo) printResult(ctx context.Context, r result) error {
 	return d.Print(r, func(p *term.Page) {
 		p.Printf("\n")
 		p.Table(table)
-		p.Printf("\n%s.\n", r.summary())
+		p.Printf("\n%s.\n", summarize(r.Audit))
 	})
 }
 
@@ -119,7 +120,7 @@ func stepTable(steps []stepResult) *term.Table {
 	return table.WithoutEmpty("FAILED")
 }
 
-func (a audit) summary() string {
+func summarize(a load.Audit) string {
 	return fmt.Sprintf("Of %s acknowledged guesses, %s were lost and %s were counted twice",
 		term.Thousands(a.Acknowledged), term.Thousands(a.Lost), term.Thousands(a.Doubled))
 }

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"
@@ -115,7 +116,7 @@ func (s *sample) registerTeams(ctx context.Context, c *client.Client) error {
 }
 
 // play lets the simulated teams and a judge play in the background, until ctx is done or stop is called.
-func (s *sample) play(ctx context.Context, admin *client.Client, l *ledger) (stop func()) {
+func (s *sample) play(ctx context.Context, admin *client.Client, l *load.Ledger) (stop func()) {
 	cfg := play.Config{
 		Hunt:  s.doc,
 		Teams: s.teams,
@@ -124,9 +125,9 @@ func (s *sample) play(ctx context.Context, admin *client.Client, l *ledger) (sto
 		Seed:  s.flags.seed,
 		For:   time.Duration(solveWithin * float64(cmp.Or(s.flags.duration, usualDuration))),
 		Submitted: func(team fsm.TeamID, guess *rest.Submission) {
-			l.acknowledge(teamID{s.doc.ID, team}, guess.Key, guess.Verdict)
+			l.Acknowledge(s.doc.ID, team, guess.Key, guess.Verdict)
 		},
-		Violation: l.recordViolation,
+		Violation: l.RecordViolation,
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -140,7 +141,7 @@ func (s *sample) play(ctx context.Context, admin *client.Client, l *ledger) (sto
 }
 
 // showProgress shows the number of guesses and the leading teams until ctx is done.
-func (s *sample) showProgress(ctx context.Context, status *term.StatusLine, c *client.Client, l *ledger) {
+func (s *sample) showProgress(ctx context.Context, status *term.StatusLine, c *client.Client, l *load.Ledger) {
 	defer status.Clear()
 	for delay.Sleep(ctx, progressEvery) {
 		board, err := client.Call(ctx, c, rest.GetLeaderboard, rest.LeaderboardParams{Hunt: s.doc.ID, PageSize: 3}, nil)
@@ -152,7 +153,7 @@ func (s *sample) showProgress(ctx context.Context, status *term.StatusLine, c *c
 		for _, row := range board.Leaderboard {
 			top = append(top, term.Printable(row.Name)+" "+term.Thousands(row.Score))
 		}
-		line := fmt.Sprintf("%s guesses so far; at the top are %s", term.Thousands(l.count()), strings.Join(top, ", "))
+		line := fmt.Sprintf("%s guesses so far; at the top are %s", term.Thousands(l.Count()), strings.Join(top, ", "))
 		status.Update(func(int) string { return line })
 	}
 }

@@ -144,7 +144,7 @@ func (s *story) plan(hunts []backgroundHunt) load.Plan {
 		Run:      fmt.Sprint("run", s.runs.Add(1)),
 		RetryFor: retryFor,
 		OnAccept: func(hunt fsm.HuntID, team fsm.TeamID, key string) {
-			s.ledger.acknowledge(teamID{hunt, team}, key, "incorrect")
+			s.ledger.Acknowledge(hunt, team, key, "incorrect")
 		},
 	}
 	for _, h := range hunts {

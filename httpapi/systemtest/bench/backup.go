@@ -126,7 +126,7 @@ func (s *backupBench) startNode(ctx context.Context, of build) (*backupNode, err
 	err = errors.Join(os.Mkdir(n.destination, 0o700),
 		os.WriteFile(n.config, fmt.Appendln(nil, "unload-after:", unloadAfter), 0o600))
 	if err == nil {
-		n.testbed, err = s.optionsOf(of).start(ctx, 1, nil, "--config", n.config)
+		n.testbed, err = s.optionsOf(of).start(ctx, 1, "--config", n.config)
 	}
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))

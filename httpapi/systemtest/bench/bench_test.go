@@ -3,7 +3,6 @@
 package main
 
 import (
-	"fmt"
 	"math"
 	"testing"
 	"time"
@@ -27,24 +26,5 @@ func TestPercentile(t *testing.T) {
 	}
 	if got := latenciesOf(r, 3).percentile(98.5); got != 1000 {
 		t.Errorf("with 3 of 103 requests lost, p98.5 = %v ms, want the length of the measurement", got)
-	}
-}
-
-func TestSplitCPUs(t *testing.T) {
-	for _, tt := range []struct {
-		all   []int
-		cores int
-		want  string
-	}{
-		{[]int{2, 3, 5, 7}, halfOfCPUs, "[2 3] [5 7] <nil>"},
-		{[]int{2, 3, 5, 7}, 3, "[2 3 5] [7] <nil>"},
-		{[]int{2, 3}, 0, "[] [] <nil>"},
-		{[]int{2}, halfOfCPUs, "[] [] <nil>"},
-		{nil, halfOfCPUs, "[] [] <nil>"},
-		{[]int{2, 3}, 2, "[] [] --cores must be 0 to 1 on this machine"},
-	} {
-		if got := fmt.Sprint(splitCPUs(tt.all, tt.cores)); got != tt.want {
-			t.Errorf("splitCPUs(%v, %d) = %s, want %s", tt.all, tt.cores, got, tt.want)
-		}
 	}
 }

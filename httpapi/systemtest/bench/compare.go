@@ -23,6 +23,9 @@ const (
 	currentBuild
 )
 
+// memoryBaseline is version 1.1.0. Version 1.2.0 took less memory and paid for that with speed, which comes first.
+const memoryBaseline = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
+
 // crowdFigures are the rows of the crowd benchmark that are compared.
 var crowdFigures = []figure{
 	{subject: "arrival", name: "cpu_ms/phone", tolerance: speedTolerance},
@@ -30,10 +33,9 @@ var crowdFigures = []figure{
 	{subject: "start", name: "kB/phone", tolerance: sizeTolerance},
 	{subject: "start", name: "clues_p99_ms", tolerance: latencyTolerance},
 	{subject: "steady", name: "cpu_ms/phone-minute", tolerance: speedTolerance},
-	// The number of guesses and of solves in a measurement is random, so these bytes vary as CPU time does.
-	{subject: "steady", name: "kB/phone-minute", tolerance: speedTolerance},
-	{subject: "steady", name: "memory_kB/phone", tolerance: sizeTolerance},
-	{subject: "steady", name: "resident_MB", tolerance: sizeTolerance},
+	{subject: "steady", name: "kB/phone-minute", tolerance: trafficTolerance},
+	{subject: "steady", name: "memory_kB/phone", tolerance: sizeTolerance, memory: true},
+	{subject: "steady", name: "resident_MB", tolerance: sizeTolerance, memory: true},
 	{subject: "steady", name: "verdict_p99_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "all_back_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "others_verdict_p99_ms", tolerance: latencyTolerance},
@@ -45,9 +47,6 @@ type compareBench struct {
 	rounds   int
 	profiles string
 	crowd    crowdBench // the settings of each run of the crowd
-
-	both    []build
-	results *comparison
 }
 
 func compareCommand(o *options) *cobra.Command {
@@ -63,10 +62,14 @@ The columns are the median of each build, and the median, the lowest and the hig
 this build to the baseline. CPU and memory are those of all nodes. Resident memory is read at the end of a
 measurement, and counts the pages that the nodes share once. A dash means that a result never arrived.
 
-A figure is better or worse if, in each of at least %d rounds, the builds differ in that direction by more than
-a factor of %g for sizes, %g for throughput, CPU and the traffic of play, or %g for latencies. The command fails
-if a figure is worse, or if this build lacks it in any round.`,
-		minRounds, sizeTolerance, speedTolerance, latencyTolerance), p.run)
+A figure is better or worse if the builds differ in that direction in each of at least %d rounds: by a factor of
+over %g in the median for throughput and CPU time, or in each round by over %g for sizes, %g for the traffic of
+play, or %g for latencies.
+
+What is worse is measured again, and gets a second row: memory against version 1.1.0, and the rest against the
+baseline. The command fails if a figure is worse again, or if this build lacks a figure in any round.`,
+		minRounds, speedTolerance.median, sizeTolerance.eachRound, trafficTolerance.eachRound,
+		latencyTolerance.eachRound), p.run)
 
 	f := cmd.Flags()
 	f.StringVar(&p.baseline, "baseline", clustertest.BaselineCommit, "compare with this `COMMIT`, or with this binary")
@@ -81,14 +84,16 @@ if a figure is worse, or if this build lacks it in any round.`,
 	return cmd
 }
 
+// compareParts are the values of --only. Each measures one round.
+var compareParts = map[string]func(*compareBench, context.Context, round) error{
+	"submissions": (*compareBench).compareSubmissions,
+	"sockets":     (*compareBench).compareSockets,
+	"crowd":       (*compareBench).compareCrowds,
+}
+
 func (p *compareBench) run(ctx context.Context) (*table, error) {
-	parts := map[string]func(context.Context, round) error{
-		"submissions": p.compareSubmissions,
-		"sockets":     p.compareSockets,
-		"crowd":       p.compareCrowds,
-	}
 	switch {
-	case len(p.only) == 0 || slices.ContainsFunc(p.only, func(name string) bool { return parts[name] == nil }):
+	case len(p.only) == 0 || slices.ContainsFunc(p.only, func(name string) bool { return compareParts[name] == nil }):
 		return nil, errors.New("--only must name some of submissions, sockets and crowd")
 	case p.rounds < 1 || p.duration <= 0 || p.crowd.steady <= 0:
 		return nil, errors.New("--rounds, --for and --steady must be positive")
@@ -99,20 +104,44 @@ func (p *compareBench) run(ctx context.Context) (*table, error) {
 		return nil, err
 	}
 
-	var err error
-	if p.both, err = p.prepare(ctx); err != nil {
+	both, err := p.prepare(ctx)
+	if err != nil {
 		return nil, err
 	}
 	debug.SetGCPercent(crowdGCPercent) // the crowd would set it in the middle of the first round
 
-	p.results = newComparison()
-	err = p.runRounds(ctx, parts)
-	t, regressions := p.results.report()
-	return t, errors.Join(err, regressions)
+	first := newComparison(both[baselineBuild], both[currentBuild])
+	errFirst := p.runRounds(ctx, first, p.only, p.profiles)
+	t, err := confirm(first, func(losses []figure) (*comparison, error) {
+		if errFirst != nil {
+			return nil, errors.New("the losses were not measured again")
+		}
+		return p.repeat(ctx, both, losses)
+	})
+	return t, errors.Join(errFirst, err)
 }
 
-// round is one measurement of each figure for both builds.
+// repeat measures the parts again that have the given figures. Memory is measured against memoryBaseline.
+func (p *compareBench) repeat(ctx context.Context, both []build, losses []figure) (_ *comparison, err error) {
+	baseline := both[baselineBuild]
+	if losses[0].memory {
+		if baseline, err = buildCommit(ctx, memoryBaseline); err != nil {
+			return nil, fmt.Errorf("build version 1.1.0, which needs the root of a full clone: %w", err)
+		}
+	}
+	parts := slices.DeleteFunc(slices.Clone(p.only), func(part string) bool {
+		return !slices.ContainsFunc(losses, func(f figure) bool { return f.part == part })
+	})
+
+	progress("==> %d figures are worse. Measuring them again, against %s.", len(losses), baseline.name)
+	second := newComparison(baseline, both[currentBuild])
+	return second, p.runRounds(ctx, second, parts, "")
+}
+
+// round is one measurement of a part for both builds.
 type round struct {
+	*comparison
+	part     string
 	order    []int  // of the builds
 	profiles string // empty for none
 }
@@ -125,17 +154,18 @@ func (r round) profileDir(build int, subject string) string {
 	return filepath.Join(r.profiles, []string{baselineBuild: "baseline", currentBuild: "current"}[build], subject)
 }
 
-func (p *compareBench) runRounds(ctx context.Context, parts map[string]func(context.Context, round) error) error {
+// runRounds measures parts, and takes the profiles of the last round.
+func (p *compareBench) runRounds(ctx context.Context, c *comparison, parts []string, profiles string) error {
 	began := time.Now()
-	r := round{order: []int{baselineBuild, currentBuild}}
+	r := round{comparison: c, order: []int{baselineBuild, currentBuild}}
 	for n := 1; n <= p.rounds; n++ {
 		if n == p.rounds {
-			r.profiles = p.profiles
+			r.profiles = profiles
 		}
-		for _, name := range p.only {
-			progress("==> Round %d of %d, after %v: %s", n, p.rounds, time.Since(began).Round(time.Second), name)
-			if err := parts[name](ctx, r); err != nil {
-				return fmt.Errorf("round %d, %s: %w", n, name, err)
+		for _, r.part = range parts {
+			progress("==> Round %d of %d, after %v: %s", n, p.rounds, time.Since(began).Round(time.Second), r.part)
+			if err := compareParts[r.part](p, ctx, r); err != nil {
+				return fmt.Errorf("round %d, %s: %w", n, r.part, err)
 			}
 		}
 		slices.Reverse(r.order)
@@ -143,10 +173,11 @@ func (p *compareBench) runRounds(ctx context.Context, parts map[string]func(cont
 	return nil
 }
 
-// record adds the values of a figure in one round, by build.
-func (p *compareBench) record(f figure, values [2]float64) {
+// record adds the values of a figure in this round, by build.
+func (r round) record(f figure, values [2]float64) {
+	f.part = r.part
 	before, after := values[baselineBuild], values[currentBuild]
-	p.results.add(f, pair{before, after})
+	r.add(f, pair{before, after})
 	progress("%s %s: %s for the baseline, %s for this build", f.subject, f.name, formatCell(before), formatCell(after))
 }
 
@@ -168,9 +199,9 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 	var beds [2]*testbed
 	var workloads [2]load.Config
 	var starting errgroup.Group
-	for i, of := range p.both {
+	for i, of := range r.builds {
 		starting.Go(func() (err error) {
-			if beds[i], err = p.optionsOf(of).start(ctx, replicas, nil, "--debug", "127.0.0.1:0"); err == nil {
+			if beds[i], err = p.optionsOf(of).start(ctx, replicas, "--debug", "127.0.0.1:0"); err == nil {
 				workloads[i], err = beds[i].workload(ctx, 1, teams, p.duration)
 			}
 			return err
@@ -195,15 +226,15 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 				err = checkLoop(result)
 			}
 			if err != nil {
-				return fmt.Errorf("%s of %s: %w", loop.name, p.both[i].name, err)
+				return fmt.Errorf("%s of %s: %w", loop.name, r.builds[i].name, err)
 			}
 			rates[i] = result.PerSecond()
 			cpus[i] = result.CPUPerThousand().Seconds() * 1e3
 			resident[i] = beds[i].residentMB()
 		}
-		p.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
-		p.record(figure{subject: loop.name, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
-		p.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance}, resident)
+		r.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
+		r.record(figure{subject: loop.name, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
+		r.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance, memory: true}, resident)
 	}
 	return nil
 }
@@ -225,21 +256,21 @@ func checkLoop(r *load.Result) error {
 func (p *compareBench) compareCrowds(ctx context.Context, r round) error {
 	var results [2]*table
 	for _, i := range r.order {
-		progress("The crowd of %s:", p.both[i].name)
+		progress("The crowd of %s:", r.builds[i].name)
 		bench := p.crowd
-		bench.options = p.optionsOf(p.both[i])
+		bench.options = p.optionsOf(r.builds[i])
 		bench.idle = false
 		bench.profiles = r.profileDir(i, "steady")
 
 		var err error
 		if results[i], err = bench.run(ctx); err != nil {
-			return fmt.Errorf("%s: %w", p.both[i].name, err)
+			return fmt.Errorf("%s: %w", r.builds[i].name, err)
 		}
 	}
 
 	for _, f := range crowdFigures {
 		if f.subject != "kill" || p.crowd.outage > 0 {
-			p.record(f, [2]float64{crowdValue(results[0], f), crowdValue(results[1], f)})
+			r.record(f, [2]float64{crowdValue(results[0], f), crowdValue(results[1], f)})
 		}
 	}
 	return nil

@@ -116,7 +116,7 @@ func (p *crowdBench) run(ctx context.Context) (*table, error) {
 	}
 
 	var err error
-	if p.bed, err = p.start(ctx, p.nodes, nil, flags...); err != nil {
+	if p.bed, err = p.start(ctx, p.nodes, flags...); err != nil {
 		return nil, err
 	}
 	defer p.bed.discard()

@@ -70,7 +70,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 
 // latency adds the rows of a slow and a crashed node.
 func (p *failure) latency(ctx context.Context, t *table) error {
-	b, err := p.start(ctx, p.nodes, nil)
+	b, err := p.start(ctx, p.nodes)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (p *failure) latency(ctx context.Context, t *table) error {
 
 // outages adds the rows of a frozen node and of a restart of all nodes.
 func (p *failure) outages(ctx context.Context, t *table) error {
-	b, err := p.start(ctx, p.nodes, nil, "--spread-hunts")
+	b, err := p.start(ctx, p.nodes, "--spread-hunts")
 	if err != nil {
 		return err
 	}

@@ -7,14 +7,25 @@ import (
 	"slices"
 )
 
-// A figure has changed if, in each of at least minRounds rounds, one build is worse than the other by more than
-// the figure's tolerance. Noise rarely does that, because it favors either build, and the builds swap their order.
-const (
-	minRounds = 3
+// minRounds is the number of rounds from which a figure is rated.
+const minRounds = 3
 
-	sizeTolerance    = 1.1 // bytes and memory hardly depend on the speed of the machine
-	speedTolerance   = 1.2 // throughput and CPU time drift by about this much on a shared machine
-	latencyTolerance = 2.0 // a few of the slowest events decide a p99 or a maximum
+// tolerance says by which factors two builds may differ in a figure. The figure has changed if they differ by more, in
+// the same direction. Noise rarely does that, because it favors either build, and the builds swap their order.
+type tolerance struct {
+	eachRound float64
+	median    float64
+}
+
+var (
+	// A small loss of throughput or CPU time counts if it is steady, because small losses add up over releases.
+	speedTolerance = tolerance{eachRound: 1, median: 1.05}
+	// Bytes and memory hardly depend on the speed of the machine.
+	sizeTolerance = tolerance{eachRound: 1.1, median: 1.1}
+	// The number of guesses and of solves in a measurement is random, and so are their bytes.
+	trafficTolerance = tolerance{eachRound: 1.2, median: 1.2}
+	// A few of the slowest events decide a p99 or a maximum.
+	latencyTolerance = tolerance{eachRound: 2, median: 2}
 )
 
 // The values of the column "change".
@@ -27,10 +38,12 @@ const (
 
 // figure is a quantity that both builds are measured for.
 type figure struct {
+	part           string // of the benchmark, as in --only
 	subject        string // a closed loop, or a phase of the crowd
 	name           string // with its unit
-	tolerance      float64
+	tolerance      tolerance
 	higherIsBetter bool
+	memory         bool // it is held to the figure of memoryBaseline
 }
 
 // pair has the values of a figure in one round. A result that never arrived is not finite.
@@ -66,8 +79,8 @@ func (f figure) summarize(rounds []pair) summary {
 		s.ratio, s.lowest, s.highest = median(ratios), slices.Min(ratios), slices.Max(ratios)
 	}
 
-	rose := s.lowest > f.tolerance
-	fell := s.highest < 1/f.tolerance
+	rose := s.lowest > f.tolerance.eachRound && s.ratio > f.tolerance.median
+	fell := s.highest < 1/f.tolerance.eachRound && s.ratio < 1/f.tolerance.median
 	changed := (rose || fell) && len(ratios) >= minRounds
 	switch {
 	case missing:
@@ -96,13 +109,16 @@ func median(values []float64) float64 {
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
-// comparison collects the values of both builds.
+// comparison collects the values of two builds.
 type comparison struct {
+	builds  []build  // indexed by baselineBuild and currentBuild
 	figures []figure // in the order of their first round
 	rounds  map[figure][]pair
 }
 
-func newComparison() *comparison { return &comparison{rounds: map[figure][]pair{}} }
+func newComparison(baseline, current build) *comparison {
+	return &comparison{builds: []build{baseline, current}, rounds: map[figure][]pair{}}
+}
 
 // add records a round of a figure.
 func (c *comparison) add(f figure, p pair) {
@@ -112,23 +128,57 @@ func (c *comparison) add(f figure, p pair) {
 	c.rounds[f] = append(c.rounds[f], p)
 }
 
-// report returns a row for each figure. The error names those that are worse or missing.
-func (c *comparison) report() (*table, error) {
-	t := newTable("subject", "figure", "baseline", "this_build", "ratio", "lowest", "highest", "better_if", "change")
-	var errs []error
-	for _, f := range c.figures {
+// rated returns those of the figures that have the given change.
+func (c *comparison) rated(change string, figures []figure) []figure {
+	return slices.DeleteFunc(slices.Clone(figures), func(f figure) bool {
+		return c.rounds[f] == nil || f.summarize(c.rounds[f]).change != change
+	})
+}
+
+// addRows adds a row for each of the figures that was measured. The error names those that are missing.
+func (c *comparison) addRows(t *table, figures []figure) error {
+	for _, f := range figures {
+		if c.rounds[f] == nil {
+			continue
+		}
 		betterIf := "lower"
 		if f.higherIsBetter {
 			betterIf = "higher"
 		}
 		s := f.summarize(c.rounds[f])
-		t.add(f.subject, f.name, s.baseline, s.current, s.ratio, s.lowest, s.highest, betterIf, s.change)
+		t.add(f.subject, f.name, c.builds[baselineBuild].name, s.baseline, s.current, s.ratio, s.lowest, s.highest,
+			betterIf, s.change)
+	}
 
-		switch s.change {
-		case changeWorse:
-			errs = append(errs, fmt.Errorf("%s: %s is worse than the baseline in every round", f.subject, f.name))
-		case changeMissing:
-			errs = append(errs, fmt.Errorf("%s: this build has no %s in some round", f.subject, f.name))
+	var errs []error
+	for _, f := range c.rated(changeMissing, figures) {
+		errs = append(errs, fmt.Errorf("%s: this build has no %s in some round", f.subject, f.name))
+	}
+	return errors.Join(errs...)
+}
+
+// confirm returns the table of a first comparison, and an error for each of its losses that a second one confirms.
+// The function repeat measures some figures again, which are all of memory or all of something else.
+func confirm(first *comparison, repeat func(figures []figure) (*comparison, error)) (*table, error) {
+	t := newTable("subject", "figure", "against", "baseline", "this_build", "ratio", "lowest", "highest", "better_if",
+		"change")
+	errs := []error{first.addRows(t, first.figures)}
+
+	for _, memory := range []bool{false, true} {
+		losses := first.rated(changeWorse, first.figures)
+		losses = slices.DeleteFunc(losses, func(f figure) bool { return f.memory != memory })
+		if len(losses) == 0 {
+			continue
+		}
+
+		second, err := repeat(losses)
+		if err != nil {
+			return t, errors.Join(append(errs, err)...)
+		}
+		errs = append(errs, second.addRows(t, losses))
+		for _, f := range second.rated(changeWorse, losses) {
+			errs = append(errs, fmt.Errorf("%s: %s is worse in every round, and again in every round against %s",
+				f.subject, f.name, second.builds[baselineBuild].name))
 		}
 	}
 	return t, errors.Join(errs...)

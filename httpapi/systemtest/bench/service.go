@@ -154,7 +154,7 @@ func (s *serviceBench) run(ctx context.Context) (*table, error) {
 // newHistory starts a cluster, plays hunts on it, and waits until they have left memory.
 func (s *serviceBench) newHistory(ctx context.Context, of build, size int) (*history, error) {
 	flags := []string{"--debug", "127.0.0.1:0", "--unload-after", unloadAfter.String()}
-	b, err := s.optionsOf(of).start(ctx, s.nodes, nil, flags...)
+	b, err := s.optionsOf(of).start(ctx, s.nodes, flags...)
 	if err != nil {
 		return nil, err
 	}
@@ -317,9 +317,9 @@ func (s *serviceBench) measureIdle(ctx context.Context, all []*history) error {
 		if err := all[i].awaitUnloaded(ctx); err != nil {
 			return err
 		}
-		idle, err := all[i].usage(ctx, s.idleFor)
+		idle, err := all[i].cores(ctx, s.idleFor)
 		if err == nil {
-			all[i].report("idle_cpu_ms/s", idle.cores.mean()*1000)
+			all[i].report("idle_cpu_ms/s", mean(idle)*1000)
 		}
 		return err
 	})

@@ -25,7 +25,7 @@ import (
 const (
 	// defaultTeams is the number of teams of a workload, over all of its hunts.
 	defaultTeams = 4096
-	// capacityClients is the concurrency of the closed loop that defines a cluster's capacity.
+	// capacityClients is the concurrency of a closed loop that saturates three nodes.
 	capacityClients = 512
 	// maxWarmup is the longest default warm-up. It is at most a fifth of the measurement.
 	maxWarmup = 2 * time.Second
@@ -43,8 +43,8 @@ type testbed struct {
 	ids    int
 }
 
-// start starts a cluster on the given CPUs, or on all if cpus is nil, and waits until it has settled.
-func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...string) (*testbed, error) {
+// start starts a cluster, and waits until it has settled.
+func (o *options) start(ctx context.Context, nodes int, extra ...string) (*testbed, error) {
 	progress("Starting %d nodes ...", nodes)
 	binary, err := filepath.Abs(o.cairn)
 	if err != nil {
@@ -55,7 +55,7 @@ func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...str
 		flags = append(flags, "--partitions", strconv.Itoa(o.partitions))
 	}
 	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{
-		Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...), HTTP: o.http,
+		Binary: binary, Nodes: nodes, Flags: append(flags, extra...), HTTP: o.http,
 	})
 	if err != nil {
 		return nil, err
@@ -143,23 +143,6 @@ func (b *testbed) runBatches(ctx context.Context, conf load.Config) (*load.Resul
 	conf.Streams = batchStreams * b.Nodes()
 	conf.Run = b.newID()
 	return load.Batch(ctx, conf)
-}
-
-// capacity returns the submissions per second that capacityClients achieve in a closed loop.
-func (b *testbed) capacity(ctx context.Context, conf load.Config, d time.Duration) (float64, error) {
-	conf.Rate = 0
-	conf.Concurrency = capacityClients
-	conf.Warmup = min(maxWarmup, d/5)
-	conf.For = d
-	r, err := b.run(ctx, conf)
-	if err != nil {
-		return 0, err
-	}
-	if r.Ops == 0 {
-		return 0, fmt.Errorf("no submission was accepted in %v", d)
-	}
-	progress("Capacity: %.0f submissions per second.", r.PerSecond())
-	return r.PerSecond(), nil
 }
 
 // direct returns conf with each submission sent to its partition's current leader.

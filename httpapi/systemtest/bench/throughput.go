@@ -46,7 +46,7 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 		return nil, errors.New("--concurrency must be between 1 and --teams")
 	}
 
-	b, err := p.start(ctx, p.nodes, nil)
+	b, err := p.start(ctx, p.nodes)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -19,89 +18,39 @@ import (
 	"cairn/httpapi/cli/demo/load"
 )
 
-// perNode has one value for each node.
-type perNode []float64
-
-func (v perNode) sum() (sum float64) {
-	for _, x := range v {
-		sum += x
+// cores returns the cores that each node uses during the next d.
+func (b *testbed) cores(ctx context.Context, d time.Duration) ([]float64, error) {
+	used := make([]float64, b.Nodes())
+	addCPU := func(sign float64) error {
+		for i := range used {
+			cpu, err := threadCPU(b.PID(i))
+			if err != nil {
+				return err
+			}
+			used[i] += sign * cpu.Seconds()
+		}
+		return nil
 	}
-	return sum
-}
 
-func (v perNode) mean() float64 { return v.sum() / float64(len(v)) }
-
-// largest returns the index of the node with the largest value.
-func (v perNode) largest() int { return slices.Index(v, slices.Max(v)) }
-
-func (v perNode) minus(other perNode) perNode {
-	out := slices.Clone(v)
-	for i := range out {
-		out[i] -= other[i]
-	}
-	return out
-}
-
-// usage is what a cluster and this process used during a measurement.
-type usage struct {
-	messages      perNode // sent to other nodes, per second
-	cores         perNode
-	leads         perNode // partitions, at the end
-	leaderChanges perNode // leaderships gained or lost
-	generator     float64 // cores
-}
-
-// usage measures the cluster for d.
-func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
-	u := usage{
-		messages:      make(perNode, b.Nodes()),
-		cores:         make(perNode, b.Nodes()),
-		leads:         make(perNode, b.Nodes()),
-		leaderChanges: make(perNode, b.Nodes()),
-	}
 	began := time.Now()
-	generatorBefore, err := load.CPU([]int{os.Getpid()})
-	if err != nil {
-		return u, err
+	if err := addCPU(-1); err != nil {
+		return nil, err
 	}
+	delay.Sleep(ctx, d)
+	err := addCPU(1)
 
-	nodes, ctx := errgroup.WithContext(ctx)
-	for i, url := range b.URLs() {
-		nodes.Go(func() error {
-			// Simultaneous scrapes would delay the requests that are being measured.
-			const stagger = 10 * time.Millisecond
-			delay.Sleep(ctx, time.Duration(i)*stagger) // if interrupted, the scrape fails
-			before := map[string]float64{}
-			after := map[string]float64{}
-			if err := scrapeNode(ctx, url, before); err != nil {
-				return err
-			}
-			start := time.Now()
-
-			// The CPU time is read between the scrapes, so that it excludes them.
-			cpuBefore, errBefore := threadCPU(b.PID(i))
-			delay.Sleep(ctx, d)
-			cpuAfter, errAfter := threadCPU(b.PID(i))
-			elapsed := time.Since(start).Seconds()
-			if err := scrapeNode(ctx, url, after); err != nil {
-				return err
-			}
-
-			increase := func(name string) float64 { return after[name] - before[name] }
-			u.messages[i] = increase("cairn_peer_messages_total") / elapsed
-			u.leaderChanges[i] = increase("cairn_raft_leader_changes_total")
-			u.cores[i] = (cpuAfter - cpuBefore).Seconds() / elapsed
-			u.leads[i] = after["cairn_partition_leader"]
-			return errors.Join(errBefore, errAfter)
-		})
+	elapsed := time.Since(began).Seconds()
+	for i := range used {
+		used[i] /= elapsed
 	}
-	if err := nodes.Wait(); err != nil {
-		return u, err
-	}
+	return used, errors.Join(err, ctx.Err())
+}
 
-	generator, err := load.CPU([]int{os.Getpid()})
-	u.generator = (generator - generatorBefore).Seconds() / time.Since(began).Seconds()
-	return u, err
+func mean(values []float64) (sum float64) {
+	for _, v := range values {
+		sum += v
+	}
+	return sum / float64(len(values))
 }
 
 // threadCPU returns the CPU time of a process's current threads. load.CPU counts ticks of 10 ms, which is as much as an

@@ -37,6 +37,9 @@ type conn struct {
 	used  time.Time // when the last request was sent, or c was opened
 	asked bool      // a request was sent
 
+	cookie    string // the value of rest.NodeCookie to send, if any
+	setCookie []byte // that header of the last response
+
 	req, body, response []byte // reused buffers
 }
 
@@ -44,6 +47,7 @@ var errChunked = errors.New("the response has no Content-Length")
 
 // do sends a request and returns the status and the body, which is valid until the next call.
 func (c *conn) do(req []byte) (status int, body []byte, err error) {
+	c.setCookie = c.setCookie[:0]
 	now := time.Now()
 	if age := now.Sub(c.used); age > idleTimeout || (!c.asked && age > unusedTimeout) {
 		c.close()
@@ -121,6 +125,8 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 			if length, err = strconv.Atoi(string(value)); err != nil {
 				return 0, nil, fmt.Errorf("Content-Length: %w", err)
 			}
+		case bytes.EqualFold(name, []byte("Set-Cookie")):
+			c.setCookie = append(c.setCookie[:0], value...)
 		case bytes.EqualFold(name, []byte("Connection")):
 			closing = bytes.EqualFold(value, []byte("close"))
 		}

@@ -32,8 +32,10 @@ type Plan struct {
 	Addrs  []string                                // base URLs; clients are spread over them, and switch after an error
 	Leader func(fsm.HuntID, fsm.TeamID) string     // base URL for a team's requests; nil means any node
 	Dial   func(hostPort string) (net.Conn, error) // nil means TCP
-	Hunts  []Hunt
-	Clue   fsm.ClueID // the clue to answer incorrectly, in every hunt
+	// Balancer, if set, sends a team's requests to the node that its responses name. Clients then keep one connection.
+	Balancer *Balancer
+	Hunts    []Hunt
+	Clue     fsm.ClueID // the clue to answer incorrectly, in every hunt
 	// Clients limits the requests in flight, and the Clients of every phase. In an open loop each
 	// client has its own schedule, and sends late if it is still waiting for a response.
 	Clients int

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // key makes a submission unique by run, client and request number. The numbers are separated by
@@ -63,9 +64,9 @@ func (rejection) Error() string { return "rejected" }
 
 // parseRejection reads retry_after_ms from a response body.
 func parseRejection(response []byte) error {
-	_, rest, _ := bytes.Cut(response, []byte(`"retry_after_ms":`))
-	end := bytes.IndexFunc(rest, func(r rune) bool { return r < '0' || r > '9' })
-	ms, _ := strconv.Atoi(string(rest[:max(end, 0)])) // zero if there is none
+	_, after, _ := bytes.Cut(response, []byte(`"retry_after_ms":`))
+	end := bytes.IndexFunc(after, func(r rune) bool { return r < '0' || r > '9' })
+	ms, _ := strconv.Atoi(string(after[:max(end, 0)])) // zero if there is none
 	return rejection(time.Duration(ms) * time.Millisecond)
 }
 
@@ -110,6 +111,10 @@ func (c *conn) formatSubmission(clue fsm.ClueID, to huntTeam, k key) {
 	req = append(req, c.addr...)
 	req = append(req, "\r\nAuthorization: Bearer "...)
 	req = append(req, to.team.Token...)
+	if c.cookie != "" {
+		req = append(req, "\r\nCookie: "+rest.NodeCookie+"="...)
+		req = append(req, c.cookie...)
+	}
 	req = append(req, "\r\nIdempotency-Key: "...)
 	req = k.append(req)
 	req = append(req, "\r\nContent-Length: "...)

@@ -112,8 +112,8 @@ func connect(ctx context.Context, workers []*worker, probe bool) {
 		wg.Go(func() {
 			for i := first; i < len(workers) && ctx.Err() == nil; i += connecting {
 				w := workers[i]
-				if p := &w.run.plan; p.Leader == nil {
-					if c := w.conn(p.Addrs[w.id%len(p.Addrs)]); c.connect() == nil && probe {
+				if w.run.plan.Leader == nil {
+					if c := w.connFor(w.teams[0]); c.connect() == nil && probe {
 						_, _, _ = c.do([]byte("GET /livez HTTP/1.1\r\nHost: " + c.addr + "\r\n\r\n"))
 					}
 				}
@@ -132,15 +132,16 @@ type run struct {
 
 // worker is one client, with one request in flight.
 type worker struct {
-	run     *run
-	id      int
-	teams   []huntTeam
-	conns   map[string]*conn // by base URL
-	timer   *time.Timer
-	sent    int
-	failed  int           // consecutive errors
-	moved   int           // number of address switches
-	retryAt time.Duration // end of the Retry-After delay, from the start of the run
+	run      *run
+	id       int
+	teams    []huntTeam
+	conns    map[string]*conn // by base URL
+	timer    *time.Timer
+	sent     int
+	failed   int           // consecutive errors
+	retrying bool          // the current request has failed, and is being repeated
+	moved    int           // number of address switches
+	retryAt  time.Duration // end of the Retry-After delay, from the start of the run
 }
 
 // work runs all phases. In open loops, worker w sends the requests whose number is w modulo the
@@ -251,6 +252,8 @@ func (p *Plan) retries(err error) bool {
 
 // retry repeats the current request until it has a definite outcome, or for Plan.RetryFor.
 func (w *worker) retry() error {
+	w.retrying = true
+	defer func() { w.retrying = false }()
 	for start := time.Now(); ; {
 		time.Sleep(retryPause)
 		w.moved++
@@ -264,26 +267,39 @@ func (w *worker) retry() error {
 func (w *worker) send() error {
 	p := &w.run.plan
 	to := w.teams[w.sent%len(w.teams)]
-	addr := p.Addrs[(w.id+w.moved)%len(p.Addrs)]
-	if p.Leader != nil && w.failed == 0 { // after an error the leader may be down
-		addr = p.Leader(to.hunt, to.team.ID)
-	}
-
 	k := key{p.Run, w.id, w.sent}
-	err := w.conn(addr).submit(p.Clue, to, k)
+	c := w.connFor(to)
+	err := c.submit(p.Clue, to, k)
+	p.Balancer.observe(to, c.setCookie)
 	if err == nil && p.OnAccept != nil {
 		p.OnAccept(to.hunt, to.team.ID, string(k.append(nil)))
 	}
 	return err
 }
 
-// conn returns this client's connection to a base URL.
-func (w *worker) conn(addr string) *conn {
+// connFor returns this client's connection for a team's next request.
+func (w *worker) connFor(to huntTeam) *conn {
+	p := &w.run.plan
+	addr := p.Addrs[(w.id+w.moved)%len(p.Addrs)]
+	cookie, advised := p.Balancer.route(to)
+	switch {
+	case w.failed > 0 || w.retrying: // the leader may be down
+	case p.Leader != nil:
+		addr = p.Leader(to.hunt, to.team.ID)
+	case advised != "":
+		addr = advised
+	}
+
 	c := w.conns[addr]
 	if c == nil {
-		c = &conn{addr: strings.TrimPrefix(addr, "http://"), dial: w.run.plan.Dial}
+		if p.Balancer != nil { // thousands of clients would run out of files
+			w.close()
+			clear(w.conns)
+		}
+		c = &conn{addr: strings.TrimPrefix(addr, "http://"), dial: p.Dial}
 		w.conns[addr] = c
 	}
+	c.cookie = cookie
 	return c
 }
 

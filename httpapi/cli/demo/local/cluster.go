@@ -41,7 +41,6 @@ type Config struct {
 	Dir    string   // an empty directory for everything the nodes write
 	Nodes  int      // 1 to MaxNodes
 	Flags  []string // additional flags of "serve" and "join"
-	CPUs   []int    // CPUs to pin the nodes to; nil means all
 
 	Place func(node int) Place // each node's environment; nil means loopback with free ports
 	HTTP  *http.Client         // client for reaching the nodes, if the default cannot
@@ -79,7 +78,7 @@ func Start(ctx context.Context, cfg Config) (*Cluster, error) {
 	if cfg.Nodes < 1 || cfg.Nodes > MaxNodes {
 		return nil, fmt.Errorf("a local cluster has 1 to %d nodes", MaxNodes)
 	}
-	spawner, err := newSpawner(cfg.CPUs, nil)
+	spawner, err := newSpawner(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +137,7 @@ func (c *Cluster) newNode() (int, error) {
 	}
 	if n.place.Enter != nil {
 		var err error
-		if n.spawner, err = newSpawner(c.cfg.CPUs, n.place.Enter); err != nil {
+		if n.spawner, err = newSpawner(n.place.Enter); err != nil {
 			return 0, fmt.Errorf("prepare the environment of %s: %w", name, err)
 		}
 	}

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"runtime"
@@ -11,20 +10,22 @@ import (
 )
 
 // spawner starts children from one dedicated thread. On Linux the parent-death signal is sent when
-// the creating thread exits, and Go may end any thread that is not locked to a goroutine. Children
-// also inherit that thread's CPU affinity.
+// the creating thread exits, and Go may end any thread that is not locked to a goroutine.
 type spawner struct {
 	requests chan func()
 }
 
-// newSpawner returns a spawner whose children run on the given CPUs, or on all if there are none.
-// enter, if set, runs first on its thread.
-func newSpawner(cpus []int, enter func() error) (*spawner, error) {
+// newSpawner returns a spawner. enter, if set, runs first on its thread, whose settings the children inherit.
+func newSpawner(enter func() error) (*spawner, error) {
 	s := &spawner{requests: make(chan func())}
 	ready := make(chan error)
 	go func() {
 		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
-		ready <- prepare(cpus, enter)
+		var err error
+		if enter != nil {
+			err = enter()
+		}
+		ready <- err
 		for request := range s.requests {
 			request()
 		}
@@ -34,19 +35,6 @@ func newSpawner(cpus []int, enter func() error) (*spawner, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-// prepare sets up the calling thread, whose settings the children inherit.
-func prepare(cpus []int, enter func() error) error {
-	if len(cpus) > 0 {
-		if err := pinThread(0, cpus); err != nil {
-			return fmt.Errorf("run nodes on CPUs %v: %w", cpus, err)
-		}
-	}
-	if enter != nil {
-		return enter()
-	}
-	return nil
 }
 
 // close ends the thread. All children must have exited.

@@ -138,8 +138,14 @@ func rightAnswer(i int) string { return fmt.Sprint("right ", i) }
 
 // Crowd runs phones until it is closed. Its methods must not be called concurrently.
 type Crowd struct {
-	// Dial opens the phones' connections. It may be replaced until the first phone arrives.
+	// Dial opens the phones' connections. The exported fields may be replaced until the first phone arrives.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+	// Nodes has the base URLs of the nodes by name. If it is set, a phone that has joined goes to the node that
+	// rest.NodeCookie names, as behind a load balancer.
+	Nodes map[string]string
+	// OnVerdict, if set, is called concurrently with the time from when each guess was due until its verdict.
+	OnVerdict func(time.Duration)
 
 	ctx     context.Context
 	cancel  func()
@@ -288,6 +294,23 @@ func (c *Crowd) PlayEvenly(interval time.Duration, watchers int) {
 	})
 }
 
+// PlayFlatOut is PlayEvenly in closed loops: each team guesses again as soon as it has its verdict.
+func (c *Crowd) PlayFlatOut(watchers int) {
+	for _, p := range c.phones[:watchers] {
+		c.startWatching(p)
+	}
+
+	for _, t := range c.teams {
+		c.running.Go(func() {
+			for turn := rand.N(solveEvery); c.ctx.Err() == nil; turn++ {
+				g := t.nextGuess(time.Now(), turn%solveEvery == 0 && t.solved+1 < openClues)
+				c.register(g)
+				g.by.submit(g)
+			}
+		})
+	}
+}
+
 // startWatching makes a phone show the leaderboard from a random time on, within historySpacing.
 func (c *Crowd) startWatching(p *phone) {
 	c.running.Go(func() {
@@ -322,10 +345,15 @@ func (t *team) nextGuess(due time.Time, right bool) *guess {
 
 // send submits a guess in the background.
 func (c *Crowd) send(g *guess) {
+	c.register(g)
+	c.running.Go(func() { g.by.submit(g) })
+}
+
+// register adds a guess to the current phase and to its team, before it is submitted.
+func (c *Crowd) register(g *guess) {
 	g.phase = c.phase.Load()
 	g.phase.expect(g)
 	g.by.team.guesses.Store(g.answer, g)
-	c.running.Go(func() { g.by.submit(g) })
 }
 
 // until polls a condition, and reports whether it held within the limit.

@@ -1,6 +1,7 @@
 package crowd
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -191,7 +192,14 @@ func (p *phone) join() error {
 
 	// These are the requests of the player app's join screen.
 	saveCookie := func(resp *http.Response) error {
-		p.cookie, _, _ = strings.Cut(resp.Header.Get("Set-Cookie"), ";")
+		var cookies []string
+		for _, cookie := range resp.Cookies() {
+			cookies = append(cookies, cookie.Name+"="+cookie.Value)
+			if cookie.Name == rest.NodeCookie {
+				p.url = cmp.Or(p.crowd.Nodes[cookie.Value], p.url)
+			}
+		}
+		p.cookie = strings.Join(cookies, "; ")
 		return nil
 	}
 	join := p.huntPath() + "/join"
@@ -229,6 +237,9 @@ func (p *phone) submit(g *guess) {
 	if err == nil {
 		g.judgedAt.Store(new(time.Now()))
 		g.phase.record(&g.phase.verdicts, g.due)
+		if p.crowd.OnVerdict != nil {
+			p.crowd.OnVerdict(time.Since(g.due))
+		}
 	}
 }
 

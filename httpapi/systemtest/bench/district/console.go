@@ -1,7 +1,10 @@
 package district
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -25,56 +28,60 @@ type console struct {
 type query struct {
 	operation *rest.Operation
 	params    any
-	on        []string      // the types of the events that announce a change
+	on        []string      // the types of the events after which it is read at once
 	spacing   time.Duration // the least time between two reads
-	interval  time.Duration // the time between two reads without an event
+	interval  time.Duration // the time until it is read after any other event; 0 for never
 
-	wake      chan struct{}
-	announced atomic.Bool // such an event has arrived since the last read began
+	wake     chan struct{}
+	doubtful atomic.Bool // any event has arrived since the last read began
 }
 
 func newConsole(day *Day, via *client.Client, hunt fsm.HuntID) *console {
+	onEdit := []string{rest.EventHunt}
 	queries := []*query{
 		{ // admin/data/hunt.ts
 			operation: rest.GetHunt.Operation,
 			params:    rest.HuntPath{Hunt: hunt},
-			on:        []string{rest.EventHunt},
+			on:        onEdit,
 			spacing:   200 * time.Millisecond,
-			interval:  15 * time.Second,
 		},
 		{ // admin/frame/OpenItems.tsx
 			operation: rest.ListInbox.Operation,
 			params:    rest.InboxParams{Hunt: hunt, PageSize: 1},
 			on:        []string{rest.EventInbox},
 			spacing:   time.Second,
-			interval:  15 * time.Second,
 		},
 		{ // admin/frame/Storage.tsx
 			operation: rest.GetBudget.Operation,
 			params:    rest.HuntRead{Hunt: hunt},
-			on:        []string{rest.EventHunt},
+			on:        onEdit,
 			spacing:   time.Second,
-			interval:  15 * time.Second,
+			interval:  time.Minute,
+		},
+		{ // admin/repair/TimeWarning.tsx
+			operation: rest.GetHuntTime.Operation,
+			params:    rest.HuntPath{Hunt: hunt},
+			on:        onEdit,
+			spacing:   2 * time.Second,
+			interval:  time.Minute,
 		},
 		{ // admin/live/progress.tsx, for up to 2,000 teams
 			operation: rest.GetProgress.Operation,
 			params:    rest.ProgressParams{Hunt: hunt, Limit: 50},
-			on:        []string{rest.EventHunt, rest.EventSubmission, rest.EventLeaderboard},
+			on:        []string{rest.EventHunt, rest.EventProgress},
 			spacing:   1500 * time.Millisecond,
-			interval:  10 * time.Second,
 		},
 		{ // the divisions, in the same file
 			operation: rest.GetLeaderboard.Operation,
 			params:    rest.LeaderboardParams{Hunt: hunt, PageSize: 1},
 			spacing:   500 * time.Millisecond,
-			interval:  15 * time.Second,
 		},
 		{ // admin/results/LatePlay.tsx
 			operation: rest.GetLatePlay.Operation,
 			params:    rest.HuntPath{Hunt: hunt},
-			on:        []string{rest.EventHunt},
+			on:        onEdit,
 			spacing:   500 * time.Millisecond,
-			interval:  30 * time.Second,
+			interval:  time.Minute,
 		},
 	}
 	for _, q := range queries {
@@ -101,9 +108,12 @@ func (c *console) handle(event client.ServerEvent) error {
 	if event.Type == rest.EventReset {
 		c.refresh()
 	}
+
+	// The grid takes a wrong guess from its event.
+	wrongGuess := event.Type == rest.EventProgress && bytes.Contains(event.Data, []byte(`"clue":`))
 	for _, q := range c.queries {
-		if slices.Contains(q.on, event.Type) {
-			q.announced.Store(true)
+		q.doubtful.Store(true)
+		if slices.Contains(q.on, event.Type) && !wrongGuess {
 			q.readSoon()
 		}
 	}
@@ -125,22 +135,25 @@ func (q *query) readSoon() {
 }
 
 func (c *console) watch(ctx context.Context, q *query) {
-	for {
-		// Nodes cache for a second, so the read that follows an event may miss its change, and is repeated.
-		if q.announced.Swap(false) {
-			q.readSoon()
-		}
+	for ctx.Err() == nil {
+		q.doubtful.Store(false)
 		var ignored struct{} // decoding would take CPU time from the nodes
 		c.day.count(ctx, "read of a console", c.client.Do(ctx, q.operation, q.params, nil, &ignored))
-		if !delay.Sleep(ctx, q.spacing) {
-			return
-		}
+		delay.Sleep(ctx, q.spacing)
+		q.awaitChange(ctx)
+	}
+}
 
+func (q *query) awaitChange(ctx context.Context) {
+	for {
 		select {
+		case <-time.After(cmp.Or(q.interval, math.MaxInt64)):
+			if !q.doubtful.Load() {
+				continue
+			}
 		case <-q.wake:
-		case <-time.After(q.interval):
 		case <-ctx.Done():
-			return
 		}
+		return
 	}
 }

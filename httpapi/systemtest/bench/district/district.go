@@ -51,10 +51,13 @@ type Config struct {
 	URLs          []string // of all nodes, without TLS
 	AdminToken    string
 	Units         int           // the load of the whole cluster
-	GuessInterval time.Duration // of each team; at 20 s, a team solves about half of its clues
+	GuessInterval time.Duration // of each team; at 20 s, a team solves about half of its clues; 0 is flat out
 
 	// Dial opens all connections. The default is the dialer of package net.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Nodes and OnVerdict are those of each crowd.Crowd.
+	Nodes     map[string]string
+	OnVerdict func(time.Duration)
 	// Audit compares the guesses of each hunt with what its phones were told, at the end of its lesson.
 	Audit bool
 }
@@ -78,7 +81,7 @@ type Report struct {
 	Findings []string
 }
 
-// Day is a running workload. Call Stop, and then optionally DeleteHunts.
+// Day is a running workload. Call Stop, and then optionally Audit and DeleteHunts.
 type Day struct {
 	conf    Config
 	cancel  func()
@@ -106,7 +109,7 @@ func Start(ctx context.Context, conf Config) (*Day, error) {
 
 	// A hunt's first teams all live in its home partition. They hardly count among the thousands of teams that would
 	// fill a cluster, but would be most of the teams here, so they stay absent.
-	d.owners = []*owner{{day: d, urls: d.urlsFrom(d.LargeConsole()), teams: conf.Units * unitLargeTeams}}
+	d.owners = []*owner{{day: d, urls: d.urlsFrom(len(conf.URLs) - 1), teams: conf.Units * unitLargeTeams}}
 	d.owners[0].absent = fsm.HomeTeams
 	for i := range conf.Units {
 		d.owners = append(d.owners, &owner{day: d, urls: d.urlsFrom(i), teams: classTeams})
@@ -133,9 +136,6 @@ func Start(ctx context.Context, conf Config) (*Day, error) {
 	return d, nil
 }
 
-// LargeConsole returns the index of the node that serves the console of the large hunt.
-func (d *Day) LargeConsole() int { return len(d.conf.URLs) - 1 }
-
 // urlsFrom returns the URLs of all nodes, beginning with the node that has the given turn.
 func (d *Day) urlsFrom(turn int) []string {
 	first := turn % len(d.conf.URLs)
@@ -155,9 +155,24 @@ func (d *Day) Stop() Report {
 	d.cancel()
 	d.running.Wait()
 	for _, o := range d.owners {
-		o.closePhones()
+		if o.phones != nil {
+			o.phones.Close()
+		}
 	}
 	return report
+}
+
+// Audit returns the guesses that are lost or duplicated in the hunts that were in play when the day was stopped.
+func (d *Day) Audit(ctx context.Context) (findings []string, _ error) {
+	var auditing errgroup.Group
+	auditing.SetLimit(openAtOnce)
+	for _, o := range d.owners {
+		if o.phones != nil && o.hunt != "" {
+			auditing.Go(func() error { return o.audit(ctx) })
+		}
+	}
+	err := auditing.Wait()
+	return d.report.Findings, err
 }
 
 // DeleteHunts deletes the hunts that were in play when the day was stopped.

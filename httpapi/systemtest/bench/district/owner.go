@@ -53,6 +53,8 @@ func (o *owner) openHunt(ctx context.Context) error {
 
 	o.phones = crowd.New(ctx, o.urls)
 	o.phones.Dial = o.day.conf.Dial
+	o.phones.Nodes = o.day.conf.Nodes
+	o.phones.OnVerdict = o.day.conf.OnVerdict
 	o.phase.Store(o.phones.Begin())
 
 	// Hundreds of joins at once would saturate a shared machine, and the cluster would take leaders from slow nodes.
@@ -98,7 +100,12 @@ func (o *owner) play(ctx context.Context, d time.Duration, ahead float64) {
 	defer cancel()
 	defer time.AfterFunc(d, cancel).Stop()
 
-	o.phones.PlayEvenly(o.day.conf.GuessInterval, o.teams*crowd.TeamSize/watchEvery)
+	watchers := o.teams * crowd.TeamSize / watchEvery
+	if interval := o.day.conf.GuessInterval; interval > 0 {
+		o.phones.PlayEvenly(interval, watchers)
+	} else {
+		o.phones.PlayFlatOut(watchers)
+	}
 
 	tab := newConsole(o.day, o.client, o.hunt)
 	repeat := func(operation string, interval time.Duration, ahead float64, do func(context.Context) error) {

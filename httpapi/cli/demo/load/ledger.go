@@ -1,4 +1,4 @@
-package demo
+package load
 
 import (
 	"context"
@@ -31,17 +31,19 @@ type teamID struct {
 // verdicts maps the idempotency keys of a team's guesses to their verdicts.
 type verdicts map[string]string
 
-// ledger records what the cluster has told the teams. It is safe for concurrent use.
-type ledger struct {
+// Ledger records what the cluster has told the teams. It is safe for concurrent use.
+type Ledger struct {
 	mu           sync.Mutex
 	acknowledged map[teamID]verdicts
 	violations   []string // see play.Config.Violation
 }
 
-func newLedger() *ledger { return &ledger{acknowledged: map[teamID]verdicts{}} }
+// NewLedger returns an empty ledger.
+func NewLedger() *Ledger { return &Ledger{acknowledged: map[teamID]verdicts{}} }
 
-// acknowledge records a verdict that a team has received. A retry of the same guess adds nothing.
-func (l *ledger) acknowledge(id teamID, key, verdict string) {
+// Acknowledge records a verdict that a team has received. A retry of the same guess adds nothing.
+func (l *Ledger) Acknowledge(hunt fsm.HuntID, team fsm.TeamID, key, verdict string) {
+	id := teamID{hunt, team}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.acknowledged[id] == nil {
@@ -50,7 +52,8 @@ func (l *ledger) acknowledge(id teamID, key, verdict string) {
 	l.acknowledged[id][key] = verdict
 }
 
-func (l *ledger) recordViolation(team fsm.TeamID, err error) {
+// RecordViolation records a response that contradicts an earlier one.
+func (l *Ledger) RecordViolation(team fsm.TeamID, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.violations) < maxViolations {
@@ -58,8 +61,8 @@ func (l *ledger) recordViolation(team fsm.TeamID, err error) {
 	}
 }
 
-// count returns the number of acknowledged guesses.
-func (l *ledger) count() (n int) {
+// Count returns the number of acknowledged guesses.
+func (l *Ledger) Count() (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, guesses := range l.acknowledged {
@@ -68,19 +71,19 @@ func (l *ledger) count() (n int) {
 	return n
 }
 
-// audit is the comparison of a ledger with the cluster.
-type audit struct {
+// Audit is the comparison of a ledger with the cluster.
+type Audit struct {
 	Acknowledged int      `json:"acknowledged"`
 	Lost         int      `json:"lost"`    // acknowledged, but not stored with that verdict
 	Doubled      int      `json:"doubled"` // stored more than once
 	Violations   []string `json:"violations,omitempty"`
 }
 
-// audit reads the guesses of every team back from the cluster. The teams may play on, because a guess that is
+// Audit reads the guesses of every team back from the cluster. The teams may play on, because a guess that is
 // acknowledged after the audit has begun is left out.
-func (l *ledger) audit(ctx context.Context, c *client.Client) (audit, error) {
+func (l *Ledger) Audit(ctx context.Context, c *client.Client) (Audit, error) {
 	l.mu.Lock()
-	result := audit{Violations: slices.Clone(l.violations)}
+	result := Audit{Violations: slices.Clone(l.violations)}
 	teams := map[teamID]verdicts{}
 	for id, guesses := range l.acknowledged {
 		teams[id] = maps.Clone(guesses)
@@ -112,7 +115,7 @@ func (l *ledger) audit(ctx context.Context, c *client.Client) (audit, error) {
 
 // compare adds one team to the audit. A stored guess that was never acknowledged is no fault: its response may have
 // been lost.
-func (a *audit) compare(acknowledged verdicts, stored []rest.Submission) {
+func (a *Audit) compare(acknowledged verdicts, stored []rest.Submission) {
 	a.Acknowledged += len(acknowledged)
 	a.Lost += len(acknowledged)
 
@@ -129,4 +132,5 @@ func (a *audit) compare(acknowledged verdicts, stored []rest.Submission) {
 	}
 }
 
-func (a audit) passed() bool { return a.Lost == 0 && a.Doubled == 0 && len(a.Violations) == 0 }
+// Passed reports whether the audit has found no fault.
+func (a Audit) Passed() bool { return a.Lost == 0 && a.Doubled == 0 && len(a.Violations) == 0 }

@@ -1,4 +1,4 @@
-package demo
+package load
 
 import (
 	"testing"
@@ -25,13 +25,13 @@ func TestAuditCompares(t *testing.T) {
 		{"a retry judged as a new guess", []rest.Submission{{Key: "b", Verdict: "duplicate"}, b, a}, 0, 1},
 		{"doubled without a response", []rest.Submission{unacknowledged, unacknowledged, b, a}, 0, 1},
 	} {
-		var got audit
+		var got Audit
 		got.compare(acknowledged, tt.stored)
 		if got.Acknowledged != 2 || got.Lost != tt.lost || got.Doubled != tt.doubled {
 			t.Errorf("%s: got %+v, want %d lost and %d doubled", tt.name, got, tt.lost, tt.doubled)
 		}
-		if want := tt.lost+tt.doubled == 0; got.passed() != want {
-			t.Errorf("%s: passed is %v", tt.name, got.passed())
+		if want := tt.lost+tt.doubled == 0; got.Passed() != want {
+			t.Errorf("%s: passed is %v", tt.name, got.Passed())
 		}
 	}
 }

@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/delay"
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/load"
+	"cairn/httpapi/cli/demo/local"
+)
+
+const (
+	// nodesShareOfMachine is the most of a machine that all quotas may add up to. The rest is for the clients.
+	nodesShareOfMachine = 0.65
+	// limitedWarmup lets the nodes adapt to their quota, and the clients find their leaders.
+	limitedWarmup = 4 * time.Second
+	// retryFor is how long a client repeats a guess whose outcome is unknown.
+	retryFor = 30 * time.Second
+)
+
+// limits are the options of a benchmark whose nodes have a CPU quota.
+type limits struct {
+	*options
+	share    float64
+	clients  int
+	anyNode  bool
+	profiles string
+}
+
+func (o *limits) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.Float64Var(&o.share, "share", 0.06, "the `SHARE` of one core that each node may use")
+	f.IntVar(&o.clients, "clients", 32, "`N` clients for each node in a closed loop of guesses")
+	f.BoolVar(&o.anyNode, "any-node", false, "spread requests over all nodes, and ignore which node Cairn names")
+	f.StringVar(&o.profiles, "profiles", "", "save the nodes' CPU profiles below `DIR`, which lowers the results")
+}
+
+// maxNodes returns the size of the largest cluster that this machine can saturate.
+func (o *limits) maxNodes() int {
+	return min(int(nodesShareOfMachine*float64(runtime.NumCPU())/o.share), local.MaxNodes)
+}
+
+func (o *limits) validate(nodes int) error {
+	switch {
+	case o.share < minShare || o.share > 1 || o.clients < 1:
+		return fmt.Errorf("--share must be %g to 1, and --clients positive", minShare)
+	case nodes < replicas || nodes > o.maxNodes():
+		return fmt.Errorf("--nodes must be %d to %d with %d cores; lower --share for more, up to %d",
+			replicas, o.maxNodes(), runtime.NumCPU(), local.MaxNodes)
+	}
+	return nil
+}
+
+// limitedBed is a cluster whose nodes have a CPU quota during measurements. Its data is in memory where the system
+// allows, because the nodes would otherwise share one disk.
+type limitedBed struct {
+	*testbed
+	*limits
+	quotas   *quotas
+	balancer *load.Balancer // nil if requests go to any node
+}
+
+// startLimited starts a cluster with the given number of partitions. It must be stopped.
+func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limitedBed, error) {
+	q, err := newQuotas(nodes)
+	if err != nil {
+		return nil, err
+	}
+	progress("Using cgroups of version %d below %s.", q.parent.version, q.parent.dir)
+
+	// The nodes inherit these. A quota is for all threads together, and one thread spends none of it on looking for work.
+	err = os.Setenv("GOMAXPROCS", "1")
+	if memory, errStat := os.Stat("/dev/shm"); errStat == nil && memory.IsDir() && os.Getenv("TMPDIR") == "" {
+		err = errors.Join(err, os.Setenv("TMPDIR", "/dev/shm"))
+	}
+	debug.SetGCPercent(crowdGCPercent)
+
+	flags := []string{"--partitions", strconv.Itoa(partitions), "--debug", "127.0.0.1:0"}
+	if partitions == 1 {
+		flags = append(flags, "--max-partitions", "1")
+	}
+	b := &limitedBed{limits: o, quotas: q}
+	if err == nil {
+		b.testbed, err = o.start(ctx, replicas, flags...)
+	}
+	if err != nil {
+		return nil, errors.Join(err, q.close())
+	}
+
+	if err = b.grow(ctx, nodes); err == nil {
+		err = q.add(b.PIDs())
+	}
+	if err != nil {
+		return nil, errors.Join(err, b.stop())
+	}
+
+	// The leader of an only partition is better off if the other nodes parse and authorize its requests.
+	if !o.anyNode && partitions > 1 {
+		b.balancer = &load.Balancer{URLs: b.URLsByName()}
+	}
+	return b, nil
+}
+
+func (b *limitedBed) stop() error {
+	err := b.quotas.lift() // a process needs CPU time to exit
+	b.discard()
+	return errors.Join(err, b.quotas.close())
+}
+
+// limited calls run while the nodes have their quota.
+func (b *limitedBed) limited(run func() error) error {
+	if err := b.quotas.limit(b.share); err != nil {
+		return err
+	}
+	return errors.Join(run(), b.quotas.lift())
+}
+
+// guessPlan creates a hunt with a team for each client, and returns a plan without phases. The ledger gets each
+// acknowledged guess.
+func (b *limitedBed) guessPlan(ctx context.Context, clients int, ledger *load.Ledger) (load.Plan, error) {
+	hunt, err := load.CreateHunt(ctx, b.client, fsm.HuntID(b.newID()), fsm.HomeTeams+clients)
+	if err != nil {
+		return load.Plan{}, err
+	}
+	hunt.Teams = hunt.Teams[fsm.HomeTeams:] // the first teams of a hunt share a partition
+
+	return load.Plan{
+		Addrs:    b.URLs(),
+		Balancer: b.balancer,
+		Hunts:    []load.Hunt{hunt},
+		Clue:     load.Clue,
+		Clients:  clients,
+		Polite:   true,
+		RetryFor: retryFor,
+		OnAccept: func(hunt fsm.HuntID, team fsm.TeamID, key string) { ledger.Acknowledge(hunt, team, key, "incorrect") },
+	}, nil
+}
+
+// sample is one round of a saturated cluster.
+type sample struct {
+	perSecond float64
+	p50, p99  float64 // milliseconds
+	failed    float64 // requests that were rejected, repeated or without a response
+	quotaUsed float64 // the mean share of their quota that the nodes have used
+	audited   int     // acknowledged guesses
+	forwards  float64 // requests that one node has passed to another, for each of those
+}
+
+// observe waits for the warm-up of a load, calls begin, and measures the nodes for d.
+func (b *limitedBed) observe(ctx context.Context, name string, d time.Duration, begin func()) (used float64, _ error) {
+	delay.Sleep(ctx, limitedWarmup)
+	begin()
+
+	profiled := make(chan error, 1)
+	go func() { profiled <- b.profile(ctx, b.profileDir(name), d) }()
+	cores, err := b.cores(ctx, d)
+	return mean(cores) / b.share, errors.Join(err, <-profiled)
+}
+
+func (b *limitedBed) profileDir(name string) string {
+	if b.profiles == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s/%s-%d", b.profiles, name, b.Nodes())
+}
+
+// saturateWithGuesses measures a closed loop of wrong guesses over HTTP, and audits it.
+func (b *limitedBed) saturateWithGuesses(ctx context.Context, d time.Duration) (s sample, err error) {
+	ledger := load.NewLedger()
+	plan, err := b.guessPlan(ctx, b.clients*b.Nodes(), ledger)
+	if err != nil {
+		return s, err
+	}
+	plan.Run = b.newID()
+	plan.Phases = []load.Phase{{For: limitedWarmup, Clients: plan.Clients}, {For: d, Clients: plan.Clients}}
+
+	observed := make(chan error, 1)
+	plan.OnStart = func() {
+		go func() {
+			var err error
+			s.quotaUsed, err = b.observe(ctx, "guesses", d, func() {})
+			observed <- err
+		}()
+	}
+	err = b.limited(func() error {
+		report, err := load.Run(ctx, plan)
+		if err != nil {
+			return err
+		}
+		measured := report.Phases[1]
+		s.perSecond = float64(measured.Accepted) / d.Seconds()
+		s.p50, s.p99 = percentileMS(measured.Latency, 50), percentileMS(measured.Latency, 99)
+		s.failed = float64(measured.Rejected + measured.Retried + failures(&load.Result{Errors: measured.Errors}))
+		return <-observed
+	})
+	if err != nil {
+		return s, err
+	}
+
+	s.audited, err = b.audit(ctx, ledger)
+	return s, err
+}
+
+// audit returns the number of acknowledged guesses, and an error unless the cluster has each of them once.
+func (b *testbed) audit(ctx context.Context, ledger *load.Ledger) (int, error) {
+	audit, err := ledger.Audit(ctx, b.client)
+	if err == nil && !audit.Passed() {
+		err = fmt.Errorf("of %d acknowledged guesses, %d were lost and %d were counted twice",
+			audit.Acknowledged, audit.Lost, audit.Doubled)
+	}
+	return audit.Acknowledged, err
+}
