@@ -18,9 +18,9 @@ const (
 	// little, so Go's default of 100 would spend much memory to save little CPU.
 	gcPercent = 50
 	// gcHeadroom is the bytes by which a small heap may grow. With gcPercent alone, a busy node with 20 MB of data
-	// would collect several times a second. The headroom is resident memory, so it is a compromise: with 64 MiB such a
-	// node takes half as much memory again, and about 5% less CPU time when it is saturated.
-	gcHeadroom = 24 << 20
+	// would collect several times a second. The headroom is resident memory, which "bench compare" holds to that of
+	// version 1.1.0.
+	gcHeadroom = 48 << 20
 	// gcHeadroomDivisor limits the headroom to a fraction of the memory of a small machine.
 	gcHeadroomDivisor = 16
 	// minHeap is the smallest heap that the runtime bases its percentage on, in bytes.
