@@ -14,7 +14,8 @@ import (
 // rest.NodeCookie; see "Straight to the leader" in docs/deploy/README.md.
 //
 // The cookie is only advice. No node reads it to decide anything, so a wrong value costs one hop. When a leader moves,
-// open sockets stay where they are, and each phone follows with its next request.
+// open sockets stay where they are, and each phone follows with its next request. A frozen node cannot withdraw its
+// advice, so the pages delete the cookie after a timeout, and it is not HttpOnly.
 
 // nodeCookieAge is the cookie's Max-Age, in seconds. It outlasts the day of an event.
 const nodeCookieAge = "86400"
@@ -25,13 +26,11 @@ func (c *call) adviseNode(hunt fsm.HuntRef, team fsm.TeamID) {
 }
 
 // withdrawAdvice deletes the node cookie after an error that another node might not have, so that the load balancer
-// does not send each retry here. This node may be draining or cut off from its peers, or have no room for a stream.
+// does not send each retry here. This node may be draining, cut off from its peers, or out of room for requests.
 //
-// A guess that was shed keeps the cookie. Through another node it would reach the same leader, and cost more.
+// A guess that its partition has shed keeps the cookie. Through another node it would meet the same queue.
 func (c *call) withdrawAdvice(err error) {
-	opensStream := c.Route.ID == rest.OpenSocket.ID || c.Route.ID == rest.AwaitChanges.ID ||
-		c.Route.ID == rest.StreamEvents.ID
-	shed := fsm.KindOf(err) == fsm.Overloaded && !opensStream
+	shed := c.counted && fsm.KindOf(err) == fsm.Overloaded
 	hunt := c.Param("hunt")
 	if shed || problem.Of(err).Status < http.StatusInternalServerError || !fsm.ValidID(hunt) {
 		return
@@ -63,5 +62,5 @@ func (c *call) setNodeCookie(hunt fsm.HuntID, value string) {
 	// A client without cookies gets this header with every guess, and http.Cookie would validate its parts each time.
 	h := c.W.Header()
 	h["Set-Cookie"] = append(h["Set-Cookie"], rest.NodeCookie+"="+value+
-		"; Path="+c.api.site.Prefix+"/v1/hunts/"+string(hunt)+"; Max-Age="+age+"; HttpOnly; SameSite=Lax"+secure)
+		"; Path="+c.api.site.Prefix+"/v1/hunts/"+string(hunt)+"; Max-Age="+age+"; SameSite=Lax"+secure)
 }

@@ -11,8 +11,8 @@ import (
 func TestNodeCookie(t *testing.T) {
 	const (
 		guesses   = "/v1/hunts/maze/teams/red/submissions"
-		advice    = "cairn_node=node+2; Path=/v1/hunts/maze; Max-Age=86400; HttpOnly; SameSite=Lax"
-		withdrawn = "cairn_node=; Path=/v1/hunts/maze; Max-Age=0; HttpOnly; SameSite=Lax"
+		advice    = "cairn_node=node+2; Path=/v1/hunts/maze; Max-Age=86400; SameSite=Lax"
+		withdrawn = "cairn_node=; Path=/v1/hunts/maze; Max-Age=0; SameSite=Lax"
 	)
 	broken, busy := fsm.Errorf(fsm.Internal, "injected"), fsm.Errorf(fsm.Overloaded, "injected")
 	for _, tt := range []struct {

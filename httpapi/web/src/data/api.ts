@@ -3,7 +3,7 @@
 import createClient from 'openapi-fetch';
 import type { Problem } from './model';
 import { Cell } from './observable';
-import { prefix } from './page';
+import { huntId, prefix } from './page';
 import { exchange } from './prefetch';
 import type { paths } from './schema';
 import { parseDuration, serverClock } from './time';
@@ -42,12 +42,23 @@ export function asApiError(error: unknown): ApiError {
 }
 
 /**
+ * Deletes the cookie by which a load balancer chooses the node for the page's hunt, after a timeout. A frozen node
+ * still accepts connections, so nginx would send every retry to it. The node that responds next sets the cookie again.
+ */
+export function forgetNode(): void {
+  if (globalThis.document) document.cookie = `cairn_node=; Path=${prefix}/v1/hunts/${huntId}; Max-Age=0`;
+}
+
+/**
  * Sends a request and reads the whole response. Proxies and captive portals respond with their own pages, under any
  * status, so a response that is not in the API's format counts as no response.
  */
 export async function send(request: Request, timeout: number): Promise<Response> {
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(), timeout);
+  const timer = setTimeout(() => {
+    abort.abort();
+    forgetNode();
+  }, timeout);
   request.signal.addEventListener('abort', () => abort.abort());
   try {
     const { response, sent, received } = await exchange(request, abort.signal);

@@ -1,6 +1,6 @@
 /** The connection on which a team's state arrives: a WebSocket, or long polling where that fails. */
 
-import { api, ApiError, asApiError, baseUrl, body, reachable, REQUEST_TIMEOUT, withTimeout } from './api';
+import { api, ApiError, asApiError, baseUrl, body, forgetNode, reachable, REQUEST_TIMEOUT, withTimeout } from './api';
 import { isVisible, onEnvironmentChange, sleep } from './browser';
 import type { Changes, Connection, Schemas, Submission } from './model';
 import { Cell } from './observable';
@@ -97,7 +97,10 @@ export class Sync {
     // The first state may show a restore, after which other guesses have to be sent first.
     if (!this.socket || !this.current.get() || team !== this.team) return undefined;
     this.socket.send(JSON.stringify({ submit: { key, guess } }));
-    const timer = setTimeout(() => this.restart(), REQUEST_TIMEOUT);
+    const timer = setTimeout(() => {
+      forgetNode();
+      this.restart();
+    }, REQUEST_TIMEOUT);
     return new Promise((resolve, reject) =>
       this.guesses.set(key, (result) => {
         clearTimeout(timer);
@@ -182,10 +185,14 @@ export class Sync {
         for (const settle of [...this.guesses.values()]) settle();
         this.showStatus();
       };
-      let timer = setTimeout(end, timeout);
+      const timeOut = () => {
+        forgetNode();
+        end();
+      };
+      let timer = setTimeout(timeOut, timeout);
       const expectMessage = () => {
         clearTimeout(timer);
-        timer = setTimeout(end, SILENCE_TIMEOUT);
+        timer = setTimeout(timeOut, SILENCE_TIMEOUT);
       };
       ended.addEventListener('abort', end);
       socket.onclose = end;
