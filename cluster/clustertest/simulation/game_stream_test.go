@@ -13,6 +13,7 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"

@@ -92,8 +92,8 @@ func newQuotas(n int) (*quotas, error) {
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("this benchmark limits the nodes' CPU time with Linux cgroups, and may "+
-			"not create them (%w); run it as root, or in a cgroup of your own: "+
-			"systemd-run --user --scope -p Delegate=cpu COMMAND", err), q.close())
+			"not create them (%w); run it in a cgroup of its own that has the cpu controller: "+
+			"sudo systemd-run --scope -p Delegate=cpu COMMAND (or without sudo, with --user)", err), q.close())
 	}
 	return q, nil
 }

@@ -27,6 +27,7 @@ function Report() {
   const report = useQuery(`${selected} ${limit}`, () => body(api.GET('/v1/hunts/{hunt}/shared_answers', { params })), {
     on: ['hunt'],
     interval: 10_000,
+    poll: true, // a node reuses a report for a while, so the read after the last guess may lack it
     keep: true,
   });
   const teamLink = (label: string, id: string, name: string) => (

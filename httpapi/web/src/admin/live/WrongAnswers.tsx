@@ -25,6 +25,7 @@ export function WrongAnswers() {
   const answers = useQuery(selected, () => body(api.GET('/v1/hunts/{hunt}/wrong_answers', { params })), {
     on: ['hunt'],
     interval: 10_000,
+    poll: true, // a node reuses a count for a while, so the read after the last guess may lack it
     keep: true,
   });
 

@@ -42,7 +42,7 @@ export function TeamChips({ team }: { team: Team }) {
   );
 }
 
-/** The options of a query about one team. Organizers get no event for a hint or a skip, so it also polls. */
+/** The options of a query about one team. */
 export function followTeam(id: string) {
   function on(update: Update): boolean {
     if (update.type === 'progress' || update.type === 'inbox') return (update.data.team ?? id) === id;
