@@ -83,7 +83,7 @@ export function useSharedDeadline(): string | undefined {
   const { id, version, clock, divisions } = useHunt();
   const limited = !!clock?.limit || !!divisions?.some(({ limit }) => limit);
   const read = () => body(api.GET('/v1/hunts/{hunt}/screen', { params: { path: { hunt: id } } }));
-  return useQuery(`${id} ${version}`, async () => (limited ? read() : undefined), { interval: 60_000 }).data?.deadline;
+  return useQuery(`${id} ${version}`, async () => (limited ? read() : undefined)).data?.deadline;
 }
 
 export interface DivisionProps {

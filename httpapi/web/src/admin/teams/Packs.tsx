@@ -12,7 +12,7 @@ const words = teams.packs;
 /** The teams that are counted, and those of them that are named. */
 const MAX_COUNTED = 2000;
 const MAX_NAMED = 8;
-/** No event announces a download. */
+/** A read lists all teams, so it follows the clock and not each event. */
 const PACK_POLL_MS = 5000;
 const POLL_MS_PER_100_TEAMS = 2000;
 

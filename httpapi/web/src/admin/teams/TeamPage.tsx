@@ -41,6 +41,7 @@ export default function TeamPage() {
   const params = { path: { hunt: hunt.id, team: id }, query: { rank: true } };
   const query = useQuery(id, () => body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params })), {
     ...followTeam(id),
+    interval: 4000, // another team's solve can lower the score
     changesAt: (team) => nextClockChange(hunt, [team]),
   });
   const [view, setView] = useState<'timeline' | 'clues'>('timeline');
