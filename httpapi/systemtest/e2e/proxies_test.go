@@ -118,7 +118,7 @@ func (p *proxy) from(ip string) *http.Client {
 	conf.RootCAs.AppendCertsFromPEM(roots)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
 	transport := &http.Transport{TLSClientConfig: conf, DialContext: dialer.DialContext, ForceAttemptHTTP2: true}
-	transport.ExpectContinueTimeout = settleWithin // an upload waits until it is accepted, as that of the command line does
+	transport.ExpectContinueTimeout = 5 * time.Second // as in package client
 	p.t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport}
 }

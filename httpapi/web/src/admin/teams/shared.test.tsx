@@ -10,4 +10,7 @@ test('a page knows when each kind of clock changes without an event', () => {
     nextClockChange(hunt, [{ clock: { state, starts_at: time(1), deadline: time(2) } } as Team]);
 
   expect(['waiting', 'running', 'ready', 'late', 'over'].map(next)).toEqual([1, 2, 3, 3, Infinity]);
+
+  hunt.document = { after_end: 'unranked' } as Hunt['document'];
+  expect(next('ready')).toBe(Infinity);
 });

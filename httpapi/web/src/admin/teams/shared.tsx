@@ -53,10 +53,11 @@ export function followTeam(id: string) {
 
 /** Returns when the clock of any team next changes its state without an event, in milliseconds. */
 export function nextClockChange(hunt: Hunt, teams: Team[]): number {
+  const stopsAt = hunt.document?.after_end === 'unranked' ? undefined : hunt.ends_at;
   function next({ clock }: Team): (string | undefined)[] {
     if (clock?.state === 'waiting') return [clock.starts_at];
     if (clock?.state === 'running') return [clock.deadline];
-    return clock?.state === 'ready' || clock?.state === 'late' ? [hunt.ends_at] : [];
+    return clock?.state === 'ready' || clock?.state === 'late' ? [stopsAt] : [];
   }
   const times = hunt.state === 'open' ? teams.flatMap(next) : [];
   return Math.min(...times.filter((time) => time !== undefined).map(Date.parse));
