@@ -106,7 +106,8 @@ func (b *Leaderboard) Top(n int) *LeaderboardPage { return b.page(BoardQuery{Lim
 // Equal reports whether the first rows of two leaderboards look the same, and are of the same version of the hunt.
 func (b *Leaderboard) Equal(o *Leaderboard) bool {
 	x, y := b.Top(topRows), o.Top(topRows)
-	sameRows := x.More == y.More && slices.EqualFunc(x.Rows, y.Rows, func(r, s RankedRow) bool { return *r.Row == *s.Row })
+	sameRow := func(r, s RankedRow) bool { return *r.Row == *s.Row }
+	sameRows := x.More == y.More && slices.EqualFunc(x.Rows, y.Rows, sameRow)
 	sameHead := b.AsOf == o.AsOf && b.Visibility == o.Visibility && b.Version == o.Version
 	return sameRows && sameHead && slices.Equal(b.Divisions, o.Divisions)
 }

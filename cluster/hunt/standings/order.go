@@ -65,8 +65,10 @@ func entriesOf(row *view.Row) iter.Seq[entry] {
 	return func(yield func(entry) bool) {
 		for _, category := range append(row.Categories.IDs(), "") {
 			for _, e := range [...]entry{
-				{row, category, false, false}, {row, category, false, true},
-				{row, category, true, false}, {row, category, true, true},
+				{row, category, false, false},
+				{row, category, false, true},
+				{row, category, true, false},
+				{row, category, true, true},
 			} {
 				absent := (e.inDivision && row.Division == "") || (row.Unlisted && !e.unlisted)
 				if !absent && !yield(e) {

@@ -70,7 +70,6 @@ func (p *partitionRows) readRound(inView engine.ViewFunc, q *game.Query) error {
 			steps = append(steps, step)
 			return nil
 		})
-
 		// The cursor has passed rows that the log will not get, so the next round must scan all teams.
 		if err != nil {
 			if steps != nil {

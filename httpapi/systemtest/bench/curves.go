@@ -17,7 +17,10 @@ func (p *scale) draw() []byte {
 	picture.Legend(chart.Width-290, many, partitioned)
 	picture.Legend(chart.Width-150, one, onePartition)
 
-	titles := map[string]string{plainGuesses: "Guesses a second over HTTP", districtsDay: "A district's day, on sockets"}
+	titles := map[string]string{
+		plainGuesses: "Guesses a second over HTTP",
+		districtsDay: "A district's day, on sockets",
+	}
 	for _, name := range p.loads {
 		ideal := linear
 		for _, nodes := range p.sizes {

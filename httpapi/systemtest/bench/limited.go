@@ -77,7 +77,7 @@ func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limi
 	}
 	progress("Using cgroups of version %d below %s.", q.parent.version, q.parent.dir)
 
-	// The nodes inherit these. A quota is for all threads together, and one thread spends none of it on looking for work.
+	// The nodes inherit these. A quota is for all threads together, and one thread spends none of it on finding work.
 	err = os.Setenv("GOMAXPROCS", "1")
 	if memory, errStat := os.Stat("/dev/shm"); errStat == nil && memory.IsDir() && os.Getenv("TMPDIR") == "" {
 		err = errors.Join(err, os.Setenv("TMPDIR", "/dev/shm"))
@@ -141,7 +141,9 @@ func (b *limitedBed) guessPlan(ctx context.Context, clients int, ledger *load.Le
 		Clients:  clients,
 		Polite:   true,
 		RetryFor: retryFor,
-		OnAccept: func(hunt fsm.HuntID, team fsm.TeamID, key string) { ledger.Acknowledge(hunt, team, key, "incorrect") },
+		OnAccept: func(hunt fsm.HuntID, team fsm.TeamID, key string) {
+			ledger.Acknowledge(hunt, team, key, "incorrect")
+		},
 	}, nil
 }
 

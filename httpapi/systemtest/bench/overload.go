@@ -150,7 +150,9 @@ func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l 
 }
 
 // offer runs the plan, and returns the peak memory of each phase in MiB.
-func (p *overload) offer(ctx context.Context, b *limitedBed, plan load.Plan) (r *load.Report, peakRSS []float64, _ error) {
+func (p *overload) offer(
+	ctx context.Context, b *limitedBed, plan load.Plan,
+) (r *load.Report, peakRSS []float64, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 

@@ -59,7 +59,8 @@ func findCgroup(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (cgroup, err
 
 		for _, mount := range mounts {
 			_, hasCPU := mount.SuperOptions["cpu"]
-			isVersion := (version == 1 && mount.FSType == "cgroup" && hasCPU) || (version == 2 && mount.FSType == "cgroup2")
+			isVersion := (version == 1 && mount.FSType == "cgroup" && hasCPU) ||
+				(version == 2 && mount.FSType == "cgroup2")
 
 			// A container may have mounted only a part of the hierarchy.
 			below, err := filepath.Rel(mount.Root, groups[i].Path)

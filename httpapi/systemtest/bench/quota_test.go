@@ -29,11 +29,16 @@ func TestFindCgroup(t *testing.T) {
 		mounts []*procfs.MountInfo
 		want   cgroup // zero for an error
 	}{
-		{"both versions", []procfs.Cgroup{unified, cpu}, []*procfs.MountInfo{unifiedMount, cpuMount}, cgroup{"/cg/cpu/user", 1}},
+		{
+			"both versions",
+			[]procfs.Cgroup{unified, cpu},
+			[]*procfs.MountInfo{unifiedMount, cpuMount},
+			cgroup{"/cg/cpu/user", 1},
+		},
 		{"version 2", []procfs.Cgroup{unified}, []*procfs.MountInfo{unifiedMount}, cgroup{"/cg/docker/c1/job", 2}},
 		{"a part is mounted", []procfs.Cgroup{unified}, []*procfs.MountInfo{containerMount}, cgroup{"/cg/job", 2}},
 		{"another part is mounted", []procfs.Cgroup{{Path: "/other"}}, []*procfs.MountInfo{containerMount}, cgroup{}},
-		{"the CPU controller is not mounted", []procfs.Cgroup{unified, cpu}, []*procfs.MountInfo{unifiedMount}, cgroup{}},
+		{"cpu is not mounted", []procfs.Cgroup{unified, cpu}, []*procfs.MountInfo{unifiedMount}, cgroup{}},
 	} {
 		if got, err := findCgroup(tt.groups, tt.mounts); got != tt.want || (err == nil) != (tt.want != cgroup{}) {
 			t.Errorf("%s: got %v, %v, want %v", tt.name, got, err, tt.want)

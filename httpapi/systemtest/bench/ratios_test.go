@@ -25,7 +25,7 @@ func TestComparison(t *testing.T) {
 		{"more CPU", cpu, []pair{{4, 5}, {4, 6}, {4, 8}, {4, 8}}, "[4 7 1.75 1.25 2 lower worse]", true},
 		{"a higher rate", rate, []pair{{4, 5}, {4, 6}, {4, 8}}, "[4 6 1.5 1.25 2 higher better]", false},
 		{"a lower rate", rate, []pair{{4, 3}, {4, 2}, {4, 1}}, "[4 2 0.5 0.25 0.75 higher worse]", true},
-		{"a small, steady loss", cpu, []pair{{64, 65}, {64, 68}, {64, 72}}, "[64 68 1.0625 1.015625 1.125 lower worse]", true},
+		{"a steady 6 %", cpu, []pair{{64, 65}, {64, 68}, {64, 72}}, "[64 68 1.0625 1.015625 1.125 lower worse]", true},
 		{"under 5 %", cpu, []pair{{64, 65}, {64, 66}, {64, 96}}, "[64 66 1.03125 1.015625 1.5 lower unclear]", false},
 		{"one round is won", cpu, []pair{{8, 7}, {4, 8}, {4, 8}}, "[4 8 2 0.875 2 lower unclear]", false},
 		{"one size is close", size, []pair{{16, 17}, {4, 8}, {4, 8}}, "[4 8 2 1.0625 2 lower unclear]", false},

@@ -76,7 +76,9 @@ Each round has new hunts, and ends with an audit of every acknowledged guess.
 
 func (p *scale) run(ctx context.Context) (*table, error) {
 	if p.sizes == nil {
-		p.sizes = slices.DeleteFunc(slices.Clone(usualSizes), func(n int) bool { return n > max(p.maxNodes(), replicas) })
+		p.sizes = slices.DeleteFunc(slices.Clone(usualSizes), func(n int) bool {
+			return n > max(p.maxNodes(), replicas)
+		})
 	}
 	unknownLoad := func(name string) bool { return name != plainGuesses && name != districtsDay }
 	switch {

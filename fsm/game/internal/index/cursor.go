@@ -66,7 +66,7 @@ func (h *Hunt) NextRows(c *RowCursor, valuation *view.Valuation, now fsm.Time, l
 	}
 	ended := h.EndedBy(min(now, cutoff))
 
-	// A new version can also arrive between two steps. Its rank keys are not comparable with those of the earlier steps.
+	// A new version can also arrive between two steps. Its rank keys are not comparable with those of earlier steps.
 	inRound := c.scanning || len(c.pending) > 0
 	sameBasis := c.log == h.changes && c.ended == ended && (c.valuation == nil) == (valuation == nil)
 	switch {
@@ -171,7 +171,8 @@ func (h *Hunt) nextTeams(c *RowCursor, limit int) (teams []fsm.TeamID) {
 	return teams
 }
 
-// shown returns a team as a leaderboard shows it, and its standing there. The team is nil if it has no row. v may be nil.
+// shown returns a team as a leaderboard shows it, and its standing there. The team is nil if it has no row.
+// v may be nil.
 func (h *Hunt) shown(id fsm.TeamID, v *Valuer) (t *state.Team, standing state.Standing) {
 	state.CountSteps(1)
 	t, exists := h.Teams.Get(id)

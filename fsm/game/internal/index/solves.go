@@ -112,7 +112,9 @@ func (x *solveIndex) count(solve indexedSolve, sign int) {
 
 // ascend calls yield for the solves of a clue in their order, until it returns false.
 func (x *solveIndex) ascend(clue uint32, yield func(indexedSolve) bool) {
-	x.solves.Ascend(indexedSolve{clue: clue}, func(solve indexedSolve) bool { return solve.clue == clue && yield(solve) })
+	x.solves.Ascend(indexedSolve{clue: clue}, func(solve indexedSolve) bool {
+		return solve.clue == clue && yield(solve)
+	})
 }
 
 func (x *solveIndex) appendSolvers(teams []fsm.TeamID, clue uint32) []fsm.TeamID {
