@@ -8,7 +8,7 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// The work of evaluating unlocks is counted in steps of about 50 ns. A gate takes one step, and so does each operand
+// The work of evaluating unlocks is counted in steps, and not timed. A gate takes one step, and so does each operand
 // of a condition. These numbers affect the results of commands, so a change needs a new feature level.
 const (
 	anchoredSteps = 4 // for an operand of an anchored node, which passes through a heap
