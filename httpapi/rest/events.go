@@ -22,7 +22,7 @@ var (
 | reset | ResetEvent, an empty object: events were omitted, so read everything again | everyone |
 | team | Event, for each entry of the timeline | the team |
 | submission | SubmissionEvent | organizers |
-| progress | ProgressEvent | organizers |
+| progress | ProgressEvent | organizers; for a prize also judges, except during a freeze |
 | inbox | InboxEvent | judges and organizers |`,
 		Headers: []string{"Last-Event-ID"}, Media: "text/event-stream",
 		Events: map[string]any{
@@ -98,7 +98,7 @@ type SubmissionEvent struct {
 // ProgressEvent reports to an organizer that a team has changed: it has registered, joined, started or played, or
 // staff have changed it. In a burst, one event may stand for the changes of several teams.
 type ProgressEvent struct {
-	Team fsm.TeamID `json:"team,omitempty"` // the team's id; absent if several teams have changed
+	Team fsm.TeamID `json:"team,omitempty"` // the team's id; absent if several teams or a prize have changed
 	// Clue is present if the change is a guess that has left this clue open. The team's progress then differs only in
 	// attempts.
 	Clue     fsm.ClueID `json:"clue,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -86,6 +87,14 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 	for _, change := range c.List {
 		w := h.hunts[change.Hunt]
 		if w == nil || change.OfHome() {
+			continue
+		}
+
+		// A prize's ledger is stored like a team. Judges follow it too, because they hand prizes over.
+		if rules.IsLedgerID(change.Team) {
+			for s := range w.judges {
+				s.mailbox.addProgress(Progress{})
+			}
 			continue
 		}
 

@@ -41,7 +41,7 @@ type delivery struct {
 	// guesses are those of a StateStream's team that have a view.Effect. No tail need have their entries.
 	guesses []*view.Submission
 
-	// progress has the changes of all teams, for an organizer.
+	// progress has the changes of all teams, for an organizer, and those of the prizes, for a judge too.
 	progress []Progress
 
 	// These describe the last tail of the stream's own team.
@@ -188,7 +188,7 @@ func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 	})
 }
 
-// addProgress records a change of any team, for an organizer.
+// addProgress records a change of any team or prize.
 func (m *mailbox) addProgress(p Progress) {
 	m.update(func(d *delivery) {
 		switch n := len(d.progress); {

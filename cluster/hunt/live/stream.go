@@ -40,7 +40,7 @@ type Sink interface {
 	Team(*view.Entry)
 	// Submission reports any team's submission to an organizer.
 	Submission(fsm.TeamID, *view.Entry)
-	// Progress reports to an organizer that a team has changed.
+	// Progress reports to an organizer that a team has changed, and to a judge too that a prize has.
 	Progress(Progress)
 	// Inbox reports to a judge or organizer that a team's inbox items may have changed.
 	Inbox(fsm.TeamID)
@@ -56,7 +56,7 @@ type Sink interface {
 
 // Progress is a change of a team. Its fields are those of rest.ProgressEvent.
 type Progress struct {
-	Team     fsm.TeamID // empty for several teams
+	Team     fsm.TeamID // empty for several teams, or for a prize
 	Clue     fsm.ClueID // of a guess with a view.Effect
 	Attempts uint32
 }
@@ -258,7 +258,9 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		}
 	}
 	for _, p := range d.progress {
-		sink.Progress(p)
+		if s.session.Organizes() || !s.session.Frozen() { // a win would reveal a solve to a judge
+			sink.Progress(p)
+		}
 	}
 	for _, team := range d.inbox {
 		sink.Inbox(team)

@@ -106,6 +106,29 @@ func TestProgressEvents(t *testing.T) {
 	})
 }
 
+func TestPrizeEvents(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		const hunt = "/v1/hunts/maze"
+		withPrize := `{"id":"maze","clues":[{"id":"gate","answers":["friend"]}],"prizes":[{"id":"mug","count":2}]}`
+		s.must(t, nil, "PUT", hunt, apitest.OfMaze, withPrize, "If-Match", "*")
+		organizer, judge := s.subscribe(apitest.OfMaze, ""), s.subscribe(s.judge(t, "maze", "Ada").Secret, "")
+
+		s.must(t, nil, "POST", hunt+"/prizes/mug/awards", apitest.OfMaze, `{"team":"red"}`)
+		synctest.Wait()
+		if got := slices.Compact(judge.progress); !slices.Equal(got, []rest.ProgressEvent{{}}) {
+			t.Errorf("the judge got %+v, want an event without a team", got)
+		}
+
+		organizer.progress, judge.progress = nil, nil
+		s.must(t, nil, "POST", hunt+"/freeze", apitest.OfMaze, "{}")
+		s.must(t, nil, "POST", hunt+"/prizes/mug/awards", apitest.OfMaze, `{"team":"blue"}`)
+		synctest.Wait()
+		if !slices.Contains(organizer.progress, rest.ProgressEvent{}) || len(judge.progress) > 0 {
+			t.Errorf("during a freeze, the organizer got %+v, and the judge %+v", organizer.progress, judge.progress)
+		}
+	})
+}
+
 func TestEventsResume(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
 		id := s.subscribe(red, "").close()
