@@ -28,8 +28,10 @@ export interface Query<T> {
   interval?: number;
   /** Reports whether the value cannot have changed without any event. The read after the interval is then left out. */
   quiet?(): boolean;
-  /** Returns when a value changes by the passage of time, in milliseconds on the server's clock. */
-  changesAt?(value: T): number;
+  /** Returns when a value may change without an event. Both times are in milliseconds on the server's clock. */
+  changesAt?(value: T, readAt: number): number;
+  /** The milliseconds by which the value may follow an event. It is read once more that long after the last one. */
+  lag?: number;
   /** The least time between two reads, in milliseconds. */
   spacing: number;
   /** Reports whether a value is older than another. */
@@ -47,6 +49,8 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
   let wasOlder = false;
   /** Whether the value may be out of date: there was an event since the last read began, or that read failed. */
   let doubtful = true;
+  /** When the last event arrived. One may just have preceded the query. */
+  let eventAt = serverClock.now();
   /** When the data of the result was current. */
   let currentAt = -Infinity;
   /** Whether a read has failed, or the stream has reported an outage, since the last successful read. */
@@ -71,10 +75,13 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
     result.set({ data: stale.data, asOf: outdated || stale.age > CURRENT_AGE ? currentAt : undefined });
   }
 
-  /** Returns the milliseconds until the value changes by the passage of time. */
+  /** Returns the milliseconds until the value may change without a further event. */
   function untilChange(): number {
     const { data } = result.get();
-    return data === undefined || !query.changesAt ? Infinity : query.changesAt(data) - serverClock.now();
+    if (data === undefined) return Infinity;
+
+    const trailingRead = query.lag && currentAt < eventAt + query.lag ? eventAt + query.lag : Infinity;
+    return Math.min(trailingRead, query.changesAt?.(data, currentAt) ?? Infinity) - serverClock.now();
   }
   const nextTurn = () => Math.max(0, Math.min(query.interval ?? REFRESH_INTERVAL, untilChange()));
 
@@ -114,6 +121,7 @@ export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal):
   }, stopped);
   const unsubscribe = stream.subscribe((update) => {
     doubtful = true;
+    eventAt = serverClock.now();
     if (update.type === 'outdated') {
       markOutdated();
       void fallBack();

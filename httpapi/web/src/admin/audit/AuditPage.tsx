@@ -51,7 +51,7 @@ export default function AuditPage() {
     page_size: PAGE_SIZE,
     page_token: tokens.at(-1),
   };
-  const page = useQuery(JSON.stringify(query), () => body(api.GET('/v1/audit', { params: { query } })), { poll: true });
+  const page = useQuery(JSON.stringify(query), () => body(api.GET('/v1/audit', { params: { query } })));
   const next = page.data?.next_page_token;
   const subjects = { ...text.subjects, ...(staff.role === 'admin' && text.clusterSubjects) };
   return (

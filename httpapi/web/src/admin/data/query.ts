@@ -41,10 +41,10 @@ interface Options<T> {
   spacing?: number;
   /** The longest time until the value is read after any other event, in milliseconds. The default is 15 s. */
   interval?: number;
-  /** No event announces some of its changes, so it is read after each interval even in a quiet hunt. */
-  poll?: boolean;
   /** See Query. */
-  changesAt?: (value: T) => number;
+  lag?: number;
+  /** See Query. */
+  changesAt?: (value: T, readAt: number) => number;
   /** Keeps the data of the previous key until the new data arrives, so that a filtered list does not flash. */
   keep?: boolean;
 }
@@ -65,8 +65,9 @@ export function useQuery<T>(key: string, read: () => Promise<T>, options: Option
         const { on = [] } = current();
         return typeof on === 'function' ? on(update) : on.includes(update.type);
       },
-      quiet: () => updates.connected && !current().poll,
-      changesAt: (value) => current().changesAt?.(value) ?? Infinity,
+      quiet: () => updates.connected,
+      changesAt: (value, readAt) => current().changesAt?.(value, readAt) ?? Infinity,
+      lag: options.lag,
       spacing,
       get interval() {
         return current().interval;

@@ -8,6 +8,7 @@ import { Link } from '../../ui/router';
 import { api, body, useHunt, useQuery } from '../data';
 import { Loaded, Panel, Select } from '../ui';
 import { useClues } from './clues';
+import { COUNT_TIMING } from './WrongAnswers';
 
 const t = live.shared;
 const FIRST_ROWS = 10;
@@ -26,8 +27,7 @@ function Report() {
   const params = { path: { hunt }, query: { clue: selected || undefined, page_size: limit } };
   const report = useQuery(`${selected} ${limit}`, () => body(api.GET('/v1/hunts/{hunt}/shared_answers', { params })), {
     on: ['hunt'],
-    interval: 10_000,
-    poll: true, // a node reuses a report for a while, so the read after the last guess may lack it
+    ...COUNT_TIMING,
     keep: true,
   });
   const teamLink = (label: string, id: string, name: string) => (

@@ -14,6 +14,12 @@ import { GuessText } from './GuessText';
 const t = live.wrong;
 const ROWS = 10;
 
+/**
+ * A count reads every wrong guess, so it is not repeated for each. A node reuses it for 19 times as long as it took, and
+ * the read after the last guess may therefore lack that guess. The lag allows for a count of 3 s.
+ */
+export const COUNT_TIMING = { interval: 10_000, lag: 60_000 };
+
 export function WrongAnswers() {
   const { id: hunt, document } = useHunt();
   const { byId, options, titleOf } = useClues();
@@ -21,11 +27,9 @@ export function WrongAnswers() {
   const [rejudging, setRejudging] = useState(false);
   const { open, dialog } = useRepair();
   const params = { path: { hunt }, query: { clue: selected || undefined, page_size: ROWS } };
-  // Counting reads every wrong guess, so it follows the clock and not each guess.
   const answers = useQuery(selected, () => body(api.GET('/v1/hunts/{hunt}/wrong_answers', { params })), {
     on: ['hunt'],
-    interval: 10_000,
-    poll: true, // a node reuses a count for a while, so the read after the last guess may lack it
+    ...COUNT_TIMING,
     keep: true,
   });
 

@@ -334,7 +334,7 @@ export function FreezeDialog({ onClose }: Props) {
 }
 
 function PhonesAway() {
-  const { data: report } = useLatePlay();
+  const { data: report } = useLatePlay({ phones: 'beforeEnd' });
   if (report?.silent) return <SilentPhones report={report} />;
   return (
     <Callout tone="info">

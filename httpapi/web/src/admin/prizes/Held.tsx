@@ -1,16 +1,24 @@
+import type { Update } from '../../data/stream';
 import { prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { api, body, useAction, useHunt, useQuery, type Schemas } from '../data';
+import { api, body, NEVER, useAction, useHunt, useQuery, type Schemas } from '../data';
 import { toast } from '../ui';
 
 const words = text.held;
+
+/** The options of a query about prizes. A `progress` event with a clue is a wrong guess, which changes none. */
+export const FOLLOW_PRIZES = {
+  on: (update: Update) => update.type === 'hunt' || (update.type === 'progress' && !update.data.clue),
+  spacing: 2000,
+  interval: NEVER,
+};
 
 /** The wins beyond a prize's limit per address, with a button for each address. */
 export function Held({ prize }: { prize: Schemas['Prize'] }) {
   const params = { path: { hunt: useHunt().id, prize: prize.id } };
   const read = () => body(api.GET('/v1/hunts/{hunt}/prizes/{prize}/held', { params }));
-  const { data } = useQuery('', read, { on: ['hunt', 'leaderboard'], spacing: 2000, interval: 5000, poll: true });
+  const { data } = useQuery('', read, FOLLOW_PRIZES);
   const { busy, error, run } = useAction();
   if (!data?.teams) return null;
 

@@ -9,7 +9,7 @@ import { api, body, updates, useHunt, useQuery, useStaff, type Schemas } from '.
 import { clueTitle } from '../teams/shared';
 import { FormDialog, Loaded, Page, Panel, Stat, Stats } from '../ui';
 import { GiveDialog } from './Give';
-import { Held } from './Held';
+import { FOLLOW_PRIZES, Held } from './Held';
 import './prizes.css';
 import { Scanner } from './Scanner';
 import { DownloadWinners, Winners } from './Winners';
@@ -18,16 +18,15 @@ type Prize = Schemas['Prize'];
 
 export default function PrizesPage() {
   const hunt = useHunt();
+  const isJudge = useStaff().role === 'judge';
   const params = { path: { hunt: hunt.id } };
   const read = () => body(api.GET('/v1/hunts/{hunt}/prizes', { params }));
   // Each of the user's own changes starts a new query, whose first read does not wait for the spacing.
   const [changes, setChanges] = useState(0);
   useEffect(() => updates.subscribe(({ type }) => type === 'reset' && setChanges((n) => n + 1)), []);
   const query = useQuery(String(changes), read, {
-    on: ['hunt', 'leaderboard'],
-    spacing: 2000,
-    interval: 5000,
-    poll: true, // no event announces that a colleague has handed a prize over
+    ...FOLLOW_PRIZES,
+    lag: isJudge ? 2000 : 0, // a judge gets a count that nodes cache for a second
     keep: true,
   });
   const [scanning, setScanning] = useState(false);

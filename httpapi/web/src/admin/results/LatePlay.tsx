@@ -7,7 +7,7 @@ import { results } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
+import { api, body, NEVER, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
 import { GuessText } from '../live/GuessText';
 import { clueTitle } from '../teams/shared';
 import { Checkbox, FormDialog, toast } from '../ui';
@@ -24,11 +24,25 @@ const MAX_NAMED = 8;
 /** The longest time that the server allows a request, in seconds. */
 const TIMEOUT = 60;
 
-/** No event announces a phone's report, which only hunts with offline play have. */
-export function useLatePlay(interval = 5000): Live<Report> {
+interface Options {
+  /** See useQuery. */
+  interval?: number;
+  /** Set if the silent phones are shown. Before the end any phone can fall silent, and after it one can only return. */
+  phones?: 'beforeEnd' | 'afterEnd';
+}
+
+/** Events announce late play, but not the report that each phone sends every minute in a hunt with offline play. */
+export function useLatePlay({ interval = 5000, phones }: Options): Live<Report> {
   const { id: hunt, offline } = useHunt();
   const read = () => body(api.GET('/v1/hunts/{hunt}/late_play', { params: { path: { hunt } } }));
-  return useQuery(hunt, read, { on: ['hunt'], interval, poll: !!offline });
+  const awaitsPhones = ({ silent }: Report) => phones === 'beforeEnd' || (phones === 'afterEnd' && silent > 0);
+  return useQuery(`${hunt} ${phones}`, read, {
+    on: ['hunt'],
+    interval,
+    lag: offline && phones ? interval : 0, // this page's clock may reach the end before the server's
+    changesAt: (report, readAt) => (offline && awaitsPhones(report) ? readAt + interval : NEVER),
+    keep: true,
+  });
 }
 
 function decideLatePlay(hunt: string, team: string, decision: 'accept' | 'dismiss', actions: number[]) {

@@ -40,7 +40,7 @@ export default function ResultsPage() {
   const [confirming, setConfirming] = useState(false);
   const mayUseWebhooks = useStaff().quota?.webhooks !== false;
   const [rejudging, setRejudging] = useState(false);
-  const late = useLatePlay().data;
+  const late = useLatePlay({ phones: over ? 'afterEnd' : undefined }).data;
   const [opening, publishing] = [useAction(), useAction()];
 
   async function present() {

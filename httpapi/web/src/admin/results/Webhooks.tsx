@@ -6,7 +6,7 @@ import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
-import { api, body, errorMessage, useHunt, useQuery, type Schemas } from '../data';
+import { api, body, errorMessage, NEVER, useHunt, useQuery, type Schemas } from '../data';
 import { Checkbox, CopyButton, FormDialog, Panel, toast } from '../ui';
 
 const t = results.webhooks;
@@ -16,10 +16,21 @@ type EventType = keyof typeof t.types;
 
 const types = Object.keys(t.types) as EventType[];
 
+const INTERVAL = 5000;
+/** The milliseconds from an event until its delivery has succeeded or failed. A receiver has 15 s to respond. */
+const DELIVERY_TIME = 20_000;
+
+/** No event announces a delivery, so the list is read again while a webhook is retried or may have a backlog. */
+function changesAt({ webhooks }: Schemas['Webhooks'], readAt: number): number {
+  const isBusy = ({ failure, delivered_at }: Webhook) =>
+    failure || (delivered_at && readAt < Date.parse(delivered_at) + DELIVERY_TIME);
+  return webhooks.some(isBusy) ? readAt + INTERVAL : NEVER;
+}
+
 export function Webhooks() {
   const { id: hunt } = useHunt();
   const read = () => body(api.GET('/v1/hunts/{hunt}/webhooks', { params: { path: { hunt } } }));
-  const { data, error } = useQuery(hunt, read, { interval: 5000, poll: true });
+  const { data, error } = useQuery(hunt, read, { interval: INTERVAL, lag: DELIVERY_TIME, changesAt });
   const [adding, setAdding] = useState(false);
   const [secret, setSecret] = useState<string>();
   const [removing, setRemoving] = useState<Webhook>();

@@ -8,7 +8,7 @@ import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
 import { Thumbnail } from '../../ui/Picture';
-import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
+import { api, body, mediaUrl, useHunt, useQuery, type Schemas, type Team } from '../data';
 import { Loaded, Panel } from '../ui';
 import { applies, type Kind, type Preset } from './AdjustDialog';
 import { clueTitle, followTeam } from './shared';
@@ -20,14 +20,20 @@ interface Props {
 
 const tones = { open: 'accent', pending: 'info', solved: 'good', skipped: 'neutral', closed: 'neutral' } as const;
 
+/** Returns when a clue next unlocks or closes, or a cooldown ends. */
+function changesAt({ next_change_at, clues }: Schemas['Clues']): number {
+  const times = [next_change_at, ...clues.map((clue) => clue.next_attempt_at)];
+  return Math.min(...times.filter((time) => time !== undefined).map(Date.parse));
+}
+
 /** The clues that the team's own app gets, followed by those that it does not. */
 export function TeamClues({ team, onAdjust }: Props) {
   const hunt = useHunt();
   const params = { path: { hunt: hunt.id, team: team.id }, query: { view: 'public' } } as const;
   const query = useQuery(
-    team.id,
+    `${team.id} ${team.clock?.state}`,
     () => body(api.GET('/v1/hunts/{hunt}/teams/{team}/clues', { params })),
-    { ...followTeam(team.id), poll: true }, // a clue can unlock or close by time
+    { ...followTeam(team.id), changesAt, keep: true },
   );
   return (
     <Loaded query={query}>

@@ -1,12 +1,13 @@
 import { useState, type ReactNode } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
+import { REFRESH_INTERVAL } from '../../data/query';
 import { frame, type live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
-import { useAction, useQuery, type Schemas } from '../data';
+import { NEVER, useAction, useQuery, type Schemas } from '../data';
 import { CopyButton } from './inputs';
 import { Loaded } from './layout';
 
@@ -25,6 +26,12 @@ interface Props {
   children: ReactNode;
 }
 
+/** No event announces that an invitation was accepted, so the list is read again while one is open. */
+function changesAt(tokens: Schemas['Token'][], readAt: number): number {
+  const pending = tokens.some(({ accept_by }) => accept_by && Date.parse(accept_by) > readAt);
+  return pending ? readAt + REFRESH_INTERVAL : NEVER;
+}
+
 /** Lists, creates and revokes the sign-in links of a hunt's colleagues or screens. */
 export function AccessDialog({
   text,
@@ -36,7 +43,7 @@ export function AccessDialog({
   onClose,
   children,
 }: Props) {
-  const tokens = useQuery(text.title, list, { poll: true });
+  const tokens = useQuery(text.title, list, { changesAt });
   const [name, setName] = useState('');
   const [invited, setInvited] = useState<Created>();
   const { busy, error, run } = useAction();
