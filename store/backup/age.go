@@ -24,7 +24,7 @@ const MaxRecipients = 32
 const agePrefix = "age-encryption.org/"
 
 // ParseRecipients parses public keys as age-keygen prints them ("age1..."). An error does not
-// quote the key, in case it is a private one.
+// quote the key, in case it is a private one. It rejects a set of keys that age cannot encrypt to.
 func ParseRecipients(keys []string) ([]Recipient, error) {
 	if len(keys) > MaxRecipients {
 		return nil, fmt.Errorf("a backup can have at most %d recipients", MaxRecipients)
@@ -38,6 +38,12 @@ func ParseRecipients(keys []string) ([]Recipient, error) {
 			)
 		}
 		recipients = append(recipients, parsed[0])
+	}
+
+	// Keys that are valid alone can fail together: a classic key would undo the protection of a post-quantum key.
+	if _, err := Encrypt(nil, recipients); err != nil {
+		return nil, fmt.Errorf("these recipients cannot be used: give only classic keys (age1...) or only "+
+			"post-quantum keys (age1pq1...), as age-keygen prints them: %w", err)
 	}
 	return recipients, nil
 }

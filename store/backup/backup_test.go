@@ -211,6 +211,24 @@ func TestIOErrorsAreReportedAsSuch(t *testing.T) {
 	}
 }
 
+func TestRecipientsMustBeOfOneKind(t *testing.T) {
+	classicKey, err := age.GenerateX25519Identity()
+	must(t, err)
+	hybridKey, err := age.GenerateHybridIdentity()
+	must(t, err)
+	classic, postQuantum := classicKey.Recipient().String(), hybridKey.Recipient().String()
+
+	for _, keys := range [][]string{nil, {classic, classic}, {postQuantum, postQuantum}} {
+		_, err := ParseRecipients(keys)
+		must(t, err)
+	}
+	for _, keys := range [][]string{{classic, postQuantum}, {postQuantum, classic}} {
+		if _, err := ParseRecipients(keys); err == nil || !strings.Contains(err.Error(), "only classic keys") {
+			t.Errorf("with one key of each kind, the error is %v", err)
+		}
+	}
+}
+
 func TestKeys(t *testing.T) {
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
