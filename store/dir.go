@@ -226,10 +226,8 @@ func (d disk) prepare(path string, level uint32) error {
 		return err
 	}
 
-	for _, sub := range subdirectories {
-		if info, err := os.Stat(filepath.Join(path, sub)); err != nil || !info.IsDir() {
-			return corruptf("the data directory", "its directory %s is missing", sub)
-		}
+	if err := d.recreateEmptyDirectories(path); err != nil {
+		return err
 	}
 	for _, sub := range append([]string{"."}, subdirectories...) {
 		if err := d.cleanAndSync(filepath.Join(path, sub)); err != nil {
@@ -247,6 +245,32 @@ func (d disk) prepare(path string, level uint32) error {
 	return err
 }
 
+// recreateEmptyDirectories repairs a copy that has left out empty directories, as a copy through a bucket does. It
+// returns ErrCorrupt if a directory is missing that cannot have been empty.
+func (d disk) recreateEmptyDirectories(path string) error {
+	missing := func(name string) bool {
+		_, err := os.Stat(filepath.Join(path, name))
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	mayBeEmpty := map[string]bool{
+		quarantineDir: true,
+		filesDir:      missing(controllerDir) && missing(registryFile), // a node saves its identity before any log
+		snapshotsDir:  false,                                           // see keepFile
+	}
+
+	for _, sub := range subdirectories {
+		if mayBeEmpty[sub] && missing(sub) {
+			if err := d.Mkdir(filepath.Join(path, sub), 0o700); err != nil {
+				return err
+			}
+		}
+		if info, err := os.Stat(filepath.Join(path, sub)); err != nil || !info.IsDir() {
+			return corruptf("the data directory", "its directory %s is missing", sub)
+		}
+	}
+	return nil
+}
+
 // cleanAndSync removes temporary files from a directory and syncs it. A killed process may have left
 // unsynced directory entries, which must be durable before this process relies on them.
 func (d disk) cleanAndSync(dir string) error {
@@ -257,6 +281,10 @@ func (d disk) cleanAndSync(dir string) error {
 }
 
 var subdirectories = []string{filesDir, snapshotsDir, quarantineDir}
+
+// keepFile is an empty file that makes every copy include snapshotsDir, so that the absence of that directory always
+// means damage. The logs cannot show whether snapshots are missing: after a purge, a log is as empty as a new log.
+const keepFile = ".keep"
 
 // initialize turns an empty directory into a data directory. VERSION is written last, so its
 // presence implies that everything else exists.
@@ -273,6 +301,11 @@ func (d disk) initialize(path string) error {
 			return err
 		}
 	}
+	snapshots := filepath.Join(path, snapshotsDir)
+	if err := errors.Join(d.writeSynced(filepath.Join(snapshots, keepFile), nil), d.SyncDir(snapshots)); err != nil {
+		return err
+	}
+
 	if err := d.writeSealed(filepath.Join(path, versionFile), Stamp{Format: Format}.encode()); err != nil {
 		return err
 	}
@@ -305,7 +338,9 @@ func checkEmpty(path string, allowed ...string) error {
 		switch e.Name() {
 		case lockFile, versionFile + tempSuffix:
 		case filesDir, snapshotsDir, quarantineDir:
-			if inside, err := os.ReadDir(filepath.Join(path, e.Name())); err != nil || len(inside) > 0 {
+			inside, err := os.ReadDir(filepath.Join(path, e.Name()))
+			hasData := slices.ContainsFunc(inside, func(f fs.DirEntry) bool { return !stray(f.Name()) })
+			if err != nil || hasData {
 				return errors.Join(err,
 					fmt.Errorf("%w: it contains files in %s/ but no %s; restore the file, or use a new directory",
 						ErrForeign, e.Name(), versionFile))

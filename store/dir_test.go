@@ -82,8 +82,15 @@ func TestOpenRejects(t *testing.T) {
 			d, err := Open(path, Options{})
 			must(t, err)
 			must(t, d.Close())
-			must(t, os.Remove(filepath.Join(path, snapshotsDir)))
+			must(t, os.RemoveAll(filepath.Join(path, snapshotsDir)))
 		}, ErrCorrupt, snapshotsDir},
+		{"a log without the small files", func(t *testing.T, path string) {
+			d, err := Open(path, Options{})
+			must(t, err)
+			_, err = d.OpenController("n1.1")
+			must(t, errors.Join(err, d.Close()))
+			must(t, os.Remove(filepath.Join(path, filesDir)))
+		}, ErrCorrupt, filesDir},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -115,6 +122,23 @@ func tree(t *testing.T, path string) string {
 		return err
 	}))
 	return b.String()
+}
+
+func TestOpenWithoutEmptyDirectories(t *testing.T) {
+	path := ramDir(t)
+	d, err := Open(path, Options{})
+	must(t, err)
+	must(t, d.Close())
+	before := tree(t, path)
+
+	for _, sub := range subdirectories {
+		_ = os.Remove(filepath.Join(path, sub)) // fails unless it is empty
+	}
+
+	open(t, path, Options{})
+	if after := tree(t, path); after != before {
+		t.Errorf("the directory has:\n%s\nwant:\n%s", after, before)
+	}
 }
 
 func TestOpenTwice(t *testing.T) {

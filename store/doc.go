@@ -17,6 +17,7 @@
 //	controller/replica   the replica that owns raft.db
 //	controller/raft.db   the controller's log (raft-boltdb)
 //	snapshots/NAME/      a group's latest snapshots and salvaged entries
+//	snapshots/.keep      keeps the directory in a copy that omits empty directories
 //	quarantine/          the last corrupt log, kept for inspection
 //
 // The package makes three guarantees:

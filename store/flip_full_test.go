@@ -290,7 +290,7 @@ func fileClasses(t testing.TB, dir string) map[string][]string {
 			return err
 		}
 		name, err := filepath.Rel(dir, path)
-		if name == lockFile || name == reserveFile {
+		if name == lockFile || name == reserveFile || e.Name() == keepFile {
 			return err // holds no data
 		}
 		class := strings.Split(name, string(filepath.Separator))[0]
