@@ -125,7 +125,11 @@ const DefaultTrailing = 2048
 const (
 	commitTimeout = time.Second // interval of empty appends, which are much of the idle traffic
 	appendBytes   = 2 << 20     // limit of an append with several entries; a frame holds at most 4 MiB
-	never         = 1 << 62     // disables the library's snapshot trigger in favor of snapshotLoop
+
+	// never is the interval of the library's own snapshots, which snapshotLoop replaces. A high SnapshotThreshold would
+	// not disable them: on an empty log, the library's count of new entries wraps around. The library waits for up to
+	// twice the interval, which must not overflow.
+	never = 100 * 365 * 24 * time.Hour
 )
 
 func (c Config) raft() *raft.Config {
@@ -137,8 +141,7 @@ func (c Config) raft() *raft.Config {
 	rc.CommitTimeout = commitTimeout
 	rc.MaxAppendEntries = maxEntries
 	rc.TrailingLogs = uint64(c.Trailing)
-	rc.SnapshotThreshold = never
-	rc.SnapshotInterval = 24 * time.Hour
+	rc.SnapshotInterval = never
 	rc.ShutdownOnRemove = false // the node closes the replica once the removal is committed
 	rc.NoLegacyTelemetry = true
 	rc.Logger = newRaftLogger(c.Logger.With("group", c.Name))

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,6 +49,30 @@ func TestSnapshotsAtOnce(t *testing.T) {
 		defer w.mu.Unlock()
 		if w.most != 2 {
 			t.Errorf("%d snapshots were in flight at once, want 2", w.most)
+		}
+	})
+}
+
+// TestIdleGroupKeepsItsSnapshot empties the log as a purge does, and waits for the library's own snapshots.
+func TestIdleGroupKeepsItsSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMember(0)
+		newWorld().start(t, m)
+		defer closeAll(t, []*member{m})
+		g := m.group
+		if err := g.Bootstrap(); err != nil {
+			t.Fatal(err)
+		}
+		until(t, g.Leads)
+		_, _, err := g.Propose(number(1))
+		if err = errors.Join(err, g.Snapshot(), g.log.DeleteRange(0, g.Last())); err != nil {
+			t.Fatal(err)
+		}
+
+		before, _ := m.snaps.List()
+		time.Sleep(49 * time.Hour)
+		if after, _ := m.snaps.List(); after[0].ID != before[0].ID {
+			t.Errorf("snapshot %s was replaced by %s", before[0].ID, after[0].ID)
 		}
 	})
 }
