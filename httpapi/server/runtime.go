@@ -30,8 +30,7 @@ const (
 // tuneRuntime sets the defaults of the Go runtime for a node. GOGC and GOMEMLIMIT override them. It keeps adjusting
 // the garbage collector until stop is called.
 func tuneRuntime(conf Config) (stop func()) {
-	// GOMEMLIMIT becomes 90% of the cgroup's memory limit.
-	memlimit.Set() //nolint:errcheck // without cgroups there is no limit to apply
+	limitMemory(memlimit.FromCgroup)
 	if conf.Debug == "" {
 		disableHeapProfile()
 	}
@@ -45,6 +44,16 @@ func tuneRuntime(conf Config) (stop func()) {
 	}
 	tuner.adjust()
 	return tuner.stop
+}
+
+// limitMemory lowers the runtime's memory limit to 90% of the cgroup's limit, unless GOMEMLIMIT is set.
+func limitMemory(cgroup memlimit.Provider) {
+	// A program that embeds the server may have set a limit. The library replaces it even if the cgroup has no limit.
+	before := debug.SetMemoryLimit(-1)
+	after, _ := memlimit.Set(memlimit.WithProvider(cgroup)) // without cgroups it fails, and changes nothing
+	if after > before {
+		debug.SetMemoryLimit(before)
+	}
 }
 
 // gcTuner gives the heap a minimum of room to grow, for which the runtime has no setting. The usual substitute is a

@@ -6,6 +6,8 @@ import (
 	"runtime/metrics"
 	"testing"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 func currentGCPercent() int {
@@ -53,6 +55,27 @@ func TestGCHeadroom(t *testing.T) {
 	for live, want := range map[uint64]int{0: 1600, 16 * MiB: 400, 64 * MiB: 100, 128 * MiB: 50, 4096 * MiB: 50} {
 		if got := tuner.percentFor(live); got != want {
 			t.Errorf("for %d MiB, the percentage is %d, want %d", live/MiB, got, want)
+		}
+	}
+}
+
+func TestLowerMemoryLimitIsKept(t *testing.T) {
+	const GiB = 1 << 30
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	t.Setenv("GOMEMLIMIT", "")
+
+	for name, tt := range map[string]struct {
+		cgroup memlimit.Provider
+		want   int64
+	}{
+		"no limit":       {func() (uint64, error) { return 0, memlimit.ErrNoLimit }, 12 * GiB},
+		"a higher limit": {memlimit.Limit(20 * GiB), 12 * GiB},
+		"a lower limit":  {memlimit.Limit(10 * GiB), 9 * GiB},
+	} {
+		debug.SetMemoryLimit(12 * GiB)
+		limitMemory(tt.cgroup)
+		if got := debug.SetMemoryLimit(-1); got != tt.want {
+			t.Errorf("in a cgroup with %s, the runtime's limit is %d, want %d", name, got, tt.want)
 		}
 	}
 }
