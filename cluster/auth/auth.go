@@ -27,6 +27,7 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 // Roles of principals and tokens.
@@ -162,8 +163,8 @@ func (s *Service) Lookup(ctx context.Context, token string) (catalog.Token, erro
 
 // lookup is find in a state that is at most Lease old, and current if the secret is not found.
 func (s *Service) lookup(ctx context.Context, secret string) (credential, error) {
-	age, bounded := s.meta.Raft().Staleness(clock.MaxSkew)
-	if c, ok := s.find(secret); ok && bounded && age < Lease {
+	leased := s.holdsLease() // first, so that the state that find reads is at least as recent
+	if c, ok := s.find(secret); ok && leased {
 		return c, nil
 	}
 
@@ -176,6 +177,16 @@ func (s *Service) lookup(ctx context.Context, secret string) (credential, error)
 	}
 	return credential{}, fsm.Errorf(fsm.Unauthenticated,
 		"the token is not valid: it was revoked, or belongs to another cluster")
+}
+
+// holdsLease reports whether this node's state includes every revocation that has returned.
+func (s *Service) holdsLease() bool {
+	age, bounded := s.meta.Raft().Staleness(clock.MaxSkew)
+
+	// Appends can still reach a node that has left. They must not extend its lease, because a revocation waits for
+	// that node only until Lease after its departure.
+	self, _ := s.meta.State().Member(s.id.Node)
+	return bounded && age < Lease && self.State != table.Left
 }
 
 // findHunt looks a hunt up in the catalog. It syncs with the controller before it returns NotFound.

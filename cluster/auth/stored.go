@@ -261,13 +261,23 @@ func (s *Service) AwaitRevocation(ctx context.Context) error {
 	return nil
 }
 
-// awaitMembers returns when every other member has applied the controller's log up to at, or ctx ends.
+// awaitMembers returns when every other member has applied the controller's log up to at and the leases of former
+// members have expired, or when ctx ends.
 func (s *Service) awaitMembers(ctx context.Context, at meta.Position) {
 	var wg sync.WaitGroup
 	for _, m := range s.meta.State().Members() {
-		if m.State == table.Left || m.ID == s.id.Node {
+		if m.ID == s.id.Node {
 			continue
 		}
+
+		// A node that has just left cannot be asked, but may not know that it has left, and still serve requests.
+		if m.State == table.Left {
+			if remaining := Lease - s.meta.SinceLeft(m.ID); remaining > 0 {
+				wg.Go(func() { delay.Sleep(ctx, remaining) })
+			}
+			continue
+		}
+
 		wg.Go(func() {
 			for attempt := 0; ; attempt++ {
 				if s.meta.WaitAppliedOn(ctx, m.ID, at) == nil || !delay.Backoff(ctx, attempt) {

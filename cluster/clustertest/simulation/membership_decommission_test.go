@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller/table"
@@ -230,5 +231,37 @@ func (s *sim) handOver(p fsm.PartitionID, not fsm.NodeID) {
 				return
 			}
 		}
+	}
+}
+
+// TestRevokedOnFormerMember revokes a token just after a node has left, whether or not that node has learned of it.
+func TestRevokedOnFormerMember(t *testing.T) {
+	for _, cutOff := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSimOf(t, 4, 1)
+			defer s.close()
+			row, _ := s.live(0).Meta.State().Partition(0)
+			leaver := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !row.HasTarget(sn.id) })]
+			leader := s.live(s.controllerLeader())
+			token, text, err := leader.Auth().CreateToken(t.Context(), noAct, "admin", "", 0, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			use := func(ctx context.Context) error { return onlyErr(leaver.node.Auth().Authenticate(ctx, text)) }
+			s.do("use the token", use)
+
+			s.net.silence(leaver.name, cutOff)
+			s.do("remove the member", func(ctx context.Context) error {
+				return onlyErr(leader.Meta.Propose(ctx, &table.RemoveMember{Now: leader.Clock.Time(), Node: leaver.id}))
+			})
+			s.do("revoke", func(ctx context.Context) error { return leader.Auth().RevokeToken(ctx, noAct, token.ID) })
+
+			if use(t.Context()) == nil {
+				t.Errorf("the former member accepts the revoked token; cut off: %t", cutOff)
+			}
+			if since := leader.Meta.SinceLeft(leaver.id); since < auth.Lease {
+				t.Errorf("later revocations would wait too: the member seems to have left only %v ago", since)
+			}
+		})
 	}
 }

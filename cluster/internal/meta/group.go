@@ -68,7 +68,8 @@ type Group struct {
 	valid      context.Context // ends when this replica's history is superseded
 	invalidate context.CancelFunc
 
-	requests requestBatcher
+	requests   requestBatcher
+	departures departures
 }
 
 // New returns an unopened group and registers its methods. Background work ends with ctx.
@@ -81,6 +82,7 @@ func New(ctx context.Context, conf Config) *Group {
 	}
 	g.next.Store(new(make(chan struct{})))
 	g.machine = newMachine(func() {
+		g.departures.observe(g.State())
 		signal(g.changed)
 		close(*g.next.Swap(new(make(chan struct{}))))
 	})
