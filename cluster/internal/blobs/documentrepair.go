@@ -184,6 +184,16 @@ func (d *Documents) fetchAll(ctx context.Context, hunts []*catalog.Hunt) error {
 			}
 
 			err := d.fetch(ctx, maintenance, file, d.likelyHolders(h))
+
+			// A node that catches up after an outage passes through old documents and old lists of members. A new loss
+			// is therefore confirmed from the current state.
+			if errors.Is(err, errLost) && !d.inventory.isLost(h) {
+				if err := d.conf.Meta.ReadIndex(ctx); err != nil || !d.conf.Meta.State().Referenced(file.Hash) {
+					return err
+				}
+				err = d.fetch(ctx, maintenance, file, d.likelyHolders(h))
+			}
+
 			if err != nil && !errors.Is(err, errLost) {
 				return err
 			}

@@ -90,7 +90,8 @@ func (l *lostStates) sample(limit int) (files []HuntFile) {
 	return files
 }
 
-func (s *Service) recordLostState(hunt fsm.HuntRef, file partition.Blob) {
+// ReportLostState implements replica.StateFiles.
+func (s *Service) ReportLostState(hunt fsm.HuntRef, file partition.Blob) {
 	if s.lost.add(HuntFile{Hunt: hunt, Hash: file.Hash, Size: file.Size}) {
 		s.losses.Add(1) // repair keeps asking for the file
 		s.conf.Log.Error("no running node has the state file of an unloaded hunt", "hunt", hunt.ID,
@@ -100,7 +101,12 @@ func (s *Service) recordLostState(hunt fsm.HuntRef, file partition.Blob) {
 
 // findLostStates records the lost state files among some references of r, which repair has just tried to fetch.
 func (s *Service) findLostStates(ctx context.Context, r *replica.Replica, page []partition.Blob) {
-	// That attempt does not prove a loss, because it also fails if a member is down or the disk is full.
+	// A node that is still reapplying the controller's log has an old list of members, and might ask only itself.
+	if !s.conf.Meta.Synced() || !isRecent(s.conf.Meta.Raft()) {
+		return
+	}
+
+	// Repair's attempt does not prove a loss, because it also fails if a member is down or the disk is full.
 	lost := map[blob.Hash]bool{}
 	live := s.liveHolders(r.ID())
 	for _, b := range page {
@@ -123,7 +129,7 @@ func (s *Service) findLostStates(ctx context.Context, r *replica.Replica, page [
 	r.View(func(m *partition.Machine) { stubs = slices.Collect(m.Stubs("")) })
 	for _, stub := range stubs {
 		if lost[stub.File.Hash] {
-			s.recordLostState(stub.Hunt, stub.File)
+			s.ReportLostState(stub.Hunt, stub.File)
 		}
 	}
 }

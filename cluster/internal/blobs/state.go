@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -98,9 +97,6 @@ func (s *Service) ReadState(ctx context.Context, hunt fsm.HuntRef, file partitio
 	for range 3 {
 		var r *blob.Reader
 		r, err = s.Export(ctx, hunt, file)
-		if errors.Is(err, fs.ErrNotExist) {
-			s.recordLostState(hunt, file)
-		}
 		if err != nil {
 			return nil, err
 		}

@@ -26,8 +26,9 @@ type StateFiles interface {
 		ctx context.Context, r *Replica, hunt fsm.HuntRef, file partition.Blob, content []byte, commit func() error,
 	) error
 	// ReadState returns the content of a file, from any node. It returns fs.ErrNotExist if no live member has it.
-	// It then reports the loss to the operator.
 	ReadState(ctx context.Context, hunt fsm.HuntRef, file partition.Blob) ([]byte, error)
+	// ReportLostState warns the operator that no live member has the file of a current stub.
+	ReportLostState(hunt fsm.HuntRef, file partition.Blob)
 }
 
 const (
@@ -258,12 +259,30 @@ func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, 
 		return content, nil
 	}
 
+	// A new leader that is still reapplying its log passes through old stubs, whose files were collected long ago.
+	if !r.isCurrent(ctx, stub) {
+		return nil, errNotLoaded
+	}
+
 	undecodable := !errors.Is(err, fs.ErrNotExist)
+	if !undecodable {
+		r.files.ReportLostState(stub.Hunt, stub.File)
+	}
 	if r.loader.setLost(stub.Hunt, undecodable) && undecodable {
 		r.log.Error("cannot decode the state file of an unloaded hunt", "hunt", stub.Hunt.ID, "partition", r.id,
 			"hash", fmt.Sprintf("%x", stub.File.Hash), "err", err)
 	}
 	return nil, errStateLost
+}
+
+// isCurrent reports whether a linearizable read confirms that a hunt is still unloaded to the file of stub.
+func (r *Replica) isCurrent(ctx context.Context, stub *partition.Stub) bool {
+	if r.queue.Read(ctx) != nil {
+		return false
+	}
+	var current *partition.Stub
+	r.View(func(m *partition.Machine) { current = m.Stub(stub.Hunt) })
+	return current != nil && current.File.Hash == stub.File.Hash
 }
 
 // loadFor loads the hunts of the proposals that were rejected as unloaded. It returns the proposals that can be
