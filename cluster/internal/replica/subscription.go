@@ -348,8 +348,10 @@ func (src *source) report(ctx context.Context, session subscribeResponse, c engi
 		return nil
 	}
 	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
+		// The gap of a new topic can be the first read of an unloaded hunt. A subscription serves all streams of its
+		// node, and has no account to charge, so it does not ask for the price of the load.
 		resp, err := queryMethod.CallNode(ctx, src.sub.client.router, session.Node, src.group,
-			queryRequest{Stale: true, Slots: session.Slots, Body: query})
+			queryRequest{Stale: true, Slots: session.Slots, Body: query, Load: true})
 		return resp.Body, resp.Age, err
 	}
 

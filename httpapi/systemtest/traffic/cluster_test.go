@@ -44,7 +44,8 @@ type sim struct {
 	idle   cost      // what a node sends in a window without requests
 	tick   time.Time // of one round of heartbeats
 
-	deferAllEdits bool // see deferringEngine
+	deferAllEdits bool          // see deferringEngine
+	unloadAfter   time.Duration // 0 keeps all hunts in memory
 }
 
 // cost is what a node sends to other nodes in a window, on average.
@@ -58,8 +59,10 @@ func (c cost) minus(d cost) cost { return cost{c.messages - d.messages, c.bytes 
 
 func (c cost) over(n int) cost { return cost{c.messages / float64(n), c.bytes / float64(n)} }
 
-func newSim(t *testing.T, nodes int) *sim {
-	s := &sim{t: t}
+func newSim(t *testing.T, nodes int) *sim { return newUnloadingSim(t, nodes, 0) }
+
+func newUnloadingSim(t *testing.T, nodes int, unloadAfter time.Duration) *sim {
+	s := &sim{t: t, unloadAfter: unloadAfter}
 	s.http = &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) { return s.net.dial(ctx, addr) },
 	}}
@@ -95,7 +98,7 @@ func (s *sim) start(i, partitions int, root string) {
 	s.t.Cleanup(func() { dir.Close() })
 	var service *hunt.Service
 	conf := cluster.Config{
-		Dir: dir, Name: name, Version: "test", Fatal: fatal, Partitions: partitions,
+		Dir: dir, Name: name, Version: "test", Fatal: fatal, Partitions: partitions, UnloadAfter: s.unloadAfter,
 		Listener: s.net.listen(name + ":81"), Dial: s.net.dial, Advertise: name + ":81", HTTP: name + ":80",
 		Attach: func(e engine.Engine) engine.Hooks {
 			service = hunt.New(deferringEngine{e, s}, hunt.Config{})
