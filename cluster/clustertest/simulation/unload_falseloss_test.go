@@ -88,7 +88,7 @@ func TestNoLossFromOldMembers(t *testing.T) {
 	})
 }
 
-// TestNoLossFromOldCatalog lets a node catch up with many edits, whose documents have been collected meanwhile.
+// TestNoLossFromOldCatalog lets a node lag, so that each document is gone by the time that the node asks for it.
 func TestNoLossFromOldCatalog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newLosslessSim(t)
@@ -96,9 +96,9 @@ func TestNoLossFromOldCatalog(t *testing.T) {
 		h := s.create(unloadTeams)
 		const late = 2
 
-		s.net.isolate(s.nodes[late].name, true)
-		time.Sleep(30 * time.Second)
-		for version := range uint64(300) { // more than one append holds
+		s.net.slow(s.nodes[late].name, 200*time.Millisecond)
+		for version := range uint64(30) {
+			time.Sleep(100 * time.Millisecond)
 			old := s.documentHash(h.ID)
 			s.editHunt(version+1, `"H"`, fmt.Sprintf(`"Edit %d"`, version))
 			for i := range late {
@@ -106,8 +106,6 @@ func TestNoLossFromOldCatalog(t *testing.T) {
 			}
 		}
 
-		s.net.slow(s.nodes[late].name, 50*time.Millisecond)
-		s.net.isolate(s.nodes[late].name, false)
 		s.until("all nodes have the document", func() bool { return len(s.documentHolders(s.documentHash(h.ID))) == 3 })
 	})
 }
