@@ -4,14 +4,17 @@ package simulation
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"cairn/cluster"
+	"cairn/fsm"
 )
 
 // failOnLoss is a log that fails its test when a file is reported as lost. The status would show such a report only
@@ -46,21 +49,34 @@ func TestNoLossFromOldStub(t *testing.T) {
 		s.snapshotAll()
 		s.editHunt(1, `"H"`, `"Edited"`)
 		s.awaitUnloaded(h)
-		for i, sn := range s.nodes {
+		for i := range s.nodes {
 			if err := os.Remove(s.statePath(i, old)); err != nil { // as the collection would
 				t.Fatal(err)
 			}
-			s.net.slow(sn.name, 50*time.Millisecond) // so that a leader's first commit takes a while
 		}
 
-		// The case needs the partition's election to follow that of the controller, and their order is random.
-		for range 20 {
-			s.stopNodes()
-			for i := range s.nodes {
-				s.start(i)
+		// Without contact with the partition's leader, a restarted replica stays at its snapshot.
+		leader, controller := s.apart()
+		follower := 3 - leader - controller
+		sn := s.nodes[follower]
+		time.Sleep(200 * time.Millisecond) // it needs the new leader's first entry to be elected
+		s.crash(follower)
+		s.net.hold(s.nodes[leader].name, sn.name, true)
+		s.start(follower)
+		s.until("the node has the current catalog", sn.node.Meta.Synced)
+
+		// Its first commit must take longer than a round of unloading.
+		s.net.slow(sn.name, 200*time.Millisecond)
+		group := sn.node.Replicas.Get(0).Raft()
+		for start := time.Now(); !group.Leads(); time.Sleep(10 * time.Millisecond) {
+			if time.Since(start) > time.Minute {
+				t.Skip("another replica has won the election")
 			}
-			time.Sleep(15 * time.Second)
+			group.Campaign(0, fsm.Replica{})
 		}
+		s.net.hold(s.nodes[leader].name, sn.name, false)
+		time.Sleep(10 * time.Second)
+
 		s.remembered(h, unloadTeams)
 	})
 }
@@ -94,15 +110,22 @@ func TestNoLossFromOldCatalog(t *testing.T) {
 		s := newLosslessSim(t)
 		defer s.close()
 		h := s.create(unloadTeams)
-		const late = 2
+		leader, controller := s.apart()
+		late := 3 - leader - controller
 
-		s.net.slow(s.nodes[late].name, 200*time.Millisecond)
+		s.do("keep the node from leading", func(ctx context.Context) error {
+			return s.live(controller).Admin().Drain(ctx, noAct, s.nodes[late].id, true)
+		})
+		s.net.slow(s.nodes[late].name, 300*time.Millisecond)
 		for version := range uint64(30) {
-			time.Sleep(100 * time.Millisecond)
-			old := s.documentHash(h.ID)
-			s.editHunt(version+1, `"H"`, fmt.Sprintf(`"Edit %d"`, version))
-			for i := range late {
-				_ = os.Remove(s.documentPath(i, old)) // as the collection would
+			time.Sleep(300 * time.Millisecond)
+			old, _ := s.live(controller).Meta.State().Hunt(h.ID)
+			edited := strings.Replace(simHunt, `"H"`, fmt.Sprintf(`"Edit %d"`, version), 1)
+			s.do("edit", func(ctx context.Context) error {
+				return onlyErr(s.live(controller).PutHunt(ctx, h.ID, version+1, []byte(edited)))
+			})
+			for _, i := range []int{leader, controller} {
+				_ = os.Remove(s.documentPath(i, old.Hash)) // as the collection would
 			}
 		}
 
