@@ -179,6 +179,7 @@ type metadata struct {
 	*meta.Group
 	version   string
 	clock     *clock.Clock
+	confirmed func(period time.Duration) fsm.Time
 	opened    time.Time           // when Open returned
 	fullNodes func() []fsm.NodeID // those whose disks are full
 	rates     func() []uint32     // see heartbeat.Response.Rates
@@ -188,6 +189,8 @@ func (m *metadata) Leads() bool     { return m.Raft().Leads() }
 func (m *metadata) Version() string { return m.version }
 
 func (m *metadata) Now() fsm.Time { return m.clock.Time() }
+
+func (m *metadata) ConfirmedNow(period time.Duration) fsm.Time { return m.confirmed(period) }
 
 func (m *metadata) AwaitStartup(ctx context.Context) {
 	left := clock.SettleTimeout - time.Since(m.opened)

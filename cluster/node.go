@@ -73,6 +73,10 @@ type Node struct {
 	id    *identity.Identity
 	log   *slog.Logger
 
+	started   time.Time
+	restarted bool                                  // this process has not created the cluster
+	confirmed atomic.Pointer[engine.ConfirmedClock] // nil until the clock is worth observing
+
 	ctx     context.Context // ends when the node stops
 	cancel  context.CancelFunc
 	running sync.WaitGroup // the node's own goroutines
@@ -142,7 +146,7 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 		conf.Listener = transport.Share(conf.Listener)
 	}
 
-	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase)}
+	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase), started: time.Now()}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.tasks = engine.NewTasks(n.ctx)
 
@@ -175,6 +179,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if n.id.Bootstrapping { // there is no other clock to compare with
 		n.clock.Settle()
 	}
+	n.restarted = !n.id.Bootstrapping
 	n.conf.Name = n.id.Name
 	n.conf.Zone = n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
@@ -224,6 +229,7 @@ func (n *Node) startLoops() {
 		n.rotation.Run,                 // renews the certificate and rotates the cluster's secrets
 		reconciler.Run,                 // changes voters and leaders, and continues splits
 		n.purgeLog,                     // removes erased data from the disk
+		n.confirmClock,                 // observes the clock, for deletions by age
 		n.saveTerms,                    // records which entries are committed
 		n.coordinator.Run,              // detects failures and plans placement
 		n.maintain,                     // calls the application's periodic work
@@ -283,13 +289,7 @@ func (n *Node) awaitRemoval(ctx context.Context) {
 
 // purgeLog removes erased data from the log that the partitions share, until ctx ends.
 func (n *Node) purgeLog(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(n.conf.PurgeDelay): // not aligned, so that the nodes do not all write at once
-		}
-
+	purge := func() {
 		logs, err := n.conf.Dir.Logs()
 		if err == nil {
 			err = logs.Purge()
@@ -298,6 +298,28 @@ func (n *Node) purgeLog(ctx context.Context) {
 			n.log.Warn("cannot remove erased data from the disk; will retry", "err", err)
 		}
 	}
+
+	early := time.After(n.conf.PurgeDelay / 3) // after the early purges of the groups
+	regular := time.After(n.conf.PurgeDelay)   // not aligned, so that the nodes do not all write at once
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-early:
+			if n.purgesEarly() {
+				purge()
+			}
+		case <-regular:
+			purge()
+			regular = time.After(n.conf.PurgeDelay)
+		}
+	}
+}
+
+// purgesEarly reports whether it is time to purge what the last run has left. A single node may be a laptop on which
+// no run lasts for PurgeDelay.
+func (n *Node) purgesEarly() bool {
+	return n.restarted && n.clock.Alone() && time.Since(n.started) >= n.conf.PurgeDelay/6
 }
 
 // exitIfDuplicate ends the process if another one runs as the same node, on a copy of the data directory, and has
@@ -340,6 +362,7 @@ func (n *Node) BeginShutdown() { n.leadership.Drain() }
 func (n *Node) Close() error {
 	n.BeginShutdown()
 	n.saveTermsNow()
+	n.saveClock()
 	n.stop()
 	return nil
 }

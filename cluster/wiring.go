@@ -75,6 +75,7 @@ func (n *Node) build() error {
 			Group:     n.meta,
 			version:   n.conf.Version,
 			clock:     n.clock,
+			confirmed: n.confirmedNow,
 			fullNodes: n.heartbeats.FullNodes,
 			rates:     func() []uint32 { return n.heartbeats.LastResponse().Rates },
 		},
@@ -275,6 +276,8 @@ func (n *Node) buildControlPlane() {
 		Version:  n.conf.Version,
 		Schedule: n.conf.Backups,
 		Log:      n.log,
+
+		ConfirmedNow: n.confirmedNow,
 	})
 	n.upgrades = upgrade.New(n.router, upgrade.Config{
 		Controller: n.meta,
@@ -326,6 +329,14 @@ func (n *Node) warnings() []heartbeat.Warning {
 		warnings = append(warnings, heartbeat.Warning{
 			Code:    "memory_low",
 			Message: "The hunts in play need more memory than there is. Add memory, or add nodes.",
+		})
+	}
+	if id := n.hooks.OverdueHunt(); id != "" {
+		warnings = append(warnings, heartbeat.Warning{
+			Code: "erasure_overdue",
+			Hunt: id,
+			Message: fmt.Sprintf("Data of hunt %s, and maybe of others, is overdue for erasure. Cairn erases it once "+
+				"it has run for an hour past the date; shorter runs add up. If the clock is wrong, set it now.", id),
 		})
 	}
 	if n.quarantined.Load() {
@@ -399,6 +410,7 @@ func (n *Node) raftConfig(name string) raftgroup.Config {
 		Logger:     n.log,
 		Fatal:      n.conf.Fatal,
 		PurgeDelay: n.conf.PurgeDelay,
+		PurgeEarly: n.purgesEarly,
 		SavedTerms: n.terms.Terms,
 		OnLeader: func(leads bool, term uint64) {
 			attrs := []any{"group", name, "leads", leads}

@@ -81,6 +81,9 @@ type Config struct {
 	Version  string
 	Schedule Schedule
 	Log      *slog.Logger
+
+	// ConfirmedNow is that of engine.Metadata. A clock that is ahead must delete no backup.
+	ConfirmedNow func(period time.Duration) fsm.Time
 }
 
 // Service is one node's part in backups. It is safe for concurrent use.

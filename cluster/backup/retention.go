@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/worker"
 	"cairn/store/backup/repository"
 )
 
@@ -85,10 +84,9 @@ func thinnedOut(started, replaced, now time.Time) bool {
 	return now.Sub(replaced) > keepAllFor && started.Truncate(step).Equal(replaced.Truncate(step))
 }
 
-// confirmedNow returns the time by which backups expire. It is not known for a while after the node's start.
+// confirmedNow returns the time by which backups expire. It is not known for a while after the node's first start.
 func (s *scheduler) confirmedNow() (now time.Time, known bool) {
-	s.clock.Observe(s.conf.Clock.Time())
-	confirmed := s.clock.Now(min(s.conf.Schedule.retention(), worker.LongestConfirmation))
+	confirmed := s.conf.ConfirmedNow(s.conf.Schedule.retention())
 	return confirmed.Std(), confirmed != 0
 }
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"time"
 
-	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller/table"
 	"cairn/store/backup/repository"
@@ -62,7 +61,6 @@ func (s *Service) Run(ctx context.Context) {
 		return
 	}
 
-	var clock worker.ConfirmedClock
 	var current *scheduler
 	for meta := s.conf.Meta; ; {
 		select {
@@ -70,7 +68,6 @@ func (s *Service) Run(ctx context.Context) {
 			return
 		case <-s.conf.Clock.Tick(checkInterval):
 		}
-		clock.Observe(s.conf.Clock.Time())
 
 		term := meta.Raft().Term()
 		if !meta.Raft().LeadsIn(term) || !meta.Synced() || !meta.State().Bootstrapped() {
@@ -78,7 +75,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue
 		}
 		if current == nil || current.term != term {
-			current = &scheduler{Service: s, term: term, elected: s.conf.Clock.Now(), clock: &clock}
+			current = &scheduler{Service: s, term: term, elected: s.conf.Clock.Now()}
 		}
 		current.step(ctx)
 	}
@@ -96,7 +93,6 @@ type scheduler struct {
 	*Service
 	term    uint64
 	elected time.Time
-	clock   *worker.ConfirmedClock // for deletions, which a clock that is ahead must not cause
 	repo    *repository.Repository // nil until it is needed
 
 	taking, pruning, verifying task

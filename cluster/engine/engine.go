@@ -193,6 +193,9 @@ type Metadata interface {
 	Leads() bool
 	// Now returns the cluster's time, which corrects for this node's clock skew.
 	Now() fsm.Time
+	// ConfirmedNow returns a time that has passed unless the clock was ahead for a whole period, or 0. Whatever
+	// deletes data by its age must use it; see ConfirmedClock.
+	ConfirmedNow(period time.Duration) fsm.Time
 }
 
 // Replica is one partition's replica on this node.
@@ -241,6 +244,8 @@ type Hooks interface {
 	Maintain(ctx context.Context)
 	// LacksMemory reports whether the hunts in play need more memory than the node has. It must not block.
 	LacksMemory() bool
+	// OverdueHunt returns a hunt with data that this node should have erased by now, or "". It must not block.
+	OverdueHunt() fsm.HuntID
 }
 
 // Preparation lets commands that were forwarded in one batch share their waits,

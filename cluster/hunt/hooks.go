@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/leader"
+	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -26,6 +27,7 @@ type hooks struct {
 	periods     *leader.Periods
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
+	privacy     *organize.Privacy
 	maintenance []func(context.Context)
 	log         *slog.Logger
 }
@@ -40,6 +42,7 @@ func (s *Service) Hooks() engine.Hooks {
 		periods:    s.periods,
 		aggregates: s.aggregates,
 		snapshots:  s.snapshots,
+		privacy:    s.Privacy,
 		log:        s.log,
 		maintenance: []func(context.Context){
 			s.Webhooks.Maintain,
@@ -247,6 +250,9 @@ func (k *hooks) Maintain(ctx context.Context) {
 		engine.Completes(k.log, "", func() { maintain(ctx) })
 	}
 }
+
+// OverdueHunt implements engine.Hooks.
+func (k *hooks) OverdueHunt() fsm.HuntID { return k.privacy.OverdueHunt() }
 
 // Query implements engine.Hooks.
 func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (resp []byte, _ error) {

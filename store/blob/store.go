@@ -283,6 +283,18 @@ func (s *Store) Collect(referenced map[Hash]bool, pin func(Hash) bool, grace tim
 	s.unpinned = maps.Collect(maps.All(s.unpinned))
 }
 
+// RemoveLeftovers ends the grace period of the files that Collect has found unreferenced, and that have been neither
+// written nor read since Open.
+func (s *Store) RemoveLeftovers() {
+	for _, hash := range s.toCollect() {
+		s.mu.Lock()
+		if e := s.files[hash]; e != nil && e.lastUse == 0 && !s.unpinned[hash].IsZero() {
+			s.remove(hash)
+		}
+		s.mu.Unlock()
+	}
+}
+
 func (s *Store) toCollect() []Hash {
 	s.mu.Lock()
 	defer s.mu.Unlock()

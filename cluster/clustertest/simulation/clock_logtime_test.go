@@ -292,3 +292,34 @@ func TestStartWithClockBehind(t *testing.T) {
 		s.wantExpired(1)
 	})
 }
+
+// TestShortRunsErase starts a laptop for lessons of 25 minutes, each of which ends with a crash.
+func TestShortRunsErase(t *testing.T) {
+	const day = 24 * time.Hour
+	runClockSim(t, func(s *clockSim) {
+		lesson := func(date time.Duration, overdue bool, expired int) {
+			s.t.Helper()
+			s.crash(0)
+			s.ahead.Store(int64(-365 * day)) // the clock's battery is empty
+			s.start(0)
+			time.Sleep(time.Minute)
+			s.ahead.Store(int64(date))
+			time.Sleep(24 * time.Minute)
+
+			s.wantExpired(expired)
+			if got := s.warns(0, "erasure_overdue"); got != overdue {
+				s.t.Errorf("on day %d, the warning is %t", date/day, got)
+			}
+		}
+		s.played(s.createFrom(strings.Replace(simHunt, "{", `{"privacy":{"retain":"90d"},`, 1), 1), 1)
+
+		// The clock is wrong for less than an hour.
+		lesson(500*day, true, 0)
+		lesson(507*day, true, 0)
+		lesson(14*day, false, 0)
+
+		lesson(365*day, true, 0)
+		lesson(372*day, true, 0)
+		lesson(379*day, false, 1)
+	})
+}

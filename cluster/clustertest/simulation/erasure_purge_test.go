@@ -56,6 +56,11 @@ func (s *sim) storePersonalData(h HuntRef) map[string][]byte {
 func (s *sim) requireGone(data map[string][]byte) {
 	s.t.Helper()
 	time.Sleep(erasureTime)
+	s.requireGoneNow(data)
+}
+
+func (s *sim) requireGoneNow(data map[string][]byte) {
+	s.t.Helper()
 	for kind, content := range data {
 		for _, path := range s.filesWith("", content) {
 			for _, sn := range s.nodes {
@@ -151,5 +156,30 @@ func TestErasedDataLeavesParentOfSplit(t *testing.T) {
 		}
 		s.deleteFirstTeam(h)
 		s.requireGone(data)
+	})
+}
+
+// TestShortRunPurgesSingleNode restarts a node for two minutes, before and after the deletion of a hunt.
+func TestShortRunPurgesSingleNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		h := s.create(2)
+		data := s.storePersonalData(h)
+		shortRun := func(wantFiles int) {
+			s.crash(0)
+			s.start(0)
+			time.Sleep(2 * time.Minute)
+			for _, dir := range []string{"documents", "blobs"} {
+				if files, _ := filepath.Glob(filepath.Join(s.nodes[0].data, dir, "*")); len(files) != wantFiles {
+					t.Errorf("%s has %v, want %d files", dir, files, wantFiles)
+				}
+			}
+		}
+		shortRun(1)
+
+		s.do("delete the hunt", func(ctx context.Context) error { return s.live(0).DeleteHunt(ctx, h.ID) })
+		shortRun(0)
+		s.requireGoneNow(data)
 	})
 }

@@ -63,6 +63,7 @@ type Engine struct {
 	Secret string
 
 	hooks      engine.Hooks
+	confirmed  engine.ConfirmedClock
 	controller *controller.Machine
 	blobs      sync.Map // content by hash
 	documents  sync.Map // likewise
@@ -475,4 +476,8 @@ func (k keyring) Verify(_ context.Context, signed []byte) ([]byte, error) {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "invalid signature")
 	}
 	return signed[macSize:], nil
+}
+
+func (m metadata) ConfirmedNow(period time.Duration) fsm.Time {
+	return m.e.confirmed.Confirm(m.Now(), period)
 }

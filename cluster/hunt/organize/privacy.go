@@ -3,14 +3,13 @@ package organize
 import (
 	"log/slog"
 	"sync"
-	"time"
+	"sync/atomic"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/teams"
-	"cairn/cluster/worker"
 )
 
 // Privacy erases personal data, and all play of a draft. It is safe for concurrent use.
@@ -24,8 +23,10 @@ type Privacy struct {
 	log       *slog.Logger
 
 	mu      sync.Mutex // held by Maintain
-	clock   worker.ConfirmedClock
-	scanned map[expiryScope]time.Time // when the last scan found no more due teams
+	scanned map[expiryScope]expiryScan
+
+	// Each holds the fsm.HuntID of an overdue hunt, or "", as of the last call of Maintain and of EmptyTrash.
+	overdueTeams, overdueTrash atomic.Value
 }
 
 // NewPrivacy returns the service of a node.

@@ -1,6 +1,7 @@
 package organize
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
-	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -46,6 +46,21 @@ type expiryScope struct {
 	hunt      fsm.HuntRef
 }
 
+type expiryScan struct {
+	finished time.Time // when a scan last found no more due teams
+	overdue  bool
+}
+
+// overdueAfter is how late an erasure must be to cause a warning. The console has the same value.
+const overdueAfter = fsm.Time(10 * time.Minute / time.Microsecond)
+
+// OverdueHunt implements engine.Hooks.
+func (s *Privacy) OverdueHunt() fsm.HuntID {
+	teams, _ := s.overdueTeams.Load().(fsm.HuntID)
+	trash, _ := s.overdueTrash.Load().(fsm.HuntID)
+	return cmp.Or(teams, trash)
+}
+
 // Maintain applies privacy.retain to the partitions that this node leads. It reads only local replicas,
 // and sends nothing while no team is due. All dates derive from replicated state, so a new leader or
 // the leader of a new partition continues where another has stopped.
@@ -57,10 +72,8 @@ func (s *Privacy) Maintain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
 	defer cancel()
 
-	// An erasure cannot be undone, so it must not follow from a clock that is briefly ahead; see Service.clock.
-	s.clock.Observe(s.meta.Now())
-
-	scanned := map[expiryScope]time.Time{} // a new map, which drops the scopes that this node no longer leads
+	var overdue fsm.HuntID
+	scanned := map[expiryScope]expiryScan{} // a new map, which drops the scopes that this node no longer leads
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
@@ -69,33 +82,51 @@ func (s *Privacy) Maintain(ctx context.Context) {
 			scope := expiryScope{r.ID(), ref}
 			var period time.Duration
 			r.View(func(m *partition.Machine) {
-				period = min(game.NewReader(m, scope.hunt).Retain(), worker.LongestConfirmation)
+				period = min(game.NewReader(m, scope.hunt).Retain(), engine.LongestConfirmation)
 			})
 			if period == 0 {
 				continue
 			}
 
-			scanned[scope] = s.scanned[scope]
-			if ctx.Err() != nil || time.Since(scanned[scope]) < period/scansPerPeriod {
-				continue
+			last := s.scanned[scope]
+			if ctx.Err() == nil && time.Since(last.finished) >= period/scansPerPeriod {
+				last = s.scan(ctx, r, ref, period)
 			}
-
-			// A panic for one hunt must not keep the following hunts from being erased.
-			var more bool
-			err := engine.Contain(s.log, ref.ID, func() (err error) {
-				more, err = s.expire(ctx, r, scope.hunt, s.clock.Now(period))
-				return err
-			})
-			if err != nil {
-				s.log.Warn("failed to erase expired personal data; will retry", "hunt", ref.ID, "err", err)
-			}
-			if !more {
-				scanned[scope] = time.Now()
+			scanned[scope] = last
+			if last.overdue {
+				overdue = max(overdue, ref.ID) // the same hunt in every round
 			}
 		}
 	}
 
 	s.scanned = scanned
+	s.overdueTeams.Store(overdue)
+}
+
+// scan expires some of a hunt's teams in a replica. That cannot be undone, so the clock must have held for a period.
+func (s *Privacy) scan(ctx context.Context, r engine.Replica, ref fsm.HuntRef, period time.Duration) (scan expiryScan) {
+	confirmed := s.meta.ConfirmedNow(period)
+	late := s.meta.Now() - overdueAfter
+
+	// A panic for one hunt must not keep the following hunts from being erased.
+	var more bool
+	err := engine.Contain(s.log, ref.ID, func() (err error) {
+		more, err = s.expire(ctx, r, ref, confirmed)
+		if err != nil || confirmed < late {
+			start := s.meta.State().PeriodStart(ref.ID, late)
+			r.View(func(m *partition.Machine) {
+				scan.overdue = len(game.NewReader(m, ref).DueTeams(late, start, 1)) > 0
+			})
+		}
+		return err
+	})
+	if err != nil {
+		s.log.Warn("failed to erase expired personal data; will retry", "hunt", ref.ID, "err", err)
+	}
+	if !more {
+		scan.finished = time.Now()
+	}
+	return scan
 }
 
 // expire expires the first teams of a replica that are due at now, and reports whether more may be.
@@ -115,8 +146,9 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 	}
 	restored = s.meta.State().PeriodStart(ref.ID, now) // likewise, this node may have missed a suspension
 
+	// On a laptop, now may be weeks ago. With that date, the erasure would seem to precede backups that have the data.
 	act := &audit.Act{
-		Key:    audit.Key{At: now, ID: ulid.Make().String()},
+		Key:    audit.Key{At: s.meta.Now(), ID: ulid.Make().String()},
 		Actor:  audit.Actor{Role: audit.RoleNode},
 		Hunt:   ref,
 		Action: "hunt.expire",

@@ -5,8 +5,8 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
-	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 )
@@ -17,12 +17,14 @@ const trashStep = 16
 // EmptyTrash deletes the hunts whose time in the trash is over, if this node leads the controller. The next call
 // retries what fails.
 func (s *Privacy) EmptyTrash(ctx context.Context) {
-	// A deletion cannot be undone, so it must not follow from a clock that is briefly ahead. Followers observe the
-	// clock too, so that a new leader need not wait.
-	s.mu.Lock()
-	s.clock.Observe(s.meta.Now())
-	now := s.clock.Now(worker.LongestConfirmation)
-	s.mu.Unlock()
+	// A deletion cannot be undone, so it must not follow from a clock that is briefly ahead.
+	now := s.meta.ConfirmedNow(engine.LongestConfirmation)
+
+	var overdue fsm.HuntID
+	if late := s.meta.State().ExpiredTrash(s.meta.Now()-overdueAfter, 1); len(late) > 0 && s.meta.Leads() {
+		overdue = late[0].ID
+	}
+	s.overdueTrash.Store(overdue)
 	if !s.meta.Leads() {
 		return
 	}
@@ -31,7 +33,7 @@ func (s *Privacy) EmptyTrash(ctx context.Context) {
 	defer cancel()
 	for _, entry := range s.meta.State().ExpiredTrash(now, trashStep) {
 		act := audit.Act{
-			Key:    audit.Key{At: now, ID: ulid.Make().String()},
+			Key:    audit.Key{At: s.meta.Now(), ID: ulid.Make().String()},
 			Actor:  audit.Actor{Role: audit.RoleNode},
 			Hunt:   fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 			Detail: "trash",

@@ -11,7 +11,6 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
-	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
@@ -43,7 +42,6 @@ func (s *Service) Maintain(ctx context.Context) {
 	s.mu.Lock()
 	stalls := s.stalls
 	s.stalls = map[stallKey]stall{}
-	s.clock.Observe(now)
 	s.mu.Unlock()
 
 	for _, r := range s.engine.Replicas() {
@@ -96,10 +94,7 @@ func (s *Service) workOf(r engine.Replica, ref fsm.HuntRef) (list []game.PrizeWo
 	var retain time.Duration
 	r.View(func(m *partition.Machine) { retain = game.NewReader(m, ref).Retain() })
 
-	s.mu.Lock()
-	now := s.clock.Now(min(retain, worker.LongestConfirmation))
-	s.mu.Unlock()
-
+	now := s.engine.Metadata().ConfirmedNow(retain)
 	start := s.engine.Metadata().State().PeriodStart(ref.ID, now)
 	r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now, start) })
 	return list

@@ -15,7 +15,6 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/internal/aggregate"
-	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -37,7 +36,6 @@ type Service struct {
 	mu      sync.Mutex
 	batches map[batchKey]*batch // the latest batch of each key, until its claim has returned
 	stalls  map[stallKey]stall  // of the last run of Maintain
-	clock   worker.ConfirmedClock
 }
 
 // New returns the service of a node.

@@ -81,8 +81,9 @@ type Service struct {
 	losses atomic.Int64
 	lost   lostStates
 
-	passes    map[*replica.Replica]repairPass // only repair uses it
-	collected []*replica.Replica              // by the previous round; only collect uses it
+	passes        map[*replica.Replica]repairPass // only repair uses it
+	collected     []*replica.Replica              // by the previous round; only collect uses it
+	collectedOnce bool                            // a round of collect has known all references
 }
 
 // New opens the node's blob stores and registers its methods. Background work ends with ctx.

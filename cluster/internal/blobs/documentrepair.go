@@ -249,7 +249,8 @@ func (d *Documents) retryLost(ctx context.Context) {
 // documentCollector deletes the files that the catalog has not referred to for gracePeriod.
 type documentCollector struct {
 	*Documents
-	pinnedBy *catalog.Catalog // each pinned file is the document of one of its hunts
+	pinnedBy      *catalog.Catalog // each pinned file is the document of one of its hunts
+	collectedOnce bool
 }
 
 // collect visits only new files, and those of the hunts that have changed, because all other files are pinned.
@@ -270,6 +271,10 @@ func (c *documentCollector) collect(context.Context) {
 
 	if recent {
 		c.store.Collect(nil, st.Referenced, gracePeriod)
+		if !c.collectedOnce && c.conf.Clock.Alone() { // see knowsEarlierUploads; Synced implies an applied log
+			c.store.RemoveLeftovers()
+		}
+		c.collectedOnce = true
 	}
 }
 

@@ -140,10 +140,12 @@ func (s *Service) repairUnloaded(ctx context.Context, r *replica.Replica, pass r
 // The files of unloaded hunts are pinned, so a round visits only those of loaded hunts, new ones, and those whose
 // stub is gone. A pin that is removed too early costs a visit and nothing else, because a file is deleted only after
 // a lookup in the current references. No pin survives a restart, so a crash cannot leave a file pinned for good.
-func (s *Service) collect(context.Context) {
+func (s *Service) collect(ctx context.Context) {
 	s.cache.Collect(nil, nil, gracePeriod)
 	s.uploads.expire()
 	s.accounts.expire()
+
+	removeLeftovers := !s.collectedOnce && s.knowsEarlierUploads(ctx)
 
 	referenced := map[blob.Hash]bool{}
 	var (
@@ -175,7 +177,20 @@ func (s *Service) collect(context.Context) {
 			return slices.ContainsFunc(unloaded, func(refers func(blob.Hash) bool) bool { return refers(hash) })
 		}
 		s.durable.Collect(referenced, pin, gracePeriod)
+		if removeLeftovers {
+			s.durable.RemoveLeftovers()
+		}
+		s.collectedOnce = true
 	}
+}
+
+// knowsEarlierUploads reports whether no reference can still arrive for a file from before this process. Such files
+// then need no gracePeriod, which on a laptop may be longer than any run. That holds for a cluster's only member once
+// it has applied its logs, because its uploads have ended with its last process.
+func (s *Service) knowsEarlierUploads(ctx context.Context) bool {
+	files, _ := s.durable.Usage()
+	mayLag := func(r *replica.Replica) bool { return barrier(ctx, r) != nil }
+	return files > 0 && s.conf.Clock.Alone() && !slices.ContainsFunc(s.conf.Replicas.All(), mayLag)
 }
 
 // visitReferences calls visit for every local replica, and reports whether those had all of this node's

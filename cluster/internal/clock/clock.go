@@ -132,6 +132,13 @@ func (c *Clock) SetAlone(alone bool) {
 	c.alone = alone
 }
 
+// Alone returns the last argument of SetAlone.
+func (c *Clock) Alone() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.alone
+}
+
 // trackOffset adjusts a known offset when the wall clock is set, because too few members may be
 // left to measure it again. The caller holds mu.
 func (c *Clock) trackOffset(drift time.Duration) {

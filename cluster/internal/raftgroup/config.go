@@ -70,6 +70,8 @@ type Config struct {
 	// PurgeDelay is how long, plus up to 50%, such entries are collected for one purge. It bounds the
 	// work that deletions can cause. It is required with Purge.
 	PurgeDelay time.Duration
+	// PurgeEarly, which may be nil, reports whether the first purge since the start skips the rest of PurgeDelay.
+	PurgeEarly func() bool
 
 	// Phase shifts when heartbeats leave, see clock.Next.
 	Phase time.Duration

@@ -17,8 +17,9 @@ const DefaultPurgeDelay = 3 * time.Minute
 
 // purger holds the progress of a group's purges. It is owned by snapshotLoop.
 type purger struct {
-	done uint64    // the index up to which the storage has been purged
-	due  time.Time // zero unless a purge is pending
+	done  uint64    // the index up to which the storage has been purged
+	due   time.Time // zero unless a purge is pending
+	tried bool      // a purge has been attempted since the start
 }
 
 // purgeIfDue purges the storage once Config.PurgeDelay has passed since the first entry that needs it.
@@ -32,16 +33,18 @@ func (g *Group) purgeIfDue(p *purger) {
 		delay := stagger(uint64(g.conf.PurgeDelay), g.conf.Replica.Incarnation)
 		p.due = time.Now().Add(time.Duration(delay))
 	}
-	if time.Now().Before(p.due) {
+	early := !p.tried && g.conf.PurgeEarly != nil && g.conf.PurgeEarly()
+	if !early && time.Now().Before(p.due) {
 		return
 	}
 
+	p.tried = true
 	if err := g.purge(index); err != nil {
 		g.conf.Logger.Warn("cannot remove erased data from the disk; will retry", "group", g.conf.Name, "err", err)
 		p.due = time.Now().Add(snapshotRetryDelay)
 		return
 	}
-	*p = purger{done: index}
+	*p = purger{done: index, tried: true}
 }
 
 // purge replaces the log up to index with a snapshot, and has the storage remove the bytes.

@@ -27,3 +27,12 @@ test('the list of hunts marks an erasure that is near', async () => {
   expect(shown()).toMatch(/Erasure: .*Jan 9/);
   await expectAccessible();
 });
+
+test('an erasure whose date has passed is called overdue', async () => {
+  server.on(RETENTION, example(RETENTION, { first_at: at(-DAY), last_at: at(-DAY) }));
+  allowResultsPage();
+
+  await openConsole('h/old-town/results', { hunt: hunt() });
+
+  expect(shown()).toMatch(/Erasure is overdue: .*Jan 1/);
+});

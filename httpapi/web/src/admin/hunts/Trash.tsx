@@ -3,11 +3,12 @@
 import { ArchiveRestore } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { hunts } from '../../i18n/console';
+import { frame, hunts } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useNow, useQuery, type Hunt, type Schemas } from '../data';
+import { isOverdue } from '../frame/Retention';
 import { attempt, ConfirmAction, Panel, toast } from '../ui';
 
 type Trashed = Schemas['TrashedHunt'];
@@ -106,6 +107,7 @@ export function Trash() {
                   <div className="row wrap">
                     <h3 dir="auto">{hunt.title}</h3>
                     {hunt.run && <Chip>{hunts.runs.number({ n: hunt.run })}</Chip>}
+                    {isOverdue(hunt.delete_at) && <Chip tone="warn">{frame.retention.overdueShort}</Chip>}
                   </div>
                   <p className="facts">
                     <span className="mono">{hunt.id}</span>
