@@ -63,8 +63,12 @@ func (d disk) prepareRestore(path string, restore bool) error {
 		return err
 	}
 
-	// Discard what an earlier attempt has left. Only known names are removed, because an operator may have put
-	// other files here since.
+	return d.discardRestored(path)
+}
+
+// discardRestored removes what a restore has written. Only known names are removed, because an operator may have put
+// other files here since.
+func (d disk) discardRestored(path string) error {
 	known := []string{
 		versionFile, registryFile, logsDir, controllerDir, blobsDir, blobCacheDir, documentsDir, reserveFile,
 	}
@@ -82,4 +86,12 @@ func (d *Dir) FinishRestore() error {
 		return err
 	}
 	return d.disk.SyncDir(d.path)
+}
+
+// UndoRestore closes a directory that was opened with Options.Restore, and leaves it empty.
+func (d *Dir) UndoRestore() error {
+	if err := d.disk.discardRestored(d.path); err != nil {
+		return err
+	}
+	return errors.Join(d.FinishRestore(), d.Close(), os.Remove(filepath.Join(d.path, lockFile)))
 }

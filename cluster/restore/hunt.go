@@ -1,9 +1,11 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -13,11 +15,14 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/partition"
+	"cairn/store/backup"
 	"cairn/store/blob"
 )
 
 // ReadHunt verifies an archive and returns one of its hunts, or NotFound. Besides that hunt, it holds one
 // partition in memory at a time. The source must be rereadable.
+//
+// Only HuntBackup.ReadFiles reads the uploads of an incremental backup. It adds the damaged uploads to the summary.
 func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup, *Summary, error) {
 	s.hunt = id
 	c, err := read(ctx, s, verify)
@@ -66,19 +71,27 @@ func ReadHunt(ctx context.Context, s Source, id fsm.HuntID) (*engine.HuntBackup,
 		}
 	}
 
-	// The files of an incremental backup have not been read yet, and the summary must show whether any is damaged.
-	if s.Incremental != nil {
-		discard := func(_ blob.Hash, r io.Reader) error {
-			_, err := io.Copy(io.Discard, r)
+	summary := c.summary()
+	b.ReadFiles = func(write func(blob.Hash, io.Reader) error) error {
+		if s.Incremental != nil {
+			write = onlyIntact(write)
+		}
+		err := c.readFiles(ctx, c.needed, write)
+		*summary = *c.summary()
+		return err
+	}
+	return b, summary, nil
+}
+
+// onlyIntact holds a file in memory until its end, so that write gets no part of a damaged file.
+func onlyIntact(write func(blob.Hash, io.Reader) error) func(blob.Hash, io.Reader) error {
+	return func(hash blob.Hash, r io.Reader) error {
+		content, err := io.ReadAll(r)
+		if err != nil {
 			return err
 		}
-		if err := c.readFiles(ctx, c.needed, discard); err != nil {
-			return nil, nil, err
-		}
+		return write(hash, bytes.NewReader(content))
 	}
-
-	b.ReadFiles = func(write func(blob.Hash, io.Reader) error) error { return c.readFiles(ctx, c.needed, write) }
-	return b, c.summary(), nil
 }
 
 // stateOf returns a partition's state and notices of Source.hunt, which are in a file if the hunt was unloaded.
@@ -120,3 +133,54 @@ func (c *contents) readFile(ctx context.Context, hunt fsm.HuntID, hash blob.Hash
 
 var errQuarantined = fsm.Errorf(fsm.Conflict,
 	"this version of Cairn has a fault that stops the hunt; use a corrected version, or an earlier backup")
+
+// readFiles reads the archive again and passes the files that are needed to write. The reader checks their
+// hashes, so an archive that has changed in the meantime cannot supply other content.
+func (c *contents) readFiles(
+	ctx context.Context, needed map[blob.Hash]int64, write func(blob.Hash, io.Reader) error,
+) error {
+	pending := maps.Clone(needed)
+	maps.DeleteFunc(pending, func(hash blob.Hash, _ int64) bool {
+		_, present := c.present[hash]
+		return !present
+	})
+	if len(pending) == 0 {
+		return nil
+	}
+
+	if archive, ok := c.source.Archive.(io.Seeker); ok {
+		if _, err := archive.Seek(0, io.SeekStart); err != nil {
+			return err
+		}
+	}
+	wanted := func(s backup.Section) bool {
+		_, isPending := pending[s.Hash]
+		return isPending
+	}
+
+	r, err := c.source.open(ctx, wanted)
+	for err == nil && len(pending) > 0 {
+		var s backup.Section
+		if s, err = r.Next(); err != nil || !wanted(s) {
+			continue
+		}
+		if s.Kind == backup.MissingFile { // its object is damaged, which only this pass has shown
+			c.missing[s.Hash] = true
+			c.damaged++
+			delete(c.present, s.Hash)
+			delete(pending, s.Hash)
+			continue
+		}
+
+		if err = write(s.Hash, r); err == nil {
+			delete(pending, s.Hash)
+		} else if errors.Is(err, backup.ErrAbandoned) {
+			err = nil // the backup has retried this file, or it is damaged, so another section of it follows
+		}
+	}
+
+	if errors.Is(err, io.EOF) {
+		return errors.New("the archive has changed since it was verified")
+	}
+	return err
+}

@@ -23,7 +23,7 @@ import (
 
 // Source is a backup, and what is needed to read it. It has either Archive or Incremental.
 type Source struct {
-	Archive    io.Reader // Restore needs an io.Seeker too
+	Archive    io.Reader // ReadHunt needs an io.Seeker too
 	Identities []backup.Identity
 
 	Incremental *repository.Backup
@@ -32,6 +32,8 @@ type Source struct {
 	Game partition.Game
 
 	hunt fsm.HuntID // whose states are kept, if any
+	// keepFile, if it is not nil, gets the content of each file.
+	keepFile func(io.Reader) error
 }
 
 // Summary describes what a restore of an archive yields.
@@ -122,6 +124,8 @@ type archivedPartition struct {
 	audit   audit.Page        // about Source.hunt
 }
 
+var errUnrestorable = errors.New("the backup cannot be restored")
+
 func read(ctx context.Context, s Source, d depth) (*contents, error) {
 	// An incremental backup need not be read in full to describe it, or for one hunt.
 	r, err := s.open(ctx, func(section backup.Section) bool {
@@ -156,7 +160,7 @@ func read(ctx context.Context, s Source, d depth) (*contents, error) {
 
 	c.damaged = r.damaged()
 	if err := c.check(); err != nil {
-		return nil, fmt.Errorf("the backup cannot be restored: %w", err)
+		return nil, fmt.Errorf("%w: %w", errUnrestorable, err)
 	}
 	return c, nil
 }
@@ -181,7 +185,7 @@ func (p pass) damaged() int {
 	return 0
 }
 
-// Rereadable reports whether the backup can be read more than once, which a restore requires.
+// Rereadable reports whether the backup can be read more than once, which ReadHunt requires.
 func (s Source) Rereadable() bool {
 	_, seeks := s.Archive.(io.Seeker)
 	return seeks || s.Incremental != nil
@@ -217,6 +221,11 @@ func (c contextReader) Read(p []byte) (int, error) {
 
 // readSection decodes a section and records it, unless it was abandoned.
 func (c *contents) readSection(s backup.Section, r io.Reader) error {
+	if keep := c.source.keepFile; keep != nil && s.Kind == backup.File {
+		if err := keep(r); err != nil && !errors.Is(err, backup.ErrAbandoned) {
+			return err
+		}
+	}
 	record, invalid := c.decode(s, r)
 
 	// Only the end of a section shows whether it is complete. If it was abandoned or is corrupt, that is also the
@@ -228,8 +237,8 @@ func (c *contents) readSection(s backup.Section, r io.Reader) error {
 		return err
 	case invalid != nil:
 		return fmt.Errorf(
-			"the backup cannot be restored: %v does not load in this build; it was written by version %.64q: %w",
-			s, c.manifest.Version, invalid,
+			"%w: %v does not load in this build; it was written by version %.64q: %w",
+			errUnrestorable, s, c.manifest.Version, invalid,
 		)
 	}
 	record()

@@ -6,7 +6,8 @@
 //
 // Invariants:
 //
-//  1. Nothing is written until the whole archive has been verified.
+//  1. The backup is read once. Files are written as they arrive, and the states only once all of it
+//     has been verified. A backup that is rejected leaves nothing behind.
 //  2. From the first write until after the last, the directory is marked as incomplete. No node
 //     starts on it, and another restore begins by clearing it.
 //  3. Only the hunts in the controller's catalog are restored. That state is the newest in an
@@ -23,7 +24,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
+	"io/fs"
+	"os"
 	"time"
 
 	"cairn/cluster/admin"
@@ -50,8 +52,6 @@ type Target struct {
 	// KeepWebhooks lets the new cluster deliver to the old one's receivers. Otherwise the
 	// webhooks are deleted.
 	KeepWebhooks bool
-	// Verified, if not nil, is called before the first write.
-	Verified func()
 }
 
 // Result describes a completed restore.
@@ -64,26 +64,18 @@ type Result struct {
 // placeholder is the name and address of the new node until it starts and announces its own.
 const placeholder = "restored"
 
-// Restore verifies an archive, and then writes the data directory of a new cluster's first node.
-// Like that node, it holds all partitions in memory. It reads the archive again for its files.
+// Restore verifies a backup, and writes the data directory of a new cluster's first node.
+// Like that node, it holds all partitions in memory.
 //
 // It returns store.ErrForeign if the directory has other data than that of an unfinished restore.
 // After any error or crash it can be repeated.
 func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
-	if !s.Rereadable() {
-		return nil, errors.New("a restore must be able to read the archive twice")
-	}
-	if err := store.CheckRestorable(t.Path); err != nil { // early, because verification is slow
+	if err := store.CheckRestorable(t.Path); err != nil { // before Open leaves a lock file there
 		return nil, err
 	}
-
-	c, err := read(ctx, s, load)
-	if err != nil {
-		return nil, err
-	}
-	if t.Verified != nil {
-		t.Verified()
-	}
+	_, err := os.Stat(t.Path)
+	wasMissing := errors.Is(err, fs.ErrNotExist)
+	wasEmpty := store.Empty(t.Path)
 
 	t.Store.Restore = true
 	dir, err := store.Open(t.Path, t.Store)
@@ -91,14 +83,49 @@ func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
 		return nil, err
 	}
 	defer dir.Close()
+
+	result, err := restoreInto(ctx, s, dir, t)
+	switch {
+	case err == nil:
+		return result, nil
+	case !isRejection(err):
+		return nil, fmt.Errorf("the restore into %s did not finish, and can be repeated: %w", t.Path, err)
+	case wasMissing:
+		return nil, errors.Join(err, dir.UndoRestore(), os.Remove(t.Path))
+	case wasEmpty:
+		return nil, errors.Join(err, dir.UndoRestore())
+	}
+	return nil, err // an earlier restore was interrupted, so the directory stays marked
+}
+
+// isRejection reports whether an error is about the backup itself, so that repeating the restore cannot help.
+func isRejection(err error) bool {
+	return errors.Is(err, backup.ErrCorrupt) || errors.Is(err, backup.ErrEncrypted) ||
+		errors.Is(err, store.ErrIncompatible) || errors.Is(err, errUnrestorable)
+}
+
+func restoreInto(ctx context.Context, s Source, dir *store.Dir, t Target) (*Result, error) {
+	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {}) // the cache is not used
+	if err != nil {
+		return nil, err
+	}
+	s.keepFile = func(content io.Reader) error { return writeFile(files, content) }
+	c, err := read(ctx, s, load)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := c.sortFiles(ctx, dir, files); err != nil {
+		return nil, fmt.Errorf("restore the files: %w", err)
+	}
 	cluster, err := c.write(ctx, dir, t)
 	if err != nil {
-		return nil, fmt.Errorf("the restore into %s did not finish, and can be repeated: %w", t.Path, err)
+		return nil, err
 	}
 	return &Result{Backup: c.summary(), Cluster: cluster, WebhooksKept: t.KeepWebhooks}, nil
 }
 
-// write fills the directory, and returns the new cluster's id.
+// write completes the directory, and returns the new cluster's id.
 func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster string, err error) {
 	id, err := identity.NewCluster(dir, c.secrets)
 	if err != nil {
@@ -149,9 +176,6 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	if err := c.writePartitions(ctx, dir, st); err != nil {
 		return "", err
 	}
-	if err := c.writeFiles(ctx, dir); err != nil {
-		return "", fmt.Errorf("restore the files: %w", err)
-	}
 
 	if err := id.Save(dir); err != nil {
 		return "", err
@@ -180,72 +204,39 @@ func (c *contents) writePartitions(ctx context.Context, dir *store.Dir, st *cont
 	return nil
 }
 
-func (c *contents) writeFiles(ctx context.Context, dir *store.Dir) error {
+// sortFiles moves the documents to their own store, and deletes the files that no hunt needs. A file may precede the
+// state that refers to it, so neither was known when the file arrived.
+func (c *contents) sortFiles(ctx context.Context, dir *store.Dir, files *blob.Store) error {
 	documents, err := dir.OpenDocuments(func(blob.Hash, error) {})
 	if err != nil {
 		return err
 	}
-	err = c.readFiles(ctx, c.documents, func(_ blob.Hash, r io.Reader) error { return writeFile(documents, r) })
-	if err != nil {
-		return err
-	}
 
-	files, _, err := dir.OpenBlobs(1, func(blob.Hash, error) {}) // the cache is not used
-	if err != nil {
-		return err
-	}
-	return c.readFiles(ctx, c.needed, func(_ blob.Hash, content io.Reader) error { return writeFile(files, content) })
-}
-
-// readFiles reads the archive again and passes the files that are needed to write. The reader checks their
-// hashes, so an archive that has changed in the meantime cannot supply other content.
-func (c *contents) readFiles(
-	ctx context.Context, needed map[blob.Hash]int64, write func(blob.Hash, io.Reader) error,
-) error {
-	pending := maps.Clone(needed)
-	maps.DeleteFunc(pending, func(hash blob.Hash, _ int64) bool {
-		_, present := c.present[hash]
-		return !present
-	})
-	if len(pending) == 0 {
-		return nil
-	}
-
-	if archive, ok := c.source.Archive.(io.Seeker); ok {
-		if _, err := archive.Seek(0, io.SeekStart); err != nil {
+	for hash, size := range c.present {
+		if err := ctx.Err(); err != nil {
 			return err
 		}
-	}
-	wanted := func(s backup.Section) bool {
-		_, isPending := pending[s.Hash]
-		return isPending
-	}
-
-	r, err := c.source.open(ctx, wanted)
-	for err == nil && len(pending) > 0 {
-		var s backup.Section
-		if s, err = r.Next(); err != nil || !wanted(s) {
-			continue
+		if _, isDocument := c.documents[hash]; isDocument {
+			if err := copyFile(documents, files, hash, size); err != nil {
+				return err
+			}
 		}
-		if s.Kind == backup.MissingFile { // its object is damaged, which only this pass has shown
-			c.missing[s.Hash] = true
-			c.damaged++
-			delete(c.present, s.Hash)
-			delete(pending, s.Hash)
-			continue
-		}
-
-		if err = write(s.Hash, r); err == nil {
-			delete(pending, s.Hash)
-		} else if errors.Is(err, backup.ErrAbandoned) {
-			err = nil // the backup has retried this file, or it is damaged, so another section of it follows
+		if _, needed := c.needed[hash]; !needed {
+			if err := files.Remove(hash); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
+}
 
-	if errors.Is(err, io.EOF) {
-		return errors.New("the archive has changed since it was verified")
+func copyFile(to, from *blob.Store, hash blob.Hash, size int64) error {
+	r, err := from.Open(hash, size)
+	if err != nil {
+		return err
 	}
-	return err
+	defer r.Close()
+	return writeFile(to, io.NewSectionReader(r, 0, size))
 }
 
 func writeFile(to *blob.Store, content io.Reader) error {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"filippo.io/age"
@@ -238,7 +239,7 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// requireRejected checks that neither Verify nor Restore accepts an archive, and that nothing is written.
+// requireRejected checks that neither Verify nor Restore accepts an archive, and that nothing is left.
 func requireRejected(t *testing.T, archive []byte, with ...backup.Identity) error {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "new")
@@ -284,6 +285,31 @@ func TestInconsistentArchivesAreRejected(t *testing.T) {
 	} {
 		if err := requireRejected(t, encode(t, change(sample(t)))); !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+// TestRestoreFromAStream breaks a stream off after its files, and then repeats it.
+func TestRestoreFromAStream(t *testing.T) {
+	erased := section{content: []byte("erased")}
+	erased.Section = backup.Section{Kind: backup.File, Hash: sha256.Sum256(erased.content), Size: 6}
+	archive := encode(t, slices.Insert(sample(t), 0, erased))
+	to := target(t.TempDir())
+
+	broken := io.MultiReader(bytes.NewReader(archive[:len(archive)-1]), iotest.ErrReader(os.ErrDeadlineExceeded))
+	for _, stream := range []io.Reader{broken, strings.NewReader("no backup")} {
+		_, restored := Restore(t.Context(), Source{Archive: stream, Game: game.NewHunt}, to)
+		if _, opened := store.Open(to.Path, store.Options{}); !errors.Is(opened, store.ErrIncomplete) {
+			t.Fatalf("Restore: %v; Open: %v", restored, opened)
+		}
+	}
+
+	_, err := Restore(t.Context(), Source{Archive: bytes.NewBuffer(archive), Game: game.NewHunt}, to)
+	must(t, err)
+	requireRestored(t, to.Path)
+	for _, dir := range []string{"blobs", "documents"} {
+		if files, _ := os.ReadDir(filepath.Join(to.Path, dir)); len(files) != 1 {
+			t.Errorf("%s has %v", dir, files)
 		}
 	}
 }

@@ -38,6 +38,8 @@ type Backups struct {
 	Every      time.Duration
 	Keep       int
 	Recipients []string
+	// Outages, if it is not nil, makes reads wait for a destination that is unavailable.
+	Outages *Outages
 }
 
 func (b Backups) scheduled() bool { return b.To != "" && b.To != NoBackups }
@@ -95,12 +97,17 @@ type destination interface {
 }
 
 // destination returns what To names, without accessing it.
-func (b Backups) destination() (destination, error) {
+func (b Backups) destination() (d destination, err error) {
 	if bucket, ok := b.bucket(); ok {
-		return s3.New(bucket)
+		d, err = s3.New(bucket)
+	} else {
+		b.To, err = filepath.Abs(b.To)
+		d = backup.Directory(b.To)
 	}
-	dir, err := filepath.Abs(b.To)
-	return backup.Directory(dir), err
+	if b.Outages != nil {
+		d = retryingDestination{d, b.Outages}
+	}
+	return d, err
 }
 
 // List returns the scheduled backups in To. The error is store.ErrTooOld if all of them are of Cairn 1.x.
@@ -212,6 +219,8 @@ func (b Backups) OpenIncremental(ctx context.Context, identities []format.Identi
 	if err := d.Get(ctx, file, io.Discard); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf(`open %s: %w; "cairn backup list %s" shows the backups that are kept`,
 			b.To, fs.ErrNotExist, d.URL())
+	} else if errors.Is(err, errOutage) {
+		return nil, err
 	}
 	return repository.Open(ctx, d, name, uint32(feature.Latest), identities...)
 }

@@ -308,7 +308,7 @@ func TestRestoreCommands(t *testing.T) {
 	}
 	for want, args := range map[string][]string{
 		"--identity":   {"verify", path},
-		"regular file": {"restore", "-", "--data", data},
+		"regular file": {"restore-hunt", "-", "any"},
 		"is not empty": {"restore", path, "--identity", key, "--data", c.Data(0)},
 	} {
 		if r := c.cli(append([]string{"backup"}, args...)...); r.code == 0 || !strings.Contains(r.stderr, want) {

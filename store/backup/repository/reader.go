@@ -90,8 +90,13 @@ type fetched struct {
 func (b *Backup) download(ctx context.Context, names []ObjectName, encrypted bool) *download {
 	fetch := func(name ObjectName) fetched {
 		content, err := get(ctx, b.store, name.path(b.Name.Cluster))
-		if isCorrupt(err) && errors.Is(b.store.Get(ctx, b.Name.String(), io.Discard), fs.ErrNotExist) {
-			err = ErrExpired
+		if isCorrupt(err) {
+			// An object is known to be damaged only while the manifest is there.
+			if gone := b.store.Get(ctx, b.Name.String(), io.Discard); errors.Is(gone, fs.ErrNotExist) {
+				err = ErrExpired
+			} else if gone != nil {
+				err = gone
+			}
 		}
 		if err == nil && encrypted {
 			content, err = backup.Decrypt(content, b.identities)

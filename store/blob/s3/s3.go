@@ -13,6 +13,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"net/http"
 	"net/url"
 	"os"
 	"path"
@@ -287,13 +288,17 @@ func (s *Store) Stat(ctx context.Context, key string) (size int64, _ error) {
 
 // Get copies an object, or returns fs.ErrNotExist.
 func (s *Store) Get(ctx context.Context, key string, to io.Writer) error {
-	object, err := s.client.GetObject(ctx, s.bucket, s.prefix+key, minio.GetObjectOptions{})
-	if err != nil {
+	// Unlike the library's Object, this body reports every response that breaks off.
+	body, _, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.bucket, s.prefix+key, minio.GetObjectOptions{})
+	if response := minio.ToErrorResponse(err); response.Code == minio.NoSuchKey && !hasErrorDocument(response) {
+		return errBareNotFound
+	} else if err != nil {
 		return translate(err)
 	}
-	defer object.Close()
-	_, err = io.Copy(to, object)
-	return translate(err)
+
+	defer body.Close()
+	_, err = io.Copy(to, body)
+	return err
 }
 
 // Open returns an object, or fs.ErrNotExist. Sequential reads share one request. They fail once ctx
@@ -335,4 +340,38 @@ func translate(err error) error {
 		return fs.ErrNotExist
 	}
 	return err
+}
+
+// errBareNotFound may come from a proxy, such as Traefik, that has dropped its route to a store that is down.
+var errBareNotFound = fmt.Errorf("%w (status 404 without an error document)", fs.ErrNotExist)
+
+// hasErrorDocument reports whether an error was decoded from a response. Otherwise the library has made it up.
+func hasErrorDocument(response minio.ErrorResponse) bool { return response.XMLName.Local != "" }
+
+// Failure is the kind of a failed read.
+type Failure int
+
+// The kinds of failures.
+const (
+	Rejected    Failure = iota // the store will give this response again, as for wrong credentials or a missing key
+	Unavailable                // the store or its proxy asks for a later attempt
+	Unreachable                // no complete response has come from a store: it is down, or the endpoint is wrong
+)
+
+// Classify returns the kind of an error of Get, List or Open.
+func Classify(err error) Failure {
+	response, responded := errors.AsType[minio.ErrorResponse](err)
+	status := response.StatusCode
+	switch {
+	case errors.Is(err, errBareNotFound):
+		return Unreachable
+	case errors.Is(err, fs.ErrNotExist), status == http.StatusNotImplemented:
+		return Rejected
+	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests,
+		status == http.StatusRequestTimeout, response.Code == "RequestTimeout":
+		return Unavailable
+	case !responded, status < http.StatusMultipleChoices, status == http.StatusNotFound && !hasErrorDocument(response):
+		return Unreachable
+	}
+	return Rejected
 }

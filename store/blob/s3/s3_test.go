@@ -180,3 +180,33 @@ func TestEndpointWithAPath(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestFailuresAreClassified(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	for _, tt := range []struct {
+		status int
+		body   string
+		want   Failure
+	}{
+		{403, "<Error><Code>SignatureDoesNotMatch</Code></Error>", Rejected},
+		{404, "<Error><Code>NoSuchKey</Code></Error>", Rejected},
+		{404, "<Error><Code>NoSuchBucket</Code></Error>", Rejected},
+		{404, "404 page not found", Unreachable},
+		{200, "<html>Down for maintenance</html>", Unreachable},
+		{503, "", Unavailable},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, tt.body, tt.status)
+		}))
+		t.Cleanup(server.Close)
+		s, err := New(Config{URL: "s3://bucket", Endpoint: server.URL, Region: "r"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if err := s.Get(t.Context(), "key", io.Discard); err == nil || Classify(err) != tt.want {
+			t.Errorf("%+v: %v is of kind %d", tt, err, Classify(err))
+		}
+	}
+}

@@ -225,6 +225,7 @@ func historyText(p *term.Page, history *rest.Backups, name map[fsm.NodeID]string
 }
 
 func listDestination(ctx context.Context, a *command.App, stored server.Backups) error {
+	stored.Outages = &server.Outages{Report: a.StatusLine().Printf}
 	listing, err := stored.List(ctx)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,13 +38,15 @@ type backupInput struct {
 	identities []string
 	at         string
 
-	line  *term.StatusLine
+	line  func() *term.StatusLine
 	verb  string
 	began time.Time
 }
 
 func newBackupInput(a *command.App, cmd *cobra.Command) *backupInput {
 	in := &backupInput{app: a, cmd: cmd}
+	in.line = sync.OnceValue(a.StatusLine)
+	in.from.Outages = &server.Outages{Report: func(format string, args ...any) { in.line().Printf(format, args...) }}
 	command.BackupServerFlags(cmd.Flags(), &in.from.Endpoint, &in.from.Region)
 	cmd.Flags().StringArrayVar(&in.identities, "identity", nil,
 		"decrypt with the age private key in `FILE`; may be repeated")
@@ -63,7 +66,7 @@ func (in *backupInput) progress(offset, size int64) {
 }
 
 func (in *backupInput) showProgress(unit string, done, total int) {
-	in.line.Update(func(columns int) string {
+	in.line().Update(func(columns int) string {
 		label := in.verb + ", in " + unit + ": "
 		return label + term.Bar(max(columns-len(label), 0), done, total, time.Since(in.began))
 	})
@@ -156,8 +159,7 @@ func (in *backupInput) locate(path string) ([]string, error) {
 
 // readOne is read for one backup. The source is rereadable unless it is standard input or a pipe.
 func (in *backupInput) readOne(location, verb string, use func(restore.Source) error) error {
-	in.line = in.app.StatusLine()
-	defer in.line.Clear()
+	defer in.line().Clear()
 	in.begin(verb)
 
 	source, err := server.BackupSource(in.identities)
@@ -317,9 +319,9 @@ func warnMissingFiles(a *command.App, s *restore.Summary) {
 	}
 }
 
-var errNotSeekable = command.Usagef(
-	"the backup must be a regular file, because it is verified before it is restored: save it first",
-)
+const revocationWarning = `Warning: tokens and team cards that were revoked after %s work again, and data
+that was erased since is back. Check "cairn token list", and repeat those acts before players return.
+`
 
 func backupRestore(a *command.App) *cobra.Command {
 	var data server.DataDir
@@ -337,8 +339,9 @@ still work. Join tokens do not; the first start delivers a new one.
 Webhooks are deleted, so that a rehearsal sends nothing to their receivers. To replace the
 old cluster, add --keep-webhooks.
 
-Nothing is written unless the whole backup is valid. If the command is interrupted, no node
-starts on the directory until it has been run again.` + backupSources,
+The backup is read once, so FILE may be - for standard input. An outage of its store is
+waited out. If the command is interrupted, no node starts on the directory until it has
+been run again.` + backupSources,
 		Example: `  cairn backup restore spring.backup --data /var/lib/cairn --keep-webhooks
   cairn backup restore s3://bucket/cairn --identity key.txt --data ./rehearsal`,
 	}
@@ -353,12 +356,8 @@ starts on the directory until it has been run again.` + backupSources,
 			return command.Usagef("--data DIR is required: the new node's data directory")
 		}
 
-		target.Verified = func() { in.begin("Restoring") }
 		var r *restore.Result
-		if err := in.read(args[0], "Verifying", func(source restore.Source) (err error) {
-			if !source.Rereadable() {
-				return errNotSeekable
-			}
+		if err := in.read(args[0], "Restoring", func(source restore.Source) (err error) {
 			r, err = server.Restore(cmd.Context(), source, data, target, a.Stderr)
 			return err
 		}); err != nil {
@@ -366,6 +365,7 @@ starts on the directory until it has been run again.` + backupSources,
 		}
 
 		warnMissingFiles(a, r.Backup)
+		fmt.Fprintf(a.Stderr, revocationWarning, backupTime(r.Backup))
 		return a.Print(r, func(p *term.Page) { restoreText(p, r, data) })
 	}
 	return cmd

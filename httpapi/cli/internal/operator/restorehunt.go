@@ -74,12 +74,12 @@ func restoreHunt(
 	body := huntfiles.Observed{File: extract, Progress: func(n int64) {
 		in.progress(n, written.N)
 		if n == written.N {
-			in.line.Clear()
-			in.line.Printf("The cluster is storing the teams and files.")
+			in.line().Clear()
+			in.line().Printf("The cluster is storing the teams and files.")
 		}
 	}}
 	r, err := client.Call(ctx, c, rest.RestoreHunt, nil, io.NewSectionReader(body, 0, written.N))
-	in.line.Clear()
+	in.line().Clear()
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (in *backupInput) extractHunt(
 ) (summary *restore.Summary, inTrash bool, _ error) {
 	err := in.search(path, "Verifying", func(source restore.Source) error {
 		if !source.Rereadable() {
-			return errNotSeekable
+			return command.Usagef("the backup must be a regular file, because it is read more than once: save it first")
 		}
 		hunt, s, err := restore.ReadHunt(ctx, source, id)
 		if err != nil {
