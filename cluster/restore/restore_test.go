@@ -239,12 +239,28 @@ func TestRestore(t *testing.T) {
 	}
 }
 
+// unsyncedFS spares hundreds of restores most of their waiting for the disk.
+type unsyncedFS struct{ store.OS }
+
+func (unsyncedFS) SyncDir(string) error { return nil }
+
+func (d unsyncedFS) OpenFile(name string, flag int, perm fs.FileMode) (store.File, error) {
+	f, err := d.OS.OpenFile(name, flag, perm)
+	return unsyncedFile{f}, err
+}
+
+type unsyncedFile struct{ store.File }
+
+func (unsyncedFile) Sync() error { return nil }
+
 // requireRejected checks that neither Verify nor Restore accepts an archive, and that nothing is left.
 func requireRejected(t *testing.T, archive []byte, with ...backup.Identity) error {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "new")
 	_, verified := Verify(t.Context(), source(archive, with...))
-	_, restored := Restore(t.Context(), source(archive, with...), target(path))
+	to := target(path)
+	to.Store.FS = unsyncedFS{}
+	_, restored := Restore(t.Context(), source(archive, with...), to)
 	if _, stat := os.Stat(path); verified == nil || restored == nil || !errors.Is(stat, fs.ErrNotExist) {
 		t.Fatalf("Verify: %v; Restore: %v; the directory: %v", verified, restored, stat)
 	}
