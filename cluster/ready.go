@@ -150,6 +150,10 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 	return check("replicas", lagging == 0 || controllerDown, detail)
 }
 
+// HasCorruptReplica reports whether the log or the snapshot of a partition is corrupt on this node. In a cluster, other
+// nodes soon supply the data. On a single node it lasts.
+func (n *Node) HasCorruptReplica() bool { return len(n.replicas.Damaged()) > 0 }
+
 // hasLostAllData reports whether all of this node's replicas are corrupt, or have been replaced with
 // empty ones that no partition can fill.
 func (n *Node) hasLostAllData() bool {

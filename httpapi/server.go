@@ -45,9 +45,8 @@ type Config struct {
 	Templates fs.FS
 	// Help holds the documents that are served below /docs. Default: there are none.
 	Help fs.FS
-	// RedeemSignIn, if set, reports whether a secret that begins with rest.SingleUsePrefix is valid, and invalidates
-	// it. Such a secret signs a browser in as an admin.
-	RedeemSignIn func(secret string) bool
+	// Desktop is nil unless the node was started without flags.
+	Desktop Desktop
 	// Version is the program version shown in the OpenAPI document.
 	Version string
 	// Memory is the memory that the node may use, in bytes. The pools are sized from it. Default: 2 GiB.

@@ -123,7 +123,7 @@ func (a *api) signingIn(c *call, secret string) (*access.Principal, error) {
 	if !strings.HasPrefix(secret, rest.SingleUsePrefix) {
 		return a.verify(c.Ctx, secret, Default)
 	}
-	if a.RedeemSignIn == nil || !a.RedeemSignIn(secret) {
+	if a.Desktop == nil || !a.Desktop.RedeemSignIn(secret) {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "this sign-in link has been used; start Cairn again for a new one")
 	}
 
@@ -185,6 +185,7 @@ func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 		Name:      p.Name,
 		TokenID:   p.Token,
 		Proof:     c.linkProof(),
+		Desktop:   c.api.Desktop != nil && p.Role == access.RoleAdmin,
 	}
 	if p.IsCreator() {
 		st := c.game.Metadata().State()

@@ -18,6 +18,15 @@ var siteRoutes = []route{
 	bind(rest.UpdateSite, updateSite),
 }
 
+// Desktop is what a node on someone's own computer adds to the API. Its methods must not block.
+type Desktop interface {
+	// RedeemSignIn reports whether a secret that begins with rest.SingleUsePrefix is valid, and invalidates it. Such a
+	// secret signs a browser in as an admin.
+	RedeemSignIn(secret string) bool
+	// Disruptions returns what has recently kept phones from the node.
+	Disruptions() *rest.Disruptions
+}
+
 // siteSettings returns this node's copy of the settings that an admin changes.
 func (a *api) siteSettings() catalog.Site { return a.game.Metadata().State().Site() }
 
@@ -41,6 +50,11 @@ func (c *call) restSite() *rest.Site {
 	noticed, more := c.api.tunnels.List(c.game.Metadata().Now())
 	noticed = slices.DeleteFunc(noticed, func(a rest.NoticedAddress) bool { return a.URL == settings.PublicURL })
 
+	var disruptions *rest.Disruptions
+	if c.api.Desktop != nil {
+		disruptions = c.api.Desktop.Disruptions()
+	}
+
 	return &rest.Site{
 		URL:           url,
 		Reach:         reach.Of(url),
@@ -50,6 +64,7 @@ func (c *call) restSite() *rest.Site {
 		Noticed:       noticed,
 		NoticedMore:   more,
 		AddressSearch: settings.AddressSearch,
+		Disruptions:   disruptions,
 	}
 }
 

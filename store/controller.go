@@ -84,6 +84,12 @@ func (d *Dir) OpenController(replica string) (*ControllerStore, error) {
 	return d.controller, nil
 }
 
+// LacksController reports whether OpenController would create a new log in the data directory at path.
+func LacksController(path string) bool {
+	_, err := os.Stat(filepath.Join(path, controllerDir))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	dir := filepath.Join(d.path, controllerDir)
 	switch _, err := os.Stat(dir); {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -190,6 +191,10 @@ func Open(path string, o Options) (*Dir, error) {
 	}
 	return d, nil
 }
+
+// Lock locks an existing directory as Open does, until the result is closed or the process ends. It returns ErrLocked
+// if another process has the lock.
+func Lock(path string) (io.Closer, error) { return lockDir(path) }
 
 // lockDir acquires the directory's lock, and records the holder's PID in the lock file.
 func lockDir(path string) (osfs.Lock, error) {

@@ -47,6 +47,8 @@ type Schedule struct {
 	Recipients []string
 	// Declined means that To is nil on purpose, which needs no warning.
 	Declined bool
+	// BesideData means that To is exactly as private as the data directory, so a lack of Recipients needs no warning.
+	BesideData bool
 }
 
 func (s Schedule) period() time.Duration { return cmp.Or(s.Every, defaultPeriod) }

@@ -84,7 +84,7 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 			Message: "The latest backup failed: " + strings.TrimSuffix(health.failure, ".") + ".",
 		})
 	}
-	if scheduled && len(schedule.Recipients) == 0 {
+	if scheduled && len(schedule.Recipients) == 0 && !schedule.BesideData {
 		warnings = append(warnings, warnUnencrypted)
 	}
 	return warnings
@@ -98,7 +98,7 @@ func (s *Service) LogWarnings(ctx context.Context) {
 		current := s.Warnings()
 		for _, w := range current {
 			level := slog.LevelWarn
-			if w == warnAbsent && len(s.conf.Meta.State().Members()) == 1 { // usual on a laptop
+			if w == warnAbsent && len(s.conf.Meta.State().Members()) == 1 { // usual for a trial
 				level = slog.LevelInfo
 			}
 			if !slices.Contains(previous, w) {

@@ -38,5 +38,5 @@ func (c *CLI) runDesktop(ctx context.Context, args []string) int {
 	cfg.Version = c.cfg.Version
 	cfg.Templates = c.cfg.Examples
 	cfg.Help = c.cfg.Help
-	return desktop.Run(ctx, cfg.Config, c.cfg.Stderr)
+	return desktop.Run(ctx, cfg.Config, c.cfg.Stdin, c.cfg.Stderr)
 }

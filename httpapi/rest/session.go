@@ -70,6 +70,8 @@ type WhoAmI struct {
 	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
 	// that header in a link to a download. It grants nothing without the session's cookie.
 	Proof string `json:"proof,omitempty"`
+	// Desktop is true for an admin of a node that was started without flags. getSite then reports disruptions.
+	Desktop bool `json:"desktop,omitempty"`
 
 	Owner string    `json:"owner,omitempty"` // of a creator: the id of its owner
 	Quota *Quota    `json:"quota,omitempty"` // of a creator: what it may have

@@ -39,6 +39,26 @@ type Site struct {
 	Noticed       []NoticedAddress `json:"noticed"`
 	NoticedMore   bool             `json:"noticed_more"`   // whether further addresses were left out in the last hour
 	AddressSearch bool             `json:"address_search"` // whether an admin has turned it on
+
+	Disruptions *Disruptions `json:"disruptions,omitempty"` // only of a node without flags
+}
+
+// Disruptions are what has kept phones from a node on someone's own computer.
+type Disruptions struct {
+	// Outages has up to 50 recent outages, the oldest first. An outage is omitted once a pause of its hunt covers it.
+	Outages []Outage `json:"outages,omitempty"`
+	// FormerURL is the network_url before its last change. It is absent if no printed code can have that address.
+	FormerURL string   `json:"former_url,omitempty"`
+	MovedAt   fsm.Time `json:"moved_at,omitzero"` // when that change was noticed
+}
+
+// Outage is an interval in which a hunt's clocks ran while the node did not. addPause gives the time back.
+type Outage struct {
+	Hunt  fsm.HuntID `json:"hunt"`  // its id
+	Title string     `json:"title"` // of the hunt
+	From  fsm.Time   `json:"from"`  // the start of the interval
+	Until fsm.Time   `json:"until"` // its end
+	Slept bool       `json:"slept"` // the computer was asleep; otherwise Cairn was stopped
 }
 
 // NoticedAddress is an address that may be that of the organizer's tunnel.

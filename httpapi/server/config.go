@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"cairn/httpapi"
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/site"
 	"cairn/httpapi/internal/sso"
@@ -103,12 +104,10 @@ type Config struct {
 
 	// Templates holds the templates of new hunts; see httpapi.Config.
 	Templates fs.FS
-	// Help holds the documents that the node serves, and RedeemSignIn checks single-use secrets; see httpapi.Config.
-	Help         fs.FS                    `json:"-"`
-	RedeemSignIn func(secret string) bool `json:"-"`
-	// BeforeFatalExit, if set, is called with an unrecoverable error just before the process exits with code. It must
-	// not wait, because the node is still running.
-	BeforeFatalExit func(err error, code int) `json:"-"`
+	// Help holds the documents that the node serves; see httpapi.Config.
+	Help fs.FS `json:"-"`
+	// Desktop is nil unless the node was started without flags.
+	Desktop Desktop `json:"-"`
 	// Version is the version of the binary.
 	Version string
 	// LogLevel is the lowest level that is logged, and LogFormat is LogText or LogJSON.
@@ -119,4 +118,16 @@ type Config struct {
 	Reload <-chan Config `json:"-"`
 	// Stderr receives the log.
 	Stderr io.Writer
+}
+
+// Desktop takes the place of an operator for a single node on someone's own computer. Its backups must be in the same
+// private folder as the data directory.
+type Desktop interface {
+	httpapi.Desktop
+	// Watch is called with the open node before it serves, and stop before it closes. An error, whether returned or
+	// passed to fail later, stops the node and is the result of Run.
+	Watch(node httpapi.Node, fail func(error)) (stop func(), _ error)
+	// BeforeFatalExit is called with an unrecoverable error just before the process exits with code. It must not
+	// wait, because the node is still running.
+	BeforeFatalExit(err error, code int)
 }

@@ -50,13 +50,13 @@ type logger struct {
 	recent *debug.Log       // for the debug port
 	sink   *cluster.LogSink // Raft must never block on a slow terminal
 
-	beforeExit func(err error, code int) // may be nil
+	desktop Desktop // may be nil
 }
 
 // newLogger returns a logger that writes to conf.Stderr. It also becomes the default logger, which
 // net/http uses. The caller must close its sink.
 func newLogger(conf Config) *logger {
-	l := &logger{recent: debug.NewLog(), beforeExit: conf.BeforeFatalExit}
+	l := &logger{recent: debug.NewLog(), desktop: conf.Desktop}
 	l.level.Set(conf.LogLevel)
 	direct := slog.New(conf.LogHandler(conf.Stderr, nil))
 	l.sink = cluster.NewLogSink(conf.Stderr, func(lines int) {
@@ -73,8 +73,8 @@ func (l *logger) fatal(err error) {
 	l.sink.Close()
 
 	code := cmp.Or(ExitCode(err), exitFatal)
-	if l.beforeExit != nil {
-		l.beforeExit(err, code)
+	if l.desktop != nil {
+		l.desktop.BeforeFatalExit(err, code)
 	}
 	os.Exit(code)
 }

@@ -24,6 +24,9 @@ import (
 const (
 	// shutdownTimeout is how long requests in flight may take to finish during shutdown.
 	shutdownTimeout = 15 * time.Second
+	// desktopTimeout replaces it on a desktop. Windows ends a process 5 s after its window is closed, and the last
+	// backup needs that time more than a slow phone does, which sends its request again.
+	desktopTimeout = time.Second
 	// leftTimeout replaces it once the node has left the cluster. The members no longer accept its calls, so a request
 	// would wait in vain until its deadline. A closed connection makes the client retry through another node at once.
 	leftTimeout = 100 * time.Millisecond
@@ -176,7 +179,7 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.OIDC = p.conf.OIDC
 	api.Templates = p.conf.Templates
 	api.Help = p.conf.Help
-	api.RedeemSignIn = p.conf.RedeemSignIn
+	api.Desktop = p.conf.Desktop
 	api.HideMetrics = p.conf.Metrics != ""
 	api.SeparateAdmin = p.conf.Admin != ""
 
@@ -195,6 +198,10 @@ func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 
 // shutdown stops accepting requests, and waits for those in flight for up to timeout.
 func (p *ports) shutdown(timeout time.Duration) {
+	if p.conf.Desktop != nil {
+		timeout = min(timeout, desktopTimeout)
+	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	for _, s := range p.api {

@@ -160,8 +160,17 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	defer stopRenewal() // before the node closes
 
+	apiNode := httpapi.Node{Node: node, Service: node.Auth(), Hunts: service}
+	if conf.Desktop != nil {
+		stopWatching, err := conf.Desktop.Watch(apiNode, fail)
+		if err != nil {
+			return err
+		}
+		defer stopWatching()
+	}
+
 	api := httpapi.Config{
-		Cluster:  httpapi.Node{Node: node, Service: node.Auth(), Hunts: service},
+		Cluster:  apiNode,
 		Logger:   log,
 		Registry: registry,
 		Rejected: metrics.Events.Rejected,

@@ -43,6 +43,7 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		s.backups = backup.Schedule{To: to, Every: b.Every, Keep: b.Keep, Recipients: b.Recipients}
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check})
 	}
+	s.backups.BesideData = conf.Desktop != nil
 
 	if !store.Empty(conf.Data) {
 		return s, nil

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"sync"
 	"time"
+
+	"cairn/fsm"
 )
 
 const (
@@ -24,6 +26,10 @@ const (
 type lastAddress struct {
 	Port int    `json:"port"`          // that of the first start, which later ones prefer
 	URL  string `json:"url,omitempty"` // the latest address for phones
+
+	// FormerURL and MovedAt are those of rest.Disruptions.
+	FormerURL string   `json:"former_url,omitempty"`
+	MovedAt   fsm.Time `json:"moved_at,omitzero"`
 }
 
 // readLastAddress returns the zero value if the file is missing or invalid.
@@ -35,13 +41,9 @@ func readLastAddress(path string) (last lastAddress) {
 	return last
 }
 
-// next returns what to remember after a start with a port and an address for phones, which may be empty.
-func (a lastAddress) next(port int, url string) lastAddress {
-	return lastAddress{Port: cmp.Or(a.Port, port), URL: cmp.Or(url, a.URL)}
-}
-
-func (a lastAddress) write(path string) error {
-	text, err := json.Marshal(a)
+// writeJSON replaces a file in Cairn's folder.
+func writeJSON(path string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}

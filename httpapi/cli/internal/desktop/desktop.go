@@ -1,11 +1,15 @@
 // Package desktop runs a single node for someone who does not use a terminal. It chooses the data directory and the
 // port, opens the console in the browser, signed in, and prints a few plain lines in place of the log.
 //
-// The operating systems differ in how they start a program from a file manager, open a browser, and close a
+// It also does an operator's work. It keeps backups (backups.go), leads from damage to the repair (repair.go), keeps
+// the computer awake (awake.go), and reports sleep and new addresses (watch.go, outages.go).
+//
+// The operating systems differ in how they start a program from a file manager, open a browser, stay awake, and close a
 // program's window. The files system_*.go have those parts.
 package desktop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +19,12 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
 	"cairn/store"
 )
@@ -28,6 +34,7 @@ const (
 	dataDir     = "data"
 	logFile     = "cairn.log"
 	addressFile = "address.json"       // see lastAddress
+	outagesFile = "outages.json"       // see outageLog
 	signInFile  = "cairn-sign-in.html" // but see signInPagePath
 )
 
@@ -44,15 +51,15 @@ const (
 // address, which gives it no rights.
 var tunnelPeers = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
-// Run runs a node until ctx ends. conf has the defaults of "cairn serve", and out is the program's window. If the
-// node is already running, Run only opens the browser again.
+// Run runs a node until ctx ends. conf has the defaults of "cairn serve", and in and out are the program's window.
+// If the node is already running, Run only opens the browser again.
 //
 // It returns the exit code. After a failure, it prints the error and keeps the window open; on Unix it then does
 // not return.
-func Run(ctx context.Context, conf server.Config, out io.Writer) int {
-	s := &session{out: out}
+func Run(ctx context.Context, conf server.Config, in io.Reader, out io.Writer) int {
+	s := &session{out: out, typed: sync.OnceValue(func() <-chan string { return readLines(in) })}
 	err := s.run(ctx, conf)
-	if err == nil {
+	if err == nil || errors.Is(err, context.Canceled) {
 		return command.ExitOK
 	}
 
@@ -61,16 +68,22 @@ func Run(ctx context.Context, conf server.Config, out io.Writer) int {
 	return code
 }
 
-// session is one run of the program. It implements [server.Observer].
+// session is one run of the program. It implements [server.Observer] and [server.Desktop].
 type session struct {
-	out    io.Writer
-	folder string // see userFolder
-	log    string // the path of the log, once it is open
-	signIn *signInPage
+	out     io.Writer
+	typed   func() <-chan string // the lines that the user types; nothing is read before the first question
+	folder  string               // see userFolder
+	log     *os.File             // nil until it is open
+	backups string               // the path of the running node's backups
+	signIn  *signInPage
 
-	last  lastAddress
-	port  int
-	greet sync.Once // a node that reopens its data directory becomes ready again
+	opened          bool // the latest server.Run has opened the node
+	usualPort, port int
+	networkURL      func() string // see cachedNetworkURL
+	// greeted is closed once the window has shown the addresses. A node that reopens its data directory becomes
+	// ready again, which needs no second greeting.
+	greeted     chan struct{}
+	disruptions atomic.Pointer[rest.Disruptions] // published by the watcher
 }
 
 func (s *session) run(ctx context.Context, conf server.Config) (err error) {
@@ -86,12 +99,14 @@ func (s *session) run(ctx context.Context, conf server.Config) (err error) {
 		return err
 	}
 	defer log.Close()
-	s.log = log.Name()
+	s.log = log
 
-	s.last = readLastAddress(filepath.Join(s.folder, addressFile))
-	if s.port, err = freePort(s.last.Port); err != nil {
+	last := readLastAddress(filepath.Join(s.folder, addressFile))
+	if s.port, err = freePort(last.Port); err != nil {
 		return err
 	}
+	s.usualPort = cmp.Or(last.Port, s.port)
+	s.networkURL = cachedNetworkURL(s.port)
 	s.signIn = &signInPage{
 		path:    signInPagePath(s.folder),
 		console: fmt.Sprintf("http://localhost:%d", s.port),
@@ -99,22 +114,78 @@ func (s *session) run(ctx context.Context, conf server.Config) (err error) {
 	}
 	defer s.signIn.close()
 
-	conf.Data = filepath.Join(s.folder, dataDir)
+	// The data directory has its own lock, but that is free while the window asks a question or restores a backup.
+	lock, err := store.Lock(s.folder)
+	if errors.Is(err, store.ErrLocked) {
+		return s.openRunning(ctx, err)
+	} else if err != nil {
+		return err
+	}
+	defer lock.Close()
+
+	last.Port = s.usualPort
+	if err := writeJSON(filepath.Join(s.folder, addressFile), last); err != nil {
+		return fmt.Errorf("remember the port: %w", err)
+	}
+
+	conf.Data = s.data()
 	conf.HTTP = fmt.Sprintf(":%d", s.port)
 	conf.Cluster = "127.0.0.1:0" // no other node joins, so this port can neither be taken nor be reached from outside
 	conf.Proxies = tunnelPeers
 	conf.Site.AssumedProxies = true
 	conf.Stderr = log
-	conf.Site.NetworkURL = cachedNetworkURL(s.port)
-	conf.RedeemSignIn = s.signIn.redeem
-	conf.BeforeFatalExit = s.reportFailure
-
-	err = server.Run(ctx, conf, s)
-	if errors.Is(err, store.ErrLocked) {
-		return s.openRunning(ctx, err)
-	}
-	return err
+	conf.Site.NetworkURL = s.networkURL
+	conf.Desktop = s
+	return s.serve(ctx, conf)
 }
+
+// serve runs the node, and runs it again after each repair.
+func (s *session) serve(ctx context.Context, conf server.Config) error {
+	if err := s.offerBackupIfEmpty(ctx); err != nil {
+		return err
+	}
+
+	for {
+		err := s.serveOnce(ctx, conf)
+		if !s.isDamage(err) || ctx.Err() != nil {
+			return err
+		}
+
+		s.signIn.close()
+		if err := s.offerRepair(ctx, err); err != nil {
+			return err
+		}
+	}
+}
+
+// serveOnce runs the node on the present data directory, with that directory's backups.
+func (s *session) serveOnce(ctx context.Context, conf server.Config) error {
+	s.opened = false
+	s.greeted = make(chan struct{})
+	s.backups = s.chooseBackupDir()
+
+	// A node takes a missing log for a new one. It would silently continue from its last snapshot, without the hunts
+	// that were created since.
+	if !server.Empty(conf.Data) && s.linkedName() != "" && store.LacksController(conf.Data) {
+		return errLacksData
+	}
+
+	if err := os.MkdirAll(s.backups, 0o700); err != nil {
+		return fmt.Errorf("create a folder for backups: %w", err)
+	}
+	defer os.Remove(s.backups) // only if it is empty, as after a start that has failed
+
+	conf.Backups.To = s.backups
+	return server.Run(ctx, conf, s)
+}
+
+func (s *session) data() string { return filepath.Join(s.folder, dataDir) }
+
+// RedeemSignIn implements server.Desktop.
+func (s *session) RedeemSignIn(secret string) bool { return s.signIn.redeem(secret) }
+
+// Disruptions implements server.Desktop.
+func (s *session) Disruptions() *rest.Disruptions { return s.disruptions.Load() }
 
 // openLog opens the log for appending, because a node that is already running may be writing to it.
 func openLog(path string) (*os.File, error) {
@@ -124,8 +195,8 @@ func openLog(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 }
 
-// openRunning opens the sign-in page of the process that has locked the data directory. It returns locked if there
-// is no such page, as when that process was started with flags.
+// openRunning opens the sign-in page of the process that has locked Cairn's folder. It returns locked if there
+// is no such page, as when that process waits for an answer.
 func (s *session) openRunning(ctx context.Context, locked error) error {
 	fmt.Fprintln(s.out, "Cairn is already running. Opening it in your browser.")
 
@@ -138,7 +209,7 @@ func (s *session) openRunning(ctx context.Context, locked error) error {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-deadline:
-			return locked
+			return fmt.Errorf("look for Cairn's other window, which may have a question for you: %w", locked)
 		case <-ctx.Done():
 			return nil
 		}
@@ -157,22 +228,25 @@ func (*session) Bootstrapped(_, _, _, _, _ string) error { return nil }
 func (*session) Restored(_, _, _, _, _ string) error { return nil }
 
 // Ready prints the addresses and opens the browser, when the node first serves.
-func (s *session) Ready(_, _, _ string) (err error) {
-	s.greet.Do(func() { err = s.start() })
-	return err
+func (s *session) Ready(_, _, _ string) error {
+	select {
+	case <-s.greeted:
+		return nil
+	default:
+		defer close(s.greeted)
+		return s.greet()
+	}
 }
 
-func (s *session) start() error {
+func (s *session) greet() error {
 	secret, err := s.signIn.open()
 	if err != nil {
 		return err
 	}
 
-	network := networkURL(s.port)
+	network := s.networkURL()
 	s.printAddresses(network)
-	if err := s.last.next(s.port, network).write(filepath.Join(s.folder, addressFile)); err != nil {
-		return fmt.Errorf("remember the port: %w", err)
-	}
+	s.printOldCopies()
 
 	switch {
 	case openBrowser(s.signIn.path) == nil:
@@ -187,7 +261,7 @@ func (s *session) start() error {
 	return nil
 }
 
-// printAddresses says where the node is, and warns if codes that were printed earlier no longer lead to it.
+// printAddresses says where the node is, and warns if that is not at the port of the printed codes.
 func (s *session) printAddresses(network string) {
 	phones := "connect this computer to a Wi-Fi first"
 	if network != "" {
@@ -197,16 +271,13 @@ func (s *session) printAddresses(network string) {
 
   On this computer:  %s
   On phones:         %s
-  Your hunts are in: %s
+  Your hunts are in: %s (with automatic backups)
 
 `, s.signIn.console+command.ConsolePath, phones, s.folder)
 
-	switch {
-	case s.last.Port != 0 && s.last.Port != s.port:
+	if s.usualPort != s.port {
 		fmt.Fprintf(s.out, "Another program is using Cairn's usual port, %d. Codes that you printed with that port\n"+
-			"work again once you close that program and restart Cairn.\n\n", s.last.Port)
-	case s.last.URL != "" && network != "" && s.last.URL != network:
-		fmt.Fprintf(s.out, "The address for phones has changed. Print again any codes that lead to %s.\n\n", s.last.URL)
+			"work again once you close that program and restart Cairn.\n\n", s.usualPort)
 	}
 }
 
@@ -223,16 +294,22 @@ To start without your old hunts, only rename the folder.
 
 `
 
+// BeforeFatalExit implements server.Desktop. Corruption that a running node has met is found again by the next start.
+func (s *session) BeforeFatalExit(err error, code int) {
+	fmt.Fprintln(s.out, "\nPlease start Cairn again. If your hunts are damaged, it then offers a repair.")
+	s.reportFailure(err, code)
+}
+
 // reportFailure prints why the program ends with an exit code, and keeps that on the screen.
 func (s *session) reportFailure(err error, code int) {
 	if errors.Is(err, store.ErrTooOld) {
-		fmt.Fprintf(s.out, movingSteps, filepath.Join(s.folder, dataDir))
+		fmt.Fprintf(s.out, movingSteps, s.data())
 	} else {
 		fmt.Fprintf(s.out, "\nCairn has stopped because of a problem:\n\n  %s\n\n", term.Printable(err.Error()))
 	}
 
-	if s.log != "" {
-		fmt.Fprintf(s.out, "Its log is %s\n", s.log)
+	if s.log != nil {
+		fmt.Fprintf(s.out, "Its log is %s\n", s.log.Name())
 	}
 	if term.IsTerminal(s.out) && term.IsTerminal(os.Stdin) {
 		holdWindow(s.out, code)

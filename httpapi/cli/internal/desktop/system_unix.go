@@ -3,6 +3,7 @@
 package desktop
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -119,4 +120,32 @@ func holdWindow(out io.Writer, code int) {
 	fmt.Fprintln(out, "Press Enter to close.")
 	script := fmt.Sprintf("read line; exit %d", code)
 	_ = syscall.Exec("/bin/sh", []string{"sh", "-c", script}, nil) // if this fails, the caller exits
+}
+
+// inhibitors are the commands that keep the system awake while another command runs, in order of preference.
+var inhibitors = [][]string{
+	{"systemd-inhibit", "--what=idle:sleep", "--who=Cairn", "--why=Teams are playing"},
+	{"elogind-inhibit", "--what=idle:sleep", "--who=Cairn", "--why=Teams are playing"},
+	{"gnome-session-inhibit", "--inhibit", "suspend", "--app-id", "Cairn", "--reason", "Teams are playing"},
+}
+
+// stayAwake keeps the system from sleeping by itself until ctx ends. It returns earlier if the system refuses.
+func stayAwake(ctx context.Context) {
+	commands := inhibitors
+	if isMacOS {
+		commands = [][]string{{"caffeinate", "-i", "-s"}}
+	}
+
+	for _, args := range commands {
+		// cat ends when its input is closed, so the computer can sleep again even if this process is killed.
+		cmd := exec.CommandContext(ctx, args[0], slices.Concat(args[1:], []string{"cat"})...)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // or Ctrl-C would look like a refusal
+		input, err := cmd.StdinPipe()
+		if err != nil {
+			return
+		}
+		cmd.Cancel = input.Close
+		cmd.WaitDelay = time.Second
+		_ = cmd.Run() // once ctx has ended, the remaining commands do not start
+	}
 }

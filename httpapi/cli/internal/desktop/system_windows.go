@@ -1,16 +1,22 @@
 package desktop
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"unsafe"
 
 	"golang.org/x/sys/windows"
 )
 
-var getConsoleProcessList = windows.NewLazySystemDLL("kernel32.dll").NewProc("GetConsoleProcessList")
+var (
+	kernel32                = windows.NewLazySystemDLL("kernel32.dll")
+	getConsoleProcessList   = kernel32.NewProc("GetConsoleProcessList")
+	setThreadExecutionState = kernel32.NewProc("SetThreadExecutionState")
+)
 
 // DoubleClicked reports whether a program without arguments was started from Explorer or a shortcut. It then has a
 // console to itself, while a command that was typed shares the console of its shell.
@@ -51,4 +57,25 @@ func holdWindow(out io.Writer, _ int) {
 	pause.Stdin = os.Stdin
 	pause.Stdout = out
 	_ = pause.Start() // if this fails, the window closes
+}
+
+// The flags of SetThreadExecutionState.
+const (
+	esSystemRequired  = 0x1
+	esDisplayRequired = 0x2
+	esContinuous      = 0x80000000
+)
+
+// stayAwake keeps the system from sleeping by itself until ctx ends. It returns earlier if the system refuses.
+func stayAwake(ctx context.Context) {
+	runtime.LockOSThread() // the request belongs to a thread
+	defer runtime.UnlockOSThread()
+
+	// A laptop with Modern Standby begins to sleep when its display turns off, so the display must stay on too.
+	previous, _, _ := setThreadExecutionState.Call(esContinuous | esSystemRequired | esDisplayRequired)
+	if previous == 0 {
+		return
+	}
+	<-ctx.Done()
+	_, _, _ = setThreadExecutionState.Call(esContinuous)
 }

@@ -30,6 +30,7 @@ import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
 import { ColleaguesDialog } from './ColleaguesDialog';
+import { Disruptions } from './Disruptions';
 import './frame.css';
 import { OpenItems } from './OpenItems';
 import { RetentionBanner } from './Retention';
@@ -142,6 +143,7 @@ export function Frame({ hunt, connection, children }: Props) {
               {text.offline}
             </p>
           )}
+          {staff.desktop && <Disruptions hunt={route.hunt} />}
           {hunt?.document && <StorageWarning hunt={hunt.id} />}
         </div>
         {hunt && ofHunt.includes('results') && <RetentionBanner hunt={hunt} />}
