@@ -252,7 +252,7 @@ func (n *Node) startLoops() {
 	}
 
 	for _, m := range n.stores {
-		n.running.Go(func() { m.run(n.ctx, n.log) })
+		n.running.Go(func() { m.run(n.ctx, n.log, n.backups) })
 	}
 }
 

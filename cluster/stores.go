@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/backup"
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 )
@@ -15,7 +16,9 @@ const (
 	storeCheckInterval = time.Minute
 	// storeRetryInterval replaces it while a store is failing.
 	storeRetryInterval = 10 * time.Second
-	storeCheckTimeout  = 20 * time.Second
+	// backupStoreInterval replaces it for the store of backups, which the controller's leader checks each minute anyway.
+	backupStoreInterval = time.Hour
+	storeCheckTimeout   = 20 * time.Second
 )
 
 // Values of ExternalStore.Use.
@@ -48,7 +51,7 @@ func newStoreMonitor(s ExternalStore) *storeMonitor {
 }
 
 // run checks the store until ctx ends, and logs each change of its health.
-func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
+func (m *storeMonitor) run(ctx context.Context, log *slog.Logger, backups *backup.Service) {
 	for {
 		attempt, cancel := context.WithTimeout(ctx, storeCheckTimeout)
 		err := m.store.Check(attempt)
@@ -58,10 +61,8 @@ func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
 		}
 
 		result := heartbeat.Store{Use: m.store.Use, URL: m.store.URL, Checked: true}
-		wait := storeCheckInterval
 		if err != nil {
 			result.Error = err.Error()
-			wait = storeRetryInterval
 		}
 
 		wasFailing := m.last.Swap(&result).Error != ""
@@ -71,10 +72,24 @@ func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
 			log.Info("an external store works again", "use", result.Use)
 		}
 
-		if !delay.Sleep(ctx, wait) {
-			return
+		for checked := time.Now(); time.Since(checked) < m.interval(backups); {
+			if !delay.Sleep(ctx, storeRetryInterval) {
+				return
+			}
 		}
 	}
+}
+
+// interval returns the time between two checks.
+func (m *storeMonitor) interval(backups *backup.Service) time.Duration {
+	forBackups := m.store.Use == StoreBackups
+	switch {
+	case m.last.Load().Error != "", forBackups && backups.Stats().Failing:
+		return storeRetryInterval
+	case forBackups:
+		return backupStoreInterval
+	}
+	return storeCheckInterval
 }
 
 // storeResults returns the last result of each external store.

@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/backup"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
 	"cairn/httpapi/rest"
@@ -16,6 +17,7 @@ import (
 var backupRoutes = []route{
 	bindWriter(rest.CreateBackup, createBackup),
 	bind(rest.ListBackups, listBackups),
+	bind(rest.AcceptBackupDestination, acceptBackupDestination),
 	bind(rest.ListLostFiles, listLostFiles),
 	bindUpload(rest.RepairFile, repairFile),
 }
@@ -25,6 +27,8 @@ type Backups interface {
 	// CreateBackup writes a backup to w, as [backup.Service.Create] does.
 	CreateBackup(ctx context.Context, req backup.Request, w io.Writer) error
 	ListBackups(ctx context.Context) (*rest.Backups, error)
+	// AcceptBackupDestination is [backup.Service.Accept].
+	AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error)
 }
 
 func createBackup(c *call, _ rest.None, in rest.NewBackup) error {
@@ -56,7 +60,7 @@ func (n Node) ListBackups(ctx context.Context) (*rest.Backups, error) {
 
 	out := &rest.Backups{Backups: []rest.Backup{}, Failures: history.Failures, VerifiedAt: verifiedAt(history)}
 	for _, b := range slices.Backward(history.Entries) {
-		row := restBackup(n.Node.Cluster(), b)
+		row := restBackup(b)
 		for _, p := range b.Partitions {
 			row.Partitions = append(row.Partitions, rest.BackupPartition(p))
 		}
@@ -81,11 +85,11 @@ func lastBackup(st *controller.State) *rest.Backup {
 	if len(entries) == 0 {
 		return nil
 	}
-	return restBackup(st.Cluster(), entries[len(entries)-1])
+	return restBackup(entries[len(entries)-1])
 }
 
 // restBackup omits the partitions.
-func restBackup(cluster string, b table.Backup) *rest.Backup {
+func restBackup(b table.Backup) *rest.Backup {
 	out := &rest.Backup{
 		ID:        b.ID,
 		Started:   b.Started,
@@ -98,11 +102,32 @@ func restBackup(cluster string, b table.Backup) *rest.Backup {
 		LostFiles: b.Lost,
 	}
 	if b.Destination != "" {
-		out.Location = b.Destination + "/" + backup.StoredName(cluster, b)
+		out.Location = b.Destination + "/" + backup.StoredName(b)
 	}
 	return out
 }
 
 func listBackups(c *call, _, _ rest.None) (*rest.Backups, error) {
 	return c.cluster.ListBackups(c.Ctx)
+}
+
+// AcceptBackupDestination implements Backups.
+func (n Node) AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error) {
+	return n.Backups().Accept(ctx, act)
+}
+
+func acceptBackupDestination(c *call, _, _ rest.None) (*rest.AcceptedDestination, error) {
+	ledger, err := c.cluster.AcceptBackupDestination(c.Ctx, c.session.Act())
+	if err != nil {
+		return nil, err
+	}
+
+	out := &rest.AcceptedDestination{Warnings: []string{}, OtherBranches: []string{}}
+	for _, m := range ledger.Mismatches {
+		out.Warnings = append(out.Warnings, backup.MismatchCode(m.Kind))
+	}
+	for _, other := range ledger.Others {
+		out.OtherBranches = append(out.OtherBranches, other.ID)
+	}
+	return out, nil
 }

@@ -27,7 +27,8 @@ const (
 func (s *Service) takeArchive(ctx context.Context, schedule Schedule, id string) error {
 	_, toDirectory := schedule.To.(Directory)
 	req := streamRequest{Archive: archiveRequest{id, schedule.Recipients}, ToStore: !toDirectory}
-	name := archiveName(s.conf.Meta.State().Cluster(), id, len(schedule.Recipients) > 0)
+	branch := s.conf.Meta.State().BackupBranch()
+	name := archiveName(branch, id, len(schedule.Recipients) > 0)
 	entry, err := s.receive(ctx, req, func(archive io.Reader) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
@@ -47,6 +48,7 @@ func (s *Service) takeArchive(ctx context.Context, schedule Schedule, id string)
 		return fmt.Errorf("read %s back: %w", name, err)
 	}
 	entry.Destination = schedule.To.URL()
+	entry.Branch = branch
 	return s.propose(ctx, &table.RecordBackup{Backup: entry})
 }
 

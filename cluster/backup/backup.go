@@ -23,6 +23,8 @@
 //     one must also have been read back, and retention runs only after that.
 //  5. A leader writes one archive and one incremental backup at a time. If it loses the leadership it finishes
 //     them, because a leader that changes often would otherwise complete none.
+//  6. Before it writes to a destination or deletes from it, a leader compares the destination with the controller's
+//     ledger; see compare.go.
 package backup
 
 import (
@@ -93,11 +95,14 @@ type Service struct {
 	writing chan struct{}          // semaphore of capacity 1
 	health  atomic.Pointer[health] // never nil
 	pending atomic.Pointer[pendingChange]
+
+	lookedFor string          // the id of a backup; only for noteSharedDirectory
+	stopping  chan chan error // requests of TakeLast to Run
 }
 
 // New returns a Service and registers its methods. Its streams end with ctx.
 func New(ctx context.Context, conf Config) *Service {
-	s := &Service{conf: conf, ctx: ctx, writing: make(chan struct{}, 1)}
+	s := &Service{conf: conf, ctx: ctx, writing: make(chan struct{}, 1), stopping: make(chan chan error)}
 	s.health.Store(new(health))
 	changedMethod.Handle(conf.Router, s.serveChanged)
 	referenceMethod.Handle(conf.Router, s.serveReference)
@@ -178,8 +183,10 @@ func (s *Service) History(ctx context.Context) (table.Backups, error) {
 const idLayout = "20060102T150405Z"
 
 func (s *Service) newID() string {
-	return s.conf.Clock.Now().UTC().Format(idLayout) + "-" + strings.ToLower(rand.Text()[:6])
+	return s.conf.Clock.Now().UTC().Format(idLayout) + "-" + randomSuffix()
 }
+
+func randomSuffix() string { return strings.ToLower(rand.Text()[:6]) }
 
 // receive requests an archive from the controller's leader and passes it to store, which must read
 // it to its end. The reader returns io.EOF only for a complete archive.

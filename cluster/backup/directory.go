@@ -30,6 +30,7 @@ func (d Directory) Check(context.Context) error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
 	}
+	d.removePartials() // they may be what fills the disk
 	probe, err := os.CreateTemp(string(d), partialPrefix)
 	if err != nil {
 		return err

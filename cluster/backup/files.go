@@ -80,6 +80,14 @@ func (j *job) reuse(hash [sha256.Size]byte, size int64) bool {
 
 // addFile adds the content of references with the same hash, which may name different locations.
 func (j *job) addFile(ctx context.Context, refs []reference, missing missingFunc) error {
+	// If the destination has failed meanwhile, the file need not be fetched.
+	j.mu.Lock()
+	skipped := j.reuse(refs[0].Hash, refs[0].Size)
+	j.mu.Unlock()
+	if skipped {
+		return nil
+	}
+
 	for _, ref := range refs {
 		content, err := j.conf.Blobs.Export(ctx, ref.Hunt, ref.Blob)
 		if errors.Is(err, fs.ErrNotExist) {

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 
 	"cairn/fsm/controller"
@@ -9,32 +10,57 @@ import (
 	"cairn/store/backup/repository"
 )
 
+// openRepository must precede each use of s.repo that lists the destination.
 func (s *scheduler) openRepository(ctx context.Context) error {
-	if s.repo != nil {
+	if err := s.confirmTerm(ctx); err != nil {
+		return err
+	}
+	st := s.conf.Meta.State()
+	ledger := st.Backups().Ledger
+
+	// This is read before the listing. A deposed leader may complete a backup just after it, which is not missing.
+	s.expected = ledger.Destination(s.conf.Schedule.To.URL(), s.conf.Router.Self()).Last
+	if s.repo != nil && s.branch == st.BackupBranch() {
 		return nil
 	}
+
 	secrets, err := s.conf.Auth.Secrets(ctx)
 	if err != nil {
 		return err
 	}
-
-	s.repo, err = repository.New(repository.Config{
-		Store:       s.conf.Schedule.To,
-		Cluster:     s.conf.Meta.State().Cluster(),
-		Secret:      secrets.HashKey[:],
-		Recipients:  s.conf.Schedule.Recipients,
-		Term:        s.term,
-		ConfirmTerm: s.confirmTerm,
+	repo, err := repository.New(repository.Config{
+		Store:      s.conf.Schedule.To,
+		Branch:     st.BackupBranch(),
+		Fork:       repository.Fork{Parent: ledger.Branch.Parent, Rival: ledger.Branch.Rival},
+		Secret:     secrets.HashKey[:],
+		Recipients: s.conf.Schedule.Recipients,
+		Term:       s.term,
+		Writer:     rand.Text(),
+		Confirm:    s.confirm,
+		Announce:   s.announce,
+		Announced:  ledger.Announced(),
 	})
+	if err == nil {
+		s.branchState = branchState{branch: st.BackupBranch(), repo: repo}
+	}
 	return err
 }
 
+// confirmTerm brings the controller's state up to date. It returns NotLeader unless this node has still led in the
+// scheduler's term at some time during the call.
 func (s *scheduler) confirmTerm(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
+	defer cancel()
+
 	group := s.conf.Meta.Raft()
-	if _, err := group.ReadIndex(ctx); err != nil || group.LeadsIn(s.term) {
-		return err
+	_, err := group.ReadIndex(ctx)
+	if err == nil {
+		err = s.conf.Meta.ReadIndex(ctx)
 	}
-	return group.NotLeader()
+	if !group.LeadsIn(s.term) {
+		return group.NotLeader()
+	}
+	return err
 }
 
 // takeIncremental adds a backup to the repository. It does not wait for a download, which can take hours.
@@ -52,9 +78,14 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	if err := j.write(ctx, throttledSink{w, &throttle{total: new(int64)}}); err != nil {
 		return err
 	}
-	description := repository.Description{Manifest: j.manifest, LostFiles: j.entry.Lost}
-	if origin := s.conf.Meta.State().Backups().Origin; origin.Cluster != "" {
-		description.Origin = repository.Origin{Cluster: origin.Cluster, Restored: origin.Restored.Std()}
+	history := s.conf.Meta.State().Backups()
+	description := repository.Description{
+		Manifest:  j.manifest,
+		LostFiles: j.entry.Lost,
+		Dismissed: dismissed(history.Ledger),
+	}
+	if o := history.Origin; o.Cluster != "" {
+		description.Origin = repository.Origin{Cluster: o.Cluster, Backup: o.Backup, Restored: o.Restored.Std()}
 	}
 
 	// A state file that was copied ahead may have data that was erased before its partition was copied. The newest
@@ -67,6 +98,7 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	entry := j.entry
 	entry.Finished = s.conf.Clock.Time()
 	entry.Destination = s.conf.Schedule.To.URL()
+	entry.Branch = result.Name.Branch
 	entry.Sequence = result.Name.Sequence
 	entry.Hash = result.Hash
 	entry.Size = result.Sent
@@ -75,7 +107,7 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	// Before its first backup, a leader cannot prune all that its predecessor has left.
 	s.pruned = s.pruned && s.last.ID != ""
 	s.last = entry
-	s.covered = j.controllerVersion
+	s.covered = j.controllerVersion + 1 // the announcement
 	return s.record(ctx, &table.RecordBackup{Backup: entry})
 }
 

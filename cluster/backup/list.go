@@ -17,15 +17,15 @@ import (
 )
 
 // StoredName returns the name of a scheduled backup in its destination: that of its manifest, or of its archive.
-func StoredName(cluster string, b table.Backup) string {
+func StoredName(b table.Backup) string {
 	if b.Sequence == 0 {
-		return archiveName(cluster, b.ID, b.Encrypted)
+		return archiveName(b.Branch, b.ID, b.Encrypted)
 	}
-	return repository.Name{Cluster: cluster, ID: b.ID, Sequence: b.Sequence, Encrypted: b.Encrypted}.String()
+	return repository.Name{Branch: b.Branch, ID: b.ID, Sequence: b.Sequence, Encrypted: b.Encrypted}.String()
 }
 
-func archiveName(cluster, id string, encrypted bool) string {
-	name := archivePrefix + cluster + "-" + id + ".backup"
+func archiveName(branch, id string, encrypted bool) string {
+	name := archivePrefix + branch + "-" + id + ".backup"
 	if encrypted {
 		name += ".age"
 	}
@@ -46,35 +46,35 @@ type Stored struct {
 	Encrypted bool      `json:"encrypted"`
 }
 
-func newStored(name, cluster, id string, encrypted bool) Stored {
+func newStored(name, branch, id string, encrypted bool) Stored {
 	stamp, _, _ := strings.Cut(id, "-")
 	started, _ := time.Parse(idLayout, stamp) // zero if the file was renamed
-	return Stored{Name: name, Cluster: cluster, ID: id, Started: started, Encrypted: encrypted}
+	return Stored{Name: name, Cluster: repository.ClusterOf(branch), ID: id, Started: started, Encrypted: encrypted}
 }
 
-// listArchives returns the complete archives of each cluster, the oldest first. Only their dates give an order. A clock
+// listArchives returns the complete archives of each branch, the oldest first. Only their dates give an order. A clock
 // that was ahead leaves archives that are dated after now, which count as the oldest.
 func listArchives(ctx context.Context, d Destination, now time.Time) (map[string][]Stored, error) {
-	byCluster := map[string][]Stored{}
+	byBranch := map[string][]Stored{}
 	for name, err := range d.List(ctx, archivePrefix) {
 		if err != nil {
 			return nil, err
 		}
 		if m := archivePattern.FindStringSubmatch(name); m != nil {
-			byCluster[m[1]] = append(byCluster[m[1]], newStored(name, m[1], m[2], m[3] != ""))
+			byBranch[m[1]] = append(byBranch[m[1]], newStored(name, m[1], m[2], m[3] != ""))
 		}
 	}
 
-	for cluster, all := range byCluster {
+	for branch, all := range byBranch {
 		slices.SortFunc(all, func(a, b Stored) int { return strings.Compare(a.ID, b.ID) })
 		if future := slices.IndexFunc(all, func(a Stored) bool { return a.Started.After(now) }); future > 0 {
-			byCluster[cluster] = slices.Concat(all[future:], all[:future])
+			byBranch[branch] = slices.Concat(all[future:], all[:future])
 		}
 	}
-	return byCluster, ctx.Err()
+	return byBranch, ctx.Err()
 }
 
-// A Lineage is the backups of a cluster, preceded by those of the clusters that it has replaced by a restore. The
+// A Lineage is one history of a cluster, preceded by the backups of the clusters that it has replaced by a restore. The
 // backup with the latest data is the last. It is never empty.
 type Lineage []Stored
 
@@ -104,8 +104,10 @@ const listSkew = 24 * time.Hour
 
 // Listing is the scheduled backups in a destination.
 type Listing struct {
-	// Lineages has several elements if unrelated clusters write to the destination.
+	// Lineages has several elements if unrelated clusters, a clone or an old disk image have written to the destination.
 	Lineages []Lineage
+	// Dismissed are the histories against which an admin has decided, by accepting or by restoring another history.
+	Dismissed []Lineage
 	// HasTooOld means that there are also backups of Cairn 1.x, which are in no lineage. An operator who has moved
 	// from 1.x may have kept the destination, and the old backups must not get in the way of a restore.
 	HasTooOld bool
@@ -118,36 +120,84 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 	if err != nil {
 		return Listing{}, err
 	}
-	series, err := repository.List(ctx, d)
+	histories, err := repository.List(ctx, d)
 	if err != nil {
 		return Listing{}, err
 	}
 
 	// Before version 1.2.0, all scheduled backups were archives, so no manifest shows such a cluster's version.
-	for cluster, stored := range archives {
-		if _, hasManifests := series[cluster]; !hasManifests {
-			series[cluster] = repository.Series{TooOld: isTooOld(ctx, d, stored[len(stored)-1])}
+	for branch, stored := range archives {
+		hasManifests := slices.ContainsFunc(histories, func(h repository.History) bool {
+			return repository.ClusterOf(h.Branch) == stored[0].Cluster
+		})
+		if !hasManifests {
+			tooOld := isTooOld(ctx, d, stored[len(stored)-1])
+			histories = append(histories, repository.History{Branch: branch, TooOld: tooOld})
 		}
 	}
 
 	var listing Listing
-	byCluster := map[string][]Stored{}
+	candidates := map[string][]Lineage{} // by cluster
 	origins := map[string]repository.Origin{}
-	for cluster, s := range series {
-		if s.TooOld {
+	for _, h := range histories {
+		var backups Lineage
+		for _, name := range h.Backups {
+			backups = append(backups, newStored(name.String(), name.Branch, name.ID, name.Encrypted))
+		}
+		backups = insertArchives(backups, archives[h.Branch], now)
+
+		cluster := repository.ClusterOf(h.Branch)
+		preferred := func(other repository.History) bool { return other.Dismisses(h) && !h.Dismisses(other) }
+		switch {
+		case h.TooOld:
 			listing.HasTooOld = true
+		case slices.ContainsFunc(histories, preferred):
+			listing.Dismissed = append(listing.Dismissed, backups)
+		default:
+			candidates[cluster] = append(candidates[cluster], backups)
+			origins[cluster] = h.Origin
+		}
+	}
+	listing.arrange(candidates, origins)
+	return listing, nil
+}
+
+// arrange adds the histories of each cluster to the listing, and joins those that a restore connects.
+func (l *Listing) arrange(candidates map[string][]Lineage, origins map[string]repository.Origin) {
+	// Restoring a forked cluster has required a choice. That holds against the histories which have not continued since.
+	for _, successor := range slices.Sorted(maps.Keys(origins)) {
+		origin := origins[successor]
+		histories := candidates[origin.Cluster]
+		if len(histories) < 2 {
 			continue
 		}
+		chosen := slices.IndexFunc(histories, func(h Lineage) bool {
+			return slices.ContainsFunc(h, func(b Stored) bool { return b.ID == origin.Backup })
+		})
 
-		var incremental []Stored
-		for _, name := range s.Backups {
-			incremental = append(incremental, newStored(name.String(), cluster, name.ID, name.Encrypted))
+		var remaining []Lineage
+		for i, h := range histories {
+			switch {
+			case i == chosen:
+				remaining = slices.Insert(remaining, 0, h)
+			case h.Newest().Started.After(origin.Restored):
+				remaining = append(remaining, h)
+			default:
+				l.Dismissed = append(l.Dismissed, h)
+			}
 		}
-		byCluster[cluster] = insertArchives(incremental, archives[cluster], now)
-		origins[cluster] = s.Origin
+		candidates[origin.Cluster] = remaining
 	}
-	listing.Lineages = lineages(byCluster, origins)
-	return listing, nil
+
+	// Only a cluster's first history is joined with the clusters before and after it.
+	first := map[string][]Stored{}
+	for _, cluster := range slices.Sorted(maps.Keys(candidates)) {
+		if histories := candidates[cluster]; len(histories) > 0 {
+			first[cluster] = histories[0]
+			l.Lineages = append(l.Lineages, histories[1:]...)
+		}
+	}
+	l.Lineages = append(lineages(first, origins), l.Lineages...)
 }
 
 // isTooOld reports whether an archive is known to be of Cairn 1.x. An encrypted or unreadable archive is listed, and

@@ -146,13 +146,13 @@ func (s *scheduler) prune(ctx context.Context) error {
 }
 
 func (s *scheduler) expireArchives(ctx context.Context) error {
-	byCluster, err := listArchives(ctx, s.conf.Schedule.To, s.conf.Clock.Now())
+	byBranch, err := listArchives(ctx, s.conf.Schedule.To, s.conf.Clock.Now())
 	if err != nil {
 		return err
 	}
 
 	var kept []Stored
-	s.archives = byCluster[s.conf.Meta.State().Cluster()]
+	s.archives = byBranch[s.branch]
 	for _, archive := range s.archives {
 		if !s.archiveExpired(archive) {
 			kept = append(kept, archive)

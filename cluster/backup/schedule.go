@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"time"
 
@@ -12,8 +13,10 @@ import (
 )
 
 const (
-	// checkInterval is how often the leader checks whether work is due.
-	checkInterval = time.Second
+	// stepInterval is how often the leader looks for work that is due.
+	stepInterval = time.Second
+	// checkInterval is the longest time between two comparisons with the destination, unless a task takes longer.
+	checkInterval = time.Minute
 	// firstRetry is the delay after a failure. It doubles up to the interval of the backups.
 	firstRetry = 10 * time.Second
 
@@ -64,22 +67,60 @@ func (s *Service) Run(ctx context.Context) {
 	}
 
 	var current *scheduler
+	var stopping chan error // for the result of the last backup, once TakeLast waits for it
 	for meta := s.conf.Meta; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.conf.Clock.Tick(checkInterval):
+		case stopping = <-s.stopping:
+		case <-s.conf.Clock.Tick(stepInterval):
 		}
 
 		term := meta.Raft().Term()
 		if !meta.Raft().LeadsIn(term) || !meta.Synced() || !meta.State().Bootstrapped() {
 			s.health.Store(new(health))
+			s.noteSharedDirectory(ctx)
 			continue
 		}
 		if current == nil || current.term != term {
 			current = &scheduler{Service: s, term: term, elected: s.conf.Clock.Now()}
 		}
+		if stopping != nil {
+			stopping <- current.takeLast(ctx)
+			return
+		}
 		current.step(ctx)
+	}
+}
+
+// TakeLast ends the schedule of a single node that is stopping, with a backup of any changes. If that fails or ctx ends
+// first, it logs an error. A larger cluster keeps running without this node, and its next leader takes the backup.
+func (s *Service) TakeLast(ctx context.Context) {
+	if s.conf.Schedule.To == nil {
+		return
+	}
+	if len(s.conf.Meta.State().Members()) > 1 {
+		s.conf.Log.Info("a member of a cluster takes no last backup; if all nodes stop, keep their data directories")
+		return
+	}
+
+	s.conf.Log.Info("taking a last backup", "to", s.conf.Schedule.To.URL())
+	err := errors.New("it did not finish in time")
+	result := make(chan error, 1)
+	select {
+	case s.stopping <- result:
+	case <-ctx.Done():
+	}
+	select {
+	case err = <-result:
+	case <-ctx.Done():
+	}
+
+	if err != nil {
+		s.conf.Log.Error("the last backup failed, so the latest changes may be only in the data directory; keep it",
+			"err", err)
+	} else {
+		s.conf.Log.Info("all changes are backed up")
 	}
 }
 
@@ -95,9 +136,19 @@ type scheduler struct {
 	*Service
 	term    uint64
 	elected time.Time
-	repo    *repository.Repository // nil until it is needed
 
 	taking, pruning, verifying task
+
+	compared bool   // the destination has been compared with the ledger in this term
+	expected uint64 // the sequence number of the backup that the next comparison must find
+
+	branchState
+}
+
+// branchState is the part of a scheduler that starts afresh on a new branch.
+type branchState struct {
+	branch string
+	repo   *repository.Repository // nil until it is needed
 
 	last table.Backup // this scheduler's last backup, or zero
 	// covered is the version that the controller's state has if only the scheduler has changed it since that backup.
@@ -119,9 +170,9 @@ func (t *task) ready() bool              { return !time.Now().Before(t.notBefore
 func (t *task) postpone(d time.Duration) { t.notBefore = time.Now().Add(d) }
 
 func (s *scheduler) step(ctx context.Context) {
-	if s.taking.ready() && s.backupDue(ctx) {
+	if urgent := s.taking.failure == nil && s.conf.Meta.State().Backups().Ledger.Due; urgent || s.taking.ready() {
 		id := s.newID()
-		s.finish(ctx, &s.taking, id, s.takeIncremental(ctx, id))
+		s.finish(ctx, &s.taking, id, s.checkAndBackUp(ctx, id))
 	}
 
 	if s.pruning.ready() && s.pruningDue() {
@@ -148,7 +199,8 @@ func (s *scheduler) finish(ctx context.Context, t *task, id string, err error) {
 		return
 	}
 	// Overloaded means that another backup is in progress.
-	if kind := fsm.KindOf(err); ctx.Err() != nil || kind == fsm.Overloaded || kind == fsm.NotLeader {
+	kind := fsm.KindOf(err)
+	if ctx.Err() != nil || kind == fsm.Overloaded || kind == fsm.NotLeader || errors.Is(err, errNewBranch) {
 		return
 	}
 
@@ -165,34 +217,69 @@ func (s *scheduler) finish(ctx context.Context, t *task, id string, err error) {
 	}
 }
 
-func (s *scheduler) backupDue(ctx context.Context) bool {
-	// A new leader may not yet have applied the backup that its predecessor recorded last. The interval is therefore
-	// checked again after a read barrier.
-	if !s.intervalOver() || s.conf.Meta.ReadIndex(ctx) != nil || !s.intervalOver() {
-		return false
+// check compares the destination with the ledger, and records a mismatch.
+func (s *scheduler) check(ctx context.Context) error {
+	if err := s.openRepository(ctx); err != nil {
+		return err
 	}
-	if s.taking.failure != nil || s.changed(ctx) {
-		return true
-	}
-	s.taking.postpone(min(s.interval(), defaultInterval))
-	return false
+	return s.repo.Check(ctx)
 }
 
-func (s *scheduler) intervalOver() bool {
+// checkAndBackUp checks the destination, and takes a backup if that is due.
+func (s *scheduler) checkAndBackUp(ctx context.Context, id string) error {
+	if err := s.check(ctx); err != nil {
+		return err
+	}
+
+	// The check has included a read barrier, so the history has the backup that the previous leader recorded last.
+	urgent := s.conf.Meta.State().Backups().Ledger.Due
+	wait := s.restOfInterval()
+	switch {
+	case !urgent && wait > 0:
+	case !urgent && s.taking.failure == nil && !s.changed(ctx):
+		wait = s.interval()
+	default:
+		if err := s.takeIncremental(ctx, id); err != nil {
+			return err
+		}
+		wait = s.restOfInterval()
+	}
+	s.taking.postpone(min(wait, checkInterval))
+	return nil
+}
+
+// takeLast is checkAndBackUp without regard to the interval.
+func (s *scheduler) takeLast(ctx context.Context) error {
+	err := s.check(ctx)
+	if err != nil && !errors.Is(err, errNewBranch) {
+		return err
+	}
+	if !s.conf.Meta.State().Backups().Ledger.Due && !s.changed(ctx) {
+		return nil
+	}
+	return s.takeIncremental(ctx, s.newID())
+}
+
+// restOfInterval returns the time until the next backup may begin, which may be negative.
+func (s *scheduler) restOfInterval() time.Duration {
 	url := s.conf.Schedule.To.URL()
 	last, ok := s.conf.Meta.State().Backups().Last(func(b *table.Backup) bool { return b.Destination == url })
+	if !ok {
+		return 0
+	}
 	// A clock that was ahead leaves an entry in the future. Without the absolute value, no backup would be due
 	// until that time.
-	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.interval()
+	return s.interval() - s.conf.Clock.Now().Sub(last.Started.Std()).Abs()
 }
 
 // Stats describes the backups of the cluster, according to this node's copy of the backup history.
 type Stats struct {
-	Every    time.Duration // of this node's schedule; zero without one
-	Last     table.Backup  // zero if there is none
-	Failures uint64
-	Verified fsm.Time      // see table.BackupVerification
-	Waiting  time.Duration // for which this node has had a change that no scheduled backup has
+	Every      time.Duration // of this node's schedule; zero without one
+	Last       table.Backup  // zero if there is none
+	Failures   uint64
+	Verified   fsm.Time      // see table.BackupVerification
+	Waiting    time.Duration // for which this node has had a change that no scheduled backup has
+	Mismatches int           // between the destination and the ledger, which no admin has accepted
 
 	// These are set only on the controller's leader.
 	Failing bool // its last attempt to take, prune or verify scheduled backups failed
@@ -204,11 +291,12 @@ func (s *Service) Stats() Stats {
 	history := s.conf.Meta.State().Backups()
 	h := s.health.Load()
 	stats := Stats{
-		Failures: history.Failures,
-		Verified: history.Verification.Finished,
-		Waiting:  s.waiting(),
-		Failing:  h.failure != "",
-		Damaged:  h.damaged,
+		Failures:   history.Failures,
+		Verified:   history.Verification.Finished,
+		Waiting:    s.waiting(),
+		Mismatches: len(history.Ledger.Mismatches),
+		Failing:    h.failure != "",
+		Damaged:    h.damaged,
 	}
 	if s.conf.Schedule.To != nil {
 		stats.Every = s.interval()

@@ -31,7 +31,7 @@ func (s *Service) SaveForUpgrade(ctx context.Context) (location string, err erro
 		schedule = Schedule{To: local}
 	}
 	id := s.newID()
-	name := archiveName(s.conf.Meta.State().Cluster(), id, len(schedule.Recipients) > 0)
+	name := archiveName(s.conf.Meta.State().BackupBranch(), id, len(schedule.Recipients) > 0)
 	return strings.TrimSuffix(schedule.To.URL(), "/") + "/" + name, s.takeArchive(ctx, schedule, id)
 }
 
@@ -70,8 +70,8 @@ func (s *Service) ExpireUpgradeBackups(ctx context.Context) {
 			}
 
 			// A date in the future may mean that the clock is behind now, and that the backup is recent.
-			age := time.Since(info.ModTime())
-			if age < 0 {
+			age := s.conf.ConfirmedNow(upgradeRetention).Std().Sub(info.ModTime())
+			if info.ModTime().After(time.Now()) {
 				age = time.Since(started)
 			}
 			if age > upgradeRetention || s.conf.Dir.Encrypted() {
@@ -83,7 +83,7 @@ func (s *Service) ExpireUpgradeBackups(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Hour):
+		case <-time.After(time.Minute):
 		}
 	}
 }

@@ -77,6 +77,9 @@ func (s *scheduler) verify(ctx context.Context) error {
 }
 
 func (s *scheduler) beginPass(ctx context.Context, first repository.ObjectName) error {
+	if err := s.openRepository(ctx); err != nil {
+		return err
+	}
 	objects, err := s.repo.Objects(ctx)
 	if err != nil {
 		return err

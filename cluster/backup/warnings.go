@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -52,6 +53,30 @@ var (
 	}
 )
 
+// mismatchMessages are formats whose arguments are the destination, and the time at which the mismatch was noticed.
+var mismatchMessages = map[table.MismatchKind]string{
+	table.DestinationBehind: "At %[2]s, %[1]s no longer had this cluster's last backup. " +
+		"Its disk may not be mounted, or it was emptied or replaced. Backups go on there. " +
+		`Make sure that this is the right storage, and then run "cairn backup accept".`,
+	table.DestinationAhead: "At %[2]s, %[1]s had backups of this cluster that its data does not know. " +
+		"This server may run on an old disk image, or be a clone. Those backups are kept, and new backups go beside them. " +
+		`To return to them, stop Cairn and run "cairn backup restore %[1]s --data NEW_DIR", which names both histories. ` +
+		`If this server has the right data, run "cairn backup accept".`,
+	table.DestinationForked: "At %[2]s, another server was writing backups of this cluster to %[1]s. " +
+		"One of the two is a clone or a rehearsal. Both histories are kept, and a restore asks which to use. " +
+		`Stop the wrong server or change its --backup-to, and then run "cairn backup accept" on the right server.`,
+}
+
+// MismatchCode returns the code of the warning about a mismatch, such as backup_behind.
+func MismatchCode(kind table.MismatchKind) string { return "backup_" + string(kind) }
+
+func mismatchWarning(m table.BackupMismatch) heartbeat.Warning {
+	return heartbeat.Warning{
+		Code:    MismatchCode(m.Kind),
+		Message: fmt.Sprintf(mismatchMessages[m.Kind], m.Destination, m.At.Std().UTC().Format(time.RFC3339)),
+	}
+}
+
 // Warnings returns the problems of this node's schedule. Every node reports its own, because any
 // of them may become the controller's leader. It does not block.
 func (s *Service) Warnings() (warnings []heartbeat.Warning) {
@@ -61,6 +86,14 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	last, found := st.Backups().Last(func(b *table.Backup) bool { return (b.Destination != "") == scheduled })
 	age := s.conf.Clock.Now().Sub(last.Finished.Std())
 	tolerance := cmp.Or(schedule.Every, max(s.interval(), defaultTolerance))
+
+	// The status names the nodes that report a warning. That should be the node whose disk may not be mounted, but the
+	// warning must outlast that node.
+	for _, m := range st.Backups().Ledger.Mismatches {
+		if m.Node == s.conf.Router.Self() || s.conf.Meta.Raft().Leads() {
+			warnings = append(warnings, mismatchWarning(m))
+		}
+	}
 
 	switch {
 	case !s.conf.Meta.Synced(): // the backup history may be old

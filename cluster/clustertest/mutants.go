@@ -360,6 +360,20 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 		}},
 	},
 	{
+		"backup-trusts-ids", "every manifest with the cluster's id counts as the cluster's own",
+		[]Change{{
+			"cluster/backup/compare.go", "	return writerEvicted || ",
+			"	return mutant.On(\"backup-trusts-ids\") || writerEvicted || ",
+		}},
+	},
+	{
+		"backup-expects-nothing", "a destination that has lost the last backup causes no warning",
+		[]Change{{
+			"cluster/backup/compare.go", "	if restorable < s.expected ",
+			"	if restorable < s.expected && !mutant.On(\"backup-expects-nothing\") ",
+		}},
+	},
+	{
 		"backup-no-files", "a backup omits the uploaded files",
 		[]Change{
 			{

@@ -67,6 +67,14 @@ func goldenCommands() []Command {
 			Now: 1, Hunt: "h", IfVersion: 1, Hash: hash, File: catalog.FileSize{Stored: 4, Inflated: 4000},
 		},
 		&table.RecordBackupVerification{Verification: table.BackupVerification{Finished: 5, Next: [24]byte{1}}},
+		&table.AnnounceBackup{Branch: "C", Writer: table.BackupPosition{ID: "w", Sequence: 7}},
+		&table.ShareBackupDirectory{Path: "/backups", Node: "01NODE", With: "02NODE"},
+		&table.RecordBackupMismatch{
+			Mismatch: table.BackupMismatch{Kind: table.DestinationAhead, At: 5, Node: "01NODE", Destination: "/backups"},
+			Branch:   "C", Found: 3, Others: []table.BackupPosition{{ID: "C", Sequence: 9}},
+			Next: table.BackupBranch{ID: "C_a", Parent: "parent", Rival: "rival"},
+		},
+		&table.AcceptBackupDestination{},
 		&catalog.CreateHunt{
 			Now: now, Hunt: "h", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a", Spread: true,
 			RunOf: 4, RunKey: "key", HasPrizes: true, Listing: catalog.Listing{Public: true, Title: []byte("title")},

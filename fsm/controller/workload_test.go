@@ -298,6 +298,36 @@ func (r *random) ownerCommand(s *State) Command {
 	}
 }
 
+func (r *random) backupCommand(s *State) Command {
+	const directory = "/backups"
+	position := table.BackupPosition{ID: fmt.Sprint("p", r.n(3)), Sequence: uint64(r.n(9))}
+	ledger := s.Backups().Ledger
+	switch {
+	case len(ledger.Mismatches) > 0 && r.often(2):
+		return &table.AcceptBackupDestination{}
+	case len(ledger.Destinations) > 0 && r.often(2):
+		return &table.ShareBackupDirectory{Path: directory, Node: r.node(), With: ledger.Destinations[0].Nodes[0]}
+	}
+
+	mismatch := table.BackupMismatch{Kind: table.DestinationBehind, At: r.now, Node: r.node(), Destination: directory}
+	switch r.n(5) {
+	case 0:
+		return &table.AnnounceBackup{Branch: s.BackupBranch(), Writer: position}
+	case 1:
+		return &table.RecordBackupMismatch{Mismatch: mismatch, Branch: s.BackupBranch(), Found: position.Sequence}
+	case 2:
+		mismatch.Kind = table.DestinationForked
+		return &table.RecordBackupMismatch{
+			Mismatch: mismatch, Branch: s.BackupBranch(), Others: []table.BackupPosition{position},
+			Next: table.BackupBranch{ID: fmt.Sprint("t", r.n(9))},
+		}
+	}
+	return &table.RecordBackup{Backup: table.Backup{
+		ID: fmt.Sprint("b", r.n(9)), Node: r.node(), Started: r.now, Size: int64(r.n(9)),
+		Destination: directory, Branch: s.BackupBranch(), Sequence: position.Sequence,
+	}}
+}
+
 func (r *random) clusterCommand(s *State) Command {
 	node := r.node()
 	slot := fsm.Slot(r.n(16) * fsm.Slots / 16)
@@ -318,9 +348,7 @@ func (r *random) clusterCommand(s *State) Command {
 	case 3:
 		return r.rotation(s)
 	case 4:
-		return &table.RecordBackup{
-			Backup: table.Backup{ID: fmt.Sprint("b", r.n(9)), Node: node, Started: r.now, Size: int64(r.n(9))},
-		}
+		return r.backupCommand(s)
 	case 5:
 		if r.often(2) {
 			return &table.RecordBackupVerification{Verification: table.BackupVerification{Finished: r.now}}

@@ -22,7 +22,20 @@ var (
 		ID: "listBackups", Method: "GET", Path: "/v1/cluster/backups", Access: permission.Admin,
 		Summary: "List backups",
 	})
+	AcceptBackupDestination = declare[None, None, AcceptedDestination](Operation{
+		ID: "acceptBackupDestination", Method: "POST", Path: "/v1/cluster/backups/accept", Access: permission.Admin,
+		Summary: "Accept the destination of backups as it is",
+		Doc: "This ends the warnings `backup_behind`, `backup_ahead` and `backup_forked`, and deletes nothing. A restore " +
+			"then prefers this cluster's backups to those of another history, unless that history continues.",
+	})
 )
+
+// AcceptedDestination says what an admin has accepted.
+type AcceptedDestination struct {
+	Warnings []string `json:"warnings"` // the codes of the warnings that have ended
+	// OtherBranches are the ids in the file names of the other histories that the cluster has seen in the destination.
+	OtherBranches []string `json:"other_branches"`
+}
 
 // BackupIDHeader is the response header that has the id of the backup in the body.
 const BackupIDHeader = "Cairn-Backup-Id"

@@ -240,7 +240,7 @@ type ClusterEvent struct {
 	Index     uint64           `json:"index,omitempty"`     // the index of the entry in the controller's log; absent in an election or a transfer
 }
 
-// ExternalStore is a bucket or a backup directory. Each node checks it once a minute.
+// ExternalStore is a bucket or a backup directory. It is checked once a minute.
 type ExternalStore struct {
 	Use   string `json:"use" enum:"media,backups"`        // what it holds
 	URL   string `json:"url"`                             // s3://BUCKET/PREFIX, or a path

@@ -139,9 +139,9 @@ func (b Backups) NamesSeveral() bool {
 }
 
 // Until returns the locations of the scheduled backups in To that began before a time, the newest first.
-// The zero time selects all. It fails if To has backups of unrelated clusters: nodes that have lost their data may have
-// formed an empty cluster, whose backups are the newest.
-func (b Backups) Until(ctx context.Context, at time.Time) (locations []string, _ error) {
+// The zero time selects all. It fails if To has several histories, because the newest may be that of a clone, of an old
+// disk image, or of nodes that have lost their data. If an admin has chosen a history, it names the others in warnings.
+func (b Backups) Until(ctx context.Context, at time.Time, warnings io.Writer) (locations []string, _ error) {
 	listing, err := b.List(ctx)
 	if err != nil {
 		return nil, err
@@ -154,11 +154,13 @@ func (b Backups) Until(ctx context.Context, at time.Time) (locations []string, _
 		)
 	}
 	if len(lineages) > 1 {
-		for _, lineage := range lineages {
-			locations = append(locations, b.Location(lineage.Newest()))
-		}
-		return nil, fmt.Errorf("%s has backups of %d clusters, so name one. The newest of each:\n  %s",
-			b.To, len(lineages), strings.Join(locations, "\n  "))
+		return nil, fmt.Errorf("%s has %d histories of backups, so name a backup. The newest of each:%s\n"+
+			"The latest may be of a clone, an old disk image or an empty cluster. "+
+			`"cairn backup inspect" shows what each holds`, b.To, len(lineages), b.newestOfEach(lineages))
+	}
+	if len(listing.Dismissed) > 0 {
+		fmt.Fprintf(warnings, "Warning: %s also has other histories, against which an admin has decided. "+
+			"The newest of each:%s\n", b.To, b.newestOfEach(listing.Dismissed))
 	}
 
 	selected := lineages[0]
@@ -173,6 +175,15 @@ func (b Backups) Until(ctx context.Context, at time.Time) (locations []string, _
 			b.To, at.UTC().Format(time.RFC3339), lineages[0][0].Started.Format(time.RFC3339))
 	}
 	return locations, nil
+}
+
+// newestOfEach returns the location of each lineage's newest backup, each after a line break.
+func (b Backups) newestOfEach(lineages []backup.Lineage) string {
+	var lines strings.Builder
+	for _, lineage := range lineages {
+		lines.WriteString("\n  " + b.Location(lineage.Newest()))
+	}
+	return lines.String()
 }
 
 // split returns the destination and the name of the one backup that To names.

@@ -33,6 +33,9 @@ import (
 	"cairn/store"
 )
 
+// lastBackupTimeout bounds the backup at a shutdown. The deployments in docs/deploy allow 60 s for all its steps.
+const lastBackupTimeout = 20 * time.Second
+
 // errRestart is the cause when a node must be closed and reopened from its data directory.
 var errRestart = errors.New("the node must restart")
 
@@ -216,7 +219,7 @@ func (p *process) publish(node *cluster.Node, web *ports, conf httpapi.Config, p
 }
 
 // shutdown transfers leaderships, keeps serving for delay so that load balancers see /readyz
-// fail, and then closes the API's ports.
+// fail, closes the API's ports, and then takes a last backup.
 func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration, cause error) {
 	p.log.Info("stopping")
 	if !errors.Is(cause, errRestart) {
@@ -228,8 +231,14 @@ func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration, 
 
 	if errors.Is(cause, errLeft) {
 		web.shutdown(leftTimeout)
-	} else {
-		web.shutdown(shutdownTimeout)
+		return
+	}
+	web.shutdown(shutdownTimeout)
+
+	if !errors.Is(cause, errRestart) {
+		ctx, cancel := context.WithTimeout(context.Background(), lastBackupTimeout)
+		defer cancel()
+		node.Backups().TakeLast(ctx)
 	}
 }
 

@@ -341,6 +341,9 @@ func TestBackupFaultAtEachStep(t *testing.T) {
 					s.settle()
 					time.Sleep(3 * every)
 					s.requireAllGuesses(fmt.Sprint("after a fault at step ", step))
+					if mismatches := s.backupHistory().Ledger.Mismatches; len(mismatches) > 0 {
+						t.Fatalf("a false alarm after a fault at step %d: %+v", step, mismatches)
+					}
 				}
 			})
 		})

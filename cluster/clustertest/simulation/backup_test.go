@@ -341,12 +341,13 @@ func TestScheduledBackups(t *testing.T) {
 			}
 		}
 
-		// A restarted node does not trust its clock at once. By then, only the newest backup is kept.
-		time.Sleep(2 * every)
+		// A restarted node does not trust its clock at once. By then, only the newest backup is kept. The extra time lets
+		// the verification pass that is due by then, whose failures would be counted below.
+		time.Sleep(2*every + every/2)
 		c := s.backupHistory()
 		taken := len(c.Entries)
 		stored := s.storedBackups(dir)
-		if len(stored) != 1 || stored.Newest().Name != backup.StoredName(s.live(0).Cluster(), c.Entries[taken-1]) ||
+		if len(stored) != 1 || stored.Newest().Name != backup.StoredName(c.Entries[taken-1]) ||
 			c.Failures != 0 {
 			t.Fatalf("after %d failures, the directory has %v", c.Failures, stored)
 		}

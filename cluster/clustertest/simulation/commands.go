@@ -44,6 +44,10 @@ var (
 		"catalog.RewindHunt":             tooRare + "TestOneGuessUnderWrongClock",
 		"table.ReuseReplicas":            tooRare + "TestReplicaIsReused",
 		"table.RecordBackupVerification": "it needs a schedule; see TestRottenBackupsAreRepaired",
+		"table.AnnounceBackup":           "it needs a schedule; see TestBackupAccidents",
+		"table.ShareBackupDirectory":     "it needs a schedule; see TestBackupAccidents",
+		"table.RecordBackupMismatch":     "it needs a schedule; see TestBackupAccidents",
+		"table.AcceptBackupDestination":  "it needs a schedule; see TestBackupAccidents",
 		"table.RecordBackupFailure":      tooRare + "backup_test.go",
 		"partition.SettleAct":            tooRare + "TestErasureMeetsQuarantine",
 	}

@@ -103,8 +103,10 @@ var (
 		"unload-never-due":    "TestRetentionOfUnloadedHunt",
 		"unload-backup-lacks": "TestBackupOutlastedByCollection",
 
-		"backup-misses-guess":  "TestBackupsFollowPlay",
-		"backup-late-manifest": "TestBackupFaultAtEachStep",
+		"backup-misses-guess":    "TestBackupsFollowPlay",
+		"backup-trusts-ids":      "TestBackupAccidents",
+		"backup-expects-nothing": "TestNextLeaderLacksTheMount",
+		"backup-late-manifest":   "TestBackupFaultAtEachStep",
 
 		"document-one-copy":         "TestDocumentNeedsAMajority",
 		"document-unsynced":         "TestDocumentSurvivesPowerCutOfAll",

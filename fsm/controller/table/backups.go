@@ -33,6 +33,8 @@ type Backup struct {
 	// Sequence is that of an incremental backup, and 0 for an archive. Size then counts what the backup has added to
 	// its destination, and Hash is that of its manifest.
 	Sequence uint64 `cbor:"12,keyasint,omitempty"`
+	// Branch is that of a backup with a Destination; see BackupLedger.
+	Branch string `cbor:"13,keyasint,omitempty"`
 }
 
 // BackupPartition is the position in a partition's log up to which a backup has all entries.
@@ -58,6 +60,7 @@ type Backups struct {
 	Origin      Origin        `cbor:"4,keyasint,omitempty"`
 
 	Verification BackupVerification `cbor:"5,keyasint,omitzero"`
+	Ledger       BackupLedger       `cbor:"6,keyasint,omitempty"`
 }
 
 // BackupVerification is the progress of reading the incremental backups back from their destination.
@@ -113,7 +116,19 @@ type RecordBackup struct {
 // Kind allows a retry, because the ID identifies the backup.
 func (*RecordBackup) Kind() command.Kind { return command.Kind{Number: 30, RetrySafe: true} }
 
-func (r *RecordBackup) apply(t *Tx) Result { return t.backups.record(r.Backup) }
+func (r *RecordBackup) apply(t *Tx) Result {
+	previous, found := t.backups.Last(func(b *Backup) bool { return b.Sequence != 0 })
+	result := t.backups.record(r.Backup)
+	if !result.Changed || r.Backup.Sequence == 0 {
+		return result
+	}
+
+	if found && previous.Destination != r.Backup.Destination { // the verification was of the old destination
+		t.backups.Verification = BackupVerification{}
+	}
+	t.expectBackup(r.Backup)
+	return result
+}
 
 // RecordBackupFailure counts a failed backup. Repeating the last one is a no-op.
 type RecordBackupFailure struct {
@@ -173,14 +188,19 @@ func ValidBackupText(s string) bool { return valid.Text(s, MaxBackupText) }
 
 func (e *Backup) valid() bool {
 	return valid.Name(e.ID) && valid.Name(string(e.Node)) && e.Started > 0 && e.Size > 0 &&
-		e.Files >= 0 && e.Lost >= 0 && ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions
+		e.Files >= 0 && e.Lost >= 0 && ValidBackupText(e.Destination) && len(e.Partitions) <= MaxPartitions &&
+		(e.Branch == "" || valid.Name(e.Branch))
 }
 
 func (b Backups) empty() bool {
-	return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} && b.Verification == BackupVerification{}
+	return len(b.Entries) == 0 && b.Failures == 0 && b.Origin == Origin{} && b.Verification == BackupVerification{} &&
+		b.Ledger.empty()
 }
 
 func (b Backups) check() error {
+	if !b.Ledger.valid() {
+		return violation(11, "the ledger of backups")
+	}
 	for i := range b.Entries {
 		if e := &b.Entries[i]; !e.valid() || i >= MaxBackups {
 			return violation(11, "backup %.64q, one of %d", e.ID, len(b.Entries))

@@ -25,11 +25,12 @@ var Commands = []command.Command{
 	// Unsafe recovery, after a quorum is permanently lost: recover.go.
 	&Recover{}, &Recreate{}, &MarkRecreated{}, &Resume{},
 
-	// Operating the cluster: rotation.go, upgrade.go, registry.go and backups.go.
+	// Operating the cluster: rotation.go, upgrade.go, registry.go, backups.go and backupledger.go.
 	&BeginRotation{}, &SetKeys{},
 	&SetFeatureLevel{}, &RecordUpgradeWait{},
 	&RegisterSnapshots{},
 	&RecordBackup{}, &RecordBackupFailure{}, &RecordBackupVerification{},
+	&AnnounceBackup{}, &ShareBackupDirectory{}, &RecordBackupMismatch{}, &AcceptBackupDestination{},
 }
 
 // Result is the outcome of a command: either Err, or the other fields.

@@ -36,7 +36,7 @@ const (
 //  8. The target of a partition that is being recreated is only its Bootstrapper.
 //  9. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 //  10. The snapshot registry refers only to existing partitions.
-//  11. The backup history has at most MaxBackups entries, all valid.
+//  11. The backup history has at most MaxBackups entries, all valid. Its ledger is valid too.
 type Table struct {
 	meta ClusterHeader
 

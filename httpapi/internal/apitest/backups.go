@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"cairn/cluster/backup"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi/rest"
 )
 
@@ -36,4 +38,13 @@ func (c *Cluster) ListBackups(ctx context.Context) (*rest.Backups, error) {
 		SHA256:     fmt.Sprintf("%x", sha256.Sum256([]byte(BackupContent))),
 		Partitions: []rest.BackupPartition{{ID: 0, Index: 7, Term: 2}},
 	}}}, c.Begin(ctx, "ListBackups")
+}
+
+// AcceptBackupDestination implements httpapi.Backups.
+func (c *Cluster) AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error) {
+	ledger := table.BackupLedger{Mismatches: []table.BackupMismatch{{Kind: table.DestinationBehind}}}
+	if err := c.Begin(ctx, "AcceptBackupDestination"); err != nil {
+		return ledger, err
+	}
+	return ledger, c.Record(ctx, act, "backup.accept")
 }

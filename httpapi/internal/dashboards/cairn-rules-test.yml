@@ -799,6 +799,18 @@ tests:
         eval_time: 40m
         exp_samples: [{labels: '{alertname="CairnBackupDamaged",severity="warning"}', value: 1}]
 
+  - name: CairnBackupMismatch # until an admin accepts the destination
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x60}
+      - {series: 'cairn_backup_mismatches{job="cairn",instance="a"}', values: 0x9 1x19 0x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: [{labels: '{alertname="CairnBackupMismatch",severity="warning"}', value: 1}]
+      - {expr: *firing, eval_time: 40m}
+
   - name: CairnBackupFailing # a retry repairs the first failure, but not the second
     interval: 1m
     input_series:

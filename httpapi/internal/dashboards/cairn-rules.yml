@@ -448,6 +448,15 @@ groups:
           description: >-
             The destination has lost or changed data that has not been replaced, so some backups are incomplete. Check the
             storage, and run "cairn backup verify" on the newest backup.
+      - alert: CairnBackupMismatch
+        expr: max by (job) (cairn_backup_mismatches) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The destination of {{ $labels.job }} does not have the backups that the cluster has written"
+          description: >-
+            The destination has lost backups, or has backups of a clone or from after an old disk image. A restore may not give
+            the latest data. "cairn status" says which it is, and what to do.
       - alert: CairnBackupIncomplete
         expr: min by (job) (cairn_backup_lost_files) > 0
         for: 5m

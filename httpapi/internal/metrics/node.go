@@ -229,6 +229,8 @@ var (
 		"Unix time at which all scheduled backups were last read back and found intact; 0 if never.")
 	descBackupDamaged = desc("cairn_backup_damaged_objects",
 		"Objects of scheduled backups that the controller's leader has found damaged or missing, and not replaced.")
+	descBackupMismatches = desc("cairn_backup_mismatches",
+		"Warnings that the destination of backups is behind, ahead or forked, which no admin has accepted.")
 	descBackupLost = desc("cairn_backup_lost_files",
 		"Files that the last complete backup lacks because the cluster had no copy.")
 )
@@ -242,7 +244,7 @@ func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 		descHuntRate, descOwnerRate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign, descLostWrites,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupFailing, descBackupSize, descBackupLost,
-		descBackupWaiting, descBackupVerified, descBackupDamaged,
+		descBackupWaiting, descBackupVerified, descBackupDamaged, descBackupMismatches,
 	} {
 		ch <- d
 	}
@@ -321,6 +323,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descBackupWaiting, g.Backups.Waiting.Seconds())
 	gauge(descBackupVerified, float64(g.Backups.Verified)/1e6)
 	gauge(descBackupDamaged, float64(g.Backups.Damaged))
+	gauge(descBackupMismatches, float64(g.Backups.Mismatches))
 	count(descBackupFailures, g.Backups.Failures)
 
 	count(descSent, g.Messages)

@@ -265,7 +265,7 @@ func restoreFromS3(t *testing.T, bucket *s3.Store, endpoint string, identity *ag
 	expect(0, "1 (40", "inspect", newest, "--identity", key)
 	expect(2, "does not exist", "verify", prefix+"/typo.backup")
 	expect(1, "has no scheduled backups", "verify", "s3://media")
-	expect(1, "has backups of 2 clusters", "verify", prefix)
+	expect(1, "has 2 histories", "verify", prefix)
 	if err := bucket.Delete(t.Context(), foreign); err != nil {
 		t.Fatal(err)
 	}

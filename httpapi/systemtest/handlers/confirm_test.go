@@ -259,6 +259,7 @@ var unconfirmedWrites = map[string]string{
 		transferHunt replaceJoinCode rotateTeamToken signIn signOut startSignIn finishSignIn createToken revokeToken
 		createJudge revokeJudge createDisplay revokeDisplay`,
 	"it concerns the cluster": `createBackup drainNode undrainNode decommissionNode removeNode transferLeadership
+		acceptBackupDestination
 		splitPartition finalizeUpgrade checkConsistency rotateKeys repairFile updateDefaultQuota updateSite setBudget`,
 }
 

@@ -192,6 +192,7 @@ GET /cluster/keys
 PATCH /cluster/site
 GET /cluster/site
 POST /cluster/finalize
+POST /cluster/backups/accept
 GET /cluster/partitions
 GET /cluster/history
 GET /cluster/snapshots

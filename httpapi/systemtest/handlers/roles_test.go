@@ -227,6 +227,7 @@ POST   /v1/cluster/keys/rotate                          a    f     f    f    f  
 GET    /v1/cluster/site                                 a    f     f    f    f        f    f      y     f
 PATCH  /v1/cluster/site                                 a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/finalize                             a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/backups/accept                       a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/history                              a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y     f

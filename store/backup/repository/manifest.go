@@ -1,10 +1,8 @@
 package repository
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -28,15 +26,15 @@ const (
 
 // Name identifies a backup in a store.
 type Name struct {
-	Cluster, ID string
-	// Sequence orders the backups of a cluster by their data, whatever the clocks have shown.
+	Branch, ID string
+	// Sequence orders the backups of a branch by their data, whatever the clocks have shown.
 	Sequence  uint64
 	Encrypted bool
 }
 
-// String returns the name of the manifest, such as cairn-CLUSTER-20260501T180000Z-abcdef-200000007.age.manifest.
+// String returns the name of the manifest, such as cairn-BRANCH-20260501T180000Z-abcdef-200000007.age.manifest.
 func (n Name) String() string {
-	name := fmt.Sprintf("%s%s-%s-%x", namePrefix, n.Cluster, n.ID, n.Sequence)
+	name := fmt.Sprintf("%s%s-%s-%x", namePrefix, n.Branch, n.ID, n.Sequence)
 	if n.Encrypted {
 		name += ".age"
 	}
@@ -52,7 +50,7 @@ func ParseName(text string) (n Name, ok bool) {
 		return n, false
 	}
 	sequence, _ := strconv.ParseUint(m[3], 16, 64) // the pattern has checked it
-	n = Name{Cluster: m[1], ID: m[2], Sequence: sequence, Encrypted: m[4] != ""}
+	n = Name{Branch: m[1], ID: m[2], Sequence: sequence, Encrypted: m[4] != ""}
 	return n, n.String() == text
 }
 
@@ -62,11 +60,15 @@ type Description struct {
 	Origin Origin `json:"origin,omitzero"`
 	// LostFiles is the number of files that the backup lacks, because the cluster had no copy.
 	LostFiles int `json:"lost_files,omitempty"`
+	// Dismissed has the other histories over which an admin has chosen this history: for each branch, the sequence
+	// number that it had reached.
+	Dismissed map[string]uint64 `json:"dismissed,omitempty"`
 }
 
 // Origin says of which cluster a cluster is the restored successor.
 type Origin struct {
 	Cluster  string    `json:"cluster"`
+	Backup   string    `json:"backup"` // the id of the backup that was restored
 	Restored time.Time `json:"restored"`
 }
 
@@ -75,6 +77,8 @@ type manifest struct {
 
 	Description
 	Format int `json:"format"`
+	// Writer is Config.Writer.
+	Writer string `json:"writer"`
 	// Parent is the sequence number of the newest backup at the start of this backup, or 0.
 	Parent uint64 `json:"parent"`
 	// Gaps has the sequence numbers of a parent and its child wherever those were not consecutive.
@@ -84,6 +88,9 @@ type manifest struct {
 	// describes each section, and says how many of those objects it has.
 	Lists []byte `json:"lists"`
 	Index []byte `json:"index"`
+	// Probe names the object with the cluster's secrets, which every check reads. It is small, and as old as any object.
+	// So it disappears with the directory of objects, and is among the first that a lifecycle rule deletes.
+	Probe []byte `json:"probe"`
 }
 
 // supersedes reports whether a manifest has appeared only after a later backup had begun. Its objects may have been
@@ -117,62 +124,5 @@ func readManifest(ctx context.Context, s Store, name Name, level uint32) (*manif
 	return m, stamp.Check("the backup", Format, level)
 }
 
-// listManifests returns the manifests of each cluster in a store, the oldest first.
-func listManifests(ctx context.Context, s Store, prefix string) (map[string][]Name, error) {
-	byCluster := map[string][]Name{}
-	for text, err := range s.List(ctx, prefix) {
-		if err != nil {
-			return nil, err
-		}
-		if name, ok := ParseName(text); ok {
-			byCluster[name.Cluster] = append(byCluster[name.Cluster], name)
-		}
-	}
-
-	for _, names := range byCluster {
-		slices.SortFunc(names, func(a, b Name) int { return cmp.Compare(a.Sequence, b.Sequence) })
-	}
-	return byCluster, nil
-}
-
 // anyLevel is for callers of readManifest that do not read the backup's states.
 const anyLevel = 1<<32 - 1
-
-// Series is the backups of one cluster.
-type Series struct {
-	Origin  Origin
-	Backups []Name // the oldest first
-	TooOld  bool   // the cluster ran Cairn 1.x, and the other fields are empty
-}
-
-// List returns the backups in a store, by cluster. It includes a backup whose manifest is damaged, so that an older
-// backup is never taken for the newest without notice.
-func List(ctx context.Context, s Store) (map[string]Series, error) {
-	byCluster, err := listManifests(ctx, s, namePrefix)
-	if err != nil {
-		return nil, err
-	}
-
-	all := map[string]Series{}
-	for cluster, names := range byCluster {
-		if all[cluster], err = readSeries(ctx, s, names); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-// readSeries describes a cluster's backups by the newest manifest that is intact.
-func readSeries(ctx context.Context, s Store, names []Name) (Series, error) {
-	for _, name := range slices.Backward(names) {
-		switch m, err := readManifest(ctx, s, name, anyLevel); {
-		case err == nil:
-			return Series{Origin: m.Origin, Backups: slices.DeleteFunc(names, m.supersedes)}, nil
-		case errors.Is(err, store.ErrTooOld):
-			return Series{TooOld: true}, nil
-		case !isCorrupt(err):
-			return Series{}, err
-		}
-	}
-	return Series{Backups: names}, nil
-}

@@ -61,22 +61,22 @@ func (n ObjectName) sequence() uint64 { return binary.BigEndian.Uint64(n[len(con
 // Compare orders names by their bytes.
 func (n ObjectName) Compare(o ObjectName) int { return bytes.Compare(n[:], o[:]) }
 
-func objectPrefix(cluster string) string { return "objects-" + cluster + "/" }
+func objectPrefix(branch string) string { return "objects-" + branch + "/" }
 
 // path divides the objects among 256 directories, because some file systems limit the entries of a directory.
-func (n ObjectName) path(cluster string) string {
-	return fmt.Sprintf("%s%x/%x", objectPrefix(cluster), n[:1], n[:])
+func (n ObjectName) path(branch string) string {
+	return fmt.Sprintf("%s%x/%x", objectPrefix(branch), n[:1], n[:])
 }
 
-// listObjects returns the objects that the store has of a cluster. It ignores files with other names.
-func listObjects(ctx context.Context, s Store, cluster string) (map[ObjectName]bool, error) {
+// listObjects returns the objects that the store has of a branch. It ignores files with other names.
+func listObjects(ctx context.Context, s Store, branch string) (map[ObjectName]bool, error) {
 	present := map[ObjectName]bool{}
-	for name, err := range s.List(ctx, objectPrefix(cluster)) {
+	for name, err := range s.List(ctx, objectPrefix(branch)) {
 		if err != nil {
 			return nil, fmt.Errorf("list the objects: %w", err)
 		}
 		raw, _ := hex.DecodeString(path.Base(name))
-		if len(raw) == len(ObjectName{}) && ObjectName(raw).path(cluster) == name {
+		if len(raw) == len(ObjectName{}) && ObjectName(raw).path(branch) == name {
 			present[ObjectName(raw)] = true
 		}
 	}

@@ -28,7 +28,8 @@ func (r *Repository) horizon() uint64 {
 	return r.newest.Parent
 }
 
-// obsolete returns the manifests below the horizon that have expired, were superseded, or are damaged.
+// obsolete returns the manifests below the horizon that have expired, were superseded, or are damaged. It spares
+// those that another history shares.
 func (r *Repository) obsolete(policy Policy) (names []Name) {
 	backups := r.backups()
 	var descriptions []Description
@@ -41,7 +42,7 @@ func (r *Repository) obsolete(policy Policy) (names []Name) {
 	}
 
 	for _, name := range r.names {
-		if !kept[name] && name.Sequence < r.horizon() {
+		if !kept[name] && name.Sequence < r.horizon() && !r.inOtherHistory(name) {
 			names = append(names, name)
 		}
 	}
@@ -64,7 +65,7 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	if err != nil {
 		return nil, err
 	}
-	present, err := listObjects(ctx, r.conf.Store, r.conf.Cluster)
+	present, err := listObjects(ctx, r.conf.Store, r.conf.Branch)
 	if err != nil {
 		return nil, err
 	}
@@ -92,14 +93,54 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	r.manifests = remaining
 	maps.DeleteFunc(r.damaged, func(name ObjectName, _ bool) bool { return !needed[name] })
 
+	maps.DeleteFunc(present, func(name ObjectName, _ bool) bool { return needed[name] || name.sequence() > r.horizon() })
+	return needed, r.deleteObjects(ctx, present)
+}
+
+func (r *Repository) deleteObjects(ctx context.Context, names map[ObjectName]bool) error {
 	deletions, deleting := errgroup.WithContext(ctx)
 	deletions.SetLimit(workers)
-	for name := range present {
-		if !needed[name] && name.sequence() <= r.horizon() && deleting.Err() == nil {
-			deletions.Go(func() error { return r.conf.Store.Delete(deleting, name.path(r.conf.Cluster)) })
+	for name := range names {
+		if deleting.Err() == nil {
+			deletions.Go(func() error { return r.conf.Store.Delete(deleting, name.path(r.conf.Branch)) })
 		}
 	}
-	return needed, errors.Join(deletions.Wait(), ctx.Err())
+	return errors.Join(deletions.Wait(), ctx.Err())
+}
+
+// discardUnneeded makes room in a store that has rejected this backup. It deletes the objects that are neither in a
+// stored backup nor wanted by this backup, such as the photos of a hunt that has filled the store and was then deleted.
+func (w *Writer) discardUnneeded(wanted []ObjectName) error {
+	r := w.repo
+	garbage, err := listObjects(w.ctx, r.conf.Store, r.conf.Branch)
+	if err != nil {
+		return err
+	}
+
+	// After the announcement, no earlier leader begins to store a manifest, and no later leader reuses these objects.
+	if err := r.conf.Announce(w.ctx, r.conf.Writer, w.sequence); err != nil {
+		return err
+	}
+	if err := r.refresh(w.ctx); err != nil {
+		return err
+	}
+	needed, err := r.objectsOf(w.ctx, slices.Collect(maps.Values(r.manifests))...)
+	if err != nil {
+		return err
+	}
+	for _, name := range wanted {
+		needed[name] = true
+	}
+
+	// The objects of a damaged list or manifest look like garbage, so damage spares all that are as old as a manifest.
+	var spared uint64
+	if r.Damaged() > 0 {
+		spared = branch{names: r.names}.sequence()
+	}
+	maps.DeleteFunc(garbage, func(name ObjectName, _ bool) bool { return needed[name] || name.sequence() <= spared })
+
+	maps.Copy(r.brokenOff, garbage) // a deletion that fails may take effect later
+	return r.deleteObjects(w.ctx, garbage)
 }
 
 // ErrNeedsBackup means that Prune has deleted nothing, because the next backup must first repair damage.

@@ -89,7 +89,7 @@ type fetched struct {
 
 func (b *Backup) download(ctx context.Context, names []ObjectName, encrypted bool) *download {
 	fetch := func(name ObjectName) fetched {
-		content, err := get(ctx, b.store, name.path(b.Name.Cluster))
+		content, err := get(ctx, b.store, name.path(b.Name.Branch))
 		if isCorrupt(err) {
 			// An object is known to be damaged only while the manifest is there.
 			if gone := b.store.Get(ctx, b.Name.String(), io.Discard); errors.Is(gone, fs.ErrNotExist) {

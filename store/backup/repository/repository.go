@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,23 +11,31 @@ import (
 	"cairn/store/backup"
 )
 
-// Config configures a Repository. All fields but Recipients are required.
+// Config configures a Repository. All fields but Fork and Recipients are required.
 type Config struct {
-	Store   Store
-	Cluster string
+	Store  Store
+	Branch string
+	Fork   Fork // zero for a cluster's first branch
 	// Secret keys the names of objects, so that they do not reveal the content. It must never change.
 	Secret []byte
 	// Recipients are age public keys. Without any, nothing is encrypted. Other keys give other names, so that all
 	// content is stored again.
 	Recipients []string
 
-	// Term is that of the leader which uses the Repository. No other Repository of the cluster may have the same.
+	// Term is that of the leader which uses the Repository. The cluster has one Repository for each term and branch.
 	Term uint64
-	// ConfirmTerm returns nil only if, at some time during the call, there was no leader of a later term.
-	ConfirmTerm func(context.Context) error
+	// Writer is a random id, which distinguishes this Repository from that of a clone with the same term.
+	Writer string
+	// Confirm returns nil only if the cluster has written all of Contents.Backups and, at some time during the call,
+	// there was no leader of a later term.
+	Confirm func(context.Context, Contents) error
+	// Announce durably records that the writer has reached a sequence number. It fails if a higher number is recorded.
+	Announce func(_ context.Context, writer string, sequence uint64) error
+	// Announced is the highest number that was recorded when the term had begun, or 0.
+	Announced uint64
 }
 
-// Repository is the backups of one cluster, as its leader in one term maintains them. It is not safe for concurrent
+// Repository is the backups of one branch, as the cluster's leader in one term maintains them. It is not safe for concurrent
 // use, and a Writer counts as a use until it is closed. Its memory grows by about 100 bytes for each object.
 type Repository struct {
 	conf       Config
@@ -39,6 +46,8 @@ type Repository struct {
 	manifests  map[Name]*manifest // those that are intact; manifests never change
 	newest     *manifest          // the last of those, or an empty manifest
 	unreadable []Name             // the manifests that are damaged
+	others     []Other
+	forkStored bool
 
 	begun     uint64 // the highest sequence number of a backup that this Repository has begun
 	attempted uint64 // the same of a manifest that it has tried to store
@@ -57,6 +66,10 @@ type Repository struct {
 	needsBackup bool
 	// interrupted is set from the start of a backup until its success.
 	interrupted bool
+	// relist means that many objects may be gone, so that the next check or backup must list them all.
+	relist bool
+	// rejections counts the backups since the last success that have failed because the store did not take an object.
+	rejections int
 }
 
 // New returns a Repository without accessing the store.
@@ -66,7 +79,7 @@ func New(conf Config) (*Repository, error) {
 		return nil, err
 	}
 	purpose := "cairn backup object names " + strings.Join(slices.Sorted(slices.Values(conf.Recipients)), " ")
-	nameKey, err := hkdf.Key(sha256.New, conf.Secret, []byte(conf.Cluster), purpose, sha256.Size)
+	nameKey, err := hkdf.Key(sha256.New, conf.Secret, []byte(conf.Branch), purpose, sha256.Size)
 
 	return &Repository{
 		conf:       conf,
@@ -96,48 +109,6 @@ func (r *Repository) markDamaged(name ObjectName) {
 	r.damaged[name] = true
 }
 
-// refresh reads the manifests, and then confirms the term. In that order, every later leader will see at least these
-// manifests, and none of these is from a later leader.
-func (r *Repository) refresh(ctx context.Context) error {
-	byCluster, err := listManifests(ctx, r.conf.Store, namePrefix+r.conf.Cluster+"-")
-	if err != nil {
-		return fmt.Errorf("list the manifests: %w", err)
-	}
-
-	names := byCluster[r.conf.Cluster]
-	manifests := map[Name]*manifest{}
-	newest := new(manifest)
-	var unreadable []Name
-	for _, name := range names {
-		m := r.manifests[name]
-		if m == nil {
-			if m, err = readManifest(ctx, r.conf.Store, name, anyLevel); isCorrupt(err) {
-				unreadable = append(unreadable, name)
-				continue
-			} else if err != nil {
-				return err
-			}
-		}
-		manifests[name] = m
-		newest = m
-	}
-	if err := r.conf.ConfirmTerm(ctx); err != nil {
-		return err
-	}
-
-	// Nothing is pruned before the next backup, so such a manifest is deleted only if it is still unreadable then.
-	isNew := func(name Name) bool { return !slices.Contains(r.unreadable, name) }
-	r.needsBackup = r.needsBackup || slices.ContainsFunc(unreadable, isNew)
-	r.unreadable = unreadable
-
-	if newest.name != r.newest.name {
-		r.reusable = nil
-		r.needsBackup = r.needsBackup || newest.name.Sequence < r.newest.name.Sequence // the newest backup is gone
-	}
-	r.names, r.manifests, r.newest = names, manifests, newest
-	return nil
-}
-
 // backups returns the manifests that count, the oldest first.
 func (r *Repository) backups() (all []*manifest) {
 	for _, name := range r.names {
@@ -162,7 +133,7 @@ func (r *Repository) objectsOf(ctx context.Context, backups ...*manifest) (map[O
 			}
 			objects[list] = true
 
-			joined, err := get(ctx, r.conf.Store, list.path(r.conf.Cluster))
+			joined, err := get(ctx, r.conf.Store, list.path(r.conf.Branch))
 			if isCorrupt(err) {
 				r.markDamaged(list)
 			} else if err != nil {
@@ -182,15 +153,17 @@ func (r *Repository) findReusable(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	present, err := listObjects(ctx, r.conf.Store, r.conf.Cluster)
+	present, err := listObjects(ctx, r.conf.Store, r.conf.Branch)
 	if err != nil {
 		return err
 	}
 
-	// A first backup can take days. What it has stored before an interruption is not sent again.
+	// A first backup can take days. What it has stored before an interruption is not sent again. But an earlier
+	// leader may be about to delete such objects, up to the number that it has announced; see Writer.discardUnneeded.
+	floor := max(r.newest.name.Sequence, r.conf.Announced)
 	reusable := map[contentID]ObjectName{}
 	for name := range present {
-		if name.sequence() <= r.newest.name.Sequence || r.brokenOff[name] {
+		if name.sequence() <= floor || r.brokenOff[name] {
 			continue
 		}
 		reusable[name.id()] = name
@@ -206,6 +179,7 @@ func (r *Repository) findReusable(ctx context.Context) error {
 		}
 	}
 	r.reusable = reusable
+	r.relist = false
 	return nil
 }
 
@@ -222,7 +196,7 @@ func (r *Repository) Objects(ctx context.Context) ([]ObjectName, error) {
 // Verify reads an object, and returns its size. Damage is no error; see Damaged. The object must be among those that
 // Objects or Prune has returned last, or its absence would count as damage.
 func (r *Repository) Verify(ctx context.Context, name ObjectName) (size int, _ error) {
-	payload, err := get(ctx, r.conf.Store, name.path(r.conf.Cluster))
+	payload, err := get(ctx, r.conf.Store, name.path(r.conf.Branch))
 	switch {
 	case isCorrupt(err):
 		r.markDamaged(name)

@@ -31,9 +31,11 @@ type bucket struct {
 	identities []backup.Identity
 	recipients []string
 
-	mu      sync.Mutex
-	objects map[string][]byte
-	written map[string]data // by the id of each backup that was begun
+	mu        sync.Mutex
+	objects   map[string][]byte
+	written   map[string]data // by the id of each backup that was begun
+	announced uint64
+	capacity  int // in bytes, or 0 for no limit
 }
 
 func newBucket(t *testing.T) *bucket {
@@ -73,7 +75,35 @@ func (l *link) request(f func()) error {
 
 func (l *link) Put(_ context.Context, name string, content io.ReadSeeker, _ int64) error {
 	stored, _ := io.ReadAll(content)
-	return l.request(func() { l.objects[name] = stored })
+	var full error
+	err := l.request(func() {
+		if l.capacity > 0 && l.used()+len(stored) > l.capacity {
+			full = errors.New("the quota is exceeded")
+			return
+		}
+		l.objects[name] = stored
+	})
+	if err != nil {
+		return err
+	}
+	return full
+}
+
+func (b *bucket) used() (size int) {
+	for _, stored := range b.objects {
+		size += len(stored)
+	}
+	return size
+}
+
+func (b *bucket) announce(_ context.Context, _ string, sequence uint64) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if sequence < b.announced {
+		return errors.New("overtaken")
+	}
+	b.announced = sequence
+	return nil
 }
 
 func (l *link) Get(_ context.Context, name string, to io.Writer) error {
@@ -133,17 +163,19 @@ type leader struct {
 func (b *bucket) elect() *leader {
 	term := b.term.Add(1)
 	l := &leader{link: &link{bucket: b}}
-	confirm := func(context.Context) error {
+	confirm := func(context.Context, Contents) error {
 		if b.term.Load() != term {
 			return errors.New("deposed")
 		}
 		return nil
 	}
 
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	var err error
 	l.repo, err = New(Config{
-		Store: l.link, Cluster: "C", Secret: []byte("secret"), Recipients: b.recipients,
-		Term: term, ConfirmTerm: confirm,
+		Store: l.link, Branch: "C", Secret: []byte("secret"), Recipients: b.recipients,
+		Term: term, Writer: fmt.Sprint("w", term), Confirm: confirm, Announce: b.announce, Announced: b.announced,
 	})
 	if err != nil {
 		b.t.Fatal(err)
@@ -244,15 +276,15 @@ func (b *bucket) read(name Name) (d data, _ error) {
 func (b *bucket) restoreAll(when string) []Name {
 	b.t.Helper()
 	all, err := List(b.t.Context(), &link{bucket: b})
-	if err != nil || len(all["C"].Backups) == 0 {
+	if err != nil || len(all) != 1 {
 		b.t.Fatalf("%s: the backups are %v: %v", when, all, err)
 	}
-	for _, name := range all["C"].Backups {
+	for _, name := range all[0].Backups {
 		if got, err := b.read(name); err != nil || !reflect.DeepEqual(got, b.written[name.ID]) {
 			b.t.Fatalf("%s: %v has %.20q, want %.20q: %v", when, name, got, b.written[name.ID], err)
 		}
 	}
-	return all["C"].Backups
+	return all[0].Backups
 }
 
 // requireNoGarbage lets a new leader take a backup without files and prune, which must leave nothing else.

@@ -37,6 +37,8 @@ const (
 
 	// putAttempts is how often an object is sent if the store rejects it, as a busy store does now and then.
 	putAttempts = 3
+	// fullAfter is the number of rejected backups after which a store may be full. Stores have no common error for that.
+	fullAfter = 2
 )
 
 // Kinds of content, which never share a name. Only lists are stored without encryption.
@@ -52,15 +54,18 @@ type storedSection struct {
 	objects []ObjectName
 }
 
-// Writer writes one backup. It is not safe for concurrent use. Objects are sent in the background, so the error of the
-// store may come from a later call.
+// Writer writes one backup. It is not safe for concurrent use.
+//
+// Objects are sent in the background, and only Commit returns an error of the store. After such an error, the Writer
+// sends nothing and reads no file, but still learns which objects the backup would need.
 type Writer struct {
 	repo     *Repository
 	sequence uint64
 	sections []storedSection
 	queued   map[contentID]ObjectName // to be stored by this backup
 
-	ctx     context.Context // ends with the first failure of an upload
+	ctx     context.Context
+	sending context.Context // ends with the first failure of an upload
 	cancel  context.CancelCauseFunc
 	uploads errgroup.Group
 
@@ -74,23 +79,25 @@ func (r *Repository) Begin(ctx context.Context) (*Writer, error) {
 	if err := r.refresh(ctx); err != nil {
 		return nil, err
 	}
-	if r.reusable == nil || r.interrupted {
+	if r.reusable == nil || r.interrupted || r.relist {
 		if err := r.findReusable(ctx); err != nil {
 			return nil, err
 		}
 	}
 	r.interrupted = true
 
-	// The term keeps two leaders apart. The store has higher numbers only after a return to old disk images.
-	last := max(r.conf.Term<<32, r.begun)
-	if n := len(r.names); n > 0 {
-		last = max(last, r.names[n-1].Sequence)
-	}
-
-	r.begun = last + 1
-	w := &Writer{repo: r, sequence: r.begun, queued: map[contentID]ObjectName{}}
-	w.ctx, w.cancel = context.WithCancelCause(ctx)
+	// The term keeps two leaders apart. A higher number has been announced only if an unsafe recovery lowered the term.
+	r.begun = max(r.conf.Term<<32, r.conf.Announced, r.begun) + 1
+	w := &Writer{repo: r, sequence: r.begun, queued: map[contentID]ObjectName{}, ctx: ctx}
+	w.sending, w.cancel = context.WithCancelCause(ctx)
 	w.uploads.SetLimit(workers)
+
+	if r.conf.Fork != (Fork{}) && !r.forkStored {
+		record, _ := json.Marshal(r.conf.Fork) // it has only strings
+		if _, err := put(ctx, r.conf.Store, forkName(r.conf.Branch), record); err != nil {
+			w.cancel(err)
+		}
+	}
 	return w, nil
 }
 
@@ -110,7 +117,7 @@ func (w *Writer) flush() error {
 		delete(w.repo.damaged, name)
 	}
 	w.uploaded = nil
-	return context.Cause(w.ctx)
+	return context.Cause(w.sending)
 }
 
 func (w *Writer) idOf(kind byte, identity []byte) contentID {
@@ -130,12 +137,12 @@ func (w *Writer) intact(id contentID) (_ ObjectName, ok bool) {
 	return name, ok && !w.repo.damaged[name] && !w.repo.unchecked[name]
 }
 
-// Reuse adds a file without its content, if that is already stored.
+// Reuse adds a file without its content, if that is already stored or can no longer be sent.
 func (w *Writer) Reuse(file backup.Section) (added bool) {
 	var objects []ObjectName
 	for offset := int64(0); offset < file.Size; offset += pieceSize {
 		name, ok := w.intact(w.pieceID(file, offset))
-		if !ok {
+		if !ok && w.sending.Err() == nil {
 			return false
 		}
 		objects = append(objects, name)
@@ -243,12 +250,15 @@ func (w *Writer) store(id contentID, content []byte, recipients []backup.Recipie
 	if !exists {
 		name = nameOf(id, w.sequence)
 	}
+	if w.sending.Err() != nil {
+		return name
+	}
 	w.queued[id] = name
 	w.repo.brokenOff[name] = !exists // until flush knows better
 
 	content = bytes.Clone(content)
 	w.uploads.Go(func() error {
-		sent, err := w.upload(name.path(w.repo.conf.Cluster), content, recipients, exists)
+		sent, err := w.upload(name.path(w.repo.conf.Branch), content, recipients, exists)
 		if err != nil {
 			w.cancel(err)
 			return nil
@@ -264,7 +274,7 @@ func (w *Writer) store(id contentID, content []byte, recipients []backup.Recipie
 
 func (w *Writer) upload(path string, content []byte, to []backup.Recipient, mayExist bool) (sent int, _ error) {
 	if mayExist {
-		if _, err := get(w.ctx, w.repo.conf.Store, path); !isCorrupt(err) {
+		if _, err := get(w.sending, w.repo.conf.Store, path); !isCorrupt(err) {
 			return 0, err
 		}
 	}
@@ -273,13 +283,13 @@ func (w *Writer) upload(path string, content []byte, to []backup.Recipient, mayE
 	if err != nil {
 		return 0, err
 	}
-	for attempt := 1; w.ctx.Err() == nil; attempt++ {
-		stored, err := put(w.ctx, w.repo.conf.Store, path, payload)
+	for attempt := 1; w.sending.Err() == nil; attempt++ {
+		stored, err := put(w.sending, w.repo.conf.Store, path, payload)
 		if _, brokeOff := errors.AsType[net.Error](err); err == nil || brokeOff || attempt == putAttempts {
 			return len(stored), err
 		}
 	}
-	return 0, w.ctx.Err()
+	return 0, w.sending.Err()
 }
 
 // Result describes a committed backup.
@@ -295,16 +305,23 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 	index, names := w.index(needed)
 	indexObjects, err := w.storeChunks(bytes.NewReader(index))
 	lists := w.storeLists(names)
+	objects := slices.Concat(names, lists, indexObjects)
 	if err := cmp.Or(w.flush(), err); err != nil {
-		return Result{}, err
+		return Result{}, w.rejected(err, objects)
 	}
 
 	m := &manifest{
-		name:        Name{Cluster: r.conf.Cluster, ID: d.ID, Sequence: w.sequence, Encrypted: len(r.recipients) > 0},
+		name:        Name{Branch: r.conf.Branch, ID: d.ID, Sequence: w.sequence, Encrypted: len(r.recipients) > 0},
 		Description: d,
 		Format:      Format,
+		Writer:      r.conf.Writer,
 		Lists:       joinNames(lists),
 		Index:       joinNames(indexObjects),
+	}
+	for _, s := range w.sections {
+		if s.Kind == backup.Secrets {
+			m.Probe = joinNames(s.objects)
+		}
 	}
 	m.follow(r.newest)
 	payload, err := json.Marshal(m)
@@ -312,17 +329,28 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 		return Result{}, err
 	}
 
+	if err := r.conf.Announce(w.ctx, m.Writer, w.sequence); err != nil {
+		return Result{}, err
+	}
 	r.attempted = w.sequence
 	stored, err := put(w.ctx, r.conf.Store, m.name.String(), payload)
 	if isCorrupt(err) { // a restore would select it
 		err = errors.Join(err, r.conf.Store.Delete(w.ctx, m.name.String()))
 	}
 	if err != nil {
-		return Result{}, err
+		return Result{}, w.rejected(err, objects)
 	}
 
-	r.adopt(m, slices.Concat(names, lists, indexObjects))
+	r.adopt(m, objects)
 	return Result{Name: m.name, Hash: sha256.Sum256(stored), Sent: w.sent + int64(len(stored))}, nil
+}
+
+// rejected handles a backup that the store did not take, and returns the cause.
+func (w *Writer) rejected(cause error, wanted []ObjectName) error {
+	if w.repo.rejections++; w.repo.rejections >= fullAfter && w.ctx.Err() == nil {
+		_ = w.discardUnneeded(wanted) // the next failure tries again
+	}
+	return cause
 }
 
 // index returns the backup's index, and the objects of its sections. For each section, the index has the length of its
@@ -352,6 +380,10 @@ func (r *Repository) adopt(m *manifest, objects []ObjectName) {
 	r.manifests[m.name] = m
 	r.newest = m
 	r.interrupted = false
+	r.rejections = 0
+
+	// Emptying a bucket takes a while, and may have gone on during the backup that was to repair the loss.
+	r.relist = r.needsBackup || m.Parent == 0
 	r.needsBackup = false
 
 	clear(r.unchecked)

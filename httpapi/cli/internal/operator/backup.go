@@ -34,7 +34,7 @@ const backupAttempts = 5
 func backupCommand(a *command.App) *cobra.Command {
 	return command.Group("backup", "Take, check and restore backups of the cluster", command.GroupCluster,
 		a.Online(backupCreate(a)), a.Online(backupList(a)), backupInspect(a), backupVerify(a), backupRestore(a),
-		a.Online(backupRestoreHunt(a)), a.Online(backupRepair(a)))
+		a.Online(backupRestoreHunt(a)), a.Online(backupRepair(a)), a.Online(backupAccept(a)))
 }
 
 func backupCreate(a *command.App) *cobra.Command {
@@ -184,7 +184,8 @@ that is named beside it. The size of a scheduled backup is what it has added to 
 earlier backups. -o json adds the SHA-256 of each archive or manifest.
 
 With the directory or s3://BUCKET[/PREFIX] of --backup-to, list the scheduled backups that
-are there now. This needs no cluster.`,
+are there now. This needs no cluster. If a clone, an old disk image or another cluster has
+written there too, each history has a number.`,
 		Example: "  cairn backup list\n  cairn backup list s3://bucket/cairn",
 	})
 	cmd := withNames(c, func(history *rest.Backups, name map[fsm.NodeID]string) error {
@@ -235,14 +236,55 @@ func listDestination(ctx context.Context, a *command.App, stored server.Backups)
 			"This version neither restores nor deletes them.")
 	}
 
-	archives := append(scheduled.Lineage{}, slices.Concat(listing.Lineages...)...) // not null in JSON
-	slices.Reverse(archives)
-	return a.Print(map[string]any{"backups": archives}, func(p *term.Page) {
-		t := term.NewTable("=ID", "ENCRYPTED", "=LOCATION")
-		for _, archive := range archives {
-			t.Add(archive.ID, archive.Encrypted, stored.Location(archive))
+	type row struct {
+		scheduled.Stored
+		History   int  `json:"history"` // from 1
+		Dismissed bool `json:"dismissed,omitempty"`
+	}
+	rows := []row{} // not null in JSON
+	for i, lineage := range slices.Concat(listing.Lineages, listing.Dismissed) {
+		for _, b := range slices.Backward(lineage) {
+			rows = append(rows, row{Stored: b, History: i + 1, Dismissed: i >= len(listing.Lineages)})
+		}
+	}
+
+	return a.Print(map[string]any{"backups": rows}, func(p *term.Page) {
+		t := term.NewTable("=ID", "HISTORY", "ENCRYPTED", "=LOCATION")
+		for _, r := range rows {
+			history := strconv.Itoa(r.History)
+			if r.Dismissed {
+				history += ", dismissed"
+			}
+			t.Add(r.ID, history, r.Encrypted, stored.Location(r.Stored))
 		}
 		p.Table(t)
+	})
+}
+
+func backupAccept(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.AcceptBackupDestination, &cobra.Command{
+		Use:   "accept",
+		Short: "End the warning about a destination that is behind, ahead or forked",
+		Long: `Declare that this cluster has the right data, and that --backup-to leads to the right
+storage. Do this once you know the cause of the warning that "cairn status" shows.
+
+Nothing is deleted. If the destination has another history of this cluster, a restore then
+prefers this cluster's backups. The warning returns if the other history continues.`,
+		Example: "  cairn backup accept",
+	})
+	return c.Print(func(p *term.Page, out *rest.AcceptedDestination) {
+		if len(out.Warnings) == 0 {
+			p.Printf("There was no warning to accept.\n")
+			return
+		}
+		p.Printf("Accepted the destination. A backup follows now.\n")
+		if len(out.OtherBranches) > 0 {
+			p.Printf("\nThe backups of other histories keep erased data, and are never pruned. Once this cluster has\n" +
+				"a verified backup and you no longer need them, delete these from the destination:\n\n")
+		}
+		for _, id := range out.OtherBranches {
+			p.Printf("  cairn-%s-*  objects-%[1]s/\n", id)
+		}
 	})
 }
 

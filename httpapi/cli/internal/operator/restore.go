@@ -150,7 +150,7 @@ func (in *backupInput) locate(path string) ([]string, error) {
 	case err != nil:
 		return nil, err
 	case in.from.NamesSeveral():
-		return in.from.Until(in.cmd.Context(), at)
+		return in.from.Until(in.cmd.Context(), at, in.app.Stderr)
 	case in.at != "":
 		return nil, command.Usagef("--at needs the directory or s3://BUCKET[/PREFIX] of --backup-to, not one backup")
 	}

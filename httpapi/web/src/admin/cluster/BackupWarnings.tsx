@@ -1,16 +1,58 @@
+import { useState } from 'preact/compat';
 import { cluster as text } from '../../i18n/console';
+import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useQuery, type Schemas } from '../data';
+import { FormDialog } from '../ui';
 import './cluster.css';
 
 export const isAboutBackups = ({ code }: Schemas['ClusterWarning']) => code.startsWith('backup_');
+
+/** The warnings that the destination differs from what the cluster has written. They last until an admin accepts. */
+export const MISMATCHES = ['backup_behind', 'backup_ahead', 'backup_forked'] as const;
+
+function Mismatch({ code, message }: { code: (typeof MISMATCHES)[number]; message: string }) {
+  const [asking, setAsking] = useState(false);
+  const [accepted, setAccepted] = useState(false); // the status follows only with the next heartbeat
+  const words = text.mismatch;
+  async function accept() {
+    await body(api.POST('/v1/cluster/backups/accept'));
+    setAccepted(true);
+  }
+
+  if (accepted) return null;
+  return (
+    <>
+      <Callout tone="warn" title={text.warnings[code]}>
+        <div className="stack tight">
+          <p>{words[code]}</p>
+          <details>
+            <summary>{words.details}</summary>
+            {message}
+          </details>
+          <div>
+            <Button onClick={() => setAsking(true)}>{words.open}</Button>
+          </div>
+        </div>
+      </Callout>
+      {asking && (
+        <FormDialog title={words.question} action={words.accept} onSubmit={accept} onClose={() => setAsking(false)}>
+          <p>{words.condition}</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
 
 /** The server's warnings about backups. A single node without a schedule, such as a laptop, gets only a suggestion. */
 export function BackupWarnings({ cluster, link }: { cluster?: Schemas['Cluster']; link?: boolean }) {
   return (
     <>
       {cluster?.warnings?.filter(isAboutBackups).map(({ code, message }) => {
+        const mismatch = MISMATCHES.find((known) => known === code);
+        if (mismatch) return <Mismatch key={message} code={mismatch} message={message} />;
+
         const suggestion = code === 'backup_absent' && cluster.nodes.length === 1;
         return (
           <Callout

@@ -3,7 +3,7 @@ import { cluster as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { TimeWarning } from '../repair/TimeWarning';
 import { Stat, Stats } from '../ui';
-import { BackupWarnings, isAboutBackups } from './BackupWarnings';
+import { BackupWarnings, isAboutBackups, MISMATCHES } from './BackupWarnings';
 import { isUp, type View } from './view';
 
 type Props = Pick<View, 'cluster'>;
@@ -11,7 +11,7 @@ type Props = Pick<View, 'cluster'>;
 export const diskTones = { ok: undefined, low: 'warn', full: 'bad' } as const;
 
 const CRITICAL = ['read_only', 'disk_full', 'corrupt_replica', 'writes_lost'];
-const BACKUP_LATE = ['backup_failed', 'backup_overdue'];
+const BACKUP_UNSAFE = ['backup_failed', 'backup_overdue', ...MISMATCHES];
 
 /** The milliseconds by which the clocks of healthy nodes may differ. */
 const CLOCK_TOLERANCE = 1000;
@@ -41,7 +41,7 @@ export function StorageStats({ cluster }: Props) {
       <Stat label={words.objectStore} tone={bucketState === 'failing' ? 'bad' : undefined}>
         {words.states[bucketState ?? 'unused']}
       </Stat>
-      <Stat label={words.backup} tone={warnings.some(({ code }) => BACKUP_LATE.includes(code)) ? 'warn' : undefined}>
+      <Stat label={words.backup} tone={warnings.some(({ code }) => BACKUP_UNSAFE.includes(code)) ? 'warn' : undefined}>
         {backup ? age(backup.started_at) : text.none}
       </Stat>
       <Stat label={words.logTime} tone={logTime && isAhead(logTime) ? 'bad' : undefined}>

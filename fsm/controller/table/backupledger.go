@@ -1,0 +1,319 @@
+package table
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/controller/internal/valid"
+)
+
+// MaxLedgerRows limits each list of a BackupLedger. Beyond it, the row that was updated longest ago is dropped.
+const MaxLedgerRows = 100
+
+// BackupLedger is what the cluster expects to find in the destination of its scheduled backups. An old disk image or a
+// clone has the same ids and keys as the original, but its ledger lacks the backups that the original has written since.
+// See store/backup/repository/DESIGN.md.
+type BackupLedger struct {
+	// Branch is zero until the cluster has had to leave its first branch.
+	Branch BackupBranch `cbor:"1,keyasint,omitempty"`
+	// Writers has the last backup that each leader has announced on that branch, in ascending order.
+	Writers      []BackupPosition    `cbor:"2,keyasint,omitempty"`
+	Destinations []BackupDestination `cbor:"3,keyasint,omitempty"`
+	// Others has the newest backup that the cluster has seen on each branch of another history.
+	Others []BackupPosition `cbor:"4,keyasint,omitempty"`
+	// Dismissed is Others as an admin has last accepted it.
+	Dismissed []BackupPosition `cbor:"7,keyasint,omitempty"`
+
+	// Mismatches are those that no admin has accepted yet, with at most one of each kind.
+	Mismatches []BackupMismatch `cbor:"5,keyasint,omitempty"`
+	// Due means that the next backup must wait neither for a change nor for its interval.
+	Due bool `cbor:"6,keyasint,omitempty"`
+}
+
+// BackupBranch is a series of backups that only one cluster writes.
+type BackupBranch struct {
+	ID string `cbor:"1,keyasint,omitempty"`
+	// Parent and Rival are the names of manifests; see repository.Fork.
+	Parent string `cbor:"2,keyasint,omitempty"`
+	Rival  string `cbor:"3,keyasint,omitempty"`
+}
+
+// BackupPosition is the sequence number that a writer or a branch has reached.
+type BackupPosition struct {
+	ID       string `cbor:"1,keyasint,omitempty"`
+	Sequence uint64 `cbor:"2,keyasint,omitempty"`
+}
+
+// BackupDestination is a bucket or a directory. One path may be a different directory on each node, so it has a row for
+// each group of nodes that are known to share the directory.
+type BackupDestination struct {
+	URL   string       `cbor:"1,keyasint,omitempty"`
+	Nodes []fsm.NodeID `cbor:"2,keyasint,omitempty"`
+	// Last is the sequence number of the newest backup that was completed there, on the current branch.
+	Last uint64 `cbor:"3,keyasint,omitempty"`
+}
+
+// UsedBy reports whether a node that writes to the URL is known to reach this destination.
+func (d BackupDestination) UsedBy(node fsm.NodeID) bool {
+	return d.isBucket() || slices.Contains(d.Nodes, node)
+}
+
+func (d BackupDestination) isBucket() bool { return bytes.Contains([]byte(d.URL), []byte("://")) }
+
+// MismatchKind says how a destination differs from the ledger.
+type MismatchKind string
+
+// The kinds of mismatch.
+const (
+	DestinationBehind MismatchKind = "behind" // it has lost the cluster's last backup
+	DestinationAhead  MismatchKind = "ahead"  // a new leader has found backups that the cluster did not write
+	DestinationForked MismatchKind = "forked" // such backups have appeared while a leader was running
+)
+
+// BackupMismatch is a difference between a destination and the ledger.
+type BackupMismatch struct {
+	Kind        MismatchKind `cbor:"1,keyasint,omitempty"`
+	At          fsm.Time     `cbor:"2,keyasint,omitempty"` // when it was first noticed
+	Node        fsm.NodeID   `cbor:"3,keyasint,omitempty"` // that has noticed it
+	Destination string       `cbor:"4,keyasint,omitempty"`
+}
+
+// BackupBranch returns the id of the branch that the cluster writes. The first has the id of the cluster.
+func (t *Table) BackupBranch() string { return cmp.Or(t.backups.Ledger.Branch.ID, t.Cluster()) }
+
+// Announced returns the highest sequence number of all writers, or 0.
+func (l BackupLedger) Announced() uint64 {
+	if len(l.Writers) == 0 {
+		return 0
+	}
+	return l.Writers[len(l.Writers)-1].Sequence
+}
+
+// Destination returns the row that a URL stands for on a node. If there is no such row, it returns a new row.
+func (l BackupLedger) Destination(url string, node fsm.NodeID) BackupDestination {
+	for _, d := range l.Destinations {
+		if d.URL == url && d.UsedBy(node) {
+			return d
+		}
+	}
+	return BackupDestination{URL: url, Nodes: []fsm.NodeID{node}}
+}
+
+// putDestination stores a row, and takes its nodes out of the URL's other rows. Former members are dropped.
+func (t *Tx) putDestination(row BackupDestination) {
+	var rows []BackupDestination
+	for _, d := range t.backups.Ledger.Destinations {
+		if d.URL == row.URL {
+			d.Nodes = slices.DeleteFunc(slices.Clone(d.Nodes), row.UsedBy)
+		}
+		if len(d.Nodes) > 0 {
+			rows = append(rows, d)
+		}
+	}
+
+	if !row.isBucket() {
+		row.Nodes = slices.DeleteFunc(slices.Clone(row.Nodes), func(node fsm.NodeID) bool {
+			_, isMember := t.Member(node)
+			return !isMember
+		})
+	}
+	if len(row.Nodes) > 0 {
+		rows = append(rows, row)
+	}
+	t.backups.Ledger.Destinations = rows[max(0, len(rows)-MaxLedgerRows):]
+}
+
+// withPosition returns a copy of rows that ends with p, in place of the row with the same id.
+func withPosition(rows []BackupPosition, p BackupPosition) []BackupPosition {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(old BackupPosition) bool { return old.ID == p.ID })
+	rows = append(rows, p)
+	return rows[max(0, len(rows)-MaxLedgerRows):]
+}
+
+// expectBackup notes that a destination has a completed backup.
+func (t *Tx) expectBackup(b Backup) {
+	// A deposed leader may record its backup after its successor has recorded a later backup, or has left the branch.
+	row := t.backups.Ledger.Destination(b.Destination, b.Node)
+	if b.Branch != t.BackupBranch() || b.Sequence <= row.Last {
+		return
+	}
+
+	row.Last = b.Sequence
+	t.putDestination(row)
+	t.backups.Ledger.Due = false
+}
+
+// AnnounceBackup precedes the storing of a manifest. The cluster thus recognizes the manifest as its own, even if the
+// leader dies before RecordBackup. The error is Conflict if a later backup has been announced.
+type AnnounceBackup struct {
+	Branch string         `cbor:"1,keyasint,omitempty"`
+	Writer BackupPosition `cbor:"2,keyasint,omitempty"`
+}
+
+// Kind allows a retry, because repeating the last announcement is a no-op.
+func (*AnnounceBackup) Kind() command.Kind { return command.Kind{Number: 61, RetrySafe: true} }
+
+func (a *AnnounceBackup) apply(t *Tx) Result {
+	l := &t.backups.Ledger
+	switch {
+	case !a.Writer.valid():
+		return reject(fsm.Invalid, "the backup has an invalid writer")
+	case a.Branch != t.BackupBranch() || a.Writer.Sequence < l.Announced():
+		return reject(fsm.Conflict, "a later leader has taken over the backups")
+	case slices.Contains(l.Writers, a.Writer):
+		return Result{}
+	}
+
+	l.Writers = withPosition(l.Writers, a.Writer)
+	return Result{Changed: true}
+}
+
+// ShareBackupDirectory records that a node has found another node's backup in its own directory.
+type ShareBackupDirectory struct {
+	Path string     `cbor:"1,keyasint,omitempty"`
+	Node fsm.NodeID `cbor:"2,keyasint,omitempty"`
+	With fsm.NodeID `cbor:"3,keyasint,omitempty"` // the node that has written the backup
+}
+
+// Kind implements Command.
+func (*ShareBackupDirectory) Kind() command.Kind { return command.Kind{Number: 62} }
+
+func (s *ShareBackupDirectory) apply(t *Tx) Result {
+	_, isMember := t.Member(s.Node)
+	row := t.backups.Ledger.Destination(s.Path, s.With)
+	if !isMember || row.Last == 0 || row.UsedBy(s.Node) {
+		return Result{}
+	}
+
+	row.Nodes = append(slices.Clone(row.Nodes), s.Node)
+	t.putDestination(row)
+	return Result{Changed: true}
+}
+
+// RecordBackupMismatch raises a warning, and adjusts the ledger to the destination, so that backups can go on.
+type RecordBackupMismatch struct {
+	Mismatch BackupMismatch `cbor:"1,keyasint,omitempty"`
+	// Branch is the one that was compared. If the cluster has left it since, the command is a no-op.
+	Branch string `cbor:"2,keyasint,omitempty"`
+
+	// Found is the sequence number of the newest backup in a destination that is behind, or 0.
+	Found uint64 `cbor:"3,keyasint,omitempty"`
+	// Others are the branches of other histories that are new or have advanced.
+	Others []BackupPosition `cbor:"4,keyasint,omitempty"`
+	// Next, if it is set, replaces a branch to which another server has written.
+	Next BackupBranch `cbor:"5,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*RecordBackupMismatch) Kind() command.Kind { return command.Kind{Number: 63} }
+
+func (r *RecordBackupMismatch) apply(t *Tx) Result {
+	added := BackupLedger{Branch: r.Next, Others: r.Others, Mismatches: []BackupMismatch{r.Mismatch}}
+	if !added.valid() {
+		return reject(fsm.Invalid, "the mismatch has an invalid kind, time, node, destination or branch")
+	}
+	if r.Branch != t.BackupBranch() {
+		return Result{}
+	}
+
+	// An admin stops a clone, which takes a last backup, and accepts before the next check. So the acceptance extends to
+	// what the known branches have until the backup that it has caused.
+	l := &t.backups.Ledger
+	justAccepted := l.Due && len(l.Mismatches) == 0
+	accepted := justAccepted && len(r.Others) > 0 && !slices.ContainsFunc(r.Others, l.isNewBranch)
+
+	// Only a new warning causes a backup. Otherwise two idle servers would answer each other's backups forever.
+	warned := slices.ContainsFunc(l.Mismatches, func(m BackupMismatch) bool { return m.Kind == r.Mismatch.Kind })
+	if !accepted && !warned {
+		l.Mismatches = append(slices.Clone(l.Mismatches), r.Mismatch)
+		l.Due = true
+	}
+	for _, other := range r.Others {
+		l.Others = withPosition(l.Others, other)
+	}
+	if accepted {
+		l.Dismissed = l.Others
+	}
+
+	switch {
+	case r.Next.ID != "":
+		l.Branch = r.Next
+		l.Writers = nil
+		l.Destinations = nil
+		l.Due = true
+		t.backups.Verification = BackupVerification{}
+	case r.Mismatch.Kind == DestinationBehind:
+		t.forgetBackups(r.Mismatch, r.Found)
+	}
+	return Result{Changed: true}
+}
+
+func (l BackupLedger) isNewBranch(p BackupPosition) bool {
+	return !slices.ContainsFunc(l.Others, func(known BackupPosition) bool { return known.ID == p.ID })
+}
+
+// forgetBackups removes the backups that a destination has lost from the history, so that no status names them.
+func (t *Tx) forgetBackups(m BackupMismatch, found uint64) {
+	b := &t.backups
+	row := b.Ledger.Destination(m.Destination, m.Node)
+	var kept []Backup
+	for _, e := range b.Entries {
+		if lost := e.Destination == row.URL && row.UsedBy(e.Node) && e.Sequence > found; !lost {
+			kept = append(kept, e)
+		}
+	}
+	b.Entries = kept
+	b.Verification = BackupVerification{}
+	b.Ledger.Due = true
+
+	// Perhaps only this node has lost a shared mount, so it gets a row of its own.
+	t.putDestination(BackupDestination{URL: row.URL, Nodes: []fsm.NodeID{m.Node}, Last: found})
+}
+
+// AcceptBackupDestination ends the warnings about all mismatches so far. The next backup records that decision in the
+// destination, for a restore.
+type AcceptBackupDestination struct{}
+
+// Kind implements Command.
+func (*AcceptBackupDestination) Kind() command.Kind { return command.Kind{Number: 64} }
+
+func (*AcceptBackupDestination) apply(t *Tx) Result {
+	l := &t.backups.Ledger
+	if len(l.Mismatches) == 0 {
+		return Result{}
+	}
+	l.Mismatches = nil
+	l.Dismissed = l.Others
+	l.Due = true
+	return Result{Changed: true}
+}
+
+func (p BackupPosition) valid() bool { return valid.Name(p.ID) }
+
+func (m BackupMismatch) valid() bool {
+	known := m.Kind == DestinationBehind || m.Kind == DestinationAhead || m.Kind == DestinationForked
+	return known && m.At > 0 && valid.Name(string(m.Node)) && ValidBackupText(m.Destination)
+}
+
+func (t BackupBranch) valid() bool {
+	return t == BackupBranch{} || (valid.Name(t.ID) && ValidBackupText(t.Parent) && ValidBackupText(t.Rival))
+}
+
+func (l BackupLedger) valid() bool {
+	invalidPosition := func(p BackupPosition) bool { return !p.valid() }
+	invalidMismatch := func(m BackupMismatch) bool { return !m.valid() }
+	return l.Branch.valid() && l.longestList() <= MaxLedgerRows &&
+		!slices.ContainsFunc(slices.Concat(l.Writers, l.Others, l.Dismissed), invalidPosition) &&
+		!slices.ContainsFunc(l.Mismatches, invalidMismatch)
+}
+
+func (l BackupLedger) empty() bool {
+	return l.Branch == BackupBranch{} && l.longestList() == 0 && !l.Due
+}
+
+func (l BackupLedger) longestList() int {
+	return max(len(l.Writers), len(l.Destinations), len(l.Others), len(l.Dismissed), len(l.Mismatches))
+}

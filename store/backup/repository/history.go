@@ -1,0 +1,216 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cairn/store"
+)
+
+// NewBranch returns the id of a further branch of a cluster. The suffix has random letters and digits. A cluster's
+// first branch has the id of the cluster itself.
+func NewBranch(cluster, suffix string) string { return cluster + "_" + suffix }
+
+// ClusterOf returns the id of the cluster that a branch belongs to.
+func ClusterOf(branch string) string {
+	cluster, _, _ := strings.Cut(branch, "_")
+	return cluster
+}
+
+// Fork says why a branch has begun. It is stored before the branch's first backup, which can take hours.
+type Fork struct {
+	// Parent is the manifest of the server's last backup on an earlier branch. It is empty if there is no such backup.
+	Parent string `json:"parent"`
+	// Rival is the manifest that another server had written to the branch that was left.
+	Rival string `json:"rival"`
+}
+
+const forkSuffix = "-fork"
+
+func forkName(branch string) string { return namePrefix + branch + forkSuffix }
+
+var forkPattern = regexp.MustCompile(`^` + forkName(`(\w+)`) + `$`)
+
+// readFork returns the zero value for a damaged record. Its branch is then a history without earlier backups.
+func readFork(ctx context.Context, s Store, branch string) (f Fork, _ error) {
+	payload, err := get(ctx, s, forkName(branch))
+	if isCorrupt(err) {
+		return f, nil
+	} else if err != nil {
+		return f, err
+	}
+	return f, json.Unmarshal(payload, &f)
+}
+
+// branch is what the names in a store say about a branch.
+type branch struct {
+	names   []Name // of its manifests, the oldest first
+	hasFork bool
+}
+
+// sequence returns the number of the newest backup, or 0.
+func (t branch) sequence() uint64 {
+	if len(t.names) == 0 {
+		return 0
+	}
+	return t.names[len(t.names)-1].Sequence
+}
+
+// listBranches returns the branches of all clusters in a store, by id.
+func listBranches(ctx context.Context, s Store) (map[string]branch, error) {
+	all := map[string]branch{}
+	for text, err := range s.List(ctx, namePrefix) {
+		if err != nil {
+			return nil, fmt.Errorf("list the manifests: %w", err)
+		}
+		if name, ok := ParseName(text); ok {
+			t := all[name.Branch]
+			t.names = append(t.names, name)
+			all[name.Branch] = t
+		} else if m := forkPattern.FindStringSubmatch(text); m != nil {
+			all[m[1]] = branch{names: all[m[1]].names, hasFork: true}
+		}
+	}
+
+	for _, t := range all {
+		slices.SortFunc(t.names, func(a, b Name) int {
+			return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.ID, b.ID))
+		})
+	}
+	return all, nil
+}
+
+// newestIntact reads the last intact manifest of some names. If all are damaged, it returns an empty manifest.
+func newestIntact(ctx context.Context, s Store, names []Name) (*manifest, error) {
+	for _, name := range slices.Backward(names) {
+		if m, err := readManifest(ctx, s, name, anyLevel); !isCorrupt(err) {
+			return m, err
+		}
+	}
+	return new(manifest), nil
+}
+
+// History is a backup that has no successor, with its predecessors. A cluster has several histories if a clone or an
+// old disk image of it has written to the store. They share the backups from before that.
+type History struct {
+	// Branch and Sequence are those of the newest backup. If the history's own branch has no backup yet, they are
+	// that branch and 0.
+	Branch   string
+	Sequence uint64
+
+	Backups []Name // the oldest first
+	Origin  Origin
+	TooOld  bool // the cluster ran Cairn 1.x, and Backups is empty
+
+	dismissed map[string]uint64
+}
+
+// Dismisses reports whether an admin has chosen h over another history, which has not continued since.
+func (h History) Dismisses(other History) bool {
+	known, ok := h.dismissed[other.Branch]
+	return ok && other.Sequence <= known
+}
+
+// List returns the histories in a store, in the order of their branches. It includes a backup whose manifest is
+// damaged, so that an older backup is never taken for the newest without notice.
+func List(ctx context.Context, s Store) (all []History, _ error) {
+	branches, err := listBranches(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	l := listing{store: s, branches: branches, forks: map[string]Fork{}}
+	for id, t := range branches {
+		if !t.hasFork {
+			continue
+		}
+		if l.forks[id], err = readFork(ctx, s, id); err != nil {
+			return nil, err
+		}
+	}
+
+	ends := l.ends()
+	var candidates []History
+	for _, end := range ends {
+		h, err := l.historyUntil(ctx, end, len(branches))
+		if err != nil {
+			return nil, err
+		}
+		candidates = append(candidates, h)
+	}
+
+	// The last backup of a branch may have a successor on another branch.
+	for i, h := range candidates {
+		continues := func(other History) bool {
+			isOther := other.Branch != h.Branch || other.Sequence != h.Sequence
+			return isOther && slices.Contains(other.Backups, ends[i])
+		}
+		if (h.TooOld || len(h.Backups) > 0) && !slices.ContainsFunc(candidates, continues) {
+			all = append(all, h)
+		}
+	}
+	return all, nil
+}
+
+// listing is what List knows of a store before it reads any manifest.
+type listing struct {
+	store    Store
+	branches map[string]branch
+	forks    map[string]Fork // by the branch that each has begun
+}
+
+// ends returns the backups with which a history may end. A branch without a backup gets a name with only its id.
+func (l listing) ends() (ends []Name) {
+	// If two servers have written at the same moment, their backups may have the same number. Or the backup with the
+	// lower number looks like that of a deposed leader, and only the fork shows that it is not.
+	rivals := map[string]bool{}
+	for _, f := range l.forks {
+		rivals[f.Rival] = true
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(l.branches)) {
+		t := l.branches[id]
+		if len(t.names) == 0 {
+			ends = append(ends, Name{Branch: id})
+		}
+		for _, name := range t.names {
+			if name.Sequence == t.sequence() || rivals[name.String()] {
+				ends = append(ends, name)
+			}
+		}
+	}
+	return ends
+}
+
+// historyUntil returns a backup and its predecessors. maxForks ends the search if forged records form a cycle.
+func (l listing) historyUntil(ctx context.Context, end Name, maxForks int) (History, error) {
+	later := func(name Name) bool { return name.Sequence >= end.Sequence && name != end }
+	names := slices.DeleteFunc(slices.Clone(l.branches[end.Branch].names), later)
+	newest, err := newestIntact(ctx, l.store, names)
+	if errors.Is(err, store.ErrTooOld) {
+		return History{Branch: end.Branch, TooOld: true}, nil
+	} else if err != nil {
+		return History{}, err
+	}
+
+	var earlier History
+	if parent, ok := ParseName(l.forks[end.Branch].Parent); ok && maxForks > 0 {
+		if earlier, err = l.historyUntil(ctx, parent, maxForks-1); err != nil {
+			return History{}, err
+		}
+	}
+
+	return History{
+		Branch:    end.Branch,
+		Sequence:  end.Sequence,
+		Backups:   append(earlier.Backups, slices.DeleteFunc(names, newest.supersedes)...),
+		Origin:    cmp.Or(newest.Origin, earlier.Origin),
+		dismissed: newest.Dismissed,
+	}, nil
+}
