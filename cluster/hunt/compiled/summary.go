@@ -49,6 +49,7 @@ func overviewOf(d *document.Document) show.Overview {
 	o := show.Overview{
 		Title:         d.DisplayTitle(),
 		Description:   d.Description,
+		Occasion:      d.Occasion,
 		Public:        d.Public,
 		StartsAt:      d.StartsAt,
 		EndsAt:        d.EndsAt,

@@ -70,6 +70,7 @@ func (s *Service) Get(session *access.Session) *View {
 	v := newView(&h.Hunt, h.Summary, show.Overview{
 		Preview:      true,
 		Title:        h.Summary.Title,
+		Occasion:     h.Summary.Occasion,
 		Ranking:      []string{},
 		Rounds:       []show.Round{},
 		Registration: h.Summary.Registration,

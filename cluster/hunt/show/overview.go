@@ -40,6 +40,9 @@ type Overview struct {
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
 	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
 
+	// Occasion chooses the words and the navigation of the pages. For example, a lesson has pupils and questions.
+	Occasion string `json:"occasion,omitempty" enum:"party,lesson,photos,walk"`
+
 	// EndsWithClues means that a team is done once it is complete, even without a finish clue: the hunt has a fixed
 	// order, or is a quiz. In other hunts, more clues may be on their way.
 	EndsWithClues bool `json:"ends_with_clues,omitempty"`

@@ -16,9 +16,12 @@ function messageType(message: string): string {
 }
 
 function groupType(group: Source): string {
-  const fields = Object.entries(group).map(
-    ([name, entry]) => `${JSON.stringify(name)}: ${typeof entry === 'string' ? messageType(entry) : groupType(entry)};`,
-  );
+  const fields = Object.entries(group)
+    .filter(([name]) => !name.includes('@'))
+    .map(
+      ([name, entry]) =>
+        `${JSON.stringify(name)}: ${typeof entry === 'string' ? messageType(entry) : groupType(entry)};`,
+    );
   return `{\n${fields.join('\n')}\n}`;
 }
 

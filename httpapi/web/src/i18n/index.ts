@@ -6,7 +6,7 @@ import type { Namespaces } from './namespaces';
 import { formats } from './format';
 import { bind, type Compiled } from './message';
 
-export { fill } from './message';
+export { fill, setOccasion } from './message';
 
 declare const cairnMessages: Record<keyof Namespaces, Compiled>;
 
@@ -38,5 +38,6 @@ export const format = formats(locale);
 
 /** Adds messages that were loaded on demand to `t`. Only the modules that build/messages.ts generates call it. */
 export function addMessages(byLanguage: Record<string, Compiled>): void {
-  Object.assign(t, bind(byLanguage[language]!, locale, document.dir === 'rtl'));
+  const added = bind(byLanguage[language]!, locale, document.dir === 'rtl');
+  Object.defineProperties(t, Object.getOwnPropertyDescriptors(added));
 }

@@ -13,6 +13,17 @@ export interface Compiled {
 
 type Values = Record<string, string | number | boolean>;
 
+let occasion: string | undefined;
+
+/**
+ * Chooses the words of a hunt's occasion. In a lesson, for example, the message "title@lesson" replaces its neighbor
+ * "title". The choice is made whenever a message is read, so a module may keep a group in a constant, but not a
+ * message that has variants.
+ */
+export function setOccasion(to: string | undefined): void {
+  occasion = to;
+}
+
 /** Returns the namespace in which each message that has arguments is a function of them. */
 export function bind(compiled: Compiled, locale: string, rightToLeft = false): unknown {
   const counts = new Intl.NumberFormat(locale);
@@ -40,7 +51,14 @@ export function bind(compiled: Compiled, locale: string, rightToLeft = false): u
   function bindEntry(entry: Compiled[string]): unknown {
     if (typeof entry === 'string') return entry;
     if (Array.isArray(entry)) return (values: Values) => formatParts(entry, values);
-    return Object.fromEntries(Object.entries(entry).map(([name, child]) => [name, bindEntry(child)]));
+
+    const bound = Object.fromEntries(Object.entries(entry).map(([name, child]) => [name, bindEntry(child)]));
+    const group = {};
+    for (const name of Object.keys(bound).filter((name) => !name.includes('@'))) {
+      const get = () => bound[`${name}@${occasion}`] ?? bound[name];
+      Object.defineProperty(group, name, { get, enumerable: true, configurable: true });
+    }
+    return group;
   }
 
   return bindEntry(compiled);

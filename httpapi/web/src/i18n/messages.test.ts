@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { messageUses } from '../../build/message-uses.ts';
 import * as messages from '../../build/messages.ts';
-import { bind } from './message';
+import { bind, setOccasion } from './message';
 
 const { argumentsOf, NAMESPACES, compile, flatten, parseMessage, placeholders, read } = messages;
 
@@ -75,9 +75,28 @@ test('every message is used', () => {
     return prefixes.some((prefix) => full.startsWith(prefix) || prefix.startsWith(full));
   }
   for (const namespace of NAMESPACES) {
-    const unused = [...flatten(read(namespace, 'en')).keys()].filter((path) => !isUsed(namespace, path));
+    const unused = [...flatten(read(namespace, 'en')).keys()].filter((path) => !isUsed(namespace, path.split('@')[0]!));
     expect.soft(unused, namespace).toEqual([]);
   }
+});
+
+test.each(NAMESPACES)('in the %s namespace, a variant can be used in place of its message', (namespace) => {
+  const english = flatten(read(namespace, 'en'));
+  for (const [path, variant] of [...english].filter(([path]) => path.includes('@'))) {
+    const original = english.get(path.replace(/@(party|lesson|photos|walk)$/, ''));
+    expect(original, path).not.toBeOneOf([undefined, variant]);
+    expect(argumentsOf(original!), path).toEqual(expect.arrayContaining(argumentsOf(variant)));
+    expect(argumentsOf(variant).length > 0, path).toBe(argumentsOf(original!).length > 0);
+  }
+});
+
+test('an occasion chooses its variants', () => {
+  const group = bind({ who: 'Teams', 'who@lesson': 'Pupils', start: 'Start' }, 'en') as object;
+
+  setOccasion('lesson');
+  expect({ ...group }).toEqual({ who: 'Pupils', start: 'Start' });
+  setOccasion('walk');
+  expect({ ...group }).toEqual({ who: 'Teams', start: 'Start' });
 });
 
 test('uses are found through aliases, and an index uses a whole group', () => {

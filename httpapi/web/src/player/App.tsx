@@ -1,4 +1,5 @@
 import { lazy, useEffect } from 'preact/compat';
+import { setOccasion } from '../i18n';
 import { followHuntLanguages } from '../i18n/choice';
 import { MediaUrl } from '../ui/Markdown';
 import { usePath } from '../ui/router';
@@ -38,6 +39,7 @@ function Session() {
   const { session, hunt, team, clues } = useGameState();
   const [joinCode] = useCell(openedCodes.join);
   const path = usePath();
+  setOccasion(hunt?.occasion);
   useAppBrand(hunt);
   const languages = session === 'joined' && path !== 'join' ? hunt?.languages : undefined;
   useEffect(() => followHuntLanguages(languages), [languages]);

@@ -16,6 +16,9 @@ export const usesPhotos = (document: unknown) => hasAnswerOf(document, 'photo', 
 /** Reports whether teams write answers that staff judge. The API lists those with the photos. */
 export const usesOpenAnswers = (document: unknown) => hasAnswerOf(document, 'open');
 
+export const usesTypedAnswers = (document: unknown) =>
+  cluesOf(document).some((clue) => listOf(clue, 'answers').some(({ kind = 'text' }) => kind === 'text'));
+
 const NOT_COMPARED = ['photo', 'video', 'open', 'staff', 'continue'];
 
 /** Reports whether the server compares any guesses with answers, so that a rejudge could change a verdict. */

@@ -1,4 +1,4 @@
-import { FileUp, Flag, Footprints, Gamepad2, Puzzle, Timer, WandSparkles, type LucideIcon } from 'lucide-preact';
+import { FileUp, Flag, Footprints, Gamepad2, Puzzle, Timer, type LucideIcon } from 'lucide-preact';
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
@@ -12,7 +12,6 @@ import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, useAction, useQuery, useStaff } from '../data';
 import { awaitsUpgrade, UserError } from '../data/errors';
-import { QuotaNotice } from '../hunts/QuotaNotice';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import { Notes } from '../ui/imports';
 import { useAdvanced } from './advanced';
@@ -22,8 +21,9 @@ import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import { itemsOf, newId, nextId, slug, titleOf } from './items';
-import { Scratch, type ListFile } from './Scratch';
+import { Scratch, type ListFile, type Making } from './Scratch';
 import { addTeams, createHunt, validate } from './server';
+import { SourceCard } from './SourceCard';
 import { forgetDraft } from './storage';
 import { languagesOf } from './languages';
 import { coverOf, inEach, inLanguages } from './templates';
@@ -44,7 +44,7 @@ interface Source {
   offered?: string[];
   /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
   courses?: { file: File; names: string[]; chosen: string };
-  /** A list or a table, which continues in the form at the top of the page. */
+  /** A list or a table, which continues in the form at the end of the page. */
   list?: ListFile;
 }
 
@@ -55,42 +55,24 @@ const icons: Record<string, LucideIcon | undefined> = {
   interactive: Gamepad2,
 };
 
+/** The page "More": the ways to a hunt without an occasion. */
 export default function NewPage() {
   const [source, setSource] = useState<Source>();
   const [warned, setWarned] = useState<Schemas['ArchiveImport']>();
   const [listFile, setListFile] = useState<ListFile>();
   const templates = useQuery('templates', () => body(api.GET('/v1/templates')), { interval: 3_600_000 });
-  const { role, quota } = useStaff();
+  const { quota } = useStaff();
   const mayUsePages = quota?.interactive !== false;
   const usable = ({ name }: Schemas['Template']) => mayUsePages || name !== 'interactive';
-  // The other two ways to begin are below the list, where a small screen does not show them.
-  const jump = (id: string) => () => document.getElementById(id)!.scrollIntoView();
-  const actions = (
-    <>
-      <Button onClick={jump('templates')}>{words.toTemplates}</Button>
-      <Button onClick={jump('import')}>{words.import}</Button>
-    </>
-  );
   return (
-    <Page title={words.title} back={{ to: '', label: words.back }} actions={actions}>
-      {role === 'creator' && <QuotaNotice />}
-      <SourceCard
-        icon={WandSparkles}
-        title={editorText.hiding.title}
-        help={editorText.hiding.help}
-        onClick={() => navigate('new/places')}
-      />
-      <Scratch chosenFile={listFile} />
-      <h2 id="templates" className="editor-anchor">
-        {words.templates}
-      </h2>
+    <Page title={words.occasions.more.title} back={{ to: 'new', label: words.title }}>
+      <h2>{words.templates}</h2>
       <Loaded query={templates}>
         {({ templates }) => <Templates templates={templates.filter(usable)} onSelect={setSource} />}
       </Loaded>
-      <h2 id="import" className="editor-anchor">
-        {words.import}
-      </h2>
+      <h2>{words.import}</h2>
       <DropZone onRead={(read) => (read.list ? setListFile(read.list) : setSource(read))} />
+      <Scratch asksOrder asksTeams making={listFile?.making ?? 'riddles'} chosenFile={listFile} />
       {source && <CreateDialog onWarnings={setWarned} source={source} onClose={() => setSource(undefined)} />}
       {warned && <ImportWarnings {...warned} />}
     </Page>
@@ -125,36 +107,6 @@ function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; 
   );
 }
 
-function SourceCard({
-  icon: Icon,
-  cover,
-  title,
-  help,
-  onClick,
-}: {
-  icon: LucideIcon;
-  cover?: string;
-  title: string;
-  help?: string;
-  onClick: () => void;
-}) {
-  return (
-    <button type="button" className="card editor-source" onClick={onClick}>
-      {cover ? (
-        <img src={cover} alt="" />
-      ) : (
-        <span className="stone tone-accent">
-          <Icon />
-        </span>
-      )}
-      <span className="grow">
-        <strong>{title}</strong>
-        <span className="muted">{help}</span>
-      </span>
-    </button>
-  );
-}
-
 async function readSource(file: File, onProgress: (fraction: number) => void): Promise<Source> {
   const heading = words.importing({ name: file.name });
   const exported = await inspectExport(file);
@@ -185,7 +137,7 @@ async function importFile(file: File, course: string, onProgress: (fraction: num
     files,
     notes,
     courses: courses && { file, names: courses, chosen: course },
-    list: making ? { file, making } : undefined,
+    list: making ? { file, making: making as Making } : undefined,
   };
 }
 

@@ -1,6 +1,6 @@
-/** Makes a hunt from three questions and a list of clues, which is typed, pasted or read from a file. */
+/** Makes a hunt from a list of clues, which is typed, pasted or read from a file. */
 
-import { useEffect, useId, useRef, useState } from 'preact/compat';
+import { useEffect, useId, useRef, useState, type ReactNode } from 'preact/compat';
 import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -9,39 +9,24 @@ import { Form } from '../../ui/Form';
 import { navigate } from '../../ui/router';
 import { asApiError, defaultMap, useAction, useStaff } from '../data';
 import { usesMap } from '../data/uses';
-import { Checkbox, Select } from '../ui';
+import { Select } from '../ui';
 import { Columns, Notes, ReadingError } from '../ui/imports';
 import { ClueRows, COMMON_KINDS, GrowingText, kindOption } from './ClueRows';
 import { withDefaults, withForgiving } from './defaults';
 import { newId, slug } from './items';
 import { asText, type JsonObject } from './json';
-import { MissionsButton } from './library/buttons';
-import type { Occasion } from './library/missions';
 import { isEmpty, useClueList, type ClueList, type Import, type Row } from './list';
 import { addTeams, createHunt } from './server';
 import { uploadFiles } from './upload';
 
 const words = editorText.create;
 
-type Question = keyof typeof words.questions;
-type Answer<Q extends Question> = keyof (typeof words.questions)[Q]['options'];
+/** What the server's importer takes a list for. */
+export type Making = keyof typeof words.list.making;
 
-/** The settings that follow from who plays. The server's importer knows those of the other two questions. */
-const PLAYERS: Record<Answer<'players'>, JsonObject> = {
-  children: {},
-  group: {},
-  class: { leaderboard: 'none' },
-  anyone: { registration: 'open', registration_code: 'generate' },
-  visitors: { registration: 'visitors', leaderboard: 'none', public: true },
-};
-
-/** What the organizer has chosen. Anything else follows from that, or from the list. */
+/** What the organizer has chosen. Anything else follows from the occasion, or from the list. */
 interface Choices {
-  making?: Answer<'making'>;
-  order?: Answer<'order'>;
-  players?: Answer<'players'>;
-  /** The players are adults, and share their photos. */
-  adults?: boolean;
+  order?: 'fixed' | 'free';
   title?: string;
   /** Of all rows. */
   kind?: string;
@@ -51,7 +36,7 @@ interface Choices {
 /** A file with a list or a table, and what the server takes it for. */
 export interface ListFile {
   file: File;
-  making: string;
+  making: Making;
 }
 
 /**
@@ -63,45 +48,59 @@ export function newHuntId(title: string, isCreator: boolean): string {
   return isCreator ? `${newId(name, 5)}x0x` : newId(name, 4);
 }
 
-function documentOf(imported: Import, title: string, players: Answer<'players'>, isCreator: boolean): JsonObject {
+function documentOf(imported: Import, title: string, isCreator: boolean): JsonObject {
   // If the tasks do not show their language, it is that of the console.
   const document = withForgiving(imported.document as JsonObject);
   const isOutdoors = imported.making === 'walk' || usesMap(document);
   return withDefaults({
     ...(isOutdoors && { map: defaultMap, clock: {} }),
     ...document,
-    ...PLAYERS[players],
     id: newHuntId(title, isCreator),
     title,
   });
 }
 
-export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
+interface Props {
+  making: Making;
+  /** The players are small children, whose misspelled answers count. */
+  young?: boolean;
+  asksOrder?: boolean;
+  asksTeams?: boolean;
+  chosenFile?: ListFile;
+  /** Adds the occasion and its defaults to the document that the list has become. */
+  settings?: (document: JsonObject) => JsonObject;
+  /** Completes the new hunt, and returns the section to open. After a failure it is called again. */
+  onCreated?: (hunt: string, clues: number) => Promise<string>;
+  /** Stands above the rows. */
+  tools?: (list: ClueList) => ReactNode;
+  /** The occasion's own fields. */
+  children?: ReactNode;
+}
+
+export function Scratch(props: Props) {
+  const { making, young = false, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
+  const { settings = (document) => document } = props;
   const [choices, setChoices] = useState<Choices>({});
   const [teams, setTeams] = useState<string>(words.defaultTeams);
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
   const choose = (changed: Choices) => setChoices({ ...choices, ...changed });
 
-  const { making = 'riddles', players = 'group', kind } = choices;
+  const { kind } = choices;
   const list = useClueList({
     making,
     order: choices.order,
-    young: players === 'children',
+    young,
     kind,
     points: Number(choices.points) || undefined,
   });
-  const title = choices.title ?? (titleOfSource(list) || words.questions.making.options[making].title);
-  // A group can be children, so photos are shared only once the players are known to be adults.
-  const mayShare = making === 'photos' && (players === 'group' || players === 'anyone');
-  const hasTeams = !PLAYERS[players].registration;
+  const { guide, title: defaultTitle, ...examples } = words.list.making[making];
+  const title = choices.title ?? (titleOfSource(list) || defaultTitle);
   const count = list.rows.filter((row) => !isEmpty(row)).length;
 
-  // A file is chosen at the end of the page. If the first question was passed over, the file's content answers it.
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (!chosenFile) return;
-    if (!choices.making && count === 0) choose({ making: chosenFile.making as Answer<'making'> });
     list.addFile(chosenFile.file);
     panel.current!.focus({ preventScroll: true });
     panel.current!.scrollIntoView();
@@ -110,11 +109,10 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
   // A document has random ids. After a failure the same one is sent again, so that there is still only one hunt.
   const attempt = useRef<{ inputs: string; imported: Import; document: JsonObject }>(undefined);
   async function create() {
-    const inputs = JSON.stringify([choices, list.rows, list.intro]);
+    const inputs = JSON.stringify([choices, list.rows, list.intro, making, young, settings({})]);
     if (attempt.current?.inputs !== inputs) {
       const imported = await list.read();
-      const document = documentOf(imported, title, players, isCreator);
-      if (mayShare && choices.adults) document.photos = { slideshow: true, album: true };
+      const document = settings(documentOf(imported, title, isCreator));
       attempt.current = { inputs, imported, document };
     }
 
@@ -125,9 +123,10 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     });
     const hunt = data!.id; // the server adds a suffix to the id of a creator's hunt
     await uploadFiles(hunt, imported.files ?? []);
-    if (hasTeams) await addTeams(hunt, teams);
+    if (asksTeams) await addTeams(hunt, teams);
 
-    navigate(`h/${hunt}/build${count > 0 ? '?ready' : ''}`);
+    const section = (await onCreated?.(hunt, count)) ?? (count > 0 ? 'build?ready' : 'build');
+    navigate(`h/${hunt}/${section}`);
   }
 
   function submit() {
@@ -136,13 +135,6 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
     // As one clue, a list would show all of its answers to the players.
     if (list.isUnsplit) list.failure.retry();
     else void run(create);
-  }
-
-  /** The occasion of missions tells who plays. Children prevail, and so does an organizer's earlier no. */
-  function followOccasions(occasions: Occasion[]) {
-    const has = (...wanted: Occasion[]) => wanted.some((occasion) => occasions.includes(occasion));
-    if (has('school', 'family')) choose({ adults: false });
-    else if (has('wedding', 'office')) choose({ adults: choices.adults ?? true });
   }
 
   /** The kind of all rows would override that of one row, so each row first gets it as its own. */
@@ -156,20 +148,9 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
   const hasList = list.rows.some(({ origin }) => origin);
   const forAll = (count > 1 || kind || choices.points) && <ForAll choices={choices} onChange={choose} />;
 
-  const { guide, ...examples } = words.list.making[making];
   return (
     <div ref={panel} className="panel editor-scratch editor-anchor" tabIndex={-1}>
       <Form onSubmit={submit}>
-        <div className="editor-questions">
-          <Choice
-            {...words.questions.making}
-            value={making}
-            onChange={(making) => choose({ making, kind: undefined })}
-          />
-          <Choice {...words.questions.order} value={list.order} onChange={(order) => choose({ order })} />
-          <Choice twoRows {...words.questions.players} value={players} onChange={(players) => choose({ players })} />
-        </div>
-
         <div className="editor-list-head">
           <div>
             <h2>{words.list.title}</h2>
@@ -177,7 +158,7 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
           </div>
           {hasList && forAll}
         </div>
-        {making === 'photos' && !list.isReadOnly && <MissionsButton list={list} onAdded={followOccasions} />}
+        {!list.isReadOnly && tools?.(list)}
         <SourceSummary list={list} />
         {!list.isReadOnly && (list.intro || list.split?.intro) && (
           <label className="field">
@@ -195,16 +176,10 @@ export function Scratch({ chosenFile }: { chosenFile?: ListFile }) {
 
         <div className="editor-names">
           <Field required label={words.name} value={title} onChange={(title) => choose({ title })} />
-          {hasTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
+          {asksTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
         </div>
-        {mayShare && (
-          <Checkbox
-            label={words.adults}
-            hint={words.adultsHelp}
-            value={!!choices.adults}
-            onChange={(adults) => choose({ adults })}
-          />
-        )}
+        {asksOrder && <Choice {...words.order} value={list.order} onChange={(order) => choose({ order })} />}
+        {children}
         <Alert>{error}</Alert>
         <div className="row wrap">
           <Button type="submit" variant="primary" busy={busy || list.isSplitting}>
@@ -298,19 +273,17 @@ function SourceSummary({ list }: { list: ClueList }) {
 interface ChoiceProps<T extends string> {
   label: string;
   options: Record<T, { label: string; help: string }>;
-  /** The answers are too long for one row. */
-  twoRows?: boolean;
   value: NoInfer<T>;
   onChange: (value: T) => void;
 }
 
-/** A question. Only the chosen answer is explained, so that all three questions fit on a phone. */
-export function Choice<T extends string>({ label, options, twoRows, value, onChange }: ChoiceProps<T>) {
+/** A question. Only the chosen answer is explained. */
+export function Choice<T extends string>({ label, options, value, onChange }: ChoiceProps<T>) {
   const id = useId();
   return (
     <fieldset className="editor-radios" aria-describedby={id}>
       <legend>{label}</legend>
-      <div className="segmented" data-two-rows={twoRows}>
+      <div className="segmented">
         {(Object.keys(options) as T[]).map((option) => (
           <label key={option}>
             <input type="radio" name={id} checked={option === value} onChange={() => onChange(option)} />

@@ -1,7 +1,7 @@
 import { CloudOff, SearchX } from 'lucide-preact';
 import { Component, lazy, Suspense, useCallback, type ComponentType, type ReactNode } from 'preact/compat';
 import { useObservable } from '../../data/live';
-import { format, t } from '../../i18n';
+import { format, setOccasion, t } from '../../i18n';
 import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
@@ -12,6 +12,7 @@ import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, staffIn, useHuntSource } from '../data/hunt';
 import { invitation } from '../data/invitation';
 import { session, type Staff } from '../data/session';
+import type { Layout } from '../occasions/layouts';
 import { TimeWarning } from '../repair/TimeWarning';
 import { ConfirmResults } from '../results/ConfirmResults';
 import { useRoute, type Route } from '../route';
@@ -19,13 +20,12 @@ import { Loaded } from '../ui';
 import { Frame } from './Frame';
 import { InvitationPage } from './InvitationPage';
 import { ProviderCallback } from './ProviderSignIn';
-import { sectionsOf, type Section } from './sections';
+import { sectionsOf, useLayout, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
-const pages: Record<Section | 'new' | 'places' | 'team', ComponentType> = {
+const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
-  new: lazy(() => import('../editor/NewPage')),
-  places: lazy(() => import('../hiding/PlacesPage')),
+  new: lazy(() => import('../occasions/NewHunt')),
   hide: lazy(() => import('../hiding/HidePage')),
   online: lazy(() => import('../online/OnlinePage')),
   owners: lazy(() => import('../owners/OwnersPage')),
@@ -64,7 +64,9 @@ function Console() {
   const { connection, ...hunt } = useHuntSource(route.hunt);
   const staff = staffIn(useStaff(), hunt.data);
   const resolveMedia = useCallback((id: string) => mediaUrl(route.hunt, id), [route.hunt]);
+  const layout = useLayout(hunt.data);
   format.setZone(hunt.data?.time_zone);
+  setOccasion(route.page === 'new' ? route.rest[0] : hunt.data?.occasion);
   return (
     <CurrentHunt value={hunt.data}>
       <MediaUrl value={resolveMedia}>
@@ -72,7 +74,7 @@ function Console() {
           {hunt.data && staff.role !== 'judge' && (
             <TimeWarning hunt={hunt.data.id} title={hunt.data.title} className="console-time-warning" />
           )}
-          <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt)}</Boundary>
+          <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt, layout)}</Boundary>
         </Frame>
       </MediaUrl>
       <ConfirmResults />
@@ -80,11 +82,11 @@ function Console() {
   );
 }
 
-function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): ReactNode {
+function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>, layout?: Layout): ReactNode {
   const { global, ofHunt } = sectionsOf(staff, hunt.data);
   if (!route.hunt) {
     if (staff.role === 'judge') return <Redirect to={`h/${staff.hunt}`} />;
-    if (route.page === 'new') return route.rest[0] === 'places' ? <pages.places /> : <pages.new />;
+    if (route.page === 'new') return <pages.new />;
     const section = global.find((name) => name === (route.page || 'hunts'));
     const Content = section ? pages[section] : NotFound;
     return <Content />;
@@ -94,7 +96,7 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>): Reac
   // Other pages may lead to one that the navigation omits, such as the teams of a trail.
   const section = [...ofHunt, ...sectionsOf(staff).ofHunt].find((name) => name === route.page);
   if (!section) {
-    const running = ofHunt.includes('visits') ? 'visits' : 'live';
+    const running = layout?.running ?? (ofHunt.includes('visits') ? 'visits' : 'live');
     const first = staff.role === 'judge' ? 'inbox' : hunt.data.state === 'draft' ? 'build' : running;
     return <Redirect to={`h/${route.hunt}/${first}`} />;
   }

@@ -34,7 +34,7 @@ import { Disruptions } from './Disruptions';
 import './frame.css';
 import { OpenItems } from './OpenItems';
 import { RetentionBanner } from './Retention';
-import { icons, sectionsOf, type Section } from './sections';
+import { icons, sectionsOf, useLayout, type Section } from './sections';
 import { StorageWarning } from './Storage';
 import { theme } from './theme';
 
@@ -51,6 +51,7 @@ export function Frame({ hunt, connection, children }: Props) {
   const [inviting, setInviting] = useState(false);
   const offline = useObservable(reachable) === false;
   const { global, ofHunt } = sectionsOf(staff, hunt);
+  const layout = useLayout(hunt);
   const main = useRef<HTMLElement>(null);
   // A navigation removes the focused link if it was in the page.
   useEffect(() => {
@@ -93,8 +94,10 @@ export function Frame({ hunt, connection, children }: Props) {
           </div>
         )}
         <nav className="console-nav" aria-label={text.navigation}>
-          {route.hunt && <div>{ofHunt.map((section) => link(section, `h/${route.hunt}/${section}`))}</div>}
-          {hunt && (
+          {route.hunt && (
+            <div>{(layout?.sections ?? ofHunt).map((section) => link(section, `h/${route.hunt}/${section}`))}</div>
+          )}
+          {hunt && !layout && (
             <div className="on-desktop">
               <HuntLinks hunt={hunt} />
               {staff.role !== 'judge' && (

@@ -31,7 +31,7 @@ export default function PlacesPage() {
 
   // The second step has its own address, so that the browser's Back keeps the chosen places.
   if (useRoute().rest[1] === 'trail') {
-    return trail.length > 0 ? <Review trail={trail} onChange={setTrail} /> : <Redirect to="new/places" />;
+    return trail.length > 0 ? <Review trail={trail} onChange={setTrail} /> : <Redirect to="new/party" />;
   }
 
   function chooseAge(to: Age) {
@@ -65,7 +65,7 @@ export default function PlacesPage() {
         <p className="grow" role="status">
           {words.chosen({ n: chosen.length })}
         </p>
-        <Button variant="primary" disabled={chosen.length === 0} onClick={() => navigate('new/places/trail')}>
+        <Button variant="primary" disabled={chosen.length === 0} onClick={() => navigate('new/party/trail')}>
           {words.write}
         </Button>
       </div>
@@ -107,7 +107,7 @@ function Review({ trail, onChange }: TrailProps) {
   }
 
   return (
-    <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/places', label: words.toPlaces }}>
+    <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/party', label: words.toPlaces }}>
       <Form onSubmit={() => busy || run(create)}>
         <Field required label={editorText.create.name} value={title} onChange={setTitle} />
         <ol className="plain stack">

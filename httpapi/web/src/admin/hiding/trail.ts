@@ -119,6 +119,7 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
   const treasure = `![${words.treasure}](media:${addFile(pictures.treasure)})`;
   const hunt = withForgiving({
     title,
+    occasion: 'party',
     ending: `${treasure}\n\n**${words.ending}**\n\n<small>${credit}</small>`,
     order: 'fixed',
     leaderboard: 'none',

@@ -4,9 +4,10 @@ import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
 import { editor as editorText } from '../../../i18n/console';
 import { defaultMap } from '../../data';
-import { usesMap, usesPhotos, usesSheets } from '../../data/uses';
+import { usesMap, usesPhotos, usesSheets, usesTypedAnswers } from '../../data/uses';
+import { layoutOf } from '../../occasions/layouts';
 import { Checkbox } from '../../ui';
-import { Advanced, IsAdvanced } from '../advanced';
+import { Advanced, IsAdvanced, Offered, OfferedPaths } from '../advanced';
 import { withForgiving } from '../defaults';
 import { asList, asObject, type Cursor, type Value } from '../json';
 import { withRegistration } from '../prizes';
@@ -48,35 +49,42 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
     if (on) hunt.update((latest) => withForgiving(asObject(latest)));
     else hunt.at('matching').set(undefined);
   }
+  const isAdvanced = use(IsAdvanced);
   return (
-    <>
+    <OfferedPaths value={layoutOf(document.occasion, isAdvanced)?.settings}>
       <div className="stack form editor-basics">
         <GroupProblems at={hunt} />
         <GroupProblems at={hunt.at('id')} />
         <f.TextField at={hunt.at('title')} label={editorText.form.title} />
-        <MarkdownField
-          at={hunt.at('description')}
-          label={editorText.form.description}
-          placeholder={words.descriptionExample}
-        />
+        <Offered of={of('description')}>
+          <MarkdownField
+            at={hunt.at('description')}
+            label={editorText.form.description}
+            placeholder={words.descriptionExample}
+          />
+        </Offered>
         <Advanced of={of('order')} used={!document.rounds || !!document.order}>
           <f.SelectField at={hunt.at('order')} label={words.order} options={words.orders} />
         </Advanced>
-        <Checkbox
-          label={editorText.matching.forgiving}
-          hint={editorText.matching.examples}
-          value={document.matching === 'forgiving'}
-          onChange={setForgiving}
-        />
-        <GroupProblems at={hunt.at('matching')} />
-        {(document.matching === 'forgiving' || asksOnTypo) && (
-          <Checkbox
-            label={editorText.matching.ask}
-            hint={asksOnTypo ? editorText.matching.asks : editorText.matching.accepts}
-            value={asksOnTypo}
-            onChange={(on) => hunt.at('on_typo').set(on ? 'ask' : undefined)}
-          />
+        {(isAdvanced || usesTypedAnswers(document)) && (
+          <Offered of={of('matching', 'on_typo')}>
+            <Checkbox
+              label={editorText.matching.forgiving}
+              hint={editorText.matching.examples}
+              value={document.matching === 'forgiving'}
+              onChange={setForgiving}
+            />
+            {(document.matching === 'forgiving' || asksOnTypo) && (
+              <Checkbox
+                label={editorText.matching.ask}
+                hint={asksOnTypo ? editorText.matching.asks : editorText.matching.accepts}
+                value={asksOnTypo}
+                onChange={(on) => hunt.at('on_typo').set(on ? 'ask' : undefined)}
+              />
+            )}
+          </Offered>
         )}
+        <GroupProblems at={hunt.at('matching')} />
         <GroupProblems at={hunt.at('on_typo')} />
       </div>
       <Story hunt={hunt} />
@@ -188,7 +196,7 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           </f.Items>
         </f.Section>
       )}
-    </>
+    </OfferedPaths>
   );
 }
 

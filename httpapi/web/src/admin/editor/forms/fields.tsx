@@ -7,6 +7,7 @@ import { format } from '../../../i18n';
 import { editor as editorText, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox, timeInput } from '../../ui';
+import { Offered } from '../advanced';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { localNumber, plainNumber } from '../numbers';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
@@ -41,20 +42,22 @@ export function Frame({ at, label, hint, bare, control, exact, error, translatio
   const problems = [...useProblems([at], exact), ...(error ? [{ path, detail: error, tone: 'bad' as const }] : [])];
   const invalid = problems.some(({ tone }) => tone === 'bad');
   return (
-    <div className="field editor-field" data-blank={!error && (at.value ?? '') === ''}>
-      <label htmlFor={id} className={bare ? 'visually-hidden' : undefined}>
-        {label}
-      </label>
-      <div className="row">
-        {control({ id, 'data-path': path, 'aria-invalid': invalid, 'aria-describedby': `${id}-notes` })}
-        {children}
+    <Offered of={[at]}>
+      <div className="field editor-field" data-blank={!error && (at.value ?? '') === ''}>
+        <label htmlFor={id} className={bare ? 'visually-hidden' : undefined}>
+          {label}
+        </label>
+        <div className="row">
+          {control({ id, 'data-path': path, 'aria-invalid': invalid, 'aria-describedby': `${id}-notes` })}
+          {children}
+        </div>
+        <div id={`${id}-notes`} className="editor-notes">
+          {translation && <Original {...translation} />}
+          <Messages problems={problems} />
+          {hint && <p className="muted small">{hint}</p>}
+        </div>
       </div>
-      <div id={`${id}-notes`} className="editor-notes">
-        {translation && <Original {...translation} />}
-        <Messages problems={problems} />
-        {hint && <p className="muted small">{hint}</p>}
-      </div>
-    </div>
+    </Offered>
   );
 }
 
@@ -286,7 +289,11 @@ export function RadioField({
 /** A checkbox that chooses between two values, of which one is usually absent. */
 export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?: Json; off?: Json }) {
   const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off ?? false);
-  return <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />;
+  return (
+    <Offered of={[at]}>
+      <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />
+    </Offered>
+  );
 }
 
 /** A checkbox for a field with a default. The field is written only if it differs from that. */
@@ -300,7 +307,11 @@ export function Override({
 }: FieldProps & { on: Json; off: Json; byDefault: boolean }) {
   const checked = at.value === undefined ? byDefault : equal(at.value, on);
   const set = (checked: boolean) => at.set(checked === byDefault ? undefined : checked ? on : off);
-  return <Checkbox label={label} hint={hint} value={checked} onChange={set} />;
+  return (
+    <Offered of={[at]}>
+      <Checkbox label={label} hint={hint} value={checked} onChange={set} />
+    </Offered>
+  );
 }
 
 /** Fields that are rarely needed. They are shown if one of the values has a problem. */
@@ -337,15 +348,17 @@ export function Section({ title, of, summary, open: initially = false, children 
   const [open, setOpen] = useState(initially || !!tone);
   useEffect(() => void (tone && setOpen(true)), [tone]);
   return (
-    <details className="editor-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary data-section={of.map(({ path }) => formatPath(path)).join(' ')}>
-        <ChevronRight className="directional" />
-        <strong>{title}</strong>
-        <span className="grow muted small">{!open && summary}</span>
-        {tone && <ProblemIcon tone={tone} label={editorText.problems.tones[tone]} />}
-      </summary>
-      <div className="stack form">{children}</div>
-    </details>
+    <Offered group of={of}>
+      <details className="editor-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary data-section={of.map(({ path }) => formatPath(path)).join(' ')}>
+          <ChevronRight className="directional" />
+          <strong>{title}</strong>
+          <span className="grow muted small">{!open && summary}</span>
+          {tone && <ProblemIcon tone={tone} label={editorText.problems.tones[tone]} />}
+        </summary>
+        <div className="stack form">{children}</div>
+      </details>
+    </Offered>
   );
 }
 
