@@ -150,9 +150,15 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 	return check("replicas", lagging == 0 || controllerDown, detail)
 }
 
-// HasCorruptReplica reports whether the log or the snapshot of a partition is corrupt on this node. In a cluster, other
-// nodes soon supply the data. On a single node it lasts.
-func (n *Node) HasCorruptReplica() bool { return len(n.replicas.Damaged()) > 0 }
+// HasLostReplica reports whether a replica on this node is corrupt, or has been replaced with an empty replica that its
+// partition cannot fill. A single node then needs a backup.
+func (n *Node) HasLostReplica() bool {
+	isEmpty := func(p fsm.PartitionID) bool {
+		r := n.replicas.Get(p)
+		return r != nil && r.Raft().Last() == 0
+	}
+	return len(n.replicas.Damaged()) > 0 || slices.ContainsFunc(n.heartbeats.LastResponse().Lost, isEmpty)
+}
 
 // hasLostAllData reports whether all of this node's replicas are corrupt, or have been replaced with
 // empty ones that no partition can fill.

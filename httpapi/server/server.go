@@ -235,7 +235,8 @@ func (p *process) shutdown(node *cluster.Node, web *ports, delay time.Duration, 
 	}
 	web.shutdown(shutdownTimeout)
 
-	if !errors.Is(cause, errRestart) {
+	// A backup would wait in vain for a corrupt replica, while the desktop's user waits for the repair.
+	if !errors.Is(cause, errRestart) && !errors.Is(cause, store.ErrCorrupt) {
 		ctx, cancel := context.WithTimeout(context.Background(), lastBackupTimeout)
 		defer cancel()
 		node.Backups().TakeLast(ctx)

@@ -14,7 +14,6 @@ import (
 	"cairn/fsm/audit"
 	"cairn/httpapi"
 	"cairn/httpapi/server"
-	"cairn/store"
 	"cairn/store/blob"
 )
 
@@ -24,16 +23,18 @@ type rollbackError struct{ to *candidate }
 func (*rollbackError) Error() string {
 	return "a hunt is lost, and the return to a backup did not begin"
 }
-func (*rollbackError) Unwrap() error { return store.ErrCorrupt }
 
 // watchDamage repairs the hunt files and states that a running node loses, until ctx ends. It returns an error if the
 // whole data directory must be replaced.
 func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 	givenUp := map[blob.Hash]fsm.HuntID{}
 	for wait(ctx, watchInterval) {
-		// On Unix, a node whose directory was deleted would go on writing to files that no start can find.
-		if node.HasCorruptReplica() || server.Empty(s.data()) {
+		if node.HasLostReplica() {
 			return errLacksData
+		}
+		// On Unix, a node whose directory was deleted would go on writing to files that no start can find.
+		if server.Empty(s.data()) {
+			return errDeleted
 		}
 
 		files, _, _ := node.LostFiles(ctx, blob.Hash{}) // after an error, the next round asks again

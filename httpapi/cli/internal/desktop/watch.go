@@ -32,7 +32,7 @@ func (s *session) Watch(node httpapi.Node, fail func(error)) (stop func(), _ err
 	s.opened = true
 
 	// A node without its data would serve, in the hope that other nodes rebuild its replica.
-	if node.HasCorruptReplica() {
+	if node.HasLostReplica() {
 		return nil, errLacksData
 	}
 	if err := s.linkBackupDir(); err != nil {
