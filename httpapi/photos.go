@@ -70,6 +70,8 @@ func getScreen(c *call, _ rest.HuntPath, _ rest.None) (*rest.Screen, error) {
 		Notices:  show.List(screen.Notices, restNotice),
 		Solves:   show.List(screen.Solves, c.restHighlight),
 		Photos:   show.List(screen.Photos, c.restSharedPhoto),
+
+		RegistrationCode: screen.RegistrationCode,
 	}, nil
 }
 

@@ -39,8 +39,9 @@ func checkJoinOrigin(c *call) error {
 }
 
 func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
+	// A dry run also takes the registration code, which may have any form. It then looks for a team in vain.
 	code, err := teams.ParseJoinCode(in.Code)
-	if err != nil {
+	if err != nil && !in.DryRun {
 		return nil, err
 	}
 
@@ -51,6 +52,15 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, err
 	}
 	joined, err := c.game.Teams.Join(c.Ctx, c.session, code, in.Player)
+	if in.DryRun && fsm.KindOf(err) == fsm.NotFound {
+		registers, err := c.game.Teams.IsRegistrationCode(c.session, in.Code, c.Holder.Address)
+		if err != nil {
+			return nil, err
+		}
+		if registers {
+			return &rest.Joined{Title: c.session.Hunt().Summary.Title}, nil
+		}
+	}
 	if err != nil {
 		return nil, c.ChargeJoin(err)
 	}
@@ -63,6 +73,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	out := rest.Joined{
 		Team:      c.profile(joined.Team),
 		Title:     view.Title,
+		Solo:      view.Solo,
 		Privacy:   view.Privacy,
 		Languages: view.Languages,
 		Language:  view.Language,

@@ -43,6 +43,9 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if _, err := time.LoadLocation(p.TimeZone); err != nil {
 		return problem.Invalid("time_zone", "must be an IANA time zone, such as Europe/Zurich")
 	}
+	if p.Poster {
+		return c.print(&printout{Language: p.Lang, Poster: true})
+	}
 	teams, next, err := cardTeams(c, p)
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	byClue := make([]newest, len(h.Durable.Dict))
 	for t := range h.AllTeams() {
 		for i := range t.Items {
-			if it := &t.Items[i]; isShareable(t, it, cutoff) {
+			if it := &t.Items[i]; isShareable(t, it, cutoff, q.Unjudged) {
 				byClue[it.Clue].add(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
 			}
 		}
@@ -67,9 +67,12 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	return photos, nil
 }
 
-// isShareable reports whether a photo may be shown outside its team, if the hunt shares photos.
-func isShareable(t *state.Team, it *state.Item, cutoff fsm.Time) bool {
-	if it.Outcome != view.ItemAccepted || it.Hidden() || it.At >= cutoff || !t.HasRow() {
+// isShareable reports whether a photo may be shown outside its team, if the hunt shares photos. With unjudged, a
+// photo that counts need not wait for a judge.
+func isShareable(t *state.Team, it *state.Item, cutoff fsm.Time, unjudged bool) bool {
+	sharedAtOnce := unjudged && it.Counted && it.Outcome == view.ItemOpen
+	approved := it.Outcome == view.ItemAccepted || sharedAtOnce
+	if !approved || it.Hidden() || it.At >= cutoff || !t.HasRow() {
 		return false
 	}
 	p := t.Progress(it.Clue)
@@ -91,7 +94,8 @@ func (r Reader) ListAlbum(q view.ListAlbum) (album view.Album, _ error) {
 		for i := range t.Items {
 			it := &t.Items[i]
 			position := view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}
-			if it.Album && isShareable(t, it, cutoff) && (q.Before == nil || position.Compare(*q.Before) < 0) {
+			isOnPage := q.Before == nil || position.Compare(*q.Before) < 0
+			if it.Album && isOnPage && isShareable(t, it, cutoff, q.Unjudged) {
 				positions = append(positions, position)
 			}
 		}

@@ -30,11 +30,16 @@ type Erase struct {
 	Questions bool `cbor:"4,keyasint,omitempty"` // with the staff's replies
 	// Typed lists, for Positions, the clues whose typed answers are positions.
 	Typed []fsm.ClueID `cbor:"5,keyasint,omitempty"`
+	// Name replaces every name that the team has had with ErasedName. It is for a team of one person.
+	Name bool `cbor:"6,keyasint,omitempty"`
 	// Restored is when the hunt was last restored from a backup, or 0. Phones may hold data that the backup lacked,
 	// and send it again unless the timeline shows an erasure. The first erasure after that time therefore leaves its
 	// event even if it finds nothing.
 	Restored fsm.Time `cbor:"140,keyasint,omitempty"`
 }
+
+// ErasedName is the name of a team whose name has been erased. It belongs to no language.
+const ErasedName = "—"
 
 func (cmd *Erase) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
 

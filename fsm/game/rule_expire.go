@@ -22,6 +22,7 @@ type Expire struct {
 	Restored      fsm.Time     `cbor:"2,keyasint,omitempty"` // no period begins earlier; see catalog.Catalog.PeriodStart
 	Typed         []fsm.ClueID `cbor:"3,keyasint,omitempty"` // see Erase
 	MinGeneration uint32       `cbor:"4,keyasint,omitempty"` // see CreateTeam
+	Name          bool         `cbor:"5,keyasint,omitempty"` // see Erase
 }
 
 func (cmd *Expire) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
@@ -33,7 +34,7 @@ func (cmd *Expire) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if t.IsVisitor() {
 		return record{rewrite: &rewrite{visitor: t}}, nil
 	}
-	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: cmd.Typed}
+	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Name: cmd.Name, Typed: cmd.Typed}
 	w, err := all.rewriteJournal(h, t)
 	if err != nil {
 		return record{}, err

@@ -256,3 +256,9 @@ func (e *registered) attach(h *hunt, _ *state.Team, cmd *ImportTeam, now fsm.Tim
 	e.imported = now
 	e.predecessor, _ = h.deleted.Get(cmd.Team)
 }
+
+func (e *registered) erase(cmd *Erase, _ *hunt, _ *state.Team) {
+	if cmd.Name {
+		e.name = ErasedName
+	}
+}

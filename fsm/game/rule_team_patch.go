@@ -211,3 +211,9 @@ func setString(field, value *string) {
 		*field = strings.Clone(*value)
 	}
 }
+
+func (e *patched) erase(cmd *Erase, _ *hunt, _ *state.Team) {
+	if cmd.Name && e.name != nil {
+		e.name = new(ErasedName)
+	}
+}

@@ -80,7 +80,7 @@ type PhotoExportParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
 	Clue fsm.ClueID `query:"clue"` // Only files of this clue.
 	Team fsm.TeamID `query:"team"` // Only files of this team.
-	All  bool       `query:"all"`  // Whether to include those that were rejected or are obsolete.
+	All  bool       `query:"all"`  // Whether to include those that are hidden, rejected or obsolete.
 }
 
 // PhotoFeedParams are the parameters of GetPhotoFeed and DownloadAlbum.
@@ -124,7 +124,7 @@ type Highlight struct {
 	ClueTitle string     `json:"clue_title,omitempty"` // present with the clue
 }
 
-// SharedPhoto is a photo or video that a judge has accepted.
+// SharedPhoto is a photo or video that a judge has accepted, or that the hunt shares at once.
 type SharedPhoto struct {
 	Highlight
 	Media string `json:"media"`                   // the id for downloadSharedPhoto
@@ -161,4 +161,6 @@ type Screen struct {
 	Photos  []SharedPhoto `json:"photos"`  // up to 100, newest first
 	// Deadline is present if the hunt has a time limit, and the time of all teams on the leaderboard runs out at once.
 	Deadline fsm.Time `json:"deadline,omitzero"`
+	// RegistrationCode is present for displays and staff, if players need it to register.
+	RegistrationCode string `json:"registration_code,omitempty"`
 }

@@ -23,8 +23,9 @@ var (
 	})
 	FindHunt = declare[None, HuntSearch, FoundHunt](Operation{
 		ID: "findHunt", Method: "POST", Path: "/v1/hunts:find", Access: permission.Open,
-		Summary:    "Find the hunt that a join code belongs to",
-		Doc:        "It searches all hunts that are not closed. A wrong code counts toward the same rate limit as in joining.",
+		Summary: "Find the hunt that a join code belongs to",
+		Doc: "It searches all hunts that are not closed, and the 32 most recent for a generated registration code. " +
+			"A wrong code counts toward the same rate limit as in joining.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.NotFound},
 		Idempotent: true,
 		Sample:     `{"code": "$join_code"}`,
@@ -83,15 +84,16 @@ type Join struct {
 	Code string `json:"code"` // the team's join code; case, spaces and hyphens are ignored
 	// Player is recorded with this player's moves unless a move names another.
 	Player string `json:"player,omitempty"`
-	// DryRun looks up the team without signing in.
+	// DryRun looks up the team without signing in. It also takes the hunt's registration code.
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // Joined is the response to Join. Token is absent after a dry run.
 type Joined struct {
-	Team    Team    `json:"team"`             // after a dry run, only its id and name are set
+	Team    Team    `json:"team,omitzero"`    // absent after a dry run with the registration code
 	Token   string  `json:"token,omitempty"`  // the player's bearer token; absent after a dry run
 	Title   string  `json:"title"`            // the hunt's title
+	Solo    bool    `json:"solo,omitempty"`   // each team is one person
 	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
 
 	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default

@@ -43,6 +43,8 @@ type PrintCardsParams struct {
 	// Only rows of this team.
 	Team   fsm.TeamID `query:"team"`
 	Search string     `query:"search"`
+	// Whether to print only the poster.
+	Poster bool `query:"poster"`
 	// The IANA time zone in which times are printed if the hunt has none, such as Europe/Zurich. The default is UTC.
 	TimeZone  string `query:"time_zone"`
 	PageToken string `query:"page_token"`

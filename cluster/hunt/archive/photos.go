@@ -22,8 +22,8 @@ import (
 )
 
 // ExportPhotos writes a zip of the photos, videos and open answers of q's clue and team, one file at a time.
-// Unless all is set, it has only those that are accepted or await a judge. After an error, out has received an
-// incomplete archive. It needs permission.Organize.
+// Unless all is set, it has only those that are accepted or await a judge, and are not hidden. After an error, out has
+// received an incomplete archive. It needs permission.Organize.
 func (s *Service) ExportPhotos(
 	ctx context.Context, session *access.Session, out io.Writer, q view.ListGallery, all bool,
 ) error {
@@ -53,7 +53,8 @@ func (s *Service) ExportPhotos(
 			q.AfterTeam = item.Key.Team
 			q.AfterSeq = item.Key.Seq
 			openOrAccepted := item.State == view.ItemOpen || item.State == view.ItemAccepted
-			if !all && !openOrAccepted {
+			isFitToShare := openOrAccepted && !item.Hidden
+			if !all && !isFitToShare {
 				continue
 			}
 			if err := s.exportItem(ctx, session, w, names, &item); err != nil {

@@ -204,7 +204,7 @@ func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetitio
 			Restored:  fsm.Never, // phones may have what the backup lacks
 		}
 	case "hunt.expire":
-		rep.Command = &game.Expire{Now: r.Last, Typed: typed}
+		rep.Command = &game.Expire{Now: r.Last, Typed: typed, Name: h.Document.Solo}
 		// If an edit has changed the period since the backup, all teams are taken to have expired.
 		if retain := h.Document.Privacy.Retain; r.Detail == retain.AuditDetail() {
 			rep.Retain = retain.Period

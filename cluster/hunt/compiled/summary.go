@@ -1,10 +1,12 @@
 package compiled
 
 import (
+	"crypto/sha256"
 	"net/url"
 	"time"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -26,12 +28,14 @@ type Summary struct {
 
 	HasTimeDecay bool // the points of some clue fall with time
 
+	codeHash [sha256.Size]byte // of a generated registration code that admits players; otherwise zero
+
 	variants *variants[*Summary] // see Hunt
 	memory   int                 // the Size of all variants
 }
 
 func summarize(d *document.Document) *Summary {
-	return &Summary{
+	s := &Summary{
 		Overview:      overviewOf(d),
 		InitialRounds: roundsOf(d.InitialRounds()),
 		Finish:        d.FinishClue,
@@ -42,7 +46,17 @@ func summarize(d *document.Document) *Summary {
 		brand:         d.Brand,
 		HasTimeDecay:  d.HasTimeDecay(),
 	}
+	if d.OpenRegistration() && d.HasGeneratedCode() {
+		s.codeHash = hashCode(d.RegistrationCode)
+	}
+	return s
 }
+
+// HasGeneratedCode reports whether players can register with a code, and the server has generated it.
+func (s *Summary) HasGeneratedCode(code string) bool { return s.codeHash == hashCode(code) }
+
+// hashCode keeps the duration of a comparison from revealing a part of the code.
+func hashCode(code string) [sha256.Size]byte { return sha256.Sum256([]byte(answer.CodeKey(code))) }
 
 // overviewOf returns the public settings of a document. A setting stays hidden from readers unless it is named here.
 func overviewOf(d *document.Document) show.Overview {
@@ -56,6 +70,7 @@ func overviewOf(d *document.Document) show.Overview {
 		Ranking:       d.Ranking,
 		Rounds:        roundsOf(d.Rounds),
 		Registration:  registrationOf(d),
+		Solo:          d.Solo,
 		Privacy:       privacyOf(d),
 		Clock:         clockOf(d.ClockRule()),
 		Offline:       d.Offline,
@@ -69,6 +84,9 @@ func overviewOf(d *document.Document) show.Overview {
 		HasPrizes:     len(d.Prizes) > 0,
 	}
 
+	if d.OpenRegistration() && !d.UnrankedAfterEnd {
+		o.RegistrationEndsAt = d.EndsAt
+	}
 	if d.NoLeaderboard {
 		o.Leaderboard = "none"
 	}
@@ -148,6 +166,7 @@ func privacyOf(d *document.Document) show.Privacy {
 	p.Slideshow = d.Photos.Slideshow
 	p.Feed = d.Photos.Feed
 	p.Album = d.Photos.Album
+	p.AtOnce = d.Photos.AtOnce
 	p.Address = d.LimitsAddresses()
 	if d.Map != nil {
 		if tiles, err := url.Parse(d.Map.Tiles); err == nil {

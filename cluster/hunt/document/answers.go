@@ -36,8 +36,9 @@ func (d *Document) Guessable(c *Clue) *answer.Guessable {
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 
-		AskOnTypo: d.AskOnTypo,
-		Languages: d.Languages,
+		AskOnTypo:    d.AskOnTypo,
+		PhotosAtOnce: d.Photos.AtOnce && c.TakesUpload(),
+		Languages:    d.Languages,
 	}
 	if d.Forgiving {
 		out.Forgiving = d.Languages

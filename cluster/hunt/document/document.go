@@ -74,6 +74,8 @@ type Document struct {
 	Registration Registration `field:"registration" enum:"closed open visitors" default:"closed"`
 	// Required of teams that register themselves. The server replaces the word generate with a random code.
 	RegistrationCode string `field:"registration_code" as:"registrationCode" use:"service"`
+	// Whether each team is one person. Players are then asked only for their own name, which privacy.retain erases.
+	Solo bool `field:"solo" use:"service"`
 	// Self-registration stops at this many teams. The default is 500.
 	MaxTeams int `field:"max_teams" min:"1" max:"MaxTeams" advice:"leave it out for 500" use:"service"`
 	// The state at creation. A draft hides its clues. The default is open.
@@ -128,7 +130,7 @@ type Document struct {
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
-	Photos Photos `field:"photos" use:"service"`
+	Photos Photos `field:"photos" use:"matcher"`
 	// The groups of teams that have leaderboards of their own. Without them, only organizers can name divisions.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
 	// Further lists of teams with ranks of their own, such as age classes. They do not affect play. Organizers assign
@@ -350,6 +352,7 @@ func checkDocument(v *validator, d *Document) {
 	v.checkReleaseTime(d)
 	v.checkBonuses(d)
 	v.checkVisitors(d)
+	v.checkPhotos(d)
 	if v.stopped() {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// Photos is the audience of the photos and videos that a judge has accepted.
+// Photos is the audience of the photos and videos that count.
 type Photos struct {
 	// Whether a big screen that has a display token shows them.
 	Slideshow bool `field:"slideshow" use:"service"`
@@ -16,7 +16,20 @@ type Photos struct {
 	// Whether every team can browse and download them after the end, and until then sees the photos of the clues that
 	// it has solved. Photos that were sent without this setting are left out.
 	Album bool `field:"album" use:"service"`
+	// Whether all photos and videos count and are shared without waiting for a judge, who can still hide or reject
+	// them. With open registration, it needs a registration code.
+	AtOnce bool `field:"at_once" use:"matcher"`
 }
+
+// checkPhotos keeps strangers from putting pictures on the big screen and into the album.
+func (v *validator) checkPhotos(d *Document) {
+	if d.Photos.AtOnce && d.OpenRegistration() && d.RegistrationCode == "" {
+		v.problem("photos.at_once", "would show the photos of anyone who registers; set a registration code")
+	}
+}
+
+// AwaitsJudge reports whether a guess that matches an answer counts only once a judge has accepted it.
+func (d *Document) AwaitsJudge(a *answer.Answer) bool { return a.AwaitsJudge(d.Photos.AtOnce) }
 
 // TakesUpload reports whether the clue asks for a photo or a video.
 func (c *Clue) TakesUpload() bool { return c.HasKind(answer.Photo) || c.HasKind(answer.Video) }

@@ -79,6 +79,9 @@ func (s *Service) Get(session *access.Session) *View {
 		Divisions:    h.Summary.Divisions,
 		Languages:    h.Summary.Languages,
 		Language:     h.Summary.Language,
+
+		Solo:               h.Summary.Solo,
+		RegistrationEndsAt: h.Summary.RegistrationEndsAt,
 	})
 	return &v
 }

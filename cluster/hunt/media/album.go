@@ -95,7 +95,7 @@ func (s *Highlights) readAlbum(ctx context.Context, h *compiled.Hunt, cutoff fsm
 	album := &view.Album{Ended: true}
 
 	readPage := func(last *view.Highlight, limit int) ([]view.Highlight, engine.Staleness, error) {
-		q := view.ListAlbum{Cutoff: cutoff, Limit: limit}
+		q := view.ListAlbum{Cutoff: cutoff, Limit: limit, Unjudged: h.Document.Photos.AtOnce}
 		if last != nil {
 			q.Before = &last.Position
 		}

@@ -57,10 +57,12 @@ type Screen struct {
 	Notices []notices.Notice // to all teams
 	Solves  []view.Highlight
 	Photos  []view.Highlight
+
+	RegistrationCode string
 }
 
 // Screen returns the content of the big screen. A room reads it, so the freeze applies to organizers too. Only
-// displays and staff get photos and the names of clues. It needs permission.Read.
+// displays and staff get photos, the names of clues and the registration code. It needs permission.Read.
 func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Screen, error) {
 	if err := session.RequireReader(); err != nil {
 		return nil, err
@@ -81,6 +83,9 @@ func (s *Highlights) Screen(ctx context.Context, session *access.Session) (*Scre
 		out.Solves = slices.Clone(latest.Solves)
 	}
 
+	if atVenue(session) && doc.OpenRegistration() {
+		out.RegistrationCode = doc.RegistrationCode
+	}
 	if seesSlideshow(session) {
 		if out.Photos, err = s.selectPhotos(ctx, session, func(*view.Highlight) bool { return true }); err != nil {
 			return nil, err
@@ -156,9 +161,10 @@ func (s *Highlights) solvedClues(ctx context.Context, session *access.Session, t
 		solved[clue.ID] = clue.SolvedAt != nil
 	}
 
-	// Any picture solves a clue that is reviewed afterwards. It must not be enough to see the other teams' photos.
+	// Any picture solves a clue that is reviewed afterwards. It must not be enough to see the other teams' photos,
+	// unless the hunt does without a judge.
 	for _, clue := range team.Clues {
-		if clue.Unjudged {
+		if clue.Unjudged && !session.Hunt().Document.Photos.AtOnce {
 			delete(solved, clue.ID)
 		}
 	}
@@ -232,7 +238,7 @@ func (s *Highlights) selectPhotos(
 
 // readPhotos merges the newest accepted photos of each clue. It runs on the aggregator.
 func (s *Highlights) readPhotos(ctx context.Context, h *compiled.Hunt, cutoff fsm.Time) (*[]view.Highlight, error) {
-	q := view.ListAcceptedPhotos{Cutoff: cutoff}
+	q := view.ListAcceptedPhotos{Cutoff: cutoff, Unjudged: h.Document.Photos.AtOnce}
 	for i := range h.Document.Clues {
 		if clue := &h.Document.Clues[i]; clue.TakesUpload() {
 			q.Clues = append(q.Clues, clue.ID)

@@ -164,6 +164,7 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 			Now:           now,
 			Restored:      restored,
 			Typed:         typed,
+			Name:          h.Document.Solo,
 			MinGeneration: s.access.MinGeneration(),
 		})
 	}

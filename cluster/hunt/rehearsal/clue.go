@@ -112,7 +112,7 @@ func (c *clue) addAnswers(doc *document.Document) {
 func (c *clue) newTask(doc *document.Document, a *answer.Answer) (t task) {
 	if a.Kind == answer.Staff {
 		t.judging = granted
-	} else if a.Kind.Judged() && !a.ReviewAfter {
+	} else if doc.AwaitsJudge(a) {
 		t.judging = reviewed
 	}
 

@@ -43,6 +43,11 @@ type Overview struct {
 	// Occasion chooses the words and the navigation of the pages. For example, a lesson has pupils and questions.
 	Occasion string `json:"occasion,omitempty" enum:"party,lesson,photos,walk"`
 
+	// Solo means that each team is one person.
+	Solo bool `json:"solo,omitempty"`
+	// RegistrationEndsAt is when teams can no longer register themselves. It is absent if only closing ends that.
+	RegistrationEndsAt fsm.Time `json:"registration_ends_at,omitzero"`
+
 	// EndsWithClues means that a team is done once it is complete, even without a finish clue: the hunt has a fixed
 	// order, or is a quiz. In other hunts, more clues may be on their way.
 	EndsWithClues bool `json:"ends_with_clues,omitempty"`
@@ -117,6 +122,7 @@ type Privacy struct {
 	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos are shown on the big screen
 	Feed      bool `json:"feed,omitempty"`      // they are shown to the teams that have solved the same clue
 	Album     bool `json:"album,omitempty"`     // if they are sent with album, all teams can see and download them
+	AtOnce    bool `json:"at_once,omitempty"`   // they count and are shared without waiting for a judge
 
 	Address bool `json:"address,omitempty"` // a prize has a limit per address, so a keyed hash of the address is stored
 }

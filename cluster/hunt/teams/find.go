@@ -16,14 +16,15 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// MaxSearchedHunts is the number of recent hunts in which FindHunt looks for a join code while a partition is
-// unavailable.
+// MaxSearchedHunts is the number of recent hunts in which FindHunt looks for a registration code, and for a join code
+// while a partition is unavailable.
 const MaxSearchedHunts = 32
 
 // searchedHuntWork is what a search is charged for each hunt that takes a read of its own.
 const searchedHuntWork admission.Work = 50 * time.Microsecond
 
-// FindHunt returns the hunt in which a team has a join code, for a player who has only the code. It needs no session.
+// FindHunt returns the hunt in which a team has a join code, or a recent hunt that has it as its registration code,
+// for a player who has only the code. It needs no session.
 // As for Join, the adapter must limit the rate of calls that fail with NotFound.
 //
 // A code does not name its hunt, so each partition is asked. A guess has 60 bits to match, so even with a million
@@ -58,6 +59,20 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 		entry, exists := st.HuntByIncarnation(ref.Incarnation)
 		if exists && !isClosed(entry) && !st.Suspended(entry.Owner) {
 			return entry.ID, nil
+		}
+	}
+	return s.huntWithRegistrationCode(ctx, st, joinCode)
+}
+
+// huntWithRegistrationCode searches the recent hunts. It finds only generated codes, because a chosen code such as
+// "party" could be guessed, and may belong to several hunts.
+func (s *Service) huntWithRegistrationCode(ctx context.Context, st *controller.State, code string) (fsm.HuntID, error) {
+	for _, ref := range recentHunts(st) {
+		entry, _ := st.HuntByIncarnation(ref.Incarnation)
+
+		// A hunt that cannot be read must neither hide the others, nor be named to a stranger in an error.
+		if summary, err := s.huntCache.Summary(ctx, st, entry); err == nil && summary.HasGeneratedCode(code) {
+			return s.FindRun(ctx, entry.ID, "") // the runs of a hunt share the code
 		}
 	}
 	return "", errUnknownCode

@@ -294,7 +294,7 @@ func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
 	}
 
-	if err := r.checkCode(); err != nil {
+	if err := r.service.checkCode(r.session, r.in.Code, r.in.Address); err != nil {
 		return nil, err
 	}
 
@@ -306,22 +306,39 @@ func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 	return r.in.Charge()
 }
 
+// IsRegistrationCode reports whether players can register with a code. It is false for a hunt that is missing or needs
+// no code. The error is RateLimited after too many wrong codes from the address. The hunt must have been loaded.
+func (s *Service) IsRegistrationCode(session *access.Session, code, address string) (bool, error) {
+	if session.Hunt() == nil {
+		return false, nil
+	}
+	if doc := session.Hunt().Document; !doc.OpenRegistration() || doc.RegistrationCode == "" {
+		return false, nil
+	}
+
+	err := s.checkCode(session, code, address)
+	if fsm.KindOf(err) == fsm.Forbidden {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // checkCode compares the registration code. A generated one cannot be guessed, so it has no limit
 // that could lock anyone out. The limit of any other is for one address, hunt and code: a stranger
 // elsewhere cannot spend it, and a new code resets it.
-func (r *selfRegistration) checkCode() error {
-	doc := r.session.Hunt().Document
-	correct := doc.AcceptsCode(r.in.Code)
+func (s *Service) checkCode(session *access.Session, code, address string) error {
+	doc := session.Hunt().Document
+	correct := doc.AcceptsCode(code)
 	// Every attempt is counted first, and a correct one is refunded. Beyond the limit even a correct code is rejected.
-	if doc.RegistrationCode != "" && r.in.Code != "" && !doc.HasGeneratedCode() {
-		key := fmt.Sprintf("%d %q %s", r.session.Ref().Incarnation, r.in.Address, doc.RegistrationCode)
-		if d := r.service.wrongCodes.Take(key); !d.Allowed {
+	if doc.RegistrationCode != "" && code != "" && !doc.HasGeneratedCode() {
+		key := fmt.Sprintf("%d %q %s", session.Ref().Incarnation, address, doc.RegistrationCode)
+		if d := s.wrongCodes.Take(key); !d.Allowed {
 			const msg = "too many wrong registration codes came from this network; " +
 				"use another one, or ask the organizers to change the code"
 			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: d.Reset}
 		}
 		if correct {
-			r.service.wrongCodes.Refund(key)
+			s.wrongCodes.Refund(key)
 		}
 	}
 	if !correct {

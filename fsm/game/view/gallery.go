@@ -45,6 +45,8 @@ type ListAcceptedPhotos struct {
 	Clues   []fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Cutoff  fsm.Time     `cbor:"2,keyasint,omitempty"` // hides those that were sent from then on; 0 for none
 	PerClue int          `cbor:"3,keyasint,omitempty"`
+	// Unjudged includes the photos that count, but that no judge has seen.
+	Unjudged bool `cbor:"4,keyasint,omitempty"`
 }
 
 func (ListAcceptedPhotos) Number() Number[[]Highlight] { return 61 }
@@ -56,6 +58,8 @@ type ListAlbum struct {
 	Cutoff fsm.Time      `cbor:"1,keyasint,omitempty"` // hides the photos that were sent from then on; 0 for none
 	Before *FeedPosition `cbor:"2,keyasint,omitempty"` // of the previous page's last photo
 	Limit  int           `cbor:"3,keyasint,omitempty"`
+	// Unjudged is as in ListAcceptedPhotos.
+	Unjudged bool `cbor:"4,keyasint,omitempty"`
 }
 
 func (ListAlbum) Number() Number[Album] { return 63 }

@@ -40,6 +40,22 @@ type Set struct {
 // PostedURL returns the URL on station sheets and on the poster. It is the same in all runs of a hunt.
 func (s *Set) PostedURL() string { return cmp.Or(s.seriesURL, s.URL) }
 
+// PosterLink returns the link of the poster's QR code. It has the registration code, so that players need not type it.
+func (s *Set) PosterLink() string {
+	if s.Poster.RegistrationCode == "" {
+		return s.PostedURL()
+	}
+	return s.PostedURL() + "#register=" + url.QueryEscape(s.Poster.RegistrationCode)
+}
+
+// HomeURL returns the URL of the home page, which takes a card's code and is shorter to type than the hunt's URL.
+func (s *Set) HomeURL() string {
+	if i := strings.LastIndex(s.URL, "/h/"); i >= 0 {
+		return s.URL[:i]
+	}
+	return s.URL
+}
+
 // Station is one of the hunt's stations, or a code that belongs to one clue.
 type Station struct {
 	ID          string   // of the station, or else of the clue

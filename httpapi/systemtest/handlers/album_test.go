@@ -364,3 +364,36 @@ func TestAlbumWarnsOfOpenRegistration(t *testing.T) {
 		}
 	}
 }
+
+func TestPhotosAtOnce(t *testing.T) {
+	withRally(t, func(t *testing.T, h *testHunt) {
+		h.edit(`"photos":{"album":true,"slideshow":true,"at_once":true},` + rallyClues)
+		h.sendForAlbum("red", "pose", photo(1))
+		hidden := h.sendForAlbum("blue", "pose", photo(2))
+		rejected := h.sendForAlbum("green", "pose", photo(3))
+		h.wantAlbum("red", "123")
+		h.wantAlbum("gray", "")
+
+		h.post(nil, "/inbox/"+hidden+"/hide", apitest.Organizer, "")
+		h.decide(rejected, "reject")
+		h.wantAlbum("red", "1")
+
+		var screen rest.Screen
+		if h.get(&screen, "/screen", h.tokens["display"]); len(screen.Photos) != 1 {
+			t.Errorf("the slideshow has %+v", screen.Photos)
+		}
+		for query, want := range map[string]int{"": 1, "?all=true": 3} {
+			if files := unzip(t, h.get(nil, "/photos.zip"+query, apitest.Organizer).body); len(files) != want {
+				t.Errorf("photos.zip%s has %d files, want %d", query, len(files), want)
+			}
+		}
+
+		h.edit(albumRally)
+		h.wantAlbum("red", "")
+
+		const forAnyone = `{"id":"g","registration":"open","photos":{"at_once":true}}`
+		if a := h.do(t, "POST", "/v1/hunts", apitest.Organizer, forAnyone); !strings.Contains(a.body, "photos.at_once") {
+			t.Errorf("without a registration code: %d %s", a.status, a.body)
+		}
+	})
+}

@@ -275,3 +275,43 @@ func TestRegistrationChecksTheName(t *testing.T) {
 		}
 	}
 }
+
+func TestRegistrationCodeInPlaceOfJoinCode(t *testing.T) {
+	withRally(t, func(t *testing.T, h *testHunt) {
+		lookUp := func(code string) int {
+			return h.do(t, "POST", "/v1/hunts/h/join", "", `{"dry_run":true,"code":"`+code+`"}`).status
+		}
+		find := func(code string) int { return h.do(t, "POST", "/v1/hunts:find", "", `{"code":"`+code+`"}`).status }
+		onScreen := func(who string) string {
+			var screen rest.Screen
+			h.get(&screen, "/screen", h.tokens[who])
+			return screen.RegistrationCode
+		}
+
+		h.edit(`"public":true,"registration":"open","registration_code":"generate",` + rallyClues)
+		code := onScreen("display")
+		if onScreen("red") != "" || onScreen("the public") != "" {
+			t.Error("a screen that is not signed in gets the code")
+		}
+		if lookUp(code) != 200 || find(strings.ToLower(code)) != 200 {
+			t.Errorf("the code %q is not recognized", code)
+		}
+
+		h.edit(`"registration_code":"generate",` + rallyClues)
+		if lookUp(code) != 404 || find(code) != 404 || onScreen("display") != "" {
+			t.Error("the code is in use although registration is closed")
+		}
+
+		// A chosen code cannot be guessed faster by looking it up than by registering.
+		h.edit(`"registration":"open","registration_code":"0711",` + rallyClues)
+		if status := lookUp("0711"); status != 200 {
+			t.Errorf("a chosen code gets %d", status)
+		}
+		for i := range 50 {
+			lookUp(fmt.Sprint(i))
+		}
+		if status := lookUp("0711"); status != 429 {
+			t.Errorf("after 50 wrong codes, the status is %d", status)
+		}
+	})
+}

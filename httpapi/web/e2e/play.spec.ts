@@ -117,9 +117,9 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
     for (const phone of [ann, bob]) {
       await phone.pointCameraAt(sheets, '.card[data-team="otters"] svg.qr');
       await phone.open('/h/city');
-      await button(phone.page, 'Scan team card').waitFor();
+      await button(phone.page, 'Scan QR code').waitFor();
       if (phone === ann) await ann.audit('join');
-      await button(phone.page, 'Scan team card').click();
+      await button(phone.page, 'Scan QR code').click();
       await phone.page.getByRole('textbox', { name: 'Your nickname' }).fill(phone.name);
       if (phone === ann) await ann.audit('confirm');
       await button(phone.page, 'Join team').click();

@@ -18,7 +18,7 @@ test('the sheets of a deleted first run serve the next one', async ({ cluster, d
 
   // The tablet still shows the first run when the next class types its code.
   await cluster.api('DELETE', '/hunts/relay');
-  await page.getByRole('textbox', { name: 'Team code' }).fill(team.join_code);
+  await page.getByRole('textbox', { name: 'Your code' }).fill(team.join_code);
   await button(page, 'Continue').click();
   await button(page, 'Join team').click();
   await tablet.pointCameraAt(sheets, '.station[data-clue="oak"] svg.qr');

@@ -156,6 +156,8 @@ type Guessable struct {
 	Units []string `json:",omitempty"`
 	// AskOnTypo makes a guess with a typo a game.Typo instead of correct.
 	AskOnTypo bool `json:",omitempty"`
+	// PhotosAtOnce makes photos and videos count before a judge has seen them, whatever their ReviewAfter.
+	PhotosAtOnce bool `json:",omitempty"`
 	// Languages are those of the hunt, which decide what O means in coordinates. Phones do not get them, and leave
 	// such a guess to the server.
 	Languages []string `json:"-"`
@@ -211,4 +213,12 @@ func quote(s string) string {
 		s = string(runes[:shown]) + "…"
 	}
 	return fmt.Sprintf("%q", s)
+}
+
+// AwaitsJudge reports whether a guess that matches a counts only once a judge has accepted it. See Guessable for
+// photosAtOnce.
+func (a *Answer) AwaitsJudge(photosAtOnce bool) bool {
+	isUpload := a.Kind == Photo || a.Kind == Video
+	countsAtOnce := a.ReviewAfter || (isUpload && photosAtOnce)
+	return a.Kind.Judged() && !countsAtOnce
 }

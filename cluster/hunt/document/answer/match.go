@@ -191,7 +191,7 @@ func (m *Matcher) Match(g Guess) Result {
 		r.Match = game.Correct
 		r.Reply = message.Plain(a.Reply)
 		r.Index = best
-		if a.Kind.Judged() && !a.ReviewAfter {
+		if a.AwaitsJudge(m.clue.PhotosAtOnce) {
 			r.Match = game.Pending
 		}
 	case hiddenID != nil:

@@ -42,7 +42,9 @@ func (g *Graph) Judges(i, j int) bool { return g.answerObstacle(i, j) == None }
 
 func (g *Graph) answerObstacle(i, j int) Obstacle {
 	_, obstacle := g.answerCode(i, j)
-	if g.rules.OfflineAll && (obstacle != Staff || g.doc.Clues[i].Answers[j].ReviewAfter) {
+	a := &g.doc.Clues[i].Answers[j]
+	countsAtOnce := a.Kind.Judged() && !g.doc.AwaitsJudge(a)
+	if g.rules.OfflineAll && (obstacle != Staff || countsAtOnce) {
 		return None
 	}
 	return obstacle

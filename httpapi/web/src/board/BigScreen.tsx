@@ -5,7 +5,7 @@ import { ScoreGraph } from '../charts/ScoreGraph';
 import { categoryOptions, categoryTitle, divisionTitle } from '../data/divisions';
 import { historyQuery, leaderboardQuery, useNow, useQuery } from '../data/live';
 import type { Hunt } from '../data/model';
-import { shareUrl } from '../data/page';
+import { invitationUrl } from '../data/page';
 import { phaseOf, resultsHeld } from '../data/phase';
 import { t } from '../i18n';
 import { followHuntLanguages } from '../i18n/choice';
@@ -46,7 +46,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
       {t.bigScreen.offline}
     </Chip>
   );
-  const { notices, solves, photos, deadline } = useHighlights();
+  const { notices, solves, photos, deadline, registration_code } = useHighlights();
   const slideshow = photos.length > 0 && <Slideshow photos={photos} />;
   const held = resultsHeld(hunt, board, useNow(5000));
 
@@ -70,7 +70,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
       <Announcement notice={notices[0]} />
       {hunt.leaderboard === 'none' ? (
         <main className="screen-held screen-unranked">
-          <Invitation hunt={hunt} />
+          <Invitation hunt={hunt} code={registration_code} />
           {slideshow}
           <div role="status">{offline}</div>
         </main>
@@ -113,7 +113,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
               {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
             </section>
           )}
-          <Invitation hunt={hunt} />
+          <Invitation hunt={hunt} code={registration_code} />
         </main>
       )}
       {!held && <LatestSolves solves={solves} />}
@@ -121,8 +121,9 @@ function Standings({ hunt }: { hunt: Hunt }) {
   );
 }
 
-function Invitation({ hunt }: { hunt: Hunt }) {
-  const url = shareUrl(hunt);
+/** Only a screen that is signed in gets the registration code. */
+function Invitation({ hunt, code }: { hunt: Hunt; code?: string }) {
+  const url = invitationUrl(hunt, code);
   const { host, pathname } = new URL(url);
   if (phaseOf(hunt, useNow(1000)) === 'over') return null;
   return (
@@ -130,7 +131,7 @@ function Invitation({ hunt }: { hunt: Hunt }) {
       <QrCode text={url} label={t.bigScreen.qrCode} />
       <div className="stack tight">
         <h2>{t.bigScreen.scan}</h2>
-        <p className="muted">{t.bigScreen.howToJoin[hunt.registration]}</p>
+        <p className="muted">{code ? t.bigScreen.orType : t.bigScreen.howToJoin[hunt.registration]}</p>
         <a href={url}>
           <bdi>
             {host}
@@ -138,6 +139,11 @@ function Invitation({ hunt }: { hunt: Hunt }) {
             {pathname}
           </bdi>
         </a>
+        {code && (
+          <strong className="screen-code" dir="ltr">
+            {code}
+          </strong>
+        )}
       </div>
     </section>
   );

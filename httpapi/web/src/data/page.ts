@@ -72,3 +72,8 @@ export function reloadOnce(reason: string): void {
     // Without storage, a reload could repeat for ever.
   }
 }
+
+/** Returns the link with which players register. The code is in the fragment, which browsers do not send. */
+export function invitationUrl(hunt: Parameters<typeof shareUrl>[0], registrationCode?: string): string {
+  return shareUrl(hunt) + (registrationCode ? `#register=${encodeURIComponent(registrationCode)}` : '');
+}

@@ -20,6 +20,11 @@ export function rememberRun({ id, series }: Hunt): void {
   withStorage((storage) => (series ? storage.setItem(LAST_RUN + series, id) : storage.removeItem(LAST_RUN + id)));
 }
 
+/** Returns the run of a series that this browser joined last, unless that is the first run. */
+export function lastRun(series: string): string | undefined {
+  return withStorage((storage) => storage.getItem(LAST_RUN + series)) ?? undefined;
+}
+
 /** Stops leading sheets to the page's run. It returns the series if they did. */
 export function forgetRun(): string | undefined {
   return withStorage((storage) => {
@@ -40,7 +45,7 @@ export function openRun(
 /** Leaves the page of a sheet or poster for the run that was joined last, and reports whether it did. It works offline. */
 export function followLastRun(): boolean {
   const printed = /^(\/c)?\/?$/.test(location.pathname.slice(huntPath().length));
-  const run = printed && withStorage((storage) => storage.getItem(LAST_RUN + huntId));
+  const run = printed && lastRun(huntId);
   if (run) openRun(run);
   return !!run;
 }

@@ -32,12 +32,12 @@ test('a team’s code leads to the page that joins the team', async () => {
   server.on(FIND, ({ body }) => (body.code === '4qya wkrt b5bd' ? { hunt: 'club' } : problem(404, 'not_found')));
   await render(<Home />);
 
-  await fill(screen.getByLabelText('Team code'), '7KQ2-M9XD-40TB');
+  await fill(screen.getByLabelText('Your code'), '7KQ2-M9XD-40TB');
   await user.click(screen.getByRole('button', { name: 'Continue' }));
-  expect(screen.getByRole('alert')).toHaveTextContent('No current hunt has a team with that code');
+  expect(screen.getByRole('alert')).toHaveTextContent('That code was not found');
   await expectAccessible();
 
-  await fill(screen.getByLabelText('Team code'), '4qya wkrt b5bd');
+  await fill(screen.getByLabelText('Your code'), '4qya wkrt b5bd');
   await user.click(screen.getByRole('button', { name: 'Continue' }));
   expect(browser.loads).toEqual([`${location.origin}/h/club/join#4qya%20wkrt%20b5bd`]);
 });

@@ -8,6 +8,7 @@ test.each([
   [' HTTPS://EXAMPLE.org:443/games/h/town/join/?ref=card#AB%20CD\n', { type: 'join', code: 'AB CD' }],
   ['https://example.org/games/h/town/c#100%', { type: 'station', code: '100%' }],
   ['https://example.org/games/h/town', { type: 'hunt' }],
+  ['https://example.org/games/h/town#register=pub+7', { type: 'join', code: 'pub 7' }],
   ['https://example.org/games/h/town/c', { type: 'hunt' }],
   ['https://example.org/games/h/town/board#x', { type: 'hunt' }],
   ['https://example.org/games/h/town2/c#AB', { type: 'otherHunt' }],

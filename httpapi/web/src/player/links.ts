@@ -7,8 +7,10 @@ export function parseLink(text: string, bases: string[]): Scanned {
   const match = url && /^(.*\/h\/[a-z0-9][a-z0-9._-]*)(?:\/([^/]*))?\/?$/.exec(url.pathname);
   if (!match) return { type: 'foreign' };
   const [, path, page] = match;
-  const type = page === 'c' ? 'station' : page === 'join' ? 'join' : undefined;
-  const code = fragmentCode(url.hash);
+  // Whatever takes a team's code also takes the registration code of a poster.
+  const invited = page ? '' : registrationCodeIn(url.hash);
+  const type = page === 'c' ? 'station' : page === 'join' || invited ? 'join' : undefined;
+  const code = invited || fragmentCode(url.hash);
   // A team card of another hunt on this server may be that of another run, which only the server can tell.
   const scope = (app = '') => (type === 'join' && code ? app.replace(/[^/]+$/, '') : app);
   if (!bases.some((base) => scope(parseUrl(base)?.href) === scope(url.origin + path))) {
@@ -29,6 +31,11 @@ export function fragmentCode(hash: string): string {
   } catch {
     return hash.slice(1); // a bare percent sign
   }
+}
+
+/** Returns the code in the fragment of an invitation, such as "#register=AB", or the empty string. */
+export function registrationCodeIn(hash: string): string {
+  return new URLSearchParams(hash.slice(1)).get('register') ?? '';
 }
 
 function parseUrl(text: string): URL | undefined {

@@ -1,6 +1,6 @@
 import { stored } from '../data/stored';
 import { huntId, huntPath, shareUrl, useGameState } from './data';
-import { fragmentCode } from './links';
+import { fragmentCode, registrationCodeIn } from './links';
 
 /** The codes of the join link and the station link that opened this tab, until they are used. */
 export const openedCodes = {
@@ -10,7 +10,7 @@ export const openedCodes = {
 
 /** Returns the registration code of the invitation that opened this page, or the empty string. */
 export function invitedCode(): string {
-  return new URLSearchParams(location.hash.slice(1)).get('register') ?? '';
+  return registrationCodeIn(location.hash);
 }
 
 /**

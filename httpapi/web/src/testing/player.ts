@@ -57,7 +57,7 @@ export async function sendPhoto(): Promise<void> {
 
 /** Types a team's code on the first screen, and joins the team. */
 export async function joinWith(code: string): Promise<void> {
-  await fill(screen.getByLabelText('Team code'), code);
+  await fill(screen.getByLabelText('Your code'), code);
   await press('Continue');
   await press('Join team');
 }

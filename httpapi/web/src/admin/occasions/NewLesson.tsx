@@ -6,7 +6,7 @@ import { Page } from '../ui';
 const words = editorText.create;
 
 export default function NewLesson() {
-  const settings = (document: JsonObject) => ({ ...document, occasion: 'lesson', leaderboard: 'none' });
+  const settings = (document: JsonObject) => ({ ...document, occasion: 'lesson', solo: true, leaderboard: 'none' });
 
   return (
     <Page title={words.occasions.lesson.title} back={{ to: 'new', label: words.title }}>

@@ -17,7 +17,7 @@ export function joinLink(hunt: Hunt, team: Team): string {
 export function openSheets(
   hunt: Hunt,
   kind: 'cards' | 'stations',
-  filter: { team?: string; search?: string } = {},
+  filter: { team?: string; search?: string; poster?: 'true' } = {},
 ): void {
   const zone = kind === 'cards' ? (hunt.time_zone ?? browserZone()) : undefined;
   const lang = hunt.languages?.length ? undefined : language;

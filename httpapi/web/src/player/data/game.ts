@@ -1,6 +1,6 @@
 /** Connects the store, the outbox and offline play. */
 
-import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
+import { api, ApiError, asApiError, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
 import { openChannel, sleep } from '../../data/browser';
 import type { GameState, Guess, OutboxState, Schemas } from '../../data/model';
 import { Cell } from '../../data/observable';
@@ -15,6 +15,7 @@ import { GameStore, lastErasure } from '../../data/store';
 import { backoff } from '../../data/task';
 import { serverClock } from '../../data/time';
 import type { OfflinePlay } from '../../offline';
+import { hasJoinedOtherRun, leaveEarlierRuns, outboxOwner, sessionChannel } from './earlierRuns';
 
 const TEAM_PATH = '/v1/hunts/{hunt}/teams/{team}';
 
@@ -66,6 +67,8 @@ export class Game {
   private packOwner?: string;
   private stopOffline = new AbortController();
   private keptMedia?: string;
+  /** A team has joined in this page, so this run is wanted even if the browser has played a later run. */
+  private joinedHere = false;
   private previous?: GameState;
 
   constructor(
@@ -76,7 +79,7 @@ export class Game {
     this.state = new Cell(this.store.state.get());
     this.connection = this.store.sync.connection;
     this.standings = this.store.standings;
-    this.sessionChanged = openChannel(`cairn session ${baseUrl} ${hunt}`, (left) => void this.reload(left), stopped);
+    this.sessionChanged = openChannel(sessionChannel(hunt), (left) => void this.reload(left), stopped);
     this.store.state.subscribe(() => this.followState());
     let live = false;
     this.connection.subscribe(() => {
@@ -97,12 +100,13 @@ export class Game {
     void this.reload();
   }
 
-  /** Returns the team that a join code belongs to, without joining. */
+  /** Returns the team that a join code belongs to, without joining. For the registration code there is no team. */
   previewJoin = (code: string) => this.postJoin({ code, dry_run: true });
 
   /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
   join = async (code: string, player: string) => {
     await this.postJoin({ code, player: player || undefined });
+    this.joinedHere = true;
     this.store.setPlayer(player);
     this.sessionChanged(false);
     await this.persistently(async () => {
@@ -113,6 +117,7 @@ export class Game {
       throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
     }
     rememberRun(this.state.get().hunt!);
+    void leaveEarlierRuns(this.state.get().hunt!);
     void this.current?.outbox.flush();
   };
 
@@ -359,7 +364,7 @@ export class Game {
     const outbox = new Outbox({
       hunt: this.hunt,
       team,
-      owner: `${baseUrl} ${this.hunt} ${identity}`,
+      owner: outboxOwner(this.hunt, identity),
       stopped: stop.signal,
       server: () => (stop.signal.aborted ? NO_TEAM : this.store.state.get()),
       isCurrent: () => this.store.sync.current.get(),
@@ -373,6 +378,11 @@ export class Game {
       },
     });
     outbox.state.subscribe(() => stop.signal.aborted || this.publish());
+    outbox.state.subscribe(() => {
+      // This run may have kept its session only to send its last guesses.
+      const { hunt } = this.store.state.get();
+      if (hunt && !this.joinedHere && hasJoinedOtherRun(hunt)) void leaveEarlierRuns(hunt);
+    });
     this.current = { identity, outbox, stop };
   }
 }

@@ -45,7 +45,7 @@ test('a player whose team exists already is led to its code, or to another name'
   await expectAccessible();
 
   await press('Yes, join with its code');
-  expect(screen.getByLabelText('Team code')).toBeVisible();
+  expect(screen.getByLabelText('Your code')).toBeVisible();
 
   await press('Create a team');
   await createTeam('Otters');
@@ -99,9 +99,9 @@ test('an expired session keeps the queued guess and the draft', async () => {
   expect(screenText()).toContain('1 saved guess will be sent');
 
   await reloadApp();
-  await fill(screen.getByLabelText('Team code'), 'no such code');
+  await fill(screen.getByLabelText('Your code'), 'no such code');
   await press('Continue');
-  expect(screen.getByRole('alert')).toHaveTextContent('No team of this hunt has that code');
+  expect(screen.getByRole('alert')).toHaveTextContent('That code does not work here');
   await expectAccessible();
 
   backend.willJudge('incorrect');

@@ -8,12 +8,12 @@ import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { navigate, usePath } from '../../ui/router';
-import { useConnection, useGame, useGameState, useOutbox } from '../data';
+import { useConnection, useGame, useGameState, useNow, useOutbox } from '../data';
 import { useAction } from '../errors';
 import { Title } from '../frame/Title';
 import { invitedCode, openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
-import { CodeForm, ConfirmForm, RegisterForm, type Invitation } from './forms';
+import { CodeForm, ConfirmForm, RegisterForm, registerWords, type Invitation } from './forms';
 import './join.css';
 import { useOpenRun } from './runs';
 import { StartVisit } from './StartVisit';
@@ -24,15 +24,23 @@ export function Join() {
   const { session, hunt, team, player } = useGameState();
   const [linkCode, setLinkCode] = useCell(openedCodes.join);
   const [stationCode] = useCell(openedCodes.station);
-  const invited = !team && hunt?.registration === 'code' && invitedCode();
-  const [step, setStep] = useState<'code' | 'register' | Invitation>(invited ? 'register' : 'code');
+  const [registrationCode, setRegistrationCode] = useState(invitedCode);
+  const mayRegister = hunt?.registration === 'code' ? !!registrationCode : hunt?.registration === 'open';
+  // Where each team is one person, no player comes to join an existing team.
+  const invited = mayRegister && !team && !linkCode && (!!registrationCode || hunt?.solo);
+  const [chosenStep, setStep] = useState<'code' | 'register' | Invitation>();
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
+  const words = registerWords(hunt);
   const path = usePath();
   const stays = useOpenRun();
+  const now = useNow(10_000);
+  const ended = hunt?.state === 'closed' || Date.parse(hunt?.registration_ends_at ?? '') <= now;
+  const wantedStep = chosenStep ?? (invited ? 'register' : 'code');
+  const step = ended && wantedStep === 'register' ? 'code' : wantedStep;
 
   /** Goes on to the station that is waiting, or to the screen of a deep link. */
   function leave() {
-    if (path === 'join') navigate(stationCode ? 'c' : '', { replace: true, scroll: true });
+    if (path === 'join' || invitedCode()) navigate(stationCode ? 'c' : '', { replace: true, scroll: true });
     setLinkCode('');
     setStep('code');
   }
@@ -44,6 +52,13 @@ export function Join() {
     leave();
   }
 
+  function register(code: string) {
+    setRegistrationCode(code);
+    setStep('register');
+  }
+
+  // The poster of a run that has ended may be about to lead to the next run.
+  if (ended && !stays) return <Loading />;
   if (hunt?.registration === 'visitors' && !linkCode) {
     return <Cover>{stays ? <StartVisit hunt={hunt} /> : <Loading />}</Cover>;
   }
@@ -55,20 +70,29 @@ export function Join() {
             {t.join.expiredHelp({ team: team.name })} {queued > 0 && t.join.expiredQueued({ n: queued })}
           </Callout>
         )}
+        {ended && step === 'code' && (
+          <Callout tone="info" title={t.join.ended}>
+            {t.join.endedHelp} {hunt?.privacy?.album && t.join.endedAlbum}
+          </Callout>
+        )}
         {stationCode && (
           <Callout tone="info" title={t.join.stationKept}>
             {t.join.stationKeptHelp}
           </Callout>
         )}
-        {step === 'code' && <CodeForm initial={linkCode} onFound={found} />}
-        {step === 'register' && <RegisterForm onJoined={leave} onCancel={() => setStep('code')} />}
+        {step === 'code' && (
+          <CodeForm initial={registrationCode ? '' : linkCode} onFound={found} onRegister={register} />
+        )}
+        {step === 'register' && (
+          <RegisterForm code={registrationCode} onJoined={leave} onCancel={() => setStep('code')} />
+        )}
         {typeof step === 'object' && <ConfirmForm {...step} onJoined={leave} onCancel={leave} />}
         {step === 'code' && session === 'joined' && <Button onClick={leave}>{t.common.cancel}</Button>}
       </div>
-      {step === 'code' && session !== 'joined' && hunt && hunt.registration !== 'closed' && (
+      {step === 'code' && session !== 'joined' && mayRegister && !ended && (
         <div className="card row wrap">
-          <strong className="grow">{t.register.prompt}</strong>
-          <Button onClick={() => setStep('register')}>{t.register.open}</Button>
+          <strong className="grow">{words.prompt}</strong>
+          <Button onClick={() => setStep('register')}>{words.open}</Button>
         </div>
       )}
       {hunt?.description && <Markdown text={hunt.description} />}

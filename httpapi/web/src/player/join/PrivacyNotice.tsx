@@ -10,16 +10,18 @@ import './join.css';
 
 interface Props {
   privacy?: Privacy;
+  /** Each team is one person. It is needed for a private hunt, which cannot be read before joining. */
+  solo?: boolean;
 }
 
 /** Says what is stored, who sees it and for how long. It follows the button that joins a team, which it would hide. */
-export function PrivacyNotice({ privacy }: Props) {
+export function PrivacyNotice({ privacy, solo }: Props) {
   return (
     <section className="privacy-notice stack tight small" aria-label={t.privacy.title}>
       <strong className="row">
         <ShieldCheck /> {t.privacy.title}
       </strong>
-      <NoticeText privacy={privacy} />
+      <NoticeText privacy={privacy} solo={solo} />
     </section>
   );
 }
@@ -42,19 +44,20 @@ export function PrivacyButton({ privacy }: Props) {
 }
 
 /** Shared photos and the stored address are mentioned even if the organizers have written their own notice. */
-function NoticeText({ privacy = {} }: Props) {
+function NoticeText({ privacy = {}, solo }: Props) {
   return (
     <>
-      <Storage privacy={privacy} />
+      <Storage privacy={privacy} solo={solo} />
       {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
       {privacy.feed && <p>{t.privacy.feed}</p>}
       {privacy.album && <p>{t.privacy.album}</p>}
+      {privacy.at_once && <p>{t.privacy.atOnce}</p>}
       {privacy.address && <p>{t.privacy.address}</p>}
     </>
   );
 }
 
-function Storage({ privacy = {} }: Props) {
+function Storage({ privacy = {}, solo }: Props) {
   const { hunt, team } = useGameState();
   const visitor = team ? team.visitor : hunt?.registration === 'visitors';
   if (privacy.notice) return <Markdown text={privacy.notice} />;
@@ -68,7 +71,8 @@ function Storage({ privacy = {} }: Props) {
         {privacy.tile_host && words.tiles({ host: privacy.tile_host })}
       </p>
       <p>
-        {retain ? (visitor ? words.visitorRetained : words.retained)({ period: format.period(retain) }) : words.kept}
+        {retain ? (visitor ? words.visitorRetained : words.retained)({ period: format.period(retain) }) : words.kept}{' '}
+        {!!retain && (solo ?? hunt?.solo) && words.nameErased}
       </p>
     </>
   );

@@ -6,12 +6,12 @@ import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { invitedBrand } from '../brand';
-import { asApiError, useGame, useGameState, type Privacy, type Team } from '../data';
+import { asApiError, useGame, useGameState, type Hunt, type Privacy, type Team } from '../data';
 import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
-import { invitedCode, useLinkBases } from '../openedLinks';
+import { useLinkBases } from '../openedLinks';
 import { registeredTeam } from './NewTeamCode';
 import { PrivacyNotice } from './PrivacyNotice';
 import { followJoinCode } from './runs';
@@ -23,6 +23,7 @@ export interface Invitation {
   /** The hunt's title. A private hunt cannot be read before joining. */
   title: string;
   privacy?: Privacy;
+  solo?: boolean;
 }
 
 interface Outcome {
@@ -36,13 +37,20 @@ const MAX_TEAM_NAME = 60;
 const { wrongCode } = t.join;
 const codeErrors = { not_found: wrongCode, unauthenticated: wrongCode, forbidden: wrongCode, invalid: wrongCode };
 
-/** Asks for a join code and looks up its team. An initial code, from a link, is looked up at once. */
+/** Returns the texts for registering a team, or a player who plays alone. */
+export function registerWords(hunt?: Hunt) {
+  return hunt?.solo ? t.registerSolo : t.register;
+}
+
+/** Asks for a team's code or the registration code. An initial code, from a link, is looked up at once. */
 export function CodeForm({
   initial,
   onFound,
+  onRegister,
 }: {
   initial: string;
   onFound: (invitation: Invitation) => Promise<void>;
+  onRegister: (registrationCode: string) => void;
 }) {
   const game = useGame();
   const bases = useLinkBases();
@@ -54,12 +62,16 @@ export function CodeForm({
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      const { team, title, privacy, brand } = await game.previewJoin(link.code).catch(async (error: unknown) => {
+      const { team, title, privacy, brand, solo } = await game.previewJoin(link.code).catch(async (error: unknown) => {
         if (asApiError(error).code === 'not_found') await followJoinCode(link.code);
         throw error;
       });
+      if (!team) {
+        setFromLink(false);
+        return onRegister(link.code);
+      }
       invitedBrand.set(brand);
-      await onFound({ code: link.code, team, title, privacy });
+      await onFound({ code: link.code, team, title, privacy, solo });
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);
@@ -101,7 +113,7 @@ export function CodeForm({
   );
 }
 
-export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitation & Outcome) {
+export function ConfirmForm({ code, team, privacy, solo, onJoined, onCancel }: Invitation & Outcome) {
   const game = useGame();
   const state = useGameState();
   const [player, setPlayer] = useState(state.player);
@@ -111,33 +123,40 @@ export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitat
   return (
     <Form onSubmit={() => action.run(() => game.join(code, player.trim()).then(onJoined))}>
       <h2 ref={heading} className="invitation" tabIndex={-1}>
-        <span className="eyebrow muted">{t.join.joining}</span> <bdi>{team.name}</bdi>
+        <span className="eyebrow muted">{solo ? t.join.joiningAs : t.join.joining}</span> <bdi>{team.name}</bdi>
       </h2>
       {state.session === 'joined' && state.team && state.team.id !== team.id && (
         <Callout tone="warn">{t.join.switching({ team: state.team.name })}</Callout>
       )}
-      <NicknameField value={player} onChange={setPlayer} />
+      {!solo && <NicknameField value={player} onChange={setPlayer} />}
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
-        {t.join.confirm}
+        {solo ? t.registerSolo.submit : t.join.confirm}
       </Button>
       <Button variant="quiet" onClick={onCancel}>
-        {t.join.otherTeam}
+        {solo ? t.join.otherPerson : t.join.otherTeam}
       </Button>
-      <PrivacyNotice privacy={privacy} />
+      <PrivacyNotice privacy={privacy} solo={solo} />
     </Form>
   );
 }
 
-export function RegisterForm({ onJoined, onCancel }: Outcome) {
+export function RegisterForm({ code, onJoined, onCancel }: { code: string } & Outcome) {
   const game = useGame();
   const state = useGameState();
+  const solo = state.hunt?.solo;
+  const words = registerWords(state.hunt);
   const [name, setName] = useState('');
-  const [code, setCode] = useState(invitedCode);
   const [division, setDivision] = useState('');
   const [player, setPlayer] = useState(state.player);
   const { wrongCode, badName, full } = t.register;
-  const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName, conflict: full });
+  const action = useAction({
+    forbidden: wrongCode,
+    unauthenticated: wrongCode,
+    invalid: badName,
+    conflict: full,
+    hunt_over: t.join.ended,
+  });
   const declared = state.hunt?.divisions?.map(({ id, title }) => ({ value: id, label: title }));
   const [taken, setTaken] = useState<string>();
 
@@ -149,7 +168,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
       if (asApiError(error).code === 'name_taken') return setTaken(team.name);
       throw error;
     }
-    registeredTeam.set(game.state.get().team?.id ?? '');
+    if (!solo) registeredTeam.set(game.state.get().team?.id ?? '');
     onJoined();
   }
 
@@ -158,25 +177,25 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
     return (
       <div className="stack form">
         <h2 ref={focusOnMount} tabIndex={-1}>
-          {t.register.taken({ team: taken })}
+          {words.taken({ team: taken })}
         </h2>
-        <p>{t.register.takenHelp}</p>
+        <p>{words.takenHelp}</p>
         <Button variant="primary" onClick={onCancel}>
-          {t.register.joinTaken}
+          {words.joinTaken}
         </Button>
-        <Button onClick={() => setTaken(undefined)}>{t.register.rename}</Button>
+        <Button onClick={() => setTaken(undefined)}>{words.rename}</Button>
       </div>
     );
   }
   return (
     <Form onSubmit={() => action.run(register)}>
-      <h2>{t.register.open}</h2>
+      <h2>{words.open}</h2>
       <Field
         required
         ref={focusOnMount}
         maxLength={MAX_TEAM_NAME}
-        label={t.register.name}
-        hint={t.register.nameHint}
+        label={words.name}
+        hint={solo || state.hunt?.leaderboard ? undefined : t.register.nameHint}
         value={name}
         onChange={setName}
       />
@@ -189,16 +208,13 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
           onChange={setDivision}
         />
       )}
-      {state.hunt?.registration === 'code' && (
-        <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
-      )}
-      <NicknameField value={player} onChange={setPlayer} />
+      {!solo && <NicknameField value={player} onChange={setPlayer} />}
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
-        {t.register.submit}
+        {words.submit}
       </Button>
       <Button variant="quiet" onClick={onCancel}>
-        {t.register.cancel}
+        {words.cancel}
       </Button>
       <PrivacyNotice privacy={state.hunt?.privacy} />
     </Form>

@@ -6,7 +6,7 @@ import { stored } from '../../data/stored';
 import { t } from '../../i18n';
 import { Callout } from '../../ui/Callout';
 import { huntPath, serverClock, useGameState } from '../data';
-import { openedCodes } from '../openedLinks';
+import { invitedCode, openedCodes } from '../openedLinks';
 
 /** Takes a phone without a team to the newest open run. It returns true once the phone is known to stay. */
 export function useOpenRun(): boolean {
@@ -42,6 +42,9 @@ export async function followJoinCode(code: string): Promise<void> {
 export function NextRun() {
   const [run, setRun] = useState<string>();
   useEffect(() => void findOtherRun().then(setRun), []);
+
+  // The poster has just been scanned, for example by the next class on a shared tablet.
+  useEffect(() => void (run && invitedCode() && openRun(run)), [run]);
   if (!run) return null;
   return (
     <Callout tone="info" icon={Repeat} title={t.banner.nextRun}>
