@@ -380,3 +380,21 @@ func (s *scheduledSim) pauseAfter(writes int64) (node int, resume func(error)) {
 		close(resumed)
 	}
 }
+
+func TestUpgradeBackupExpiresByAConfirmedClock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		path, err := s.live(0).Backups().SaveForUpgrade(t.Context())
+		if err := errors.Join(err, os.Chtimes(path, time.Time{}, time.Now().AddDate(0, 0, -8))); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, wantKept := range []bool{true, false} {
+			time.Sleep(32 * time.Minute)
+			if _, err := os.Stat(path); (err == nil) != wantKept {
+				t.Errorf("the backup should exist: %v; got %v", wantKept, err)
+			}
+		}
+	})
+}

@@ -6,14 +6,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
@@ -174,15 +172,6 @@ func TestUpgradeSingleNode(t *testing.T) {
 	wantTooNew(t, "backup", "restore", "--data", t.TempDir(), backup)
 	c.Terminate(0)
 	wantTooNew(t, "serve", "--data", c.Data(0))
-
-	failOn(t, os.Chtimes(saved[0], time.Time{}, time.Now().AddDate(0, 0, -8)))
-	c.restart(0)
-	eventually(t, settleWithin, "the backup expires", func() error {
-		if _, err := os.Stat(saved[0]); err == nil {
-			return os.ErrExist
-		}
-		return nil
-	})
 }
 
 // clocked returns a hunt whose teams start their own clocks.
