@@ -106,5 +106,8 @@ func (d *Dir) RaiseStamp(level uint32, version string) error {
 	return nil
 }
 
+// Path returns the path of the data directory.
+func (d *Dir) Path() string { return d.path }
+
 // UpgradePath returns the directory for a backup from before an upgrade. The store does not use or create it.
 func (d *Dir) UpgradePath() string { return filepath.Join(d.path, upgradeDir) }

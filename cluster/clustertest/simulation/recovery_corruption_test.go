@@ -24,6 +24,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/store"
 )
 
 // smash overwrites half of every file under dir whose path contains part, and returns their
@@ -396,4 +397,22 @@ func revoke(t *testing.T, s *sim, ctx context.Context, text string) {
 	if err := s.live(1).Auth().RevokeToken(ctx, noAct, id); fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("revoked again: %v", err)
 	}
+}
+
+func TestSingleNodeNeedsItsControllerLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		original := newSimOf(t, 1, 1)
+		defer original.close()
+		s := original.restored(original.takeArchive(), 1) // it begins with a snapshot
+		defer s.stopNodes()
+		s.create(1)
+
+		s.crash(0)
+		if err := os.RemoveAll(filepath.Join(s.nodes[0].data, "controller")); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.tryStart(0); !errors.Is(err, store.ErrCorrupt) {
+			t.Errorf("the start without the log: %v", err)
+		}
+	})
 }

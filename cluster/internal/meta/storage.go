@@ -12,13 +12,20 @@ import (
 // OpenStorage opens and verifies the log and snapshots of a controller replica. Corruption is
 // reported as store.ErrCorrupt.
 func OpenStorage(dir *store.Dir, replica fsm.Replica) (*store.ControllerStore, *store.Snapshots, error) {
-	log, err := dir.OpenController(replica.String())
-	if err != nil {
-		return nil, nil, err
-	}
 	snaps, err := dir.Snapshots(Name)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open the controller's snapshots: %w", err)
+	}
+
+	// The log is created before the first snapshot. With a new log, the replica would forget its vote and all entries
+	// after that snapshot, and a single node would back that state up as the current one.
+	if stored, _ := snaps.List(); len(stored) > 0 && store.LacksController(dir.Path()) {
+		return nil, nil, fmt.Errorf("%w: the controller has a snapshot, but its log is missing", store.ErrCorrupt)
+	}
+
+	log, err := dir.OpenController(replica.String())
+	if err != nil {
+		return nil, nil, err
 	}
 	return log, snaps, raftgroup.VerifyStorage(log, snaps)
 }

@@ -164,8 +164,7 @@ func (s *session) serveOnce(ctx context.Context, conf server.Config) error {
 	s.greeted = make(chan struct{})
 	s.backups = s.chooseBackupDir()
 
-	// A node takes a missing log for a new one. It would silently continue from its last snapshot, without the hunts
-	// that were created since.
+	// Before its first snapshot, a node cannot tell a missing log from a new log.
 	if !server.Empty(conf.Data) && s.linkedName() != "" && store.LacksController(conf.Data) {
 		return errLacksData
 	}
