@@ -71,13 +71,15 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 
 	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{
-		Team:      c.profile(joined.Team),
-		Title:     view.Title,
-		Solo:      view.Solo,
-		Privacy:   view.Privacy,
-		Languages: view.Languages,
-		Language:  view.Language,
-		Brand:     c.api.restBrand(view),
+		Team:        c.profile(joined.Team),
+		Title:       view.Title,
+		Occasion:    view.Occasion,
+		Leaderboard: view.Leaderboard,
+		Solo:        view.Solo,
+		Privacy:     view.Privacy,
+		Languages:   view.Languages,
+		Language:    view.Language,
+		Brand:       c.api.restBrand(view),
 	}
 	if !in.DryRun {
 		out.Token = joined.Token
@@ -197,6 +199,9 @@ func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 		TokenID:   p.Token,
 		Proof:     c.linkProof(),
 		Desktop:   c.api.Desktop != nil && p.Role == access.RoleAdmin,
+	}
+	if p.Role == access.RoleAdmin {
+		out.SingleNode = len(c.game.Metadata().State().Members()) == 1
 	}
 	if p.IsCreator() {
 		st := c.game.Metadata().State()

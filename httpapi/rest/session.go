@@ -73,6 +73,8 @@ type WhoAmI struct {
 	Proof string `json:"proof,omitempty"`
 	// Desktop is true for an admin of a node that was started without flags. getSite then reports disruptions.
 	Desktop bool `json:"desktop,omitempty"`
+	// SingleNode is true for an admin of a cluster that has one node.
+	SingleNode bool `json:"single_node,omitempty"`
 
 	Owner string    `json:"owner,omitempty"` // of a creator: the id of its owner
 	Quota *Quota    `json:"quota,omitempty"` // of a creator: what it may have
@@ -95,6 +97,9 @@ type Joined struct {
 	Title   string  `json:"title"`            // the hunt's title
 	Solo    bool    `json:"solo,omitempty"`   // each team is one person
 	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
+
+	Occasion    string `json:"occasion,omitempty" enum:"party,lesson,photos,walk"` // it chooses the words of the pages
+	Leaderboard string `json:"leaderboard,omitempty" enum:"none"`                  // present if only organizers get ranks
 
 	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
 	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response

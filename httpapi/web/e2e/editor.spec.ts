@@ -36,7 +36,7 @@ async function upload(control: Locator, name: string, mimeType: string, content:
 }
 
 test('a teacher places stations with a phone, and the pages fit on it in German', async ({ cluster, organizer }) => {
-  const phone = await organizer('/new', {
+  const phone = await organizer('/new/walk', {
     viewport: { width: 390, height: 844 },
     hasTouch: true,
     timezoneId: 'Europe/Zurich',
@@ -45,7 +45,6 @@ test('a teacher places stations with a phone, and the pages fit on it in German'
   await phone.moveTo(47.2, 8.5);
 
   await test.step('create an outdoor hunt', async () => {
-    await page.getByRole('radio', { name: 'Walk' }).check();
     await expect(page.getByRole('navigation', { name: 'Console' })).toBeHidden();
     await button(page, 'Make my hunt').click();
     await button(page, 'Use my position').click();
@@ -93,7 +92,7 @@ test('a teacher places stations with a phone, and the pages fit on it in German'
 });
 
 test('a template comes with its files, and is edited by dragging, uploads and YAML', async ({ cluster, organizer }) => {
-  const desktop = await organizer('/new');
+  const desktop = await organizer('/new/more');
   const { page } = desktop;
 
   await test.step('the map shows the picture of the template', async () => {

@@ -86,7 +86,7 @@ test.describe('in each engine', { tag: '@engines' }, () => {
     const name = 'town-trail';
     const { token } = await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer' });
     const desktop = await user(DESKTOP);
-    await desktop.open(`/admin/new#token=${token}`);
+    await desktop.open(`/admin/new/more#token=${token}`);
     await desktop.type('Name of the hunt', name);
     await desktop.driver.type('//textarea', 'Walk on, and on. '.repeat(6));
     await desktop.expect(`document.querySelector('textarea').clientHeight > 50`, true); // it has grown by a line

@@ -31,7 +31,7 @@ test('a parent pastes six clues, and the first team at the treasure wins', async
   await test.step('paste the clues', async () => {
     await desk.goto(`${cluster.publicUrl}/admin#token=${cluster.adminToken}`);
     await desk.getByRole('link', { name: 'Create your first hunt' }).click();
-    await desk.getByRole('radio', { name: 'Small children' }).check();
+    await desk.getByRole('button', { name: /^More/ }).click();
     await field(desk, 'Clue 1').click();
     await paste(desk, BIRTHDAY);
     await expect(field(desk, 'Answer 5')).toHaveValue('bicycle; bike');

@@ -55,6 +55,7 @@ test('a German teacher prints the school template, and a Spanish phone scans it'
   await test.step('create the hunt in two languages', async () => {
     await teacher.open(`/admin#token=${cluster.adminToken}`);
     await desk.getByRole('link', { name: words.hunts.createFirst }).click();
+    await desk.getByRole('button', { name: words.editor.create.occasions.more.help }).click();
     await desk.getByRole('button', { name: words.editor.create.examples['school-yard'].title }).click();
     await dialog.getByRole('textbox', { name: words.editor.create.teams }).clear();
     await dialog.getByRole('checkbox', { name: 'Español' }).check();

@@ -175,21 +175,20 @@ test('until an upgrade is finalized, the console makes hunts that the baseline r
     return (await cluster.api<{ document: { clues: object[] } }>('GET', `/hunts/${id}`)).document;
   };
 
-  await page.goto(`${cluster.url}/admin/new`);
+  await page.goto(`${cluster.url}/admin/new/more`);
   await page.getByRole('textbox', { name: 'Clue 1', exact: true }).click();
   await paste(page, '1. What has keys? - piano\n2. What has a neck? - bottle');
   await expect(page.getByText('The text became 2 clues.')).toBeVisible();
   await button(page, 'Make my hunt').click();
   expect(await created()).toHaveProperty('order');
 
-  await page.goto(`${cluster.url}/admin/new`);
-  await page.getByRole('button', { name: /^A hunt from hiding places/ }).click();
+  await page.goto(`${cluster.url}/admin/new/party`);
   for (const name of ['Fridge', 'Bed', 'Write the clues', 'Make my hunt']) await button(page, name).click();
   await page.getByRole('link', { name: 'Build', exact: true }).click();
   expect(await created()).toHaveProperty('order');
 
   const upload = async (name: string, text: string) => {
-    await page.goto(`${cluster.url}/admin/new`);
+    await page.goto(`${cluster.url}/admin/new/more`);
     await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
   };
   await upload('table.csv', 'question,answer\nWhat has keys?,piano\n');

@@ -39,7 +39,7 @@ function Session() {
   const { session, hunt, team, clues } = useGameState();
   const [joinCode] = useCell(openedCodes.join);
   const path = usePath();
-  setOccasion(hunt?.occasion);
+  if (hunt) setOccasion(hunt.occasion);
   useAppBrand(hunt);
   const languages = session === 'joined' && path !== 'join' ? hunt?.languages : undefined;
   useEffect(() => followHuntLanguages(languages), [languages]);

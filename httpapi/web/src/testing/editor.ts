@@ -148,9 +148,10 @@ export function prepareEditor({ onPhone }: Options = {}): void {
   if (!onPhone) browser.media.add('(min-width: 75rem)');
 }
 
-export function openNewHunt(options: Options = {}) {
+/** Opens the form of an occasion, or else "More". */
+export function openNewHunt({ form = 'more', ...options }: Options & { form?: string } = {}) {
   prepareEditor(options);
-  return openConsole('new');
+  return openConsole(`new/${form}`);
 }
 
 /** Opens the editor of a hunt with a document. The query selects a clue or a view, as in "clue=gate&view=map". */

@@ -94,6 +94,14 @@ export async function editHunt(id: string, change: (document: HuntDocument) => u
   }
 }
 
+/** Lets players join with the registration code, or stops that. Their own codes keep working. */
+export function setJoining(id: string, isOpen: boolean): Promise<Hunt> {
+  return editHunt(id, (document) => {
+    document.registration = isOpen ? 'open' : 'closed';
+    document.registration_code = isOpen ? 'generate' : undefined;
+  });
+}
+
 /** Returns what organizers call a run: its name, or else its number. */
 export const nameOfRun = ({ run = 1, run_name }: { run?: number; run_name?: string }) =>
   run_name ?? text.runs.number({ n: run });

@@ -19,6 +19,10 @@ export const usesOpenAnswers = (document: unknown) => hasAnswerOf(document, 'ope
 export const usesTypedAnswers = (document: unknown) =>
   cluesOf(document).some((clue) => listOf(clue, 'answers').some(({ kind = 'text' }) => kind === 'text'));
 
+/** Reports whether a hunt asks anything that a teacher could grade. */
+export const usesQuestions = (document: unknown) =>
+  usesTypedAnswers(document) || hasAnswerOf(document, 'number', 'choice', 'regex', 'open');
+
 const NOT_COMPARED = ['photo', 'video', 'open', 'staff', 'continue'];
 
 /** Reports whether the server compares any guesses with answers, so that a rejudge could change a verdict. */

@@ -19,7 +19,7 @@ const MAX_SHOWN = 60;
 type Kind = keyof typeof words.kinds;
 
 /** The kinds that any row can be given. A choice needs options. */
-export const COMMON_KINDS: Kind[] = ['text', 'code', 'geo', 'photo', 'continue'];
+export const COMMON_KINDS: Kind[] = ['text', 'open', 'code', 'geo', 'photo', 'continue'];
 
 export const kindOption = (value: string) => ({ value, label: words.kinds[value as Kind] ?? value });
 
@@ -155,13 +155,13 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
   );
 }
 
-/** A new answer decides the row's kind. Only the answer of a QR code, which names its hiding place, does not. */
+/** A new answer decides the row's kind. A model answer does not, nor does the hiding place of a QR code. */
 function withAnswer({ kind, answers }: ImportRow, text: string): Partial<ImportRow> {
-  const isHidingPlace = kind === 'code' && !!answers?.length;
+  const keepsKind = kind === 'open' || (kind === 'code' && !!answers?.length);
   return {
     answers: text ? [text.replaceAll('\n', ' ')] : undefined,
     options: undefined,
-    kind: isHidingPlace ? kind : undefined,
+    kind: keepsKind ? kind : undefined,
   };
 }
 

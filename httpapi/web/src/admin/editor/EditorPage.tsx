@@ -116,7 +116,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       if (result.outcome === 'conflict') return setConflict(result);
       if (result.outcome === 'invalid') return setListing(true);
       if (result.merged) toast(editorText.save.merged);
-      if (!result.before.clues && result.after.clues) setReady(true);
+      if (!result.before.clues && result.after.clues && result.after.occasion !== 'lesson') setReady(true);
       // Some warnings depend on what teams have played, so only a save returns them.
       // The one about the teams' starts is replaced by an offer to move them.
       const warnings = result.warnings.filter(
@@ -162,16 +162,18 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       <Button className="editor-wide" icon={Gamepad2} onClick={play}>
         {editorText.play.title}
       </Button>
-      <Button
-        className="editor-rehearse"
-        icon={Footprints}
-        aria-label={editorText.rehearsal.label({ n: findings.length })}
-        title={editorText.rehearsal.title}
-        onClick={() => setRehearsing(true)}
-      >
-        <span className="editor-wide">{editorText.rehearsal.action}</span>
-        {findings.length > 0 && <span className="editor-findings tone-warn">{findings.length}</span>}
-      </Button>
+      {findings.length > 0 && (
+        <Button
+          className="editor-rehearse"
+          icon={Footprints}
+          aria-label={editorText.rehearsal.label({ n: findings.length })}
+          title={editorText.rehearsal.title}
+          onClick={() => setRehearsing(true)}
+        >
+          <span className="editor-wide">{editorText.rehearsal.action}</span>
+          <span className="editor-findings tone-warn">{findings.length}</span>
+        </Button>
+      )}
       <IconButton
         icon={Undo2}
         label={editorText.save.undo}
@@ -188,6 +190,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         items={[
           state.redo.length > 0 &&
             unparsed === undefined && { label: editorText.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          { label: editorText.rehearsal.action, icon: Footprints, onSelect: () => setRehearsing(true) },
           { label: editorText.reimport.open, icon: FileUp, onSelect: startImport },
           hasSheets && { label: editorText.save.print, icon: Printer, onSelect: print },
           dirty && {

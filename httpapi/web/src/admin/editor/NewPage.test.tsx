@@ -130,7 +130,7 @@ test('a quiz sheet continues in the form, and says itself what is being made', a
   await openNewHunt();
 
   await importFile('Science.csv');
-  expect(field('Quiz')).toBeChecked();
+  expect(server.last('POST /v1/imports').query).toMatchObject({ making: 'quiz' });
   expect(field('Name of the hunt')).toHaveValue('Science');
   expect(field('Canberra')).toBeChecked();
   expect(screen.getAllByLabelText(/^What column . becomes$/)).toHaveLength(6);
@@ -177,7 +177,7 @@ test('an unchanged export does not open the hunt that it came from', async () =>
   await user.click(screen.getByLabelText(/^Include teams and results/));
   await press('Create hunt');
   expect(dialog().getByRole('alert')).toHaveTextContent('This hunt already exists as “last-year”');
-  expect(location.pathname).toBe('/admin/new');
+  expect(location.pathname).toBe('/admin/new/more');
 
   await press('Create hunt');
   expect(server.last('POST /v1/archives').query).toMatchObject({ id: 'last-year-2', results: 'true' });

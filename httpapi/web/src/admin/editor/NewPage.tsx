@@ -12,7 +12,7 @@ import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, useAction, useQuery, useStaff } from '../data';
 import { awaitsUpgrade, UserError } from '../data/errors';
-import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
+import { Checkbox, FormDialog, Loaded, Page, Select, TextArea } from '../ui';
 import { Notes } from '../ui/imports';
 import { useAdvanced } from './advanced';
 import { withDefaults, withTemplateSettings } from './defaults';
@@ -317,7 +317,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
       )}
       <Alert>{reimport.error}</Alert>
       {!archive && <Field required label={editorText.form.title} value={title} onChange={setTitle} />}
-      {hasTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
+      {hasTeams && <TextArea rows={2} label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
       {offered.length > 1 && <LanguageChoice offered={offered} value={languages} onChange={setLanguages} />}
       {asksForId && (
         <Field

@@ -54,7 +54,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
     add('clues', {
       id: newId('clue'),
       round,
-      points: DEFAULT_POINTS,
+      points: document.occasion === 'lesson' ? 1 : DEFAULT_POINTS,
       answers: [''],
     });
   const addRound = () =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { dialog, screen, server, user } from '../../testing';
-import { press } from '../../testing/console';
+import { choose } from '../../testing/console';
 import { CLEAN_REHEARSAL, expectGoldenVersions, openEditor, save, type HuntDocument } from '../../testing/editor';
 
 /** Skipping the gate costs points, but only the time counts. */
@@ -23,7 +23,7 @@ test('a finding leads to its setting, and goes once that is changed', async () =
     return { ...CLEAN_REHEARSAL, findings: canSkip ? [finding] : [] };
   });
   await openEditor(RACE);
-  await user.click(screen.getByText('Rehearse'));
+  await choose('More actions', 'Rehearse');
 
   expect(screen.getByRole('button', { name: 'Rehearse: 1 finding' })).toBeVisible();
   expect(dialog().getByText(/^A fast team needs about 2.*a slow one about 10/)).toBeVisible();
@@ -34,9 +34,9 @@ test('a finding leads to its setting, and goes once that is changed', async () =
   expect(setting.closest('details')).toContainElement(document.activeElement as HTMLElement);
 
   await user.click(setting);
-  await press('Rehearse');
-  expect(dialog().getByText('What if a team cannot solve one clue?')).toBeVisible();
-  expect(dialog().getByText('The rehearsal found no problem in these checks')).toBeVisible();
+  expect(screen.queryByRole('button', { name: /^Rehearse/ })).toBeNull();
+  await choose('More actions', 'Rehearse');
+  expect(dialog().getByText('The rehearsal found no problem')).toBeVisible();
 
   await user.click(dialog().getByRole('button', { name: 'Close' }));
   await save();

@@ -17,7 +17,6 @@ import { itemsOf } from './items';
 import type { JsonObject } from './json';
 import { settingName } from './names';
 import { readTeams, rehearse } from './server';
-import './rehearsal.css';
 
 const words = editorText.rehearsal;
 
@@ -151,7 +150,7 @@ function Report({ document = {}, rehearsal, error, repeat, link, shownElsewhere 
       </p>
     );
   }
-  const { duration, incomplete, checked } = rehearsal;
+  const { duration, incomplete } = rehearsal;
   const findings = rehearsal.findings.filter((finding) => !shownElsewhere?.(finding));
   const fast = roughly(duration.fast);
   const slow = roughly(duration.slow);
@@ -175,15 +174,9 @@ function Report({ document = {}, rehearsal, error, repeat, link, shownElsewhere 
           </ul>
         </>
       )}
-      <Callout tone="neutral" icon={ListChecks} title={rehearsal.findings.length > 0 ? words.checked : words.clean}>
-        <ul className="rehearsal-checks small">
-          {checked.map(({ code, text }) => (
-            <li key={code}>{text}</li>
-          ))}
-        </ul>
-      </Callout>
+      {rehearsal.findings.length === 0 && <Callout tone="neutral" icon={ListChecks} title={words.clean} />}
       {incomplete && <p className="muted">{words.incomplete}</p>}
-      {fast && slow && <p>{words.duration({ fast, slow })}</p>}
+      {fast && slow && document.occasion !== 'lesson' && <p>{words.duration({ fast, slow })}</p>}
       <p className="muted small">{words.limits}</p>
     </div>
   );

@@ -74,7 +74,9 @@ test('a pasted list becomes a hunt with two teams, whose editor shows only what 
 test('a quiz is typed on a phone, and a new choice is shuffled and gets one attempt', async () => {
   vi.spyOn(Math, 'random').mockReturnValue(0.5); // the right choice is the second of three
   await openNewHunt({ onPhone: true });
-  for (const option of ['Quiz', 'Anyone']) await answer(option);
+  await answer('Any order');
+  await type('Name of the hunt', 'Quiz');
+  await type('Teams', '');
   await expectAccessible();
 
   await paste('Twinkle, twinkle,\nlittle what?');
@@ -91,7 +93,7 @@ test('a quiz is typed on a phone, and a new choice is shuffled and gets one atte
     'Twinkle, twinkle, little what? 10',
     'Which is larger? 10',
   ]);
-  expect(screen.getByRole('link', { name: 'Invite players' })).toHaveAttribute('href', `/admin/h/${stored().id}/teams`);
+  expect(screen.getByRole('link', { name: 'Add teams' })).toHaveAttribute('href', `/admin/h/${stored().id}/teams`);
   expect(screen.queryByRole('button', { name: 'Print station sheets' })).toBeNull();
   await expectAccessible();
 
@@ -106,7 +108,6 @@ test('a quiz is typed on a phone, and a new choice is shuffled and gets one atte
   expect(stored()).toMatchObject({
     languages: ['en'],
     matching: 'forgiving',
-    registration: 'open',
     clues: [{ answers: ['star'] }, { attempts: { limit: 1, then: 'continue' }, shuffle: true }],
   });
   await expectGoldenVersions('phone-quiz');
@@ -114,8 +115,7 @@ test('a quiz is typed on a phone, and a new choice is shuffled and gets one atte
 
 test('links to maps become the check-ins of a rally, which gets a time limit and a pin for its riddle', async () => {
   serveRecordedImport('rally');
-  await openNewHunt();
-  await answer('Walk');
+  await openNewHunt({ form: 'walk' });
 
   await paste('the list of\nTestConsoleImports');
   expect(kinds().slice(1)).toEqual(['geo', 'geo', 'geo']);
@@ -125,6 +125,7 @@ test('links to maps become the check-ins of a rally, which gets a time limit and
   await press('Make my hunt');
   expect(server.bodies('POST /v1/hunts/{hunt}/teams').map(({ name }) => name)).toEqual(['Ants', 'Bees', 'Crows']);
 
+  await user.click(screen.getByRole('switch', { name: 'Advanced' }));
   await openSection('Clock and finish');
   await type('Time limit', '90m');
   await select('When was the hall built?');
@@ -138,39 +139,43 @@ test('links to maps become the check-ins of a rally, which gets a time limit and
   await expectGoldenVersions('outdoor-rally');
 });
 
-test('one click turns pasted lines into photo missions, also those that were corrected', async () => {
+test('several lines of teams are read as "Paste a list" reads them', async () => {
+  server.allow('POST /v1/team-imports');
   await openNewHunt();
-  await paste(Array.from({ length: 30 }, (_, i) => `Mission ${i + 1}`).join('\n'));
-  await type('Clue 2', 'The cake');
-  await user.click(screen.getByLabelText('Remove clue 3'));
 
-  await answer('Photos');
-
-  expect(kinds()).toEqual(Array(29).fill('photo'));
-  expect(
-    lastRows()
-      .slice(0, 3)
-      .map(({ task }) => task),
-  ).toEqual(['Mission 1', 'The cake', 'Mission 4']);
-  expect(field('Any order')).toBeChecked();
-});
-
-test.each([
-  { adults: true, players: 'My group', photos: { slideshow: true, album: true } },
-  { adults: false, players: 'My group' },
-  { adults: true, players: 'Small children' },
-  { adults: true, players: 'Visitors' },
-])('a photo hunt is shared only among adults: $players, $adults', async ({ adults, players, photos }) => {
-  await openNewHunt();
-  await answer('Photos');
-  await paste('The cake\nThe dance');
-
-  if (adults) await user.click(screen.getByLabelText(/^The players are adults/));
-  await answer(players);
+  await type('Teams', '');
+  await paste('Lovelace, Ada\nBen\nCleo', 'Teams');
   await press('Make my hunt');
 
-  expect(stored().photos).toEqual(photos);
+  expect(field('One team on each line')).toHaveValue('Lovelace, Ada\nBen\nCleo');
+  expect(server.requests('POST /v1/hunts/{hunt}/teams')).toEqual([]);
 });
+
+test('a lesson has one attempt at each question, and Advanced brings back the whole console', async () => {
+  await openNewHunt({ form: 'lesson' });
+  await press('Make my lesson');
+
+  expect(stored()).toMatchObject({ occasion: 'lesson', attempts: { limit: 1, then: 'continue' } });
+  expect(countInputs()).toBeLessThanOrEqual(10);
+  expect(screen.queryByRole('link', { name: 'Pupils' })).toBeNull();
+
+  await user.click(screen.getByRole('switch', { name: 'Advanced' }));
+  expect(screen.getByText('Map background')).toBeVisible();
+  expect(screen.getByRole('link', { name: 'Pupils' })).toBeVisible();
+});
+
+test.each([{ adults: true, photos: { slideshow: true, album: true } }, { adults: false }])(
+  'a photo hunt is shared only among adults: $adults',
+  async ({ adults, photos }) => {
+    await openNewHunt({ form: 'photos' });
+    await paste('The cake\nThe dance');
+
+    if (adults) await user.click(screen.getByLabelText(/^The players are adults/));
+    await press('Make my hunt');
+
+    expect(stored().photos).toEqual(photos);
+  },
+);
 
 test('missions for a wedding are for adults, until a school trip is added', async () => {
   async function addMissions(occasion: string) {
@@ -180,8 +185,7 @@ test('missions for a wedding are for adults, until a school trip is added', asyn
     await user.click(screen.getByRole('button', { name: /^Add 10/ }));
     return screen.getByLabelText(/^The players are adults/);
   }
-  await openNewHunt();
-  await answer('Photos');
+  await openNewHunt({ form: 'photos' });
 
   expect(await addMissions('Wedding')).toBeChecked();
   expect(await addMissions('School trip')).not.toBeChecked();
@@ -219,7 +223,6 @@ test('a table keeps what the form asked, and its columns can be changed', async 
     ],
   }));
   await openNewHunt();
-  await answer('Small children');
 
   await paste('Question\tAnswer\tExtra\nWhat has keys?\tpiano; keyboard\tmusic\nThe treasure is under the bed');
   expect(screen.getByText(/Please check/)).toBeVisible();
@@ -230,7 +233,7 @@ test('a table keeps what the form asked, and its columns can be changed', async 
   expect(screen.getByText('10 points · Hint: music')).toBeVisible();
   await press('Make my hunt');
 
-  expect(server.last('POST /v1/imports').query).toMatchObject({ making: 'riddles', order: 'fixed', young: 'true' });
+  expect(server.last('POST /v1/imports').query).toMatchObject({ making: 'riddles', order: 'fixed' });
   expect(lastRows()[0]).toMatchObject({ answers: ['piano', 'keyboard'], other: { hint: ['music'] } });
   expect(server.requests('POST /v1/hunts/{hunt}/teams')).toHaveLength(2);
 });
@@ -321,10 +324,11 @@ test('a workbook with pictures is made as it is, with its files', async () => {
 });
 
 test('a quiz with time limits has a fixed order, unless another is chosen', async () => {
-  onSplit(() => ({ rows: [{ line: 1, task: 'Which bird?', answers: ['owl'], other: { time_limit: ['20'] } }] }));
+  onSplit(() => ({
+    making: 'quiz',
+    rows: [{ line: 1, task: 'Which bird?', answers: ['owl'], other: { time_limit: ['20'] } }],
+  }));
   await openNewHunt();
-  await answer('Quiz');
-  expect(field('Any order')).toBeChecked();
 
   await upload(button('Choose a file'), new File(['Which bird? | owl'], 'birds.csv'));
   expect(field('Any order')).not.toBeChecked();

@@ -9,10 +9,10 @@ import { Form } from '../../ui/Form';
 import { navigate } from '../../ui/router';
 import { asApiError, defaultMap, useAction, useStaff } from '../data';
 import { usesMap } from '../data/uses';
-import { Select } from '../ui';
+import { Select, TextArea } from '../ui';
 import { Columns, Notes, ReadingError } from '../ui/imports';
 import { ClueRows, COMMON_KINDS, GrowingText, kindOption } from './ClueRows';
-import { withDefaults, withForgiving } from './defaults';
+import { ONE_ATTEMPT, withDefaults, withForgiving } from './defaults';
 import { newId, slug } from './items';
 import { asText, type JsonObject } from './json';
 import { isEmpty, useClueList, type ClueList, type Import, type Row } from './list';
@@ -54,6 +54,7 @@ function documentOf(imported: Import, title: string, isCreator: boolean): JsonOb
   const isOutdoors = imported.making === 'walk' || usesMap(document);
   return withDefaults({
     ...(isOutdoors && { map: defaultMap, clock: {} }),
+    ...(imported.making === 'quiz' && { attempts: ONE_ATTEMPT }),
     ...document,
     id: newHuntId(title, isCreator),
     title,
@@ -64,6 +65,8 @@ interface Props {
   making: Making;
   /** The players are small children, whose misspelled answers count. */
   young?: boolean;
+  /** By default it follows from the list. */
+  order?: Choices['order'];
   asksOrder?: boolean;
   asksTeams?: boolean;
   chosenFile?: ListFile;
@@ -80,7 +83,7 @@ interface Props {
 export function Scratch(props: Props) {
   const { making, young = false, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
   const { settings = (document) => document } = props;
-  const [choices, setChoices] = useState<Choices>({});
+  const [choices, setChoices] = useState<Choices>({ order: props.order });
   const [teams, setTeams] = useState<string>(words.defaultTeams);
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
@@ -176,7 +179,9 @@ export function Scratch(props: Props) {
 
         <div className="editor-names">
           <Field required label={words.name} value={title} onChange={(title) => choose({ title })} />
-          {asksTeams && <Field label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
+          {asksTeams && (
+            <TextArea rows={2} label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />
+          )}
         </div>
         {asksOrder && <Choice {...words.order} value={list.order} onChange={(order) => choose({ order })} />}
         {children}

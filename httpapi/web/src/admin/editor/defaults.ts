@@ -11,6 +11,9 @@ import { clockDefaults } from './places';
 /** The points of a clue that is added in the editor. */
 export const DEFAULT_POINTS = 10;
 
+/** The rule of a quiz. With more attempts, a team would simply try each choice, or each word that might fit. */
+export const ONE_ATTEMPT = { limit: 1, then: 'continue' };
+
 /** Returns a document as a draft, with a time zone, a period of retention and a grace period unless it has them. */
 export function withDefaults(document: JsonObject): JsonObject {
   return {

@@ -1,6 +1,7 @@
 import type { Schemas, Team } from '../../data/model';
 import { api, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
+import { firstTeams } from '../teams/FirstTeams';
 import { CodeLists } from './codes';
 import type { Server } from './editor';
 import { rehearsedTeams, type Rehearsal } from './findings';
@@ -15,8 +16,13 @@ export function createHunt(document: JsonObject) {
   return api.POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) });
 }
 
-/** Gives a new hunt its first teams, whose names are separated by commas. A second call adds none. */
+/**
+ * Gives a new hunt its first teams, whose names are separated by commas. A second call adds none. Several lines can
+ * have a header, columns or names such as "Lovelace, Ada", so they go to the dialog that reads and previews lists.
+ */
 export async function addTeams(hunt: string, list: string) {
+  if (/[\n\t]/.test(list.trim())) return firstTeams.set({ hunt, list });
+
   const names = new Set(list.split(/[,;]/).flatMap((name) => name.trim() || []));
   for (const [i, name] of [...names].entries()) {
     await api.POST('/v1/hunts/{hunt}/teams', { params: { path: { hunt } }, body: { id: `team-${i + 1}`, name } });

@@ -16,6 +16,7 @@ import type { Layout } from '../occasions/layouts';
 import { TimeWarning } from '../repair/TimeWarning';
 import { ConfirmResults } from '../results/ConfirmResults';
 import { useRoute, type Route } from '../route';
+import { FirstTeams } from '../teams/FirstTeams';
 import { Loaded } from '../ui';
 import { Frame } from './Frame';
 import { InvitationPage } from './InvitationPage';
@@ -77,6 +78,7 @@ function Console() {
           <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt, layout)}</Boundary>
         </Frame>
       </MediaUrl>
+      {hunt.data && <FirstTeams hunt={hunt.data.id} />}
       <ConfirmResults />
     </CurrentHunt>
   );

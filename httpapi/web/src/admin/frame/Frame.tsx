@@ -59,8 +59,9 @@ export function Frame({ hunt, connection, children }: Props) {
   }, [route.hunt, route.page, route.rest[0]]);
 
   const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
-  // Inside a hunt its own sections need the room. What is not listed is reached through the account.
-  const always: Section[] = route.hunt ? ['hunts'] : ['hunts', 'owners', 'cluster'];
+  // Inside a hunt its own sections need the room, and one computer seldom needs administration.
+  // What is not listed is reached through the account.
+  const always: Section[] = route.hunt || staff.single_node ? ['hunts'] : ['hunts', 'owners', 'cluster'];
   const listed = global.filter((section) => always.includes(section) || section === current);
   function invite() {
     setAccountOpen(false);
@@ -99,7 +100,7 @@ export function Frame({ hunt, connection, children }: Props) {
           )}
           {hunt && !layout && (
             <div className="on-desktop">
-              <HuntLinks hunt={hunt} />
+              <BoardLink hunt={hunt} />
               {staff.role !== 'judge' && (
                 <button type="button" onClick={invite}>
                   <UserPlus />
@@ -172,20 +173,13 @@ function UnscheduledBanner({ hunt }: { hunt: Hunt }) {
   );
 }
 
-function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
+function BoardLink({ hunt, className }: { hunt: Hunt; className?: string }) {
   return (
-    <>
-      <a className={className} href={huntPath(hunt.id)} target="_blank">
-        <Smartphone />
-        {text.playerApp}
-        <ExternalLink className="console-external" />
-      </a>
-      <a className={className} href={`${huntPath(hunt.id)}/board`} target="_blank">
-        <MonitorPlay />
-        {text.bigScreen}
-        <ExternalLink className="console-external" />
-      </a>
-    </>
+    <a className={className} href={`${huntPath(hunt.id)}/board`} target="_blank">
+      <MonitorPlay />
+      {text.bigScreen}
+      <ExternalLink className="console-external" />
+    </a>
   );
 }
 
@@ -210,7 +204,12 @@ function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => voi
       <LanguageMenu scope="admin" />
       {hunt && (
         <div className="pair">
-          <HuntLinks hunt={hunt} className="button secondary" />
+          <a className="button secondary" href={huntPath(hunt.id)} target="_blank">
+            <Smartphone />
+            {text.playerApp}
+            <ExternalLink className="console-external" />
+          </a>
+          <BoardLink hunt={hunt} className="button secondary" />
         </div>
       )}
       {hunt && staff.role !== 'judge' && (

@@ -108,7 +108,7 @@ test('after a sign-out, a judge signs in and gets only the inbox and the gallery
 
   await signIn('cairn_r_judge');
   expect(location.pathname).toBe('/admin/h/old-town/inbox');
-  expect(sections()).toEqual(['Inbox', 'Gallery', 'Player app', 'Big screen']);
+  expect(sections()).toEqual(['Inbox', 'Gallery', 'Big screen']);
 });
 
 test('a link asks before it replaces a session', async () => {

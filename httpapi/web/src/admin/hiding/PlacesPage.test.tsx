@@ -6,8 +6,8 @@ import { openNewHunt, pick, prepareEditor, store, stored } from '../../testing/e
 async function writeClues(...places: string[]) {
   server.allow('POST /v1/hunts/{hunt}/media');
   server.allow('POST /v1/hunts/{hunt}/teams');
-  await openNewHunt();
-  for (const name of [/^A hunt from hiding places/, ...places, 'Write the clues']) await press(name);
+  await openNewHunt({ form: 'party' });
+  for (const name of [...places, 'Write the clues']) await press(name);
 }
 
 test('a clue can be moved, and its place and its kind can be swapped', async () => {

@@ -107,13 +107,12 @@ test('a creator’s hunt in the trash still counts toward the quota', async () =
   await choose('Actions for Fractions', 'Delete hunt');
   await press('Move to trash');
 
-  expect(textOf(screen.getByRole('region', { name: 'Trash' }))).toContain('Fractions fractions Kept until');
+  expect(textOf(screen.getByRole('region', { name: 'Trash' }))).toContain('Fractions Kept until');
   expect(shown()).toContain('You have 2 of 2 hunts');
   await expectAccessible();
 
-  server.allow('GET /v1/templates');
   await user.click(screen.getByRole('link', { name: 'New hunt' }));
-  expect(field('Name of the hunt')).toBeVisible();
+  expect(screen.getByText('Lesson')).toBeVisible();
   expect(shown()).toContain('You have 2 of 2 hunts');
 });
 

@@ -207,10 +207,7 @@ function Card({ runs, now, ...actions }: Actions & { runs: Hunt[]; now: number }
       <h2 dir="auto">
         <Link to={`h/${hunt.id}`}>{hunt.title}</Link>
       </h2>
-      <p className="facts">
-        <span className="mono">{hunt.id}</span>
-        {schedule(hunt, now)}
-      </p>
+      <p className="facts">{schedule(hunt, now)}</p>
       {(isInvited || (hunt.owner_name && hunt.owner !== staff.owner)) && (
         <p className="facts hunt-owner">
           <UserRound />

@@ -5,6 +5,8 @@ import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, editHunt, LONG_TIMEOUT, useStaff, withTimeout, type Hunt } from '../data';
+import { setJoining } from '../data/hunt';
+import { layoutOf } from '../occasions/layouts';
 import { FormDialog, toast } from '../ui';
 import { useNewStart } from './NewStart';
 
@@ -13,6 +15,7 @@ const text = hunts.runs;
 export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
   const start = useNewStart(hunt);
   const [name, setName] = useState('');
+  const isLesson = hunt.occasion === 'lesson';
   async function create(key: string) {
     const run = await body(
       api.POST('/v1/hunts/{hunt}/runs', {
@@ -21,14 +24,18 @@ export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => v
         ...withTimeout(LONG_TIMEOUT),
       }),
     );
+    // The teacher has closed joining only for the previous class.
+    if (isLesson && run.registration === 'closed') await setJoining(run.id, true);
+
     toast(text.created({ n: run.run! }));
-    navigate(`h/${run.id}/${run.registration === 'visitors' ? 'visits' : 'teams'}`);
+    const section = layoutOf(run.occasion, false)?.running ?? (run.registration === 'visitors' ? 'visits' : 'teams');
+    navigate(`h/${run.id}/${section}`);
   }
   return (
     <FormDialog title={text.title({ hunt: hunt.title })} action={text.create} onSubmit={create} onClose={onClose}>
       <p>{text.help}</p>
       <Field label={text.name} hint={text.nameHelp} value={name} onChange={setName} />
-      {start.field}
+      {(start.scheduled || !isLesson) && start.field}
     </FormDialog>
   );
 }

@@ -109,10 +109,7 @@ export function Trash() {
                     {hunt.run && <Chip>{hunts.runs.number({ n: hunt.run })}</Chip>}
                     {isOverdue(hunt.delete_at) && <Chip tone="warn">{frame.retention.overdueShort}</Chip>}
                   </div>
-                  <p className="facts">
-                    <span className="mono">{hunt.id}</span>
-                    {text.keptUntil({ time: format.time(hunt.delete_at, now) })}
-                  </p>
+                  <p className="facts">{text.keptUntil({ time: format.time(hunt.delete_at, now) })}</p>
                 </div>
                 <div className="row wrap" role="group" aria-label={hunt.title}>
                   <Button icon={ArchiveRestore} onClick={() => void restoreAndReport(hunt)}>

@@ -20,7 +20,9 @@ import { live, report as reportText, teams } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
-import { usesHidingPlaces } from '../data/uses';
+import { usesQuestions } from '../data/uses';
+import { useLayout } from '../frame/sections';
+import { RunAgainButton } from '../hunts/RunAgain';
 import { GradesLink } from '../results/downloads';
 import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
@@ -65,7 +67,8 @@ export function Controls({ report }: { report?: Progress }) {
   const started = phase !== 'draft' && phase !== 'upcoming';
   const unscheduled = phase === 'draft' && Date.parse(hunt.starts_at ?? '') > now;
   const hasRanks = hunt.leaderboard !== 'none';
-  const isLesson = !hasRanks && hunt.registration !== 'visitors' && !usesHidingPlaces(hunt.document);
+  const isLesson = !hasRanks && hunt.registration !== 'visitors' && usesQuestions(hunt.document);
+  const layout = useLayout(hunt);
   const Open = open && dialogs[open];
 
   async function resume() {
@@ -139,10 +142,11 @@ export function Controls({ report }: { report?: Progress }) {
           </Link>
         )}
         {phase === 'over' && isLesson && <GradesLink />}
+        {phase === 'over' && hunt.occasion === 'lesson' && <RunAgainButton hunt={hunt} />}
         <Menu
           label={t.more}
           items={[
-            { label: teams.shift.title, icon: ArrowLeftRight, onSelect: () => setOpen('shift') },
+            !layout && { label: teams.shift.title, icon: ArrowLeftRight, onSelect: () => setOpen('shift') },
             started && { label: live.pauses.title, icon: History, onSelect: () => setOpen('pauses') },
             phase === 'draft' && { label: live.reset.ofDraft, icon: Undo2, onSelect: () => setOpen('reset') },
           ]}

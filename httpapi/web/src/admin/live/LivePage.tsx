@@ -1,4 +1,4 @@
-import { Megaphone, MonitorPlay, Share2, Smartphone } from 'lucide-preact';
+import { Megaphone, MonitorPlay, Share2 } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
 import { phaseOf } from '../../data/phase';
@@ -16,6 +16,7 @@ import { PackSummary } from '../teams/Packs';
 import { Page } from '../ui';
 import { Controls } from './Controls';
 import { Feed } from './Feed';
+import { Joining } from './Joining';
 import './live.css';
 import { AnnounceDialog, Notices } from './Notices';
 import { MAX_ROWS, ProgressView } from './ProgressView';
@@ -43,7 +44,8 @@ export default function LivePage() {
   const [sharing, setSharing] = useState(false);
   const [division, setDivision] = useState('');
   const [rows, setRows] = useState(FIRST_ROWS);
-  const lobby = ['draft', 'upcoming'].includes(phaseOf(hunt, useNow(5000)));
+  const phase = phaseOf(hunt, useNow(5000));
+  const lobby = phase === 'draft' || phase === 'upcoming';
   // Every report scans all teams, so one serves both the totals and the view.
   const limit = { grid: lobby ? 500 : rows, map: 500, guesses: 1, notices: 1 }[view];
   const progress = useProgress({ division: limit > 1 ? division : '', limit }, view === 'map');
@@ -65,9 +67,6 @@ export default function LivePage() {
           <button type="button" className="button quiet live-link" onClick={() => setSharing(true)}>
             <Share2 /> <span>{t.screens.action}</span>
           </button>
-          <a className="button quiet live-link" href={huntPath(hunt.id)} target="_blank">
-            <Smartphone /> <span>{t.playerApp}</span>
-          </a>
           <Button icon={Megaphone} onClick={() => setAnnouncing(true)}>
             {t.notices.action}
           </Button>
@@ -76,6 +75,7 @@ export default function LivePage() {
     >
       <AsOf time={progress.asOf} />
       <Controls report={progress.data} />
+      {hunt.occasion === 'lesson' && phase !== 'over' && <Joining hasPupils={!!progress.data?.totals.teams} />}
       <PackSummary />
       <LatePlayNotice report={late.data} />
       <div className="live-views">

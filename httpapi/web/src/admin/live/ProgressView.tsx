@@ -69,9 +69,11 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
         <Empty icon={Users} title={t.noTeams}>
           {t.noTeamsHelp}
         </Empty>
-        <Link to={`h/${hunt.id}/teams`} className="button secondary">
-          {t.addTeams}
-        </Link>
+        {hunt.occasion !== 'lesson' && (
+          <Link to={`h/${hunt.id}/teams`} className="button secondary">
+            {t.addTeams}
+          </Link>
+        )}
       </div>
     );
     if (totals.teams === 0) return noTeams;

@@ -11,6 +11,7 @@ import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError, useStaff } from '../data';
 import { usesMatching } from '../data/uses';
+import { useLayout } from '../frame/sections';
 import { StoragePanel } from '../frame/Storage';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
@@ -32,7 +33,9 @@ const MAX_PLACES = 200;
 export default function ResultsPage() {
   const hunt = useHunt();
   const over = phaseOf(hunt, useNow(10_000)) === 'over';
-  const tab = useRoute().rest[0] === 'report' ? 'report' : 'standings';
+  const isLesson = !!useLayout(hunt) && hunt.occasion === 'lesson';
+  const [wanted = isLesson ? 'report' : 'standings'] = useRoute().rest;
+  const tab = wanted === 'report' ? 'report' : 'standings';
   const [division, setDivision] = useState('');
   const [chosen, setCategory] = useState('');
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
@@ -78,7 +81,7 @@ export default function ResultsPage() {
               {t.publish.action}
             </Button>
           )}
-          {tab === 'report' ? (
+          {tab === 'report' || isLesson ? (
             <GradesLink />
           ) : (
             <Button variant="primary" icon={Presentation} busy={opening.busy} onClick={() => void opening.run(present)}>

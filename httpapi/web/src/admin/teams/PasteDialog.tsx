@@ -92,9 +92,16 @@ async function send(hunt: string, rows: Row[], signal: AbortSignal): Promise<Sch
   return lines.map((line) => JSON.parse(line) as Schemas['TeamLine']);
 }
 
-export function PasteDialog({ onClose }: { onClose: () => void }) {
+interface Props {
+  initial?: string;
+  /** Is called once all teams of the list are in the hunt. */
+  onAdded?: () => Promise<unknown>;
+  onClose: () => void;
+}
+
+export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
   const hunt = useHunt();
-  const [list, setList] = useState<string | File>('');
+  const [list, setList] = useState<string | File>(initial);
   const [choices, setChoices] = useState(NO_CHOICES);
   const [answers, setAnswers] = useState(NO_ANSWERS);
   const [sent, setSent] = useState<number>();
@@ -142,6 +149,8 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     }
 
     if (errors.size > 0) throw new UserError(words.partly({ added: rows.length - errors.size, failed: errors.size }));
+    await onAdded?.();
+
     const existing = rows.length - created;
     toast(corrected.length > 0 ? words.corrected({ created, n: corrected.length }) : words.done({ created, existing }));
   }

@@ -25,6 +25,7 @@ import { Empty } from '../../ui/Empty';
 import { Link, navigate } from '../../ui/router';
 import { api, body, useHunt, useQuery, type Team } from '../data';
 import { usesSheets } from '../data/uses';
+import { useLayout } from '../frame/sections';
 import { StartDialog } from '../live/schedule';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
@@ -43,6 +44,7 @@ const SEARCH_DELAY = 250;
 
 export default function TeamsPage() {
   const hunt = useHunt();
+  const isLesson = !!useLayout(hunt) && hunt.occasion === 'lesson';
   const search = useRoute().query.get('q') ?? '';
   const [typed, setTyped] = useState(search);
   /** The tokens of the pages up to the current one, without the first. */
@@ -122,13 +124,13 @@ export default function TeamsPage() {
       actions={
         <>
           {printing}
-          {!none && starts}
+          {!none && !isLesson && starts}
           {!none && adding}
         </>
       }
     >
       <AddressWarning hunt={hunt} />
-      {selfRegistered && hunt.state !== 'closed' && <OpenInvitation />}
+      {selfRegistered && !isLesson && hunt.state !== 'closed' && <OpenInvitation />}
       <PackSummary />
       <Loaded query={page}>
         {({ teams, next_page_token: next, ...shown }) =>

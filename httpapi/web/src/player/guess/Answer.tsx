@@ -94,14 +94,14 @@ function hasReachedPin(clue: Clue, from?: Position, to?: Position): boolean {
   return !!from && !!to && !placeOf(clue)?.area && !isAt(clue, from) && isAt(clue, to);
 }
 
-/** A route goes on while its photo waits for a judge. */
+/** A route or a quiz goes on while a photo or an open answer waits for a judge. */
 function NextAfterPhoto({ clue }: { clue: Clue }) {
-  const { clues, timeline } = usePlay();
+  const { hunt, clues, timeline } = usePlay();
   const opened = openedByPhoto(clues, timeline, clue.id);
-  if (opened.length === 0) return null;
+  if (opened.length === 0 && !hunt.ends_with_clues) return null;
   return (
     <div className="stack form after-photo">
-      <Unlocked clues={opened} />
+      {opened.length > 0 ? <Unlocked clues={opened} /> : <Onward clue={clue} />}
     </div>
   );
 }

@@ -15,7 +15,7 @@ export function Spent({ clue, judged }: { clue: Clue; judged: boolean }) {
       {!judged && <Callout tone="bad" title={t.verdict.incorrect} />}
       {next && <p>{t.clue.spent.help}</p>}
       <Link to={next ? `clues/${next.id}` : ''} className="button primary">
-        {next ? t.clue.spent.next : phase === 'ended' ? t.results.open : t.verdict.next}{' '}
+        {next ? t.verdict.nextClue : phase === 'ended' ? t.results.open : t.verdict.next}{' '}
         <ArrowRight className="directional" />
       </Link>
     </div>

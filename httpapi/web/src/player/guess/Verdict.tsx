@@ -173,8 +173,8 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
 
 /** Leads to the next clue in a quiz, or if the team has only one to choose from, and otherwise to the first screen. */
 export function Onward({ clue }: { clue: Clue }) {
-  const { clues, phase, canBuy, ending } = usePlay();
-  const goesOn = !!clue.choices || clues.filter(isOpen).length === 1;
+  const { hunt, clues, phase, canBuy, ending } = usePlay();
+  const goesOn = hunt.ends_with_clues || !!clue.choices || clues.filter(isOpen).length === 1;
   // The first screen also has the clues for sale, and the story's ending.
   const next = phase === 'playing' && goesOn && !canBuy && !ending ? nextOpen(clues, clue) : undefined;
   const label = next ? t.verdict.nextClue : phase === 'ended' ? t.results.open : t.verdict.next;

@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'preact/compat';
-import { t } from '../../i18n';
+import { setOccasion, t } from '../../i18n';
 import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
@@ -37,6 +37,7 @@ export function Join() {
   const ended = hunt?.state === 'closed' || Date.parse(hunt?.registration_ends_at ?? '') <= now;
   const wantedStep = chosenStep ?? (invited ? 'register' : 'code');
   const step = ended && wantedStep === 'register' ? 'code' : wantedStep;
+  if (typeof step === 'object') setOccasion(step.occasion);
 
   /** Goes on to the station that is waiting, or to the screen of a deep link. */
   function leave() {

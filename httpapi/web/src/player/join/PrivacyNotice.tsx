@@ -12,16 +12,18 @@ interface Props {
   privacy?: Privacy;
   /** Each team is one person. It is needed for a private hunt, which cannot be read before joining. */
   solo?: boolean;
+  /** Likewise. */
+  leaderboard?: 'none';
 }
 
 /** Says what is stored, who sees it and for how long. It follows the button that joins a team, which it would hide. */
-export function PrivacyNotice({ privacy, solo }: Props) {
+export function PrivacyNotice(props: Props) {
   return (
     <section className="privacy-notice stack tight small" aria-label={t.privacy.title}>
       <strong className="row">
         <ShieldCheck /> {t.privacy.title}
       </strong>
-      <NoticeText privacy={privacy} solo={solo} />
+      <NoticeText {...props} />
     </section>
   );
 }
@@ -44,10 +46,10 @@ export function PrivacyButton({ privacy }: Props) {
 }
 
 /** Shared photos and the stored address are mentioned even if the organizers have written their own notice. */
-function NoticeText({ privacy = {}, solo }: Props) {
+function NoticeText({ privacy = {}, ...rest }: Props) {
   return (
     <>
-      <Storage privacy={privacy} solo={solo} />
+      <Storage privacy={privacy} {...rest} />
       {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
       {privacy.feed && <p>{t.privacy.feed}</p>}
       {privacy.album && <p>{t.privacy.album}</p>}
@@ -57,7 +59,7 @@ function NoticeText({ privacy = {}, solo }: Props) {
   );
 }
 
-function Storage({ privacy = {}, solo }: Props) {
+function Storage({ privacy = {}, solo, leaderboard }: Props) {
   const { hunt, team } = useGameState();
   const visitor = team ? team.visitor : hunt?.registration === 'visitors';
   if (privacy.notice) return <Markdown text={privacy.notice} />;
@@ -67,7 +69,7 @@ function Storage({ privacy = {}, solo }: Props) {
     <>
       <p>
         {visitor ? words.visitorStored : words.stored}{' '}
-        {!hunt?.leaderboard && (privacy.public ? words.public : words.private)}{' '}
+        {!(leaderboard ?? hunt?.leaderboard) && (privacy.public ? words.public : words.private)}{' '}
         {privacy.tile_host && words.tiles({ host: privacy.tile_host })}
       </p>
       <p>

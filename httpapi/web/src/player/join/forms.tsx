@@ -17,13 +17,12 @@ import { PrivacyNotice } from './PrivacyNotice';
 import { followJoinCode } from './runs';
 
 /** A join code and the team that it belongs to. */
-export interface Invitation {
+export interface Invitation extends Pick<Hunt, 'solo' | 'occasion' | 'leaderboard'> {
   code: string;
   team: Pick<Team, 'id' | 'name'>;
   /** The hunt's title. A private hunt cannot be read before joining. */
   title: string;
   privacy?: Privacy;
-  solo?: boolean;
 }
 
 interface Outcome {
@@ -62,7 +61,7 @@ export function CodeForm({
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      const { team, title, privacy, brand, solo } = await game.previewJoin(link.code).catch(async (error: unknown) => {
+      const { team, brand, ...hunt } = await game.previewJoin(link.code).catch(async (error: unknown) => {
         if (asApiError(error).code === 'not_found') await followJoinCode(link.code);
         throw error;
       });
@@ -71,7 +70,7 @@ export function CodeForm({
         return onRegister(link.code);
       }
       invitedBrand.set(brand);
-      await onFound({ code: link.code, team, title, privacy, solo });
+      await onFound({ ...hunt, code: link.code, team });
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);
@@ -113,7 +112,7 @@ export function CodeForm({
   );
 }
 
-export function ConfirmForm({ code, team, privacy, solo, onJoined, onCancel }: Invitation & Outcome) {
+export function ConfirmForm({ code, team, privacy, solo, leaderboard, onJoined, onCancel }: Invitation & Outcome) {
   const game = useGame();
   const state = useGameState();
   const [player, setPlayer] = useState(state.player);
@@ -136,7 +135,7 @@ export function ConfirmForm({ code, team, privacy, solo, onJoined, onCancel }: I
       <Button variant="quiet" onClick={onCancel}>
         {solo ? t.join.otherPerson : t.join.otherTeam}
       </Button>
-      <PrivacyNotice privacy={privacy} solo={solo} />
+      <PrivacyNotice privacy={privacy} solo={solo} leaderboard={leaderboard} />
     </Form>
   );
 }

@@ -31,9 +31,11 @@ export function Results() {
       <AsOf time={asOf} />
       <Prizes show="outcomes" />
       <Story />
-      <Link to="keepsake" className="button primary">
-        <Medal /> {t.keepsake.open}
-      </Link>
+      {hunt.occasion !== 'lesson' && (
+        <Link to="keepsake" className="button primary">
+          <Medal /> {t.keepsake.open}
+        </Link>
+      )}
       <RejectedGuesses />
       <DelayedGuesses />
       <Photos />

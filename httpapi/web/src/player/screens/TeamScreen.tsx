@@ -52,7 +52,7 @@ export function TeamScreen() {
       <AddPhone primary />
       <section className="card stack">
         <h2>{t.team.phone}</h2>
-        {!team.visitor && <NicknameField value={nickname} onChange={rename} />}
+        {!team.visitor && !hunt.solo && <NicknameField value={nickname} onChange={rename} />}
         <Segmented
           label={t.team.theme}
           options={themes.map((value) => ({ value, label: t.team.themes[value] }))}
@@ -80,7 +80,8 @@ export function TeamScreen() {
 export function AddPhone({ primary = false }) {
   const { hunt, team } = usePlay();
   const [open, setOpen] = useState(false);
-  if (!team.join_code) return null;
+  // A pupil must not invite a classmate to read the answers.
+  if (!team.join_code || hunt.occasion === 'lesson') return null;
   const url = `${shareUrl(hunt)}/join#${team.join_code}`;
   return (
     <>

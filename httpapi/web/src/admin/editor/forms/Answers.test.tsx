@@ -19,7 +19,9 @@ import {
 test('a pub quiz keeps its typed answers when they become a choice and a number', async () => {
   vi.spyOn(Math, 'random').mockReturnValue(0.5); // the right choice is the second of three
   await openNewHunt();
-  for (const option of ['Quiz', 'Anyone']) await user.click(screen.getByLabelText(option));
+  await user.click(screen.getByLabelText('Any order'));
+  await type('Name of the hunt', 'Quiz');
+  await type('Teams', '');
   await user.click(field('Clue 1'));
   await user.paste('The capital? | Canberra\nThe year? | 1989\nThe band? | The Beatles');
   await press('Make my hunt');
@@ -133,4 +135,16 @@ test('a choice gets a picture, and loses it again', async () => {
   await press('Choice 2: remove the picture');
   await save();
   expect(stored().clues![0]!.choices).toEqual(choices);
+});
+
+test.each([
+  { answers: ['It reflects green', 'Chlorophyll'], solution: 'It reflects green\n\nChlorophyll' },
+  { answers: [{ value: { en: 'Light', de: 'Licht' } }], solution: { en: 'Light', de: 'Licht' } },
+])('a question that becomes open keeps its answers as the solution: $solution', async ({ answers, solution }) => {
+  await openEditor({ id: 'quiz', languages: ['en', 'de'], clues: [{ id: 'why', answers }] }, 'clue=why');
+
+  await user.selectOptions(screen.getAllByLabelText('Kind of answer')[0]!, 'open');
+  await save();
+
+  expect(stored().clues).toEqual([{ id: 'why', answers: [{ kind: 'open' }], solution }]);
 });

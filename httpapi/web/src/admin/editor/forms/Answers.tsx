@@ -8,6 +8,7 @@ import { CurrentHunt } from '../../data/hunt';
 import { usesMap } from '../../data/uses';
 import { Checkbox, CopyButton } from '../../ui';
 import { Advanced, IsAdvanced } from '../advanced';
+import { ONE_ATTEMPT } from '../defaults';
 import {
   asList,
   asObject,
@@ -60,9 +61,11 @@ const hasChoice = (clue: JsonObject) => asList(clue.answers).some((answer) => ki
 
 /**
  * Changes the kind of an answer. The first answer of kind choice brings choices, and the last takes them away. What was
- * typed is kept where it still has a meaning: as a text, a number, or the right choice.
+ * typed is kept where it still has a meaning: as a text, a number, the right choice, or a model answer.
  */
 function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, kind: string): JsonObject {
+  if (kind === 'open') return asOpenQuestion(clue, index);
+
   const old = asList(clue[list])[index];
   const { reply, part } = asObject(old);
   const point = kind === 'geo' || kind === 'coordinates' ? places.pointsOf(clue)[0] : undefined;
@@ -83,18 +86,45 @@ function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, k
   return becomesChoice ? { ...changed, choices } : changed;
 }
 
-/** With more attempts, a team would simply try each choice. */
-const QUIZ = { limit: 1, then: 'continue' };
+/** An open answer excludes other written answers. Their texts go into the solution, which the judge sees. */
+function asOpenQuestion(clue: JsonObject, index: number): JsonObject {
+  const answers = asList(clue.answers);
+  const isWritten = (answer: Value) => ['text', 'number', 'choice'].includes(kindOf(answer));
+  function textsOf(answer: Value): Value[] {
+    const value = isObject(answer) && !isTranslations(answer) ? answer.value : answer;
+    if (kindOf(answer) !== 'choice') return [value];
+
+    const right = Array.isArray(value) ? value : [value];
+    return asList(clue.choices)
+      .map(asObject)
+      .flatMap((choice) => (right.includes(idOf(choice)) ? [choice.text] : []));
+  }
+
+  const texts = [...answers.filter(isWritten).flatMap(textsOf), clue.solution];
+  const languages = texts.flatMap((text) => Object.keys(asObject(text)));
+  const joined = (language = '') =>
+    texts
+      .map((text) => asText(asObject(text)[language] ?? text))
+      .filter(Boolean)
+      .join('\n\n');
+
+  return withChoices({
+    ...clue,
+    answers: answers.flatMap((answer, i) => (i === index ? [{ kind: 'open' }] : isWritten(answer) ? [] : [answer])),
+    solution:
+      languages.length > 0 ? Object.fromEntries(languages.map((tag) => [tag, joined(tag)])) : joined() || undefined,
+  });
+}
 
 function withChoices(clue: JsonObject): JsonObject {
   if (hasChoice(clue) === (clue.choices !== undefined)) return clue;
   if (hasChoice(clue))
-    return { ...clue, choices: [{ id: 'a' }, { id: 'b' }], attempts: clue.attempts ?? QUIZ, shuffle: true };
+    return { ...clue, choices: [{ id: 'a' }, { id: 'b' }], attempts: clue.attempts ?? ONE_ATTEMPT, shuffle: true };
   return {
     ...clue,
     choices: undefined,
     shuffle: undefined,
-    attempts: equal(clue.attempts, QUIZ) ? undefined : clue.attempts,
+    attempts: equal(clue.attempts, ONE_ATTEMPT) ? undefined : clue.attempts,
   };
 }
 

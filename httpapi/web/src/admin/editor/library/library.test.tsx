@@ -34,8 +34,7 @@ test('a mission is added in all languages of the hunt, and is not offered again'
 
 test('a school trip is made without typing, and shares no photos', async () => {
   server.allow('POST /v1/hunts/{hunt}/teams');
-  await openNewHunt();
-  await user.click(field('Photos'));
+  await openNewHunt({ form: 'photos' });
   await press('Choose ready-made missions');
   await user.click(field('School trip'));
   await press('Pick 10 for me');

@@ -33,8 +33,8 @@ async function addStation(kind: string, east: number) {
 }
 
 test('an outdoor hunt gets five stations of four kinds', async () => {
-  await openNewHunt();
-  for (const option of ['Walk', 'Any order']) await user.click(screen.getByLabelText(option));
+  await openNewHunt({ form: 'walk' });
+  await user.click(screen.getByLabelText('Any order'));
   await type('Name of the hunt', 'School Trail');
   await type('Teams', '');
   await press('Make my hunt');

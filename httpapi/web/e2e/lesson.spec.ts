@@ -1,0 +1,193 @@
+/** A lesson on the defaults, from a pasted quiz to the grades. The test knows only what screens and paper show. */
+
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Page } from '@playwright/test';
+import { LAN_HOST, type Device } from './device';
+import { expect, test } from './fixtures';
+import { print } from './paper';
+import { button, paste } from './player';
+
+// A teacher's laptop has no certificate, so its pages are not a secure context.
+test.use({ clusterOptions: { publicHost: LAN_HOST } });
+
+/** It has 1 + 1 + 2 + 1 + 3 = 8 marks. */
+const QUIZ = `1. Which planet is the largest?
+Answer: Jupiter
+2. Which gas do plants take in?
+a) Oxygen
+b) Carbon dioxide
+c) Helium
+Answer: b
+3. How many legs has a spider? (2 marks)
+Answer: 8
+4. Which organ pumps blood?
+Answer: heart
+5. Explain why leaves are green. (3 marks)
+Answer: Their chlorophyll absorbs red and blue light and reflects green light.`;
+
+const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true });
+const link = (page: Page, name: string) => page.getByRole('link', { name }).first();
+
+async function inspect(device: Device, screen: string) {
+  expect
+    .soft((await device.page.locator('body').innerText()).match(/.*\b(team|clue|nickname|keepsake).*/gi), screen)
+    .toBeNull();
+  await device.audit(`lesson-${screen}`);
+}
+
+async function submit(page: Page, question: number, text: string) {
+  if (question === 2) await page.getByRole('radio', { name: text }).check();
+  else await page.getByRole('main').getByRole('textbox').fill(text);
+  await page.locator('.answer [type=submit]').click();
+}
+
+/** Answers the first questions in turn. */
+async function answer(page: Page, ...answers: string[]) {
+  await link(page, 'Which planet').click();
+  for (const [i, text] of answers.entries()) {
+    if (i > 0) await link(page, 'Next question').click();
+    await submit(page, i + 1, text);
+    if (i < 4) await expect(page.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
+    else await expect(page.getByRole('main')).toContainText('Waiting');
+  }
+}
+
+test('a teacher pastes a quiz, and gets the grades that marking on paper would give', async ({ cluster, device }) => {
+  const teacher = await device('teacher', { viewport: { width: 1280, height: 800 }, hasTouch: false });
+  const desk = teacher.page;
+  const sidebar = desk.getByRole('navigation', { name: 'Console' });
+  const dialog = desk.getByRole('dialog');
+  let clicks = 0;
+  await desk.exposeFunction('countClick', () => clicks++);
+  await desk.addInitScript(`addEventListener('click', () => countClick(), true)`);
+
+  async function scanBoard(): Promise<string> {
+    const path = join(cluster.dir, 'board.png');
+    await desk.getByRole('img', { name: 'QR code with which pupils join' }).screenshot({ path });
+    return execFileSync('zbarimg', ['--quiet', '--raw', path], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  }
+  async function enter(pupil: Device, name: string) {
+    await pupil.page.goto(await scanBoard());
+    await field(pupil.page, 'Your name').fill(name);
+    await button(pupil.page, 'Join').click();
+    await expect(button(pupil.page, 'Live')).toBeVisible();
+    return pupil;
+  }
+
+  await test.step('paste the quiz', async () => {
+    await desk.goto(`${cluster.publicUrl}/admin#token=${cluster.adminToken}`);
+    await link(desk, 'Create your first hunt').click();
+    await expect(sidebar.getByRole('link')).toHaveText(['Hunts']);
+    await desk.getByRole('button', { name: /^Lesson/ }).click();
+    await field(desk, 'Question 1').click();
+    await paste(desk, QUIZ);
+    await expect(desk.getByText('The text became 5 questions.')).toBeVisible();
+    await inspect(teacher, 'new');
+    await button(desk, 'Make my lesson').click();
+  });
+
+  const ada = await enter(await device('ada'), 'Ada');
+  const ben = await enter(await device('ben'), 'Ben');
+  await test.step('the teacher sees who has joined, and starts', async () => {
+    await expect(desk.getByText('2 of 2 pupils have joined')).toBeVisible();
+    await expect(sidebar.getByRole('link')).toHaveText(['Questions', 'Class', 'Marking', 'Grades', 'Hunts']);
+    await inspect(teacher, 'class');
+    await inspect(ada, 'lobby');
+    await button(desk, 'Start now').click();
+    await expect(dialog).toContainText('The rehearsal found no problem');
+    await inspect(teacher, 'start');
+    await button(dialog, 'Start now').click();
+    await expect(dialog).toBeHidden();
+    expect(clicks, 'clicks from the list of hunts to the start').toBeLessThanOrEqual(6);
+  });
+
+  await test.step('Ada knows the answers, and Ben guesses', async () => {
+    await answer(ada.page, 'jupiter', 'Carbon dioxide', 'eight', 'the heart', 'They reflect green light.');
+    await answer(ben.page, 'Saturn', 'Carbon dioxide', '6', 'liver', 'Because.');
+    await inspect(ben, 'open-answer');
+
+    await ben.page.locator('.tabs a').first().click();
+    await link(ben.page, 'Which planet').click();
+    await inspect(ben, 'wrong-answer');
+    await expect(ben.page.getByRole('main')).not.toContainText('Jupiter');
+  });
+
+  await test.step('Cleo is late, and loses the signal at her third answer', async () => {
+    const cleo = await enter(await device('cleo'), 'Cleo');
+    await button(desk, 'Close joining').click();
+    await expect(desk.getByText('Joining is closed')).toBeVisible();
+
+    await answer(cleo.page, 'Jupiter', 'Oxygen');
+    await link(cleo.page, 'Next question').click();
+    await cleo.setOnline(false);
+    await submit(cleo.page, 3, '8');
+    await inspect(cleo, 'offline');
+    await cleo.setOnline(true);
+    await expect(cleo.page.getByText('Correct!')).toBeVisible();
+    await inspect(teacher, 'running');
+  });
+
+  await test.step('the teacher marks the open answers beside the model answer, and ends the lesson', async () => {
+    await sidebar.getByRole('link', { name: 'Marking' }).click();
+    await expect(desk.getByText('Their chlorophyll absorbs')).toBeVisible();
+    await inspect(teacher, 'marking');
+    await desk.getByRole('spinbutton').first().fill('2');
+    await desk.getByRole('button', { name: /^Accept/ }).click();
+    await expect(desk.getByRole('spinbutton').first()).not.toHaveValue('2');
+    await desk.getByRole('button', { name: /^Reject/ }).click();
+    await expect(link(ben.page, 'Results'), 'Ben has no question left').toBeVisible();
+
+    await sidebar.getByRole('link', { name: 'Class' }).click();
+    await button(desk, 'End').click();
+    await button(dialog, 'End the lesson').click();
+    await expect(ben.page.getByRole('main')).toContainText('Jupiter');
+    await ben.page.locator('.tabs a').first().click();
+    await inspect(ben, 'results');
+  });
+
+  await test.step('by hand, Ada has 1 + 1 + 2 + 1 + 2 marks, Ben has 1, and Cleo has 1 + 2', async () => {
+    await sidebar.getByRole('link', { name: 'Grades' }).click();
+    const rows = desk.getByRole('table', { name: 'Pupils' }).getByRole('row');
+    await expect(rows).toHaveText([/Pupil/, /^Ada.*%7 of 8/, /^Ben.*%1 of 8/, /^Cleo.*%3 of 8/]);
+    await inspect(teacher, 'grades');
+
+    const download = desk.waitForEvent('download');
+    await desk
+      .getByRole('main')
+      .getByRole('link', { name: /^Grades/ })
+      .click();
+    const csv = readFileSync(await (await download).path(), 'utf8');
+    for (const row of [/Ada,.*87\.5/, /Ben,.*12\.5/, /Cleo,.*37\.5/]) expect.soft(csv).toMatch(row);
+  });
+
+  await test.step('the next class joins on the same tablets, by the board or by cards', async () => {
+    clicks = 0;
+    await button(desk, 'Next class').click();
+    await button(dialog, 'Create run').click();
+    await enter(ben, 'Dora');
+    expect(clicks, 'clicks until the next class can join').toBeLessThanOrEqual(3);
+
+    await button(desk, 'Paste a class list').click();
+    await field(desk, 'One pupil on each line').fill('Emil\nFay\nGus');
+    await expect(button(dialog, 'Add 3 pupils')).toBeEnabled();
+    await inspect(teacher, 'list');
+    await button(dialog, 'Add 3 pupils').click();
+    const card = await print(button(desk, 'Print cards'), cluster.dir);
+    await ada.page.goto(card('Fay'));
+    await expect(button(ada.page, 'Join')).toBeVisible();
+    await inspect(ada, 'card');
+    await button(ada.page, 'Join').click();
+    await expect(desk.getByText('2 of 4 pupils have joined')).toBeVisible();
+  });
+
+  await test.step('the editor has few settings', async () => {
+    await sidebar.getByRole('link', { name: 'Questions' }).click();
+    await expect(field(desk, 'Title')).toBeVisible();
+    expect(
+      await desk.locator('.editor-form :is(input:not([type=file]), select, textarea)').count(),
+    ).toBeLessThanOrEqual(10);
+    await inspect(teacher, 'settings');
+  });
+});

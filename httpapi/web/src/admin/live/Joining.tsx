@@ -1,0 +1,71 @@
+/** How pupils get into a lesson: with the code on the board, or each with a card. */
+
+import { ClipboardPaste, IdCard, Lock, LockOpen, Users } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { QrCode } from '../../charts/QrCode';
+import { invitationUrl, shareUrl } from '../../data/page';
+import { editor, live, teams } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Link } from '../../ui/router';
+import { useAction, useHunt } from '../data';
+import { setJoining } from '../data/hunt';
+import type { JsonObject } from '../editor/json';
+import { cluesToReview } from '../editor/review';
+import { PasteDialog } from '../teams/PasteDialog';
+import { openSheets } from '../teams/shared';
+import { AddressWarning } from '../ui';
+
+const t = live.joining;
+
+export function Joining({ hasPupils }: { hasPupils: boolean }) {
+  const hunt = useHunt();
+  const [pasting, setPasting] = useState(false);
+  const { busy, error, run } = useAction();
+
+  const isOpen = hunt.registration !== 'closed';
+  const code = hunt.document?.registration_code;
+  // The home page takes the code too, and its address is shorter to type.
+  const address = code ? shareUrl(hunt).replace(/\/h\/[^/]+$/, '') : shareUrl(hunt);
+  const marked = cluesToReview(hunt.document as JsonObject).length;
+
+  return (
+    <>
+      {marked > 0 && (
+        <Callout tone="warn">
+          {editor.review.banner({ n: marked })} <Link to={`h/${hunt.id}/build`}>{editor.review.show}</Link>
+        </Callout>
+      )}
+      <AddressWarning hunt={hunt} />
+      <section className="card row wrap live-joining" aria-labelledby="joining">
+        {isOpen && <QrCode text={invitationUrl(hunt, code)} label={t.qr} />}
+        <div className="stack tight">
+          <h2 id="joining">{isOpen ? t.scan({ address }) : t.closed}</h2>
+          {isOpen && code && <strong className="mono">{code}</strong>}
+          <p className="muted">{isOpen ? t.useCards : t.closedHelp}</p>
+          <Alert>{error}</Alert>
+          <div className="row wrap">
+            <Button icon={isOpen ? Lock : LockOpen} busy={busy} onClick={() => run(() => setJoining(hunt.id, !isOpen))}>
+              {isOpen ? t.close : t.open}
+            </Button>
+            <Button icon={ClipboardPaste} onClick={() => setPasting(true)}>
+              {teams.paste.open}
+            </Button>
+            {hasPupils && !isOpen && (
+              <Button icon={IdCard} onClick={() => openSheets(hunt, 'cards')}>
+                {teams.ready.print}
+              </Button>
+            )}
+            {hasPupils && (
+              <Link className="button secondary" to={`h/${hunt.id}/teams`}>
+                <Users /> {teams.title}
+              </Link>
+            )}
+          </div>
+        </div>
+      </section>
+      {/* Cards prevent a second attempt only if the shared code stops working. */}
+      {pasting && <PasteDialog onAdded={() => setJoining(hunt.id, false)} onClose={() => setPasting(false)} />}
+    </>
+  );
+}
