@@ -10,7 +10,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// reportAnswers is the number of wrong answers that the report has for each clue.
+// reportAnswers is the number of wrong answers that the report has for each clue, besides its near misses.
 const reportAnswers = 5
 
 func getReport(c *call, p rest.ReportParams, _ rest.None) (*rest.Report, error) {
@@ -41,6 +41,11 @@ func getReport(c *call, p rest.ReportParams, _ rest.None) (*rest.Report, error) 
 	for i := range h.Document.Clues {
 		id := h.Document.Clues[i].ID
 		out.Clues = append(out.Clues, restReportClue(id, report.Clues[id], answers[id]))
+		for _, answer := range answers[id] {
+			if answer.NearMiss {
+				out.NearMisses++
+			}
+		}
 	}
 	return out, nil
 }
@@ -51,6 +56,7 @@ func (c *call) answersByClue(list []organize.WrongAnswer) map[fsm.ClueID][]rest.
 	for _, w := range list {
 		if teams := w.Teams - w.Uncounted; teams > 0 {
 			answer := rest.ReportAnswer{Answer: w.Answer, AnswerText: c.answerText(w.Clue, w.Answer), Teams: teams}
+			answer.NearMiss = w.NearMiss
 			answers[w.Clue] = append(answers[w.Clue], answer)
 		}
 	}
@@ -59,6 +65,17 @@ func (c *call) answersByClue(list []organize.WrongAnswer) map[fsm.ClueID][]rest.
 
 func restReportClue(id fsm.ClueID, counts view.OutcomeCounts, answers []rest.ReportAnswer) rest.ReportClue {
 	slices.SortStableFunc(answers, func(a, b rest.ReportAnswer) int { return b.Teams - a.Teams })
+
+	// Each pupil misspells a word in another way, so a near miss is listed however rare it is.
+	nearMisses, others := []rest.ReportAnswer{}, []rest.ReportAnswer{}
+	for _, answer := range answers {
+		if answer.NearMiss {
+			nearMisses = append(nearMisses, answer)
+		} else if len(others) < reportAnswers {
+			others = append(others, answer)
+		}
+	}
+
 	out := rest.ReportClue{
 		Clue:         id,
 		First:        counts[view.OutcomeFirst],
@@ -69,7 +86,7 @@ func restReportClue(id fsm.ClueID, counts view.OutcomeCounts, answers []rest.Rep
 		Pending:      counts[view.OutcomePending],
 		Unanswered:   counts[view.OutcomeUnanswered],
 		Unreached:    counts[view.OutcomeUnreached],
-		WrongAnswers: append([]rest.ReportAnswer{}, answers[:min(len(answers), reportAnswers)]...),
+		WrongAnswers: append(nearMisses, others...),
 	}
 	for _, n := range counts {
 		out.Teams += n

@@ -211,7 +211,7 @@ func (g *generator) vary(c *Submit) {
 	case 6:
 		c.Answer = ""
 		c.Position = view.Position{Valid: true}
-		c.Match = [...]Match{Arrived, Arrived, PoorFix, NotThere, NearMiss}[g.pick(5)]
+		c.Match = [...]Match{Arrived, Arrived, PoorFix, NotThere, MaybeThere}[g.pick(5)]
 	case 7, 8, 9:
 		if c.Match == Wrong {
 			c.Match = Typo
@@ -222,7 +222,7 @@ func (g *generator) vary(c *Submit) {
 	case 3, 5:
 		c.Position = view.Position{Valid: true, Lat: int64(g.pick(2)), Lon: -view.Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
-		c.Match = [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, NearMiss, NearMiss}[g.pick(8)]
+		c.Match = [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, MaybeThere, MaybeThere}[g.pick(8)]
 	}
 }
 

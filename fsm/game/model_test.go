@@ -454,7 +454,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		return earlier.Clue == s.Clue && earlier.Reply == view.TypoReply
 	}):
 		s.Verdict, s.Reply = view.VerdictNudge, view.TypoReply
-	case c.Match == NearMiss:
+	case c.Match == MaybeThere:
 		s.Verdict = view.VerdictPoorFix
 		s.Reply = c.Reply
 		s.Distance = c.Distance

@@ -72,7 +72,11 @@ func (r Reader) ListOutcomes(q view.ListOutcomes) (rows []view.TeamOutcomes, _ e
 
 // outcomeSteps returns the most steps that teamOutcomes takes. A valuation evaluates the unlocks and the score again.
 func (h *hunt) outcomeSteps(t *state.Team) int {
-	return 2*(h.unlockSteps(t)+scoreSteps(t)) + len(t.Wrong) + len(t.Items) + len(t.Adjustments)
+	steps := 2*(h.unlockSteps(t)+scoreSteps(t)) + len(t.Wrong) + len(t.Items) + len(t.Adjustments)
+	if t.Verdicts[view.VerdictNudge] > 0 {
+		steps += guessSteps * t.Journal.Len()
+	}
+	return steps
 }
 
 // whyUncounted returns view.TeamOutcomes.Uncounted.
@@ -88,7 +92,7 @@ func whyUncounted(t *state.Team) string {
 	return ""
 }
 
-// teamOutcomes returns t's row. It decodes no record, so it does not depend on what has been erased.
+// teamOutcomes returns t's row. It does not depend on what has been erased.
 func (h *hunt) teamOutcomes(t *state.Team, valuer *index.Valuer, now fsm.Time) view.TeamOutcomes {
 	valued := t
 	if valuer != nil {
@@ -104,6 +108,7 @@ func (h *hunt) teamOutcomes(t *state.Team, valuer *index.Valuer, now fsm.Time) v
 
 	points := h.PointsByClue(valued)
 	outcomes := h.ClueOutcomes(t)
+	addNearMisses(outcomes, t)
 	var solves int64
 	for i, n := range h.Numbers {
 		outcome := outcomes.Of(i, now)
@@ -125,4 +130,19 @@ func (h *hunt) teamOutcomes(t *state.Team, valuer *index.Valuer, now fsm.Time) v
 	}
 	row.Percent = (100*earned + possible/2) / possible
 	return row
+}
+
+// addNearMisses adds the near misses that were nudged. They spend no attempt, so only the journal has them. But a pupil
+// who corrects "Austria" to "Australia" after a nudge was not right at first.
+func addNearMisses(outcomes *state.ClueOutcomes, t *state.Team) {
+	if t.Verdicts[view.VerdictNudge] == 0 {
+		return
+	}
+
+	var d guessDecoder
+	for _, seq := range t.Marked(state.MarkSubmission, nil) {
+		if e, _ := d.decode(t, seq); e.isNudgedNearMiss() && e.ranked {
+			outcomes.AddMiss(e.clue, seq)
+		}
+	}
 }

@@ -52,17 +52,32 @@ const (
 	Pending              // a photo, a video or an open answer that a judge must review
 
 	// The guess could not be judged, and Submit.Reply says why. The first two are rejected without a
-	// record, unless the clue is solved or the team has already arrived. The other two are recorded, NearMiss with the
-	// verdict poor_fix.
-	Malformed // the clue takes no guess of this form
-	PoorFix   // the position is not accurate enough
-	NotThere  // the position is missing or too far from the clue's location
-	NearMiss  // the position is not at the location, but its accuracy reaches it
+	// record, unless the clue is solved or the team has already arrived. The other two are recorded, MaybeThere with
+	// the verdict poor_fix.
+	Malformed  // the clue takes no guess of this form
+	PoorFix    // the position is not accurate enough
+	NotThere   // the position is missing or too far from the clue's location
+	MaybeThere // the position is not at the location, but its accuracy reaches it
 
 	Arrived // the code or the position that the clue's rules.Arrival asks for
-	Typo    // an answer would match but for a typo, in a hunt that asks teams to check their spelling
+
+	// The near misses, at a clue where a team's first near miss gets a nudge. Elsewhere a near miss is Wrong.
+	Typo       // an answer would match but for a typo
+	ExtraWords // the guess has an answer among a few other words
 	matchEnd
 )
+
+// NearMissReply returns the nudge for a near miss, or "" if m is none.
+func (m Match) NearMissReply() string {
+	switch m {
+	case Typo:
+		return view.TypoReply
+	case ExtraWords:
+		return view.ExtraWordsReply
+	default:
+		return ""
+	}
+}
 
 // Submit records a guess; its result is a Submission.
 //

@@ -25,7 +25,7 @@ func (cmd *Submit) isArrival(rule *rules.Clue) bool {
 	switch cmd.Match {
 	case Arrived:
 		return true
-	case PoorFix, NotThere, NearMiss:
+	case PoorFix, NotThere, MaybeThere:
 		return rule.Arrive == rules.ArriveByPosition && cmd.Answer == "" && cmd.Media == ""
 	default:
 		return false

@@ -406,7 +406,8 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	}
 
 	onlyPosition := e.media == "" && e.answer == ""
-	if e.media != before.media || e.answer != before.answer || onlyPosition {
+	lostContent := e.media != before.media || e.answer != before.answer || onlyPosition
+	if lostContent && !e.isNudgedNearMiss() { // that digest is a constant, which the report needs
 		e.digest = 0
 	}
 	e.erased = true

@@ -38,12 +38,12 @@ func (cmd *Submit) setVerdict(
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply
 
-	case cmd.isFirstTypo(h, t, p.Clue):
+	case cmd.isFirstNearMiss(h, t, p.Clue):
 		e.verdict = view.VerdictNudge
-		e.reply = view.TypoReply
-		e.digest = typoDigest
+		e.reply = cmd.Match.NearMissReply()
+		e.digest = nearMissDigest
 
-	case cmd.Match == NearMiss:
+	case cmd.Match == MaybeThere:
 		// The player may be at the location, so an inaccurate position costs nothing.
 		e.verdict = view.VerdictPoorFix
 		e.reply = cmd.Reply
@@ -59,7 +59,7 @@ func (cmd *Submit) setVerdict(
 		// This precedes the search for duplicates: an answer that was incorrect may be right after an edit.
 		e.verdict = cmd.verdictOfMatch(h, t, rule, p, e)
 
-	default: // Wrong, or a later Typo
+	default: // Wrong, or a later near miss
 		// Teammates often try the same wrong answer, which spends only one attempt. Another spelling of it is
 		// still a strike: the clue may have a stricter answer that tells the spellings apart, and trying them
 		// must not be free.
@@ -79,17 +79,21 @@ func (cmd *Submit) setVerdict(
 	}
 }
 
-// typoDigest replaces the digest of a typo that was nudged. That guess has no duplicates, and the journal's index of
-// answers then finds it, so a team needs no state for its typos.
-const typoDigest = 1
+// nearMissDigest replaces the digest of a near miss that was nudged. That guess has no duplicates, and the journal's
+// index of answers then finds it, so a team needs no state for its near misses.
+const nearMissDigest = 1
 
-// isFirstTypo reports whether cmd is a typo, and the team has not been asked to check its spelling at the clue yet.
+func (e *submitted) isNudgedNearMiss() bool {
+	return e.verdict == view.VerdictNudge && e.digest == nearMissDigest
+}
+
+// isFirstNearMiss reports whether cmd is a near miss, and the team has not been nudged for one at the clue yet.
 // Only that one is free, or a team could search the neighbors of a word without spending attempts.
-func (cmd *Submit) isFirstTypo(h *hunt, t *state.Team, clue uint32) bool {
-	if cmd.Match != Typo {
+func (cmd *Submit) isFirstNearMiss(h *hunt, t *state.Team, clue uint32) bool {
+	if cmd.Match.NearMissReply() == "" {
 		return false
 	}
-	for e := range sameAnswers(t, &h.scratch.guesses, clue, typoDigest, "") {
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, nearMissDigest, "") {
 		if e.verdict == view.VerdictNudge {
 			return false
 		}
@@ -195,8 +199,8 @@ func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p st
 func (cmd *Submit) earlierMistake(
 	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, timing state.Timing,
 ) bool {
-	repeatedTypo := cmd.Match == Typo && !cmd.isFirstTypo(h, t, p.Clue)
-	isMistake := cmd.Match == Wrong || repeatedTypo
+	laterNearMiss := cmd.Match.NearMissReply() != "" && !cmd.isFirstNearMiss(h, t, p.Clue)
+	isMistake := cmd.Match == Wrong || laterNearMiss
 	if !isMistake || cmd.isArrival(rule) || h.AsPlayed(t, p, timing).Solved {
 		return false
 	}

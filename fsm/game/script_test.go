@@ -234,7 +234,7 @@ func (s *script) envelope(w words, inc fsm.Incarnation) partition.Envelope {
 
 var scriptMatches = map[string]Match{
 	"wrong": Wrong, "right": Correct, "near": Nudged, "pending": Pending, "malformed": Malformed, "poor": PoorFix,
-	"far": NotThere, "almost": NearMiss, "typo": Typo,
+	"far": NotThere, "almost": MaybeThere, "typo": Typo, "wordy": ExtraWords,
 }
 
 var scriptKinds = map[string]view.TeamKind{"test": view.Test, "guest": view.Guest}

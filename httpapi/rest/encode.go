@@ -68,6 +68,9 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	if s.Typo {
 		b = append(b, `,"typo":true`...)
 	}
+	if s.ExtraWords {
+		b = append(b, `,"extra_words":true`...)
+	}
 	if s.DistanceM != 0 {
 		b = appendValue(b, `,"distance_m":`, s.DistanceM)
 	}

@@ -35,6 +35,8 @@ type Report struct {
 	Clues   []ReportClue `json:"clues"`   // in the hunt's order
 	Teams   []ReportTeam `json:"teams"`   // by id
 	More    bool         `json:"more"`    // whether there are more teams than are listed
+
+	NearMisses int `json:"near_misses,omitempty"` // the number of wrong answers in clues that are near misses
 }
 
 // ReportClue counts the teams by their outcome at a clue. Each team whose division has the clue has one outcome.
@@ -42,8 +44,8 @@ type ReportClue struct {
 	Clue  fsm.ClueID `json:"clue"`  // the clue's id
 	Teams int        `json:"teams"` // the sum of the following counts
 
-	First      int `json:"first"`      // solved it without a wrong answer
-	Later      int `json:"later"`      // solved it after a wrong answer or a rejected photo
+	First      int `json:"first"`      // solved it without a wrong answer or a near miss
+	Later      int `json:"later"`      // solved it after a wrong answer, a near miss or a rejected photo
 	Partial    int `json:"partial"`    // got part of its points from a judge, or found only some of its parts
 	Wrong      int `json:"wrong"`      // answered in vain or lost the solve, even if they then skipped it
 	Skipped    int `json:"skipped"`    // skipped it without a wrong answer
@@ -51,8 +53,8 @@ type ReportClue struct {
 	Unanswered int `json:"unanswered"` // had the task, and sent no answer that counts
 	Unreached  int `json:"unreached"`  // have not unlocked it, or have not arrived there
 
-	// WrongAnswers are its 5 most common, among the 1,000 most common of the hunt. They may be as old as those of
-	// listWrongAnswers.
+	// WrongAnswers are its near misses and then its 5 most common others, among the 1,000 most common of the hunt.
+	// They may be as old as those of listWrongAnswers.
 	WrongAnswers []ReportAnswer `json:"wrong_answers"`
 }
 
@@ -61,6 +63,7 @@ type ReportAnswer struct {
 	Answer     string `json:"answer"`                // one of the group's guesses, as it was sent
 	AnswerText string `json:"answer_text,omitempty"` // the texts of the choices that it selects, if it does
 	Teams      int    `json:"teams"`                 // the number of counted teams that sent it
+	NearMiss   bool   `json:"near_miss,omitempty"`   // it is wrong only because of a typo or a few extra words
 }
 
 // ReportTeam is one team's results.

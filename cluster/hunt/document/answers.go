@@ -36,9 +36,10 @@ func (d *Document) Guessable(c *Clue) *answer.Guessable {
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 
-		AskOnTypo:    d.AskOnTypo,
-		PhotosAtOnce: d.Photos.AtOnce && c.TakesUpload(),
-		Languages:    d.Languages,
+		AskOnTypo:     d.AskOnTypo,
+		PhotosAtOnce:  d.Photos.AtOnce && c.TakesUpload(),
+		AttemptsCount: d.attemptsCount(c),
+		Languages:     d.Languages,
 	}
 	if d.Forgiving {
 		out.Forgiving = d.Languages
@@ -346,19 +347,19 @@ func (p *Problems) reporter(path string) answer.Report {
 func (v *validator) checkNudge(path string, a *answer.Answer, c *answer.Guessable) {
 	switch {
 	case a.Kind.Judged() || a.Kind == answer.Staff:
-		v.problem(under(path, "kind"), "a near miss cannot be an answer that staff judge")
+		v.problem(under(path, "kind"), "a nudge cannot be an answer that staff judge")
 	case (a.Kind == answer.Geo || a.Kind == answer.Choice) && !c.Has(a.Kind):
-		v.problem(under(path, "kind"), "this kind of near miss needs an answer of the same kind")
+		v.problem(under(path, "kind"), "this kind of nudge needs an answer of the same kind")
 	case a.Kind == answer.Continue:
-		v.problem(under(path, "kind"), "a near miss cannot be a step to continue")
+		v.problem(under(path, "kind"), "a nudge cannot be a step to continue")
 	case a.Kind == answer.PerTeam:
-		v.problem(under(path, "kind"), "a near miss cannot differ by team")
+		v.problem(under(path, "kind"), "a nudge cannot differ by team")
 	case a.Typos != 0:
-		v.problem(under(path, "typos"), "a near miss must match without typos")
+		v.problem(under(path, "typos"), "a nudge must match without typos")
 	case a.Station != "":
-		v.problem(under(path, "station"), "a near miss cannot name a station")
+		v.problem(under(path, "station"), "a nudge cannot name a station")
 	case a.Part != "" || a.PartID != 0:
-		v.problem(under(path, "part"), "a near miss belongs to no part")
+		v.problem(under(path, "part"), "a nudge belongs to no part")
 	}
 }
 
@@ -444,7 +445,7 @@ func (v *validator) checkShadowed(path string, c *Clue, guessable answer.Guessab
 			return
 		}
 		if shadows(accepts, &nudge) {
-			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so it cannot be a near miss",
+			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so it cannot be a nudge",
 				display.Quote(nudge.Value))
 		}
 	}

@@ -90,6 +90,15 @@ func (d *Document) attemptLimit(c *Clue) uint32 {
 	return uint32(cmp.Or(c.Attempts.Limit.Value, d.Attempts.Limit.Value))
 }
 
+// attemptsCount reports whether the author has given a clue's attempts a limit, a price or a cooldown. DefaultCooldown
+// does not count, because it only slows down scripts.
+func (d *Document) attemptsCount(c *Clue) bool {
+	price := d.WrongAnswer(c)
+	setsCooldown := cmp.Or(c.Attempts.Cooldown.Value, d.Attempts.Cooldown.Value) != Cooldown{}
+	waits := setsCooldown && !c.Attempts.Cooldown.None
+	return d.attemptLimit(c) > 0 || price.Cost > 0 || price.Penalty > 0 || waits
+}
+
 // Continues reports whether a team goes on once it has used up its attempts at a clue. Only a wrong answer uses an
 // attempt, so that cannot happen at a clue that staff judge, or that has only a button.
 func (d *Document) Continues(c *Clue) bool {

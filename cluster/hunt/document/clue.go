@@ -53,7 +53,7 @@ type Clue struct {
 	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
 	// The key from which answers of kind per_team are computed. It is generated if this is absent.
 	Secret string `field:"secret" as:"name" use:"matcher"`
-	// Near misses, which get their reply and spend no attempt.
+	// Expected wrong guesses, which get their reply and spend no attempt.
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`

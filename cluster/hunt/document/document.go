@@ -103,9 +103,9 @@ type Document struct {
 	// With forgiving, a text answer accepts what a teacher would, such as an article, a plural, a typo or a number in
 	// words. That follows the hunt's languages, or English without any. The default is strict.
 	Forgiving bool `field:"matching" enum:"strict forgiving" use:"matcher"`
-	// What a guess gets that would be right but for a typo. With ask, a team's first typo at a clue costs nothing, and
-	// the team is asked to check the spelling. Its later typos are incorrect. The default is accept, which also lets
-	// another word pass, such as Ireland for Iceland.
+	// What a guess gets that would be right but for a typo. With ask, a team's first near miss at a clue, which is a
+	// typo or the answer with extra words, gets a nudge. It is incorrect if attempts have a limit, a price or a
+	// cooldown. The default is accept, which also lets another word pass, such as Ireland for Iceland.
 	AskOnTypo bool `field:"on_typo" enum:"accept ask" use:"matcher"`
 	// Whether each team sees the choices of a clue in its own order. A clue can override it.
 	Shuffle bool `field:"shuffle" use:"service"`

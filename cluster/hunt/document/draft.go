@@ -92,9 +92,19 @@ func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 		return nil, err
 	}
 
-	root := d.root.only(matcherFields[Document]()...)
-	root.set("clues", node{kind: listNode, elems: []node{clue.only(matcherFields[Clue]()...)}})
-	doc, err := decode(ctx, &root, false)
+	decodeWith := func(ofHunt, ofClue []string) (*Document, error) {
+		root := d.root.only(append(ofHunt, matcherFields[Document]()...)...)
+		reduced := clue.only(append(ofClue, matcherFields[Clue]()...)...)
+		root.set("clues", node{kind: listNode, elems: []node{reduced}})
+		return decode(ctx, &root, false)
+	}
+
+	// The attempts decide what a near miss gets, and the prompt names units. Most guesses depend on neither, so both
+	// are left out while they have a problem.
+	doc, err := decodeWith([]string{"attempts"}, []string{"attempts", "prompt"})
+	if err != nil {
+		doc, err = decodeWith(nil, nil)
+	}
 
 	// The clue is the first of the reduced document, but may have another index in the draft.
 	if bad, ok := errors.AsType[*Error](err); ok {

@@ -3,6 +3,8 @@ package document
 import (
 	"encoding/json"
 	"testing"
+
+	"cairn/fsm/game"
 )
 
 // FuzzDraft checks that a draft with any problems can be converted, previewed and tried.
@@ -37,4 +39,31 @@ func FuzzDraft(f *testing.F) {
 			NewMatcher(doc)
 		}
 	})
+}
+
+func TestDraftClueIsMatchedAsInPlay(t *testing.T) {
+	for _, tt := range []struct {
+		limit, guess string
+		want         game.Match
+	}{
+		{"1", "60 min", game.Correct},
+		{"1", "about 60", game.Wrong},
+		{"none", "about 60", game.ExtraWords},
+		{"invalid", "60", game.Correct},
+	} {
+		source := "{id: h, matching: forgiving, on_typo: ask, attempts: {limit: " +
+			tt.limit + "}, clues: [{id: a, prompt: 'How many minutes?', answers: ['60']}]}"
+		draft, err := ParseDraftYAML(t.Context(), []byte(source))
+		if err != nil {
+			t.Fatal(err)
+		}
+		d, err := draft.Clue(t.Context(), "a")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if got := matchText(NewMatcher(d), "a", tt.guess).Match; got != tt.want {
+			t.Errorf("%+v: got %d", tt, got)
+		}
+	}
 }

@@ -119,7 +119,7 @@ var elementNames = map[string]string{
 	"choices":    "choice %d",
 	"divisions":  "division %d",
 	"hints":      "hint %d",
-	"nudges":     "near miss %d",
+	"nudges":     "nudge %d",
 	"prizes":     "giveaway %d",
 	"rounds":     "round %d",
 	"stations":   "station %d",

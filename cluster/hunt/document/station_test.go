@@ -51,7 +51,7 @@ func TestProblemsOfPlacesPricesAndCourses(t *testing.T) {
 		{post + answers("{kind: code, station: s}, {kind: code, station: s}"), "answers[1].station: is named twice"},
 		{
 			post + "clues: [{id: a, answers: [x], nudges: [{kind: code, station: s}]}]",
-			"a near miss cannot name a station",
+			"a nudge cannot name a station",
 		},
 		{post + "clues: [{id: a, location: {}, answers: [{kind: code, station: s}]}]", "needs coordinates"},
 		{

@@ -19,7 +19,7 @@ var fileSyntax = regexp.MustCompile(strings.Join([]string{
 	`\{\w+:|\w\[(\d|%d)|\[\w+,`,          // {limit: 1}, answers[0], [west, south]
 	`\b(set|use|write|needs|under) \w+:`, // set require: all
 	`\b\w+: \w+($|[,;]| or\b)`,           // show: area or none
-	`\b(of kind|nudges?|geo|lat|lon|prompt|media:\w+)\b`,
+	`\b(of kind|geo|lat|lon|prompt|media:\w+)\b`,
 }, "|"))
 
 // schemaText matches the parts of the schema, which are no messages.

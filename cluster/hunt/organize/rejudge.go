@@ -227,7 +227,7 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) *teamPlan {
 
 // decidable reports whether a guess that does not match is known to be wrong. Only such a guess can be revoked.
 func decidable(g *view.RecordedGuess, m game.Match) bool {
-	if m == game.PoorFix || m == game.NearMiss {
+	if m == game.PoorFix || m == game.MaybeThere {
 		return false // the current version would have asked the team for a more accurate position
 	}
 	if g.Position.Valid {

@@ -27,7 +27,8 @@ type WrongAnswer struct {
 	Clue         fsm.ClueID
 	Answer       string // the shortest guess of the group, and the last in byte order among those
 	Teams, Count int
-	Uncounted    int // those of Teams that do not count for statistics, such as test teams
+	Uncounted    int  // those of Teams that do not count for statistics, such as test teams
+	NearMiss     bool // a guess of the group is wrong only because of a typo or extra words
 }
 
 // WrongAnswers are the most common wrong answers, by the number of teams.
@@ -54,8 +55,9 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 				if err := ctx.Err(); err != nil { // a regular expression can take long
 					return none, err
 				}
-				if digest, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer); wrong {
-					c.add(groupKey{g.Clue, digest}, g.Answer)
+				if r, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer); wrong {
+					group := c.add(groupKey{g.Clue, r.Digest}, g.Answer)
+					group.NearMiss = group.NearMiss || r.NearMiss
 				}
 			}
 		}
@@ -97,8 +99,9 @@ type wrongCounter struct {
 	dropped     bool
 }
 
-// add copies what it retains, because the strings are parts of a large response.
-func (c *wrongCounter) add(key groupKey, answer string) {
+// add counts a guess, and returns its group. It copies what it retains, because the strings are parts of a large
+// response.
+func (c *wrongCounter) add(key groupKey, answer string) *wrongGroup {
 	g := c.groups[key]
 	if g == nil {
 		if c.size >= c.limit {
@@ -124,6 +127,7 @@ func (c *wrongCounter) add(key groupKey, answer string) {
 			g.Uncounted++
 		}
 	}
+	return g
 }
 
 // prune drops the groups of the fewest teams until at most half of the limit is used.

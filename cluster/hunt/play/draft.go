@@ -21,16 +21,17 @@ const (
 )
 
 var trialVerdicts = map[game.Match]string{
-	game.Wrong:     "incorrect",
-	game.Correct:   "correct",
-	game.Nudged:    "nudge",
-	game.Typo:      "nudge",
-	game.Pending:   "pending",
-	game.Malformed: "invalid",
-	game.PoorFix:   "poor_fix",
-	game.NotThere:  "not_there",
-	game.NearMiss:  "poor_fix",
-	game.Arrived:   "arrived",
+	game.Wrong:      "incorrect",
+	game.Correct:    "correct",
+	game.Nudged:     "nudge",
+	game.Typo:       "nudge",
+	game.ExtraWords: "nudge",
+	game.Pending:    "pending",
+	game.Malformed:  "invalid",
+	game.PoorFix:    "poor_fix",
+	game.NotThere:   "not_there",
+	game.MaybeThere: "poor_fix",
+	game.Arrived:    "arrived",
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
@@ -61,9 +62,10 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, er
 	match.New(hunt, clues).Match(&cmd)
 
 	trial := show.Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
-	if cmd.Match == game.Typo {
-		trial.Typo = true
-		trial.Reply = view.TypoReply
+	if reply := cmd.Match.NearMissReply(); reply != "" {
+		trial.Typo = cmd.Match == game.Typo
+		trial.ExtraWords = cmd.Match == game.ExtraWords
+		trial.Reply = reply
 	}
 	if cmd.Part != 0 {
 		trial.Verdict = "partial"

@@ -32,12 +32,13 @@ type Submission struct {
 	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                                       // when the client said that the guess was made
 	InGrace       bool         `json:"in_grace,omitempty"`                                                                                         // the guess was on time only by that claim
 
-	Typo      bool            `json:"typo,omitempty"`       // the nudge is for the team's first typo at the clue; an app can translate its reply
-	DistanceM float64         `json:"distance_m,omitempty"` // meters from a missed check-in to the clue's pin, if that is shown exactly
-	Parts     *Parts          `json:"parts,omitempty"`      // present if the clue needs several answers
-	Position  *input.Position `json:"position,omitempty"`   // in lists: the position as sent
-	Media     string          `json:"media,omitempty"`      // in lists: the id of the photo
-	PlayedAt  *fsm.Time       `json:"played_at,omitempty"`  // present if the guess counts at this time instead of at: its claimed time or, with in_grace, when late play arrived
+	Typo       bool            `json:"typo,omitempty"`        // the nudge is for the team's first typo at the clue; an app can translate its reply
+	ExtraWords bool            `json:"extra_words,omitempty"` // like typo, for a guess that has the answer among other words
+	DistanceM  float64         `json:"distance_m,omitempty"`  // meters from a missed check-in to the clue's pin, if that is shown exactly
+	Parts      *Parts          `json:"parts,omitempty"`       // present if the clue needs several answers
+	Position   *input.Position `json:"position,omitempty"`    // in lists: the position as sent
+	Media      string          `json:"media,omitempty"`       // in lists: the id of the photo
+	PlayedAt   *fsm.Time       `json:"played_at,omitempty"`   // present if the guess counts at this time instead of at: its claimed time or, with in_grace, when late play arrived
 
 	Prizes []TeamPrize `json:"prizes,omitempty"` // of the clue that it has solved, as they are now; absent in the history
 
@@ -62,14 +63,15 @@ func SubmissionOf(s *view.Submission) Submission {
 		Clue:        s.Clue,
 		HuntVersion: s.Version,
 
-		Verdict:   s.Verdict.String(),
-		Reply:     s.Reply,
-		Typo:      s.IsTypo(),
-		DistanceM: float64(s.Distance) / 1000,
-		Ranked:    s.Ranked,
-		Points:    s.Points,
-		Unlocked:  unlocked,
-		Prizes:    teamPrizes(s.Prizes),
+		Verdict:    s.Verdict.String(),
+		Reply:      s.Reply,
+		Typo:       s.IsTypo(),
+		ExtraWords: s.HasExtraWords(),
+		DistanceM:  float64(s.Distance) / 1000,
+		Ranked:     s.Ranked,
+		Points:     s.Points,
+		Unlocked:   unlocked,
+		Prizes:     teamPrizes(s.Prizes),
 
 		Score:         s.Score,
 		Solves:        s.Solves,
@@ -103,6 +105,8 @@ type Trial struct {
 	Reply string `json:"reply,omitempty"`
 	// Typo means that the nudge is for a typo. A team's later typos at the clue are incorrect.
 	Typo bool `json:"typo,omitempty"`
+	// ExtraWords is like typo, for a guess that has the answer among other words.
+	ExtraWords bool `json:"extra_words,omitempty"`
 	// DistanceM is the distance in meters from a missed check-in to a visible pin.
 	DistanceM float64 `json:"distance_m,omitempty"`
 	// TeamAnswer is the team's answer, if the clue has one of kind per_team. It is final once the clue has a secret.

@@ -42,9 +42,17 @@ type Submission struct {
 	Effect Effect      `cbor:"-"`                     // only in a command's result, and not in that of a retry
 }
 
-// TypoReply is the reply to a team's first typo at a clue, whose verdict is VerdictNudge. It is stored, so it must not
+// The replies to a team's first near miss at a clue, whose verdict is VerdictNudge. They are stored, so they must not
 // change.
-const TypoReply = "Almost: check the spelling"
+const (
+	TypoReply       = "Almost: check the spelling"
+	ExtraWordsReply = "Almost: give only the answer"
+)
+
+// HasExtraWords reports whether the guess was nudged because it has the answer among other words.
+func (s *Submission) HasExtraWords() bool {
+	return s.Verdict == VerdictNudge && s.Reply == ExtraWordsReply
+}
 
 // IsTypo reports whether the guess was nudged because of a typo.
 func (s *Submission) IsTypo() bool { return s.Verdict == VerdictNudge && s.Reply == TypoReply }

@@ -63,7 +63,7 @@ var sourceFiles = []string{
 }
 
 // skippedFile matches the files among them that are tests, or lists of words or of number formats.
-var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/listwords|/workbook/builtin)\.go$`)
+var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/answer/units|/answer/values|/listwords|/workbook/builtin)\.go$`)
 
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"

@@ -538,9 +538,9 @@ func TestSchoolTemplateIsPlayedByTwoClasses(t *testing.T) {
 
 			scan := fmt.Sprintf(`{"answer":%q}`, h.codeOf(string(next)))
 			h.wantText(h.must(t, nil, "POST", path+"/submissions", token, scan), `"verdict":"arrived"`)
-			if next == "bench" {
+			if next == "bench" && hunt == "h" { // wrong answers have a price, so a typo is no free attempt
 				typo := `{"clue":"bench","answer":"Schaten"}`
-				h.wantText(h.must(t, nil, "POST", path+"/submissions", token, typo), `"verdict":"nudge"`)
+				h.wantText(h.must(t, nil, "POST", path+"/submissions", token, typo), `"points":-1`)
 			}
 			guess := fmt.Sprintf(`{"clue":%q,"answer":%q}`, next, answers[string(next)])
 			h.wantText(h.must(t, nil, "POST", path+"/submissions", token, guess), `"verdict":"correct"`)
@@ -558,7 +558,7 @@ func TestSchoolTemplateIsPlayedByTwoClasses(t *testing.T) {
 		h.must(t, nil, "POST", "/v1/hunts/h-2/state", apitest.Organizer, `{"state":"open"}`)
 		solveNext("h-2", "badgers", badgers)
 		h.wantText(h.must(t, nil, "GET", "/v1/hunts/h-2/teams/badgers", badgers, ""), `"score":10`)
-		h.wantBoard("1 foxes 100")
+		h.wantBoard("1 foxes 99")
 	})
 }
 

@@ -189,7 +189,7 @@ func TestPerTeamDrafts(t *testing.T) {
 	for want, fields := range map[string]string{
 		"exactly once":        `"clues":[{"id":"a","answers":[{"kind":"per_team","template":"flag{}"}]}]`,
 		"only one answer":     `"clues":[{"id":"a","answers":[` + answer + `,` + answer + `]}]`,
-		"near miss cannot":    `"clues":[{"id":"a","answers":["x"],"nudges":[` + answer + `]}]`,
+		"nudge cannot":        `"clues":[{"id":"a","answers":["x"],"nudges":[` + answer + `]}]`,
 		"needs a connection":  `"offline":"all",` + perTeamClues(""),
 		"is short":            perTeamClues(`"secret":"one",`),
 		"is also that of":     perTeamClues(secret + perTeamAnswers + `},{"id":"b",` + secret),

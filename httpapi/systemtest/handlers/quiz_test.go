@@ -188,6 +188,31 @@ func TestFirstTypoIsNudged(t *testing.T) {
 	}
 }
 
+func TestNearMissIsNoFreeAttempt(t *testing.T) {
+	const quiz = `"matching":"forgiving","on_typo":"ask","attempts":{"cooldown":{"after":5}},"clues":[
+		{"id":"free","answers":["Australia"],"attempts":{"cooldown":"none"}},
+		{"id":"limit","answers":["Australia"],"attempts":{"cooldown":"none","limit":1}},
+		{"id":"cost","answers":["Australia"],"attempts":{"cooldown":"none","cost":1}},
+		{"id":"penalty","answers":["Australia"],"attempts":{"cooldown":"none","penalty":"1m"}},
+		{"id":"cooldown","answers":["Australia"]}]`
+	h := newTestHunt(t, quiz, "red", "blue")
+
+	if got := h.guess("red", "free", "surely Australia"); got.Verdict != "nudge" || !got.ExtraWords || got.Typo {
+		t.Errorf("the first near miss got %+v", got)
+	}
+	if got := h.guess("red", "free", "Austria"); got.Verdict != "incorrect" {
+		t.Errorf("the second near miss got %+v", got)
+	}
+
+	for _, clue := range []string{"limit", "cost", "penalty", "cooldown"} {
+		for team, guess := range map[string]string{"red": "Austria", "blue": "surely Australia"} {
+			if got := h.guess(team, clue, guess); got.Verdict != "incorrect" || got.Attempts != 1 || got.Reply != "" {
+				t.Errorf("%q with a %s got %+v", guess, clue, got)
+			}
+		}
+	}
+}
+
 func TestJoined(t *testing.T) {
 	withTimedHunt(t, `"registration":"open","clues":[{"id":"a","answers":["x"]}]`, func(t *testing.T, h *timedHunt) {
 		h.add("phone", "paper", "absent")

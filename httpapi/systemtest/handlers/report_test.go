@@ -94,6 +94,39 @@ func TestUndoneGrantIsNoWrongAnswer(t *testing.T) {
 		})
 }
 
+func TestNearMissesInTheReport(t *testing.T) {
+	const quiz = `"matching":"forgiving","on_typo":"ask","clues":[{"id":"free","points":1,"answers":["Jupiter"]},
+		{"id":"once","points":1,"answers":["Nile"],"attempts":{"limit":1,"then":"continue"}}]`
+	withTimedHunt(t, quiz, func(t *testing.T, h *timedHunt) {
+		h.add("ada", "ben", "cy")
+		h.guess("ada", "free", "planet Jupiter")
+		h.guess("ben", "free", "Jupitre")
+		h.guess("ada", "once", "Nile river")
+		h.guess("ben", "once", "Congo")
+		h.guess("cy", "once", "Congo")
+		h.at("1m")
+		for _, team := range []string{"ada", "ben", "cy"} {
+			h.guess(team, "free", "Jupiter")
+		}
+
+		const ben, cy = "ben 50%: later 1, wrong 0", "cy 50%: first 1, wrong 0"
+		report := h.wantReport("ada 50%: later 1, wrong 0", ben, cy)
+		want := []rest.ReportAnswer{{Answer: "Nile river", Teams: 1, NearMiss: true}, {Answer: "Congo", Teams: 2}}
+		if got := report.Clues[1].WrongAnswers; !slices.Equal(got, want) || report.NearMisses != 3 {
+			t.Errorf("got %d near misses, and the wrong answers %+v", report.NearMisses, got)
+		}
+
+		h.organize("POST", "/rejudge", `{"clue":"free","accept":"planet Jupiter"}`)
+		h.organize("POST", "/rejudge", `{"clue":"once","accept":"Nile river"}`)
+		if n := h.wantReport("ada 100%: first 1, first 1", ben, cy).NearMisses; n != 1 {
+			t.Errorf("%d near misses are left, want 1", n)
+		}
+
+		h.organize("POST", "/erase", `{"teams":["ben"]}`)
+		h.wantReport("ada 100%: first 1, first 1", ben, cy)
+	})
+}
+
 func TestAcceptAChoiceFromTheReport(t *testing.T) {
 	const quiz = `"shuffle":true,"attempts":{"limit":1,"then":"continue"},"clues":[{"id":"fruit","points":1,
 		"choices":[{"id":"a","text":"Apple"},{"id":"b","text":"Tomato"}],"answers":[{"kind":"choice","value":"a"}]}]`

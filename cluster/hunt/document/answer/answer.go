@@ -154,10 +154,13 @@ type Guessable struct {
 	Forgiving []string `json:",omitempty"`
 	// Units are those that the task names, and that a guess may therefore add to a number; see NamedUnits.
 	Units []string `json:",omitempty"`
-	// AskOnTypo makes a guess with a typo a game.Typo instead of correct.
+	// AskOnTypo makes a guess with a typo a game.Typo instead of correct, and allows game.ExtraWords.
 	AskOnTypo bool `json:",omitempty"`
 	// PhotosAtOnce makes photos and videos count before a judge has seen them, whatever their ReviewAfter.
 	PhotosAtOnce bool `json:",omitempty"`
+	// AttemptsCount means that the author has given attempts a limit, a price or a cooldown. A near miss is then wrong,
+	// because a nudge would be a free attempt: a pupil could try "increase", and then "decrease".
+	AttemptsCount bool `json:",omitempty"`
 	// Languages are those of the hunt, which decide what O means in coordinates. Phones do not get them, and leave
 	// such a guess to the server.
 	Languages []string `json:"-"`

@@ -2,7 +2,7 @@ package answer
 
 func checkContinue(_ *Answer, c *Guessable, report Report) {
 	if len(c.Answers)+len(c.Nudges) > 1 {
-		report("", "a step with a button to continue can have no other answer and no near miss")
+		report("", "a step with a button to continue can have no other answer and no nudge")
 	}
 }
 

@@ -34,8 +34,8 @@ func (c *Guessable) Cost() (cost Cost) {
 		if _, needsShape := c.neededShape(&a); needsShape || c.forgives(&a) {
 			isRead = true
 			cost.Fixed += variants * (perEntry + perComparedByte*time.Duration(len(a.Value)))
-			if len(a.Ignore) > 0 {
-				cost.PerByte += variants * perReading
+			if len(a.Ignore) > 0 { // the guess is read again, and once more in the search for extra words
+				cost.PerByte += 2 * variants * perReading
 			}
 		}
 	}

@@ -45,8 +45,8 @@ func (c *Guessable) WithinAccuracy(g Guess) bool {
 	})
 }
 
-// NearMissReply is the reply to a position that is not at a place, but whose accuracy reaches it.
-func NearMissReply(accuracyM float64) message.Message {
+// MaybeThereReply is the reply to a position that is not at a place, but whose accuracy reaches it.
+func MaybeThereReply(accuracyM float64) message.Message {
 	return message.New("the position is accurate to %.0f m, which does not show whether you are at the place; %v",
 		math.Ceil(accuracyM), errPoorFix)
 }

@@ -18,7 +18,7 @@ func checkOpen(a *Answer, c *Guessable, report Report) {
 	checkJudged(a, c, report)
 	competes := func(other Answer) bool { return other.Kind != Open && kinds[other.Kind].takes == typed }
 	if slices.ContainsFunc(c.Answers, competes) || slices.ContainsFunc(c.Nudges, competes) {
-		report("", "an open answer takes any text, so the clue can have no other typed answer or near miss")
+		report("", "an open answer takes any text, so the clue can have no other typed answer or nudge")
 	}
 }
 

@@ -188,10 +188,10 @@ func warnRomanTypo(a *Answer, report Report) {
 
 // matchLenient matches a guess that no entry accepts as it was typed, and returns the entry's index or noMatch. Typos
 // are tried last, so that a guess which spells another answer or a nudge is never taken for a typo.
-func (m *Matcher) matchLenient(guess string) (index int, isTypo bool) {
-	exact, typo, mistyped := m.shapes.match(guess)
-	if exact != noMatch {
-		return exact, false
+func (m *Matcher) matchLenient(guess string) (int, likeness) {
+	closest, best, mistyped := m.shapes.match(guess)
+	if best > misspelled {
+		return closest, best
 	}
 
 	var split words
@@ -203,15 +203,15 @@ func (m *Matcher) matchLenient(guess string) (index int, isTypo bool) {
 		stripped := t.strip(split)
 		key := t.keyOf(stripped)
 		if key == t.key {
-			return t.index, false
+			return t.index, same
 		}
-		if typo == noMatch && t.forgives(key) {
-			typo = t.index
+		if best < misspelled && t.forgives(key) {
+			closest, best = t.index, misspelled
 			mistyped = stripped
 		}
 	}
-	if typo == noMatch {
-		return noMatch, false
+	if best != misspelled {
+		return closest, best
 	}
 
 	// Without its ignored words, the guess may spell an entry that is not lenient.
@@ -220,8 +220,8 @@ func (m *Matcher) matchLenient(guess string) (index int, isTypo bool) {
 			continue
 		}
 		if index, _, _ := k.match(Guess{Text: mistyped}); index != noMatch {
-			return index, false
+			return index, same
 		}
 	}
-	return typo, true
+	return closest, misspelled
 }

@@ -91,7 +91,8 @@ type Result struct {
 	Reply  message.Message // of the entry that matched, or the reason why the guess was not judged
 	Index  int             // of the answer, if Match is Correct or Pending
 
-	Lenient bool // it matched only because of Answer.Typos, Answer.Ignore or the entry's shape
+	Lenient  bool // it matched only because of Answer.Typos, Answer.Ignore or the entry's shape
+	NearMiss bool // it is not correct only because of a typo or extra words; Match may be Wrong
 }
 
 // Matcher matches guesses against one clue. It is immutable and safe for concurrent use.
@@ -150,7 +151,7 @@ func (c *Guessable) entry(index int) *Answer {
 
 // Match judges a guess. Answers take precedence over nudges, and earlier entries over later ones.
 // A guess that matches nothing is Wrong only if the kind of some answer can parse it. Otherwise it
-// is Malformed or a PoorFix. Those spend no attempt, and neither does a NearMiss.
+// is Malformed or a PoorFix. Those spend no attempt, and neither does a MaybeThere.
 func (m *Matcher) Match(g Guess) Result {
 	var r Result
 	var problem, hiddenID error
@@ -177,14 +178,19 @@ func (m *Matcher) Match(g Guess) Result {
 		best = min(best, index)
 	}
 
-	isTypo := false
+	resemblance := same
 	if best == noMatch && (m.lenient != nil || m.shapes != nil) && g.form() == typed {
-		best, isTypo = m.matchLenient(g.Text)
+		best, resemblance = m.matchLenient(g.Text)
 		r.Lenient = best != noMatch
 	}
+	r.NearMiss = resemblance == contained || (resemblance == misspelled && m.clue.AskOnTypo)
 
 	switch {
-	case isTypo && m.clue.AskOnTypo:
+	case r.NearMiss && (!m.clue.AskOnTypo || m.clue.AttemptsCount):
+		r.Match = game.Wrong
+	case r.NearMiss && resemblance == contained:
+		r.Match = game.ExtraWords
+	case r.NearMiss:
 		r.Match = game.Typo
 	case best < len(m.clue.Answers):
 		a := &m.clue.Answers[best]
@@ -203,8 +209,8 @@ func (m *Matcher) Match(g Guess) Result {
 		r.Reply = message.Plain(m.clue.entry(best).Reply)
 	case parsed && g.IsCheckIn() && m.clue.WithinAccuracy(g):
 		// The position is outside, but so inaccurate that the team may be at the place.
-		r.Match = game.NearMiss
-		r.Reply = NearMissReply(g.AccuracyM)
+		r.Match = game.MaybeThere
+		r.Reply = MaybeThereReply(g.AccuracyM)
 	case parsed:
 		r.Match = game.Wrong
 	case errors.Is(problem, errPoorFix):

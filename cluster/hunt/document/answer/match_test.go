@@ -161,7 +161,7 @@ func TestCheckInsAndPhotos(t *testing.T) {
 	}{
 		{fix(0.0009, 0, 30), game.Correct}, // 99.5 m, and 100.08 m on a sphere
 		{fix(0.00091, 0, 0.5), game.Wrong},
-		{fix(0.00091, 0, 5), game.NearMiss},
+		{fix(0.00091, 0, 5), game.MaybeThere},
 		{fix(47.206, 8.5005, 5), game.Nudged},
 		{fix(0, 0, 30.001), game.PoorFix},
 		{fix(1, 1, 31), game.PoorFix},

@@ -105,7 +105,7 @@ func (m *numberMatcher) match(g Guess) (int, uint64, error) {
 // readWords returns the values of a guess such as "two hundred" or "14 socks".
 func (m *numberMatcher) readWords(guess string) (values []*big.Rat) {
 	for _, r := range m.reader.readGuess(numberShape, guess) {
-		if value := parseDecimal(strings.TrimSuffix(r.key, withNoun)); value != nil {
+		if value := parseDecimal(r.key); value != nil && (r.unit == "" || r.unit == anyNoun) {
 			values = append(values, value)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 
 const (
 	ordinalMark = "th"
-	// withNoun ends the key of a guess such as "14 socks". The answer "14" has that key too, but "14 shoes" does not.
-	withNoun = "+noun"
+	// anyNoun is the unit of a guess such as "14 socks". The answer "14" has that reading too, but "14 shoes" does not.
+	anyNoun = "noun"
 )
 
 // numerals are the words with which a language builds numbers from language.numbers.
@@ -116,6 +116,9 @@ func plainDigits(text string, groupMark byte) string {
 	if !strings.ContainsAny(text, ".,' ") {
 		return text
 	}
+	if _, fraction, _ := strings.Cut(text, "."); len(fraction) != 3 && isUnsignedDecimal(text) {
+		return text
+	}
 	if ambiguousNumber.MatchString(text) {
 		whole, mark, rest := text[:len(text)-4], text[len(text)-4], text[len(text)-3:]
 		switch groupMark {
@@ -128,26 +131,38 @@ func plainDigits(text string, groupMark byte) string {
 	}
 
 	for _, n := range notations {
-		if plain := n.plain.Replace(text); n.pattern.MatchString(text) && plainNumber.MatchString(plain) {
+		if !n.pattern.MatchString(text) {
+			continue
+		}
+		if plain := n.plain.Replace(text); plainNumber.MatchString(plain) {
 			return plain
 		}
 	}
 	return text
 }
 
-// groupMarks returns the thousands separators with which a player may have written a text.
-func (r *textReader) groupMarks(text string) (marks []byte) {
-	mayDiffer := strings.ContainsFunc(text, unicode.IsDigit) && strings.ContainsFunc(text, unicode.IsPunct)
-	for _, l := range r.vocabulary {
-		addsReading := mayDiffer && !slices.Contains(marks, l.groupMark)
-		if marks == nil || addsReading {
-			marks = append(marks, l.groupMark)
-		}
+// isUnsignedDecimal recognizes the most common numbers, such as "42" and "2.5", without a regular expression.
+func isUnsignedDecimal(text string) bool {
+	whole, fraction, _ := strings.Cut(text, ".")
+	return onlyDigits(whole) && onlyDigits(fraction)
+}
+
+// groupMarks returns the thousands separators with which a player may have written a text, beginning with that of the
+// first language. It is a zero byte if no language is known.
+func (r *textReader) groupMarks(text string) string {
+	if len(r.vocabulary) == 0 {
+		return "\x00"
 	}
-	if marks == nil {
-		return []byte{0}
+
+	marks := ",."
+	if r.vocabulary[0].groupMark == '.' {
+		marks = ".,"
 	}
-	return marks
+	usesBoth := r.vocabulary.any(func(l *language) bool { return l.groupMark != marks[0] })
+	if usesBoth && strings.ContainsFunc(text, unicode.IsDigit) && strings.ContainsFunc(text, unicode.IsPunct) {
+		return marks
+	}
+	return marks[:1]
 }
 
 // readSpelled reads the longest number in words, in any one language, and counts its tokens. If there is no number, it
@@ -364,7 +379,7 @@ func (r *textReader) cutNumber(tokens []token) (value string, rest []token) {
 			tokens = after
 		}
 	}
-	isNumber := value != "" && (onlyDigits(sign+value) || plainNumber.MatchString(sign+value))
+	isNumber := value != "" && (isUnsignedDecimal(sign+value) || plainNumber.MatchString(sign+value))
 	if !isNumber {
 		return "", nil
 	}
@@ -391,27 +406,41 @@ func cutDigits(tokens []token) (digits string, rest []token) {
 	return digits, tokens[used:]
 }
 
-func (r *textReader) numbersOfGuess(tokens []token) (readings []reading) {
+func (r *textReader) appendNumbersOfGuess(readings []reading, tokens []token) []reading {
 	// The code of a lock is often typed wheel by wheel: "3-1-4-2".
-	if items := itemsOf(tokens); len(items) > 0 && len(items[0]) == 1 {
-		if digits, ok := joinDigits(items); ok {
+	isWord := func(t token) bool { return t.kind == wordToken }
+	isOneNumber := len(tokens) == 1 && isUnsignedDecimal(tokens[0].text)
+	if !isOneNumber && !slices.ContainsFunc(tokens, isWord) {
+		items := itemsOf(tokens)
+		if digits, ok := joinDigits(items); ok && len(items[0]) == 1 {
 			readings = append(readings, reading{key: digits})
 		}
 	}
 
-	for _, rest := range r.withoutFillers(tokens) {
+	for rest := range r.withoutFillers(tokens) {
 		if r.startsWithPreposition(rest) {
 			rest = rest[1:]
 		}
 
 		// An article is dropped even if it is a number too, so "ein Hund" is no count of dogs.
-		switch value, after := r.cutNumber(r.withoutArticles(rest)); {
+		content := r.withoutArticles(rest)
+		value, unit, after := r.cutAmount(content)
+		hasNoun := false
+		switch {
 		case value == "":
-		case len(after) == 0:
+		case unit == nil && len(after) == 0:
 			readings = append(readings, reading{key: value})
-		case len(after) > 1 || strings.HasSuffix(value, ordinalMark):
-		case r.isCountedNoun(&after[0]) && !r.isOtherUnit(&after[0]):
-			readings = append(readings, reading{key: value + withNoun})
+		case unit == nil:
+			mayBeCount := len(after) == 1 && !strings.HasSuffix(value, ordinalMark)
+			hasNoun = mayBeCount && !r.refusesNouns && r.isCountedNoun(&after[0])
+		case len(after) == 0:
+			for _, id := range unit.ids {
+				readings = append(readings, reading{key: value, unit: id})
+			}
+			hasNoun = r.taskNames(unit) || (unit.countable && r.isCountedNoun(&content[len(content)-1]))
+		}
+		if hasNoun {
+			readings = append(readings, reading{key: value, unit: anyNoun})
 		}
 	}
 	return readings
@@ -440,9 +469,11 @@ func (r *textReader) isCountedNoun(t *token) bool {
 	}
 
 	const minMisspelled = 7 // "8 milion" is no count, but "8 dozers" is
+	letters := utf8.RuneCountInString(t.text)
 	return !slices.ContainsFunc(changesNumber, func(word string) bool {
 		beginsCounter := isCounter && strings.HasPrefix(t.text, word)
-		misspelled := len(word) >= minMisspelled && isASCII(word) && withinEdits([]rune(word), []rune(t.text), 1)
+		similarLength := len(word) >= max(minMisspelled, letters-1) && len(word) <= letters+1
+		misspelled := similarLength && isASCII(word) && withinEdits([]rune(word), []rune(t.text), 1)
 		return word == t.text || beginsCounter || misspelled
 	})
 }

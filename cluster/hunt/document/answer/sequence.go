@@ -49,7 +49,9 @@ func isLetterCode(word, written string) bool {
 const itemSeparators = "/|>→"
 
 // itemsOf returns the numbers, letters and symbols of a text, without what separates them.
-func itemsOf(tokens []token) (items []string) {
+func itemsOf(tokens []token) []string { return appendItems(nil, tokens) }
+
+func appendItems(items []string, tokens []token) []string {
 	for _, t := range tokens {
 		switch {
 		case t.kind == spelledToken:
@@ -69,7 +71,7 @@ func itemsOf(tokens []token) (items []string) {
 func appendNumbers(items []string, text string, isWholeText bool) []string {
 	separators := " '-:"
 	if isWholeText || strings.Count(text, ",") > 1 || strings.Contains(text, ".") {
-		separators += ","
+		separators = " '-:,"
 	}
 	for _, mark := range []string{".", "/"} {
 		if strings.Count(text, mark) > 1 && !strings.ContainsAny(text[1:], separators) {
@@ -126,4 +128,7 @@ func sequenceOfAnswer(text string, tokens []token) []reading {
 	return readings
 }
 
-func sequenceOfGuess(tokens []token) reading { return reading{key: strings.Join(itemsOf(tokens), " ")} }
+func sequenceOfGuess(tokens []token) reading {
+	var buf [8]string
+	return reading{key: strings.Join(appendItems(buf[:0], tokens), " ")}
+}

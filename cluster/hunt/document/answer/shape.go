@@ -25,6 +25,9 @@ const (
 type reading struct {
 	key   string
 	words []token // only in wordsShape, where different keys may still be a plural or a typo
+	unit  string  // only in numberShape: the id of the number's unit, anyNoun, or empty
+
+	canonical bool // it is not how the text was written; see values.go
 
 	// lacksPreposition means that a leading one was set aside. Only one side may do so: "fridge" is "in the fridge",
 	// but "on the fridge" is not.
@@ -58,10 +61,13 @@ func (c *Guessable) neededShape(a *Answer) (s shape, needed bool) {
 
 // textReader reads answers and guesses. The zero value knows no words, which suits strict matching.
 type textReader struct {
+	forgiving  bool
 	vocabulary vocabulary
 	// knowsAll means that the vocabulary has all of the hunt's languages. If not, an unknown word may be a magnitude.
 	knowsAll bool
 	units    []string // see Guessable.Units
+	// refusesNouns means that no entry has a reading with anyNoun, which saves the slow test for a noun.
+	refusesNouns bool
 
 	// These depend on the entry.
 	normalize     Normalization
@@ -71,6 +77,7 @@ type textReader struct {
 func newTextReader(c *Guessable) textReader {
 	isUnknown := func(code string) bool { return vocabularyOf([]string{code}) == nil }
 	return textReader{
+		forgiving:  len(c.Forgiving) > 0,
 		vocabulary: vocabularyOf(c.Forgiving),
 		knowsAll:   !slices.ContainsFunc(c.Forgiving, isUnknown),
 		units:      c.Units,
@@ -91,79 +98,101 @@ func (r *textReader) classify(text string, tokens []token) shape {
 	return wordsShape
 }
 
-// spellings returns a text and, if the hunt's languages write it in another way too, that way.
-func (r *textReader) spellings(text string) []string {
+// variant is the tokens of one way to write a text.
+type variant struct {
+	spelling  string
+	tokens    []token
+	canonical bool // see values.go
+}
+
+// appendVariants appends a text as it was written, and as the hunt's languages write it too. Each is read with each of
+// some thousands separators, and in the canonical notation.
+func (r *textReader) appendVariants(variants []variant, text, groupMarks string) []variant {
 	other := text
 	for _, l := range r.vocabulary {
 		if l.respell != nil {
 			other = l.respell(other)
 		}
 	}
+	spellings := []string{text, other}
 	if other == text || Blank(other) {
-		return []string{text}
-	}
-	return []string{text, other}
-}
-
-// readAnswer passes each reading of an entry's text to add.
-func (r *textReader) readAnswer(text string, add func(shape, reading)) {
-	// An organizer who writes "1.250" means what the hunt's first language does.
-	var groupMark byte
-	if len(r.vocabulary) > 0 {
-		groupMark = r.vocabulary[0].groupMark
+		spellings = spellings[:1]
 	}
 
-	for i, spelling := range r.spellings(text) {
-		tokens := r.tokens(spelling, groupMark)
-		switch s := r.classify(spelling, tokens); s {
-		case symbolsShape:
-			add(s, symbolsOfAnswer(spelling))
-
-		case numberShape:
-			value, _ := r.cutNumber(r.withoutArticles(tokens))
-			add(s, reading{key: value})
-			add(s, reading{key: value + withNoun})
-
-			// A list can look like one number: "fifty-fifty" like a year, and "100 200" like thousands.
-			if (len(tokens) > 1 || strings.Contains(tokens[0].text, " ")) && isSequence(spelling, tokens) {
-				add(sequenceShape, sequenceOfGuess(tokens))
-			}
-
-		case sequenceShape:
-			for _, each := range sequenceOfAnswer(spelling, tokens) {
-				add(s, each)
-			}
-
-		default:
-			if i == 0 { // "Loewe" is long enough for a typo, but "Möwe" is no typo of "Löwe"
-				allowTypos(text, tokens)
-			}
-			for _, each := range r.wordsOfAnswer(tokens) {
-				add(s, each)
-			}
-			if r.countsSomething(spelling, tokens) {
-				add(numberShape, reading{key: tokens[0].meaning})
+	for _, spelling := range spellings {
+		for _, mark := range []byte(groupMarks) {
+			tokens := r.tokens(spelling, mark)
+			written := variant{spelling: spelling, tokens: tokens}
+			if rewritten := r.canonical(tokens, mark); rewritten != nil {
+				variants = append(variants, written, variant{spelling: spelling, tokens: rewritten, canonical: true})
+			} else {
+				variants = append(variants, written)
 			}
 		}
 	}
+	return variants
+}
+
+// readAnswer passes each reading of a variant of an entry's text to add.
+func (r *textReader) readAnswer(text string, v variant, add func(shape, ...reading)) {
+	spelling, tokens := v.spelling, v.tokens
+	switch s := r.classify(spelling, tokens); s {
+	case symbolsShape:
+		add(s, symbolsOfAnswer(spelling))
+
+	case numberShape:
+		value, _ := r.cutNumber(r.withoutArticles(tokens))
+		add(s, reading{key: value}, reading{key: value, unit: anyNoun})
+
+		// A list can look like one number: "fifty-fifty" like a year, and "100 200" like thousands.
+		if (len(tokens) > 1 || strings.Contains(tokens[0].text, " ")) && isSequence(spelling, tokens) {
+			add(sequenceShape, sequenceOfGuess(tokens))
+		}
+
+	case sequenceShape:
+		add(s, sequenceOfAnswer(spelling, tokens)...)
+		if _, used := timeOfDay(tokens); r.forgiving && used == len(tokens) { // words may have fillers: "at 9:30"
+			add(wordsShape, wordsReading(tokens))
+		}
+
+	default:
+		if spelling == text { // "Loewe" is long enough for a typo, but "Möwe" is no typo of "Löwe"
+			allowTypos(text, tokens)
+		}
+		add(s, r.wordsOfAnswer(tokens)...)
+		if r.countsSomething(spelling, tokens) {
+			add(numberShape, reading{key: tokens[0].meaning})
+		}
+	}
+	add(numberShape, r.amountOfAnswer(spelling, tokens)...)
 }
 
 // readGuess returns the readings of a guess in a shape. In the shape of symbols or of a sequence there is at least one.
-func (r *textReader) readGuess(s shape, text string) (readings []reading) {
+func (r *textReader) readGuess(s shape, text string) []reading {
 	if s == symbolsShape {
 		return symbolsOfGuess(text)
 	}
+	return r.readVariants(s, r.variantsOfGuess(text))
+}
 
-	for _, spelling := range r.spellings(text) {
-		for _, groupMark := range r.groupMarks(spelling) {
-			switch tokens := r.tokens(spelling, groupMark); s {
-			case numberShape:
-				readings = append(readings, r.numbersOfGuess(tokens)...)
-			case sequenceShape:
-				readings = append(readings, sequenceOfGuess(tokens))
-			default:
-				readings = append(readings, r.wordsOfGuess(tokens)...)
-			}
+func (r *textReader) variantsOfGuess(text string) []variant {
+	return r.appendVariants(nil, text, r.groupMarks(text))
+}
+
+func (r *textReader) readVariants(s shape, variants []variant) []reading {
+	readings := make([]reading, 0, len(variants))
+	for _, v := range variants {
+		first := len(readings)
+		switch s {
+		case numberShape:
+			readings = r.appendNumbersOfGuess(readings, v.tokens)
+		case sequenceShape:
+			readings = append(readings, sequenceOfGuess(v.tokens))
+		default:
+			readings = r.appendWordsOfGuess(readings, v.tokens)
+		}
+		for i := first; i < len(readings); i++ {
+			readings[i].canonical = v.canonical
 		}
 	}
 	return readings
@@ -175,6 +204,7 @@ type shapeMatcher struct {
 	reader    textReader
 	tolerance tolerance
 	texts     []shapedText
+	phrases   []shapedText // the words of each answer, for which a longer guess is searched
 }
 
 // shapedText is one reading of an entry.
@@ -183,6 +213,8 @@ type shapedText struct {
 	entry *lenientText // its index and settings
 	shape shape
 	typos bool
+
+	asWritten bool // canonical readings do not count
 }
 
 // newShapeMatcher returns nil if the clue has no such entry.
@@ -195,26 +227,45 @@ func newShapeMatcher(c *Guessable) *shapeMatcher {
 	for index := range len(c.Answers) + len(c.Nudges) {
 		for _, a := range append([]Answer{*c.entry(index)}, c.entry(index).Translated()...) {
 			if _, needed := c.neededShape(&a); needed || c.forgives(&a) {
-				m.add(index, &a, index < len(c.Answers) && !a.NoTypos && len(c.Choices) == 0)
+				m.add(index, &a, index < len(c.Answers) && len(c.Choices) == 0)
 			}
 		}
 	}
 	if m.texts == nil {
 		return nil
 	}
+	m.reader.refusesNouns = !slices.ContainsFunc(m.texts, func(t shapedText) bool { return t.unit == anyNoun })
 	return m
 }
 
-func (m *shapeMatcher) add(index int, a *Answer, typos bool) {
+func (m *shapeMatcher) add(index int, a *Answer, hasNearMisses bool) {
 	entry := &lenientText{index: index, normalize: a.Normalize}
 	for _, word := range a.Ignore {
 		entry.ignored = append(entry.ignored, Loose.Apply(word))
 	}
 
 	reader, text := m.prepare(entry, a.Value)
-	reader.readAnswer(text, func(s shape, r reading) {
-		m.texts = append(m.texts, shapedText{reading: r, entry: entry, shape: s, typos: typos})
-	})
+	shaped := shapedText{entry: entry, typos: hasNearMisses && !a.NoTypos, asWritten: a.NoTypos}
+
+	// An organizer who writes "1.250" means what the hunt's first language does.
+	for _, v := range reader.appendVariants(nil, text, reader.groupMarks(text)[:1]) {
+		if v.canonical && shaped.asWritten {
+			continue
+		}
+		reader.readAnswer(text, v, func(s shape, readings ...reading) {
+			for _, r := range readings {
+				shaped.shape, shaped.reading = s, r
+				m.texts = append(m.texts, shaped)
+			}
+		})
+		if hasNearMisses && reader.forgiving && len(v.tokens) > 0 && !isSymbols(text) {
+			shaped.reading = reading{words: v.tokens}
+			if !isSequence(v.spelling, v.tokens) { // "A C B" has no article
+				shaped.words = reader.withoutArticles(v.tokens)
+			}
+			m.phrases = append(m.phrases, shaped)
+		}
+	}
 }
 
 // prepare applies the settings of an entry to its own text or to a guess.
@@ -228,14 +279,14 @@ func (m *shapeMatcher) prepare(entry *lenientText, text string) (textReader, str
 	return reader, text
 }
 
-// match returns the first of the entries that a guess resembles most. If the resemblance is a typo, it returns that
-// entry as typo instead, with the guess as it was read. An index is noMatch if there is no such entry. m may be nil.
-func (m *shapeMatcher) match(guess string) (exact, typo int, mistyped string) {
+// match returns the first of the entries that a guess resembles most, or noMatch, and how closely. For a typo, it also
+// returns the guess as it was read. m may be nil.
+func (m *shapeMatcher) match(guess string) (index int, best likeness, mistyped string) {
 	if m == nil {
-		return noMatch, noMatch, ""
+		return noMatch, unlike, ""
 	}
 
-	best, index := unlike, noMatch
+	index = noMatch
 	var closest []token
 	cache := guessReadings{matcher: m, text: guess}
 	for i := 0; i < len(m.texts) && best != same; i++ {
@@ -248,16 +299,25 @@ func (m *shapeMatcher) match(guess string) (exact, typo int, mistyped string) {
 	}
 
 	if best == misspelled {
-		return noMatch, index, joinWords(closest)
+		mistyped = joinWords(closest)
 	}
-	return index, noMatch, ""
+
+	for i := 0; i < len(m.phrases) && best == unlike; i++ {
+		t := &m.phrases[i]
+		for _, v := range cache.under(t.entry).variants() {
+			if counts := !v.canonical || !t.asWritten; counts && m.reader.hasExtraWords(t.words, v.tokens) {
+				best, index = contained, t.entry.index
+			}
+		}
+	}
+	return index, best, mistyped
 }
 
 func (m *shapeMatcher) compare(t *shapedText, guess reading) likeness {
 	switch {
-	case guess.lacksPreposition && t.lacksPreposition:
+	case guess.lacksPreposition && t.lacksPreposition, guess.canonical && t.asWritten:
 		return unlike
-	case guess.key == t.key:
+	case guess.key == t.key && guess.unit == t.unit:
 		return same
 	case t.shape != wordsShape:
 		return unlike
@@ -273,30 +333,71 @@ type guessReadings struct {
 	matcher *shapeMatcher
 	text    string
 
-	shared [Alnum + 1]readingsByShape
-	own    readingsByShape
+	shared [Alnum + 1]preparedGuess
+	own    preparedGuess
 	owner  *lenientText
 }
 
-type readingsByShape [shapeEnd]struct {
-	done bool
-	list []reading
+// preparedGuess is a guess under the settings of an entry.
+type preparedGuess struct {
+	reader  textReader
+	text    string
+	ready   bool      // reader and text are set
+	split   []variant // see variants
+	byShape [shapeEnd]struct {
+		done bool
+		list []reading
+	}
+}
+
+// variants splits the guess once for all shapes.
+func (p *preparedGuess) variants() []variant {
+	if p.split == nil {
+		p.split = p.reader.variantsOfGuess(p.text)
+	}
+	return p.split
+}
+
+// lacksNumberOf reports whether the guess lacks the first number of an entry's words. A number has no plural or typo,
+// so "41 km" need not be compared with "42 km" word by word.
+func (p *preparedGuess) lacksNumberOf(words []token) bool {
+	i := slices.IndexFunc(words, func(t token) bool { return t.kind == digitsToken })
+	return i >= 0 && !slices.ContainsFunc(p.variants(), func(v variant) bool {
+		return slices.ContainsFunc(v.tokens, func(t token) bool { return sameWord(&t, &words[i]) })
+	})
+}
+
+func (g *guessReadings) under(entry *lenientText) *preparedGuess {
+	p := &g.shared[entry.normalize]
+	if entry.ignored != nil {
+		if g.owner != entry {
+			g.owner = entry
+			g.own = preparedGuess{}
+		}
+		p = &g.own
+	}
+
+	if !p.ready {
+		p.reader, p.text = g.matcher.prepare(entry, g.text)
+		p.ready = true
+	}
+	return p
 }
 
 func (g *guessReadings) of(t *shapedText) []reading {
-	cached := &g.shared[t.entry.normalize][t.shape]
-	if t.entry.ignored != nil {
-		if g.owner != t.entry {
-			g.owner = t.entry
-			g.own = readingsByShape{}
-		}
-		cached = &g.own[t.shape]
+	p := g.under(t.entry)
+	if p.lacksNumberOf(t.words) {
+		return nil
 	}
 
-	if !cached.done {
-		reader, text := g.matcher.prepare(t.entry, g.text)
-		cached.list = reader.readGuess(t.shape, text)
-		cached.done = true
+	cached := &p.byShape[t.shape]
+	switch {
+	case cached.done:
+	case t.shape == symbolsShape:
+		cached.list = symbolsOfGuess(p.text)
+	default:
+		cached.list = p.reader.readVariants(t.shape, p.variants())
 	}
+	cached.done = true
 	return cached.list
 }

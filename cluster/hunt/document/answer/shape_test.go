@@ -23,13 +23,21 @@ func expectMatches(t *testing.T, c *Guessable, want game.Match, guesses string) 
 // shapeCase is an answer with guesses. Its hunt is strict if it has no languages.
 type shapeCase struct{ languages, answer, right, wrong string }
 
-// check tries both settings for typos, because neither may accept or nudge a wrong guess.
+// check tries both settings for typos, because neither may accept a wrong guess or take it for a typo. A wrong guess
+// that begins with ~ has extra words.
 func (c shapeCase) check(t *testing.T) {
 	t.Helper()
 	for _, ask := range []bool{false, true} {
 		clue := &Guessable{Answers: []Answer{{Value: c.answer}}, Forgiving: strings.Fields(c.languages), AskOnTypo: ask}
 		expectMatches(t, clue, game.Correct, c.answer+"|"+c.right)
-		expectMatches(t, clue, game.Wrong, c.wrong)
+		for guess := range strings.SplitSeq(c.wrong, "|") {
+			want := game.Wrong
+			guess, hasExtraWords := strings.CutPrefix(guess, "~")
+			if hasExtraWords && ask {
+				want = game.ExtraWords
+			}
+			expectMatches(t, clue, want, guess)
+		}
 	}
 }
 
@@ -38,13 +46,13 @@ func TestWords(t *testing.T) {
 		// Articles.
 		{"en", "Speaker of the House", "the speaker of house", "speaker|speaker of the senate"},
 		{"en", "A piano", "piano|the piano", "a"},
-		{"en", "your shadow", "shadow|my shadow|a shadow", "their big shadow"},
+		{"en", "your shadow", "shadow|my shadow|a shadow", "~their big shadow"},
 		{"en", "A major", "a-major|in A major", "C major|major|the major|A minor"},
 		{"fr", "la majeur", "en la majeur", "majeur|le majeur"},
 		{"es", "la menor", "", "menor|el menor"},
 		{"en", "vitamin A", "Vitamin a.", "vitamin|vitamin C"},
-		{"en", "hepatitis", "", "hepatitis A"},
-		{"de", "ein Bein", "1 Bein|Bein", "2 Beine|kein Bein"},
+		{"en", "hepatitis", "", "~hepatitis A"},
+		{"de", "ein Bein", "1 Bein|Bein", "~2 Beine|kein Bein"},
 
 		// Spellings.
 		{"de", "Löwe", "Loewe|Lowe|der Loewe", "Möwe|Moewe"},
@@ -73,16 +81,16 @@ func TestWords(t *testing.T) {
 		{"en de es", "jam", "jams", "James|jame"},
 
 		// Fillers.
-		{"en", "fridge", "in the fridge|It's in the fridge!|I think it is a fridge", "fridge door|not in the fridge"},
+		{"en", "fridge", "in the fridge|It's in the fridge!|I think it is a fridge", "~fridge door|not in the fridge"},
 		{"en", "in the fridge", "fridge|it is in the fridge", "on the fridge|behind the fridge"},
 		{"en", "on time", "it is on time", "time"},
-		{"en", "It", "it is it", "it is"},
+		{"en", "It", "it is it", "~it is"},
 		{"de", "Keller", "im Keller|es ist der Keller", "nicht im Keller"},
 		{"es", "nevera", "está en la nevera", "no es la nevera"},
 		{"fr", "frigo", "c’est dans le frigo", "pas le frigo"},
 
 		// Other words, negations, and what Loose keeps.
-		{"en", "piano", "", "no piano|piano stool|piano or guitar|piano s"},
+		{"en", "piano", "", "no piano|~piano stool|~piano or guitar|~piano s"},
 		{"en", "typical", "", "atypical|untypical"},
 		{"en", "never", "", "ever"},
 		{"de", "immer", "", "nimmer"},
@@ -106,7 +114,7 @@ func TestNumbers(t *testing.T) {
 		{"en", "2100", "two thousand one hundred|twenty-one hundred|2,100", "two hundred"},
 		{"en", "101", "one hundred one|a hundred and one", "one hundred"},
 		{"en es", "1001", "one thousand and one|mil uno", "one hundred one|ciento uno"},
-		{"en", "1984", "nineteen eighty-four|one nine eight four|in 1984", "nineteen|eighty-four|1984 BC"},
+		{"en", "1984", "nineteen eighty-four|one nine eight four|in 1984", "nineteen|eighty-four|~1984 BC"},
 		{"en", "nineteen eighty-four", "1984", "84"},
 		{"en", "-3.5", "minus three point five|-3,5", "three point five|minus three|3.5|-35"},
 		{"en", "17", "seventeen", "seventen|seventy|17th"},
@@ -136,19 +144,19 @@ func TestNumbers(t *testing.T) {
 
 		// Nouns.
 		{"en de es fr", "14", "14 socks|fourteen socks|14 Socken|son 14 calcetines", "15 socks|socks|14 pairs"},
-		{"en", "8", "8 legs", "8 or 9|8 million|8 milion|8k|8 m|8 percent|8 not|not 8|8 and a half|8%"},
+		{"en", "8", "8 legs", "~8 or 9|8 million|~8 milion|8k|~8 m|8 percent|8 not|not 8|~8 and a half|8%"},
 		{"en de es fr", "8", "", "8 nope|8 tsd|8 nein|8 marzo|8 faux"},
 		{"ja", "8", "8本|8つ", "8でない|8以外|8パーセント|8マイナス"},
 		{"ar", "8", "8 ارجل", "8 سالب|8 وربع|8 بالمئة"},
 		{"en", "8 legs", "8|eight|eight legs", "8 arms|legs|6 legs"},
 		{"en", "Nine years", "9|nine", "9 months"},
 		{"ja", "九州", "", "9"},
-		{"en", "3.5 km", "3,5km", "3.5|3.5 m|35 km|3.5 miles"},
-		{"en", "1,000 m", "1000m", "1000 ms|1000"},
+		{"en", "3.5 km", "3,5km|3.5", "3.5 m|35 km|3.5 miles"},
+		{"en", "1,000 m", "1000m|1000", "1000 ms"},
 		{"en", "12 Monkeys", "twelve monkeys", "12"},
 		{"fr", "14 juillet", "le quatorze juillet", "14"},
 		{"de", "1", "ein|eins|1 Bein", "ein Hund"},
-		{"en it", "2", "two", "2 milioni"},
+		{"en it", "2", "two", "~2 milioni"},
 	} {
 		c.check(t)
 	}
@@ -159,10 +167,105 @@ func TestNumbers(t *testing.T) {
 	expectMatches(t, number, game.Malformed, "socks|200 m|200 or 300")
 }
 
+func TestAmounts(t *testing.T) {
+	for _, c := range []shapeCase{
+		{"en", "71%", "71|seventy-one percent|71 per cent|71.0 %", "72|0.71|$71|71 km|71 socks|~about 71%"},
+		{"en", "71 percent", "71|71%", "71°"},
+		{"en", "$5", "5|5 dollars|five dollars|5$|$5.00|USD 5", "€5|5 cents|$50|$5m|-5|$5 million"},
+		{"en", "$2 million", "2,000,000|2 million dollars", "2|$2"},
+		{"en", "£5", "5 pounds", "5 lb"},
+		{"en", "42 km", "42|42 kilometers|it is 42 kilometres", "42 m|42 miles|42000 m|42 km/h|42 km²"},
+		{"en", "42 kilometres", "42|42km", "42 kg"},
+		{"en", "50 km/h", "50|50 kph|50 kilometers per hour", "50 km|50 mph"},
+		{"en", "12 m²", "12|12 square metres", "12 m|12 m³"},
+		{"en", "-40 °C", "-40|minus 40 degrees|-40 C|-40 degrees Celsius", "40|-40 °F"},
+		{"en", "x400", "400|400x|×400|400 times", "x40|400 m"},
+		{"en", "400×", "400|x400", "40"},
+		{"de", "2,50 €", "2,5|2,50 Euro|€2.50", "2,50 Franken|250"},
+		{"ja", "5 km", "5キロメートル|5", "5メートル"},
+		{"it", "2,5 km", "2,50|2.5", "2,5 m"},
+		{"", "71%", "71 %", "71"},
+
+		// These letters and words are no units.
+		{"en", "2x", "", "2|x2"},
+		{"en", "x²", "", "2|2x"},
+		{"en", "X-15", "", "15"},
+		{"en", "1960s", "", "1960"},
+		{"en", "5G", "", "5|5 grams"},
+		{"en", "50 Cent", "", "50"},
+	} {
+		c.check(t)
+	}
+}
+
+func TestValues(t *testing.T) {
+	for _, c := range []shapeCase{
+		{"en", "2.5", "2.50|2,50|2.500", "2.05|25|2,500|250"},
+		{"en", "3.10", "3.1", "3.01|31"},
+		{"en", "100.0", "100", "1|10"},
+		{"en de", "1", "1.0|1,00", "1,000|10"},
+		{"en", "007", "", "7"},
+		{"en", "1.2.10", "", "1.2.1"},
+		{"", "2.5", "", "2.50"},
+
+		{"en", "09:30", "9:30|9:30:00|9:30 am|9.30 a.m.|at 9:30", "9:03|9:3|21:30|930|9:30 pm"},
+		{"en", "9 pm", "21:00|9:00 PM|nine p.m.", "9:00|9 am"},
+		{"en", "12:15 am", "0:15", "12:15"},
+		{"de", "9.30 Uhr", "09:30", "9,3"},
+		{"fr", "9h05", "09:05", "9:50"},
+		{"", "09:30", "", "9:30"},
+
+		{"en", "World War II", "World War 2|world war two", "World War 1|World War I|World War 11"},
+		{"en", "Apollo 13", "Apollo XIII", "Apollo XII"},
+		{"en", "Malcolm X", "", "Malcolm 10"},
+		{"en", "XIV", "", "14"},
+		{"en", "teeth", "a tooth", "feet"},
+	} {
+		c.check(t)
+	}
+}
+
+func TestExtraWords(t *testing.T) {
+	for _, c := range []shapeCase{
+		{"en", "Jupiter", "", "~the planet Jupiter|~it's the big planet Jupiter|Mars Venus Saturn Neptune Jupiter"},
+		{"en", "Jupiter", "", "not Jupiter|it isn’t Jupiter|all except Jupiter|Jupiterian moon|planet Jupitre"},
+		{"en", "the Nile", "", "~Nile river|river"},
+		{"en", "Lord of the Rings", "", "~The Lord of the Rings trilogy|Lord of many Rings|Rings"},
+		{"en", "Dr. No", "", "~the film Doctor No"},
+		{"en", "42", "", "~about forty-two|~42 km|about 420|about 42.5|minus 42"},
+		{"en", "A", "", "~vitamin A|a dog"},
+		{"en", "C", "", "C++"},
+		{"de", "Löwe", "", "~ein großer Loewe|kein großer Löwe"},
+		{"", "Jupiter", "", "planet Jupiter"},
+	} {
+		c.check(t)
+	}
+
+	clue := &Guessable{
+		Answers:   []Answer{{Value: "Nile"}, {Value: "60"}},
+		Nudges:    []Answer{{Value: "Blue Nile"}, {Value: "Congo"}},
+		Forgiving: []string{"en"},
+		AskOnTypo: true,
+	}
+	clue.Units = clue.NamedUnits([]string{"How many minutes?"})
+	expectMatches(t, clue, game.Nudged, "the Blue Nile")
+	expectMatches(t, clue, game.ExtraWords, "about 60 minutes")
+	expectMatches(t, clue, game.Wrong, "Congo river|60 hours")
+
+	clue.AttemptsCount = true
+	expectMatches(t, clue, game.Nudged, "the Blue Nile")
+	expectMatches(t, clue, game.Wrong, "Nile river|Nlie")
+}
+
 func TestUnitMustBeInTask(t *testing.T) {
 	for _, test := range []struct{ language, task, right, wrong string }{
 		{"en", "How many *minutes* are in an hour?", "60 minutes|sixty Minutes", "60 hours|60 seconds|60 degrees"},
-		{"en", "", "60 socks", "60 hours|60 minutes|60 lbs"},
+		{"en", "How many minutes are in an hour?", "60 min|60mins", "60 h|60 m"},
+		{"en", "What's 0.6 m in cm?", "60 cm|60 centimetres", "60 m|60 meters|60 s"},
+		{"en", "What is $20 plus $40?", "$60|60 dollars", "€60|60%"},
+		{"en", "What percentage is water?", "60%|60 per cent", "$60"},
+		{"en", "How hot, in °C?", "60°C|60 degrees", "60°F"},
+		{"en", "", "60 socks|60 feet", "60 hours|60 minutes|60 lbs"},
 		{"de", "Wie viele Minuten hat eine Stunde?", "60 Minuten", "60 Stunden|60 Grad"},
 		{"es", "¿Cuántos años tiene?", "60 años", "60 días"},
 		{"fr", "Combien de degrés ?", "60 degrés", "60 heures"},
@@ -175,7 +278,7 @@ func TestUnitMustBeInTask(t *testing.T) {
 		expectMatches(t, clue, game.Wrong, test.wrong)
 	}
 
-	for _, word := range slices.Concat(units, changesNumber) {
+	for _, word := range slices.Concat(slices.Collect(maps.Keys(unitSpellings())), changesNumber, negationWords) {
 		if folded := string(appendFolded(nil, word)); folded != word {
 			t.Errorf("the listed word %q is read as %q", word, folded)
 		}
@@ -184,12 +287,12 @@ func TestUnitMustBeInTask(t *testing.T) {
 
 func TestSequences(t *testing.T) {
 	for _, c := range []shapeCase{
-		{"en", "BDACE", "b d a c e|B-D-A-C-E|b > d > a > c > e", "BADCE|BDAC|BDACES|the BDACE"},
+		{"en", "BDACE", "b d a c e|B-D-A-C-E|b > d > a > c > e", "BADCE|BDAC|BDACES|~the BDACE"},
 		{"en", "abcde", "", "abdce"},
 		{"en", "LRRLL", "l, r, r, l, l", "RLRLL"},
 		{"en", "NNESW", "", "NNSEW|NNESWS"},
 		{"en", "A C B D", "acbd|A/C/B/D", "C B D|the C B D|A B C D"},
-		{"en", "C", "c.", "a C"},
+		{"en", "C", "c.", "~a C"},
 		{"en", "R2-D2", "r2d2", "R2-D3|D2-R2"},
 		{"en", "ORBIT7", "orbit 7", "ORBTI7"},
 		{"en", "fifty-fifty", "50-50", "50"},
@@ -299,6 +402,9 @@ func TestForgiving(t *testing.T) {
 		{"ja", Answer{Value: "8"}, "八|はち", "はちじゅう"},
 
 		// An answer's own settings win.
+		{"en", Answer{Value: "3.10", NoTypos: true}, "it is 3.10|3,10", "3.1|3.1000"},
+		{"en", Answer{Value: "3.1", NoTypos: true}, "3,1", "3.10"},
+		{"en", Answer{Value: "teeth", NoTypos: true}, "the teeth", "tooth"},
 		{"en", Answer{Value: "piano", NoTypos: true}, "a piano", "pinao"},
 		{"en", Answer{Value: "piano", Ignore: []string{"my"}}, "my pinao", "the piano"},
 		{"en", Answer{Value: "piano", Normalize: Case}, "PIANO", "a piano|pinao"},
@@ -349,6 +455,7 @@ func TestNumberWords(t *testing.T) {
 // FuzzShapes checks that no pair of texts causes a panic, and that asking about typos accepts no further guess.
 func FuzzShapes(f *testing.F) {
 	seeds := []string{"the Löwe", "1 12", "-2.5 million", "3.", ".- —", "8 legs", "二千万本", "(a+1)-2", "القمر", "A B"}
+	seeds = append(seeds, "$2.50", "x400", "9.30 p.m.", "Henry IV", "king Henry 4")
 	for i, answer := range seeds {
 		f.Add(answer, seeds[(i+1)%len(seeds)], uint8(i))
 	}

@@ -28,7 +28,8 @@ type language struct {
 	// respell returns another way to write a whole text, or the text itself. It may be nil.
 	respell func(string) string
 
-	plurals []plural
+	plurals          []plural
+	irregularPlurals map[string]string // by their singulars
 	// ownPlurals would join many unrelated words of other languages, such as "plan" and "plane". They apply only in
 	// a hunt whose first language this is.
 	ownPlurals []plural
@@ -182,12 +183,24 @@ func english() *language {
 		{"al", "f", "ves"},
 		{"i", "fe", "ves"},
 	}
+	l.irregularPlurals = map[string]string{
+		"tooth": "teeth", "foot": "feet", "goose": "geese", "mouse": "mice", "child": "children", "man": "men",
+		"woman": "women", "ox": "oxen",
+	}
 	l.equate("&/and %/percent st/saint mt/mount dr/doctor mr/mister gray/grey color/colour harbor/harbour " +
 		"armor/armour favorite/favourite flavor/flavour honor/honour humor/humour labor/labour neighbor/neighbour " +
 		"center/centre theater/theatre meter/metre liter/litre fiber/fibre kilometer/kilometre defense/defence " +
 		"license/licence aluminum/aluminium sulfur/sulphur pajama/pyjama mustache/moustache jewelry/jewellery " +
 		"plow/plough donut/doughnut airplane/aeroplane tire/tyre mold/mould ax/axe")
-	l.respell = func(text string) string { return abbreviatedStreet.ReplaceAllString(text, "${1}street") }
+	l.respell = func(text string) string {
+		// The regular expression is slow, and few guesses have a word that begins with "st".
+		for i := 1; i+2 <= len(text); i++ {
+			if text[i-1] <= ' ' && strings.EqualFold(text[i:i+2], "st") {
+				return abbreviatedStreet.ReplaceAllString(text, "${1}street")
+			}
+		}
+		return text
+	}
 	return l
 }
 

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"iter"
 	"math"
 	"slices"
 	"strings"
@@ -18,7 +19,8 @@ import (
 type likeness uint8
 
 const (
-	unlike likeness = iota
+	unlike    likeness = iota
+	contained          // the guess has the entry among other words; see extrawords.go
 	misspelled
 	inflected // one has the plural of a word of the other
 	same
@@ -26,6 +28,10 @@ const (
 
 // wordsReading has a key without spaces, so that "ice cream" is "icecream". Numbers remain apart.
 func wordsReading(words []token) reading {
+	if len(words) == 1 && words[0].meaning == "" {
+		return reading{key: words[0].text, words: words}
+	}
+
 	var key strings.Builder
 	for i := range words {
 		if w := &words[i]; w.meaning != "" {
@@ -110,8 +116,8 @@ func (r *textReader) wordsOfAnswer(tokens []token) []reading {
 	return readings
 }
 
-func (r *textReader) wordsOfGuess(tokens []token) (readings []reading) {
-	for _, rest := range r.withoutFillers(tokens) {
+func (r *textReader) appendWordsOfGuess(readings []reading, tokens []token) []reading {
+	for rest := range r.withoutFillers(tokens) {
 		readings = r.appendWords(readings, rest)
 		if r.startsWithPreposition(rest) {
 			place := wordsReading(r.withoutArticles(rest[1:]))
@@ -125,26 +131,34 @@ func (r *textReader) wordsOfGuess(tokens []token) (readings []reading) {
 // maxFillers is enough for "I think it is".
 const maxFillers = 2
 
-// withoutFillers returns a guess as it is, and after each of its leading fillers. The answer may begin with one too.
-func (r *textReader) withoutFillers(tokens []token) [][]token {
-	stages := [][]token{tokens}
-	for range maxFillers {
-		longest := 0
-		for _, l := range r.vocabulary {
-			for _, filler := range l.fillers {
-				spells := func(t token, word string) bool { return t.text == word }
-				if len(filler) < len(tokens) && slices.EqualFunc(tokens[:len(filler)], filler, spells) {
-					longest = max(longest, len(filler))
-				}
+// withoutFillers yields a guess as it is, and after each of its leading fillers. The answer may begin with one too.
+func (r *textReader) withoutFillers(tokens []token) iter.Seq[[]token] {
+	return func(yield func([]token) bool) {
+		for fillers := 0; yield(tokens) && fillers < maxFillers; fillers++ {
+			length := r.fillerLength(tokens)
+			if length == 0 {
+				return
+			}
+			tokens = tokens[length:]
+		}
+	}
+}
+
+// fillerLength returns the number of words of the longest filler that precedes the rest of a guess, or 0.
+func (r *textReader) fillerLength(tokens []token) (longest int) {
+	if len(tokens) < 2 || tokens[0].kind == digitsToken {
+		return 0
+	}
+
+	spells := func(t token, word string) bool { return t.text == word }
+	for _, l := range r.vocabulary {
+		for _, filler := range l.fillers {
+			if len(filler) < len(tokens) && slices.EqualFunc(tokens[:len(filler)], filler, spells) {
+				longest = max(longest, len(filler))
 			}
 		}
-		if longest == 0 {
-			break
-		}
-		tokens = tokens[longest:]
-		stages = append(stages, tokens)
 	}
-	return stages
+	return longest
 }
 
 // allowTypos sets the letters of the words of an answer. They are counted as they were written, because folding makes
@@ -203,6 +217,8 @@ func (r *textReader) compareWords(answer, guess []token, allowed tolerance) like
 		case sameWord(a, g):
 		case r.isPlural(a, g) || r.isPlural(g, a):
 			result = min(result, inflected)
+		case allowed != tolerance{} && r.areIrregularForms(a, g): // a quiz may ask for the plural, with `typos: 0`
+			result = min(result, inflected)
 		default:
 			edits, isTypo := r.typo(a, g, allowed)
 			if !isTypo {
@@ -254,6 +270,13 @@ func (r *textReader) isPlural(one, many *token) bool {
 		isFirst := l == r.vocabulary[0]
 		byOwnRule := isFirst && slices.ContainsFunc(l.ownPlurals, applies)
 		return slices.ContainsFunc(l.plurals, applies) || byOwnRule
+	})
+}
+
+// areIrregularForms reports whether one word is the irregular plural of the other.
+func (r *textReader) areIrregularForms(a, b *token) bool {
+	return r.vocabulary.any(func(l *language) bool {
+		return l.irregularPlurals[a.text] == b.text || l.irregularPlurals[b.text] == a.text
 	})
 }
 

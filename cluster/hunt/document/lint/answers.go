@@ -77,7 +77,8 @@ func warnQuiz(w *report, d *document.Document) {
 	}
 
 	revealsSolution := func(c document.Clue) bool { return d.Continues(&c) && d.SolutionOf(&c) != "" }
-	if d.Solutions == "on_solve" && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
+	beforeClosing := d.Solutions == "on_solve" || d.Solutions == "on_finish"
+	if beforeClosing && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
 		w.add("solutions", "are also shown after a wrong answer to a quiz question, so a player can register a "+
 			"second team to read them; add the teams yourself, or show the solutions once the hunt is closed")
 	}

@@ -78,3 +78,15 @@ func TestOldCodes(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningOfASecondTeam(t *testing.T) {
+	for solutions, want := range map[string]bool{"on_solve": true, "on_finish": true, "on_close": false} {
+		d := mustParse(t, "{id: h, registration: open, show_answers: true, solutions: "+solutions+
+			", attempts: {limit: 1, then: continue}, clues: [{id: q, answers: [Oslo]}]}")
+
+		warnings := Warnings(t.Context(), d)
+		if strings.Contains(fmt.Sprint(warnings), "second team") != want {
+			t.Errorf("%s has the warnings %v", solutions, warnings)
+		}
+	}
+}

@@ -161,14 +161,14 @@ func (m *Matcher) targets(code string) []fsm.ClueID {
 }
 
 // WrongAnswer reports whether a text is neither accepted nor foreseen as a nudge by a clue, wherever it was
-// sent from. The digest is equal for texts that are duplicates.
-func (m *Matcher) WrongAnswer(clue fsm.ClueID, team fsm.TeamID, text string) (digest uint64, wrong bool) {
+// sent from. The result has its digest, and says whether it is a near miss.
+func (m *Matcher) WrongAnswer(clue fsm.ClueID, team fsm.TeamID, text string) (r answer.Result, wrong bool) {
 	c := m.clues[clue]
 	if c == nil {
-		return 0, false
+		return r, false
 	}
-	r := c.answers.Match(answer.Guess{Text: text, Team: string(team)})
-	return r.Digest, r.Match == game.Wrong || r.Match == game.Typo
+	r = c.answers.Match(answer.Guess{Text: text, Team: string(team)})
+	return r, r.Match == game.Wrong || r.NearMiss
 }
 
 // IgnoresPosition reports whether a matched submission has a position that its clue does not use.
@@ -223,7 +223,7 @@ func (c *clueMatcher) match(s *game.Submit) (reply message.Message) {
 	}
 
 	// Three distances to a hidden point would locate it, so only a visible pin is measured.
-	missed := r.Match == game.Wrong || r.Match == game.NearMiss
+	missed := r.Match == game.Wrong || r.Match == game.MaybeThere
 	if missed && g.IsCheckIn() && c.Place != nil && c.Pinned {
 		s.Distance = uint64(math.Round(1000 * geo.Distance(*c.Place, g.Position)))
 	}
@@ -253,7 +253,7 @@ func (c *clueMatcher) checkWithin(g answer.Guess, withinM, maxAccuracyM float64)
 	case d <= withinM:
 		return game.Wrong, message.Message{}
 	case d <= withinM+g.AccuracyM:
-		return game.NearMiss, answer.NearMissReply(g.AccuracyM)
+		return game.MaybeThere, answer.MaybeThereReply(g.AccuracyM)
 	case c.Pinned:
 		return game.NotThere, message.New("you are %.0f m from this clue's place; go within %g m of it and try again",
 			math.Ceil(d), withinM)

@@ -28,7 +28,7 @@ func (h *Ruleset) PointsByClue(t *Team) map[uint32]int64 {
 // ClueOutcomes finds how one team has done at each clue. Its maps are by clue number.
 type ClueOutcomes struct {
 	unlocks   Unlocks
-	firstMiss map[uint32]uint32 // the journal position of the first wrong answer or rejected photo
+	firstMiss map[uint32]uint32 // the journal position of the first wrong answer, near miss or rejected photo
 	corrected map[uint32]bool   // a solve was revoked, or the clue was rejudged
 	withheld  map[uint32]view.Fraction
 }
@@ -43,15 +43,14 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 	}
 
 	// Progress.Attempts will not do, because it still counts the answers that a rejudge has accepted.
-	miss := func(clue, seq uint32) { o.firstMiss[clue] = min(cmp.Or(o.firstMiss[clue], seq), seq) }
 	for _, w := range t.Wrong {
 		if !w.Excused {
-			miss(uint32(w.Clue), w.Seq)
+			o.AddMiss(uint32(w.Clue), w.Seq)
 		}
 	}
 	for i := range t.Items {
 		if it := &t.Items[i]; it.Outcome == view.ItemRejected {
-			miss(it.Clue, it.Seq)
+			o.AddMiss(it.Clue, it.Seq)
 		}
 	}
 
@@ -61,6 +60,11 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 		}
 	}
 	return o
+}
+
+// AddMiss notes that the guess at a journal position was not right.
+func (o *ClueOutcomes) AddMiss(clue, seq uint32) {
+	o.firstMiss[clue] = min(cmp.Or(o.firstMiss[clue], seq), seq)
 }
 
 // Of returns the outcome of clue i of the rules. A solve that does not count, as after the hunt's end, is ignored.

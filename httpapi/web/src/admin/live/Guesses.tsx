@@ -33,6 +33,8 @@ interface Repair {
   kind: 'accept' | 'nudge';
   clue: string;
   answer: string;
+  /** The texts of the choices that the answer selects, if it does. */
+  answer_text?: string;
 }
 
 /** Returns a function that opens the dialog of a repair, and that dialog. It outlives the row that opened it. */
@@ -41,7 +43,7 @@ export function useRepair() {
   const onClose = () => open(undefined);
   const dialog =
     repair?.kind === 'accept' ? (
-      <RejudgeDialog clue={repair.clue} accept={repair.answer} onClose={onClose} />
+      <RejudgeDialog clue={repair.clue} accept={repair.answer} acceptText={repair.answer_text} onClose={onClose} />
     ) : (
       repair && <NudgeDialog clue={repair.clue} answer={repair.answer} onClose={onClose} />
     );
@@ -68,8 +70,9 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
     <>
       <ol className={`live-list plain divided ${className}`} aria-label={label}>
         {guesses.map((guess) => {
-          const { team, team_name: name, clue = '', answer, verdict } = guess;
-          const repairable = answer && byId.get(clue)?.typed && (verdict === 'incorrect' || verdict === 'duplicate');
+          const { team, team_name: name, clue = '', answer, answer_text, verdict } = guess;
+          const { typed, canAccept } = byId.get(clue) ?? {};
+          const repairable = answer && (typed || canAccept) && (verdict === 'incorrect' || verdict === 'duplicate');
           const claim = delayedClaim(guess);
           return (
             <li key={`${team} ${guess.submission}`} className="row">
@@ -91,14 +94,14 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
               <div className="live-answer-actions">
                 {repairable && (
                   <Menu
-                    label={t.actions({ answer })}
+                    label={(typed ? t.actions : live.wrong.acceptLabel)({ answer: answer_text ?? answer })}
                     items={[
-                      byId.get(clue)?.single && {
+                      canAccept && {
                         label: live.wrong.accept,
                         icon: Check,
-                        onSelect: () => open({ kind: 'accept', clue, answer }),
+                        onSelect: () => open({ kind: 'accept', clue, answer, answer_text }),
                       },
-                      {
+                      typed && {
                         label: live.wrong.nudge,
                         icon: Lightbulb,
                         onSelect: () => open({ kind: 'nudge', clue, answer }),

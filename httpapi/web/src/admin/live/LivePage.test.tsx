@@ -131,7 +131,7 @@ test('a row counts only the clues of its team’s course', async () => {
   expect(screen.getByRole('rowheader')).toHaveTextContent('2/2');
 });
 
-test('a common wrong answer becomes a near miss', async () => {
+test('a common wrong answer becomes a nudge', async () => {
   server.on('GET /v1/hunts/{hunt}/wrong_answers', {
     ...example('GET /v1/hunts/{hunt}/wrong_answers'),
     wrong_answers: [{ clue: 'flags', answer: 'weed', count: 1, teams: 1 }],
@@ -145,16 +145,16 @@ test('a common wrong answer becomes a near miss', async () => {
   });
   await openLive('guesses');
 
-  await press('Make “weed” a near miss');
+  await press('Make “weed” a nudge');
   await fill(field('Reply'), 'Which weed?');
-  await press('Add near miss');
+  await press('Add nudge');
 
   const saved = server.last('PUT /v1/hunts/{hunt}');
   expect(saved.headers.get('If-Match')).toBe('"2"');
   expect(saved.body).toMatchObject({
     clues: [clues[0], { ...clues[1], nudges: [{ value: 'weed', reply: 'Which weed?' }] }],
   });
-  expect(screen.queryByRole('button', { name: 'Make “weed” a near miss' })).toBeNull();
+  expect(screen.queryByRole('button', { name: 'Make “weed” a nudge' })).toBeNull();
 });
 
 test('the list of guesses follows play, and is filtered by verdict', async () => {
@@ -166,7 +166,7 @@ test('the list of guesses follows play, and is filtered by verdict', async () =>
     submissions: all.filter(({ verdict }) => verdict === (query.verdict ?? verdict)),
   }));
   await server.emit('submission', { team: 'otters' });
-  expect(items('All guesses')[0]).toMatch(/^WEED .* Otters Signal flags Near miss$/);
+  expect(items('All guesses')[0]).toMatch(/^WEED .* Otters Signal flags Nudge$/);
   await expectAccessible();
 
   await user.selectOptions(field('Verdict'), 'Wrong');

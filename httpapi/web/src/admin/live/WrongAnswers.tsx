@@ -66,17 +66,17 @@ export function WrongAnswers() {
                       <bdi>{titleOf(clue)}</bdi>
                     </div>
                   </div>
-                  {byId.get(clue)?.typed && (
-                    <div className="live-repairs row">
-                      {byId.get(clue)?.single && (
-                        <Button
-                          icon={Check}
-                          aria-label={t.acceptLabel({ answer })}
-                          onClick={() => open({ kind: 'accept', clue, answer })}
-                        >
-                          {t.accept}
-                        </Button>
-                      )}
+                  <div className="live-repairs row">
+                    {byId.get(clue)?.canAccept && (
+                      <Button
+                        icon={Check}
+                        aria-label={t.acceptLabel({ answer: answer_text ?? answer })}
+                        onClick={() => open({ kind: 'accept', clue, answer, answer_text })}
+                      >
+                        {t.accept}
+                      </Button>
+                    )}
+                    {byId.get(clue)?.typed && (
                       <Button
                         icon={Lightbulb}
                         aria-label={t.nudgeLabel({ answer })}
@@ -84,8 +84,8 @@ export function WrongAnswers() {
                       >
                         {t.nudge}
                       </Button>
-                    </div>
-                  )}
+                    )}
+                  </div>
                 </li>
               ))}
             </ol>

@@ -8,16 +8,16 @@ export interface ClueSummary {
   title: string;
   /** Whether players type its answer, so that a wrong one can be nudged. */
   typed: boolean;
-  hasChoices: boolean;
-  /** Whether any one answer solves it, so that a typed one can be accepted. */
-  single: boolean;
+  /** Whether a wrong answer can be accepted: it is typed or chosen, and any one answer solves the clue. */
+  canAccept: boolean;
   /** Whether its answer differs by team. */
   perTeam: boolean;
   /** In the coordinates of the hunt's map, which may be a plan. */
   location?: { lat: number; lon: number };
 }
 
-const typedKinds = ['text', 'regex', 'number'];
+const isTyped = (answer: Schemas['DocumentAnswer']) =>
+  typeof answer !== 'object' || ['text', 'regex', 'number'].includes(answer.kind ?? 'text');
 
 /** Returns the current hunt's clues in order, and a function that names any clue, even a removed one. */
 export function useClues() {
@@ -36,9 +36,8 @@ export function useClues() {
       ({ id, title, prompt, answers = [], choices, require = 'any', location, arrive }, index): ClueSummary => ({
         id,
         title: nameClue(id, textOf(title), textOf(prompt), () => index),
-        typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
-        hasChoices: !!choices?.length,
-        single: require === 'any' || require === 1,
+        typed: answers.some(isTyped),
+        canAccept: (answers.some(isTyped) || !!choices?.length) && (require === 'any' || require === 1),
         perTeam: answers.some((answer) => typeof answer === 'object' && answer.kind === 'per_team'),
         location: location && placeOf(location, [{ station: arrive?.station }, ...answers]),
       }),

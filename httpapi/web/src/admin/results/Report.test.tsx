@@ -43,7 +43,7 @@ function openLesson(page: string, changes: Partial<Hunt>) {
   server.fallBack(REPORT, report);
   const clues = report.clues.map(({ clue: id }) => ({ id, answers: ['8'] }));
   return openConsole(`h/old-town/${page}`, {
-    hunt: oldTown({ leaderboard: 'none', frozen: false, ...changes }, { clues }),
+    hunt: oldTown({ leaderboard: 'none', frozen: false, ...changes }, { clues, matching: 'forgiving' }),
   });
 }
 
@@ -60,6 +60,19 @@ test('after a lesson, one click leads to the grades, and one to the hardest clue
 
   await press('Accept “six”');
   expect(server.bodies(REJUDGE)).toMatchObject([{ clue: 'hard', accept: 'six' }]);
+});
+
+test('the grades say how many near misses there are, and the report lists them first', async () => {
+  const easy = clue('easy', { first: 3, wrong: 1, wrong_answers: [{ answer: 'about 8', teams: 1, near_miss: true }] });
+  server.on(REPORT, { ...report, near_misses: 1, clues: [easy, report.clues[2]!] });
+  server.on(REJUDGE, example(REJUDGE, { changes: [], done: true }));
+  await openLesson('live', { state: 'closed' });
+
+  await user.click(screen.getByRole('link', { name: '1 near miss to check' }));
+  expect(screen.getAllByRole('heading', { level: 3 }).map(textOf)).toEqual(['1. easy', '2. hard', '1. easy']);
+
+  await press('Accept “about 8”');
+  expect(server.bodies(REJUDGE)).toMatchObject([{ clue: 'easy', accept: 'about 8' }]);
 });
 
 test('a hunt without a leaderboard has nothing to freeze', async () => {

@@ -9,15 +9,16 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
-import { api, body, useHunt, useQuery, type Schemas } from '../data';
+import { useHunt, useQuery, type Schemas } from '../data';
 import { nameOfRun } from '../data/hunt';
 import { NameRunDialog } from '../hunts/RunAgain';
 import { useClues } from '../live/clues';
+import { useRepair } from '../live/Guesses';
 import { GuessText } from '../live/GuessText';
-import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { byDivisionAndName } from '../teams/shared';
 import { Loaded, Panel } from '../ui';
 import { hardestFirst, icons, OUTCOMES, rightAtFirst, type Outcome } from './outcomes';
+import { POLL_MS, readReport, useReport } from './reportQuery';
 import './report.css';
 
 interface Props {
@@ -28,25 +29,22 @@ interface Props {
 const MAX_TEAMS = 500;
 /** The clues that are shown at first, so that the teams are not far below. */
 const FIRST_CLUES = 5;
-/** A report scans all teams, so it follows the clock and not each guess. */
-const POLL_MS = 30_000;
-
-const readReport = (hunt: string, limit: number) =>
-  body(api.GET('/v1/hunts/{hunt}/report', { params: { path: { hunt }, query: { limit } } }));
 
 const showShare = (share?: number) => (share === undefined ? '–' : format.percent(share));
 
 export function Report() {
-  const { id, frozen } = useHunt();
+  const { frozen } = useHunt();
   // The page may be on a projector, so the results behind a freeze are shown only on request.
   const [uncovered, setUncovered] = useState(false);
-  const query = useQuery(id, () => readReport(id, MAX_TEAMS), { on: ['hunt'], interval: POLL_MS });
+  const { open, dialog } = useRepair();
+  const query = useReport(MAX_TEAMS);
   return (
     <Loaded query={query}>
       {(report) => (
         <>
+          {!!report.near_misses && <NearMisses report={report} onAccept={open} />}
           {report.counted > 0 ? (
-            <Clues report={report} />
+            <Clues report={report} onAccept={open} />
           ) : (
             <Empty icon={ChartBar} title={t.none}>
               {t.noneHelp}
@@ -58,18 +56,82 @@ export function Report() {
             report.teams.length > 0 && <Teams report={report} />
           )}
           {report.other_runs && <Runs report={report} />}
+          {dialog}
         </>
       )}
     </Loaded>
   );
 }
 
-function Clues({ report }: Props) {
-  const { byId, titleOf } = useClues();
+interface RepairProps {
+  onAccept: ReturnType<typeof useRepair>['open'];
+}
+
+/** The answers that a teacher may want to accept before taking the grades. */
+function NearMisses({ report, onAccept }: Props & RepairProps) {
+  const { titleOf, byId } = useClues();
+  return (
+    <Panel title={t.nearMisses} hint={t.nearMissesHelp} flush>
+      <ol className="report-clues plain" aria-label={t.nearMisses}>
+        {report.clues.map(({ clue, wrong_answers }, index) => {
+          const answers = wrong_answers.filter((wrong) => wrong.near_miss);
+          return (
+            answers.length > 0 && (
+              <li key={clue}>
+                <ClueHeading title={titleOf(clue)} index={index} />
+                <Answers {...{ clue, answers, onAccept }} canAccept={byId.get(clue)?.canAccept} />
+              </li>
+            )
+          );
+        })}
+      </ol>
+    </Panel>
+  );
+}
+
+function ClueHeading({ title, index }: { title: string; index: number }) {
+  return (
+    <h3>
+      <span className="muted">{format.number(index + 1)}.</span> <bdi>{title}</bdi>
+    </h3>
+  );
+}
+
+interface AnswersProps extends RepairProps {
+  title?: string;
+  canAccept?: boolean;
+  clue: string;
+  answers: Schemas['ReportAnswer'][];
+}
+
+function Answers({ title, clue, answers, canAccept, onAccept }: AnswersProps) {
+  if (answers.length === 0) return null;
+  return (
+    <div className="report-answers">
+      {title && <p className="muted small">{title}</p>}
+      {answers.map((wrong) => (
+        <div key={wrong.answer} className="row">
+          <GuessText of={wrong} className="grow" />
+          <span className="muted small">{live.wrong.teams({ n: wrong.teams })}</span>
+          {canAccept && (
+            <Button
+              icon={Check}
+              aria-label={live.wrong.acceptLabel({ answer: wrong.answer_text ?? wrong.answer })}
+              onClick={() => onAccept({ kind: 'accept', clue, ...wrong })}
+            >
+              {live.wrong.accept}
+            </Button>
+          )}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function Clues({ report, onAccept }: Props & RepairProps) {
+  const { titleOf, byId } = useClues();
   const [all, setAll] = useState(false);
-  const [accepting, setAccepting] = useState<{ clue: string; accept: string; acceptText?: string }>();
   const shown = hardestFirst(report.clues).slice(0, all ? undefined : FIRST_CLUES);
-  const canAccept = (clue: string) => (byId.get(clue)?.typed || byId.get(clue)?.hasChoices) && byId.get(clue)?.single;
 
   return (
     <Panel title={t.clues} flush>
@@ -77,34 +139,16 @@ function Clues({ report }: Props) {
         {shown.map((clue) => (
           <li key={clue.clue}>
             <div className="stack tight">
-              <h3>
-                <span className="muted">{format.number(report.clues.indexOf(clue) + 1)}.</span>{' '}
-                <bdi>{titleOf(clue.clue)}</bdi>
-              </h3>
+              <ClueHeading title={titleOf(clue.clue)} index={report.clues.indexOf(clue)} />
               <Shares clue={clue} />
             </div>
-            {clue.wrong_answers.length > 0 && (
-              <div className="report-answers">
-                <p className="muted small">{live.wrong.title}</p>
-                {clue.wrong_answers.map((wrong) => (
-                  <div key={wrong.answer} className="row">
-                    <GuessText of={wrong} className="grow" />
-                    <span className="muted small">{live.wrong.teams({ n: wrong.teams })}</span>
-                    {canAccept(clue.clue) && (
-                      <Button
-                        icon={Check}
-                        aria-label={live.wrong.acceptLabel({ answer: wrong.answer_text ?? wrong.answer })}
-                        onClick={() =>
-                          setAccepting({ clue: clue.clue, accept: wrong.answer, acceptText: wrong.answer_text })
-                        }
-                      >
-                        {live.wrong.accept}
-                      </Button>
-                    )}
-                  </div>
-                ))}
-              </div>
-            )}
+            <Answers
+              title={live.wrong.title}
+              clue={clue.clue}
+              answers={clue.wrong_answers.filter((wrong) => !wrong.near_miss)}
+              canAccept={byId.get(clue.clue)?.canAccept}
+              onAccept={onAccept}
+            />
           </li>
         ))}
       </ol>
@@ -113,7 +157,6 @@ function Clues({ report }: Props) {
           <Button onClick={() => setAll(true)}>{t.allClues({ n: report.clues.length })}</Button>
         </div>
       )}
-      {accepting && <RejudgeDialog {...accepting} onClose={() => setAccepting(undefined)} />}
     </Panel>
   );
 }

@@ -3,8 +3,10 @@
 import { Download } from 'lucide-preact';
 import { language } from '../../i18n';
 import { report } from '../../i18n/console';
+import { Link } from '../../ui/router';
 import { downloadUrl, useHunt } from '../data';
 import { usesQuestions } from '../data/uses';
+import { useReport } from './reportQuery';
 
 export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`, { copy: true });
 
@@ -14,8 +16,18 @@ export function GradesLink() {
 
   const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true, labels: language });
   return (
-    <a className="button secondary" href={url} download={`${run_name ?? id}-report.csv`}>
-      <Download /> {report.grades}
-    </a>
+    <>
+      <a className="button secondary" href={url} download={`${run_name ?? id}-report.csv`}>
+        <Download /> {report.grades}
+      </a>
+      {(document?.matching === 'forgiving' || document?.on_typo === 'ask') && <NearMissCount />}
+    </>
   );
+}
+
+/** Accepting a near miss changes the grades, so a teacher should know of near misses before downloading. */
+function NearMissCount() {
+  const { id } = useHunt();
+  const n = useReport(1).data?.near_misses;
+  return n ? <Link to={`h/${id}/results/report`}>{report.nearMissCount({ n })}</Link> : null;
 }

@@ -168,13 +168,16 @@ test('a solved choice shows its solution', async () => {
   expect(screenText()).toContain('Solution It is tempera.');
 });
 
-test('a first typo is explained in the words of the app, and not in those of the server', async () => {
+test.each([
+  ['typo', 'Almost: check the spelling'],
+  ['extra_words', 'Almost: give only the answer'],
+])('a nudge with %s is in the words of the app, and not in those of the server', async (flag, title) => {
   await openApp('clues/gate', { clues: [clue('gate')] });
-  backend.willJudge('nudge', { typo: true, reply: 'The reply of the server' });
+  backend.willJudge('nudge', { [flag]: true, reply: 'The reply of the server' });
 
   await answer('freind');
 
-  expect(screenText()).toContain('Almost: check the spelling');
-  expect(screenText()).toContain('The next typo at this clue counts');
+  expect(screenText()).toContain(title);
+  expect(screenText()).toContain('Next time, this counts');
   expect(screenText()).not.toContain('The reply of the server');
 });

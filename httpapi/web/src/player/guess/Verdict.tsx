@@ -60,14 +60,15 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
   const { label, ...style } = verdictStyle(result?.verdict ?? rejection(entry));
   const price = result?.verdict === 'incorrect' && result.clue && result.ranked ? clue?.wrong_answer : undefined;
+  const nearMiss = (result?.typo && t.verdict.typo) || (result?.extra_words && t.verdict.extraWords);
   return (
-    <Callout {...style} title={result?.typo ? t.verdict.typo : label}>
+    <Callout {...style} title={nearMiss || label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
       <p>{result ? explain(result, entry, clue) : rejectionMessage(problem)}</p>
       {price && (
         <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)({ price: describePrice(price) })}</p>
       )}
-      {result?.reply && !result.typo && <Markdown text={result.reply} />}
+      {result?.reply && !nearMiss && <Markdown text={result.reply} />}
     </Callout>
   );
 }
@@ -84,7 +85,7 @@ function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string 
         t.clues.parts({ found: Math.min(result.parts.found, result.parts.needed), needed: result.parts.needed })
       );
     case 'nudge':
-      return result.typo ? t.verdict.typoHelp : undefined;
+      return result.typo || result.extra_words ? t.verdict.nearMissHelp : undefined;
     case 'pending':
       return t.verdict.pendingHelp;
     case 'duplicate':

@@ -177,7 +177,7 @@ interface Props {
   answer: Cursor;
   /** Those that the answer may name. */
   stations?: JsonObject[];
-  /** Whether the hunt shuffles choices. It is absent for a near miss, which has the choices of the answer. */
+  /** Whether the hunt shuffles choices. It is absent for a nudge, which has the choices of the answer. */
   shuffles?: boolean;
 }
 

@@ -70,7 +70,9 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
             {trial.distance_m !== undefined &&
               editorText.trial.distance({ distance: format.distance(trial.distance_m) })}
             {trial.team_answer && editorText.answers.perTeam.example({ answer: trial.team_answer })}
-            {trial.typo ? editorText.matching.asks : trial.reply && <Markdown text={trial.reply} />}
+            {trial.typo || trial.extra_words
+              ? editorText.matching.asks
+              : trial.reply && <Markdown text={trial.reply} />}
           </Callout>
         )}
       </div>
