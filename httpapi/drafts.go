@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -23,6 +24,7 @@ import (
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/reach"
 	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
 )
@@ -44,11 +46,22 @@ func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
 
 // draftRequest is a request whose body has a hunt's document. It is the input of the tasks below.
 type draftRequest struct {
-	IsYAML     bool
+	IsYAML  bool
+	Address playerAddress
+	Now     fsm.Time
+	Level   feature.Level // of the cluster
+	Body    []byte        // last, because a field after it would double the encoder's buffer
+}
+
+// playerAddress describes the address in links and QR codes.
+type playerAddress struct {
 	LacksHTTPS bool
-	Now        fsm.Time
-	Level      feature.Level // of the cluster
-	Body       []byte        // last, because a field after it would double the encoder's buffer
+	IsLocal    bool
+}
+
+// limits reports whether a hunt gets the warnings about HTTPS. A walk needs an address that is also public.
+func (a playerAddress) limits(doc *document.Document) bool {
+	return a.LacksHTTPS || (a.IsLocal && doc.Occasion == "walk")
 }
 
 var (
@@ -67,11 +80,17 @@ func bindDraft[In, Out any](
 	undecoded := rest.Endpoint[rest.None, rest.Document, Out](e)
 	return bind(undecoded, func(c *call, _ rest.None, body rest.Document) (*Out, error) {
 		c.Ctx = c.whileAllowed(c.Ctx)
+
+		// A proxy may replace the request's host by a local host. Links then have the origin of the organizer's page.
+		base := cmp.Or(c.api.site.LinkURL(), c.R.Header.Get("Origin"), c.api.site.BaseURL(c.R))
 		return handle(c, &draftRequest{
-			Body:       body,
-			LacksHTTPS: c.api.site.LacksHTTPS(c.R),
-			Now:        c.game.Metadata().Now(),
-			Level:      c.game.Metadata().State().Level(),
+			Body: body,
+			Address: playerAddress{
+				LacksHTTPS: c.api.site.LacksHTTPS(c.R),
+				IsLocal:    reach.IsLocal(base),
+			},
+			Now:   c.game.Metadata().Now(),
+			Level: c.game.Metadata().State().Level(),
 		})
 	})
 }
@@ -85,7 +104,7 @@ func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
 
 // validate checks a hunt's document. The document's problems are part of the result, and are not an error.
 func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Validation, error) {
-	isYAML, lacksHTTPS := r.IsYAML, r.LacksHTTPS // so that the body is garbage once it has been parsed
+	isYAML, address := r.IsYAML, r.Address // so that the body is garbage once it has been parsed
 	parse := document.ParseDraft
 	if isYAML {
 		parse = document.ParseDraftYAML
@@ -105,7 +124,7 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 	if doc != nil {
 		warnings = draft.Locate(lint.Warnings(ctx, doc))
 	}
-	if doc != nil && lacksHTTPS {
+	if doc != nil && address.limits(doc) {
 		warnings = append(warnings, draft.Locate(lint.WithoutHTTPS(doc))...)
 	}
 
@@ -178,7 +197,7 @@ func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*reh
 	if err != nil {
 		return nil, err
 	}
-	if r.LacksHTTPS {
+	if r.Address.limits(doc) {
 		for _, f := range rehearsal.WithoutHTTPS(doc) {
 			out.Findings = append(out.Findings, rehearse.Finding(f))
 		}

@@ -4,12 +4,17 @@ import (
 	"fmt"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
 	"cairn/fsm/message"
 )
 
 // WithoutHTTPS returns the further findings for a server that players reach over plain HTTP, which only the caller
 // knows. Every clue that cannot be solved there has a finding, so that the console can list and repair them all.
 func WithoutHTTPS(doc *document.Document) (found []Finding) {
+	if doc.Occasion == "walk" {
+		return []Finding{{Code: NeedsHTTPS, Path: "occasion", Text: lint.WalkNeedsAddress}}
+	}
+
 	for i := range doc.Clues {
 		c := &doc.Clues[i]
 		field := c.NeedsPosition()

@@ -43,3 +43,21 @@ func Of(link string) string {
 	}
 	return Internet
 }
+
+// localDomains are resolved only within a network (RFC 6761, RFC 6762, RFC 8375, and the habits of routers).
+var localDomains = []string{".localhost", ".local", ".home.arpa", ".internal", ".lan"}
+
+// IsLocal reports whether the host of an absolute URL is certainly out of reach of a phone on a mobile network.
+func IsLocal(link string) bool {
+	u, err := url.Parse(link)
+	if err != nil {
+		return false
+	}
+
+	host := strings.ToLower(u.Hostname())
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.IsPrivate() || !ip.IsGlobalUnicast()
+	}
+	return !strings.Contains(host, ".") ||
+		slices.ContainsFunc(localDomains, func(domain string) bool { return strings.HasSuffix(host, domain) })
+}

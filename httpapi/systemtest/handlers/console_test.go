@@ -329,7 +329,7 @@ func TestConsolePubQuiz(t *testing.T) {
 
 // A teacher has placed five stations on the map, runs the hunt, and exports the results.
 func TestConsoleSchoolTrail(t *testing.T) {
-	const gate, pond, statue, tower, tree = "station-1", "station-2", "station-3", "station-4", "station-5"
+	const gate, pond, statue, tower, tree = "clue-1", "clue-2", "clue-3", "clue-4", "clue-5"
 	withConsoleHunt(t, "school-trail", func(t *testing.T, h *consoleHunt) {
 		h.save()
 		h.add("foxes", "owls", "hares")
@@ -410,8 +410,8 @@ func TestConsoleSharedStation(t *testing.T) {
 		h.save()
 		h.add("red")
 
-		h.wantVerdict("red", "again", h.codeOf("station-0"), "correct")
-		h.wantVerdict("red", "station-0", h.codeOf("station-0"), "correct")
+		h.wantVerdict("red", "again", h.codeOf("clue-0"), "correct")
+		h.wantVerdict("red", "clue-0", h.codeOf("clue-0"), "correct")
 	})
 }
 

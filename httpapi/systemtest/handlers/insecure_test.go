@@ -44,3 +44,29 @@ func TestWarningsWithoutHTTPS(t *testing.T) {
 		}
 	}
 }
+
+func TestWalkNeedsPublicHTTPS(t *testing.T) {
+	// Codes need no HTTPS, but teams still leave the Wi-Fi.
+	const doc = `{"id":"h","occasion":"walk","clues":[{"id":"a","answers":[{"kind":"code"}]}]}`
+	s := newServer(t)
+
+	for origin, want := range map[string]bool{
+		"http://192.168.1.9:8080": true,
+		"http://localhost:8080":   true,
+		"http://example.org":      true,
+		"https://192.168.1.9":     true,
+		"https://laptop.local":    true,
+		"https://example.org":     false,
+	} {
+		for action, body := range map[string]string{"validate": doc, "rehearse": `{"document":` + doc + `}`} {
+			r := httptest.NewRequest("POST", origin+"/v1/hunts:"+action, strings.NewReader(body))
+			r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
+			w := httptest.NewRecorder()
+			s.ServeHTTP(w, r)
+
+			if got := strings.Contains(w.Body.String(), "cannot play a walk"); got != want || w.Code >= 300 {
+				t.Errorf("%s at %s: status %d: %s", action, origin, w.Code, w.Body)
+			}
+		}
+	}
+}

@@ -54,7 +54,7 @@ test('a teacher places stations with a phone, and the pages fit on it in German'
 
   await test.step('add a station at the position of the phone, and two by tapping', async () => {
     await button(page, 'Add where I am').click();
-    await expect(button(page, 'Pin of Station 1')).toBeVisible();
+    await expect(button(page, 'Pin of Clue 1')).toBeVisible();
     const map = page.getByRole('group', { name: 'Map of the stations' });
     await map.tap({ position: { x: 60, y: 120 } });
     await map.tap({ position: { x: 280, y: 390 } });
@@ -70,8 +70,8 @@ test('a teacher places stations with a phone, and the pages fit on it in German'
 
   await test.step('the next steps are above the list of clues, and leave the room to a form', async () => {
     const nextStep = page.getByRole('link', { name: 'Go to the start' });
-    await page.getByRole('button', { name: /^Edit.*Station 3/ }).click();
-    await expect(field(page, 'Title')).toHaveValue('Station 3');
+    await page.getByRole('button', { name: /^Edit.*Clue 3/ }).click();
+    await expect(field(page, 'Title')).toHaveValue('');
     await expect(nextStep).toBeHidden();
     await button(page, 'Back to all clues').click();
     await expect(nextStep).toBeVisible();

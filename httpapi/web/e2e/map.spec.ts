@@ -144,14 +144,14 @@ test('a drawing becomes a plan, and then a turned map', async ({ cluster, organi
   const plan = (await page.locator('.leaflet-image-layer').boundingBox())!;
   expect(plan.width / plan.height).toBeCloseTo(2, 1);
   await page.mouse.click(plan.x + plan.width / 2, plan.y + plan.height / 2);
-  await button(page, 'Pin of Station 2').waitFor();
+  await button(page, 'Pin of Clue 2').waitFor();
   expect(await save()).toMatchObject({ x: expect.closeTo(0.5), y: expect.closeTo(0.5) });
 
   const player = await device('yard');
   const phone = player.page;
   await join(player, 'yard', code);
   await phone.getByRole('link', { name: 'Map', exact: true }).click();
-  await expect(button(phone, 'Station 2').locator('.pin-head')).toHaveText('1');
+  await expect(button(phone, 'Clue 2').locator('.pin-head')).toHaveText('1');
 
   const json = { enabled: true, addresses: [{ name: 'School, Oslo', lat: 60, lon: 10 }] };
   await page.route(/\/v1\/addresses.*q=school/, (route) => route.fulfill({ json }));

@@ -12,9 +12,17 @@ const (
 	noOffline = "works only while the page stays open, if at all, because this server's address has no HTTPS"
 )
 
+// WalkNeedsAddress replaces all other advice for a walk. Printed codes would not help, because teams leave the Wi-Fi.
+var WalkNeedsAddress = message.Plain("Phones cannot play a walk yet. They need a public address that begins with " +
+	"https, to share their location and to reach the hunt beyond your Wi-Fi.")
+
 // WithoutHTTPS returns what players cannot do if they reach the server over plain HTTP. There is one warning
 // for each consequence, at the first setting that has it.
 func WithoutHTTPS(d *document.Document) document.Problems {
+	if d.Occasion == "walk" {
+		return document.Problems{{Path: "occasion", Detail: WalkNeedsAddress}}
+	}
+
 	var w report
 	first := ""
 	affected := 0

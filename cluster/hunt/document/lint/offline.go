@@ -20,7 +20,9 @@ func warnOffline(w *report, d *document.Document) {
 		return
 	}
 
-	if d.Map != nil && d.Map.Tiles != "" {
+	// A new walk has a street map and claimed times. Its arrows need no map, and little depends on a tie.
+	isWalk := d.Occasion == "walk"
+	if d.Map != nil && d.Map.Tiles != "" && !isWalk {
 		w.add("map", "comes from a tile server, so it is blank without a signal; "+
 			"upload a picture of the map or a PMTiles archive")
 	}
@@ -28,7 +30,10 @@ func warnOffline(w *report, d *document.Document) {
 		w.add("clock.grace", "is short, so answers that were given in time may be lost if the phone finds a "+
 			"signal only after %s; allow enough time to walk back to one", deadline)
 	}
-	if gain := gainOfFalseTimes(d); gain != "" && c.ClaimedTimes {
+
+	gain := gainOfFalseTimes(d)
+	isHarmless := gain == "" || (isWalk && gain == winsTie)
+	if c.ClaimedTimes && !isHarmless {
 		w.add("clock.offline_times", "can decide a rank, because a team can %s by reporting false times; "+
 			"if much is at stake, count answers when they reach the server", gain)
 	}
@@ -47,6 +52,8 @@ func offlineDeadline(d *document.Document) string {
 	return ""
 }
 
+const winsTie = "win a tie"
+
 // gainOfFalseTimes says how earlier times would improve a team's rank, or returns "".
 func gainOfFalseTimes(d *document.Document) string {
 	byTime := slices.IndexFunc(d.Ranking, func(by string) bool { return by != "points" && by != "solves" })
@@ -61,7 +68,7 @@ func gainOfFalseTimes(d *document.Document) string {
 	case d.HasTimeDecay() && slices.Contains(d.Ranking, "points"):
 		return "keep points that fall with time"
 	case byTime > 0:
-		return "win a tie"
+		return winsTie
 	}
 	return ""
 }

@@ -36,11 +36,12 @@ interface Props {
   list: ClueList;
   numbered: boolean;
   /** The placeholders of the first row. */
+  hidesPoints?: boolean;
   examples: { task: string; answer: string };
   onKind: (row: Row, kind: string) => void;
 }
 
-export function ClueRows({ list, numbered, examples, onKind }: Props) {
+export function ClueRows({ list, numbered, hidesPoints, examples, onKind }: Props) {
   const [showsAll, setShowsAll] = useState(false);
 
   // A row that has been shown stays, also after its correction has removed its mark.
@@ -123,6 +124,7 @@ export function ClueRows({ list, numbered, examples, onKind }: Props) {
             n={n}
             row={fields}
             became={became}
+            hidesPoints={hidesPoints}
             onKind={(kind) => onKind(row, kind)}
           />
         )}
@@ -205,7 +207,7 @@ function Options({ label, row: { options = [], answers = [] }, multiple, onChang
   );
 }
 
-interface OutcomeProps {
+interface OutcomeProps extends Pick<Props, 'hidesPoints'> {
   n: number;
   row: ImportRow;
   became: ImportRow;
@@ -214,7 +216,7 @@ interface OutcomeProps {
 }
 
 /** The kind and the points of a row, and what else it has, such as a hint. */
-function Outcome({ n, row, became: { kind, points, review }, isInProgress, onKind }: OutcomeProps) {
+function Outcome({ n, row, became: { kind, points, review }, hidesPoints, isInProgress, onKind }: OutcomeProps) {
   const kinds = new Set([...COMMON_KINDS, ...(row.options?.length ? ['choice'] : []), kind ?? 'text']);
   const meanings: Record<string, string | undefined> = editorText.columns.meanings;
   const others = Object.entries(row.other ?? {}).map(([meaning, values]) =>
@@ -236,7 +238,7 @@ function Outcome({ n, row, became: { kind, points, review }, isInProgress, onKin
           {isInProgress ? (
             <Chip tone="warn">{review === 'no_place' ? words.noPlace : words.noAnswer}</Chip>
           ) : (
-            <span>{[t.common.points({ n: points ?? 0 }), ...others].join(' · ')}</span>
+            <span>{(hidesPoints ? others : [t.common.points({ n: points ?? 0 }), ...others]).join(' · ')}</span>
           )}
         </>
       )}

@@ -32,6 +32,7 @@ import { openSheets } from '../teams/shared';
 import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
+import { addressWarningOf, NeedsPublicAddress } from '../ui/AddressWarning';
 import { neededRejudge } from './correctedAnswers';
 import './editor.css';
 import { asText, type JsonObject } from './json';
@@ -153,7 +154,11 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
     else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
   }
 
-  const hasSheets = usesSheets(document);
+  // A party's sheets and its next steps are on the page Hide.
+  const isParty = document.occasion === 'party';
+  const hasSheets = !isParty && usesSheets(document);
+  const addressWarning = addressWarningOf(check);
+  const mayBeReady = !isParty && !!check && !addressWarning;
   const marked = cluesToReview(document);
   const broken = unparsed !== undefined && (state.offline || (check?.yaml === unparsed && !check.document));
   const actions = (
@@ -225,7 +230,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
               </Button>
             </Banner>
           )}
-          {ready && marked.length === 0 && (
+          {addressWarning && <NeedsPublicAddress warning={addressWarning} />}
+          {ready && mayBeReady && marked.length === 0 && (
             <NextSteps
               hasErrors={!!check?.errors.length}
               onPrint={hasSheets ? print : undefined}

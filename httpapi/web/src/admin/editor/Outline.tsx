@@ -5,6 +5,7 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { firstWords } from '../data/title';
 import { SearchBox } from '../ui';
+import { asPartyClue } from '../hiding/party';
 import { AdvancedSwitch, type AdvancedState } from './advanced';
 import { DEFAULT_POINTS } from './defaults';
 import type { Editor } from './editor';
@@ -50,13 +51,11 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
     const first = list === 'clues' ? 'prompt' : 'title';
     select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].${first}` });
   }
-  const addClue = () =>
-    add('clues', {
-      id: newId('clue'),
-      round,
-      points: document.occasion === 'lesson' ? 1 : DEFAULT_POINTS,
-      answers: [''],
-    });
+  function addClue() {
+    const points = document.occasion === 'lesson' ? 1 : DEFAULT_POINTS;
+    const clue = { id: newId('clue'), round, points, answers: [''] };
+    add('clues', document.occasion === 'party' ? asPartyClue({ ...clue, answers: [{ kind: 'code' }] }) : clue);
+  }
   const addRound = () =>
     add('rounds', {
       id: newId('round'),

@@ -11,6 +11,7 @@ import { Dialog } from '../../ui/Dialog';
 import { href, Link } from '../../ui/router';
 import { errorMessage, readHunt, type Team } from '../data';
 import { NeedsLocation, needsLocation } from '../live/NeedsLocation';
+import { GoOnline } from '../ui/AddressWarning';
 import type { Check } from './editor';
 import { pathOf, settingLink, type Finding, type Rehearsal } from './findings';
 import { itemsOf } from './items';
@@ -166,7 +167,7 @@ function Report({ document = {}, rehearsal, error, repeat, link, shownElsewhere 
                 <li key={i}>
                   <Callout tone="warn">
                     <p>{finding.text}</p>
-                    {path && link(path, settingName(document, path))}
+                    {path === 'occasion' ? <GoOnline /> : path && link(path, settingName(document, path))}
                   </Callout>
                 </li>
               );

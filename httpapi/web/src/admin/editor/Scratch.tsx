@@ -67,6 +67,10 @@ interface Props {
   young?: boolean;
   /** By default it follows from the list. */
   order?: Choices['order'];
+  /** The kind with which all rows begin. The form then has no points, and no settings for all rows. */
+  kind?: string;
+  /** Replaces the instruction above the rows, and the example of an answer. */
+  texts?: { guide: string; answer: string };
   asksOrder?: boolean;
   asksTeams?: boolean;
   chosenFile?: ListFile;
@@ -83,7 +87,7 @@ interface Props {
 export function Scratch(props: Props) {
   const { making, young = false, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
   const { settings = (document) => document } = props;
-  const [choices, setChoices] = useState<Choices>({ order: props.order });
+  const [choices, setChoices] = useState<Choices>({ order: props.order, kind: props.kind });
   const [teams, setTeams] = useState<string>(words.defaultTeams);
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
@@ -97,7 +101,7 @@ export function Scratch(props: Props) {
     kind,
     points: Number(choices.points) || undefined,
   });
-  const { guide, title: defaultTitle, ...examples } = words.list.making[making];
+  const { guide, title: defaultTitle, ...examples } = { ...words.list.making[making], ...props.texts };
   const title = choices.title ?? (titleOfSource(list) || defaultTitle);
   const count = list.rows.filter((row) => !isEmpty(row)).length;
 
@@ -149,7 +153,7 @@ export function Scratch(props: Props) {
 
   // The settings for all rows stand above a pasted list. Above typed rows, they would move the field under the caret.
   const hasList = list.rows.some(({ origin }) => origin);
-  const forAll = (count > 1 || kind || choices.points) && <ForAll choices={choices} onChange={choose} />;
+  const forAll = !props.kind && (count > 1 || kind || choices.points) && <ForAll choices={choices} onChange={choose} />;
 
   return (
     <div ref={panel} className="panel editor-scratch editor-anchor" tabIndex={-1}>
@@ -173,7 +177,13 @@ export function Scratch(props: Props) {
             />
           </label>
         )}
-        <ClueRows list={list} numbered={list.order === 'fixed'} examples={examples} onKind={setKind} />
+        <ClueRows
+          list={list}
+          numbered={list.order === 'fixed'}
+          hidesPoints={!!props.kind}
+          examples={examples}
+          onKind={setKind}
+        />
         {!hasList && forAll}
         {!error && <ReadingError {...list.failure} />}
 

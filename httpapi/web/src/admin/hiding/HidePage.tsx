@@ -1,54 +1,48 @@
-/** The page to print for a hunt from hiding places. It is derived from the saved hunt, so it follows later edits. */
+/** The page to print for a party. It is derived from the saved hunt, so it follows later edits. */
 
 import { Printer, Scissors } from 'lucide-preact';
+import { useState, type ReactNode } from 'preact/compat';
 import pictures from 'virtual:place-pictures';
 import { QrCode } from '../../charts/QrCode';
 import { shareUrl } from '../../data/page';
 import { editor as editorText, teams as teamWords } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
+import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
-import { textOf, useHunt, useQuery, type Hunt, type Team } from '../data';
-import { HIDING_PREFIX } from '../data/uses';
-import { asList, asObject, asText, type JsonObject } from '../editor/json';
+import { api, useHunt, useQuery, type Hunt, type Team } from '../data';
+import { HIDING_PREFIX, usesHidingPlaces } from '../data/uses';
 import { addTeams, readTeams } from '../editor/server';
-import { clueTitle, joinLink } from '../teams/shared';
-import { AddressWarning, attempt, Loaded, Page } from '../ui';
+import { setState } from '../live/schedule';
+import { joinLink } from '../teams/shared';
+import { attempt, ConfirmAction, Loaded, Page } from '../ui';
+import { addressProblem, AddressWarning } from '../ui/AddressWarning';
 import { Credit, Drawing } from './Drawing';
 import { PLACES } from './places';
+import { slipsOf } from './slips';
 
 const words = editorText.hiding.sheet;
-
-interface Card {
-  code: string;
-  spot: string;
-  picture?: string;
-}
-
-/** Returns the codes in the order of their clues. A clue that was added in the editor may have a code of its own. */
-function cardsOf(hunt: Hunt): Card[] {
-  const { clues = [], stations = [] } = hunt.document ?? {};
-  const cards = clues.flatMap((clue) => {
-    const { arrive, answers } = clue as JsonObject;
-    return [arrive, ...asList(answers)].map(asObject).flatMap((scan): Card[] => {
-      const station = stations.find(({ id }) => id === scan.station);
-      const code = station?.code ?? (scan.kind === 'code' && asText(scan.value));
-      if (!code) return [];
-
-      const place = PLACES.find((each) => HIDING_PREFIX + each === station?.id);
-      return [{ code, spot: textOf(station?.title) || clueTitle(hunt, clue.id), picture: place && pictures[place] }];
-    });
-  });
-  return [...new Map(cards.map((card) => [card.code, card])).values()];
-}
 
 export default function HidePage() {
   const hunt = useHunt();
   const teams = useQuery(hunt.id, async () =>
     (await readTeams(hunt.id)).filter((team) => team.kind !== 'test' && team.join_code),
   );
+
+  // A parent who has tried the slips with the children's phone needs a way back to the first clue.
+  const [resetting, setResetting] = useState(false);
+  async function reset(key: string) {
+    for (const team of teams.data ?? []) {
+      const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
+      await api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params });
+    }
+  }
+
   const actions = (
     <>
+      <Button variant="quiet" disabled={!teams.data?.length} onClick={() => setResetting(true)}>
+        {words.reset}
+      </Button>
       <Link className="button secondary" to={`h/${hunt.id}/build?view=play`}>
         {editorText.play.title}
       </Link>
@@ -61,78 +55,109 @@ export default function HidePage() {
     <Page title={words.title} subtitle={words.guide} actions={actions}>
       <AddressWarning hunt={hunt} />
       <Loaded query={teams}>
-        {(all) => (all.length > 0 ? <Sheet hunt={hunt} teams={all} /> : <NoStartCode hunt={hunt.id} />)}
+        {(all) => (
+          <>
+            {(all.length === 0 || hunt.state !== 'open') && <NotOpen hunt={hunt} teams={all} />}
+            {all.length > 0 && <Sheet hunt={hunt} teams={all} />}
+          </>
+        )}
       </Loaded>
+      {resetting && (
+        <ConfirmAction
+          danger
+          title={words.reset}
+          action={words.reset}
+          onSubmit={reset}
+          onClose={() => setResetting(false)}
+        >
+          <p>{words.resetHelp}</p>
+        </ConfirmAction>
+      )}
     </Page>
   );
 }
 
-/** A new run or a copy has no team, and the start code is a team's join code. */
-function NoStartCode({ hunt }: { hunt: string }) {
+/** A new run or a copy is a draft without a team, and the start code is a team's join code. */
+function NotOpen({ hunt, teams }: SheetProps) {
+  async function open() {
+    if (teams.length === 0) await addTeams(hunt.id, editorText.hiding.team);
+    if (hunt.state !== 'open') await setState(hunt.id, 'open');
+  }
   return (
-    <Callout tone="info" title={words.noStartCode}>
-      <Button variant="primary" onClick={() => void attempt(() => addTeams(hunt, editorText.hiding.team))}>
-        {words.makeStartCode}
+    <Callout tone="info" title={words.notOpen}>
+      <Button variant="primary" onClick={() => void attempt(open)}>
+        {words.open}
       </Button>
     </Callout>
   );
 }
 
-function Sheet({ hunt, teams }: { hunt: Hunt; teams: Team[] }) {
-  const cards = cardsOf(hunt);
+interface SheetProps {
+  hunt: Hunt;
+  teams: Team[];
+}
+
+function Sheet({ hunt, teams }: SheetProps) {
+  const { start, slips } = slipsOf(hunt);
   // Codes link to the first run, whose address works in every later run.
   const app = shareUrl(hunt).replace(/[^/]+$/, hunt.series ?? hunt.id);
   return (
     <article className="hiding-sheet">
-      <header>
-        <div>
-          <h2 dir="auto">{hunt.title}</h2>
-          <ul>
-            <li>{words.hide}</li>
-            <li>{words.treasure({ n: cards.length })}</li>
-            <li>
-              {words.start} {hunt.state === 'draft' && words.draft} {shareUrl(hunt).startsWith('http:') && words.wifi}
-            </li>
-            <li>{words.tell}</li>
-          </ul>
-        </div>
-        {teams.map((team) => (
-          <figure key={team.id}>
-            <strong>{teams.length > 1 ? team.name : words.startCode}</strong>
-            <QrCode text={joinLink(hunt, team)} label={teamWords.invite.qr({ team: team.name })} />
-            <code>{team.join_code}</code>
-          </figure>
-        ))}
-      </header>
+      <h2 dir="auto">{hunt.title}</h2>
+      <ul>
+        <li>{words.hide}</li>
+        <li>{words.treasure({ n: slips.length })}</li>
+        <li>{words.paper}</li>
+        <li>
+          {words.start} {words.tell}
+        </li>
+        {addressProblem(app) === 'insecure' && <li>{words.wifi}</li>}
+      </ul>
 
       <ol className="plain hiding-list" aria-label={words.title}>
-        {cards.map(({ code, spot, picture }, i) => (
-          <li key={code}>
-            <strong>{i + 1}</strong>
-            {picture && <Drawing svg={picture} />}
-            <span>
-              {spot} {i === cards.length - 1 && <strong>+&nbsp;{editorText.hiding.treasure}</strong>}
-            </span>
-          </li>
-        ))}
+        {slips.map(({ code, spot, station }, i) => {
+          const place = PLACES.find((each) => HIDING_PREFIX + each === station);
+          return (
+            <li key={code}>
+              <strong>{i + 1}</strong>
+              {place && <Drawing svg={pictures[place]} />}
+              <span>
+                {spot} {i === slips.length - 1 && <strong>+&nbsp;{editorText.hiding.treasure}</strong>}
+              </span>
+            </li>
+          );
+        })}
       </ol>
+      {usesHidingPlaces(hunt.document) && <Credit />}
 
       <p className="row">
         <Scissors /> {words.cut}
       </p>
-      <div className="hiding-cards">
-        {cards.map(({ code, picture }, i) => (
-          <figure key={code}>
-            <div className="row">
-              <strong>{i + 1}</strong>
-              {picture && <Drawing svg={picture} />}
-            </div>
+      <div className="hiding-slips">
+        {teams.map((team) => (
+          <PrintedSlip key={team.id} name={teams.length > 1 ? team.name : words.startSlip} texts={start}>
+            <QrCode text={joinLink(hunt, team)} label={teamWords.invite.qr({ team: team.name })} />
+            <code>{team.join_code}</code>
+          </PrintedSlip>
+        ))}
+        {slips.map(({ code, texts }, i) => (
+          <PrintedSlip key={code} name={String(i + 1)} texts={texts}>
             <QrCode text={`${app}/c#${encodeURIComponent(code)}`} label={words.code({ n: i + 1 })} />
             <code>{code}</code>
-          </figure>
+          </PrintedSlip>
         ))}
       </div>
-      <Credit />
     </article>
+  );
+}
+
+/** A slip does not show its own place, which a child would take for the next clue. The children are its code. */
+function PrintedSlip({ name, texts, children }: { name: string; texts: string[]; children: ReactNode }) {
+  return (
+    <figure>
+      <figcaption>{name}</figcaption>
+      <Markdown text={texts.join('\n\n')} />
+      <div className="hiding-code">{children}</div>
+    </figure>
   );
 }

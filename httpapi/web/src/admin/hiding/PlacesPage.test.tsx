@@ -45,14 +45,16 @@ test('the page to print follows the clues, including those that were added in th
   prepareEditor();
   store({
     id: 'party',
+    order: 'fixed',
+    ending: 'Dig here',
     stations: [
       { id: 'hiding-shoe', title: 'Its clue was deleted', code: 'AAAAA-AAAAA' },
       { id: 'hiding-bed', title: 'Under the pillow', code: 'BBBBB-BBBBB' },
     ],
     clues: [
       { id: 'own', title: 'The swing', answers: [{ kind: 'code', value: 'CCCCC-CCCCC' }] },
-      { id: 'typed', answers: ['oak'] },
-      { id: 'last', answers: [{ kind: 'code', station: 'hiding-bed' }] },
+      { id: 'typed', prompt: 'Which tree?', answers: ['oak'] },
+      { id: 'last', prompt: 'Where do you sleep?', answers: [{ kind: 'code', station: 'hiding-bed' }] },
     ],
   });
   const [team] = example('GET /v1/hunts/{hunt}/teams').teams;
@@ -62,4 +64,6 @@ test('the page to print follows the clues, including those that were added in th
   const list = screen.getByRole('list', { name: 'What to hide where' });
   expect(textOf(list)).toMatch(/^1\s*The swing\s*2\s*Under the pillow\s*\+\sTreasure$/);
   expect(screen.getAllByRole('code').map((code) => code.textContent)).toEqual(['START', 'CCCCC-CCCCC', 'BBBBB-BBBBB']);
+  const texts = screen.getAllByRole('figure').map((slip) => textOf(slip.querySelector('.markdown')!));
+  expect(texts).toEqual(['The swing', 'Which tree? Where do you sleep?', 'Dig here']);
 });

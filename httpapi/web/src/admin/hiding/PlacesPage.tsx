@@ -10,7 +10,7 @@ import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
 import { Markdown } from '../../ui/Markdown';
 import { Progress } from '../../ui/Progress';
-import { navigate, Redirect } from '../../ui/router';
+import { Link, navigate, Redirect } from '../../ui/router';
 import { asApiError, useAction, useStaff } from '../data';
 import '../editor/editor.css';
 import { Choice, newHuntId } from '../editor/Scratch';
@@ -19,6 +19,7 @@ import { uploadMedia } from '../editor/upload';
 import { useRoute } from '../route';
 import { Page, Select } from '../ui';
 import { Credit, Drawing } from './Drawing';
+import { OwnRiddles } from './OwnRiddles';
 import { areas, PLACES, placesIn, type Place } from './places';
 import { kindsFor, planTrail, puzzleOf, stopAt, texts, writeHunt, type Age, type Stop } from './trail';
 
@@ -29,8 +30,11 @@ export default function PlacesPage() {
   const [trail, setTrail] = useState<Stop[]>([]);
   const chosen = trail.map(({ place }) => place);
 
+  const step = useRoute().rest[1];
+  if (step === 'riddles') return <OwnRiddles />;
+
   // The second step has its own address, so that the browser's Back keeps the chosen places.
-  if (useRoute().rest[1] === 'trail') {
+  if (step === 'trail') {
     return trail.length > 0 ? <Review trail={trail} onChange={setTrail} /> : <Redirect to="new/party" />;
   }
 
@@ -42,7 +46,16 @@ export default function PlacesPage() {
     setTrail(planTrail(chosen.includes(place) ? chosen.filter((other) => other !== place) : [...chosen, place], age));
   }
   return (
-    <Page title={words.title} subtitle={words.guide} back={{ to: 'new', label: editorText.create.title }}>
+    <Page
+      title={editorText.create.occasions.party.title}
+      actions={
+        <Link className="button secondary" to="new/party/riddles">
+          {words.own.title}
+        </Link>
+      }
+      subtitle={words.guide}
+      back={{ to: 'new', label: editorText.create.title }}
+    >
       <div className="hiding-age">
         <Choice {...words.age} value={age} onChange={chooseAge} />
       </div>

@@ -6,10 +6,11 @@ import pictures from 'virtual:place-pictures';
 import { language } from '../../i18n';
 import { editor as editorText } from '../../i18n/console';
 import { HIDING_PREFIX } from '../data/uses';
-import { DEFAULT_POINTS, withDefaults, withForgiving } from '../editor/defaults';
+import { withDefaults, withForgiving } from '../editor/defaults';
 import { newHintId, newId } from '../editor/items';
 import type { JsonObject } from '../editor/json';
 import { KINDS, makePuzzle, taskOf, type Kind, type Puzzle } from '../editor/puzzles/puzzle';
+import { asParty } from './party';
 import { areas, CREDIT, PLACES, placesIn, TREASURE_PLACES, type Place } from './places';
 import de from './texts/de.json';
 import en from './texts/en.json';
@@ -107,11 +108,9 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
     return {
       id: newId('clue'),
       prompt,
-      points: DEFAULT_POINTS,
       answers: [{ kind: 'code', station: HIDING_PREFIX + stop.place }],
       hints: hints.map((text, i) => ({ id: newHintId(), text, after: i > 0 ? LAST_HINT_DELAY : undefined })),
       solution: texts[stop.place].name,
-      meta: { screen: 'simple' },
     };
   });
 
@@ -119,17 +118,12 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
   const treasure = `![${words.treasure}](media:${addFile(pictures.treasure)})`;
   const hunt = withForgiving({
     title,
-    occasion: 'party',
     ending: `${treasure}\n\n**${words.ending}**\n\n<small>${credit}</small>`,
-    order: 'fixed',
-    leaderboard: 'none',
-    attempts: { cooldown: 'none' }, // children scan every code that they come across
     stations: trail.map(({ place }) => ({ id: HIDING_PREFIX + place, title: texts[place].spot })),
     clues,
   });
 
-  // Only the printed page admits a phone, so the hunt can be open, and a parent need not return to the computer.
-  return { document: { ...withDefaults(hunt), state: 'open' }, files };
+  return { document: asParty(withDefaults(hunt)), files };
 }
 
 /** The last hint gives the place away, because a trail cannot go on without each of its clues. */

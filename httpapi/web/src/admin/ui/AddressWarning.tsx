@@ -18,21 +18,36 @@ export function addressProblem(url: string): 'loopback' | 'insecure' | undefined
  * hunts, so it is only a note.
  */
 export function AddressWarning({ hunt }: { hunt: Hunt }) {
-  const { role } = useStaff();
   const url = shareUrl(hunt);
   const problem = addressProblem(url);
   if (!problem) return null;
 
+  const isPlayable = problem === 'insecure' && hunt.occasion !== 'walk';
   return (
-    <Callout tone={problem === 'loopback' ? 'warn' : 'neutral'} icon={problem === 'loopback' ? undefined : Wifi}>
-      {text.address[problem]({ host: new URL(url).host })}{' '}
-      {role === 'admin' ? (
-        <Link to="online">{text.sections.online}</Link>
-      ) : (
-        <a href={helpUrl('online')} target="_blank">
-          {text.address.more}
-        </a>
-      )}
+    <Callout tone={isPlayable ? 'neutral' : 'warn'} icon={isPlayable ? Wifi : undefined}>
+      {text.address[problem]({ host: new URL(url).host })} <GoOnline />
     </Callout>
+  );
+}
+
+/** Returns the server's warning that phones cannot play a walk at its address, if a validation has that warning. */
+export function addressWarningOf(check?: { warnings: { path?: string; detail: string }[] }): string | undefined {
+  return check?.warnings.find(({ path }) => path === 'occasion')?.detail;
+}
+
+export function NeedsPublicAddress({ warning }: { warning: string }) {
+  return (
+    <Callout tone="warn">
+      {warning} <GoOnline />
+    </Callout>
+  );
+}
+
+export function GoOnline() {
+  if (useStaff().role === 'admin') return <Link to="online">{text.sections.online}</Link>;
+  return (
+    <a href={helpUrl('online')} target="_blank">
+      {text.address.more}
+    </a>
   );
 }

@@ -98,8 +98,8 @@ export function ClueBody({ clue, page }: { clue: Clue; page?: ReactNode }) {
           ))}
         </ul>
       )}
-      <Answer clue={clue} />
       {hasPin(clue) && !arrived && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
+      <Answer clue={clue} />
       {clue.solution && (
         <section className="card stack tight">
           <h2>{t.clue.solution}</h2>

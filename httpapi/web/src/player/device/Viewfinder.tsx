@@ -19,6 +19,12 @@ interface Props {
   picture?: File;
 }
 
+/** Loads the decoder, which the library would otherwise fetch during the first scan. */
+export async function loadDecoder(): Promise<void> {
+  const engine = await QrScanner.createQrEngine();
+  if (engine instanceof Worker) engine.terminate();
+}
+
 /** Reads QR codes from the camera or from a picture. It is loaded on demand. */
 export default function Viewfinder({ onText, onType, typeLabel = t.scanner.type, picture }: Props) {
   const video = useRef<HTMLVideoElement>(null);

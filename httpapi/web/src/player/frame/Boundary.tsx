@@ -1,5 +1,8 @@
 import { CloudOff } from 'lucide-preact';
 import { Component, Suspense, type ReactNode } from 'preact/compat';
+import { reachable } from '../../data/api';
+import { useObservable } from '../../data/live';
+import { hasWorker } from '../../data/offline';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
@@ -19,8 +22,18 @@ export class Boundary extends Component<{ children: ReactNode }> {
         <Empty icon={CloudOff} title={t.common.crashed}>
           {t.common.crashedHelp}
         </Empty>
-        <Button onClick={() => location.reload()}>{t.common.reload}</Button>
+        <ReloadButton />
       </div>
     );
   }
+}
+
+/** Without a connection or a service worker, a reload would replace the app with the browser's error page. */
+function ReloadButton() {
+  const wouldFail = useObservable(reachable) === false && !hasWorker();
+  return (
+    <Button disabled={wouldFail} onClick={() => location.reload()}>
+      {t.common.reload}
+    </Button>
+  );
 }

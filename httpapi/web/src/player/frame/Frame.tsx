@@ -14,6 +14,7 @@ import { Boundary } from './Boundary';
 import { ConnectionButton } from './ConnectionButton';
 import './frame.css';
 import { News } from './News';
+import { usePreloadedControls } from './preload';
 import { Prizes } from './Prizes';
 import { Score, TimeLeft } from './Status';
 import { Tabs } from './Tabs';
@@ -26,6 +27,7 @@ export function Frame({ children }: { children: ReactNode }) {
   const [section] = usePath().split('/');
   const { clues, phase } = usePlay();
   const main = useRef<HTMLElement>(null);
+  usePreloadedControls();
 
   const [sound] = useCell(playsSound);
   useEffect(() => {

@@ -6,8 +6,9 @@ import { useUnread } from '../screens/Messages';
 import { usePlay } from '../usePlay';
 
 export function Tabs() {
-  const { phase, hunt, team, clues } = usePlay();
+  const { phase, hunt, team, clues, notices } = usePlay();
   const { unread } = useUnread();
+  const isParty = hunt.occasion === 'party';
   const [section = ''] = usePath().split('/');
   const current = ['map', 'album', 'leaderboard', 'messages', 'team'].includes(section) ? section : '';
 
@@ -33,8 +34,8 @@ export function Tabs() {
       {(hunt.map || clues.some(placeOf)) && tab('map', Map, t.tabs.map)}
       {hunt.privacy?.album && phase !== 'lobby' && tab('album', Camera, t.tabs.album)}
       {hunt.leaderboard !== 'none' && tab('leaderboard', Trophy, t.tabs.leaderboard)}
-      {tab('messages', Megaphone, t.tabs.messages, unread.length)}
-      {tab('team', Users, team.visitor ? t.visit.tab : t.tabs.team)}
+      {(!isParty || notices.length > 0) && tab('messages', Megaphone, t.tabs.messages, unread.length)}
+      {!isParty && tab('team', Users, team.visitor ? t.visit.tab : t.tabs.team)}
     </nav>
   );
 }

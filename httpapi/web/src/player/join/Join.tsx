@@ -18,7 +18,7 @@ import './join.css';
 import { useOpenRun } from './runs';
 import { StartVisit } from './StartVisit';
 
-/** Joins a team by a link, a scan or a typed code, or registers a new one. Nothing changes before the last tap. */
+/** Joins a team by a link, a scan or a typed code, or registers a new one. */
 export function Join() {
   const game = useGame();
   const { session, hunt, team, player } = useGameState();
@@ -47,9 +47,14 @@ export function Join() {
   }
 
   async function found(invitation: Invitation) {
-    if (session !== 'joined' || invitation.team.id !== team?.id) return setStep(invitation);
-    // The stored state outlives a cookie that was cleared, so the phone's own team is joined again.
+    // The stored state outlives a cookie that was cleared, so the phone's own team is joined again. At a party, the scan
+    // of the start slip is enough, unless it would replace the phone's team.
+    const isParty = invitation.occasion === 'party';
+    const needsTap = session === 'joined' ? invitation.team.id !== team?.id : !isParty;
+    if (needsTap) return setStep(invitation);
+
     await game.join(invitation.code, player);
+    if (isParty && game.state.get().team?.clock?.state === 'ready') await game.startClock();
     leave();
   }
 

@@ -54,7 +54,9 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           moreTools={<PuzzleTools clue={clue} shuffles={(clue.at('shuffle').value ?? document.shuffle) === true} />}
         />
         <f.Columns>
-          <f.NumberField at={clue.at('points')} label={editorText.clue.points} placeholder="0" />
+          <Advanced of={of('points')} used={document.occasion !== 'party' || !!clue.at('points').value}>
+            <f.NumberField at={clue.at('points')} label={editorText.clue.points} placeholder="0" />
+          </Advanced>
           {hasRounds && (
             <f.SelectField
               at={clue.at('round')}

@@ -51,7 +51,7 @@ test('an outdoor hunt gets five stations of four kinds', async () => {
   ];
   for (const [i, { kind, title, points }] of stations.entries()) {
     await addStation(kind, 50 * i);
-    expect(field('Title')).toHaveValue(kind.includes('QR code') ? `Station ${i + 1}` : '');
+    expect(field('Title')).toHaveValue('');
     await type('Title', title);
     await type('Points', points);
     expect(screen.getByLabelText(`Pin of ${title}`)).toHaveAttribute('aria-pressed', 'true');
@@ -59,7 +59,7 @@ test('an outdoor hunt gets five stations of four kinds', async () => {
   await type('Text', 'Lime');
   await save();
 
-  expect(stored().clock).toEqual({ grace: '5m' });
+  expect(stored().clock).toEqual({ offline_times: 'claimed' });
   const center = { lat: expect.closeTo(47.2, 4), lon: expect.closeTo(8.5, 4) };
   expect(stored().clues![0]).toMatchObject({
     location: center,

@@ -15,7 +15,7 @@ import { usesSheets } from '../../data/uses';
 import { Menu, Select } from '../../ui';
 import { UploadButton } from '../forms/media';
 import { useLocate } from '../forms/place';
-import { asList, type JsonObject } from '../json';
+import { asList, asObject, type JsonObject } from '../json';
 import { DEFAULT_POINTS } from '../defaults';
 import { clueNumbers, groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
@@ -35,9 +35,11 @@ type StationKind = keyof typeof places.stationKinds | 'shared';
 
 /**
  * A code that is never printed would still give players a scanner and a field for it. A new place therefore gets a code
- * only if the hunt already has sheets, or if phones cannot check in because the server has no HTTPS.
+ * only if the hunt already has sheets, or if phones cannot check in because the server has no HTTPS. A walk
+ * needs HTTPS in any case, and its organizer may go online later.
  */
 function firstKind(document: JsonObject): StationKind {
+  if (document.occasion === 'walk') return 'checkIn';
   return usesSheets(document) || location.protocol !== 'https:' ? 'visit' : 'checkIn';
 }
 
@@ -144,17 +146,23 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   /** Adds a station, or places the selected clue. */
   function drop(point: places.Point) {
     setPlacing(undefined);
-    if (target) return onChange(idOf(target), (clue) => places.placeClue(clue, point));
-    const id = newId('station');
-    // A question or a photo mission is named by its task. A place to reach often has no task.
-    const hasTask = kind === 'question' || kind === 'photo';
-    const title = hasTask ? undefined : editorText.map.station({ n: clues.length + 1 });
+    if (target) {
+      // An imported stop has a code in place of the check-in for which it lacked coordinates.
+      const hasOnlyCode = asList(target.answers).every((answer) => asObject(answer).kind === 'code');
+      const getsCheckIn = document.occasion === 'walk' && target.review === 'no_place' && hasOnlyCode;
+      const checkIn = getsCheckIn && { answers: places.stationKinds.checkIn(point) };
+      return onChange(idOf(target), (clue) => ({ ...places.placeClue(clue, point), ...checkIn }));
+    }
+
+    // A clue without a title is named by its task or its number, and that name follows later edits.
+    const id = newId('clue');
+    const station = { id, title: editorText.map.station({ n: clues.length + 1 }), ...point };
     const shared = kind === 'shared';
     const location = shared ? { show: 'exact' } : { ...point };
     const answers = shared ? [{ kind: 'code', station: id }] : places.stationKinds[kind](point);
     editor.edit((latest) => ({
-      ...insert(latest, 'clues', { id, round, title, points: DEFAULT_POINTS, location, answers }),
-      ...(shared && { stations: [...asList(latest.stations), { id, title, ...point }] }),
+      ...insert(latest, 'clues', { id, round, points: DEFAULT_POINTS, location, answers }),
+      ...(shared && { stations: [...asList(latest.stations), station] }),
     }));
     onSelect(id);
   }
@@ -214,6 +222,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
             <Station
               key={idOf(clue)}
               {...{ map, clue, onSelect, onChange }}
+              title={titleOf(clue, document)}
               number={numbers.get(idOf(clue))}
               selected={clue === selected}
               labeled={placed <= MAX_LABELS}

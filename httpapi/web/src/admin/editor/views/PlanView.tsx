@@ -49,11 +49,10 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
   function drop(at: L.LatLng) {
     setPlacing(undefined);
     if (target) return move(idOf(target), at);
-    const id = newId('station');
+    const id = newId('clue');
     const clue = {
       id,
       round,
-      title: editorText.map.station({ n: clues.length + 1 }),
       points: 10,
       answers: stationKinds[kind](),
     };
@@ -95,6 +94,7 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
                   <Pin
                     key={idOf(clue)}
                     {...{ map, clue, at, labeled, onSelect }}
+                    title={titleOf(clue, document)}
                     number={numbers.get(idOf(clue))}
                     selected={clue === selected}
                     onMove={(to, source) => move(idOf(clue), to, source)}

@@ -40,6 +40,7 @@ const MAX_HANDLES = 60;
 interface Props {
   map: L.Map;
   clue: JsonObject;
+  title: string;
   /** Absent if the clues have no order. */
   number?: number;
   selected: boolean;
@@ -54,7 +55,7 @@ interface PinProps extends Omit<Props, 'onChange'> {
   onMove: (to: L.LatLng, source: string) => void;
 }
 
-export function Pin({ map, clue, number, selected, labeled, at, onSelect, onMove }: PinProps) {
+export function Pin({ map, clue, title, number, selected, labeled, at, onSelect, onMove }: PinProps) {
   const isGuessed = isAboutPlace(clue.review);
   return (
     <Marker map={map} {...at} layer={Number(selected)} onDrag={onMove}>
@@ -62,7 +63,7 @@ export function Pin({ map, clue, number, selected, labeled, at, onSelect, onMove
         type="button"
         className="pin"
         data-guessed={isGuessed}
-        aria-label={(isGuessed ? editorText.review.pin : editorText.map.pin)({ title: titleOf(clue) })}
+        aria-label={(isGuessed ? editorText.review.pin : editorText.map.pin)({ title })}
         aria-pressed={selected}
         onClick={() => onSelect(idOf(clue))}
         onKeyDown={(event) => moveByKey(event, map, at, (to) => onMove(to, `keys ${idOf(clue)}`))}
@@ -70,7 +71,7 @@ export function Pin({ map, clue, number, selected, labeled, at, onSelect, onMove
         <span className="pin-head">
           <span>{isGuessed ? '?' : number}</span>
         </span>
-        {(labeled || selected) && <span className="pin-label">{titleOf(clue)}</span>}
+        {(labeled || selected) && <span className="pin-label">{title}</span>}
       </button>
     </Marker>
   );
@@ -92,7 +93,16 @@ export function useTap(map: L.Map | undefined, onTap: (at: L.LatLng) => void) {
 export const MAX_LABELS = 12;
 
 /** A clue's pin and shapes. While it is selected, its radii, corners and further points have handles. */
-export const Station = memo(function Station({ map, clue, number, selected, labeled, onSelect, onChange }: Props) {
+export const Station = memo(function Station({
+  map,
+  clue,
+  title,
+  number,
+  selected,
+  labeled,
+  onSelect,
+  onChange,
+}: Props) {
   const id = idOf(clue);
   const [points, circles, polygons] = [places.pointsOf(clue), places.circlesOf(clue), places.polygonsOf(clue)];
   const pin = places.pinOf(clue);
@@ -120,7 +130,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
     );
   return (
     <>
-      <Pin {...{ map, clue, number, selected, labeled, onSelect }} at={pin} onMove={movePoint(0)} />
+      <Pin {...{ map, clue, title, number, selected, labeled, onSelect }} at={pin} onMove={movePoint(0)} />
       {selected &&
         points.slice(1).map((point, i) => (
           <Marker key={i} map={map} lat={point.lat} lon={point.lon} layer={1} onDrag={movePoint(i + 1)}>

@@ -1,14 +1,17 @@
+/** The journey of a party on its defaults, from New hunt to the treasure. */
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
-import { button } from './player';
+import { photograph } from './photo';
+import { button, chooseFile } from './player';
 
 // A parent's laptop has no certificate, so its pages are not a secure context.
 test.use({ clusterOptions: { publicHost: LAN_HOST } });
 
-const PLACES = ['Fridge', 'Spoon', 'Sofa', 'Bed', 'Teddy bear', 'Shoe', 'Umbrella', 'Toothbrush'];
+const PLACES = ['Mailbox', 'Fridge', 'Spoon', 'Sofa', 'Bed', 'Shoe', 'Toothbrush'];
 
 test('a parent prints a hunt without typing, and children follow its pictures', async ({ cluster, device }) => {
   const desk = (await device('parent')).page;
@@ -18,10 +21,10 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
 
   await desk.goto(`${cluster.publicUrl}/admin#token=${cluster.adminToken}`);
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
-  await desk.getByRole('button', { name: /^A hunt from hiding places/ }).click();
+  await desk.getByRole('button', { name: /^Party/ }).click();
   await desk.getByRole('radio', { name: '3 to 5' }).check();
   for (const name of [...PLACES, 'Write the clues', 'Make my hunt', 'Print']) await button(desk, name).click();
-  await expect.poll(() => clicks).toBe(14); // the browser's own dialog takes one more
+  await expect.poll(() => clicks).toBe(13); // the browser's own dialog takes one more
 
   // The links come from the paper, which is one page.
   await desk.pdf({ path: join(cluster.dir, 'hide.pdf') });
@@ -36,29 +39,58 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
       .find((link) => link.endsWith(code))!;
   const [start, ...stations] = (await desk.getByRole('code').allInnerTexts()).map(linkOf);
   const drawings = await desk
-    .locator('.hiding-cards img')
+    .locator('.hiding-list img')
     .evaluateAll((all) => all.map((image) => decodeURIComponent(image.getAttribute('src')!.split(',')[1]!)));
 
-  const phone = (await device('children')).page;
+  // Without a phone, the start slip shows the first place, and each further slip shows the next place.
+  const onSlips = await desk
+    .locator('.hiding-slips img')
+    .evaluateAll((all: HTMLImageElement[]) => Promise.all(all.map(async ({ src }) => (await fetch(src)).text())));
+  expect(onSlips.slice(0, -1)).toEqual(drawings);
+
+  // However late the children come, their time and the delays of their hints begin with the scan.
+  const hunt = desk.url().split('/').at(-2);
+  const team = () => cluster.api('GET', `/hunts/${hunt}/teams/team-1`);
+  expect(await team()).toMatchObject({ clock: { state: 'ready' } });
+  const children = await device('children');
+  const phone = children.page;
+  const decoder = phone.waitForEvent('requestfinished', (request) => request.url().includes('qr-scanner-worker'));
   await phone.goto(start!);
-  await button(phone, 'Join team').click();
   const shownDrawing = () =>
     phone.locator('.simple-task img').evaluate(async ({ src }: HTMLImageElement) => (await fetch(src)).text());
   await expect.poll(shownDrawing).toBe(drawings[0]);
+  await expect(phone.getByRole('navigation')).toBeHidden();
 
-  // A code that is found too early gets a cross, and still works at its turn.
-  await phone.goto(stations[1]!);
+  // The mailbox is beyond the Wi-Fi. Its scan counts once the children are back.
+  await decoder;
+  await children.setOnline(false);
+  const shot = { width: 1200, x: 0.5, y: 0.5, turn: 0.3, tilt: 0.3 };
+  await chooseFile(phone, 'Scan a code', await photograph(phone, stations[0]!, shot));
+  await expect(phone.locator('.verdict')).toContainText(/saved/i);
+  await children.setOnline(true);
+  await expect.poll(shownDrawing).toBe(drawings[1]);
+
+  // A slip that is found by guessing gets a cross, and still works at its turn.
+  await phone.goto(stations[2]!);
   await expect(phone.getByText('Not right')).toBeAttached();
-  for (const [i, station] of stations.entries()) {
+  for (let i = 1; i < stations.length; i++) {
     await expect.poll(shownDrawing).toBe(drawings[i]);
-    await phone.goto(station);
+    await phone.goto(stations[i]!);
   }
   await expect(phone.getByRole('img', { name: 'Treasure' })).toBeInViewport({ ratio: 1 });
+  expect(await team()).toMatchObject({ solves: PLACES.length, score: 0 });
+
+  // After Start over, the same slip starts the time again.
+  await button(desk, 'Start over').click();
+  await button(desk.getByRole('dialog'), 'Start over').click();
+  await expect.poll(team).toMatchObject({ solves: 0, clock: { state: 'ready' } });
+  await phone.goto(start!);
+  await expect.poll(shownDrawing).toBe(drawings[0]);
 
   // The next party's run has no team yet.
-  const hunt = desk.url().split('/').at(-2);
   await cluster.api('POST', `/hunts/${hunt}/runs`, {});
   await desk.goto(`${cluster.publicUrl}/admin/h/${hunt}-2/hide`);
-  await button(desk, 'Make a start code').click();
+  await button(desk, 'Get the hunt ready').click();
   await expect(desk.getByRole('code')).toHaveCount(1 + PLACES.length);
+  await expect(button(desk, 'Get the hunt ready')).toBeHidden();
 });
