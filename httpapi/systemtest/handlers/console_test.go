@@ -298,7 +298,8 @@ func TestConsoleImportsWithChoices(t *testing.T) {
 func TestConsolePhoneQuiz(t *testing.T) {
 	withConsoleHunt(t, "phone-quiz", func(_ *testing.T, h *consoleHunt) {
 		h.save()
-		team := h.register("Sales")
+		const team = "sales"
+		h.add(team)
 		h.setState("open")
 
 		h.wantVerdict(team, "clue-2", h.choice(team, "clue-2", "The moon"), "incorrect")

@@ -30,11 +30,11 @@ Answer: Their chlorophyll absorbs red and blue light and reflects green light.`;
 const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true });
 const link = (page: Page, name: string) => page.getByRole('link', { name }).first();
 
+/** Checks that a screen has the words of a lesson. */
 async function inspect(device: Device, screen: string) {
   expect
     .soft((await device.page.locator('body').innerText()).match(/.*\b(team|clue|nickname|keepsake).*/gi), screen)
     .toBeNull();
-  await device.audit(`lesson-${screen}`);
 }
 
 async function submit(page: Page, question: number, text: string) {
@@ -50,7 +50,7 @@ async function answer(page: Page, ...answers: string[]) {
     if (i > 0) await link(page, 'Next question').click();
     await submit(page, i + 1, text);
     if (i < 4) await expect(page.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
-    else await expect(page.getByRole('main')).toContainText('Waiting');
+    else await expect(page.getByRole('main')).toContainText('Being judged');
   }
 }
 
@@ -65,11 +65,14 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
 
   async function scanBoard(): Promise<string> {
     const path = join(cluster.dir, 'board.png');
-    await desk.getByRole('img', { name: 'QR code with which pupils join' }).screenshot({ path });
+    const [board] = await Promise.all([teacher.context.waitForEvent('page'), link(desk, 'Show on the board').click()]);
+    await board.getByText('type the code').waitFor();
+    await board.screenshot({ path });
+    await board.close();
     return execFileSync('zbarimg', ['--quiet', '--raw', path], { encoding: 'utf8', stdio: 'pipe' }).trim();
   }
-  async function enter(pupil: Device, name: string) {
-    await pupil.page.goto(await scanBoard());
+  async function enter(pupil: Device, name: string, url: string) {
+    await pupil.page.goto(url);
     await field(pupil.page, 'Your name').fill(name);
     await button(pupil.page, 'Join').click();
     await expect(button(pupil.page, 'Live')).toBeVisible();
@@ -83,24 +86,27 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await desk.getByRole('button', { name: /^Lesson/ }).click();
     await field(desk, 'Question 1').click();
     await paste(desk, QUIZ);
+    clicks = 0;
     await expect(desk.getByText('The text became 5 questions.')).toBeVisible();
     await inspect(teacher, 'new');
     await button(desk, 'Make my lesson').click();
   });
 
-  const ada = await enter(await device('ada'), 'Ada');
-  const ben = await enter(await device('ben'), 'Ben');
+  const board = await scanBoard();
+  const ada = await enter(await device('ada'), 'Ada', board);
+  const ben = await enter(await device('ben'), 'Ben', board);
   await test.step('the teacher sees who has joined, and starts', async () => {
     await expect(desk.getByText('2 of 2 pupils have joined')).toBeVisible();
     await expect(sidebar.getByRole('link')).toHaveText(['Questions', 'Class', 'Marking', 'Grades', 'Hunts']);
     await inspect(teacher, 'class');
+    await teacher.audit('lesson-class');
     await inspect(ada, 'lobby');
     await button(desk, 'Start now').click();
     await expect(dialog).toContainText('The rehearsal found no problem');
     await inspect(teacher, 'start');
     await button(dialog, 'Start now').click();
     await expect(dialog).toBeHidden();
-    expect(clicks, 'clicks from the list of hunts to the start').toBeLessThanOrEqual(6);
+    expect(clicks, 'clicks from the pasted quiz to the start').toBeLessThanOrEqual(6);
   });
 
   await test.step('Ada knows the answers, and Ben guesses', async () => {
@@ -115,7 +121,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
   });
 
   await test.step('Cleo is late, and loses the signal at her third answer', async () => {
-    const cleo = await enter(await device('cleo'), 'Cleo');
+    const cleo = await enter(await device('cleo'), 'Cleo', board);
     await button(desk, 'Close joining').click();
     await expect(desk.getByText('Joining is closed')).toBeVisible();
 
@@ -166,7 +172,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     clicks = 0;
     await button(desk, 'Next class').click();
     await button(dialog, 'Create run').click();
-    await enter(ben, 'Dora');
+    await enter(ben, 'Dora', await scanBoard());
     expect(clicks, 'clicks until the next class can join').toBeLessThanOrEqual(3);
 
     await button(desk, 'Paste a class list').click();

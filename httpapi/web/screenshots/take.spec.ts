@@ -106,13 +106,18 @@ const BIRTHDAY = [
 test('a first hunt', async () => {
   const desk = await open(`/admin#token=${server.token}`, { viewport: { width: 1280, height: 860 } });
   await desk.getByRole('link', { name: 'Create your first hunt' }).click();
+  const more = desk.getByRole('button', { name: /^More/ });
+  await more.waitFor();
+  await desk.setViewportSize({ width: 1280, height: 500 });
+  await save('new-hunt', await capture(desk));
+  await desk.setViewportSize({ width: 1280, height: 860 });
+  await more.click();
   await desk.getByRole('button', { name: /^School yard/ }).waitFor();
   for (const [i, [task, answer]] of BIRTHDAY.entries()) {
     await desk.getByRole('textbox', { name: `Clue ${i + 1}` }).fill(task);
     await desk.getByRole('textbox', { name: `Answer ${i + 1}` }).fill(answer);
   }
   await desk.getByLabel(`Kind of clue ${BIRTHDAY.length}`).waitFor();
-  await save('new-hunt', await capture(desk));
   await button(desk, 'Make my hunt').click();
   await desk.getByRole('button', { name: /What has keys/ }).click();
   await button(desk, 'Play it yourself').click();

@@ -23,10 +23,10 @@ export const stored = () => versions.at(-1)!;
 /** Stores a new version of the hunt, as the save of another editor does. It returns the server's response. */
 export function store(document: HuntDocument, status = 200): Response {
   versions.push(document);
-  const { id, title, state = 'open', registration = 'closed', time_zone } = document;
+  const { id, title, state = 'open', registration = 'closed', time_zone, occasion } = document;
   const version = versions.length;
   const fields = { id, title: typeof title === 'string' ? title : id, state, registration, time_zone, version };
-  return json(serveHunt(oldTown({ ...fields, document } as Partial<Hunt>)), status, { ETag: `"${version}"` });
+  return json(serveHunt(oldTown({ ...fields, occasion, document } as Partial<Hunt>)), status, { ETag: `"${version}"` });
 }
 
 /** Returns the result of checking a document. Its file is in JSON, which is a form of YAML. */

@@ -25,6 +25,8 @@ test('a pub quiz keeps its typed answers when they become a choice and a number'
   await user.click(field('Clue 1'));
   await user.paste('The capital? | Canberra\nThe year? | 1989\nThe band? | The Beatles');
   await press('Make my hunt');
+  await openSection('Registration');
+  await pick('Teams are added', 'By the players themselves');
 
   await openSection('Clock and finish');
   await user.type(field('Time limit'), '20');
