@@ -22,7 +22,7 @@ func (s *scheduler) changed(ctx context.Context) bool {
 	// A lost file can return without a log entry. A backup with a date in the future would keep its parent for as long.
 	recheckLost := s.last.Lost > 0 && s.conf.Clock.Now().Sub(s.last.Started.Std()) >= s.conf.Schedule.period()
 	flawed := s.repo.NeedsBackup() || s.last.Started > s.conf.Clock.Time() || recheckLost
-	if flawed || s.conf.Meta.State().Version() != s.covered {
+	if flawed || s.repo.Dismissed() || s.conf.Meta.State().Version() != s.covered {
 		return true
 	}
 

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -38,7 +39,7 @@ func compare(cluster string, history table.Backups, found repository.Contents) (
 		noted := slices.ContainsFunc(history.Ledger.Others, func(p table.BackupPosition) bool {
 			return p.ID == other.Branch && other.Sequence <= p.Sequence
 		})
-		if !noted && competes(cluster, history.Origin, other) && len(c.others) < table.MaxLedgerRows-1 {
+		if !noted && competes(cluster, history.Origin, other, found.Others) && len(c.others) < table.MaxLedgerRows-1 {
 			c.others = append(c.others, table.BackupPosition{ID: other.Branch, Sequence: other.Sequence})
 		}
 	}
@@ -60,14 +61,25 @@ func announced(ledger table.BackupLedger, b repository.Listed) bool {
 	})
 }
 
-// competes reports whether a restore could take another branch for the continuation of this cluster. An example is a
-// rehearsal that was started with the settings of production. The cluster that this cluster has replaced does not compete.
-func competes(cluster string, origin table.Origin, other repository.Other) bool {
-	sameCluster := repository.ClusterOf(other.Branch) == cluster
-	restoredFromThis := other.Origin.Cluster == cluster
-	laterAttempt := origin.Cluster != "" && other.Origin.Cluster == origin.Cluster &&
-		other.Origin.Restored.After(origin.Restored.Std())
-	return sameCluster || restoredFromThis || laterAttempt
+// competes reports whether another branch makes it doubtful that this cluster has the latest data. Besides a clone, that
+// is any cluster that restores connect with this cluster, and that has written since this cluster began. Examples are a
+// rehearsal with the settings of production, and an old server on which play went on after the move to a new server.
+func competes(cluster string, origin table.Origin, other repository.Other, all []repository.Other) bool {
+	id := repository.ClusterOf(other.Branch)
+	if id == cluster || other.Origin.Cluster == cluster {
+		return true
+	}
+
+	origins := map[string]repository.Origin{cluster: {Cluster: origin.Cluster}}
+	for _, o := range all {
+		if o.Origin.Cluster != "" {
+			origins[repository.ClusterOf(o.Branch)] = o.Origin
+		}
+	}
+
+	began := origin.Restored.Std()
+	wroteSince := startOf(other.ID).After(began) || other.Origin.Restored.After(began)
+	return wroteSince && firstAncestor(origins, id) == firstAncestor(origins, cluster)
 }
 
 // errNewBranch ends a task whose branch the cluster has left. The task is repeated on the new branch.
@@ -125,6 +137,26 @@ func (s *scheduler) reportOthers(ctx context.Context, st *controller.State, c co
 	return s.reportMismatch(ctx, table.DestinationAhead, cmd)
 }
 
+// checkProgress begins a new branch if a partition has gone back since the previous backup, as when only some files
+// of the data directory were replaced by old copies. The ledger does not show that, and the better backups would expire.
+func (s *scheduler) checkProgress(ctx context.Context, previous, next table.Backup) error {
+	before := map[fsm.PartitionID]uint64{}
+	for _, p := range previous.Partitions {
+		before[p.ID] = p.Index
+	}
+	wentBack := func(p table.BackupPartition) bool { return p.Index < before[p.ID] }
+	if previous.Branch != s.branch || !slices.ContainsFunc(next.Partitions, wentBack) {
+		return nil
+	}
+
+	st := s.conf.Meta.State()
+	err := s.reportMismatch(ctx, table.DestinationAhead, &table.RecordBackupMismatch{
+		Others: []table.BackupPosition{{ID: s.branch, Sequence: st.Backups().Ledger.Announced()}},
+		Next:   table.BackupBranch{ID: repository.NewBranch(st.Cluster(), randomSuffix()), Rival: StoredName(previous)},
+	})
+	return cmp.Or(err, errNewBranch)
+}
+
 func (s *scheduler) reportMismatch(
 	ctx context.Context, kind table.MismatchKind, cmd *table.RecordBackupMismatch,
 ) error {
@@ -136,6 +168,7 @@ func (s *scheduler) reportMismatch(
 		Destination: s.conf.Schedule.To.URL(),
 	}
 
+	s.conf.Log.Warn("the destination differs from what this cluster has backed up", "code", MismatchCode(kind))
 	s.pass = nil // its objects may be gone
 	return s.record(ctx, cmd)
 }

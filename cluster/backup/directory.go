@@ -20,13 +20,17 @@ const (
 	// partialAge is the time without a write after which a partial file is the remainder of a crash.
 	// A younger one may belong to another node that shares the directory.
 	partialAge = time.Hour
+	// maxRead is more than any object or manifest has. Get truncates a larger file, which then fails its checksum.
+	maxRead = 32 << 20
 )
 
 // Directory is a Destination on this node's file system, named by its absolute path.
 type Directory string
 
 // Check creates the directory if necessary, and checks that it can write, list and delete a file there.
-func (d Directory) Check(context.Context) error {
+func (d Directory) Check(ctx context.Context) error { return unlessStalled(ctx, stallTimeout, d.check) }
+
+func (d Directory) check() error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
 	}
@@ -44,7 +48,7 @@ func (d Directory) URL() string { return string(d) }
 
 // Put implements Destination.
 func (d Directory) Put(ctx context.Context, name string, content io.ReadSeeker, _ int64) error {
-	return d.Upload(ctx, name, content)
+	return unlessStalled(ctx, destinationTimeout, func() error { return d.Upload(ctx, name, content) })
 }
 
 // Upload implements Destination. Other users of the machine cannot read the file.
@@ -83,17 +87,24 @@ func (d Directory) Upload(_ context.Context, name string, content io.Reader) err
 
 // Get implements Destination.
 func (d Directory) Get(ctx context.Context, name string, to io.Writer) error {
-	f, err := d.Open(ctx, name)
+	content, err := valueUnlessStalled(ctx, destinationTimeout, func() ([]byte, error) { return d.read(name) })
+	if err == nil {
+		_, err = to.Write(content)
+	}
+	return err
+}
+
+func (d Directory) read(name string) ([]byte, error) {
+	f, err := os.Open(filepath.Join(string(d), name))
 	if err != nil {
 		// If the whole directory is gone, that says nothing about the file.
 		if _, gone := os.Stat(string(d)); gone != nil {
-			return fmt.Errorf("the directory is not available: %v", gone)
+			return nil, fmt.Errorf("the directory is not available: %v", gone)
 		}
-		return err
+		return nil, err
 	}
 	defer f.Close()
-	_, err = io.Copy(to, f)
-	return err
+	return io.ReadAll(io.LimitReader(f, maxRead))
 }
 
 // Open implements Destination.
@@ -115,9 +126,9 @@ func (d Directory) removePartials() {
 }
 
 // List implements Destination. It yields regular files only, and enters a subdirectory only if the prefix names it.
-func (d Directory) List(_ context.Context, prefix string) iter.Seq2[string, error] {
+func (d Directory) List(ctx context.Context, prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		err := fs.WalkDir(os.DirFS(string(d)), ".", func(name string, e fs.DirEntry, err error) error {
+		err := fs.WalkDir(stallingFS{os.DirFS(string(d)), ctx}, ".", func(name string, e fs.DirEntry, err error) error {
 			switch {
 			case err != nil || name == ".":
 				return err
@@ -135,7 +146,11 @@ func (d Directory) List(_ context.Context, prefix string) iter.Seq2[string, erro
 }
 
 // Delete implements Destination. The deletion of a manifest must be durable before its objects are deleted.
-func (d Directory) Delete(_ context.Context, name string) error {
+func (d Directory) Delete(ctx context.Context, name string) error {
+	return unlessStalled(ctx, stallTimeout, func() error { return d.delete(name) })
+}
+
+func (d Directory) delete(name string) error {
 	if err := os.Remove(filepath.Join(string(d), name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

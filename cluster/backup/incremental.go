@@ -74,10 +74,15 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	}
 	defer w.Close()
 
+	previous, _ := s.lastScheduled()
 	j := s.newJob(id, s.conf.Schedule.Recipients, true)
 	if err := j.write(ctx, throttledSink{w, &throttle{total: new(int64)}}); err != nil {
 		return err
 	}
+	if err := s.checkProgress(ctx, previous, j.entry); err != nil {
+		return err
+	}
+
 	history := s.conf.Meta.State().Backups()
 	description := repository.Description{
 		Manifest:  j.manifest,
@@ -92,6 +97,7 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	// backup can be kept for years, so it must not include that file.
 	result, err := w.Commit(description, func(hash [sha256.Size]byte) bool { return j.referenced[hash] })
 	if err != nil {
+		s.pass = nil // a full destination may have given up some of its objects
 		return err
 	}
 
@@ -104,8 +110,9 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	entry.Size = result.Sent
 	s.conf.Log.Debug("backup written", "backup", id, "bytes", entry.Size, "files", entry.Files)
 
-	// Before its first backup, a leader cannot prune all that its predecessor has left.
-	s.pruned = s.pruned && s.last.ID != ""
+	// Before its first backup, a leader cannot prune all that its predecessor has left. And only a pruning finds out
+	// whether the damaged objects that this backup has not replaced are still needed.
+	s.pruned = s.pruned && s.last.ID != "" && s.repo.Damaged() == 0
 	s.last = entry
 	s.covered = j.controllerVersion + 1 // the announcement
 	return s.record(ctx, &table.RecordBackup{Backup: entry})

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -47,9 +48,14 @@ type Stored struct {
 }
 
 func newStored(name, branch, id string, encrypted bool) Stored {
+	return Stored{Name: name, Cluster: repository.ClusterOf(branch), ID: id, Started: startOf(id), Encrypted: encrypted}
+}
+
+// startOf returns the time in a backup's id, or the zero time if its file was renamed.
+func startOf(id string) time.Time {
 	stamp, _, _ := strings.Cut(id, "-")
-	started, _ := time.Parse(idLayout, stamp) // zero if the file was renamed
-	return Stored{Name: name, Cluster: repository.ClusterOf(branch), ID: id, Started: started, Encrypted: encrypted}
+	started, _ := time.Parse(idLayout, stamp)
+	return started
 }
 
 // listArchives returns the complete archives of each branch, the oldest first. Only their dates give an order. A clock
@@ -147,6 +153,7 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 		backups = insertArchives(backups, archives[h.Branch], now)
 
 		cluster := repository.ClusterOf(h.Branch)
+		origins[cluster] = cmp.Or(h.Origin, origins[cluster])
 		preferred := func(other repository.History) bool { return other.Dismisses(h) && !h.Dismisses(other) }
 		switch {
 		case h.TooOld:
@@ -155,7 +162,6 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 			listing.Dismissed = append(listing.Dismissed, backups)
 		default:
 			candidates[cluster] = append(candidates[cluster], backups)
-			origins[cluster] = h.Origin
 		}
 	}
 	listing.arrange(candidates, origins)
@@ -164,40 +170,49 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 
 // arrange adds the histories of each cluster to the listing, and joins those that a restore connects.
 func (l *Listing) arrange(candidates map[string][]Lineage, origins map[string]repository.Origin) {
-	// Restoring a forked cluster has required a choice. That holds against the histories which have not continued since.
-	for _, successor := range slices.Sorted(maps.Keys(origins)) {
-		origin := origins[successor]
-		histories := candidates[origin.Cluster]
-		if len(histories) < 2 {
-			continue
-		}
-		chosen := slices.IndexFunc(histories, func(h Lineage) bool {
-			return slices.ContainsFunc(h, func(b Stored) bool { return b.ID == origin.Backup })
-		})
-
-		var remaining []Lineage
-		for i, h := range histories {
-			switch {
-			case i == chosen:
-				remaining = slices.Insert(remaining, 0, h)
-			case h.Newest().Started.After(origin.Restored):
-				remaining = append(remaining, h)
-			default:
-				l.Dismissed = append(l.Dismissed, h)
-			}
-		}
-		candidates[origin.Cluster] = remaining
+	// Of a forked cluster, only one history is joined with the clusters before and after it: the restored history, if
+	// there is one.
+	restoredIDs := map[string]bool{}
+	for cluster := range candidates {
+		restoredIDs[origins[cluster].Backup] = true
 	}
-
-	// Only a cluster's first history is joined with the clusters before and after it.
-	first := map[string][]Stored{}
+	wasRestored := func(h Lineage) bool {
+		return slices.ContainsFunc(h, func(b Stored) bool { return restoredIDs[b.ID] })
+	}
+	joined := map[string][]Stored{}
+	var rest []Lineage
 	for _, cluster := range slices.Sorted(maps.Keys(candidates)) {
-		if histories := candidates[cluster]; len(histories) > 0 {
-			first[cluster] = histories[0]
-			l.Lineages = append(l.Lineages, histories[1:]...)
+		histories := candidates[cluster]
+		i := max(0, slices.IndexFunc(histories, wasRestored))
+		joined[cluster] = histories[i]
+		rest = slices.Concat(rest, histories[:i], histories[i+1:])
+	}
+	all := append(lineages(joined, origins), rest...)
+
+	// A restore from among several histories has required a choice. That holds against the related histories which have
+	// not continued since.
+	for _, lineage := range all {
+		newest := lineage.Newest()
+		restoredLater := func(other Lineage) bool {
+			cluster := other.Newest().Cluster
+			related := firstAncestor(origins, cluster) == firstAncestor(origins, newest.Cluster)
+			restored := origins[cluster].Restored
+			return related && restored.After(origins[newest.Cluster].Restored) && !newest.Started.After(restored)
+		}
+		if slices.ContainsFunc(all, restoredLater) {
+			l.Dismissed = append(l.Dismissed, lineage)
+		} else {
+			l.Lineages = append(l.Lineages, lineage)
 		}
 	}
-	l.Lineages = append(lineages(first, origins), l.Lineages...)
+}
+
+// firstAncestor follows the origins of a cluster back as far as they are known.
+func firstAncestor(origins map[string]repository.Origin, cluster string) string {
+	for range origins { // bounded, because forged origins could form a cycle
+		cluster = cmp.Or(origins[cluster].Cluster, cluster)
+	}
+	return cluster
 }
 
 // isTooOld reports whether an archive is known to be of Cairn 1.x. An encrypted or unreadable archive is listed, and
@@ -238,7 +253,14 @@ func lineages(byCluster map[string][]Stored, origins map[string]repository.Origi
 
 	lineageOf := map[string]int{} // also of a cluster whose own backups have been deleted
 	for _, cluster := range clusters {
+		// If the origin has been dismissed, the cluster follows the origin's own origin.
 		origin := origins[cluster]
+		for range origins {
+			if len(byCluster[origin.Cluster]) == 0 {
+				origin.Cluster = cmp.Or(origins[origin.Cluster].Cluster, origin.Cluster)
+			}
+		}
+
 		i, related := lineageOf[origin.Cluster]
 		if !related || all[i].Newest().Started.After(origin.Restored) {
 			i = len(all)

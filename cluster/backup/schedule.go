@@ -99,8 +99,8 @@ func (s *Service) TakeLast(ctx context.Context) {
 	if s.conf.Schedule.To == nil {
 		return
 	}
-	if len(s.conf.Meta.State().Members()) > 1 {
-		s.conf.Log.Info("a member of a cluster takes no last backup; if all nodes stop, keep their data directories")
+	if !s.conf.Clock.Alone() {
+		s.conf.Log.Warn("a member of a cluster takes no last backup; if all nodes stop, keep their data directories")
 		return
 	}
 
@@ -116,10 +116,13 @@ func (s *Service) TakeLast(ctx context.Context) {
 	case <-ctx.Done():
 	}
 
-	if err != nil {
+	switch {
+	case err != nil:
 		s.conf.Log.Error("the last backup failed, so the latest changes may be only in the data directory; keep it",
 			"err", err)
-	} else {
+	case s.Stats().Mismatches > 0:
+		s.conf.Log.Warn("the last backup went to a destination that is behind, ahead or forked; keep the data directory")
+	default:
 		s.conf.Log.Info("all changes are backed up")
 	}
 }

@@ -59,9 +59,11 @@ var mismatchMessages = map[table.MismatchKind]string{
 		"Its disk may not be mounted, or it was emptied or replaced. Backups go on there. " +
 		`Make sure that this is the right storage, and then run "cairn backup accept".`,
 	table.DestinationAhead: "At %[2]s, %[1]s had backups of this cluster that its data does not know. " +
-		"This server may run on an old disk image, or be a clone. Those backups are kept, and new backups go beside them. " +
-		`To return to them, stop Cairn and run "cairn backup restore %[1]s --data NEW_DIR", which names both histories. ` +
-		`If this server has the right data, run "cairn backup accept".`,
+		"This server may run on an old disk image, be a clone, or have been restored while the old server went on. " +
+		"Those backups are kept, and new backups go beside them. " +
+		`To return to them, stop Cairn and run "cairn backup restore %[1]s --data NEW_DIR --keep-webhooks" ` +
+		"with this node's settings for the store. A clone needs another --backup-to. " +
+		`Only if this server has the right data, run "cairn backup accept".`,
 	table.DestinationForked: "At %[2]s, another server was writing backups of this cluster to %[1]s. " +
 		"One of the two is a clone or a rehearsal. Both histories are kept, and a restore asks which to use. " +
 		`Stop the wrong server or change its --backup-to, and then run "cairn backup accept" on the right server.`,
@@ -131,7 +133,7 @@ func (s *Service) LogWarnings(ctx context.Context) {
 		current := s.Warnings()
 		for _, w := range current {
 			level := slog.LevelWarn
-			if w == warnAbsent && len(s.conf.Meta.State().Members()) == 1 { // usual for a trial
+			if w == warnAbsent && s.conf.Clock.Alone() { // usual for a trial
 				level = slog.LevelInfo
 			}
 			if !slices.Contains(previous, w) {

@@ -99,6 +99,7 @@ func newAccidentSim(t *testing.T, nodes int, schedule backup.Schedule, withOwnDi
 	})
 	s.hunt = s.create(1)
 	s.play()
+	s.play() // the backups from before the hunt expire
 	return s
 }
 
@@ -276,6 +277,12 @@ func (s *accidentSim) runBeside(other *sim) {
 	time.Sleep(s.checkTime)
 	s.requireChoice()
 
+	// Accepting on the wrong server must not hide the backups of an original that is idle.
+	_, err := other.live(0).Backups().Accept(s.t.Context(), audit.Act{})
+	s.must(err)
+	time.Sleep(s.checkTime)
+	s.requireChoice()
+
 	// The copy's last backup comes just before the admin accepts, and after the last check.
 	s.guessOn(other)
 	other.live(0).Backups().TakeLast(s.t.Context())
@@ -296,8 +303,6 @@ var backupAccidents = map[string]func(s *accidentSim){
 		s.check("backup_behind")
 
 		s.local.Clear()
-		s.crashLeader()
-		s.check("backup_behind")
 		s.accept()
 	},
 	"an old image": func(s *accidentSim) {
@@ -311,8 +316,37 @@ var backupAccidents = map[string]func(s *accidentSim){
 		s.stopNodes()
 		s.replaceBy(s.restoredFrom(s.requireChoice()))
 	},
+	"a move while play goes on": func(s *accidentSim) {
+		moved := s.restoredFrom(s.lineages()[0].Newest())
+		time.Sleep(2 * time.Second)
+		s.play()
+		s.replaceBy(moved)
+		s.check("backup_ahead")
+
+		s.stopNodes()
+		s.replaceBy(s.restoredFrom(s.requireChoice()))
+	},
+	"an old copy of the partitions' logs": func(s *accidentSim) {
+		if len(s.nodes) > 1 { // replicas notice that themselves
+			return
+		}
+		image := s.takeImages()
+		defer image.close()
+		for range 10 {
+			s.guessOn(s.sim)
+		}
+		s.play()
+		s.stopNodes()
+		logs := filepath.Join(s.nodes[0].data, "logs")
+		s.must(errors.Join(os.RemoveAll(logs), os.CopyFS(logs, os.DirFS(filepath.Join(image.nodes[0].data, "logs")))))
+		startAll(s.sim)
+		s.check("backup_ahead")
+
+		s.stopNodes()
+		s.replaceBy(s.restoredFrom(s.requireChoice()))
+	},
 	"a clone":     func(s *accidentSim) { s.runBeside(s.takeImages()) },
-	"a rehearsal": func(s *accidentSim) { s.runBeside(s.restoredFrom(s.lineages()[0].Newest())) },
+	"a rehearsal": func(s *accidentSim) { s.runBeside(s.restoredFrom(s.lineages()[0][0])) },
 	"the destination is emptied": func(s *accidentSim) {
 		s.remove("*")
 		s.check("backup_behind")

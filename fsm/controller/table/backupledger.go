@@ -219,11 +219,12 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 		return Result{}
 	}
 
-	// An admin stops a clone, which takes a last backup, and accepts before the next check. So the acceptance extends to
-	// what the known branches have until the backup that it has caused.
+	// An admin may remove the cause, and accept before the next check. So until the backup that an acceptance causes, it
+	// extends to the last backup of a clone that was stopped, and to the older backups on a disk that is mounted again.
 	l := &t.backups.Ledger
 	justAccepted := l.Due && len(l.Mismatches) == 0
-	accepted := justAccepted && len(r.Others) > 0 && !slices.ContainsFunc(r.Others, l.isNewBranch)
+	knownClone := len(r.Others) > 0 && !slices.ContainsFunc(r.Others, l.isNewBranch)
+	accepted := justAccepted && (knownClone || r.Found > 0)
 
 	// Only a new warning causes a backup. Otherwise two idle servers would answer each other's backups forever.
 	warned := slices.ContainsFunc(l.Mismatches, func(m BackupMismatch) bool { return m.Kind == r.Mismatch.Kind })
@@ -298,8 +299,8 @@ func (m BackupMismatch) valid() bool {
 	return known && m.At > 0 && valid.Name(string(m.Node)) && ValidBackupText(m.Destination)
 }
 
-func (t BackupBranch) valid() bool {
-	return t == BackupBranch{} || (valid.Name(t.ID) && ValidBackupText(t.Parent) && ValidBackupText(t.Rival))
+func (b BackupBranch) valid() bool {
+	return b == BackupBranch{} || (valid.Name(b.ID) && ValidBackupText(b.Parent) && ValidBackupText(b.Rival))
 }
 
 func (l BackupLedger) valid() bool {

@@ -3,8 +3,10 @@ package repository
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"slices"
 
 	"cairn/store"
@@ -28,11 +30,11 @@ type Listed struct {
 
 // Other is a branch in Contents.
 type Other struct {
-	Branch   string
-	Sequence uint64 // of its newest backup, or 0
-	Origin   Origin
+	Name   // of its newest backup; without a backup, only Branch is set
+	Origin Origin
 
-	fork Fork
+	fork      Fork
+	dismissed uint64 // its Description.Dismissed for the repository's branch
 }
 
 // Check passes the store's contents to Config.Confirm, and notices if the objects have been deleted; see NeedsBackup.
@@ -77,7 +79,9 @@ func (r *Repository) refresh(ctx context.Context) error {
 		newest = m
 	}
 
-	contents.ObjectsGone = r.lacksProbe(ctx, newest)
+	if contents.ObjectsGone, err = r.lacksProbe(ctx, newest); err != nil {
+		return err
+	}
 	if contents.Others, err = r.describeOthers(ctx, branches); err != nil {
 		return err
 	}
@@ -102,38 +106,52 @@ func (r *Repository) refresh(ctx context.Context) error {
 }
 
 // lacksProbe reports whether the store denies having a manifest's probe. Any other damage is left to verification.
-func (r *Repository) lacksProbe(ctx context.Context, m *manifest) bool {
-	return slices.ContainsFunc(splitNames(m.Probe), func(name ObjectName) bool {
-		return errors.Is(r.conf.Store.Get(ctx, name.path(r.conf.Branch), io.Discard), fs.ErrNotExist)
-	})
+func (r *Repository) lacksProbe(ctx context.Context, m *manifest) (bool, error) {
+	for _, name := range splitNames(m.Probe) {
+		switch err := r.conf.Store.Get(ctx, name.path(r.conf.Branch), io.Discard); {
+		case errors.Is(err, fs.ErrNotExist):
+			return true, nil
+		case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, fs.ErrPermission):
+			return false, fmt.Errorf("read an object: %w", err)
+		}
+	}
+	return false, nil
 }
 
-// describeOthers reads the fork or the origin of each branch once, because neither changes.
-func (r *Repository) describeOthers(ctx context.Context, branches map[string]branch) (others []Other, err error) {
-	for id, t := range branches {
-		other := Other{Branch: id}
-		known := slices.IndexFunc(r.others, func(o Other) bool { return o.Branch == id })
-		switch {
-		case known >= 0:
-			other = r.others[known]
-		case t.hasFork:
-			other.fork, err = readFork(ctx, r.conf.Store, id)
-		default:
-			var m *manifest
-			if m, err = newestIntact(ctx, r.conf.Store, t.names); err == nil {
-				other.Origin = m.Origin
-			}
+// describeOthers reads only the branches that have changed since the last refresh.
+func (r *Repository) describeOthers(ctx context.Context, branches map[string]branch) (others []Other, _ error) {
+	for id, b := range branches {
+		other := Other{Name: Name{Branch: id}}
+		if len(b.names) > 0 {
+			other.Name = b.names[len(b.names)-1]
+		}
+		if i := slices.IndexFunc(r.others, func(o Other) bool { return o.Name == other.Name }); i >= 0 {
+			others = append(others, r.others[i])
+			continue
 		}
 
-		// The backups of another version or another user must not stop this cluster's backups.
-		unreadable := errors.Is(err, store.ErrIncompatible) || errors.Is(err, fs.ErrPermission)
-		if err != nil && !unreadable {
+		m, err := newestIntact(ctx, r.conf.Store, b.names)
+		if err == nil && b.hasFork {
+			other.fork, err = readFork(ctx, r.conf.Store, id)
+		}
+		switch {
+		case err == nil:
+			other.Origin = m.Origin
+			other.dismissed = m.Dismissed[r.conf.Branch]
+		case errors.Is(err, store.ErrIncompatible), errors.Is(err, fs.ErrPermission):
+			// The backups of another version or another user must not stop this cluster's backups.
+		default:
 			return nil, err
 		}
-		other.Sequence = t.sequence()
 		others = append(others, other)
 	}
 	return others, nil
+}
+
+// Dismissed reports whether a restore would pass over this branch, because an admin has accepted another history. A
+// further backup shows that this history is in use too.
+func (r *Repository) Dismissed() bool {
+	return slices.ContainsFunc(r.others, func(o Other) bool { return o.dismissed >= max(1, r.newest.name.Sequence) })
 }
 
 // inOtherHistory reports whether a backup of this branch is also a predecessor of another branch.

@@ -56,11 +56,11 @@ type branch struct {
 }
 
 // sequence returns the number of the newest backup, or 0.
-func (t branch) sequence() uint64 {
-	if len(t.names) == 0 {
+func (b branch) sequence() uint64 {
+	if len(b.names) == 0 {
 		return 0
 	}
-	return t.names[len(t.names)-1].Sequence
+	return b.names[len(b.names)-1].Sequence
 }
 
 // listBranches returns the branches of all clusters in a store, by id.
@@ -71,16 +71,16 @@ func listBranches(ctx context.Context, s Store) (map[string]branch, error) {
 			return nil, fmt.Errorf("list the manifests: %w", err)
 		}
 		if name, ok := ParseName(text); ok {
-			t := all[name.Branch]
-			t.names = append(t.names, name)
-			all[name.Branch] = t
+			b := all[name.Branch]
+			b.names = append(b.names, name)
+			all[name.Branch] = b
 		} else if m := forkPattern.FindStringSubmatch(text); m != nil {
 			all[m[1]] = branch{names: all[m[1]].names, hasFork: true}
 		}
 	}
 
-	for _, t := range all {
-		slices.SortFunc(t.names, func(a, b Name) int {
+	for _, b := range all {
+		slices.SortFunc(b.names, func(a, b Name) int {
 			return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.ID, b.ID))
 		})
 	}
@@ -126,8 +126,8 @@ func List(ctx context.Context, s Store) (all []History, _ error) {
 		return nil, err
 	}
 	l := listing{store: s, branches: branches, forks: map[string]Fork{}}
-	for id, t := range branches {
-		if !t.hasFork {
+	for id, b := range branches {
+		if !b.hasFork {
 			continue
 		}
 		if l.forks[id], err = readFork(ctx, s, id); err != nil {
@@ -175,12 +175,12 @@ func (l listing) ends() (ends []Name) {
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(l.branches)) {
-		t := l.branches[id]
-		if len(t.names) == 0 {
+		b := l.branches[id]
+		if len(b.names) == 0 {
 			ends = append(ends, Name{Branch: id})
 		}
-		for _, name := range t.names {
-			if name.Sequence == t.sequence() || rivals[name.String()] {
+		for _, name := range b.names {
+			if name.Sequence == b.sequence() || rivals[name.String()] {
 				ends = append(ends, name)
 			}
 		}

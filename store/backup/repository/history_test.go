@@ -109,3 +109,32 @@ func TestFullStoreRecovers(t *testing.T) {
 		b.restoreAll("after the deletion of the photos")
 	}
 }
+
+func TestGraduallyFilledStoreRecovers(t *testing.T) {
+	b := newBucket(t)
+	l := b.elect()
+	before := l.mustBackUp(with(randomText(0, 5000)))
+	var photos []string
+	for i := range byte(4) {
+		photos = append(photos, randomText(100+i, 20_000))
+		l.mustBackUp(with(randomText(1+i, 5000), photos...))
+	}
+	b.capacity = b.used()
+	attempt := func(d data) (err error) {
+		for range fullAfter + 1 {
+			if _, err = l.backUp(d); err == nil {
+				break
+			}
+		}
+		return err
+	}
+
+	if attempt(with(randomText(10, 5000), photos...)) == nil || len(b.restoreAll("with the photos")) != 5 {
+		t.Fatal("backups were given up, although the data has not shrunk")
+	}
+	for i := range byte(8) {
+		if err := attempt(with(randomText(20+i, 5000))); err != nil || b.restoreAll("without them")[0] != before.Name {
+			t.Fatalf("backup %d has failed, or the backup from before the photos is gone: %v", i, err)
+		}
+	}
+}

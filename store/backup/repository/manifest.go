@@ -79,6 +79,8 @@ type manifest struct {
 	Format int `json:"format"`
 	// Writer is Config.Writer.
 	Writer string `json:"writer"`
+	// Size is the number of bytes in all sections, whether or not other backups share them.
+	Size int64 `json:"size"`
 	// Parent is the sequence number of the newest backup at the start of this backup, or 0.
 	Parent uint64 `json:"parent"`
 	// Gaps has the sequence numbers of a parent and its child wherever those were not consecutive.

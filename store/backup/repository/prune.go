@@ -82,19 +82,27 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	}
 
 	// The manifests go first, so that no listed backup lacks an object.
-	for _, name := range obsolete {
-		if err := r.conf.Store.Delete(ctx, name.String()); err != nil {
-			return nil, fmt.Errorf("delete %s: %w", name, err)
-		}
+	if err := r.deleteManifests(ctx, obsolete); err != nil {
+		return nil, err
 	}
-	deleted := func(name Name) bool { return slices.Contains(obsolete, name) }
-	r.names = slices.DeleteFunc(r.names, deleted)
-	r.unreadable = slices.DeleteFunc(r.unreadable, deleted)
-	r.manifests = remaining
 	maps.DeleteFunc(r.damaged, func(name ObjectName, _ bool) bool { return !needed[name] })
 
 	maps.DeleteFunc(present, func(name ObjectName, _ bool) bool { return needed[name] || name.sequence() > r.horizon() })
 	return needed, r.deleteObjects(ctx, present)
+}
+
+func (r *Repository) deleteManifests(ctx context.Context, names []Name) error {
+	for _, name := range names {
+		if err := r.conf.Store.Delete(ctx, name.String()); err != nil {
+			return fmt.Errorf("delete %s: %w", name, err)
+		}
+		delete(r.manifests, name)
+	}
+
+	deleted := func(name Name) bool { return slices.Contains(names, name) }
+	r.names = slices.DeleteFunc(r.names, deleted)
+	r.unreadable = slices.DeleteFunc(r.unreadable, deleted)
+	return nil
 }
 
 func (r *Repository) deleteObjects(ctx context.Context, names map[ObjectName]bool) error {
@@ -110,7 +118,7 @@ func (r *Repository) deleteObjects(ctx context.Context, names map[ObjectName]boo
 
 // discardUnneeded makes room in a store that has rejected this backup. It deletes the objects that are neither in a
 // stored backup nor wanted by this backup, such as the photos of a hunt that has filled the store and was then deleted.
-func (w *Writer) discardUnneeded(wanted []ObjectName) error {
+func (w *Writer) discardUnneeded(wanted []ObjectName, knownFull bool) error {
 	r := w.repo
 	garbage, err := listObjects(w.ctx, r.conf.Store, r.conf.Branch)
 	if err != nil {
@@ -124,6 +132,12 @@ func (w *Writer) discardUnneeded(wanted []ObjectName) error {
 	if err := r.refresh(w.ctx); err != nil {
 		return err
 	}
+	if knownFull {
+		if err := r.deleteManifests(w.ctx, r.oversized(w.size)); err != nil {
+			return err
+		}
+	}
+
 	needed, err := r.objectsOf(w.ctx, slices.Collect(maps.Values(r.manifests))...)
 	if err != nil {
 		return err
@@ -141,6 +155,21 @@ func (w *Writer) discardUnneeded(wanted []ObjectName) error {
 
 	maps.Copy(r.brokenOff, garbage) // a deletion that fails may take effect later
 	return r.deleteObjects(w.ctx, garbage)
+}
+
+// oversized returns the backups that a full store gives up before their time: those that are over a tenth larger than
+// the data is now. Photos fill a store a few at a time, so complete backups hold the space after the hunt was deleted.
+// While the data has not shrunk, deleting them would not help for long. The newest backup always stays.
+func (r *Repository) oversized(size int64) (names []Name) {
+	if r.Damaged() > 0 || r.LacksFiles() { // an older backup may have the last copy of something
+		return nil
+	}
+	for _, m := range r.backups() {
+		if m.Size > size+size/10 && m != r.newest && !r.inOtherHistory(m.name) {
+			names = append(names, m.name)
+		}
+	}
+	return names
 }
 
 // ErrNeedsBackup means that Prune has deleted nothing, because the next backup must first repair damage.

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -78,7 +79,7 @@ func (l *link) Put(_ context.Context, name string, content io.ReadSeeker, _ int6
 	var full error
 	err := l.request(func() {
 		if l.capacity > 0 && l.used()+len(stored) > l.capacity {
-			full = errors.New("the quota is exceeded")
+			full = syscall.ENOSPC
 			return
 		}
 		l.objects[name] = stored

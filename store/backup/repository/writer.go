@@ -18,6 +18,7 @@ import (
 	"github.com/restic/chunker"
 	"golang.org/x/sync/errgroup"
 
+	"cairn/store"
 	"cairn/store/backup"
 )
 
@@ -37,7 +38,7 @@ const (
 
 	// putAttempts is how often an object is sent if the store rejects it, as a busy store does now and then.
 	putAttempts = 3
-	// fullAfter is the number of rejected backups after which a store may be full. Stores have no common error for that.
+	// fullAfter is the number of rejected backups after which a store may be full. Not every store says so.
 	fullAfter = 2
 )
 
@@ -62,6 +63,7 @@ type Writer struct {
 	repo     *Repository
 	sequence uint64
 	sections []storedSection
+	size     int64                    // see manifest.Size
 	queued   map[contentID]ObjectName // to be stored by this backup
 
 	ctx     context.Context
@@ -218,6 +220,7 @@ func (w *Writer) storeChunks(content io.Reader) (objects []ObjectName, _ error) 
 		} else if err != nil {
 			return nil, err
 		}
+		w.size += int64(len(chunk.Data))
 		objects = append(objects, w.store(w.idOf(kindChunk, chunk.Data), chunk.Data, w.repo.recipients))
 	}
 	return nil, context.Cause(w.ctx)
@@ -303,6 +306,11 @@ type Result struct {
 func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool) (Result, error) {
 	r := w.repo
 	index, names := w.index(needed)
+	for _, s := range w.sections {
+		if s.Kind == backup.File && needed(s.Hash) {
+			w.size += s.Size
+		}
+	}
 	indexObjects, err := w.storeChunks(bytes.NewReader(index))
 	lists := w.storeLists(names)
 	objects := slices.Concat(names, lists, indexObjects)
@@ -315,6 +323,7 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 		Description: d,
 		Format:      Format,
 		Writer:      r.conf.Writer,
+		Size:        w.size,
 		Lists:       joinNames(lists),
 		Index:       joinNames(indexObjects),
 	}
@@ -348,7 +357,7 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 // rejected handles a backup that the store did not take, and returns the cause.
 func (w *Writer) rejected(cause error, wanted []ObjectName) error {
 	if w.repo.rejections++; w.repo.rejections >= fullAfter && w.ctx.Err() == nil {
-		_ = w.discardUnneeded(wanted) // the next failure tries again
+		_ = w.discardUnneeded(wanted, store.IsDiskFull(cause)) // the next failure tries again
 	}
 	return cause
 }

@@ -19,6 +19,7 @@ import (
 	"path"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -210,6 +211,12 @@ func (s *Store) Put(ctx context.Context, key string, content io.ReadSeeker, size
 	once := struct{ io.Reader }{bytes.NewReader(body)} // the library retries only if it can seek
 	core := minio.Core{Client: s.client}
 	_, err := core.PutObject(ctx, s.bucket, s.prefix+key, once, size, contentMD5(body), "", opts)
+
+	// Amazon S3 is never full. These are the responses of MinIO and Ceph.
+	response := minio.ToErrorResponse(err)
+	if response.StatusCode == http.StatusInsufficientStorage || strings.HasSuffix(response.Code, "QuotaExceeded") {
+		return fmt.Errorf("%w: %w", syscall.ENOSPC, err)
+	}
 	return err
 }
 

@@ -9,25 +9,33 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
+	"cairn/cluster/backup"
 	"cairn/cluster/restore"
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/table"
 	"cairn/httpapi"
 	"cairn/httpapi/server"
 	"cairn/store/blob"
 )
 
 // rollbackError stops a running node, because the user has chosen to return to a backup.
-type rollbackError struct{ to *candidate }
+type rollbackError struct {
+	to *candidate
+	// latest prefers the backup that the node takes while it stops, so that no play is lost.
+	latest bool
+}
 
 func (*rollbackError) Error() string {
-	return "a hunt is lost, and the return to a backup did not begin"
+	return "the return to a backup did not begin"
 }
 
 // watchDamage repairs the hunt files and states that a running node loses, until ctx ends. It returns an error if the
 // whole data directory must be replaced.
 func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 	givenUp := map[blob.Hash]fsm.HuntID{}
+	var reported backup.Stats
+	var uploadsLostFor time.Duration
 	for wait(ctx, watchInterval) {
 		if node.HasLostReplica() {
 			return errLacksData
@@ -35,6 +43,28 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 		// On Unix, a node whose directory was deleted would go on writing to files that no start can find.
 		if server.Empty(s.data()) {
 			return errDeleted
+		}
+
+		backups := node.Backups().Stats()
+		if backups.Failing && !reported.Failing {
+			fmt.Fprintf(s.out, "\nCairn cannot make backups. Check that the disk has room, and that you may write to\n%s\n",
+				s.backups)
+		}
+		if backups.Mismatches > reported.Mismatches {
+			if chosen := s.resolveMismatch(ctx, node); chosen != nil {
+				return &rollbackError{to: chosen}
+			}
+			backups.Mismatches = node.Backups().Stats().Mismatches
+		}
+		reported = backups
+
+		if uploadsLostFor += watchInterval; node.Gauges().Blobs.Missing == 0 {
+			uploadsLostFor = 0
+		}
+		if uploadsLostFor == lostUploadDelay {
+			if chosen := s.offerUploads(ctx); chosen != nil {
+				return &rollbackError{to: chosen, latest: true}
+			}
 		}
 
 		files, _, _ := node.LostFiles(ctx, blob.Hash{}) // after an error, the next round asks again
@@ -56,11 +86,60 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 		if len(lost) > 0 {
 			maps.Copy(givenUp, lost)
 			if chosen := s.offerRollback(ctx, slices.Compact(slices.Sorted(maps.Values(lost)))); chosen != nil {
-				return &rollbackError{chosen}
+				return &rollbackError{to: chosen}
 			}
 		}
 	}
 	return nil
+}
+
+// resolveMismatch handles a folder of backups that differs from what the node has written. It returns the backup to which
+// the user wants to return, or nil.
+func (s *session) resolveMismatch(ctx context.Context, node httpapi.Node) *candidate {
+	mismatches := node.Hunts.Metadata().State().Backups().Ledger.Mismatches
+	if slices.ContainsFunc(mismatches, func(m table.BackupMismatch) bool { return m.Kind != table.DestinationBehind }) {
+		fmt.Fprintln(s.out, "\nThe backups have changes that your hunts lack. Was an old copy of the folder put back?\n"+
+			"Whatever you choose, nothing is deleted. Checking the backups...")
+		// The newest backup of the present data is no alternative to it.
+		noticed := mismatches[len(mismatches)-1].At.Std()
+		candidates := slices.DeleteFunc(findCandidates(ctx, []string{s.backups}, anyBackup), func(c candidate) bool {
+			return c.Started.After(noticed)
+		})
+		if chosen, err := s.choose(ctx, candidates, "Keep the hunts as they are now"); chosen != nil || err != nil {
+			return chosen
+		}
+	} else { // the folder is beside the data, so it cannot be on the wrong disk
+		fmt.Fprintf(s.out, "\nBackups have disappeared from %s\nYour hunts are intact, and Cairn makes a new backup.\n",
+			s.backups)
+	}
+
+	if _, err := node.Backups().Accept(ctx, nodeAct(node)); err != nil {
+		slog.Warn("cannot accept the backups; the console still can", "err", err)
+	}
+	return nil
+}
+
+// lostUploadDelay is how long an upload must be missing. While a node replays its log, it misses deleted uploads too.
+const lostUploadDelay = 20 * watchInterval
+
+// offerUploads reports damaged uploads. All later backups keep their copy of such a file, so restoring the latest backup
+// brings it back. It returns the newest backup if the user wants that, or nil.
+func (s *session) offerUploads(ctx context.Context) *candidate {
+	fmt.Fprintln(s.out, "\nA photo or another uploaded file is damaged. Checking the backups...")
+	candidates := findCandidates(ctx, []string{s.backups}, anyBackup)
+	if len(candidates) != 1 || len(candidates[0].MissingFiles) > 0 {
+		fmt.Fprintln(s.out, "The backups lack a file too. Uploading the same file again repairs it.")
+		return nil
+	}
+
+	fmt.Fprintln(s.out, "To repair it, Cairn adds the latest play to its backup, and restarts from that backup.\n"+
+		"Teams cannot play meanwhile, so you may want to answer after the hunt.")
+	chosen, _ := s.choose(ctx, candidates, "Go on without a repair") // as it does without an answer
+	return chosen
+}
+
+func nodeAct(node httpapi.Node) audit.Act {
+	return auth.NewAct(fsm.TimeOf(time.Now()), audit.Actor{Role: audit.RoleNode, Node: node.ID()})
 }
 
 // repairRetry is the delay after the node has failed to store a repaired file, as on a full disk.
@@ -70,8 +149,7 @@ const repairRetry = 10 * time.Second
 // accepts only the exact content that it has lost.
 func (s *session) repairFiles(ctx context.Context, node httpapi.Node, lost map[blob.Hash]fsm.HuntID) (failure error) {
 	putBack := func(hash blob.Hash, content []byte) error {
-		act := auth.NewAct(fsm.TimeOf(time.Now()), audit.Actor{Role: audit.RoleNode, Node: node.ID()})
-		if failure = node.RepairFile(ctx, act, lost[hash], content); failure == nil {
+		if failure = node.RepairFile(ctx, nodeAct(node), lost[hash], content); failure == nil {
 			fmt.Fprintf(s.out, "\nA file of the hunt %q was damaged. Cairn has repaired it from a backup, "+
 				"and nothing is lost.\n", lost[hash])
 		}
@@ -97,9 +175,9 @@ func (s *session) offerRollback(ctx context.Context, lost []fsm.HuntID) *candida
 		fmt.Fprintf(s.out, "\nThe hunt %q is damaged, and no backup has its latest changes.\n", id)
 	}
 
-	candidates := findCandidates(ctx, []string{s.backups}, func(backup *restore.Summary) bool {
-		return slices.ContainsFunc(backup.Hunts, func(h restore.Hunt) bool {
-			return slices.Contains(lost, h.ID) && !slices.Contains(backup.LostHunts, h.ID)
+	candidates := findCandidates(ctx, []string{s.backups}, func(b *restore.Summary) bool {
+		return slices.ContainsFunc(b.Hunts, func(h restore.Hunt) bool {
+			return slices.Contains(lost, h.ID) && !slices.Contains(b.LostHunts, h.ID)
 		})
 	})
 	if len(candidates) == 0 {

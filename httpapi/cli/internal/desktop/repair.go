@@ -74,6 +74,11 @@ func (s *session) offerBackupIfEmpty(ctx context.Context) error {
 // offerRepair asks how to replace a damaged data directory, and does so. The node must be closed.
 func (s *session) offerRepair(ctx context.Context, damage error) error {
 	if rollback, ok := errors.AsType[*rollbackError](damage); ok {
+		if rollback.latest {
+			if latest := findCandidates(ctx, []string{s.backups}, anyBackup); len(latest) == 1 {
+				rollback.to = &latest[0]
+			}
+		}
 		return s.restore(ctx, rollback.to)
 	}
 

@@ -3,6 +3,7 @@
 package desktop_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"io/fs"
@@ -186,4 +187,52 @@ func TestAwakeDuringPlay(t *testing.T) {
 	awaitLock("held")
 	c.asAdmin("POST", "/v1/hunts/party/state", `{"state":"closed"}`)
 	awaitLock("free")
+}
+
+func TestOldCopyOfTheData(t *testing.T) {
+	c := newComputer(t)
+	w := c.doubleClick()
+	w.await(started)
+	c.asAdmin("POST", "/v1/hunts", partyHunt)
+	w.stop()
+	old := t.TempDir()
+	c.must(os.CopyFS(old, os.DirFS(c.data())))
+
+	w = c.doubleClick()
+	w.await(started)
+	c.asAdmin("POST", "/v1/hunts/party/teams", `{"id":"red","name":"Red"}`)
+	w.stop()
+	c.must(os.RemoveAll(c.data()))
+	c.must(os.CopyFS(c.data(), os.DirFS(old)))
+
+	w = c.doubleClick()
+	w.await(question)
+	fmt.Fprintln(w.keyboard, "1")
+	c.eventually("Cairn runs again", func() bool { return strings.Count(w.await(started), started) == 2 })
+	c.asAdmin("GET", redTeam, "")
+	w.stop()
+}
+
+func TestDamagedUpload(t *testing.T) {
+	c := newComputer(t)
+	w := c.doubleClick()
+	w.await(started)
+	c.asAdmin("POST", "/v1/hunts", partyHunt)
+	const content = "a map of the garden"
+	c.asAdmin("POST", "/v1/hunts/party/media", content)
+	w.stop()
+	c.overwrite("blobs")
+	c.must(os.RemoveAll(filepath.Join(c.data(), "cache")))
+
+	w = c.doubleClick()
+	w.await(question)
+	c.asAdmin("POST", "/v1/hunts/party/teams", `{"id":"red","name":"Red"}`)
+	fmt.Fprintln(w.keyboard, "1")
+	c.eventually("Cairn runs again", func() bool { return strings.Count(w.await(started), started) == 2 })
+
+	c.asAdmin("GET", redTeam, "")
+	if got := c.asAdmin("GET", fmt.Sprintf("/v1/hunts/party/media/%x", sha256.Sum256([]byte(content))), ""); got != content {
+		t.Errorf("the file is %q", got)
+	}
+	w.stop()
 }

@@ -69,12 +69,25 @@ export function BackupWarnings({ cluster, link }: { cluster?: Schemas['Cluster']
   );
 }
 
-/** BackupWarnings for an admin's other pages. It shows nothing if the cluster's status cannot be read. */
-export function BackupReminder() {
-  const { data } = useQuery('', () => body(api.GET('/v1/cluster')), { interval: 60_000 });
+/** The status for an admin's other pages. It is undefined for other staff, and if it cannot be read. */
+export function useClusterStatus(isAdmin: boolean) {
+  const read = async () => (isAdmin ? body(api.GET('/v1/cluster')) : undefined);
+  return useQuery('', read, { interval: 60_000 }).data;
+}
+
+const isMismatch = ({ code }: Schemas['ClusterWarning']) => MISMATCHES.some((known) => known === code);
+
+/** The warnings that belong above the hunts, because those may be out of date. */
+export function BackupMismatches({ cluster }: { cluster?: Schemas['Cluster'] }) {
+  return <BackupWarnings cluster={cluster && { ...cluster, warnings: cluster.warnings?.filter(isMismatch) }} />;
+}
+
+/** The other warnings about backups. */
+export function BackupReminder({ cluster }: { cluster?: Schemas['Cluster'] }) {
+  const warnings = cluster?.warnings?.filter((warning) => !isMismatch(warning));
   return (
     <div className="cluster-advice">
-      <BackupWarnings cluster={data} link />
+      <BackupWarnings cluster={cluster && { ...cluster, warnings }} link />
     </div>
   );
 }

@@ -21,7 +21,7 @@ import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
-import { BackupReminder } from '../cluster/BackupWarnings';
+import { BackupMismatches, BackupReminder, useClusterStatus } from '../cluster/BackupWarnings';
 import { useNow, useQuery, useStaff, type Hunt } from '../data';
 import { MAX_HUNTS, nameOfRun, readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
@@ -51,14 +51,16 @@ export default function HuntsPage() {
       {text.create}
     </Link>
   );
+  const cluster = useClusterStatus(staff.role === 'admin');
   return (
     <Page title={text.title} actions={create}>
       {staff.role === 'creator' && <QuotaNotice />}
+      <BackupMismatches cluster={cluster} />
       <Loaded query={query}>
         {(hunts) => (hunts.length > 0 ? <List hunts={hunts} /> : !staff.hunt && <Welcome />)}
       </Loaded>
       {query.data && <Trash />}
-      {staff.role === 'admin' && query.data && <BackupReminder />}
+      {query.data && <BackupReminder cluster={cluster} />}
     </Page>
   );
 }
