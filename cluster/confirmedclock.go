@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/store"
 )
 
 const (
@@ -52,6 +53,10 @@ func (n *Node) confirmClock(ctx context.Context) {
 }
 
 func (n *Node) saveClock() {
+	// A node may be stopping because its directory was deleted. A failed write would end the process before the repair.
+	if store.Empty(n.conf.Dir.Path()) {
+		return
+	}
 	if c := n.confirmed.Load(); c != nil && n.ctx.Err() == nil {
 		_ = n.conf.Dir.WriteFile(clockFile, c.Encode()) // a full disk keeps the older readings, which confirm less
 	}

@@ -210,7 +210,9 @@ func TestOldCopyOfTheData(t *testing.T) {
 	fmt.Fprintln(w.keyboard, "1")
 	c.eventually("Cairn runs again", func() bool { return strings.Count(w.await(started), started) == 2 })
 	c.asAdmin("GET", redTeam, "")
-	w.stop()
+
+	c.must(os.Rename(c.data(), filepath.Join(c.folder, "moved")))
+	w.await("damaged or missing")
 }
 
 func TestDamagedUpload(t *testing.T) {
