@@ -5,6 +5,12 @@ test('the API reference sends a request with a token', async ({ cluster, device 
   const desktop = await device('developer', { viewport: { width: 1280, height: 900 }, hasTouch: false });
   const { page } = desktop;
   await desktop.open('/docs');
+
+  // The browser's search needs all operations in the page.
+  await expect.poll(() => page.locator('.opblock').count()).toBeGreaterThan(150);
+  await page.locator('.operation-filter-input').fill('submissions');
+  await expect(page.locator('.opblock').first()).toContainText('submissions');
+
   await page.getByText('All error codes').click();
   await expect(page.getByRole('cell', { name: 'outcome_unknown' })).toBeVisible();
 
@@ -14,6 +20,7 @@ test('the API reference sends a request with a token', async ({ cluster, device 
   await page.getByRole('button', { name: 'Close', exact: true }).first().click();
 
   // The example of the request is valid.
+  await page.locator('.operation-filter-input').fill('hunts');
   const operation = page.locator('#operations-Hunts-createHunt');
   await operation.getByText('/v1/hunts').first().click();
   await expect(operation.locator('textarea')).toHaveValue(/old-town/);

@@ -6,6 +6,31 @@ import './docs.css';
 
 declare function SwaggerUIBundle(options: object): void;
 
+/** The part of an Immutable.js map that is used here. */
+interface OperationsByTag {
+  keys(): Iterable<string>;
+  filter(keep: (operations: unknown, tag: string) => boolean): OperationsByTag;
+}
+
+interface System {
+  React: { createElement(component: unknown, props: object): unknown };
+  specSelectors: { taggedOperations(): OperationsByTag };
+}
+
+/**
+ * Of a list with 150 rows or more, the viewer renders only the rows on the screen, so the browser's search misses the
+ * other rows. No option turns that off. This plugin gives each tag a list of its own, which is short enough.
+ */
+function listPerTag(List: unknown, { React }: System) {
+  return (props: System) => {
+    const all = props.specSelectors.taggedOperations();
+    return [...all.keys()].map((key) => {
+      const specSelectors = { ...props.specSelectors, taggedOperations: () => all.filter((_, tag) => tag === key) };
+      return React.createElement(List, { ...props, key, specSelectors });
+    });
+  };
+}
+
 // The viewer is already bundled, so it is loaded as it is.
 const script = document.createElement('script');
 script.src = viewer;
@@ -13,6 +38,8 @@ script.onload = () =>
   SwaggerUIBundle({
     dom_id: '#root',
     url: new URL('openapi.json', location.href).href,
+    filter: true,
+    plugins: [{ wrapComponents: { operations: listPerTag } }],
     deepLinking: true,
     displayOperationId: true,
     tryItOutEnabled: true,
