@@ -6,12 +6,14 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"time"
 
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/internal/sheets"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
 
@@ -23,6 +25,20 @@ type demoSite struct {
 	listener net.Listener
 	local    string // base URL on this machine; browsers treat localhost as a secure context
 	public   string // base URL for phones; equal to local if there is none
+
+	mu    sync.Mutex
+	steps []string // see stepsHeader
+}
+
+// stepsHeader tells the Cluster page when each step began, in Unix milliseconds: "trial=1700000000000,steady=...".
+// The site adds it to the cluster's history, because the nodes know nothing of the demo.
+const stepsHeader = "Cairn-Demo-Steps"
+
+// markStep records that a step begins now.
+func (s *demoSite) markStep(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.steps = append(s.steps, fmt.Sprintf("%s=%d", name, time.Now().UnixMilli()))
 }
 
 // listenDemo opens the site. If addr has no host, phones on the local network can reach it.
@@ -77,7 +93,14 @@ func privateAddress() string {
 // serve forwards requests to the cluster until stop is called.
 func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) {
 	mux := http.NewServeMux()
-	mux.Handle("/", cl.Proxy())
+	proxy := cl.Proxy()
+	mux.Handle("/", proxy)
+	mux.HandleFunc("GET "+rest.GetClusterHistory.Path, func(w http.ResponseWriter, r *http.Request) {
+		s.mu.Lock()
+		w.Header().Set(stepsHeader, strings.Join(s.steps, ","))
+		s.mu.Unlock()
+		proxy.ServeHTTP(w, r)
+	})
 	mux.HandleFunc("GET "+sheetsPath, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		stations.Write(w) // fails only if the client is gone

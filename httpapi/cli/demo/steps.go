@@ -38,11 +38,14 @@ const (
 )
 
 func (s *story) steady(ctx context.Context) (string, error) {
-	s.begin("%d teams guess in %d hunts, one in each partition, at a rate that suits this machine.",
+	s.announce(s.step, "%d teams guess in %d hunts, one in each partition, at a rate that suits this machine.",
 		len(s.background)*teamsPerHunt, len(s.background))
+	s.site.markStep("trial")
 	if err := s.chooseRate(ctx); err != nil {
 		return "", err
 	}
+
+	s.site.markStep(s.step)
 	m, err := s.play(ctx, func() error { return sleep(ctx, steadyFor) })
 	if err != nil {
 		return "", err

@@ -65,6 +65,7 @@ func (s *story) tell(ctx context.Context) (results []stepResult) {
 		}
 		results = append(results, s.runStep(ctx, step))
 	}
+	s.site.markStep("done")
 	return results
 }
 
@@ -105,7 +106,10 @@ func (s *story) runStep(ctx context.Context, step step) stepResult {
 }
 
 // begin says what the current step does.
-func (s *story) begin(format string, args ...any) { s.announce(s.step, format, args...) }
+func (s *story) begin(format string, args ...any) {
+	s.site.markStep(s.step)
+	s.announce(s.step, format, args...)
+}
 
 // use directs the story's guesses and requests to some nodes.
 func (s *story) use(urls []string) {

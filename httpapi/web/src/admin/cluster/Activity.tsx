@@ -7,7 +7,9 @@ import { Panel } from '../ui';
 import { eventStyles, EventSymbol } from './EventList';
 import { describe, marksOf, ROWS, type Mark } from './events';
 
-type History = Schemas['ClusterHistory'];
+/** A step of the demo, by the name that its terminal prints. */
+type Step = { name: string; at: number };
+type History = Schemas['ClusterHistory'] & { steps: Step[] };
 type Point = Schemas['HistoryPoint'] & { at: number };
 
 // Times are in milliseconds.
@@ -93,6 +95,7 @@ function Charts({ history, now, name, width }: Props & { width: number }) {
         </div>
         <Marks {...{ marks, axis, name }} />
         <GuessChart {...frame} />
+        {!!history?.steps.length && <Steps steps={history.steps} axis={axis} />}
         <div className="activity-heading">
           <Figure series="median" label={words.median} value={latency(shown?.median_ms)} />
           <Figure series="p99" label={words.p99} value={latency(shown?.p99_ms)} />
@@ -153,6 +156,19 @@ function Marks({ marks, axis, name }: { marks: Mark[]; axis: TimeAxis; name: Pro
         );
       })}
     </div>
+  );
+}
+
+/** A step may last two seconds, so the names alternate between rows. */
+function Steps({ steps, axis }: { steps: Step[]; axis: TimeAxis }) {
+  return (
+    <ol className="activity-steps plain small" lang="en">
+      {steps.map(({ name, at }) => (
+        <li key={at} hidden={at < axis.from || at > axis.to} style={{ left: axis.x(at) }}>
+          {name}
+        </li>
+      ))}
+    </ol>
   );
 }
 

@@ -37,7 +37,13 @@ async function readView(): Promise<View> {
   return { cluster, partitions };
 }
 
-const readHistory = () => body(api.GET('/v1/cluster/history', { params }));
+/** The proxy of `cairn demo` adds the times at which its steps began. */
+async function readHistory() {
+  const { data, response } = await api.GET('/v1/cluster/history', { params });
+  const listed = response.headers.get('Cairn-Demo-Steps') ?? '';
+  const steps = [...listed.matchAll(/(\w+)=(\d+)/g)].map(([, name, at]) => ({ name: name!, at: Number(at) }));
+  return { ...data!, steps };
+}
 
 export default function ClusterPage() {
   const [section] = useRoute().rest;
