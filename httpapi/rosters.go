@@ -56,6 +56,7 @@ type rosterRequest struct {
 	Now     fsm.Time
 	Zone    string
 	Teams   []rest.NewTeam // that the hunt has
+	Solo    bool           // each team is one person
 }
 
 func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) {
@@ -85,6 +86,7 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 	}
 	doc := session.Hunt().Document
 	request.Options.Hunt = importer.RosterHuntOf(doc)
+	request.Solo = doc.Solo
 	request.Zone = cmp.Or(p.TimeZone, doc.Zone().String())
 	request.Teams, err = registeredTeams(c, session)
 	return request, err
@@ -135,5 +137,8 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 	}
 	list := roster.Describe(r)
 	roster.Compare(list, request.Teams)
+	if request.Solo {
+		roster.RandomizeIDs(list)
+	}
 	return list, nil
 }

@@ -2,6 +2,7 @@ package roster
 
 import (
 	"cmp"
+	"crypto/rand"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,13 +33,10 @@ func Entry(t *rest.Team) rest.NewTeam {
 // corrected thus gets another id, and would be registered twice. But two classes may each have an Anna, so only the
 // organizer can decide. A team that another row accounts for is never suggested.
 func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
-	idColumn := slices.IndexFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Meaning == importer.ID })
-	hasOwnID := func(row *rest.TeamImportRow) bool { return idColumn >= 0 && row.Cells[idColumn] != "" }
-
 	paired := map[fsm.TeamID]bool{}
 	pair := func(m match) {
 		isOpen := func(row rest.TeamImportRow) bool {
-			return row.Existing == nil && row.Problem == "" && hasOwnID(&row) == m.ownID
+			return row.Existing == nil && row.Problem == "" && hasOwnID(list, &row) == m.ownID
 		}
 		if len(paired) == len(teams) || !slices.ContainsFunc(list.Rows, isOpen) {
 			return
@@ -69,6 +67,24 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 	pair(match{keys: nearSpellings})
 
 	assignIDs(list, teams)
+}
+
+// hasOwnID reports whether the list gives a row its id.
+func hasOwnID(list *rest.TeamImport, row *rest.TeamImportRow) bool {
+	column := slices.IndexFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Meaning == importer.ID })
+	return column >= 0 && row.Cells[column] != ""
+}
+
+// RandomizeIDs replaces the ids that derive from names, in the rows that Compare has not found. It is for hunts in
+// which each team is one person: the name is erased in the end, but an id such as ada-lovelace would stay.
+func RandomizeIDs(list *rest.TeamImport) {
+	for i := range list.Rows {
+		row := &list.Rows[i]
+		isRegistered := row.Existing != nil && row.Existing.Certain
+		if row.Problem == "" && !isRegistered && !hasOwnID(list, row) {
+			row.Team.ID = fsm.TeamID("t-" + strings.ToLower(rand.Text()[:16]))
+		}
+	}
 }
 
 // match is a way to find the team of a row.

@@ -233,6 +233,31 @@ func TestRetention(t *testing.T) {
 	})
 }
 
+func TestRetentionErasesNameOfOnePerson(t *testing.T) {
+	withAgingHunt(t, `"solo":true,`+tenDays, func(h *agingHunt) {
+		h.must(h.t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"name":"Ada Lovelace"}`)
+
+		// The id of a pupil of a list would keep the name.
+		var list rest.TeamImport
+		url := rest.ReadRoster.URL(rest.ReadRosterParams{Hunt: "h"})
+		const class = "Name\nAda Lovelace\nGrace Hopper\n"
+		h.must(h.t, &list, "POST", url, apitest.Organizer, class, "Content-Type", "text/csv")
+		if list.Rows[0].Team.ID != "red" || strings.Contains(string(list.Rows[1].Team.ID), "hopper") {
+			t.Errorf("the list has the rows %+v", list.Rows)
+		}
+
+		h.wait(11 * day)
+
+		h.wantExpired("red")
+		for _, path := range []string{"/teams/red", "/teams/red/timeline", "/leaderboard"} {
+			body := h.get(nil, path, apitest.Organizer).body
+			if strings.Contains(body, "Lovelace") || strings.Contains(body, "Team red") {
+				t.Errorf("%s still has a name: %s", path, body)
+			}
+		}
+	})
+}
+
 func TestRetentionCountsFromEndAndImport(t *testing.T) {
 	end := fmt.Sprintf(`"ends_at":%q,`, apitest.Start.Std().Add(20*day).Format(time.RFC3339))
 	withAgingHunt(t, tenDays+end, func(h *agingHunt) {

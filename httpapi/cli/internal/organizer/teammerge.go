@@ -36,6 +36,14 @@ func compareWithTeams(
 	}
 	roster.Compare(list, teams)
 
+	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
+	if err != nil {
+		return false, err
+	}
+	if h.Solo {
+		roster.RandomizeIDs(list)
+	}
+
 	found := 0
 	for _, row := range list.Rows {
 		if row.Existing != nil {

@@ -75,8 +75,9 @@ export function AddDialog({ onClose }: { onClose: () => void }) {
     const team = { name: name.trim(), division: division.trim() || undefined, categories, kind };
     const params = { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } };
     const register = (id?: string) => api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, id } });
-    // Names need not be unique. If the readable id is taken, the server chooses one.
-    await register(teamId(team.name, team.division)).catch((error) =>
+    // Names need not be unique. If the readable id is taken, the server chooses one. It also does for a person,
+    // whose name must be erasable.
+    await register(hunt.solo ? undefined : teamId(team.name, team.division)).catch((error) =>
       asApiError(error).code === 'conflict' ? register() : Promise.reject(error),
     );
     toast(text.add.done({ team: team.name }));
