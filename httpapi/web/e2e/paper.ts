@@ -13,7 +13,7 @@ export async function print(
   inspect?: (tab: Page) => Promise<void>,
 ): Promise<(text: string) => string> {
   const [tab] = await Promise.all([control.page().context().waitForEvent('page'), control.click()]);
-  const sheets = tab.locator('.station, .card');
+  const sheets = tab.locator('.station, .card, .poster');
   await sheets.first().waitFor();
   await inspect?.(tab);
   const texts = await sheets.allInnerTexts();
@@ -32,7 +32,7 @@ export async function print(
     const printed = plain(texts.find((sheet) => sheet.includes(text)) ?? '');
     const found = links
       .split('\n')
-      .filter((link) => link.includes('#') && printed.includes(plain(link.split('#')[1]!)));
+      .filter((link) => link.includes('#') && printed.includes(plain(link.split(/#(?:register=)?/)[1]!)));
     expect(found, `QR codes of ${text}`).toHaveLength(1);
     return found[0]!;
   };

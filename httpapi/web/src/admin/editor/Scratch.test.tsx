@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { Schemas } from '../../data/model';
 import { example, expectAccessible, networkError, screen, server, textOf, user, within } from '../../testing';
-import { button, field, press } from '../../testing/console';
+import { allowLivePage, button, field, press } from '../../testing/console';
 import {
   expectGoldenVersions,
   openNewHunt,
@@ -164,18 +164,19 @@ test('a lesson has one attempt at each question, and Advanced brings back the wh
   expect(screen.getByRole('link', { name: 'Pupils' })).toBeVisible();
 });
 
-test.each([{ adults: true, photos: { slideshow: true, album: true } }, { adults: false }])(
-  'a photo hunt is shared only among adults: $adults',
-  async ({ adults, photos }) => {
-    await openNewHunt({ form: 'photos' });
-    await paste('The cake\nThe dance');
+test.each([
+  { adults: true, photos: { slideshow: true, album: true, at_once: true } },
+  { adults: false, photos: { slideshow: true, album: true } },
+])('photos are shared at once only among adults: $adults', async ({ adults, photos }) => {
+  await openNewHunt({ form: 'photos' });
+  await paste('The cake\nThe dance');
 
-    if (adults) await user.click(screen.getByLabelText(/^The players are adults/));
-    await press('Make my hunt');
+  allowLivePage();
+  if (!adults) await user.click(screen.getByLabelText('Children too'));
+  await press('Make my hunt');
 
-    expect(stored().photos).toEqual(photos);
-  },
-);
+  expect(stored().photos).toEqual(photos);
+});
 
 test('missions for a wedding are for adults, until a school trip is added', async () => {
   async function addMissions(occasion: string) {
@@ -183,7 +184,7 @@ test('missions for a wedding are for adults, until a school trip is added', asyn
     await answer(occasion);
     await press('Pick 10 for me');
     await user.click(screen.getByRole('button', { name: /^Add 10/ }));
-    return screen.getByLabelText(/^The players are adults/);
+    return screen.getByLabelText('Adults');
   }
   await openNewHunt({ form: 'photos' });
 

@@ -9,12 +9,12 @@ import { Field } from '../../ui/Field';
 import { Thumbnail } from '../../ui/Picture';
 import { Progress } from '../../ui/Progress';
 import { Segmented } from '../../ui/Segmented';
-import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff } from '../data';
+import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff, type Hunt } from '../data';
 import { usesPhotos, sharesPhotos } from '../data/uses';
 import { Loaded, Page, Panel, Select, toast } from '../ui';
 import { MAX_MESSAGE } from './forms';
 import './gallery.css';
-import { fileUrl, overrule, readGallery, type Decision, type Item } from './items';
+import { awaitsJudge, fileUrl, overrule, readGallery, type Decision, type Item } from './items';
 import { describe, subjectOf, tones } from './Queue';
 import { PhotoSharing, SharingSwitches } from './Sharing';
 
@@ -22,11 +22,14 @@ type Grouping = 'clue' | 'team';
 
 const words = text.gallery;
 const nameBy = { clue: subjectOf, team: (item: Item) => item.team_name };
-const groupings = (['clue', 'team'] as const).map((value) => ({ value, label: words.groups[value] }));
 const states = [
   { value: '', label: words.all },
   ...(['open', 'accepted', 'rejected'] as const).map((value) => ({ value, label: text.states[value] })),
 ];
+
+/** To an organizer, a photo that is shared at once has been accepted. */
+const shownState = (hunt: Hunt, item: Item) =>
+  item.state === 'open' && !awaitsJudge(hunt, item) ? 'accepted' : item.state;
 
 function groupsOf(items: Item[], by: Grouping) {
   const groups = new Map<string, { id: string; name: string; items: Item[] }>();
@@ -40,8 +43,10 @@ function groupsOf(items: Item[], by: Grouping) {
 
 /** All photos, videos and open answers, of which many can be judged at once. */
 export default function GalleryPage() {
-  const { id: hunt, privacy, document } = useHunt();
+  const current = useHunt();
+  const { id: hunt, privacy, document } = current;
   const organizer = useStaff().role !== 'judge';
+  const groupings = (['clue', 'team'] as const).map((value) => ({ value, label: words.groups[value] }));
   const [by, setBy] = useState<Grouping>('clue');
   const [state, setState] = useState('');
   const [pages, setPages] = useState(1);
@@ -50,7 +55,7 @@ export default function GalleryPage() {
     spacing: 1000 * pages,
     keep: true,
   });
-  const items = list.data?.items.filter((item) => !state || item.state === state) ?? [];
+  const items = list.data?.items.filter((item) => !state || shownState(current, item) === state) ?? [];
   // An item leaves the selection when its state changes, so that a colleague's new decision is not overruled unseen.
   const [selection, setSelection] = useState<Record<string, Item['state'] | undefined>>({});
   const isSelected = (item: Item) => selection[item.id] === item.state;
@@ -61,7 +66,7 @@ export default function GalleryPage() {
     }));
 
   function selectWaiting(among: Item[]) {
-    const waiting = among.filter((item) => item.state === 'open');
+    const waiting = among.filter((item) => awaitsJudge(current, item));
     return (
       waiting.length > 0 && (
         <Button onClick={() => select(waiting, true)}>{words.selectWaiting({ n: waiting.length })}</Button>
@@ -75,7 +80,12 @@ export default function GalleryPage() {
     </a>
   );
   return (
-    <Page title={frame.sections.gallery} subtitle={sharesPhotos(privacy) && words.shared} actions={download} wide>
+    <Page
+      title={frame.sections.gallery}
+      subtitle={sharesPhotos(privacy) && !privacy?.at_once && words.shared}
+      actions={download}
+      wide
+    >
       {usesPhotos(document) && <SharingSwitches />}
       <div className="gallery-toolbar row wrap">
         <Segmented label={words.groupBy} options={groupings} value={by} onChange={setBy} />
@@ -140,11 +150,17 @@ interface TileProps {
 }
 
 function Tile({ item, caption, selected, onSelect }: TileProps) {
-  const hunt = useHunt().id;
+  const hunt = useHunt();
+  const state = shownState(hunt, item);
   return (
-    <li className={item.state}>
+    <li className={state}>
       {item.media ? (
-        <Thumbnail small src={fileUrl(hunt, item.id, item.media)} alt={describe(item)} video={item.form === 'video'} />
+        <Thumbnail
+          small
+          src={fileUrl(hunt.id, item.id, item.media)}
+          alt={describe(item)}
+          video={item.form === 'video'}
+        />
       ) : (
         <blockquote dir="auto" tabIndex={0}>
           {item.text ?? text.photoErased({ form: item.form ?? 'photo' })}
@@ -160,8 +176,8 @@ function Tile({ item, caption, selected, onSelect }: TileProps) {
         />
         <bdi>{caption}</bdi>
       </label>
-      <Chip tone={tones[item.state]}>
-        {text.states[item.state]} {item.decision?.bonus && format.signed(item.decision.bonus)}
+      <Chip tone={tones[state]}>
+        {text.states[state]} {item.decision?.bonus && format.signed(item.decision.bonus)}
       </Chip>
       {item.media && <PhotoSharing item={item} />}
     </li>

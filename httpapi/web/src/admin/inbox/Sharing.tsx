@@ -21,14 +21,15 @@ export function SharingSwitches() {
     <div className="gallery-sharing panel">
       <Switch setting="slideshow" label={words.slideshow} hint={words.slideshowHelp} />
       <Switch setting="album" label={words.album} hint={words.albumHelp} />
+      <Switch setting="at_once" label={words.atOnce} hint={words.atOnceHelp} />
       {privacy?.album && registration !== 'closed' && (
-        <Callout tone="warn">{words.anyone({ hasCode: !!registration_code })}</Callout>
+        <Callout tone={registration_code ? 'info' : 'warn'}>{words.anyone({ hasCode: !!registration_code })}</Callout>
       )}
     </div>
   );
 }
 
-function Switch({ setting, ...labels }: { setting: 'slideshow' | 'album'; label: string; hint: string }) {
+function Switch({ setting, ...labels }: { setting: 'slideshow' | 'album' | 'at_once'; label: string; hint: string }) {
   const { id, privacy } = useHunt();
   const saved = !!privacy?.[setting];
   const [shown, setShown] = useState(saved);

@@ -1,6 +1,6 @@
 /** The inbox's requests. */
 
-import { api, apiUrl, body, newKey, type Schemas } from '../data';
+import { api, apiUrl, body, newKey, type Hunt, type Schemas } from '../data';
 
 export type Item = Schemas['InboxItem'];
 export type Detail = Schemas['InboxDetail'];
@@ -16,6 +16,19 @@ export type Decision =
 export function listItems(hunt: string, state: View, kind: Kind, size: number) {
   const query = { state, kind: kind === 'all' ? undefined : kind, page_size: size };
   return body(api.GET('/v1/hunts/{hunt}/inbox', { params: { path: { hunt }, query } }));
+}
+
+/** A photo that is shared at once stays open, so that staff can reject it, but it does not wait for them. */
+export function awaitsJudge({ privacy }: Hunt, item: Item): boolean {
+  const sharedAtOnce = privacy?.at_once && item.review === 'after' && item.form !== 'text';
+  return item.state === 'open' && !sharedAtOnce;
+}
+
+/** Counts the photos, videos and open answers that await a judge. If photos count at once, it looks at 1,000 items. */
+export async function countUnjudged(hunt: Hunt): Promise<number> {
+  if (!hunt.privacy?.at_once) return (await listItems(hunt.id, 'open', 'photo', 1)).open;
+  const { inbox } = await listItems(hunt.id, 'open', 'photo', 1000);
+  return inbox.filter((item) => awaitsJudge(hunt, item)).length;
 }
 
 /** Reads the first pages of the gallery. */

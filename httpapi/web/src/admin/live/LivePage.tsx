@@ -19,6 +19,7 @@ import { Feed } from './Feed';
 import { Joining } from './Joining';
 import './live.css';
 import { AnnounceDialog, Notices } from './Notices';
+import { PhotoHunt } from './PhotoHunt';
 import { MAX_ROWS, ProgressView } from './ProgressView';
 import { useProgress } from './progress';
 import { ScreensDialog } from './ScreensDialog';
@@ -78,6 +79,7 @@ export default function LivePage() {
       {hunt.occasion === 'lesson' && phase !== 'over' && <Joining hasPupils={!!progress.data?.totals.teams} />}
       <PackSummary />
       <LatePlayNotice report={late.data} />
+      {hunt.occasion === 'photos' && <PhotoHunt />}
       <div className="live-views">
         <Segmented
           label={t.views.label}

@@ -69,7 +69,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
         <Empty icon={Users} title={t.noTeams}>
           {t.noTeamsHelp}
         </Empty>
-        {hunt.occasion !== 'lesson' && (
+        {hunt.occasion !== 'lesson' && hunt.occasion !== 'photos' && (
           <Link to={`h/${hunt.id}/teams`} className="button secondary">
             {t.addTeams}
           </Link>

@@ -25,7 +25,7 @@ import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
 import { cluesToReview } from '../editor/review';
 import { reschedule } from '../editor/server';
-import { listItems } from '../inbox/items';
+import { countUnjudged, listItems } from '../inbox/items';
 import { SilentPhones, useLatePlay } from '../results/LatePlay';
 import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
@@ -345,9 +345,10 @@ function PhonesAway() {
 
 export function EndDialog({ totals, onClose }: Props) {
   const t = live.end;
-  const { id, frozen, document, place_requires, offline, leaderboard } = useHunt();
-  const count = async (kind: 'photo' | 'question') => (await listItems(id, 'open', kind, 1)).open;
-  const inbox = useQuery(id, () => Promise.all([count('photo'), count('question')]), { on: ['inbox'] });
+  const hunt = useHunt();
+  const { id, frozen, document, place_requires, offline, leaderboard } = hunt;
+  const countQuestions = async () => (await listItems(id, 'open', 'question', 1)).open;
+  const inbox = useQuery(id, () => Promise.all([countUnjudged(hunt), countQuestions()]), { on: ['inbox'] });
   const [choice, setChoice] = useState<boolean>();
   if (!inbox.data && !inbox.error) return null;
 

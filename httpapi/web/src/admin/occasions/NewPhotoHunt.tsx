@@ -3,26 +3,25 @@ import { editor as editorText } from '../../i18n/console';
 import type { JsonObject } from '../editor/json';
 import { MissionsButton } from '../editor/library/buttons';
 import type { Occasion } from '../editor/library/missions';
-import { Scratch } from '../editor/Scratch';
-import { Checkbox, Page } from '../ui';
+import { Choice, Scratch } from '../editor/Scratch';
+import { Page } from '../ui';
 
 const words = editorText.create;
 
 export default function NewPhotoHunt() {
-  const [adults, setAdults] = useState<boolean>();
+  const [guests, setGuests] = useState<'adults' | 'children'>('adults');
   const settings = (document: JsonObject) => ({
     ...document,
     occasion: 'photos',
+    solo: true,
     registration: 'open',
     registration_code: 'generate',
-    photos: adults ? { slideshow: true, album: true } : undefined,
+    photos: { slideshow: true, album: true, ...(guests === 'adults' && { at_once: true }) },
   });
 
-  /** The occasion of missions tells who plays. Children prevail, and so does an organizer's earlier no. */
+  /** The occasion of missions tells who plays. */
   function followOccasions(occasions: Occasion[]) {
-    const has = (...wanted: Occasion[]) => wanted.some((occasion) => occasions.includes(occasion));
-    if (has('school', 'family')) setAdults(false);
-    else if (has('wedding', 'office')) setAdults(adults ?? true);
+    if (occasions.includes('school') || occasions.includes('family')) setGuests('children');
   }
 
   return (
@@ -30,9 +29,10 @@ export default function NewPhotoHunt() {
       <Scratch
         making="photos"
         settings={settings}
+        onCreated={async (_, missions) => (missions > 0 ? 'live' : 'build')}
         tools={(list) => <MissionsButton list={list} onAdded={followOccasions} />}
       >
-        <Checkbox label={words.adults} hint={words.adultsHelp} value={!!adults} onChange={setAdults} />
+        <Choice {...words.guests} value={guests} onChange={(to) => setGuests(to)} />
       </Scratch>
     </Page>
   );

@@ -9,7 +9,8 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, useAction, useHunt, useNow, useQuery, UserError, useStaff } from '../data';
+import { api, useAction, useHunt, useNow, useQuery, UserError, useStaff } from '../data';
+import { countUnjudged } from '../inbox/items';
 import { usesMatching } from '../data/uses';
 import { useLayout } from '../frame/sections';
 import { StoragePanel } from '../frame/Storage';
@@ -92,7 +93,7 @@ export default function ResultsPage() {
       }
     >
       <Alert>{opening.error}</Alert>
-      <Unjudged hunt={hunt.id} />
+      <Unjudged />
       <LatePlayNotice report={late} withDismissed />
       {over && <SilentPhones report={late} ended />}
       <ImplausibleTimes report={late} />
@@ -156,14 +157,13 @@ export default function ResultsPage() {
   );
 }
 
-function Unjudged({ hunt }: { hunt: string }) {
-  const params = { path: { hunt }, query: { kind: 'photo', page_size: 1 } } as const;
-  const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
-  const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;
+function Unjudged() {
+  const hunt = useHunt();
+  const open = useQuery(hunt.id, () => countUnjudged(hunt), { on: ['inbox'], spacing: 1000 }).data;
   if (!open) return null;
   return (
     <Callout tone="warn" title={t.unjudged({ n: open })}>
-      {t.unjudgedHelp} <Link to={`h/${hunt}/inbox`}>{t.openInbox}</Link>
+      {t.unjudgedHelp} <Link to={`h/${hunt.id}/inbox`}>{t.openInbox}</Link>
     </Callout>
   );
 }

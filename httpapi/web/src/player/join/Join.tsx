@@ -9,7 +9,7 @@ import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { navigate, usePath } from '../../ui/router';
 import { useConnection, useGame, useGameState, useNow, useOutbox } from '../data';
-import { useAction } from '../errors';
+import { useAction, UserError } from '../errors';
 import { Title } from '../frame/Title';
 import { invitedCode, openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
@@ -59,6 +59,7 @@ export function Join() {
   }
 
   function register(code: string) {
+    if (ended) throw new UserError(t.join.ended);
     setRegistrationCode(code);
     setStep('register');
   }

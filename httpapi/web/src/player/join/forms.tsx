@@ -65,10 +65,7 @@ export function CodeForm({
         if (asApiError(error).code === 'not_found') await followJoinCode(link.code);
         throw error;
       });
-      if (!team) {
-        setFromLink(false);
-        return onRegister(link.code);
-      }
+      if (!team) return onRegister(link.code);
       invitedBrand.set(brand);
       await onFound({ ...hunt, code: link.code, team });
     });

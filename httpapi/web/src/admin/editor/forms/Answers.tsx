@@ -336,6 +336,8 @@ function PerTeam({ clue, answer }: Props) {
 }
 
 function Review({ answer }: Props) {
+  const isDecidedByHunt = use(CurrentHunt)?.privacy?.at_once && answer.at('kind').text !== 'open';
+  if (isDecidedByHunt) return null;
   return (
     <SelectField at={answer.at('review')} label={editorText.answers.review} options={editorText.answers.reviews} />
   );

@@ -2,7 +2,7 @@ import { Upload } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
 import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
-import { editor as editorText } from '../../../i18n/console';
+import { editor as editorText, inbox as inboxText } from '../../../i18n/console';
 import { defaultMap } from '../../data';
 import { usesMap, usesPhotos, usesSheets, usesTypedAnswers } from '../../data/uses';
 import { layoutOf } from '../../occasions/layouts';
@@ -132,6 +132,11 @@ export function SettingsForm({ hunt, saved, offlineClues, select }: OfflineProps
           label={words.who}
           options={words.registrations}
         />
+        {registration.value !== 'visitors' && (
+          <Advanced of={of('solo')}>
+            <f.Toggle at={hunt.at('solo')} label={words.solo} on={true} />
+          </Advanced>
+        )}
         {registration.value === 'open' && (
           <f.Columns>
             <f.TextField
@@ -217,6 +222,7 @@ function Privacy({ hunt }: { hunt: Cursor }) {
     >
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
       <Advanced of={[photos]} used={!!photos.value || usesPhotos(hunt.value)}>
+        <f.Toggle at={photos.at('at_once')} label={inboxText.gallery.sharing.atOnce} on={true} />
         <f.Toggle at={photos.at('album')} label={words.album} on={true} />
         <f.Toggle at={photos.at('feed')} label={words.feed} on={true} />
       </Advanced>
