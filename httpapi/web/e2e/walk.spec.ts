@@ -77,6 +77,13 @@ test('teams walk from stop to stop, with and without a signal', async ({ cluster
     await expect(page.locator('.verdict')).toContainText('Not right');
     await expect(page.locator('.direction')).toBeInViewport({ ratio: 1 });
     await expect(page.getByRole('textbox')).toHaveCount(0);
+
+    const inbox = desk.getByRole('navigation').getByRole('link', { name: /^Inbox/ });
+    await expect(inbox).toBeHidden();
+    await button(page, 'Ask the organizers').click();
+    await page.getByRole('textbox').fill('Where is it?');
+    await page.getByRole('button', { name: /^Send/ }).click();
+    await expect(inbox).toBeVisible();
     await checkIn(phone, 0);
   });
 

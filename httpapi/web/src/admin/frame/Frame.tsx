@@ -67,10 +67,19 @@ export function Frame({ hunt, connection, children }: Props) {
     setAccountOpen(false);
     setInviting(true);
   }
+
+  // Teams can ask for help in any hunt. If an occasion has no entry for the inbox, the entry appears while items wait.
+  const onDemand: Section[] = layout && !layout.sections.includes('inbox') ? ['inbox'] : [];
+  const huntSections = [...(layout?.sections ?? ofHunt), ...onDemand];
   const link = (section: Section, to: string) => {
     const Icon = icons[section];
     return (
-      <Link key={section} to={to} aria-current={section === current ? 'page' : undefined}>
+      <Link
+        key={section}
+        to={to}
+        data-on-demand={onDemand.includes(section)}
+        aria-current={section === current ? 'page' : undefined}
+      >
         <Icon />
         {text.sections[section]}
         {section === 'inbox' && hunt && <OpenItems hunt={hunt.id} />}
@@ -95,9 +104,7 @@ export function Frame({ hunt, connection, children }: Props) {
           </div>
         )}
         <nav className="console-nav" aria-label={text.navigation}>
-          {route.hunt && (
-            <div>{(layout?.sections ?? ofHunt).map((section) => link(section, `h/${route.hunt}/${section}`))}</div>
-          )}
+          {route.hunt && <div>{huntSections.map((section) => link(section, `h/${route.hunt}/${section}`))}</div>}
           {hunt && !layout && (
             <div className="on-desktop">
               <BoardLink hunt={hunt} />
