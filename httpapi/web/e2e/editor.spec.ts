@@ -2,6 +2,7 @@
 
 import type { Locator, Page } from '@playwright/test';
 import type { Cluster } from './cluster';
+import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
 import { button, createHunt, join, showAdvanced } from './player';
 
@@ -35,59 +36,63 @@ async function upload(control: Locator, name: string, mimeType: string, content:
   await chooser.setFiles({ name, mimeType, buffer: Buffer.from(content) });
 }
 
-test('a teacher places stations with a phone, and the pages fit on it in German', async ({ cluster, organizer }) => {
-  const phone = await organizer('/new/walk', {
-    viewport: { width: 390, height: 844 },
-    hasTouch: true,
-    timezoneId: 'Europe/Zurich',
-  });
-  const { page } = phone;
-  await phone.moveTo(47.2, 8.5);
+test.describe('at a public address', () => {
+  test.use({ clusterOptions: { publicHost: LAN_HOST, https: true } });
 
-  await test.step('create an outdoor hunt', async () => {
-    await expect(page.getByRole('navigation', { name: 'Console' })).toBeHidden();
-    await button(page, 'Make my hunt').click();
-    await button(page, 'Use my position').click();
-    await expect(page.getByText('Tap to add a station')).toBeVisible();
-  });
-  const hunt = /h\/([^/]+)\/build/.exec(page.url())![1]!;
+  test('a teacher places stations with a phone, and the pages fit on it in German', async ({ cluster, organizer }) => {
+    const phone = await organizer('/new/walk', {
+      viewport: { width: 390, height: 844 },
+      hasTouch: true,
+      timezoneId: 'Europe/Zurich',
+    });
+    const { page } = phone;
+    await phone.moveTo(47.2, 8.5);
 
-  await test.step('add a station at the position of the phone, and two by tapping', async () => {
-    await button(page, 'Add where I am').click();
-    await expect(button(page, 'Pin of Clue 1')).toBeVisible();
-    const map = page.getByRole('group', { name: 'Map of the stations' });
-    await map.tap({ position: { x: 60, y: 120 } });
-    await map.tap({ position: { x: 280, y: 390 } });
-    await expect(page.getByRole('button', { name: /^Pin of/ })).toHaveCount(3);
-    await save(page);
+    await test.step('create an outdoor hunt', async () => {
+      await expect(page.getByRole('navigation', { name: 'Console' })).toBeHidden();
+      await button(page, 'Make my hunt').click();
+      await button(page, 'Use my position').click();
+      await expect(page.getByText('Tap to add a station')).toBeVisible();
+    });
+    const hunt = /h\/([^/]+)\/build/.exec(page.url())![1]!;
 
-    expect(await cluster.api('GET', `/hunts/${hunt}`)).toMatchObject({ state: 'draft', time_zone: 'Europe/Zurich' });
-    const [here, west, east] = await storedClues(cluster, hunt);
-    expect(here).toMatchObject({ location: { lat: 47.2, lon: 8.5 } });
-    expect(west!.answers[0]!.lon).toBeLessThan(8.5);
-    expect(east!.answers[0]!.lon).toBeGreaterThan(8.5);
-  });
+    await test.step('add a station at the position of the phone, and two by tapping', async () => {
+      await button(page, 'Add where I am').click();
+      await expect(button(page, 'Pin of Clue 1')).toBeVisible();
+      const map = page.getByRole('group', { name: 'Map of the stations' });
+      await map.tap({ position: { x: 60, y: 120 } });
+      await map.tap({ position: { x: 280, y: 390 } });
+      await expect(page.getByRole('button', { name: /^Pin of/ })).toHaveCount(3);
+      await save(page);
 
-  await test.step('the next steps are above the list of clues, and leave the room to a form', async () => {
-    const nextStep = page.getByRole('link', { name: 'Go to the start' });
-    await page.getByRole('button', { name: /^Edit.*Clue 3/ }).click();
-    await expect(field(page, 'Title')).toHaveValue('');
-    await expect(nextStep).toBeHidden();
-    await button(page, 'Back to all clues').click();
-    await expect(nextStep).toBeVisible();
-  });
+      expect(await cluster.api('GET', `/hunts/${hunt}`)).toMatchObject({ state: 'draft', time_zone: 'Europe/Zurich' });
+      const [here, west, east] = await storedClues(cluster, hunt);
+      expect(here).toMatchObject({ location: { lat: 47.2, lon: 8.5 } });
+      expect(west!.answers[0]!.lon).toBeLessThan(8.5);
+      expect(east!.answers[0]!.lon).toBeGreaterThan(8.5);
+    });
 
-  await test.step('the long German labels fit in the editor and in the inbox', async () => {
-    await phone.open(`/admin/h/${hunt}/build?lang=de`);
-    await expect(button(page, 'Gespeichert')).toBeVisible();
-    const help = (await page.locator('.page-help').boundingBox())!;
-    const buttons = (await page.locator('.page-header > .row').boundingBox())!;
-    expect(help.x + help.width).toBeLessThanOrEqual(buttons.x);
-    await expect(page.getByRole('heading', { level: 1 })).toHaveCSS('clip-path', 'inset(50%)');
+    await test.step('the next steps are above the list of clues, and leave the room to a form', async () => {
+      const nextStep = page.getByRole('link', { name: 'Go to the start' });
+      await page.getByRole('button', { name: /^Edit.*Clue 3/ }).click();
+      await expect(field(page, 'Title')).toHaveValue('');
+      await expect(nextStep).toBeHidden();
+      await button(page, 'Back to all clues').click();
+      await expect(nextStep).toBeVisible();
+    });
 
-    await phone.open(`/admin/h/${hunt}/inbox?lang=de`);
-    await expect(page.getByRole('button', { name: 'Rückgängig' })).toBeVisible();
-    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+    await test.step('the long German labels fit in the editor and in the inbox', async () => {
+      await phone.open(`/admin/h/${hunt}/build?lang=de`);
+      await expect(button(page, 'Gespeichert')).toBeVisible();
+      const help = (await page.locator('.page-help').boundingBox())!;
+      const buttons = (await page.locator('.page-header > .row').boundingBox())!;
+      expect(help.x + help.width).toBeLessThanOrEqual(buttons.x);
+      await expect(page.getByRole('heading', { level: 1 })).toHaveCSS('clip-path', 'inset(50%)');
+
+      await phone.open(`/admin/h/${hunt}/inbox?lang=de`);
+      await expect(page.getByRole('button', { name: 'Rückgängig' })).toBeVisible();
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+    });
   });
 });
 

@@ -230,7 +230,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
               </Button>
             </Banner>
           )}
-          {addressWarning && <NeedsPublicAddress warning={addressWarning} />}
+          {ready && addressWarning && <NeedsPublicAddress warning={addressWarning} />}
           {ready && mayBeReady && marked.length === 0 && (
             <NextSteps
               hasErrors={!!check?.errors.length}
