@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/document/merge"
 	"cairn/cluster/worker"
 	"cairn/fsm"
@@ -25,7 +26,10 @@ var importRoutes = []route{
 const maxImport = 64 << 20
 
 func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
-	columns, err := importer.ParseColumns(p.Columns)
+	written := schema.WrittenChoices{
+		Columns: p.Columns, Sheet: p.Sheet, HeaderRow: p.HeaderRow, Separator: p.Separator, Skip: p.Skip,
+	}
+	choices, err := written.Parse(schema.Meanings)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +37,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	request.Options = importer.Options{
 		Name:     p.Name,
 		Course:   p.Course,
-		Columns:  columns,
+		Choices:  choices,
 		Making:   p.Making,
 		Order:    p.Order,
 		Language: p.Language,
@@ -112,7 +116,7 @@ func convertImport(ctx context.Context, request *importRequest, s worker.Streams
 		out.Sizes = append(out.Sizes, len(u.Data))
 	}
 
-	if request.Options.ForMerge {
+	if request.Options.ForMerge && !r.Table.Asks() {
 		merged, err := r.MergeInto(ctx, request.Hunt, request.Answers)
 		if err != nil {
 			return nil, err
@@ -129,6 +133,7 @@ func convertImport(ctx context.Context, request *importRequest, s worker.Streams
 	out.Format = r.Format
 	out.Document = r.Document.JSON()
 	out.YAML = string(r.Document.YAML())
+	out.Table = (*rest.ImportTable)(r.Table)
 	out.Courses = r.Courses
 	out.Making = r.Making
 	out.Title = r.Title

@@ -11,6 +11,8 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/worker"
@@ -52,7 +54,7 @@ var errLongRoster = fsm.Errorf(fsm.TooLarge, "the list is too long; split it, or
 
 // rosterRequest is the argument of rosterTask. A time loses its zone on the way to a worker, so that is sent by name.
 type rosterRequest struct {
-	Options importer.RosterOptions
+	Options rosters.Options
 	Now     fsm.Time
 	Zone    string
 	Teams   []rest.NewTeam // that the hunt has
@@ -60,7 +62,8 @@ type rosterRequest struct {
 }
 
 func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) {
-	columns, err := importer.ParseRosterColumns(p.Columns)
+	written := schema.WrittenChoices{Columns: p.Columns, Sheet: p.Sheet, HeaderRow: p.HeaderRow, Skip: p.Skip}
+	choices, err := written.Parse(schema.RosterMeanings)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +72,7 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 			"must be the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
 	}
 	request := &rosterRequest{
-		Options: importer.RosterOptions{Columns: columns, Header: p.Header, MonthFirst: p.MonthFirst},
+		Options: rosters.Options{Choices: choices, FirstStart: p.FirstStart, MonthFirst: p.MonthFirst},
 		Now:     c.session.ScopeNow().Now,
 		Zone:    p.TimeZone,
 	}
@@ -85,7 +88,7 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 		return nil, err
 	}
 	doc := session.Hunt().Document
-	request.Options.Hunt = importer.RosterHuntOf(doc)
+	request.Options.Hunt = rosters.HuntOf(doc)
 	request.Solo = doc.Solo
 	request.Zone = cmp.Or(p.TimeZone, doc.Zone().String())
 	request.Teams, err = registeredTeams(c, session)
@@ -121,7 +124,7 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 	}
 	request.Options.Now = request.Now.Std().In(zone)
 
-	r, err := importer.ReadRoster(ctx, s.File, s.File.Size(), request.Options)
+	r, err := rosters.Read(ctx, s.File, s.File.Size(), request.Options)
 	if err != nil {
 		return nil, err
 	}

@@ -85,6 +85,17 @@ func TestImportIntoChangesOnlyWhatTheSheetHas(t *testing.T) {
 	h.wantScore("red", "5")
 }
 
+func TestImportIntoWithChosenColumns(t *testing.T) {
+	h := newImportedHunt(t, quizHeader+skyRow+snowRow)
+	h.run(0, "team add q red", "")
+	h.guess("red", "What color", "blue")
+	command := "hunt import --yes --into q " + h.file("Kysymys,Vastaus\n"+skyRow+snowRow+petRow)
+
+	h.run(1, command, "row 1: Kysymys.*nothing was imported; add --columns.*--header-row")
+	h.run(0, command+" --columns A=prompt,B=answer --header-row 1", `^added [^\n]*\nHunt q is now version 2`)
+	h.wantScore("red", "10")
+}
+
 func TestImportIntoAsksAboutARewordedOption(t *testing.T) {
 	const start = "question,option 1,option 2,correct\nWhere is Ohio?,"
 	for changed, score := range map[string]string{"same": "10", "new": "0"} {

@@ -34,9 +34,19 @@ type ImportHuntParams struct {
 	Name string `query:"name"`
 	// Import only the course with this name from IOF course data.
 	Course string `query:"course"`
-	// The meanings of a table's columns, where they differ from those that were detected. The columns are named by
-	// their letters, as in `C=answer,D=wrong_option`.
+	// The meanings of a table's columns, by their letters, as in `A=prompt,C=answer`. Other columns keep the meaning of
+	// a known header, or are left out.
 	Columns string `query:"columns"`
+	// The name of the sheet of a workbook. The default is the first with known headers, or else the longest.
+	Sheet string `query:"sheet"`
+	// The number of the row that names the columns, or 0 if there is no such row. By default it is the first row with
+	// known names.
+	HeaderRow string `query:"header_row"`
+	// The numbers of up to 1,000 rows that are left out, separated by commas.
+	Skip string `query:"skip"`
+	// What divides the answers or the options in one cell, such as a comma, or none. By default a semicolon, a bar and
+	// a line break divide answers.
+	Separator string `query:"separator"`
 	// What is being made from a list or a table: riddles (with hiding places), quiz, photos or walk. It decides the
 	// hunt's settings, and what a row without an answer becomes. By default it is decided from the content.
 	Making string `query:"making"`
@@ -51,7 +61,8 @@ type ImportHuntParams struct {
 	Young bool `query:"young"`
 	// The kind of all rows, in place of their own; see ImportRow.
 	Kind string `query:"kind"`
-	// The points of all rows, in place of their own. By default a row without points has 10.
+	// The points of all rows, in place of their own. By default a row without points has 10, or 1 in a quiz whose other
+	// rows state fewer than 10.
 	Points int `query:"points" max:"1000000"`
 	// The id of a hunt into which the source is merged, which needs the permission to edit that hunt. The response's
 	// document is then that hunt with only the fields changed that the source has, so order, language and young do not
@@ -89,6 +100,8 @@ type Import struct {
 	// Columns say what each column of a table became, unless it is empty. To change that, repeat the request with the
 	// parameter columns.
 	Columns []ImportColumn `json:"columns,omitempty"`
+	// Table has the start of a table, and what must be chosen before the result can be used.
+	Table *ImportTable `json:"table,omitempty"`
 	// Notes list everything that was left out or changed, and what should be checked.
 	Notes []ImportNote `json:"notes"`
 	// Changes list how Document differs from the parameter hunt.
@@ -147,8 +160,8 @@ type ImportRow struct {
 	// Clue is the id of the row's clue. A row that is sent with an id keeps it.
 	Clue fsm.ClueID `json:"clue,omitempty"`
 	// Kind is how teams solve the clue: text, number, choice, checkbox (all right options), code (scan a sheet), geo
-	// (reach a place), photo, continue (only read) or staff. Send a row without it to have it decided from the answers,
-	// the options and the parameter making.
+	// (reach a place), photo, open (a judge reads the answer), continue (only read) or staff. Send a row without it to
+	// have it decided from the answers, the options and the parameter making.
 	Kind string `json:"kind,omitempty"`
 	// Task is plain text, and may have several lines.
 	Task string `json:"task"`
@@ -180,6 +193,25 @@ type ImportFile struct {
 	Data []byte `json:"data"` // Data is the content, in base64.
 }
 
+// ImportTable is what an organizer needs in order to say how a table is read.
+type ImportTable struct {
+	// Ask names the parameters with which the request must be repeated: columns, header_row or first_start. Until it is
+	// absent, the result is provisional: it may have no rows, its clues are marked for review, and nothing is merged.
+	Ask []string `json:"ask,omitempty"`
+	// Sheets are the names of a workbook's visible sheets.
+	Sheets []string `json:"sheets,omitempty"`
+	// Sheet is the sheet that was read.
+	Sheet string `json:"sheet,omitempty"`
+	// HeaderRow is the number of the row that names the columns, or 0.
+	HeaderRow int `json:"header_row"`
+	// Lines are the numbers of the first 25 rows that are not blank.
+	Lines []int `json:"lines"`
+	// Cells has, for each of those rows, the start of its text in each of the columns.
+	Cells [][]string `json:"cells"`
+	// Separators are the characters in answers or options that may be meant as the parameter separator.
+	Separators []string `json:"separators,omitempty"`
+}
+
 // ImportColumn says what a column of a table became.
 type ImportColumn struct {
 	// Letter names the column as a spreadsheet does: A to Z, then AA.
@@ -188,11 +220,11 @@ type ImportColumn struct {
 	Header string `json:"header,omitempty"`
 	// Example is the start of its first value.
 	Example string `json:"example"`
-	// Meaning is ignore, prompt, title, answer, option, right_option, wrong_option, solution, hint, hint_cost, points,
-	// attempts, time_limit, round, tags, picture, files, kind, code, requires, id, position, lat, lon, radius, wkt, x
-	// or y. A list of entrants has other meanings; see TeamImport.
+	// Meaning is ignore, prompt, title, answer, option, right_option, right_index, wrong_option, solution, hint,
+	// hint_cost, points, attempts, time_limit, round, tags, picture, files, kind, code, requires, id, position, lat,
+	// lon, radius, wkt, x or y. A list of entrants has other meanings; see TeamImport.
 	Meaning string `json:"meaning"`
-	// Unsure means that the meaning should be checked. A clue whose task or answer depends on it gets a review.
+	// Unsure means that the meaning should be chosen or confirmed, with the parameter columns.
 	Unsure bool `json:"unsure,omitempty"`
 }
 

@@ -26,11 +26,18 @@ type ReadRosterParams struct {
 	// their ids or titles, and a start without a date is on its first day. The rows are compared with its first 10,000
 	// teams.
 	Hunt fsm.HuntID `query:"hunt"`
-	// The meanings of columns, where they differ from those that were detected. The columns are named by their
-	// letters, as in `A=given_name,B=family_name,C=ignore`.
+	// The meanings of columns, by their letters, as in `A=given_name,B=family_name`. Other columns keep the meaning of
+	// a known header, or are left out.
 	Columns string `query:"columns"`
-	// Whether the table has a header, if that was detected wrongly. Without a detected one, yes means the first row.
-	Header string `query:"header" enum:"yes,no"`
+	// The name of the sheet of a workbook. The default is the first with known headers, or else the longest.
+	Sheet string `query:"sheet"`
+	// The number of the row that names the columns, or 0 if there is no such row. By default it is the first row with
+	// known names.
+	HeaderRow string `query:"header_row"`
+	// The numbers of up to 1,000 rows that are left out, separated by commas.
+	Skip string `query:"skip"`
+	// The time, such as 10:30, from which starts such as 0:18:00 count. With 0:00, they are times of day.
+	FirstStart string `query:"first_start"`
 	// The IANA name of the zone of a start without an offset. The default is the hunt's zone, or else UTC.
 	TimeZone string `query:"time_zone"`
 	// Whether 1/2/2030 is in January. It applies only if the list's own dates do not show their order.
@@ -43,9 +50,11 @@ type TeamImport struct {
 	Format string `json:"format"`
 	// Header reports whether a row was read as the names of the columns.
 	Header bool `json:"header"`
-	// Columns say what each column became, unless it is empty. The meanings are ignore, name, given_name, family_name,
-	// division, categories, starts_at, time_limit and id. To change one, repeat the request with the parameter columns.
+	// Columns say what each column became, unless it is empty. The meanings are ignore, name, member_of (the name of a
+	// team with a row for each member), given_name, family_name, division, categories, starts_at, time_limit and id.
 	Columns []ImportColumn `json:"columns"`
+	// Table has the start of the list, and what must be chosen before Rows can be used.
+	Table *ImportTable `json:"table,omitempty"`
 	// Rows has the teams in the order of the source. Rows that list the members of one team count as one.
 	Rows []TeamImportRow `json:"rows"`
 	// Notes list what was left out or changed, and what should be checked.

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -71,7 +71,7 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 
 // hasOwnID reports whether the list gives a row its id.
 func hasOwnID(list *rest.TeamImport, row *rest.TeamImportRow) bool {
-	column := slices.IndexFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Meaning == importer.ID })
+	column := slices.IndexFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Meaning == schema.ID })
 	return column >= 0 && row.Cells[column] != ""
 }
 

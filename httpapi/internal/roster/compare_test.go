@@ -5,7 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/httpapi/rest"
 )
 
@@ -31,8 +32,8 @@ func TestCompare(t *testing.T) {
 		"Cy Moor,M21,,other":               `other`,
 	} {
 		in := strings.NewReader("Name,Class,Limit,Id\n" + rows)
-		options := importer.RosterOptions{Columns: map[string]importer.Meaning{"D": importer.ID}}
-		r, err := importer.ReadRoster(t.Context(), in, in.Size(), options)
+		options := rosters.Options{Choices: schema.Choices{Columns: map[string]schema.Meaning{"D": schema.ID}}}
+		r, err := rosters.Read(t.Context(), in, in.Size(), options)
 		if err != nil {
 			t.Fatal(err)
 		}

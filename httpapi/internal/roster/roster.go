@@ -2,15 +2,16 @@
 package roster
 
 import (
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
 	"cairn/httpapi/rest"
 )
 
 // Describe returns what a list of entrants became. The teams have their positions, in the order of the list.
-func Describe(r *importer.Roster) *rest.TeamImport {
+func Describe(r *rosters.Roster) *rest.TeamImport {
 	out := &rest.TeamImport{
 		Format:  r.Format,
-		Header:  r.HasHeader,
+		Header:  r.Table.HeaderRow > 0,
+		Table:   (*rest.ImportTable)(&r.Table),
 		Columns: []rest.ImportColumn{},
 		Rows:    make([]rest.TeamImportRow, len(r.Teams)),
 		Notes:   []rest.ImportNote{},

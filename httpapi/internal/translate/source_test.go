@@ -21,6 +21,8 @@ var sourceFiles = []string{
 	"cluster/engine/blobs.go",
 	"cluster/hunt/document/*.go",
 	"cluster/hunt/document/*/*.go",
+	"cluster/hunt/document/importer/*/*.go",
+	"cluster/hunt/document/importer/internal/*/*.go",
 	"cluster/hunt/rehearsal/*.go",
 	"cluster/hunt/access/*.go",
 	"cluster/hunt/archive/*.go",
@@ -63,7 +65,7 @@ var sourceFiles = []string{
 }
 
 // skippedFile matches the files among them that are tests, or lists of words or of number formats.
-var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/answer/units|/answer/values|/listwords|/workbook/builtin)\.go$`)
+var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin)\.go$`)
 
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"

@@ -38,7 +38,8 @@ var innerLimits = strings.Fields(`
 	catalog.MaxHomes catalog.MaxWebhookProgress
 	document.MaxAnswerChars document.MaxNameChars document.MaxRounds
 	fsm.MaxLead fsm.MaxMoves game.MaxRecordEvents
-	importer.MaxDepth importer.MaxEntries importer.MaxFile importer.MaxFileBytes importer.MaxFiles importer.MaxNodes
+	decode.MaxDepth decode.MaxNodes importer.MaxEntries importer.MaxFile build.MaxFile build.MaxFileBytes build.MaxFiles
+	build.MaxPhraseWords schema.MaxHeader schema.MaxLetterOptions
 	pipeline.MaxRate rest.MaxHuntBody rest.MaxMessage
 	rules.MaxAnswer rules.MaxConds rules.MaxCooldownFactor rules.MaxDepth rules.MaxInflated rules.MaxMediaID
 	rules.MaxMessage rules.MaxName rules.MaxPrizeBatch rules.MaxScore rules.MaxTime rules.MaxWinners

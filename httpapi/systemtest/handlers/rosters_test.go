@@ -54,7 +54,7 @@ func TestRosterIsRejected(t *testing.T) {
 	}{
 		{"columns=A=answer", "Owls", 400},
 		{"columns=B=name", "Owls", 400},
-		{"header=maybe", "Owls", 400},
+		{"header_row=maybe", "Owls", 400},
 		{"time_zone=Local", "Owls", 400},
 		{"hunt=nowhere", "Owls", 404},
 		{"", strings.Repeat("a\n", 50_001), 413},

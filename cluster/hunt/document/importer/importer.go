@@ -3,8 +3,14 @@
 // The formats are lists in plain text, tables as CSV or .xlsx, GPX, KML and KMZ, GeoJSON, IOF XML 3.0
 // course data, trees of ctfcli challenge.yml files, and CTFd exports. Each is detected by content.
 //
-//	source ── decode ──> node tree ── format ──> builder ── repair ──> valid document
-//	                         └── unread nodes ──> notes <──────┘
+// A package for each kind of input hands its clues to package build:
+//
+//	                  ┌─ tables ──┐ rows
+//	source ─ decode ──┼─ lists ───┴──────┬─ build ─> valid document
+//	            │     └─ geodata, ctf ───┘    │
+//	            └──────────> notes <──────────┘
+//
+// Package rosters reads tables of teams. Package schema has what the columns of both kinds of table can mean.
 //
 // An import has three properties, which do not depend on the code of a format:
 //
@@ -16,8 +22,8 @@
 //     survive edits and reordering of the source. Rows with a task are the exception: an update
 //     recognizes them by their content; see package pairing.
 //
-// Lists and tables consist of rows, which share one way to a clue (rows.go) and the settings for what
-// is being made (making.go). Whatever was guessed about a row is in its clue's field review.
+// An import asks where it does not know. A table with an unknown header has questions in Result.Table, which
+// Options.Choices answers. A row that may have been misread gets the field review.
 package importer
 
 import (
@@ -30,81 +36,40 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/merge"
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/internal/ctf"
+	"cairn/cluster/hunt/document/importer/internal/decode"
+	"cairn/cluster/hunt/document/importer/internal/geodata"
+	"cairn/cluster/hunt/document/importer/internal/lists"
+	"cairn/cluster/hunt/document/importer/internal/tables"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 )
 
-// Limits of a source. Exceeding one is TooLarge. An archive also has the default zipfs.Limits.
-const (
-	MaxText    = 32 << 20  // bytes of all files that are parsed
-	MaxNodes   = 1_000_000 // elements, attributes, values and cells in them
-	MaxDepth   = 64        // of their nesting
-	MaxEntries = 200_000   // files and directories of a tree
+// The types of an import, which package build defines for all formats.
+type (
+	Options = build.Options
+	Result  = build.Result
+	Row     = build.Row
+	File    = build.File
+	Note    = decode.Note
 )
 
-// Options are the settings of an import.
-type Options struct {
-	// Name is the source's file name. It names the hunt if the content has no title.
-	Name string
-	// Course selects one course of IOF course data by name. Empty selects all.
-	Course string
-	// Columns overrides the meanings of a table's columns, by their letters; see ParseColumns.
-	Columns map[string]Meaning
-	// ForMerge means that the result goes to Result.MergeInto, so the hunt has its order and its settings already.
-	ForMerge bool
+// The values of Options.Order.
+const (
+	FixedOrder = build.FixedOrder
+	FreeOrder  = build.FreeOrder
+)
 
-	// The remaining options apply only to lists and tables.
+// Kinds lists the values of Row.Kind.
+var Kinds = build.Kinds
 
-	// Making is Riddles, Quiz, Photos or Walk. If it is empty, it is decided from the rows.
-	Making string
-	// Order is FixedOrder or FreeOrder. The default depends on Making, but is fixed for rows with time limits.
-	Order string
-	// Language is the code of the answers' language. If it is empty, it is decided from the rows.
-	Language string
-	// Young accepts an answer with a typo, instead of asking for its correction.
-	Young bool
-	// Kind is one of Kinds. Unless it is empty, it replaces the kind of every row.
-	Kind string
-	// Points replace the points of every row, unless they are 0.
-	Points int
-}
+// MaxFile limits the bytes of an attachment.
+const MaxFile = build.MaxFile
 
-// Result is an imported hunt.
-type Result struct {
-	Format   string             // text, rows, gpx, kml, geojson, iof, csv, xlsx, ctfcli or ctfd
-	Document *document.Document // valid; it refers to Files by their Path
-	Files    []File
-	Notes    []Note
-	Courses  []string // the choices for Options.Course, if there are several
-	Columns  []Column // of a table, except those that are empty
-
-	// Lists and tables also have these.
-	Making string
-	Title  string // the heading of a list
-	Intro  string // the plain text above its first row
-	Rows   []Row  // one for each clue
-
-	origins []merge.Origin
-}
-
-// MergeInto is merge.Into for a result with Options.ForMerge, whose document names its files by their media ids.
-func (r *Result) MergeInto(ctx context.Context, stored []byte, answers merge.Answers) (*merge.Result, error) {
-	source := merge.Source{
-		Document:  r.Document,
-		Origins:   r.origins,
-		Unordered: r.Format == "ctfcli" || r.Format == "ctfd",
-	}
-	merged, err := merge.Into(ctx, stored, source, answers)
-	if err != nil {
-		return nil, err
-	}
-	for i := range r.Rows {
-		r.Rows[i].Clue = merged.IDs[i]
-	}
-	return merged, nil
-}
+// MaxEntries limits the files and directories of a tree. Exceeding it is TooLarge.
+const MaxEntries = 200_000
 
 // Read imports a file or a zip archive. A file that is not an archive brings no other files with
 // it. The error is Invalid if the format is unknown or the source yields no clue, or TooLarge.
@@ -118,12 +83,12 @@ func Read(ctx context.Context, r io.ReaderAt, size int64, o Options) (*Result, e
 		return ReadTree(ctx, archive, o)
 	}
 
-	b := newBuilder(ctx, nil, o)
-	data, err := b.budget.read(io.NewSectionReader(r, 0, size))
+	b := build.NewBuilder(ctx, nil, o)
+	data, err := b.Budget.Read(io.NewSectionReader(r, 0, size))
 	if err != nil {
 		return nil, err
 	}
-	return b.finish(b.convertFile(data, "."))
+	return b.Finish(convertFile(b, data, "."))
 }
 
 // ReadTree imports a directory: a CTFd export, ctfcli challenges, or one file of another format with
@@ -135,8 +100,8 @@ func ReadTree(ctx context.Context, tree fs.FS, o Options) (*Result, error) {
 		return nil, err
 	}
 
-	b := newBuilder(ctx, tree, o)
-	return b.finish(b.convertTree(names))
+	b := build.NewBuilder(ctx, tree, o)
+	return b.Finish(convertTree(b, names))
 }
 
 // listFiles returns the paths of a tree's files in lexical order, without those of hidden directories.
@@ -146,7 +111,7 @@ func listFiles(tree fs.FS) (names []string, _ error) {
 		entries++
 		switch {
 		case err != nil:
-			return invalid("the source cannot be read: %v", err)
+			return decode.Invalid("the source cannot be read: %v", err)
 		case entries > MaxEntries:
 			return fsm.Errorf(fsm.TooLarge, "the directory has more than %d entries", MaxEntries)
 		case !d.IsDir():
@@ -163,20 +128,20 @@ func listFiles(tree fs.FS) (names []string, _ error) {
 var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xlsx", ".xml", ".json", ".txt"}
 
 // convertTree detects the format of a tree and converts it.
-func (b *builder) convertTree(names []string) (format string, _ error) {
-	challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isChallengeFile(name) })
+func convertTree(b *build.Builder, names []string) (format string, _ error) {
+	challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !build.IsChallengeFile(name) })
 	if len(challenges) > 0 {
-		return "ctfcli", b.convertCtfcli(challenges)
+		return "ctfcli", ctf.ConvertCtfcli(b, challenges)
 	}
 	i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") })
 	if i >= 0 {
-		return "ctfd", ctfdReader{b}.read(path.Dir(path.Dir(names[i])), names)
+		return "ctfd", ctf.ConvertCTFd(b, path.Dir(path.Dir(names[i])), names)
 	}
-	if slices.Contains(names, workbookPart) {
-		return "xlsx", b.convertWorkbook(b.attachments.source)
+	if slices.Contains(names, tables.WorkbookPart) {
+		return "xlsx", tables.ConvertWorkbook(b, b.Attachments.Source)
 	}
 	if slices.Contains(names, "content.xml") || slices.Contains(names, "xl/workbook.bin") {
-		return "", errOffice
+		return "", decode.ErrOffice
 	}
 
 	// Otherwise one file is the source, and the others are its attachments. An unknown extension has the index -1,
@@ -189,92 +154,118 @@ func (b *builder) convertTree(names []string) (format string, _ error) {
 		})
 	}
 	if preference(main) >= uint(len(extensions)) {
-		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
+		return "", decode.Invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
 			strings.Join(extensions, ", "))
 	}
 
-	b.attachments.parsed[main] = true
-	data, err := b.readFile(main)
+	b.Attachments.Parsed[main] = true
+	data, err := b.ReadFile(main)
 	if err != nil {
 		return "", err
 	}
-	format, err = b.convertFile(data, path.Dir(main))
+	format, err = convertFile(b, data, path.Dir(main))
 
 	for _, name := range names {
-		if !b.attachments.parsed[name] && b.attachments.attached[name] == "" {
-			b.notes.add(named(name), "the file was not imported, because %s does not refer to it", main)
+		if !b.Attachments.Parsed[name] && b.Attachments.Attached[name] == "" {
+			b.Notes.Add(decode.Named(name), "the file was not imported, because %s does not refer to it", main)
 		}
 	}
 	return format, err
 }
 
 // convertFile detects the format of one file and converts it. dir is its directory in the tree.
-func (b *builder) convertFile(data []byte, dir string) (format string, _ error) {
-	b.attachments.dir = dir
+func convertFile(b *build.Builder, data []byte, dir string) (format string, _ error) {
+	b.Attachments.Dir = dir
 	if zipfs.HasSignature(data) { // a workbook that is part of a tree
 		archive, err := zipfs.Open(bytes.NewReader(data), int64(len(data)), zipfs.Limits{})
 		if err != nil {
 			return "", err
 		}
-		return "xlsx", b.convertWorkbook(archive)
+		return "xlsx", tables.ConvertWorkbook(b, archive)
 	}
-	if bytes.HasPrefix(data, []byte(compoundFileSignature)) {
-		return "", errOffice
+	if bytes.HasPrefix(data, []byte(decode.CompoundFileSignature)) {
+		return "", decode.ErrOffice
 	}
 
-	text := unwrapRows(b.decodeText(data), clueVocabulary)
+	text := tables.UnwrapRows(b.DecodeText(data), tables.ClueVocabulary)
 	switch start := strings.TrimSpace(text); {
-	case strings.HasPrefix(start, "<") && !startsWithTag.MatchString(start):
-		return b.convertXML(text)
-	case startsWithRows.MatchString(start):
-		return "rows", b.convertRows(text)
+	case strings.HasPrefix(start, "<") && !tables.StartsWithTag.MatchString(start):
+		return geodata.ConvertXML(b, text)
+	case build.StartsWithRows.MatchString(start):
+		return "rows", b.ConvertRows(text)
 	case strings.HasPrefix(start, "{"), strings.HasPrefix(start, "[") && strings.HasSuffix(start, "]"):
-		return "geojson", b.convertGeoJSON(text)
+		return "geojson", geodata.ConvertGeoJSON(b, text)
 	case strings.Contains(text, "\nclues:"):
-		return "", errHunt
-	case looksLikeChallenge(text):
-		return "ctfcli", b.challengeFile(text, "challenge")
+		return "", decode.ErrHunt
+	case ctf.LooksLikeChallenge(text):
+		return "ctfcli", ctf.ChallengeFile(b, text, "challenge")
 	case start == "":
-		return "", invalid("the file is empty")
+		return "", decode.Invalid("the file is empty")
 	case strings.ContainsRune(text, 0):
-		return "", invalid("the file's format is unknown; %s", supported)
-	case b.isList(text):
-		return "text", b.convertList(text)
+		return "", decode.Invalid("the file's format is unknown; %s", decode.SupportedFormats)
+	case isDeclaredTable(b, text):
+	case lists.IsGIFT(text):
+		return "", lists.ErrGIFT
+	case isList(text):
+		return "text", lists.Convert(b, text)
 	}
-	return "csv", b.convertCSV(text)
+	return "csv", tables.ConvertCSV(b, text)
 }
 
-var errHunt = invalid("the file is a hunt already, and needs no import")
-
-// compoundFileSignature starts an .xls file, and an .xlsx file that has a password ([MS-CFB], section 2.2).
-const compoundFileSignature = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
-
-var errOffice = invalid("the file is an office document that cannot be read; " +
-	"save it as CSV or as .xlsx without a password, and import that")
-
-const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, .xlsx, " +
-	"ctfcli challenges and CTFd exports"
-
-func (b *builder) convertXML(text string) (format string, _ error) {
-	root, err := b.decodeXML(text)
-	if err != nil {
-		return "", err
-	}
-	defer b.notes.unread(root, wholeSource)
-	root.ignore("version", "creator")
-
-	switch root.name {
-	case "gpx":
-		gpxReader{b}.read(root)
-		return "gpx", nil
-	case "kml":
-		return "kml", kmlReader{b}.read(root, "")
-	case "Document", "Folder", "Placemark":
-		return "kml", kmlReader{b}.read(&node{children: []*node{root}}, "")
-	case "CourseData":
-		return "iof", iofReader{b}.read(root)
-	}
-	return "", invalid("the file is XML with the root element %s; %s", quote(root.name), supported)
+// isDeclaredTable reports whether the organizer, the file's name or its first lines say that a text is a table.
+func isDeclaredTable(b *build.Builder, text string) bool {
+	delimiter, known := tables.FindDelimiter(text, tables.ClueVocabulary)
+	extension := strings.ToLower(path.Ext(b.Options.Name))
+	namedAsTable := delimiter != "" && (extension == ".csv" || extension == ".tsv")
+	hasPreamble := tables.ExcelDelimiter.MatchString(text) || tables.AnkiSetting.MatchString(text)
+	return len(b.Options.Choices.Columns) > 0 || namedAsTable || hasPreamble || known > 1
 }
 
-func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
+// isList reports whether a text is a list, and not a table. Two columns without a header are both, and are read as a
+// list unless only a spreadsheet would have written them so.
+func isList(text string) bool {
+	delimiter, known := tables.FindDelimiter(text, tables.ClueVocabulary)
+
+	// A word processor puts a tab after each number.
+	var unmarked []string
+	for line := range strings.Lines(text[:min(len(text), 8<<10)]) {
+		if decode.IsFilled(line) {
+			unmarked = append(unmarked, lists.WithoutMarker(line))
+		}
+	}
+
+	switch {
+	case lists.HasAnswerLines(text): // they outweigh the commas in questions and options
+		return true
+	case delimiter == "\t" && tables.WrittenByProgram.MatchString(text):
+		return false
+	case known == 1: // a single word above single cells is usually the title of a list
+		firstLine, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+		namesTitles := len(decode.Words(firstLine)) == 1 && schema.ParseHeader(firstLine).Meaning == schema.Title
+		isHeading := !strings.Contains(firstLine, delimiter) && !namesTitles
+		return isHeading || (delimiter != "\t" && !divided(unmarked, delimiter))
+	case delimiter == "":
+		return true
+	case delimiter == "\t" || delimiter == "|":
+		return !slices.ContainsFunc(unmarked, func(line string) bool {
+			cells := strings.FieldsFunc(line, func(c rune) bool { return string(c) == delimiter })
+			opensQuote := strings.HasPrefix(line, `"`) && strings.Count(line, `"`) == 1
+			return len(cells) > 2 || opensQuote
+		})
+	}
+	return !divided(unmarked, delimiter)
+}
+
+// divided reports whether most lines have a comma or a semicolon between cells. Verses end in one, and sentences have a
+// blank after it. The commas within a link to a map, as in "Hall | geo:47.2,8.5", divide nothing.
+func divided(lines []string, delimiter string) bool {
+	n := 0
+	for _, line := range lines {
+		line = strings.TrimSuffix(build.Link.ReplaceAllString(line, "link"), delimiter)
+		withoutBlank := strings.Count(line, delimiter) > strings.Count(line, delimiter+" ")
+		if withoutBlank || strings.Count(line, ";") > 1 || strings.Contains(line, "?"+delimiter) {
+			n++
+		}
+	}
+	return 2*n > len(lines)
+}

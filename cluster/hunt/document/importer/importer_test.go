@@ -21,6 +21,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/importer/internal/decode"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -121,6 +123,9 @@ func TestExamples(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files, archive := example(t, name)
 			data, o := files[0].Data, Options{Name: files[0].Name}
+			if _, columns, chosen := strings.Cut(string(archive.Comment), "\ncolumns: "); chosen {
+				o.Choices = choose(t, schema.WrittenChoices{Columns: strings.TrimSpace(columns)}).Choices
+			}
 			if len(files) > 1 {
 				data, o.Name = zipOf(t, files...), name+".zip"
 			}
@@ -260,7 +265,8 @@ func TestSelectCourse(t *testing.T) {
 		!slices.Equal(r.Courses, []string{"Score", "Mixed", "Free"}) {
 		t.Errorf("got the courses %q and\n%s", r.Courses, d.YAML())
 	}
-	if _, err := read(files[0].Data, Options{Course: "Long"}); err == nil || !strings.Contains(err.Error(), `"Score"; "Mixed"; "Free"`) {
+	if _, err := read(files[0].Data, Options{Course: "Long"}); err == nil ||
+		!strings.Contains(err.Error(), `"Score"; "Mixed"; "Free"`) {
 		t.Errorf("an unknown course: got %v", err)
 	}
 }
@@ -283,7 +289,8 @@ func TestEncodings(t *testing.T) {
 	} {
 		r := mustRead(t, text)
 		got := strings.Replace(string(r.Document.JSON()), `"points":10,`, "", 1) // which only a table has
-		if !strings.HasSuffix(got, `"clues":[{"id":"cafe","title":"Café","answers":["5\" nail"]}]}`) || (len(r.Notes) > 0) != (text == legacy) {
+		if !strings.HasSuffix(got, `"clues":[{"id":"cafe","title":"Café","answers":["5\" nail"]}]}`) ||
+			(len(r.Notes) > 0) != (text == legacy) {
 			t.Errorf("%q: got %s\n%s", text, got, report(r))
 		}
 	}
@@ -312,12 +319,13 @@ func TestRejected(t *testing.T) {
 		{"{\n\"type\":}", fsm.Invalid, "line 2"},
 		{`{"type":"FeatureCollection","crs":{"properties":{"name":"EPSG:2056"}}}`, fsm.Invalid, "WGS84"},
 		{string(zipOf(t, txtar.File{Name: "content.xml"})), fsm.Invalid, "save it as CSV"},
-		{compoundFileSignature, fsm.Invalid, "without a password"},
+		{decode.CompoundFileSignature, fsm.Invalid, "without a password"},
 		{string(zipOf(t, txtar.File{Name: "../challenge.yml"})), fsm.Invalid, "outside the archive"},
 		{string(zipOf(t)), fsm.Invalid, "found no"},
-		{string(zipOf(t, txtar.File{Name: "doc.kml", Data: make([]byte, MaxText+1)})), fsm.TooLarge, "MiB of text"},
-		{strings.Repeat("<a>", MaxDepth+2), fsm.TooLarge, "nested"},
-		{strings.Repeat("[", MaxDepth+2) + strings.Repeat("]", MaxDepth+2), fsm.TooLarge, "nested"},
+		{string(zipOf(t, txtar.File{Name: "doc.kml", Data: make([]byte, decode.MaxText+1)})), fsm.TooLarge,
+			"MiB of text"},
+		{strings.Repeat("<a>", decode.MaxDepth+2), fsm.TooLarge, "nested"},
+		{strings.Repeat("[", decode.MaxDepth+2) + strings.Repeat("]", decode.MaxDepth+2), fsm.TooLarge, "nested"},
 		{"name: a\nflags: &a [*a]", fsm.TooLarge, "nested"},
 		{
 			string(zipOf(t, txtar.File{
@@ -335,7 +343,7 @@ func TestRejected(t *testing.T) {
 
 // TestLimitsAreReported checks that what exceeds the limits of a hunt is named, and that repeated notes are merged.
 func TestLimitsAreReported(t *testing.T) {
-	text := "title,answer,prompt,extra\n" + strings.Repeat("é", 300) + ",x," +
+	text := "title,answer,prompt,level\n" + strings.Repeat("é", 300) + ",x," +
 		strings.Repeat("é", document.MaxText) + "\n"
 	for i := range rules.MaxClues {
 		text += fmt.Sprintf("c%d,x,,y\n", i)
@@ -346,7 +354,7 @@ func TestLimitsAreReported(t *testing.T) {
 	}
 	for _, want := range []string{
 		"title was shortened", "text was cut off", "c1999: not imported, because a hunt has at most",
-		"c9 and 1990 more: not imported: extra",
+		"c9 and 1990 more: not imported: level",
 	} {
 		if !strings.Contains(report(r), want) {
 			t.Errorf("no note has %q:\n%s", want, report(r))

@@ -8,12 +8,15 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/internal/decode"
+	"cairn/cluster/hunt/document/importer/internal/lists"
 	"cairn/fsm"
 )
 
-// lists returns the lists of testdata/imports/lists, each followed by what it should become. The name of a list is
-// what is being made, or "any", and then a description.
-func lists(t testing.TB) (files []txtar.File) {
+// sampleLists returns the lists of testdata/imports/lists, each followed by what it should become. The name of a list
+// is what is being made, or "any", and then a description.
+func sampleLists(t testing.TB) (files []txtar.File) {
 	names, _ := filepath.Glob(examples + "lists/*.txtar")
 	for _, name := range names {
 		archive, err := txtar.ParseFile(name)
@@ -29,11 +32,19 @@ func lists(t testing.TB) (files []txtar.File) {
 }
 
 func TestLists(t *testing.T) {
-	files := lists(t)
+	files := sampleLists(t)
 	for i := 0; i < len(files); i += 2 {
 		t.Run(files[i].Name, func(t *testing.T) {
 			making, _, _ := strings.Cut(files[i].Name, ":")
-			r := mustReadWith(t, string(files[i].Data), Options{Making: strings.TrimPrefix(making, "any")})
+			r, err := read(files[i].Data, Options{Making: strings.TrimPrefix(making, "any")})
+			want := strings.TrimSpace(string(files[i+1].Data))
+			if err != nil {
+				if files[i+1].Name != "error" || !strings.Contains(err.Error(), want) {
+					t.Errorf("got %v", err)
+				}
+				return
+			}
+			checkResult(t, r)
 
 			var got strings.Builder
 			if making == "any" {
@@ -43,11 +54,11 @@ func TestLists(t *testing.T) {
 				fmt.Fprintln(&got, "title:", r.Title)
 			}
 			if r.Intro != "" {
-				fmt.Fprintln(&got, "intro:", oneLine(r.Intro))
+				fmt.Fprintln(&got, "intro:", decode.OneLine(r.Intro))
 			}
 			fmt.Fprintln(&got, rowsOf(r))
 
-			if want := strings.TrimSpace(string(files[i+1].Data)); strings.TrimSpace(got.String()) != want {
+			if strings.TrimSpace(got.String()) != want {
 				t.Errorf("got\n%swant\n%s", &got, want)
 			}
 		})
@@ -71,20 +82,13 @@ func TestListOrTable(t *testing.T) {
 	}
 }
 
-func TestListSaysWhatItLeavesOut(t *testing.T) {
-	r := mustRead(t, "1. Sky?\n2. Sea?\n\nAnswers\n1. blue\n2. wet\n3. hot")
-	if want := "line 7: not imported, because it belongs to no clue"; !strings.Contains(report(r), want) {
-		t.Errorf("got %s", report(r))
-	}
-}
-
 func TestListLimits(t *testing.T) {
-	longest := strings.Repeat("ü", maxListLine-1) + "?\n"
-	mustRead(t, longest+strings.Repeat("Sky?\n\n", maxListLines-1))
+	longest := strings.Repeat("ü", lists.MaxListLine-1) + "?\n"
+	mustRead(t, longest+strings.Repeat("Sky?\n\n", lists.MaxListLines-1))
 
 	for want, text := range map[string]string{
 		"the list is longer than": strings.Repeat(longest, 9),
-		"the list has more than":  strings.Repeat("Sky? a) red b) blue\n", maxListLines/3+1),
+		"the list has more than":  strings.Repeat("Sky? a) red b) blue\n", lists.MaxListLines/3+1),
 		"line 3 has more than":    "Sky?\n\nü" + longest,
 	} {
 		_, err := read([]byte(text), Options{})
@@ -96,11 +100,12 @@ func TestListLimits(t *testing.T) {
 
 // FuzzList checks that any list becomes a valid hunt, whatever is being made, and that each clue has its row.
 func FuzzList(f *testing.F) {
-	for i, file := range lists(f) {
+	for i, file := range sampleLists(f) {
 		f.Add(string(file.Data), uint8(i/2))
 	}
 	f.Fuzz(func(t *testing.T, text string, n uint8) {
-		r, err := read([]byte(text), Options{Making: []string{"", Riddles, Quiz, Photos, Walk}[n%5]})
+		r, err := read([]byte(text),
+			Options{Making: []string{"", build.Riddles, build.Quiz, build.Photos, build.Walk}[n%5]})
 		if err != nil {
 			fuzzOne(t, []byte(text))
 			return

@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,18 +13,21 @@ import (
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
 
+	"cairn/cluster/hunt/document/importer/internal/decode"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 )
 
-func readRosterText(text string, o RosterOptions) (*Roster, error) {
+func readRosterText(text string, o rosters.Options) (*rosters.Roster, error) {
 	if o.Now.IsZero() {
 		o.Now = time.Date(2030, 5, 1, 8, 0, 0, 0, time.UTC)
 	}
-	return ReadRoster(context.Background(), strings.NewReader(text), int64(len(text)), o)
+	return rosters.Read(context.Background(), strings.NewReader(text), int64(len(text)), o)
 }
 
-func mustReadRoster(t *testing.T, text string, o RosterOptions) *Roster {
+func mustReadRoster(t *testing.T, text string, o rosters.Options) *rosters.Roster {
 	t.Helper()
 	r, err := readRosterText(text, o)
 	if err != nil {
@@ -34,7 +38,7 @@ func mustReadRoster(t *testing.T, text string, o RosterOptions) *Roster {
 
 // entrants lists the teams as "name/division". A team that is unsure has a question mark, and one with a problem is
 // only an exclamation mark.
-func entrants(r *Roster) string {
+func entrants(r *rosters.Roster) string {
 	var list []string
 	for _, t := range r.Teams {
 		text := strings.TrimSuffix(t.Name+"/"+t.Division, "/")
@@ -72,9 +76,7 @@ func TestRosterColumns(t *testing.T) {
 		{"Ada\nBYE\nBye Bye Birdies\nVacant 2\nn/a", "name", "Ada | BYE? | Bye Bye Birdies | Vacant 2? | n/a?"},
 
 		// Names in parts.
-		{"Surname;Frist name;Age\nStone;Ada;9", "family_name given_name? ignore", "Ada Stone"},
 		{"First name;Surnmae\nAda;Stone", "given_name ignore?", "Ada"},
-		{"Surname;House\nStone;Red\nReed;Red", "family_name ignore", "Stone | Reed"},
 		{
 			"First name\tLast name\tClass\nAda\tStone\tW21\nAda\tReed\tW21",
 			parts + " division", "Ada Stone/W21 | Ada Reed/W21",
@@ -89,60 +91,20 @@ func TestRosterColumns(t *testing.T) {
 		{"الرقم,اسم الطالب,الصف\n1,ليلى حسن,الخامس", "ignore name division", "ليلى حسن/الخامس"},
 
 		// Teams and their members.
+		{"Team,Name\nOwls,Ada\nOwls,Bo\nFoxes,Cy", "member_of? ignore", "Owls | Foxes"},
+		{"Owls\tAda\nFoxes\tBo", "ignore? ignore?", ""},
 		{"Timestamp,What is your team's name?,Captain name\n1/2/2030,Owls,Ada", "ignore name ignore", "Owls"},
 		{"Class\tMembers\tTeam\n5a\tAda, Bo\tOwls", "division ignore name", "Owls/5a"},
-		{"Team name;Group\nA, B;5a", "name division", "A, B/5a"},
 		{"Nom de l'équipe;Joueur 1;Joueur 2\nHiboux;Léa;Max", "name ignore ignore", "Hiboux"},
-		{"Team,Name\nOwls,Ada\nOwls,Bo\nFoxes,Cy", "name? ignore", "Owls | Foxes"},
-		{"Team,Name\n1,Ada\n1,Bo\n2,Cy\n2,Di", "name? ignore", "1 | 2"},
-		{"Team name,Player\nOwls,Ada\n,Bo\nFoxes,Cy\n,Di", "name ignore", "Owls | Foxes"},
-		{"School,Coach\nNorth,Ada\nSouth,Bo", "name? ignore", "North | South"},
-		{"Team name,Which category do you enter?\nOwls,Junior", "name division?", "Owls/Junior"},
 		{"Name,Group\nAda,Red\nBo,Red", "name division?", "Ada/Red | Bo/Red"},
-
-		{"Captain,Partner,Club\nAda,Bo,North\nCy,Di,South", "name? ignore ignore", "Ada | Cy"},
-		{"Player 1,Player 2\nAda,Bo\nCy,Di", "name? ignore", "Ada | Cy"},
-		{"Bib,Athlete,Team name\n1,Ada,North\n2,Bo,North", "ignore ignore name?", "North"},
-
-		// Sign-up forms.
-		{"Name,Who else will come with you,Paid\nOwls,Ada and Bo and Cy,yes", "name ignore ignore", "Owls"},
-		{"Your name,Pick a fun team name!\nAda,Owls\nBo,Foxes", "ignore name?", "Owls | Foxes"},
-		{"Your name,Do you have a team?\nAda,yes\nBo,no", "name ignore", "Ada | Bo"},
-		{"Start time,Completion time,Team name\n3/4/30 10:01:11,3/4/30 10:02:15,Owls", "ignore ignore name", "Owls"},
-		{"Name,Entry\nAda,10 km\nBo,10 km", "name division?", "Ada/10 km | Bo/10 km"},
-		{"Name,Fee\nAda,5\nBo,5\nTotal,10", "name ignore", "Ada | Bo"},
-
-		// No header, or one in another language.
-		{"Owls\t5a\tAda\nFoxes\t\t\nBats\t5b\t", "name division ignore", "Owls/5a | Foxes | Bats/5b"},
-		{"7;Ada Stone;a@example.org\n9;Bo Reed;b@example.org", "ignore name ignore", "Ada Stone | Bo Reed"},
-		{"Ada\tStone\nAda\tReed", "given_name? family_name?", "Ada Stone | Ada Reed"},
-		{"STONE;Ada\nREED;Bo", "family_name? given_name?", "Ada STONE | Bo REED"},
-		{"Ada Stone, 5a\nBo Reed, 5b", "name division", "Ada Stone/5a | Bo Reed/5b"},
-		{"Owls,Ada,Bo\nFoxes,Cy,Di,Ed", "name? ignore ignore ignore", "Owls | Foxes"},
-		{"Numer;Zawodnik\n1;Ola Lis\n2;Jan Kot\n3;Ewa Sum", "ignore name", "Ola Lis | Jan Kot | Ewa Sum"},
-		{
-			"Sarja;Nro;Nimi\nTytöt;1;Aino Aho\nTytöt;2;Iida Oja\nPojat;3;Eino Aro\nPojat;4;Onni Salo",
-			"division? ignore name?", "Aino Aho/Tytöt | Iida Oja/Tytöt | Eino Aro/Pojat | Onni Salo/Pojat",
-		},
 
 		// Start lists.
 		{"Course,Name,Category\n5 km,Ada,W21", "ignore? name division?", "Ada/W21"},
 		{
-			"Ana Gil;Adulto\nEva Paz;Adulto\nLia Sol;Adulto\nRui Luz;Mirim", "name? division?",
-			"Ana Gil/Adulto | Eva Paz/Adulto | Lia Sol/Adulto | Rui Luz/Mirim",
-		},
-		{
 			"Spring race;;\nBib;Name;Club\nW21\n1;Ada;OLV\nM21\nBib;Name;Club\n2;Bo;OLV", "ignore name ignore",
 			"Ada/W21 | Bo/M21",
 		},
-		{
-			"W21\n1;Ada Stone;7\n2;Bo Reed;9\nM21\n3;Cy Gil;8\n4;Di Paz;6",
-			"ignore name ignore", "Ada Stone/W21 | Bo Reed/W21 | Cy Gil/M21 | Di Paz/M21",
-		},
-		{"Bib,Name,Team\n1,Ada,North\n2,Bo,North", "ignore name ignore?", "Ada | Bo"},
-		{"Bib,Name,Team\n1,Ada,North\n1,Bo,North", "ignore ignore name?", "North"},
 		{"Name,Start\nAda,101\nBo,102", "name ignore?", "Ada | Bo"},
-		{"Name;Start\nAda;0:02:00\nBo;1:04:00", "name ignore?", "Ada | Bo"},
 		{"ID,Name\nS-1,Ada\nS-2,Bo", "ignore name", "Ada | Bo"},
 		{"ID,Name\n7,Ada\n9,Bo", "id name", "Ada | Bo"},
 
@@ -157,7 +119,7 @@ func TestRosterColumns(t *testing.T) {
 		{encode(t, charmap.Windows1256, "ليلى حسن\nعمر الخطيب"), "name", "ليلى حسن | عمر الخطيب"},
 		{encode(t, japanese.ShiftJIS, "氏名\n山田 花子"), "name", "山田 花子"},
 	} {
-		r := mustReadRoster(t, tt.list, RosterOptions{})
+		r := mustReadRoster(t, tt.list, rosters.Options{})
 		if got := meanings(&Result{Columns: r.Columns}); got != tt.meanings || entrants(r) != tt.teams {
 			t.Errorf("%q:\ngot  %s: %s\nwant %s: %s", tt.list, got, entrants(r), tt.meanings, tt.teams)
 		}
@@ -167,18 +129,25 @@ func TestRosterColumns(t *testing.T) {
 func TestChosenRosterColumns(t *testing.T) {
 	for _, tt := range []struct{ list, columns, header, teams string }{
 		{"Team,Name\nOwls,Ada\nOwls,Bo", "B=name", "", "Ada | Bo"},
-		{"Team,Name\nOwls,Ada\nOwls,Bo", "A=name", "", "Owls"},
+		{"Team,Name\nOwls,Ada\nOwls,Bo", "A=member_of", "", "Owls"},
+		{"Who,Age\nAnna,7\nAnna,8", "A=name", "", "Anna | Anna?"},
+		{"Bib,Name,Team\n1,Ada,North\n2,Bo,North", "B=name", "", "Ada | Bo"},
+		{"W21\n1;Ada;7\n2;Bo;9\nM21\n3;Cy;8\n4;Di;6", "B=name", "0", "Ada/W21 | Bo/W21 | Cy/M21 | Di/M21"},
+		{"Student,Quiz\nPoints Possible,9\nAda,7\n\"Student, Test\",0", "A=name", "",
+			"Points Possible? | Ada | Student, Test?"},
+		{"role,givenName\nstudent,Ada\nteacher,Bo\nstudent,Cy", "", "", "Ada | Bo? | Cy"},
+		{"teams\t1\n1\tteam001\n2\tteam002", "A=name", "", "1? | 2?"},
 		{"Team,Name\nowls,Ada\nbats,Bo", "A=name", "", "owls | bats"},
 		{"Stone\tAda\nReed\tBo", "A=family_name,B=given_name", "", "Ada Stone | Bo Reed"},
-		{"Owls\tJuniors\nFoxes\tSeniors", "B=division", "", "Owls/Juniors | Foxes/Seniors"},
-		{"Crew\nOwls", "", WithoutHeader, "Crew | Owls"},
-		{"Joukkue\nOwls", "", WithHeader, "Owls"},
+		{"Owls\tJuniors\nFoxes\tSeniors", "A=name,B=division", "0", "Owls/Juniors | Foxes/Seniors"},
+		{"Crew\nOwls", "", "0", "Crew | Owls"},
+		{"Joukkue\nOwls", "", "1", "Owls"},
 	} {
-		columns, err := ParseRosterColumns(tt.columns)
+		choices, err := schema.WrittenChoices{Columns: tt.columns, HeaderRow: tt.header}.Parse(schema.RosterMeanings)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := mustReadRoster(t, tt.list, RosterOptions{Columns: columns, Header: tt.header})
+		r := mustReadRoster(t, tt.list, rosters.Options{Choices: choices})
 		if entrants(r) != tt.teams {
 			t.Errorf("%q with %s: got %s, want %s", tt.list, tt.columns, entrants(r), tt.teams)
 		}
@@ -221,7 +190,7 @@ func TestOwnFormat(t *testing.T) {
 		"team;name;categories\na;A;vet, open  mixed\n": "a=A[vet open mixed]",
 		"team\tname\n":                                 "",
 	} {
-		r := mustReadRoster(t, text, RosterOptions{})
+		r := mustReadRoster(t, text, rosters.Options{})
 
 		var got []string
 		for _, team := range r.Teams {
@@ -257,7 +226,7 @@ func TestRosterProblems(t *testing.T) {
 		"b,B,,,,45:00":                   "minutes or in hours",
 		"b,B,,,,,,x":                     "more cells than the header",
 	} {
-		r := mustReadRoster(t, start+line+end, RosterOptions{})
+		r := mustReadRoster(t, start+line+end, rosters.Options{})
 		bad := r.Teams[1]
 		if entrants(r) != "A | ! | Y | Z" || bad.Line != 6 || !strings.Contains(bad.Problem.Text, want) {
 			t.Errorf("%q: got %s, with %q in line %d; want %q", line, entrants(r), bad.Problem, bad.Line, want)
@@ -265,15 +234,15 @@ func TestRosterProblems(t *testing.T) {
 	}
 
 	for text, want := range map[string]string{
-		" \n\t\n":                 "empty",
-		"team,name\na,\"A\nb,B":   "line 2 has a quotation mark",
-		"\x89PNG\x00":             "no list of teams",
-		"<?xml ?><CourseData/>":   "neither an entry list",
-		compoundFileSignature:     "without a password",
-		string(zipOf(t)):          "save it as CSV",
-		strings.Repeat("a\n", 99): "more than 50 cells",
+		" \n\t\n":                    "empty",
+		"team,name\na,\"A\nb,B":      "line 2 has a quotation mark",
+		"\x89PNG\x00":                "no list of teams",
+		"<?xml ?><CourseData/>":      "neither an entry list",
+		decode.CompoundFileSignature: "without a password",
+		string(zipOf(t)):             "save it as CSV",
+		strings.Repeat("a\n", 99):    "more than 50 cells",
 	} {
-		_, err := readRosterText(text, RosterOptions{MaxCells: 50})
+		_, err := readRosterText(text, rosters.Options{MaxCells: 50})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.30q: got %v, want %q", text, err, want)
 		}
@@ -281,17 +250,18 @@ func TestRosterProblems(t *testing.T) {
 }
 
 func TestDeclaredDivisionsAndCategories(t *testing.T) {
-	hunt := RosterHunt{
-		Divisions:     []Declared{{ID: "u12", Title: "Under 12"}},
-		Categories:    []Declared{{ID: "vet", Title: "Old, but fast"}, {ID: "mixed"}, {ID: "fam", Title: "Big family"}},
+	hunt := rosters.Hunt{
+		Divisions: []rosters.Declared{{ID: "u12", Title: "Under 12"}},
+		Categories: []rosters.Declared{{ID: "vet", Title: "Old, but fast"}, {ID: "mixed"},
+			{ID: "fam", Title: "Big family"}},
 		NeedsDivision: true,
 	}
 	for list, want := range map[string]string{
 		"Name\tDivision\nAda\tunder 12\nBo\tU12\nCy\tAdults\nDi": "Ada/u12 | Bo/u12 | ! | !",
 		"Name,Class,Course\nAda,5a,Under 12":                     "Ada/u12",
-		"Owls\tUnder 12":                                         "Owls/u12",
+		"Team\tGroup\nOwls\tUnder 12":                            "Owls/u12",
 	} {
-		if got := entrants(mustReadRoster(t, list, RosterOptions{Hunt: hunt})); got != want {
+		if got := entrants(mustReadRoster(t, list, rosters.Options{Hunt: hunt})); got != want {
 			t.Errorf("%q: got %s, want %s", list, got, want)
 		}
 	}
@@ -300,7 +270,7 @@ func TestDeclaredDivisionsAndCategories(t *testing.T) {
 	for cell, want := range map[string]string{
 		"old, but fast": "vet", "Big family; mixed": "fam mixed", "vet mixed": "vet mixed", "vet, young": "",
 	} {
-		team := mustReadRoster(t, "Name\tCategories\nOwls\t"+cell, RosterOptions{Hunt: hunt}).Teams[0]
+		team := mustReadRoster(t, "Name\tCategories\nOwls\t"+cell, rosters.Options{Hunt: hunt}).Teams[0]
 		if got := strings.Join(team.Categories, " "); got != want || (team.Problem.Text != "") != (want == "") {
 			t.Errorf("%s: got %q and %q, want %q", cell, got, team.Problem, want)
 		}
@@ -315,7 +285,7 @@ func TestIOFLists(t *testing.T) {
 	starts := mustReadRoster(t, `<StartList><ClassStart>`+class+`<PersonStart>`+ada+start+`</PersonStart>`+
 		`<PersonStart>`+start+`</PersonStart>`+ // a vacant start
 		`<TeamStart><Name>Owls</Name><TeamMemberStart>`+ada+start+`</TeamMemberStart></TeamStart>`+
-		`</ClassStart></StartList>`, RosterOptions{})
+		`</ClassStart></StartList>`, rosters.Options{})
 	if entrants(starts) != "Ada Stone/W21 | Owls/W21" || starts.Format != "iof" {
 		t.Fatalf("got %s from %s", entrants(starts), starts.Format)
 	}
@@ -325,35 +295,21 @@ func TestIOFLists(t *testing.T) {
 		}
 	}
 
-	entries := mustReadRoster(t, `<EntryList><PersonEntry>`+ada+class+`</PersonEntry></EntryList>`, RosterOptions{})
+	entries := mustReadRoster(t, `<EntryList><PersonEntry>`+ada+class+`</PersonEntry></EntryList>`, rosters.Options{})
 	if entrants(entries) != "Ada Stone/W21" {
 		t.Errorf("got %s", entrants(entries))
 	}
 }
 
 func TestRosterWorkbook(t *testing.T) {
-	rows := "<row>" + textCells("Team name", "Born") + `</row><row r="4">` + textCells("Owls") + `<c s="1"><v>9</v></c></row>`
-	r := mustReadRoster(t, string(workbookOf(t, "", rows)), RosterOptions{})
+	rows := "<row>" + textCells("Team name",
+		"Born") + `</row><row r="4">` + textCells("Owls") + `<c s="1"><v>9</v></c></row>`
+	r := mustReadRoster(t, string(workbookOf(t, "", rows)), rosters.Options{})
 
 	notes := report(&Result{Notes: r.Notes})
 	if entrants(r) != "Owls" || r.Teams[0].Line != 4 || !strings.Contains(notes, "not imported: Born") ||
 		strings.Contains(notes, "holds a date") {
 		t.Errorf("got %+v\n%s", r.Teams, notes)
-	}
-}
-
-// TestDerivedTeamIDs has ids that the console of version 1.1.0 derived.
-func TestDerivedTeamIDs(t *testing.T) {
-	for _, tt := range []struct{ name, division, want string }{
-		{"Night Owls", "", "night-owls"},
-		{"Team 1", "5a", "5a-team-1"},
-		{"Owls!", "", "owls-o21q0ebd"},
-		{"Öwl’s Nest", "", "owls-nest-7mimxhoc"},
-		{"灯台 🦉", "", "team-930b25lh"},
-	} {
-		if got := deriveTeamID(tt.name, tt.division); string(got) != tt.want {
-			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
-		}
 	}
 }
 
@@ -363,7 +319,7 @@ func TestStarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The hunt starts at 23:30 on the night in which the clocks go forward.
-	hunt := RosterHunt{StartsAt: fsm.Time(time.Date(2026, 3, 28, 23, 30, 0, 0, berlin).UnixMicro())}
+	hunt := rosters.Hunt{StartsAt: fsm.Time(time.Date(2026, 3, 28, 23, 30, 0, 0, berlin).UnixMicro())}
 
 	for _, tt := range []struct {
 		start, now string // now is in UTC
@@ -390,7 +346,7 @@ func TestStarts(t *testing.T) {
 	} {
 		const layout = "2006-01-02 15:04"
 		now, _ := time.Parse(layout, cmp.Or(tt.now, "2026-03-20 12:00"))
-		options := RosterOptions{Hunt: hunt, Now: now.In(berlin), MonthFirst: tt.monthFirst}
+		options := rosters.Options{Hunt: hunt, Now: now.In(berlin), MonthFirst: tt.monthFirst}
 		team := mustReadRoster(t, "Name\tStart\nAda\t"+tt.start, options).Teams[0]
 
 		got := ""
@@ -403,18 +359,18 @@ func TestStarts(t *testing.T) {
 	}
 }
 
-func TestParseLimit(t *testing.T) {
-	for text, want := range map[string]string{
-		"90": "90m", "1,5": "1.5m", "45 min": "45m", "1h 30m": "1h30m", "48h": "48h",
-		"1:30": "1h30m0s", "60:00": "60m00s", "24:00:00": "24h00m0s",
-		"0": "", "-5": "", "45:00": "unclear", "24:00": "unclear", "60:00:00": "unclear",
-	} {
-		got, unclear := parseLimit(text)
-		if unclear {
-			got = "unclear"
+func TestFirstStart(t *testing.T) {
+	for _, starts := range [][2]string{{"0:00:00", "1:04:00"}, {"0:02", "1:04"}, {"2:00", "64:00"}, {"0", "64"}} {
+		list := "Name;Start\nAda;" + starts[0] + "\nBo;" + starts[1]
+		o := rosters.Options{Choices: schema.Choices{Columns: map[string]schema.Meaning{"B": schema.StartsAt}}}
+		if r := mustReadRoster(t, list, o); !slices.Equal(r.Table.Ask, []string{schema.AskFirstStart}) {
+			t.Errorf("%q asks for %v", starts, r.Table.Ask)
 		}
-		if got != want {
-			t.Errorf("%s: got %q, want %q", text, got, want)
+
+		o.FirstStart = "10:00"
+		r := mustReadRoster(t, list, o)
+		if got := r.Teams[1].StartsAt.Std().UTC().Format(time.TimeOnly); got != "11:04:00" || r.Table.Asks() {
+			t.Errorf("%q: the second start is at %s", starts, got)
 		}
 	}
 }
@@ -426,7 +382,7 @@ func FuzzReadRoster(f *testing.F) {
 	f.Add("1. Owls\n2. Owls\n3. 灯台")
 	f.Add("Ada,Stone,5a\nBo,Reed,5a")
 	f.Fuzz(func(t *testing.T, text string) {
-		r, err := readRosterText(text, RosterOptions{})
+		r, err := readRosterText(text, rosters.Options{})
 		if kind := fsm.KindOf(err); err != nil && kind != fsm.Invalid && kind != fsm.TooLarge {
 			t.Fatalf("%v: %v", kind, err)
 		} else if err != nil {

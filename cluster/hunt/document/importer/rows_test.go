@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/document/lint"
 	"cairn/fsm"
 )
@@ -35,12 +37,12 @@ func rowsOf(r *Result) string {
 		if len(row.Answers) > 0 {
 			line += " = " + strings.Join(row.Answers, "; ")
 		}
-		for _, meaning := range Meanings {
+		for _, meaning := range schema.Meanings {
 			for _, value := range row.Other[meaning] {
 				line += fmt.Sprintf(" {%s=%s}", meaning, strings.ReplaceAll(value, "\n", " / "))
 			}
 		}
-		if *row.Points != defaultPoints {
+		if *row.Points != build.DefaultPoints {
 			line += fmt.Sprintf(" %dp", *row.Points)
 		}
 		if row.Review != "" {
@@ -58,12 +60,12 @@ func TestDefaults(t *testing.T) {
 		last                 string
 		ordered, skips, asks bool
 	}{
-		{Options{Making: Riddles}, "code", true, false, true},
-		{Options{Making: Riddles, Young: true, Order: FreeOrder}, "code", false, false, false},
-		{Options{Making: Quiz}, "text no_answer", false, false, true},
-		{Options{Making: Quiz, Order: FixedOrder}, "text no_answer", true, true, true},
-		{Options{Making: Photos}, "photo", false, false, true},
-		{Options{Making: Walk}, "geo no_place", true, true, true},
+		{Options{Making: build.Riddles}, "code", true, false, true},
+		{Options{Making: build.Riddles, Young: true, Order: build.FreeOrder}, "code", false, false, false},
+		{Options{Making: build.Quiz}, "text no_answer", false, false, true},
+		{Options{Making: build.Quiz, Order: build.FixedOrder}, "text no_answer", true, true, true},
+		{Options{Making: build.Photos}, "photo", false, false, true},
+		{Options{Making: build.Walk}, "geo no_place", true, true, true},
 		{Options{}, "code", false, false, true},
 	} {
 		tt.options.Language = "de"
@@ -130,10 +132,10 @@ func TestRowsCanBeSentBack(t *testing.T) {
 		"title,task,kind,answer,position\nGate,Scan it,code,ABC123,\nWell,Go there,,,\"47.2, 8.5\"\nEnd,Smile,photo,,",
 		"task,answer\nHall,https://maps.app.goo.gl/x\nPark,\"https://www.google.com/maps/@47.2,8.4,10z\"",
 	} {
-		first := mustReadWith(t, source, Options{Making: Quiz})
+		first := mustReadWith(t, source, Options{Making: build.Quiz})
 		body, _ := json.Marshal(map[string]any{"rows": first.Rows})
 
-		second := mustReadWith(t, string(body), Options{Making: Quiz})
+		second := mustReadWith(t, string(body), Options{Making: build.Quiz})
 		if !bytes.Equal(first.Document.JSON(), second.Document.JSON()) {
 			t.Errorf("%s\nbecame\n%s", first.Document.YAML(), second.Document.YAML())
 		}
@@ -148,7 +150,7 @@ func TestCorrectedRows(t *testing.T) {
 		{"task": "Say piano", "answers": ["piano"]},
 		{"task": "Say piano", "answers": ["piano"], "checked": true},
 		{"task": "Cold", "answers": ["fridge"], "kind": "code"},
-		{"task": "Sky", "kind": "text"}]}`, Options{Making: Riddles})
+		{"task": "Sky", "kind": "text"}]}`, Options{Making: build.Riddles})
 
 	want := "2*3 = six\ncode: Look up\nSay piano = piano !answer_shown\nSay piano = piano\n" +
 		"code: Cold = fridge\nSky !no_answer"
@@ -160,42 +162,8 @@ func TestCorrectedRows(t *testing.T) {
 		t.Errorf("got\n%s", d.YAML())
 	}
 
-	if empty := mustReadWith(t, `{"rows": []}`, Options{Making: Walk}); !empty.Document.Ordered {
+	if empty := mustReadWith(t, `{"rows": []}`, Options{Making: build.Walk}); !empty.Document.Ordered {
 		t.Errorf("a hunt without rows lacks its settings:\n%s", empty.Document.YAML())
-	}
-}
-
-func TestFindPlace(t *testing.T) {
-	for text, want := range map[string]string{
-		"47.2051, 8.5012":        "47.2051 8.5012",
-		"N 47° 12.3' E 8° 30'":   "47.205 8.5",
-		"geo:47.2,8.5;u=35":      "47.2 8.5",
-		"geo:0,0?q=47.2,8.5(Ga)": "47.2 8.5",
-
-		"https://www.google.com/maps/place/Hall/@47.2,8.4,10z/data=!3d1!4d2!3d47.3!4d8.5": "47.3 8.5",
-		"https://www.google.de/maps/place/47%C2%B012'00.0%22N+8%C2%B030'00.0%22E/@1,2,3z": "47.2 8.5",
-		"https://www.google.com/maps/dir/A/B/@1,2,3z/data=!1d3!2d4!1d8.5!2d47.3":          "47.3 8.5",
-		"Hall https://maps.google.com/?q=loc:47.2,8.5&ll=1,2":                             "47.2 8.5",
-		"https://maps.apple.com/?ll=47.2,8.5&q=Hall":                                      "47.2 8.5",
-		"https://www.openstreetmap.org/?mlat=47.2&mlon=8.5#map=9/1/2":                     "47.2 8.5",
-		"https://osm.org/go/0EEQjE--?m":                                                   "51.510773 0.054932",
-
-		"https://www.google.com/maps/place/Town+Hall/@47.2,8.4,10z": "47.2 8.4 guessed_place",
-		"https://www.openstreetmap.org/#map=9/47.2/8.4":             "47.2 8.4 guessed_place",
-		"https://maps.app.goo.gl/abc":                               "no_place",
-		"https://www.google.com/maps/search/bakery":                 "no_place",
-
-		"3, 4": "none", "1,000": "none", "90°; 90": "none", "https://example.org/?q=47.2,8.5": "none",
-	} {
-		got := "none"
-		if found, ok := findPlace(text); ok && found.point != nil {
-			got = strings.TrimSpace(fmt.Sprintln(found.point.Lat, found.point.Lon, found.review))
-		} else if ok {
-			got = found.review
-		}
-		if got != want {
-			t.Errorf("%s: got %s, want %s", text, got, want)
-		}
 	}
 }
 
@@ -210,8 +178,9 @@ func TestIDsRevealNoAnswer(t *testing.T) {
 }
 
 func TestRowKeepsOptionsThatAreNoChoice(t *testing.T) {
-	columns := map[string]Meaning{"B": Answer, "C": Option}
-	r := mustReadWith(t, "question,answer,options\nWhich songs?,two carols,Bells|Snow", Options{Columns: columns})
+	columns := map[string]schema.Meaning{"B": schema.Answer, "C": schema.Option}
+	r := mustReadWith(t, "question,answer,options\nWhich songs?,two carols,Bells|Snow",
+		Options{Choices: schema.Choices{Columns: columns}})
 
 	if got, want := rowsOf(r), "Which songs? /  / Bells / Snow = two carols !unclear"; got != want {
 		t.Errorf("the row is %q, want %q", got, want)

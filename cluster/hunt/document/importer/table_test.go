@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +12,8 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -57,7 +61,6 @@ func TestColumns(t *testing.T) {
 		{"問題文,選択肢１,選択肢２,正解\nq,x,y,②", quiz, "[y]"},
 		{"السؤال,الخيار الأول,الخيار الثاني,الإجابة الصحيحة\nq,x,y,ب", quiz, "[y]"},
 		{"Question,A,B,Answer\nq,x,y,B", quiz, "[y]"},
-		{"question,optionA,optionB,Lösung\nq,x,y,0\nr,v,w,1", quiz, "[x] [w]"},
 		{"Question,Options,Answer\nq,x;y,Y", "prompt option answer", "[y]"},
 		{"Question,Option 1,Option 2,Answer\nq,x,y,2\nr,,,Paris", quiz, "[y] Paris"},
 		{"Question,Correct,Wrong 1,Answer (wrong)\nq,y,x,z", "prompt answer wrong_option wrong_option", "[y]"},
@@ -68,6 +71,9 @@ func TestColumns(t *testing.T) {
 
 		{"Question,Answer\nq,9//nine\nr,https://example.org", "prompt answer", "9 nine https://example.org"},
 
+		{"question,optionA,optionB,Lösung\nq,x,y,0\nr,v,w,1", "prompt option option right_index", "[x] [w]"},
+		{"Question,Answer\nq,TRUE\nr,F\nWhich letter?,T", "prompt answer", "[True] [False] T"},
+
 		// Other ways to list the options, and to say which is right.
 		{"Question,Option 1,Option 2,Answer\nq,x,y,y.", "prompt option option answer", "[y]"},
 		{"Question,Options,Answer\nq,A. x|B. y,y", "prompt option answer", "[y]"},
@@ -75,63 +81,16 @@ func TestColumns(t *testing.T) {
 		{"Question,Options,Answer\nq,\"['x', 'y']\",y", "prompt option answer", "[y]"},
 		{"Question,Options,Answer\nq,\"['x', 'O'Hara']\",O'Hara", "prompt option answer", "[O'Hara]"},
 		{"Question,Options,Answer\nq,A major|B major,B major", "prompt option answer", "[B major]"},
-		{"Question,Answer 1,Answer 2\nq,x,*y", "prompt option option", "[y]"},
 		{
 			"Question,Answer 1,Correct 1,Answer 2,Correct 2\nq,x,no,y,yes",
 			"prompt option right_option option right_option", "[y]",
 		},
 		{"Question,Answer A,Answer B,Points A,Points B\nq,x,y,0,1", quiz + " right_option", "[y]"},
 
-		{"Question,Answer 1,Answer 2,Result 1,Result 2\nq,x,y,false,true", quiz + " right_option", "[y]"},
-		{
-			"question,answer0,answer1,answer2,correct\nq,x,y,z,0\nr,u,v,w,1",
-			"prompt option option option right_option", "[x] [v]",
-		},
-		{"Question,Answer,Option 1,Option 2\nq,x,y,z", "prompt answer wrong_option? wrong_option?", "[x]"},
-		{"Question,Answer 1,Answer 2,Answer 3\nq,x,y,z", "prompt answer? wrong_option? wrong_option?", "[x]"},
-		{"Question,Answer,Decoy 1,Decoy 2\nq,x,y,z", "prompt answer wrong_option? wrong_option?", "[x]"},
 		{"Q,A\nWhere?,x", "prompt answer", "x"},
 
-		// Names that are unknown or missing, so that the content decides.
-		{"Question,Answer 1,Answer 2,Which\nq,x,y,B", quiz, "[y]"},
-		{"Question,Answer 1,Answer 2,Which\nq,x,y,2", quiz + "?", "[y]"},
-		{"Question,Answer 1,Other,Correct answer\nq,x,y,2", quiz, "[y]"},
-		{"Quiz question,The expected answer\nWhere,x", "prompt answer", "x"},
 		{"Pytanie,Odpowiedź\nGdzie jest Wawel?,Kraków", "prompt answer", "Kraków"},
-		{"1,Which way?,left,right,b\n2,Which hand?,this,that,a", "ignore " + quiz, "[right] [this]"},
-		{"1\tWhat is blue?\tsky\n2\tWhat is white?\tsnow", "ignore prompt answer", "sky snow"},
-		{"Clue 1\tWhat is blue?\tsky\nClue 2\tWhat is white?\tsnow", "title prompt answer", "sky snow"},
-		{
-			"Which is red?,A) Sky,B) Rose,C) Sea,B\nWhich is wet?,A) Sky,B) Rose,C) Sea,C",
-			"prompt option option option right_option", "[Rose] [Sea]",
-		},
-		{
-			"1\tMitosis\tA cell divides into two equal cells\n2\tOsmosis\tWater moves through a thin membrane",
-			"ignore answer? prompt", "Mitosis Osmosis",
-		},
-		{"Who won?,Bo,Ada,Bo,Cy\nWho lost?,Cy,Ada,Bo,Cy", "prompt answer option option option", "[Bo] [Cy]"},
-		{
-			"Art,Who won?,Ada,Bo,Cy\nArt,Who lost?,Di,Ed,Flo",
-			"round prompt answer? wrong_option? wrong_option?", "[Ada] [Di]",
-		},
-		{"Take a picture of the cake;20\nTake a picture of the band;15", "prompt points", ""},
-		{
-			"#separator:tab\n#html:true\n#deck column:1\nMine\tWhat is <b>blue</b>?\tsky &amp; sea",
-			"prompt answer", "sky & sea",
-		},
 
-		{"Fråga,Vänster,Höger,Rätt\nLängsta floden,Nil,Po,A\nStörsta staden,Ås,Oslo,B", quiz, "[Nil] [Oslo]"},
-		{
-			"Who won?;Ada;;\nWho lost?;Bo;*Cy;Di\nWho came?;Ed;;\nWho left?;Flo;;",
-			"prompt option option option", "Ada [Cy] Ed Flo",
-		},
-		{
-			"Who won?,Sport,Ada\nWho lost?,Sport,Bo\nWho sang?,Music,Cy\nWho played?,Music,Di",
-			"prompt ignore? answer?", "Ada Bo Cy Di",
-		},
-		{"Question,Outcome\nWho won?,Ada", "prompt answer?", "Ada"},
-		{"Question,Key\nWho won?,Ada", "prompt answer?", "Ada"},
-		{"Thing,Points\nA feather,5", "prompt points", ""},
 		{"Round 1,,Round 2\nQuestion,Answer,\nq,x,", "prompt answer", "x"},
 
 		// What other programs and their templates write.
@@ -139,36 +98,31 @@ func TestColumns(t *testing.T) {
 			"Import template,,\nQuestion,Correct Answer,Incorrect Answer 1 (Optional)\nq,x,y",
 			"prompt answer wrong_option", "[x]",
 		},
-		{"3. Question:,Answer A:,Answer B:,,\nq,x,y,A,B\nr,v,w,B,\ns,t,u,A,", quiz + " ignore?", "[x] [w] [t]"},
 		{"Question,Answers,Correct\nq,\"x,y,z\",2", "prompt option right_option", "[y]"},
 		{"Question,Option A,Option B,Answer\nq,x,y,B\nr,-,-,Paris\ns,+,-,B", quiz, "[y] Paris [-]"},
 		{"\"Question,Answer\"\n\"\"\"Red, or blue?\"\",red\"\nq,x", "prompt answer", "red x"},
 		{"Question,Answer,Points\nq,x,5\nr,y,5\nTotal,,10", "prompt answer points", "x y"},
 
 		// Names that the content contradicts.
-		{"Answer,Question\nIt is the sun of Earth,What is Sol?", "answer? prompt", "It is the sun of Earth"},
 		{"Question,Text,Answer\n1,q,x\n2,r,y", "ignore prompt answer", "x y"},
 		{"Hinweis;Lösung\nq;x", "prompt answer", "x"},
-		{"Clue,Location\nq,under the bed", "prompt answer?", "under the bed"},
 		{"Frage;Antwort;Schwierigkeit\nq;x;200", "prompt answer points", "x"},
 		{"Frage;Antwort;Schwierigkeit\nq;x;2", "prompt answer ignore", "x"},
 
+		{"Question,Options,Answer\nq,a-> x || b-> y || c-> z,c", "prompt option right_option", "[z]"},
+		{"Question\tOptions\tAnswer\nq\t{'A': 'x, y', 'B': 'z'}\tB\nr\t{}\tw", "prompt option right_option", "[z] w"},
+
 		// A key that may be a position or a text.
-		{"Question,Option 1,Option 2,Answer\nq,2,1,2", "prompt option option ignore?", ""},
 		{"Question,Option 1,Option 2,Answer\nq,2,1,2\nr,7,8,1", quiz, "[1] [7]"},
 		{"Question,Option 1,Option 2,Answer\nq,2,1,2\nr,7,8,8", "prompt option option answer", "[2] [8]"},
 		{"Question,Option 1,Option 2,Answer,Time limit\nq,2,1,2,5", quiz + " time_limit", "[1]"},
 
 		// Columns that may hold wrong options are not accepted.
-		{"Question,Answer 1,Answer 2\nq,x,y", "prompt ignore? ignore?", ""},
 		{"Question,Answer,Answer\nq,x,y", "prompt ignore? ignore?", ""},
 		{"Question,Answer 1,Answer 2,Correct answer\nq,x,y,last", "prompt ignore? ignore? ignore?", ""},
-		{"Question,Correct answer,Answer 2,Answer 3\nq,x,y,z", "prompt answer wrong_option? wrong_option?", "[x]"},
 		{"Question,Answer,Correct\nq,x,no\nq,y,yes", "prompt ignore? ignore?", ""},
 		{"Code,Question,Option 1,Option 2,Answer\nQ7,q,x,y,1", "ignore? " + quiz, "[x]"},
 		{"Question,Explanation\nq,because", "prompt solution", ""},
-
-		{"Class 5,,\nNr,Frage,Seite\n1,q,4-5\n2-3,r,1-2", "ignore prompt ignore", ""},
 
 		{"Question,Solution\nq,x", "prompt answer", "x"},
 		{"Question,Answer,Accepted answer 2\nq,x,y", "prompt answer answer", "x y"},
@@ -181,21 +135,86 @@ func TestColumns(t *testing.T) {
 	}
 }
 
-func TestGuessesAreMarked(t *testing.T) {
-	const table = "Who won?,Ada,Bo,Cy\nWho lost?,Di,Ed,Flo"
-	if got := mustRead(t, table).Document.Clues[0].Review; got != document.ReviewGuessedAnswer {
-		t.Errorf("a guessed column: got the review %q", got)
+// choose returns the options with some choices about a table of clues.
+func choose(t *testing.T, written schema.WrittenChoices) Options {
+	t.Helper()
+	choices, err := written.Parse(schema.Meanings)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return Options{Choices: choices}
+}
 
-	r, err := read([]byte(table), Options{Columns: map[string]Meaning{"B": Answer, "C": WrongOption, "D": WrongOption}})
-	if err != nil || r.Document.Clues[0].Review != "" {
-		t.Errorf("a chosen column: got %+v, %v", r, err)
+func TestTablesThatAsk(t *testing.T) {
+	const quiz = "A=prompt,B=option,C=option,D=right_option"
+	for _, tt := range []struct{ table, columns, headerRow, accepted string }{
+		{"Question,Outcome\nWho won?,Ada", "B=answer", "", "Ada"},
+		{"Question,Key\nWho won?,Ada", "B=answer", "", "Ada"},
+		{"Question,Description,Answer\nWho won?,Ada did,Ada", "B=solution", "", "Ada"},
+		{"Question,Answer 1,Answer 2\nq,x,y", "B=answer,C=answer", "", "x y"},
+		{"Question,Answer 1,Answer 2\nq,x,*y", "A=prompt", "", "[y]"},
+		{"Question,Answer 1,Answer 2,Which\nq,x,y,B", "D=right_option", "", "[y]"},
+		{"Question,Answer,Option 1,Option 2\nq,x,y,z", "C=wrong_option,D=wrong_option", "", "[x]"},
+		{"Question,Option 1,Option 2,Answer\nq,2,1,2", "D=right_option", "", "[1]"},
+		{"Question,Option 1,Option 2,Correct index\nq,x,y,1", "D=right_index", "", "[y]"},
+		{"Question,A,B,C,,\nq,x,y,z,A,B\nr,u,v,w,B,", "E=right_option,F=right_option", "", "[x] [y] [v]"},
+
+		{"Which way?,left,right,b\nWhich hand?,this,that,a", quiz, "0", "[right] [this]"},
+		{"Sum?,2,1,2\nHalf?,7,8,8", quiz, "0", "[2] [8]"},
+		{"Prov,,,\n\nFråga,Vänster,Höger,Rätt\nLängsta floden,Nil,Po,A", quiz, "3", "[Nil]"},
+		{"#html:true\n#deck column:1\nMine\tWhat is <b>blue</b>?\tsky &amp; sea", "B=prompt,C=answer", "0",
+			"sky & sea"},
+	} {
+		r := mustRead(t, tt.table)
+		unmarked := slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Review == "" })
+		if !r.Table.Asks() || unmarked || slices.Contains(r.Table.Ask, schema.AskHeaderRow) != (tt.headerRow != "") {
+			t.Errorf("%q asks for %v, with the rows\n%s", tt.table, r.Table.Ask, rowsOf(r))
+		}
+
+		r = mustReadWith(t, tt.table, choose(t, schema.WrittenChoices{Columns: tt.columns, HeaderRow: tt.headerRow}))
+		if r.Table.Asks() || accepted(r) != tt.accepted || r.Rows[0].Review != "" {
+			t.Errorf("%q with %s asks for %v, with the rows\n%s", tt.table, tt.columns, r.Table.Ask, rowsOf(r))
+		}
+	}
+}
+
+func TestSeparatorAndSkippedRows(t *testing.T) {
+	const table = "Question\tAnswer\nAn example\tx\nHow many?\t2, two; both"
+	for separator, want := range map[string][]string{",": {"2", "two; both"}, schema.NoSeparator: {"2, two; both"}} {
+		first := mustReadWith(t, table, choose(t, schema.WrittenChoices{Separator: separator, Skip: "2"}))
+		body, _ := json.Marshal(map[string]any{"rows": first.Rows})
+
+		for _, r := range []*Result{first, mustRead(t, string(body))} {
+			if row := r.Rows[0]; !slices.Equal(row.Answers, want) || row.Review != "" {
+				t.Errorf("%s with the separator %s: got %+v", r.Format, separator, row)
+			}
+		}
+	}
+}
+
+func TestOrderOfOptionsRevealsNoAnswer(t *testing.T) {
+	for _, header := range []string{"Correct answer,Wrong 1,Wrong 2,No", "Option 1,Option 2,Option 3,Correct"} {
+		for _, pair := range [][2]string{
+			{"True,False,", "False,True,"},
+			{"Nile,Volga,None of the above", "Volga,Nile,None of the above"},
+			{"Nile,Volga,None of the above", "None of the above,Volga,Nile"},
+		} {
+			r := mustRead(t, "Question,"+header+"\nq,"+pair[0]+",1\nr,"+pair[1]+",1")
+
+			for i, row := range r.Rows {
+				inOrder := strings.Join(row.Options, ",") == strings.TrimSuffix(pair[0], ",")
+				if !inOrder || !strings.HasPrefix(pair[i], row.Answers[0]) ||
+					r.Document.Shuffles(&r.Document.Clues[i]) {
+					t.Errorf("%s with %s: got %+v", header, pair[i], row)
+				}
+			}
+		}
 	}
 }
 
 func TestDamagedRowsAreMarked(t *testing.T) {
 	const table = "Question,Answer\nIn Rome, who ruled?,Nero\nWho sang?,Ada\nWho won?,Bo,ask Cy\n,Di"
-	clues := mustRead(t, table).Document.Clues
+	clues := mustReadWith(t, table, choose(t, schema.WrittenChoices{Columns: "C=ignore"})).Document.Clues
 
 	for i, marked := range []bool{true, false, false, true} {
 		if got := clues[i].Review; (got != "") != marked {
@@ -210,7 +229,7 @@ func TestSections(t *testing.T) {
 		"Round,Question,Answer\nRound 1: Art,q,x\n,r,y\nRound 2,s,z\n,t,w",
 		"Round 1: Art\n1,Who won?,x\n2,Who lost?,y\nRound 2\n3,Who came?,z\n4,Who left?,w",
 	} {
-		r := mustRead(t, table)
+		r := mustReadWith(t, table, choose(t, schema.WrittenChoices{Columns: "B=prompt,C=answer"}))
 
 		var rounds []string
 		for _, c := range r.Document.Clues {
@@ -259,7 +278,7 @@ func TestCellsAreTakenAsTyped(t *testing.T) {
 
 func TestHTMLInCells(t *testing.T) {
 	for _, tt := range []struct{ table, task, accepted, review string }{
-		{table: "<b>Who</b> won?\t<a href=/ada>Ada</a>\nWho lost?\tBo", task: "Who won?", accepted: "Ada Bo"},
+		{table: "Q\tA\n<b>Who</b> won?\t<a href=/ada>Ada</a>\nWho lost?\tBo", task: "Who won?", accepted: "Ada Bo"},
 		{table: "Question,Answer\nWho wrote &quot;Up&quot;?,O&#039;Hara", task: `Who wrote "Up"?`, accepted: "O'Hara"},
 		{table: "Q,A\nIs a<b or c>2*3*4?<br>Say,x<sup>2</sup>", task: "Is a<b or c>2*3*4?\nSay", accepted: "x^2"},
 		{
@@ -282,7 +301,7 @@ func TestTimeLimits(t *testing.T) {
 	const table = "Question,Answer,Points,Time limit (sec)\nq,x,100,20"
 	want := rules.TimeDecay{After: 5 * time.Second, Over: 20 * time.Second, To: 50}
 
-	for _, o := range []Options{{}, {Making: Quiz}, {Order: FixedOrder}} {
+	for _, o := range []Options{{}, {Making: build.Quiz}, {Order: build.FixedOrder}} {
 		r, err := read([]byte(table), o)
 		if err != nil {
 			t.Fatal(err)
@@ -293,7 +312,7 @@ func TestTimeLimits(t *testing.T) {
 		}
 	}
 
-	r, err := read([]byte(table), Options{Order: FreeOrder})
+	r, err := read([]byte(table), Options{Order: build.FreeOrder})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -311,47 +330,28 @@ func TestUnsurePropertiesAreNotPublished(t *testing.T) {
 
 func TestChosenColumns(t *testing.T) {
 	const table = "Question,Answer 1,Answer 2,Note\nq,y,x,z"
-	columns, err := ParseColumns("B=answer, c=wrong_option,D=ignore")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := read([]byte(table), Options{Columns: columns})
+	r, err := read([]byte(table), choose(t, schema.WrittenChoices{Columns: "B=answer, c=wrong_option,D=ignore"}))
 	if err != nil || meanings(r) != "prompt answer wrong_option ignore" || accepted(r) != "[y]" || len(r.Notes) > 0 {
 		t.Fatalf("got %+v, %v", r, err)
 	}
 
 	// A choice also settles the columns beside it, but never accepts one of them.
 	for list, want := range map[string]string{"D=right_option": "[y]", "D=answer": "[y]", "B=answer": "x"} {
-		columns, _ := ParseColumns(list)
-		r, err := read([]byte("Frage;Antwort A;Antwort B;Note\nq;x;y;B"), Options{Columns: columns})
+
+		r, err := read([]byte("Frage;Antwort A;Antwort B;Note\nq;x;y;B"),
+			choose(t, schema.WrittenChoices{Columns: list}))
 		if err != nil || accepted(r) != want {
 			t.Errorf("%s: got %+v, %v; want %s", list, r, err, want)
 		}
 	}
 
 	for _, list := range []string{"B", "B=right", "2=answer", "=answer", "ZZZ=answer"} {
-		if _, err := ParseColumns(list); fsm.KindOf(err) != fsm.Invalid {
+		if _, err := (schema.WrittenChoices{Columns: list}).Parse(schema.Meanings); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%s: got %v", list, err)
 		}
 	}
-	if _, err := read([]byte(table), Options{Columns: map[string]Meaning{"E": Hint}}); fsm.KindOf(err) != fsm.Invalid {
+	if _, err := read([]byte(table),
+		choose(t, schema.WrittenChoices{Columns: "E=hint"})); fsm.KindOf(err) != fsm.Invalid {
 		t.Errorf("a column that the table lacks: got %v", err)
-	}
-}
-
-func TestHeaderNamesAreDistinct(t *testing.T) {
-	for meaning, names := range headerNames {
-		for name := range strings.FieldsSeq(names) {
-			if got := parseHeader(name).meaning; got != meaning {
-				t.Errorf("%s is listed as %s, but read as %q", name, meaning, got)
-			}
-		}
-	}
-	for meaning, names := range rosterNames {
-		for name := range strings.FieldsSeq(names) {
-			if got := parseRosterHeader(name).meaning; got != meaning {
-				t.Errorf("%s is listed as %s of a team, but read as %q", name, meaning, got)
-			}
-		}
 	}
 }

@@ -12,6 +12,9 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/cluster/hunt/document/workbook"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -155,7 +158,7 @@ func TestCellValues(t *testing.T) {
 		`<c s="2"><v>0.07</v></c>`:                "7%",
 		`<c s="3"><v>42</v></c>`:                  "0042",
 		`<c s="4"><v>47.376912</v></c>`:           "47.38 47.376912",
-		`<c t="b"><v>1</v></c>`:                   "TRUE",
+		`<c t="b"><v>1</v></c>`:                   "[True]",
 		`<c><f>6*7</f><v>42</v></c>`:              "42",
 		`<c t="e"><f>1/0</f><v>#DIV/0!</v></c>`:   "",
 		`<c r="XFD2" t="str"><v>far away</v></c>`: "",
@@ -240,7 +243,7 @@ func TestFormattedQuizzes(t *testing.T) {
 			table: "Question|Answer\nhidden q|x\nr|y", want: "[x] [] 10?, [y] [] 10", note: "row 2: This row is hidden",
 		},
 		"struck out": {
-			table: "Question|Answer|Author\n~q|x\nr|y|~Ada", want: "[x] [] 10?, [y] [] 10", note: "struck out",
+			table: "Question|Answer|Level\n~q|x\nr|y|~Ada", want: "[x] [] 10?, [y] [] 10", note: "struck out",
 		},
 		"bold options": {
 			table: "!Question|!A|!B|!C|!D\nq|w|!x|y|z\nr|w|x|y|z\ns|!w|!x",
@@ -249,14 +252,10 @@ func TestFormattedQuizzes(t *testing.T) {
 		"bold among numbered answers": {
 			table: "Question|Answer 1|Answer 2|Answer 3\nq|x|!y|z\nr|x|y|!z", want: "[y] [x y z] 10?, [z] [x y z] 10?",
 		},
-		"bold without a header": {
-			table: "Who won?|Ada|!Bob|Cyd\nWho lost?|Dee|Eve|!Flo",
-			want:  "[Bob] [Ada Bob Cyd] 10?, [Flo] [Dee Eve Flo] 10?",
-		},
 		"a key outweighs bold": {table: "Question|A|B|Answer\nq|!x|y|B", want: "[y] [x y] 10"},
 		"no key at all":        {table: "Question|A|B\nq|x|y", want: "[] [x y] 10?"},
 	} {
-		for _, o := range []Options{{}, {Making: Quiz}} {
+		for _, o := range []Options{{}, {Making: build.Quiz}} {
 			r, err := read([]byte(sheetOf(t, tt.table, strings.Fields(tt.merged)...)), o)
 			if err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -306,7 +305,7 @@ func TestFormattedRosters(t *testing.T) {
 		{"Team name|Contact\n|Phone|Mail\nOwls|1|a@example.org", "A1:A2 B1:C1", "Owls"},
 		{"Team name\nhidden Owls\n~Foxes\nBats\n7 as \"Team \"0", "", "Owls? | Foxes? | Bats | Team 7"},
 	} {
-		r := mustReadRoster(t, sheetOf(t, tt.table, strings.Fields(tt.merged)...), RosterOptions{})
+		r := mustReadRoster(t, sheetOf(t, tt.table, strings.Fields(tt.merged)...), rosters.Options{})
 		if got := entrants(r); got != tt.want {
 			t.Errorf("%q: got %s, want %s", tt.table, got, tt.want)
 		}
@@ -334,7 +333,7 @@ func TestFormattedTimeLimits(t *testing.T) {
 		"0.0625":                    "0.0625m?",
 	} {
 		file := sheetOf(t, "Team name|Start|Time limit\nOwls|0.625 as h:mm AM/PM|"+cell)
-		team := mustReadRoster(t, file, RosterOptions{Now: time.Date(2030, 5, 1, 8, 0, 0, 0, time.UTC)}).Teams[0]
+		team := mustReadRoster(t, file, rosters.Options{Now: time.Date(2030, 5, 1, 8, 0, 0, 0, time.UTC)}).Teams[0]
 
 		got := team.TimeLimit
 		if team.Unsure.Text != "" {
@@ -388,4 +387,21 @@ func FuzzWorkbook(f *testing.F) {
 	f.Add(`<si><t>Option 1</t></si>`, `<row><c t="s"><v>0</v></c>`+textCells("Option 2", "Answer")+
 		`</row><row r="3"><c s="1"><v>1.5</v></c><c r="B3" s="3"><v>7</v></c><c><v>2</v></c></row>`)
 	f.Fuzz(func(t *testing.T, shared, rows string) { fuzzOne(t, workbookOf(t, shared, rows)) })
+}
+
+func TestChosenSheet(t *testing.T) {
+	file := sheetOf(t, "Who won?|Ada|!Bob\nWho lost?|!Dee|Eve")
+	asked := mustRead(t, file).Table
+	written := schema.WrittenChoices{Columns: "A=prompt,B=option,C=option", HeaderRow: "0", Sheet: asked.Sheet}
+
+	if r := mustReadWith(t, file, choose(t, written)); accepted(r) != "[Bob] [Dee]" || r.Rows[0].Review == "" {
+		t.Errorf("the bold options: got %s", rowsOf(r))
+	}
+	if r, err := read([]byte(file), choose(t, schema.WrittenChoices{Sheet: "Cover"})); err != nil ||
+		r.Table.Sheet != "Cover" {
+		t.Errorf("another sheet of %q: got %+v, %v", asked.Sheets, r, err)
+	}
+	if _, err := read([]byte(file), choose(t, schema.WrittenChoices{Sheet: "None"})); err == nil {
+		t.Error("a sheet that does not exist was read")
+	}
 }

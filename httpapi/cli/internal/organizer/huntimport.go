@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -28,7 +29,8 @@ import (
 // importFlags are the flags of "hunt import".
 type importFlags struct {
 	options       importer.Options
-	columns, dir  string
+	choices       schema.WrittenChoices
+	dir           string
 	dryRun, force bool
 
 	into, changed, missing string
@@ -49,8 +51,9 @@ For a list or a table, stderr shows what each row became. A row that may have be
 gets the field review, of which validation warns until you remove it. --making decides the
 hunt's settings, and what a row without an answer becomes.
 
-For a table, stderr shows what each column became, and --columns changes that. The templates
-of Kahoot, Blooket and Quizizz are recognized.
+A table whose headers are all known, as in the templates of Kahoot, Blooket and Quizizz, is
+read at once. For any other, the command prints the columns and fails, until --columns and
+--header-row say what they are.
 
 The hunt file goes to stdout, and everything that could not be carried over is listed on
 stderr. A note names up to 10 items, and all of them with -o json. Attachments and pictures
@@ -73,11 +76,11 @@ Without a terminal, it changes nothing while a question is open.`,
 			"  cairn hunt import quiz.xlsx --columns B=answer,C=wrong_option > hunt.yaml\n" +
 			"  cairn hunt import quiz.xlsx --into pub-quiz",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			columns, err := importer.ParseColumns(flags.columns)
+			choices, err := flags.choices.Parse(schema.Meanings)
 			if err != nil {
-				return command.Usagef("--columns: %v", err)
+				return command.Usagef("%v", err)
 			}
-			flags.options.Columns = columns
+			flags.options.Choices = choices
 			if flags.into != "" {
 				return a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 					return importInto(ctx, a, c, args[0], flags)
@@ -100,7 +103,8 @@ Without a terminal, it changes nothing while a question is open.`,
 	f.StringVar(&o.Kind, "kind", "", "the `KIND` of all rows: "+strings.Join(importer.Kinds, ", "))
 	f.IntVar(&o.Points, "points", 0, "the `POINTS` of all rows")
 	f.StringVar(&o.Course, "course", "", "import only the course with this `NAME` from IOF course data")
-	f.StringVar(&flags.columns, "columns", "", "the meanings of a table's columns, as a `LIST` such as C=answer,D=ignore")
+	addTableFlags(f, &flags.choices, "A=prompt,C=answer")
+	f.StringVar(&flags.choices.Separator, "separator", "", "the `TEXT` between the answers in a cell, or none")
 	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the result, but copy no attachments and change no hunt")
 	f.BoolVar(&flags.force, "force", false, "replace attachments that exist with other content")
@@ -122,6 +126,9 @@ func withImport(
 ) error {
 	done := func(r *importer.Result, err error) error {
 		if err != nil {
+			return err
+		}
+		if err := askAboutTable(a, r.Table, r.Columns, schema.Meanings); err != nil {
 			return err
 		}
 		return use(r)
@@ -222,7 +229,7 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 
 // describeRow returns a line such as `line 3: text, 10 points: "What has keys?" -> piano; keyboard`.
 func describeRow(r importer.Row) string {
-	task := cmp.Or(r.Task, strings.Join(r.Other[importer.Title], " "))
+	task := cmp.Or(r.Task, strings.Join(r.Other[schema.Title], " "))
 	line := fmt.Sprintf("line %d: %s, %s: %s", r.Line, r.Kind, term.Count(int(*r.Points), "point"), quoteStart(task))
 	if len(r.Answers) > 0 {
 		line += " -> " + strings.Join(r.Answers, "; ")
@@ -241,15 +248,6 @@ func quoteStart(task string) string {
 		start = append(start[:most-1], '…')
 	}
 	return `"` + string(start) + `"`
-}
-
-// describeColumn returns a line such as `column B "Frage": prompt`.
-func describeColumn(c importer.Column) string {
-	line := fmt.Sprintf("column %s %q: %s", c.Letter, c.Header, c.Meaning)
-	if c.Unsure {
-		line += fmt.Sprintf(" (unsure; choose with --columns %s=MEANING)", c.Letter)
-	}
-	return line
 }
 
 // copyFiles copies attachments into dir, and never through a link that leaves it. Unless force is

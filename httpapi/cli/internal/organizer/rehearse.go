@@ -6,7 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/internal/rehearse"
@@ -65,10 +66,14 @@ func readRehearsalTeams(
 	if err != nil {
 		return nil, err
 	}
-	file.useHunt(importer.RosterHuntOf(doc), doc.TimeZone)
+	file.useHunt(rosters.HuntOf(doc), doc.TimeZone)
 	list, err := file.read(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if len(list.Table.Ask) > 0 {
+		return nil, fsm.Errorf(fsm.Invalid, "%s has columns that are unclear; keep only name, division and starts_at",
+			path)
 	}
 	return file.check(a, list, "the hunt was not rehearsed")
 }

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -25,7 +26,7 @@ const maxTeamFile = 16 << 20
 type teamFile struct {
 	path    string
 	data    []byte
-	options importer.RosterOptions
+	options rosters.Options
 }
 
 func openTeamFile(a *command.App, path string) (*teamFile, error) {
@@ -33,12 +34,12 @@ func openTeamFile(a *command.App, path string) (*teamFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := importer.RosterOptions{Now: time.Now(), MaxCells: maxTeamFile}
+	options := rosters.Options{Now: time.Now(), MaxCells: maxTeamFile}
 	return &teamFile{path: path, data: data, options: options}, nil
 }
 
 // useHunt makes the file's divisions, categories and starts refer to a hunt. Without a zone, starts are local.
-func (f *teamFile) useHunt(hunt importer.RosterHunt, zoneName string) {
+func (f *teamFile) useHunt(hunt rosters.Hunt, zoneName string) {
 	f.options.Hunt = hunt
 	if zone, err := time.LoadLocation(zoneName); err == nil && zoneName != "" {
 		f.options.Now = f.options.Now.In(zone)
@@ -46,7 +47,7 @@ func (f *teamFile) useHunt(hunt importer.RosterHunt, zoneName string) {
 }
 
 func (f *teamFile) read(ctx context.Context) (*rest.TeamImport, error) {
-	r, err := importer.ReadRoster(ctx, bytes.NewReader(f.data), int64(len(f.data)), f.options)
+	r, err := rosters.Read(ctx, bytes.NewReader(f.data), int64(len(f.data)), f.options)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.path, err)
 	}
@@ -77,6 +78,15 @@ func (f *teamFile) check(a *command.App, list *rest.TeamImport, outcome string) 
 	return teams, nil
 }
 
+// askAboutRoster is askAboutTable for a list of entrants.
+func askAboutRoster(a *command.App, list *rest.TeamImport) error {
+	var columns []schema.Column
+	for _, c := range list.Columns {
+		columns = append(columns, schema.Column(c))
+	}
+	return askAboutTable(a, (*schema.Preview)(list.Table), columns, schema.RosterMeanings)
+}
+
 // isUnsure reports whether the organizer should look at a list before its teams are registered.
 func isUnsure(list *rest.TeamImport) bool {
 	return slices.ContainsFunc(list.Columns, func(c rest.ImportColumn) bool { return c.Unsure }) ||
@@ -86,7 +96,7 @@ func isUnsure(list *rest.TeamImport) bool {
 // printTeamList shows what each column and each row became.
 func printTeamList(p *term.Page, list *rest.TeamImport) {
 	for _, c := range list.Columns {
-		p.Printf("%s\n", term.Printable(describeColumn(importer.Column(c))))
+		p.Printf("%s\n", term.Printable(describeColumn(schema.Column(c))))
 	}
 	p.Printf("\n")
 
@@ -106,7 +116,7 @@ func printTeamList(p *term.Page, list *rest.TeamImport) {
 func writeRow(w io.Writer, cells ...string) error {
 	out := make([]string, len(cells))
 	for i, cell := range cells {
-		if importer.Formula.MatchString(cell) {
+		if rosters.Formula.MatchString(cell) {
 			cell = "'" + cell
 		}
 		if strings.ContainsAny(cell, "\",;\t\r\n") || cell != strings.TrimSpace(cell) {

@@ -9,7 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/rosters"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -23,8 +24,9 @@ const importAttempts = 8
 
 // teamImportFlags are the flags of "team import".
 type teamImportFlags struct {
-	columns, header, changed string
-	monthFirst, dryRun, yes  bool
+	choices                 schema.WrittenChoices
+	firstStart, changed     string
+	monthFirst, dryRun, yes bool
 }
 
 func teamImport(a *command.App) *cobra.Command {
@@ -33,10 +35,11 @@ func teamImport(a *command.App) *cobra.Command {
 		Use:   "import HUNT FILE",
 		Short: "Register teams from a file and print their tokens and join codes",
 		Long: `Register teams from a list of entrants: a name on each line, a table as CSV or .xlsx, or an
-IOF XML 3.0 entry list or start list. The columns are recognized by their names and their
-content. --dry-run shows what each column and row became, and --columns changes that; the
-meanings are name, given_name, family_name, division, categories, starts_at, time_limit,
-id and ignore. A team without an ID gets one from its name and its division.
+IOF XML 3.0 entry list or start list. Unless all headers of a table are known, the command
+prints the columns and fails, until --columns says what they are: name, member_of (a team
+with a row for each member), given_name, family_name, division, categories, starts_at,
+time_limit, id or ignore. --dry-run shows what each row became. A team without an ID gets
+one from its name and its division.
 
 No team is registered if a row has a problem. If something is unsure, the command shows
 the list, and registers it only with --yes.
@@ -65,11 +68,11 @@ match a registered team; the list of a further class may well have another Anna.
 	}
 
 	f := cmd.Flags()
-	f.StringVar(&flags.columns, "columns", "", "the meanings of columns, as a `LIST` such as B=name,C=ignore")
-	f.StringVar(&flags.header, "header", "", "`yes` or no: whether the table has a header, if that was detected wrongly")
+	addTableFlags(f, &flags.choices, "B=name,C=division")
+	f.StringVar(&flags.firstStart, "first-start", "", "the `TIME` from which starts such as 0:18:00 count")
 	f.BoolVar(&flags.monthFirst, "month-first", false, "read 1/2/2030 as a day in January")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what each row became, but register no team")
-	f.BoolVarP(&flags.yes, "yes", "y", false, "confirm the columns and rows that are unsure, and a change of results")
+	f.BoolVarP(&flags.yes, "yes", "y", false, "confirm the rows that are unsure, and a change of results")
 	f.StringVar(&flags.changed, "changed", "",
 		"`WHAT` rows are that differ from a team: same, which updates it, or new")
 	return cmd
@@ -78,9 +81,9 @@ match a registered team; the list of a further class may well have another Anna.
 func runTeamImport(
 	ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID, path string, flags teamImportFlags,
 ) error {
-	columns, err := importer.ParseRosterColumns(flags.columns)
+	choices, err := flags.choices.Parse(schema.RosterMeanings)
 	if err != nil {
-		return command.Usagef("--columns: %v", err)
+		return command.Usagef("%v", err)
 	}
 
 	if !slices.Contains([]string{"", "same", "new"}, flags.changed) {
@@ -91,11 +94,15 @@ func runTeamImport(
 	if err != nil {
 		return err
 	}
-	file.options.Columns = columns
-	file.options.Header = flags.header
+	file.options.Choices = choices
+	file.options.FirstStart = flags.firstStart
 	file.options.MonthFirst = flags.monthFirst
 	list, err := readForHunt(ctx, c, hunt, file)
 	if err != nil {
+		return err
+	}
+
+	if err := askAboutRoster(a, list); err != nil {
 		return err
 	}
 
@@ -121,7 +128,7 @@ func runTeamImport(
 		p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 		printTeamList(p, list)
 		_, _ = p.WriteTo(a.Stderr) // the error below matters more
-		return fsm.Errorf(fsm.Invalid, "no team was registered; check the list, then add --yes or --columns")
+		return fsm.Errorf(fsm.Invalid, "no team was registered; check the list, then add --yes or --skip")
 	}
 	if err := correctTeams(ctx, a, c, hunt, list.Rows, teams, flags.changed); err != nil {
 		return err
@@ -136,7 +143,7 @@ func readForHunt(ctx context.Context, c *client.Client, id fsm.HuntID, file *tea
 	if err != nil {
 		return nil, err
 	}
-	mayRefer := func(c rest.ImportColumn) bool { return c.Meaning != importer.ID && c.Meaning != importer.TeamName }
+	mayRefer := func(c rest.ImportColumn) bool { return c.Meaning != schema.ID && c.Meaning != schema.TeamName }
 	if !slices.ContainsFunc(list.Columns, mayRefer) {
 		return list, nil
 	}
@@ -145,12 +152,12 @@ func readForHunt(ctx context.Context, c *client.Client, id fsm.HuntID, file *tea
 	if err != nil {
 		return nil, err
 	}
-	hunt := importer.RosterHunt{StartsAt: h.StartsAt}
+	hunt := rosters.Hunt{StartsAt: h.StartsAt}
 	for _, d := range h.Divisions {
-		hunt.Divisions = append(hunt.Divisions, importer.Declared{ID: d.ID, Title: d.Title})
+		hunt.Divisions = append(hunt.Divisions, rosters.Declared{ID: d.ID, Title: d.Title})
 	}
 	for _, category := range h.Categories {
-		hunt.Categories = append(hunt.Categories, importer.Declared{ID: category.ID, Title: category.Title})
+		hunt.Categories = append(hunt.Categories, rosters.Declared{ID: category.ID, Title: category.Title})
 	}
 	file.useHunt(hunt, h.TimeZone)
 	return file.read(ctx)

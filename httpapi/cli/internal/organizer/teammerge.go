@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/cluster/hunt/document/importer"
+	"cairn/cluster/hunt/document/importer/schema"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -21,7 +21,7 @@ func compareWithTeams(
 	ctx context.Context, c *client.Client, hunt fsm.HuntID, list *rest.TeamImport, flags teamImportFlags,
 ) (isRevision bool, _ error) {
 	// A list of ids and names cannot register a team twice, and programs import such lists into the largest hunts.
-	isID := func(c rest.ImportColumn) bool { return c.Meaning == importer.ID }
+	isID := func(c rest.ImportColumn) bool { return c.Meaning == schema.ID }
 	if len(list.Columns) <= 2 && slices.ContainsFunc(list.Columns, isID) && flags.changed == "" {
 		return false, nil
 	}

@@ -2,7 +2,7 @@ import { useId, type ComponentProps, type ReactNode } from 'preact/compat';
 import './controls.css';
 
 interface Props extends Omit<ComponentProps<'input'>, 'onChange' | 'type' | 'role'> {
-  type?: 'text' | 'search' | 'password' | 'number' | 'url' | 'datetime-local';
+  type?: 'text' | 'search' | 'password' | 'number' | 'url' | 'time' | 'datetime-local';
   label: string;
   hint?: string;
   /** Turns off autocorrection, which would rewrite answers and codes. */

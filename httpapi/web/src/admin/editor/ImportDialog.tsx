@@ -9,17 +9,9 @@ import { Callout, Chip } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
 import { useReading } from '../data/reading';
 import { FormDialog, Select, TextArea } from '../ui';
-import {
-  Columns,
-  columnsParameter,
-  Difference,
-  Notes,
-  Questions,
-  ReadingError,
-  type Answer,
-  type Answers,
-  type ChosenColumns,
-} from '../ui/imports';
+import { Difference, Notes, Questions, ReadingError, type Answer, type Answers } from '../ui/imports';
+import { choiceParameters, needsChoices, type Choices } from '../ui/TableChoices';
+import { ClueChoices } from './ClueChoices';
 import type { JsonObject } from './json';
 import { fieldName } from './names';
 import { postFile, uploadFiles } from './upload';
@@ -32,13 +24,13 @@ const words = editorText.reimport;
 interface Input {
   source: string | File;
   course: string;
-  columns: ChosenColumns;
+  choices: Choices;
   answers: Answers;
 }
 
-const inputOf = (source: string | File): Input => ({ source, course: '', columns: {}, answers: { clear: 'no' } });
+const inputOf = (source: string | File): Input => ({ source, course: '', choices: {}, answers: { clear: 'no' } });
 
-async function read(hunt: string, { source, course, columns, answers }: Input) {
+async function read(hunt: string, { source, course, choices, answers }: Input) {
   const isText = typeof source === 'string';
   if (isText && !source.trim()) return undefined;
 
@@ -47,7 +39,7 @@ async function read(hunt: string, { source, course, columns, answers }: Input) {
     hunt,
     name: isText ? undefined : source.name,
     course: course || undefined,
-    columns: columnsParameter(columns),
+    ...choiceParameters(choices),
     yes: answered('yes').join() || undefined,
     no: answered('no').join() || undefined,
   };
@@ -67,8 +59,8 @@ export function ImportDialog({ hunt, version, onImport, onClose }: Props) {
   const [uploaded, setUploaded] = useState<number>();
   const reading = useReading(() => read(hunt, input), [input, version]);
   const imported = input.source ? reading.data : undefined;
-  const { changes = [], questions = [], columns = [], notes = [], files = [], rows = [], courses } = imported ?? {};
-  const isUndecided = questions.some(({ answer }) => !answer);
+  const { changes = [], questions = [], notes = [], files = [], rows = [], courses } = imported ?? {};
+  const isUndecided = needsChoices(imported) || questions.some(({ answer }) => !answer);
 
   // The files come first, so that no team sees a link before its file.
   async function submit() {
@@ -96,14 +88,11 @@ export function ImportDialog({ hunt, version, onImport, onClose }: Props) {
           onChange={(course) => setInput({ ...input, course })}
         />
       )}
-      {columns.length > 0 && (
-        <Columns
-          columns={columns}
-          meanings={editorText.columns.meanings}
-          chosen={input.columns}
-          onChange={(chosen) => setInput({ ...input, columns: chosen })}
-        />
-      )}
+      <ClueChoices
+        imported={imported}
+        choices={input.choices}
+        onChange={(choices) => setInput({ ...input, choices })}
+      />
       {(['same', 'reworded', 'remove', 'clear'] as const).map((kind) => (
         <Questions
           key={kind}

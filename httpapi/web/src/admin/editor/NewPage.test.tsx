@@ -134,7 +134,7 @@ test('a quiz sheet continues in the form, and says itself what is being made', a
   expect(field('Name of the hunt')).toHaveValue('Science');
   expect(field('Canberra')).toBeChecked();
   expect(screen.getAllByLabelText(/^What column . becomes$/)).toHaveLength(6);
-  expect(screen.queryByText(/Please check/)).toBeNull();
+  expect(screen.queryByText(/Choose above each column/)).toBeNull();
 
   await press('Make my hunt');
   expect(stored().clues!.map(({ points }) => points)).toEqual([10, 10, 10]);

@@ -213,6 +213,7 @@ test('a table keeps what the form asked, and its columns can be changed', async 
       { letter: 'B', example: 'piano', meaning: 'answer' },
       { letter: 'C', example: 'music', meaning: columns ? 'hint' : 'ignore', unsure: !columns },
     ],
+    table: { ask: columns ? [] : ['columns'], header_row: 1, lines: [1], cells: [['Question', 'Answer', 'Extra']] },
     rows: [
       {
         line: 2,
@@ -226,11 +227,13 @@ test('a table keeps what the form asked, and its columns can be changed', async 
   await openNewHunt();
 
   await paste('Question\tAnswer\tExtra\nWhat has keys?\tpiano; keyboard\tmusic\nThe treasure is under the bed');
-  expect(screen.getByText(/Please check/)).toBeVisible();
+  expect(screen.getByText(/Choose above each column/)).toBeVisible();
   await expectAccessible();
+  await press('Make my hunt');
+  expect(server.requests('POST /v1/hunts')).toHaveLength(0);
 
   await pick('What column C becomes', 'Hint');
-  expect(screen.queryByText(/Please check/)).toBeNull();
+  expect(screen.queryByText(/Choose above each column/)).toBeNull();
   expect(screen.getByText('10 points · Hint: music')).toBeVisible();
   await press('Make my hunt');
 

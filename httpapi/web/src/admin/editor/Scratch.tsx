@@ -1,7 +1,7 @@
 /** Makes a hunt from a list of clues, which is typed, pasted or read from a file. */
 
 import { useEffect, useId, useRef, useState, type ReactNode } from 'preact/compat';
-import { editor as editorText } from '../../i18n/console';
+import { editor as editorText, frame } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -10,7 +10,9 @@ import { navigate } from '../../ui/router';
 import { asApiError, defaultMap, useAction, useStaff } from '../data';
 import { usesMap } from '../data/uses';
 import { Select, TextArea } from '../ui';
-import { Columns, Notes, ReadingError } from '../ui/imports';
+import { Notes, ReadingError } from '../ui/imports';
+import { needsChoices } from '../ui/TableChoices';
+import { ClueChoices } from './ClueChoices';
 import { ClueRows, COMMON_KINDS, GrowingText, kindOption } from './ClueRows';
 import { ONE_ATTEMPT, withDefaults, withForgiving } from './defaults';
 import { newId, slug } from './items';
@@ -261,9 +263,11 @@ function SourceSummary({ list }: { list: ClueList }) {
           <Callout tone={unsure > 0 ? 'warn' : 'info'}>
             <div className="row wrap">
               <p className="editor-banner-text">
-                {source.text
-                  ? words.list.split({ n: own.length })
-                  : words.list.read({ name: source.file.name, n: own.length })}{' '}
+                {needsChoices(split)
+                  ? frame.imports.chooseFirst
+                  : source.text
+                    ? words.list.split({ n: own.length })
+                    : words.list.read({ name: source.file.name, n: own.length })}{' '}
                 {unsure > 0 && words.list.unsure({ n: unsure })} {list.isReadOnly && words.list.readOnly}
               </p>
               {mayBeOne && <Button onClick={() => list.undoSource(source.text!.trim())}>{words.list.join}</Button>}
@@ -272,14 +276,7 @@ function SourceSummary({ list }: { list: ClueList }) {
           </Callout>
         )}
       </div>
-      {split?.columns && (
-        <Columns
-          columns={split.columns}
-          meanings={editorText.columns.meanings}
-          chosen={source!.columns}
-          onChange={list.chooseColumns}
-        />
-      )}
+      <ClueChoices imported={split} choices={source?.choices ?? {}} onChange={list.choose} />
       <Notes notes={list.notes} />
     </div>
   );

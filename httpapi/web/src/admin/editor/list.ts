@@ -5,8 +5,10 @@
 
 import { useEffect, useState } from 'preact/compat';
 import type { Schemas } from '../../data/model';
+import { frame } from '../../i18n/console';
+import { UserError } from '../data';
 import { useReading } from '../data/reading';
-import { columnsParameter, type ChosenColumns } from '../ui/imports';
+import { choiceParameters, needsChoices, type Choices } from '../ui/TableChoices';
 import { isAboutPlace } from './review';
 import { postFile } from './upload';
 
@@ -39,7 +41,7 @@ export interface Source {
   file: File;
   /** Absent for a file. */
   text?: string;
-  columns: ChosenColumns;
+  choices: Choices;
   /** The lines whose rows the organizer has removed. */
   removed: (number | undefined)[];
 }
@@ -92,12 +94,12 @@ function corrected(row: Row, changes: Partial<ImportRow>): Row {
   return { ...row, isCorrected: true, fields: { ...row.fields, ...unmarked, ...changes } };
 }
 
-function post(body: Blob, query: Partial<Settings> & { name?: string; columns?: string }) {
+function post(body: Blob, query: Partial<Settings> & { name?: string }) {
   return postFile<Import>('/v1/imports', { ...query }, body, () => {});
 }
 
-function readSource({ file, text, columns }: Source, settings: Partial<Settings>): Promise<Import> {
-  return post(file, { ...settings, name: text ? undefined : file.name, columns: columnsParameter(columns) });
+function readSource({ file, text, choices }: Source, settings: Partial<Settings>): Promise<Import> {
+  return post(file, { ...settings, name: text ? undefined : file.name, ...choiceParameters(choices) });
 }
 
 /** Returns the hunt that rows become, and what each row became, by its key. */
@@ -137,12 +139,12 @@ export function useClueList(chosen: Settings) {
   // The first step. What is being made can change how a text is split, so the source is then read again.
   const splitting = useReading(
     async () => source && { source, imported: await readSource(source, { making }) },
-    [source?.file, source?.columns, making],
+    [source?.file, source?.choices, making],
   );
   const split = splitting.data?.source.file === source?.file ? splitting.data?.imported : undefined;
   useEffect(() => setRows((all) => all.map((row) => ({ ...row, fields: undecided(row.fields) }))), [making]);
   useEffect(() => {
-    if (source && split) setRows((all) => withRowsOf(source, split.rows ?? [], all));
+    if (source && split) setRows((all) => withRowsOf(source, needsChoices(split) ? [] : (split.rows ?? []), all));
   }, [split]);
   useEffect(() => setIntro((typed) => typed || (split?.intro ?? '')), [split?.intro]);
 
@@ -181,10 +183,13 @@ export function useClueList(chosen: Settings) {
     isUnsplit: !split && rows.some(({ origin, isCorrected }) => source && origin === source.file && !isCorrected),
     /** The rows can be corrected only in the editor. */
     isReadOnly: !!whole,
-    notes: distinct([...(split?.notes ?? []), ...(reading.data?.imported.notes ?? [])]),
+    notes: needsChoices(split) ? [] : distinct([...(split?.notes ?? []), ...(reading.data?.imported.notes ?? [])]),
     failure: splitting.error ? splitting : reading,
     /** Returns the hunt that the list becomes now. */
-    read: async () => (await read()).imported,
+    async read() {
+      if (needsChoices(split)) throw new UserError(frame.imports.chooseFirst);
+      return (await read()).imported;
+    },
 
     correct(key: number, fields: Partial<ImportRow>) {
       change(key, (row) => [corrected(row, fields)]);
@@ -203,16 +208,16 @@ export function useClueList(chosen: Settings) {
     paste(key: number, text: string) {
       const file = new File([text], '');
       change(key, () => [{ key, fields: { task: text.trim() }, origin: file }]);
-      setSource({ file, text, columns: {}, removed: [] });
+      setSource({ file, text, choices: {}, removed: [] });
     },
 
     append(added: ImportRow[]) {
       setRows((all) => withEmptyRow([...all.filter((row) => !isEmpty(row)), ...added.map((fields) => newRow(fields))]));
     },
 
-    addFile: (file: File) => setSource({ file, columns: {}, removed: [] }),
+    addFile: (file: File) => setSource({ file, choices: {}, removed: [] }),
 
-    chooseColumns: (columns: ChosenColumns) => setSource({ ...source!, columns }),
+    choose: (choices: Choices) => setSource({ ...source!, choices }),
 
     /** Removes the rows of the source. With a task, one row takes their place. */
     undoSource(task?: string) {

@@ -1,29 +1,21 @@
 /** Adds the teams of a list that is typed, pasted or chosen as a file. The server reads the list. */
 
-import { FileUp } from 'lucide-preact';
+import { FileUp, X } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { categoryTitles, divisionTitle } from '../../data/divisions';
 import { parseDuration, serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { WITH_DATE } from '../../i18n/format';
-import { Button } from '../../ui/Button';
+import { Button, IconButton } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
 import { Progress } from '../../ui/Progress';
 import { api, defaultZone, errorMessage, refresh, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
 import { useReading } from '../data/reading';
-import { Checkbox, FormDialog, TextArea, toast } from '../ui';
-import {
-  Columns,
-  columnsParameter,
-  Difference,
-  Notes,
-  Questions,
-  ReadingError,
-  type Answers,
-  type ChosenColumns,
-} from '../ui/imports';
+import { FormDialog, TextArea, toast } from '../ui';
+import { Difference, Notes, Questions, ReadingError, type Answers } from '../ui/imports';
+import { choiceParameters, needsChoices, TableChoices, type Choices } from '../ui/TableChoices';
 import { rememberPasted } from './order';
 import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';
 
@@ -36,14 +28,6 @@ const CHUNK = 1000;
 const PREVIEW_ROWS = 50;
 /** A longer list, in characters, is kept out of the text area, whose layout would block the page. */
 const MAX_EDITABLE = 50_000;
-
-/** What the organizer has said about a table, where the server had read it differently. */
-interface Choices {
-  columns: ChosenColumns;
-  header?: boolean;
-}
-
-const NO_CHOICES: Choices = { columns: {} };
 
 /** A registered team stays as it is by default, because staff may have moved its start since the list was written. */
 const NO_ANSWERS: Answers = { update: 'no' };
@@ -61,7 +45,7 @@ function isMonthFirst(): boolean {
 }
 
 /** Returns the teams of a list, or undefined if it is blank. */
-async function read(hunt: string, list: string | File, { columns, header }: Choices) {
+async function read(hunt: string, list: string | File, choices: Choices) {
   if (typeof list === 'string' && !list.trim()) return undefined;
 
   const response = await request('/v1/team-imports', {
@@ -70,8 +54,7 @@ async function read(hunt: string, list: string | File, { columns, header }: Choi
     body: list,
     query: {
       hunt,
-      columns: columnsParameter(columns),
-      header: header === undefined ? undefined : header ? 'yes' : 'no',
+      ...choiceParameters(choices),
       time_zone: format.zone() ?? defaultZone(),
       month_first: isMonthFirst(),
     },
@@ -102,7 +85,7 @@ interface Props {
 export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
   const hunt = useHunt();
   const [list, setList] = useState<string | File>(initial);
-  const [choices, setChoices] = useState(NO_CHOICES);
+  const [choices, setChoices] = useState<Choices>({});
   const [answers, setAnswers] = useState(NO_ANSWERS);
   const [sent, setSent] = useState<number>();
   /** The errors of the teams that the server did not add, by line. */
@@ -112,7 +95,8 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
 
   const reading = useReading(() => read(hunt.id, list, choices), [list, choices, hunt.version]);
   const roster = reading.data;
-  const rows = roster?.rows ?? [];
+  const rows = needsChoices(roster) ? [] : (roster?.rows ?? []);
+  const leaveOut = ({ line }: Row) => setChoices({ ...choices, skip: [...(choices.skip ?? []), line] });
   const warningOf = ({ team }: Row) => startProblem(timeOf(team.starts_at), hunt, serverClock.now());
   const warnings = new Set(rows.flatMap((row) => warningOf(row) ?? []));
   const invalid = rows.filter(({ problem }) => problem).length;
@@ -159,7 +143,7 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
   function edit(next: string | File) {
     const firstLine = (text: string) => text.split('\n', 1)[0];
     const isSameList = typeof list === 'string' && typeof next === 'string' && firstLine(list) === firstLine(next);
-    if (!isSameList) setChoices(NO_CHOICES);
+    setChoices(isSameList ? { ...choices, skip: undefined } : {});
     setList(next);
     setAnswers(NO_ANSWERS);
     setRejected(new Map());
@@ -176,20 +160,9 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
     >
       <ListField list={list} locked={sent !== undefined} onChange={edit} />
       <ReadingError {...reading} />
-      {roster && roster.columns.length > 0 && (
-        <Columns
-          columns={roster.columns}
-          meanings={words.fields}
-          chosen={choices.columns}
-          onChange={(columns) => setChoices({ ...choices, columns })}
-        >
-          <Checkbox
-            label={words.header}
-            value={choices.header ?? roster.header}
-            onChange={(header) => setChoices({ ...choices, header })}
-          />
-        </Columns>
-      )}
+      <TableChoices imported={roster} meanings={words.fields} choices={choices} onChange={setChoices}>
+        {roster?.rows[0] && <strong dir="auto">{summary(hunt, roster.rows[0].team)}</strong>}
+      </TableChoices>
       {(['same', 'update'] as const).map((kind) => (
         <Questions
           key={kind}
@@ -200,8 +173,8 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
           onChange={setAnswers}
         />
       ))}
-      {rows.length > 0 && <Preview {...{ rows, rejected, warningOf }} />}
-      <Notes notes={roster?.notes ?? []} />
+      {rows.length > 0 && <Preview {...{ rows, rejected, warningOf, leaveOut }} />}
+      {!needsChoices(roster) && <Notes notes={roster?.notes ?? []} />}
       {warnings.size > 0 && (
         <Callout tone="warn">{[...warnings].map((warning) => text.startProblems[warning].help).join(' ')}</Callout>
       )}
@@ -288,21 +261,26 @@ function describe(hunt: Hunt, team: Row['team'], field: (typeof DETAILS)[number]
   return (start % MINUTE ? format.exactTime : format.time)(start, WITH_DATE);
 }
 
+const summary = (hunt: Hunt, team: Row['team']) =>
+  [team.name, ...DETAILS.flatMap((field) => describe(hunt, team, field) || [])].join(' · ');
+
 /** Shows a row beside the registered team that it is, or may be. */
 function asItem(hunt: Hunt, { line, team, existing }: Row) {
-  const summary = (of: Row['team']) =>
-    [of.name, ...DETAILS.flatMap((field) => describe(hunt, of, field) || [])].join(' · ');
-  return { id: String(line), subject: <Difference before={summary(existing!.team)} after={summary(team)} /> };
+  return {
+    id: String(line),
+    subject: <Difference before={summary(hunt, existing!.team)} after={summary(hunt, team)} />,
+  };
 }
 
 interface PreviewProps {
   rows: Row[];
   rejected: Map<number, string>;
   warningOf: (row: Row) => StartProblem | undefined;
+  leaveOut: (row: Row) => void;
 }
 
 /** The first teams as they were read. Marked rows come first, so that a long list cannot hide them. */
-function Preview({ rows, rejected, warningOf }: PreviewProps) {
+function Preview({ rows, rejected, warningOf, leaveOut }: PreviewProps) {
   const hunt = useHunt();
   const problemOf = ({ line, problem }: Row) => problem ?? rejected.get(line);
   const urgency = (row: Row) => (problemOf(row) ? 2 : row.unsure || warningOf(row) ? 1 : 0);
@@ -319,6 +297,7 @@ function Preview({ rows, rejected, warningOf }: PreviewProps) {
               {(['name', ...details] as const).map((field) => (
                 <th key={field}>{words.fields[field]}</th>
               ))}
+              <td />
             </tr>
           </thead>
           <tbody>
@@ -337,6 +316,13 @@ function Preview({ rows, rejected, warningOf }: PreviewProps) {
                     )}
                   </td>
                 ))}
+                <td className="number">
+                  <IconButton
+                    icon={X}
+                    label={words.leaveOut({ name: row.team.name ?? '' })}
+                    onClick={() => leaveOut(row)}
+                  />
+                </td>
               </tr>
             ))}
           </tbody>

@@ -90,7 +90,15 @@ test('a file shows what each row became, and its columns can be changed', async 
       { letter: 'C', example: 'W21', meaning: hasClass ? 'division' : 'ignore', unsure: !hasClass },
     ];
     const [stone, reed] = ['Ada Stone', 'Ada Reed'].map((name, i) => rowOf(i + 2, name, hasClass ? 'W21' : undefined));
-    return { format: 'csv', header: true, columns, rows: [stone!, { ...reed!, unsure: 'Is this a name?' }], notes: [] };
+    const table = { ask: hasClass ? [] : ['columns'], header_row: 0, lines: [2], cells: [['Ada', 'Stone', 'W21']] };
+    return {
+      format: 'csv',
+      header: true,
+      columns,
+      table,
+      rows: [stone!, { ...reed!, unsure: 'Is this a name?' }],
+      notes: [],
+    };
   });
   await openConsole('h/old-town/teams');
   await press('Paste a list');
@@ -100,7 +108,7 @@ test('a file shows what each row became, and its columns can be changed', async 
   await expectAccessible();
 
   await user.selectOptions(field('What column C becomes'), 'Division');
-  expect(rows(front())).toEqual(['3 Ada Reed Is this a name? W21', '2 Ada Stone W21']);
+  expect(rows(front()).slice(-2)).toEqual(['3 Ada Reed Is this a name? W21', '2 Ada Stone W21']);
 
   await press('Add 2 teams');
   expect([...teams.values()]).toMatchObject([

@@ -1,95 +1,14 @@
 /** The parts of an import's preview that clues and teams share. */
 
-import { ChevronRight } from 'lucide-preact';
-import { useId, useState, type ReactNode } from 'preact/compat';
+import { useId, type ReactNode } from 'preact/compat';
 import type { Schemas } from '../../data/model';
 import { frame } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import type { Reading } from '../data/reading';
 import './imports.css';
-import { Select } from './inputs';
 
 const words = frame.imports;
-
-/** The meanings that the organizer has given to columns, by their letters. */
-export type ChosenColumns = Record<string, string>;
-
-/** Returns the API's parameter `columns`, such as "B=answer,C=hint". */
-export function columnsParameter(chosen: ChosenColumns): string | undefined {
-  const entries = Object.entries(chosen).map((entry) => entry.join('='));
-  return entries.join(',') || undefined;
-}
-
-interface ColumnsProps {
-  columns: Schemas['ImportColumn'][];
-  /** The label of each meaning that a column can have. */
-  meanings: Record<string, string>;
-  chosen: ChosenColumns;
-  onChange: (chosen: ChosenColumns) => void;
-  /** Further choices about the table. */
-  children?: ReactNode;
-}
-
-/** Says what each column of a table became, and lets the organizer change it. It opens if a column is unsure. */
-export function Columns({ columns, meanings, chosen, onChange, children }: ColumnsProps) {
-  const isUnsure = columns.some(({ unsure }) => unsure);
-  const [toggled, setToggled] = useState<boolean>();
-
-  const options = Object.entries(meanings).map(([value, label]) => ({ value, label }));
-  const used = new Set(columns.flatMap(({ meaning }) => (meaning === 'ignore' ? [] : (meanings[meaning] ?? meaning))));
-  const ignored = columns.filter(({ meaning }) => meaning === 'ignore').length;
-  const summary = [...used, ...(ignored > 0 ? [words.ignored({ n: ignored })] : [])].join(' · ');
-
-  // The list stays open once the last unsure column has been chosen.
-  function choose(letter: string, meaning: string) {
-    setToggled(true);
-    onChange({ ...chosen, [letter]: meaning });
-  }
-
-  return (
-    <details
-      className="import-columns"
-      open={toggled ?? isUnsure}
-      onToggle={({ currentTarget: { open } }) => setToggled(open || undefined)}
-    >
-      <summary>
-        <ChevronRight />
-        <strong>{words.columns}</strong>
-        <span className="muted small">{summary}</span>
-      </summary>
-      {isUnsure && <Callout tone="warn">{words.unsure}</Callout>}
-      <ul>
-        {columns.map(({ letter, header, example, meaning, unsure }) => (
-          <li key={letter} data-unsure={unsure}>
-            <span className="import-column">
-              <strong>
-                <bdi>{header ?? words.unnamed({ letter })}</bdi>
-              </strong>
-              <span className="muted small">
-                {unsure && <em>{words.check} · </em>}
-                <bdi>{example}</bdi>
-              </span>
-            </span>
-            <Select
-              compact
-              label={words.becomes({ letter })}
-              options={options}
-              value={chosen[letter] ?? meaning}
-              onChange={(next) => choose(letter, next)}
-            />
-            {unsure && !chosen[letter] && (
-              <Button aria-label={words.keepColumn({ letter })} onClick={() => choose(letter, meaning)}>
-                {words.keep}
-              </Button>
-            )}
-          </li>
-        ))}
-      </ul>
-      {children}
-    </details>
-  );
-}
 
 /** Lists what an import has left out or changed. */
 export function Notes({ notes }: { notes: Schemas['ImportNote'][] }) {

@@ -1,0 +1,2 @@
+// Package ctf converts ctfcli challenges and CTFd exports.
+package ctf

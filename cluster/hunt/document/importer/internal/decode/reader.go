@@ -1,0 +1,52 @@
+package decode
+
+import (
+	"context"
+	"errors"
+
+	"cairn/fsm"
+)
+
+// Limits of a source. Exceeding one is TooLarge. An archive also has the default zipfs.Limits.
+const (
+	MaxText  = 32 << 20  // bytes of all files that are parsed
+	MaxNodes = 1_000_000 // elements, attributes, values and cells in them
+	MaxDepth = 64        // of their nesting
+)
+
+// Reader decodes the files of one import. It counts them against the limits, and collects the notes.
+type Reader struct {
+	Ctx    context.Context
+	Budget Budget
+	Notes  Notes
+	// MaxCells limits the rows times the columns of a table. 0 stands for MaxNodes.
+	MaxCells int
+}
+
+// NewReader returns a reader that stops when ctx ends.
+func NewReader(ctx context.Context) *Reader {
+	return &Reader{Ctx: ctx, Notes: Notes{index: map[subject]*group{}}}
+}
+
+func Invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
+
+// CompoundFileSignature starts an .xls file, and an .xlsx file that has a password ([MS-CFB], section 2.2).
+const CompoundFileSignature = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+
+var ErrOffice = Invalid("the file is an office document that cannot be read; " +
+	"save it as CSV or as .xlsx without a password, and import that")
+
+// AsInvalid classifies an error of a decoder, unless it has a kind.
+func AsInvalid(err error) error {
+	if errors.As(err, new(*fsm.Error)) {
+		return err
+	}
+	return Invalid("the source is malformed: %v", err)
+}
+
+// ErrHunt rejects a hunt file.
+var ErrHunt = Invalid("the file is a hunt already, and needs no import")
+
+// SupportedFormats ends an error about an unknown format.
+const SupportedFormats = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, .xlsx, " +
+	"ctfcli challenges and CTFd exports"

@@ -1,0 +1,252 @@
+package lists
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/importer/internal/build"
+	"cairn/cluster/hunt/document/importer/internal/decode"
+	"cairn/cluster/hunt/document/importer/schema"
+)
+
+// separatorStyles are the unmistakable ways to write an answer without a label: after a separator, after a question and
+// a dash, or as the result of a sum. Each captures the task and the answer.
+var separatorStyles = []*regexp.Regexp{
+	regexp.MustCompile(`(?s)^(.*\S)\s*(?:\t|\||->|=>|→)\s*([^\n]+)$`),
+	regexp.MustCompile(`(?s)^(.*\?) [–—=-] ([^\n?]+)$`),
+	regexp.MustCompile(`^(\PL*\d) ?= ?(-?[\d.,/]+)$`),
+}
+
+// answerStyles are ordinary punctuation, and count only if most items of a list are written that way.
+var answerStyles = []*regexp.Regexp{
+	regexp.MustCompile(`(?s)^(.*[?？؟])\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
+	regexp.MustCompile(`(?s)^(.*[?？؟]["”]?)(?:\s*[–—=:;,*]\s*|\s*- |\s+)([^\n?？؟]+)$`),
+	regexp.MustCompile(`(?s)^(.*\S)\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
+	regexp.MustCompile(`(?s)^(.*\S) (?:[–—=]|--?) ([^\n?]+)$`),
+	regexp.MustCompile(`(?s)^(.*\S)\n((?:\S+ ){0,2}\S*[^\s.,!?？。])$`),
+	regexp.MustCompile(`(?is)^(.*[.!])\s+(true|false|wahr|falsch|verdadero|falso|vrai|faux)\.?$`),
+}
+
+// cutAnswer returns the task and the answer of an item in a style. Both are empty if it is not written in that style.
+func (it *listItem) cutAnswer(style *regexp.Regexp) (task, answer string) {
+	m := style.FindStringSubmatch(it.text())
+	if m == nil || it.isAnswered() || remark().MatchString(strings.Trim(m[2], "()")) || len(decode.Words(m[2])) == 0 {
+		return "", ""
+	}
+	return m[1], m[2]
+}
+
+// findAnswers moves the answers that have no label out of their tasks.
+func findAnswers(items []*listItem, making string) {
+	fits := func(style *regexp.Regexp) func(*listItem) bool {
+		return func(it *listItem) bool {
+			// A verse may go on after its question mark.
+			_, text := it.cutAnswer(style)
+			first, _, _ := strings.Cut(text, ". ")
+			return text != "" && (wordCount(first) <= maxShortWords || making == build.Quiz)
+		}
+	}
+	take := func(it *listItem, style *regexp.Regexp) bool {
+		task, text := it.cutAnswer(style)
+		if text != "" {
+			it.task, it.answer = []listLine{{text: task}}, text
+		}
+		return text != ""
+	}
+
+	for _, it := range items {
+		for _, style := range separatorStyles {
+			take(it, style)
+		}
+	}
+	open := slices.DeleteFunc(slices.Clone(items), (*listItem).isAnswered)
+	usual := slices.MaxFunc(answerStyles, func(a, b *regexp.Regexp) int {
+		return countIf(open, fits(a)) - countIf(open, fits(b))
+	})
+	isUsual := most(open, fits(usual))
+
+	// "Venus Mars Saturn" looks like a name, so it is suspicious only if most answers are as long.
+	mayBeOptions := most(open, func(it *listItem) bool {
+		_, text := it.cutAnswer(usual)
+		return strings.Count(text, " ") >= 2 && !placePhrase().MatchString(text) && !explained.MatchString(text)
+	})
+
+	for _, it := range open {
+		own := slices.IndexFunc(answerStyles, func(style *regexp.Regexp) bool { return fits(style)(it) })
+		switch {
+		case isUsual && take(it, usual):
+			it.doubt(2*len(open) < len(items) || mayBeOptions, document.ReviewGuessedAnswer)
+		case own < 0:
+		case isUsual || making == build.Quiz:
+			it.doubt(take(it, answerStyles[own]), document.ReviewGuessedAnswer)
+		default:
+			it.doubt(true, document.ReviewAnswerShown)
+		}
+	}
+}
+
+var (
+	// onlyLetters matches an answer such as "b" or "a and c".
+	onlyLetters  = regexp.MustCompile(`(?i)^\(?[a-h]\)?(?:(?:, ?| and | und | et | y | & )[a-h]\)?)*\.?$`)
+	singleLetter = regexp.MustCompile(`(?i)\b[a-h]\b`)
+	// explained captures an answer that an explanation follows, as in "Mars. Its soil is red" and "42 km (26 miles)".
+	explained = regexp.MustCompile(`^(?:(.*?(?:\pL{4}|\d\d))[.!] \p{Lu}\S* \S+ .*|([^()]+) \([^()]+\)\.?)$`)
+	// finalPeriod captures an answer without its Japanese quotes or the period of its sentence, but "U.S.A." has none.
+	finalPeriod = regexp.MustCompile(`^(?:([^.]+)[.。]|「(.*)」)$`)
+)
+
+// chooseOptions gives the row its options and the right ones among them.
+func (it *listItem) chooseOptions() {
+	r := &it.row
+	var right []int
+	for i, l := range it.options {
+		text := markedEnd().ReplaceAllString(l.text, "")
+		if text == "" || strings.Contains(text, "*") { // an asterisk may be the option, or a part of it
+			text = l.text
+		}
+		if strings.LastIndex(text, "*") == 0 && len(text) > 1 {
+			text = text[1:]
+		}
+		if it.answer != "" && strings.Contains(l.text, "*") {
+			text = l.text
+		}
+		if l.right || text != l.text {
+			right = append(right, i)
+		}
+		r.Options = append(r.Options, strings.TrimSpace(text))
+	}
+	if len(right) == len(it.options) {
+		right = nil
+	}
+
+	if it.answer != "" {
+		keyed := it.keyedOptions()
+		it.doubt(right != nil && !slices.Equal(right, keyed), document.ReviewGuessedAnswer)
+		if right = keyed; right == nil {
+			r.Add(schema.Solution, it.answer)
+		}
+	}
+
+	for _, i := range right {
+		r.Answers = append(r.Answers, r.Options[i])
+	}
+	if len(right) > 1 {
+		r.Kind = "checkbox"
+	}
+}
+
+// keyedOptions returns the indexes of the options that the answer names by their letters, their texts, or both.
+func (it *listItem) keyedOptions() []int {
+	options := it.row.Options
+	if onlyLetters.MatchString(it.answer) && it.options[0].role == optionLine {
+		return build.OptionsAt(strings.Join(singleLetter.FindAllString(it.answer, -1), ","), options, false)
+	}
+
+	byText := build.OptionsWithText(it.answer, options)
+	if l := parseLine(it.answer); l.role == optionLine && l.ordinal <= len(options) {
+		byLetter := []int{l.ordinal - 1}
+		if !slices.Equal(byText, byLetter) {
+			it.row.Add(schema.Solution, it.answer)
+			it.doubt(!strings.HasPrefix(l.text, options[l.ordinal-1]), document.ReviewGuessedAnswer)
+		}
+		return byLetter
+	}
+
+	// "2" may be a position or a text. Unless the options have numbers, a position may count from 0.
+	byPosition := build.OptionsAt(it.answer, options, false)
+	isNumbered := it.options[0].role == numberedLine
+	if byText == nil {
+		it.doubt(byPosition != nil && !isNumbered && decode.HasDigit(it.answer), document.ReviewGuessedAnswer)
+		return byPosition
+	}
+	it.doubt(len(it.answer) == 1 && byPosition != nil && !slices.Equal(byText, byPosition),
+		document.ReviewGuessedAnswer)
+	return byText
+}
+
+// settleOptions handles a single option, which is none, and options without letters, of which the answer repeats one.
+func (it *listItem) settleOptions() {
+	if len(it.options) == 1 {
+		it.misfit = it.misfit || it.options[0].role != bulletLine
+		it.task, it.options = append(it.task, it.options[0]), nil
+	}
+
+	below := slices.IndexFunc(it.task, listLine.asks) + 1
+	isRight := func(l listLine) bool {
+		return strings.EqualFold(l.text, it.answer) || l.right || markedEnd().MatchString(l.text)
+	}
+	lines := it.task[below:]
+	if it.options == nil && below > 0 && len(lines) > 1 && (countIf(lines, isRight) == 1 || len(it.answer) == 1) {
+		it.task, it.options = it.task[:below], lines
+	}
+}
+
+var (
+	pointsHeading = pattern(`^(\d{1,4})[ -]?`, pointsWord, `(?: each| items)?:?$`)
+	pointsInTask  = pattern(`\s*[(\[（](\d{1,4}) ?`, pointsWord, `\.?(?: each)?[)\]）]|`,
+		`\s*(?:[–—:=,|\t]|\s-|\.{2,})\s*(\d{1,4}) ?`, pointsWord, `\.?$|^(\d{1,4}) ?`, pointsWord, `\s*[:–—\t-]`)
+	// finalNumber matches the points of a mission, where a number cannot be an answer.
+	finalNumber = regexp.MustCompile(`(?:\t| [(\[]| [-–|] )(\d{1,4})[)\]]?$`)
+	// finalPlace matches what may be a link to a map or a position, at the end of a line.
+	finalPlace = regexp.MustCompile(`(?:https?://|geo:)\S+$|\(?(?:\b[NS] ?)?-?\d+(?:[.,]\d{4}|°).*$`)
+)
+
+// cutPoints returns a text without a remark such as "(2 marks)", and those points or nil.
+func cutPoints(text string) (rest string, points *int64) {
+	m := pointsInTask().FindStringSubmatch(text)
+	if m == nil {
+		return text, nil
+	}
+	return strings.TrimSpace(strings.Replace(text, m[0], "", 1)), new(int64(decode.Digits(m[1] + m[2] + m[3])))
+}
+
+// cutPointsAndPlace moves the points and the place of an item out of its texts.
+func (it *listItem) cutPointsAndPlace(making string) {
+	for i := range it.task {
+		l := &it.task[i]
+		if rest, points := cutPoints(l.text); points != nil {
+			l.text, it.row.Points = rest, points
+		} else if m := finalNumber.FindStringSubmatch(l.text); m != nil && making == build.Photos {
+			l.text, it.row.Points = strings.TrimSuffix(l.text, m[0]), new(int64(decode.Digits(m[1])))
+		}
+
+		place := finalPlace.FindString(l.text)
+		if _, ok := build.FindPlace(place); ok && making != build.Quiz && it.row.Other[schema.Position] == nil {
+			l.text = strings.TrimRight(strings.TrimSuffix(l.text, place), " \t|:,–—-")
+			it.row.Add(schema.Position, place)
+		}
+	}
+
+	if rest, points := cutPoints(it.answer); points != nil && rest != "" {
+		it.answer, it.row.Points = rest, points
+	}
+}
+
+// toRow returns the item's row.
+func (it *listItem) toRow() build.Row {
+	r := &it.row
+	r.Line = it.first.number
+	r.Task = it.text()
+
+	switch m := explained.FindStringSubmatch(it.answer); {
+	case len(it.options) > 0:
+		it.chooseOptions()
+	case it.answer == "": // teams must reach the place, if there is one
+		r.Answers = r.Other[schema.Position]
+		delete(r.Other, schema.Position)
+	case it.hidden:
+		r.Kind, r.Answers = "code", []string{strings.TrimSuffix(it.answer, ".")}
+	case m != nil && wordCount(m[1]+m[2]) <= build.MaxPhraseWords:
+		r.Answers = []string{m[1] + m[2]}
+		r.Add(schema.Solution, it.answer)
+	default:
+		r.Answers = []string{finalPeriod.ReplaceAllString(it.answer, "$1$2")}
+	}
+
+	if lines := r.Other[schema.Solution]; len(lines) > 1 {
+		r.Other[schema.Solution] = []string{strings.Join(lines, "\n")}
+	}
+	return *r
+}

@@ -1,0 +1,2 @@
+// Package rosters converts lists of entrants to teams.
+package rosters
