@@ -50,6 +50,8 @@ var defaultsOf = map[string]defaults{
 const (
 	// DefaultPoints are the points of a row that has none. A hunt with points is ranked by them, and then by time.
 	DefaultPoints = 10
+	// timedPoints replace DefaultPoints in a quiz with time limits. Between 10 and 5 points, the fastest teams tie.
+	timedPoints = 1000
 	// skipAfter is how long a team is stuck before it may go on.
 	skipAfter = 5 * time.Minute
 )

@@ -326,7 +326,7 @@ func (b *Builder) completeRows() {
 		}
 		if b.Options.Points == 0 && c.row.Points == nil {
 			c.Defaulted("points")
-			if points != DefaultPoints && !b.Options.ForMerge {
+			if points == 1 && !b.Options.ForMerge {
 				c.Note("got 1 point, because it states none and other rows have only a few")
 			}
 		}
@@ -355,6 +355,13 @@ func (b *Builder) unstatedPoints() int64 {
 	hasFew := func(c *Clue) bool { return c.row.Points != nil && c.Points > 0 && c.Points < DefaultPoints }
 	if b.making == Quiz && slices.ContainsFunc(b.Clues, hasFew) {
 		return 1
+	}
+
+	hasPoints := func(c *Clue) bool { return c.row.Points != nil }
+	isTimed := func(c *Clue) bool { return c.timeLimit > 0 }
+	pointsFall := b.Options.Order != FreeOrder && !b.Options.ForMerge && slices.ContainsFunc(b.Clues, isTimed)
+	if pointsFall && !slices.ContainsFunc(b.Clues, hasPoints) {
+		return timedPoints
 	}
 	return DefaultPoints
 }
