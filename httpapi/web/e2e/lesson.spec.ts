@@ -129,13 +129,20 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await link(cleo.page, 'Next question').click();
     await cleo.setOnline(false);
     await submit(cleo.page, 3, '8');
+    await expect(link(cleo.page, 'Next question')).toBeVisible();
     await inspect(cleo, 'offline');
     await cleo.setOnline(true);
-    await expect(cleo.page.getByText('Correct!')).toBeVisible();
+    await expect(cleo.page.getByRole('status').getByText('Correct!')).toBeVisible();
     await inspect(teacher, 'running');
   });
 
-  await test.step('the teacher marks the open answers beside the model answer, and ends the lesson', async () => {
+  await test.step('the teacher ends the lesson, and marks the open answers beside the model answer', async () => {
+    await button(desk, 'End').click();
+    await button(dialog, 'End the lesson').click();
+    await expect(ben.page.getByRole('main')).toContainText('Jupiter');
+    await ben.page.locator('.tabs a').first().click();
+    await inspect(ben, 'results');
+
     await sidebar.getByRole('link', { name: 'Marking' }).click();
     await expect(desk.getByText('Their chlorophyll absorbs')).toBeVisible();
     await inspect(teacher, 'marking');
@@ -143,14 +150,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await desk.getByRole('button', { name: /^Accept/ }).click();
     await expect(desk.getByRole('spinbutton').first()).not.toHaveValue('2');
     await desk.getByRole('button', { name: /^Reject/ }).click();
-    await expect(link(ben.page, 'Results'), 'Ben has no question left').toBeVisible();
-
-    await sidebar.getByRole('link', { name: 'Class' }).click();
-    await button(desk, 'End').click();
-    await button(dialog, 'End the lesson').click();
-    await expect(ben.page.getByRole('main')).toContainText('Jupiter');
-    await ben.page.locator('.tabs a').first().click();
-    await inspect(ben, 'results');
+    await expect(desk.getByRole('button', { name: /^Reject/ })).toBeHidden();
   });
 
   await test.step('by hand, Ada has 1 + 1 + 2 + 1 + 2 marks, Ben has 1, and Cleo has 1 + 2', async () => {

@@ -2,9 +2,10 @@ import { Check, Send, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
-import { Alert } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
+import { useHunt } from '../data';
 import { TextArea } from '../ui';
 import { useKeys } from './hooks';
 import type { Decision } from './items';
@@ -19,6 +20,7 @@ interface Props {
 
 /** The prepared reasons for a rejection suit only photos. `outOf` is the clue's points, once they are known. */
 export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { reasons: boolean; outOf?: number }) {
+  const { occasion, state } = useHunt();
   const [note, setNote] = useState('');
   const [bonus, setBonus] = useState('');
   const [typedPoints, setPoints] = useState('');
@@ -37,6 +39,8 @@ export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { re
           {text.accept}
         </KeyButton>
       </div>
+      {/* A judge's rejection spends no attempt. */}
+      {occasion === 'lesson' && state !== 'closed' && <Callout tone="warn">{text.mayAnswerAgain}</Callout>}
       {reasons && (
         <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
           <span className="muted small">{text.rejectAs}</span>

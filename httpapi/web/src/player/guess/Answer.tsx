@@ -7,7 +7,7 @@ import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
 import { NoLocation } from '../clues/Direction';
 import { describePrice, isOpen, isSpent, openedByPhoto, placeOf, takesUpload } from '../clues/summary';
-import { useNow, type Clue, type Position, type TeamEvent } from '../data';
+import { useConnection, useNow, type Clue, type Position, type TeamEvent } from '../data';
 import { hasLocation, usePosition } from '../device/position';
 import { isAt } from '../map/pins';
 import { usePlay } from '../usePlay';
@@ -31,7 +31,7 @@ const controls = [
 
 /** The controls of a clue and the verdict on this phone's last guess, or why the clue takes no guesses. */
 export function Answer({ clue }: { clue: Clue }) {
-  const { phase, timeline } = usePlay();
+  const { phase, timeline, clues } = usePlay();
   const sender = useSender(clue.id);
   const entry = useEntries().findLast((entry) => entry.clue === clue.id || entry.key === sender.lastKey);
   const { fix } = usePosition(false);
@@ -52,6 +52,10 @@ export function Answer({ clue }: { clue: Clue }) {
     return !result || !timeline.some((event) => event.clue === clue.id && corrects(event) && event.at > result.at);
   }
   const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
+
+  // In a quiz without a signal, the player need not wait for the verdict on a last attempt.
+  const isUnsent = useConnection() === 'offline' && current?.status === 'queued';
+  const canLeaveUnsent = playable && isUnsent && clue.attempts_left === 1 && clues.filter(isOpen).length > 1;
 
   // A step with nothing more to read leads on without a second press.
   const result = solved && current?.key === sender.lastKey ? current?.result : undefined;
@@ -76,7 +80,7 @@ export function Answer({ clue }: { clue: Clue }) {
         {clue.state === 'pending' && !current && entry?.unconfirmed && <Unconfirmed />}
       </Verdict>
       {isSpent(clue) && <Spent clue={clue} judged={current?.result?.verdict === 'incorrect'} />}
-      {clue.state === 'skipped' && (
+      {(clue.state === 'skipped' || canLeaveUnsent) && (
         <div className="stack form spent">
           <Onward clue={clue} />
         </div>
