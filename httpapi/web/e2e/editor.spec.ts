@@ -87,7 +87,11 @@ test.describe('at a public address', () => {
       const help = (await page.locator('.page-help').boundingBox())!;
       const buttons = (await page.locator('.page-header > .row').boundingBox())!;
       expect(help.x + help.width).toBeLessThanOrEqual(buttons.x);
+
+      // On a narrower phone, the title gives way to the buttons.
+      await page.setViewportSize({ width: 340, height: 844 });
       await expect(page.getByRole('heading', { level: 1 })).toHaveCSS('clip-path', 'inset(50%)');
+      await page.setViewportSize({ width: 390, height: 844 });
 
       await phone.open(`/admin/h/${hunt}/inbox?lang=de`);
       await expect(page.getByRole('button', { name: 'Rückgängig' })).toBeVisible();
