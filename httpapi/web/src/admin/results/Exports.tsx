@@ -13,7 +13,7 @@ import { categoryTitle, divisionTitle } from '../../data/divisions';
 import { language } from '../../i18n';
 import { hunts, report, results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
-import { usesOpenAnswers, usesPhotos } from '../data/uses';
+import { usesOpenAnswers, usesPhotos, usesQuestions } from '../data/uses';
 import { Panel } from '../ui';
 import { copyUrl } from './downloads';
 
@@ -31,7 +31,7 @@ function useResults(category: string) {
 }
 
 export function Exports({ category }: { category: string }) {
-  const { id, document } = useHunt();
+  const { id, document, occasion } = useHunt();
   const { url, stem, note } = useResults(category);
   // Without a byte order mark, some spreadsheets read UTF-8 in a legacy code page.
   const csv = url({ format: 'csv', bom: true });
@@ -61,7 +61,8 @@ export function Exports({ category }: { category: string }) {
       url: downloadUrl(archive, { results: true }),
     },
   ];
-  return <Downloads title={t.title} files={files} />;
+  const hasGrades = !occasion || occasion === 'lesson' || usesQuestions(document);
+  return <Downloads title={t.title} files={files.filter(({ title }) => hasGrades || title !== report.grades)} />;
 }
 
 /** The results for other programs, such as orienteering software and CTFtime. */
