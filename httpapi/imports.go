@@ -35,16 +35,17 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 	}
 	request := &importRequest{Answers: merge.Answers{Yes: strings.Split(p.Yes, ","), No: strings.Split(p.No, ",")}}
 	request.Options = importer.Options{
-		Name:     p.Name,
-		Course:   p.Course,
-		Choices:  choices,
-		Making:   p.Making,
-		Order:    p.Order,
-		Language: p.Language,
-		Young:    p.Young,
-		Kind:     p.Kind,
-		Points:   p.Points,
-		ForMerge: p.Hunt != "",
+		Name:          p.Name,
+		Course:        p.Course,
+		Choices:       choices,
+		Making:        p.Making,
+		Order:         p.Order,
+		Language:      p.Language,
+		Young:         p.Young,
+		Kind:          p.Kind,
+		Points:        p.Points,
+		DefaultPoints: p.DefaultPoints,
+		ForMerge:      p.Hunt != "",
 	}
 	if p.Hunt != "" {
 		// The result shows which tasks and answers that hunt has, so only its organizers may name it.

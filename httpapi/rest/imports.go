@@ -61,9 +61,10 @@ type ImportHuntParams struct {
 	Young bool `query:"young"`
 	// The kind of all rows, in place of their own; see ImportRow.
 	Kind string `query:"kind"`
-	// The points of all rows, in place of their own. By default a row without points has 10, or 1 in a quiz whose other
-	// rows state fewer than 10.
+	// The points of all rows, in place of their own.
 	Points int `query:"points" max:"1000000"`
+	// The points of a row that states none. The default is 10, or 1 in a quiz whose other rows state fewer than 10.
+	DefaultPoints int `query:"default_points" max:"1000000"`
 	// The id of a hunt into which the source is merged, which needs the permission to edit that hunt. The response's
 	// document is then that hunt with only the fields changed that the source has, so order, language and young do not
 	// apply. Read the hunt's ETag first, answer the `questions`, upload `files`, and replace the hunt with `document`.

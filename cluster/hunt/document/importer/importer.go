@@ -33,6 +33,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -246,6 +247,8 @@ func isList(text string) bool {
 		return isHeading || (delimiter != "\t" && !divided(unmarked, delimiter))
 	case delimiter == "":
 		return true
+	case delimiter == "\t" && mayBeHeader.MatchString(text):
+		return false
 	case delimiter == "\t" || delimiter == "|":
 		return !slices.ContainsFunc(unmarked, func(line string) bool {
 			cells := strings.FieldsFunc(line, func(c rune) bool { return string(c) == delimiter })
@@ -255,6 +258,9 @@ func isList(text string) bool {
 	}
 	return !divided(unmarked, delimiter)
 }
+
+// mayBeHeader matches a first line with two short cells of words. They may be a clue, or names that are not known.
+var mayBeHeader = regexp.MustCompile(`^\s*[\pL\pM_ ]{1,25}\t[\pL\pM_ ]{1,25}\r?\n`)
 
 // divided reports whether most lines have a comma or a semicolon between cells. Verses end in one, and sentences have a
 // blank after it. The commas within a link to a map, as in "Hall | geo:47.2,8.5", divide nothing.

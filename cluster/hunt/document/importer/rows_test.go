@@ -194,3 +194,11 @@ func TestTaskThatBeginsWithAYearIsNoList(t *testing.T) {
 		t.Errorf("the prompt is %q, want %q", got, want)
 	}
 }
+
+func TestDefaultPoints(t *testing.T) {
+	r := mustReadWith(t, "Sky? (blue)\nSea? (20 marks) (wet)", Options{DefaultPoints: 1})
+
+	if got, want := rowsOf(r), "Sky? = blue 1p\nSea? = wet 20p"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

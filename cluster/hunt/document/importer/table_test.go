@@ -160,6 +160,8 @@ func TestTablesThatAsk(t *testing.T) {
 		{"Question,A,B,C,,\nq,x,y,z,A,B\nr,u,v,w,B,", "E=right_option,F=right_option", "", "[x] [y] [v]"},
 
 		{"Which way?,left,right,b\nWhich hand?,this,that,a", quiz, "0", "[right] [this]"},
+		{"Kysymys\tVastaus\nKuka?\tAda", "A=prompt,B=answer", "1", "Ada"},
+		{"It flies,Time,Lead,a\nIt sinks,Cork,Lead,b", quiz, "0", "[Time] [Lead]"},
 		{"Sum?,2,1,2\nHalf?,7,8,8", quiz, "0", "[2] [8]"},
 		{"Prov,,,\n\nFråga,Vänster,Höger,Rätt\nLängsta floden,Nil,Po,A", quiz, "3", "[Nil]"},
 		{"#html:true\n#deck column:1\nMine\tWhat is <b>blue</b>?\tsky &amp; sea", "B=prompt,C=answer", "0",

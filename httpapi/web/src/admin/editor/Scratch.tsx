@@ -67,6 +67,8 @@ interface Props {
   making: Making;
   /** The players are small children, whose misspelled answers count. */
   young?: boolean;
+  /** The points of a row that states none. */
+  defaultPoints?: number;
   /** By default it follows from the list. */
   order?: Choices['order'];
   /** The kind with which all rows begin. The form then has no points, and no settings for all rows. */
@@ -102,6 +104,7 @@ export function Scratch(props: Props) {
     young,
     kind,
     points: Number(choices.points) || undefined,
+    default_points: props.defaultPoints,
   });
   const { guide, title: defaultTitle, ...examples } = { ...words.list.making[making], ...props.texts };
   const title = choices.title ?? (titleOfSource(list) || defaultTitle);

@@ -24,6 +24,8 @@ export interface Settings {
   /** Of all rows. */
   kind?: string;
   points?: number;
+  /** Of a row that states none. */
+  default_points?: number;
 }
 
 export interface Row {
@@ -134,11 +136,11 @@ export function useClueList(chosen: Settings) {
   const [intro, setIntro] = useState('');
   const [source, setSource] = useState<Source>();
   const settings = { ...chosen, order: chosen.order ?? defaultOrder(chosen.making, rows) };
-  const { making, order, young, kind, points } = settings;
+  const { making, order, young, kind, points, default_points } = settings;
 
   // The first step. What is being made can change how a text is split, so the source is then read again.
   const splitting = useReading(
-    async () => source && { source, imported: await readSource(source, { making }) },
+    async () => source && { source, imported: await readSource(source, { making, default_points }) },
     [source?.file, source?.choices, making],
   );
   const split = splitting.data?.source.file === source?.file ? splitting.data?.imported : undefined;

@@ -23,6 +23,7 @@ export default function NewLesson() {
       <Scratch
         making="quiz"
         order="free"
+        defaultPoints={1}
         settings={settings}
         onCreated={async (_, questions) => (questions > 0 ? 'live' : 'build')}
         tools={(list) => (

@@ -297,7 +297,9 @@ function Preview({ rows, rejected, warningOf, leaveOut }: PreviewProps) {
               {(['name', ...details] as const).map((field) => (
                 <th key={field}>{words.fields[field]}</th>
               ))}
-              <td />
+              <th>
+                <span className="visually-hidden">{words.fields.ignore}</span>
+              </th>
             </tr>
           </thead>
           <tbody>

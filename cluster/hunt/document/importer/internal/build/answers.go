@@ -27,6 +27,7 @@ const (
 	openTask
 )
 
+// ParseQuestionType reads a cell of the column Kind.
 func ParseQuestionType(name string) (kind QuestionType, known bool) {
 	kind, known = questionTypes[strings.Join(decode.Words(decode.Truncate(name, schema.MaxHeader)), "")]
 	return kind, known

@@ -67,6 +67,7 @@ type Clue struct {
 	optionsInPrompt bool // no option is known to be right, so the prompt lists them
 }
 
+// Note records a note about the clue.
 func (c *Clue) Note(format string, args ...any) { c.notes.Add(c.Item, format, args...) }
 
 // Defaulted records that the importer has filled in fields about which the source says nothing; see merge.Origin.
@@ -85,6 +86,7 @@ func (c *Clue) HintCost(s string) int64 {
 	return c.Integer("the hint's cost", c.Stated(fmt.Sprintf("hints.%d.cost", len(c.Hints)), s))
 }
 
+// NewBuilder starts an import. tree has the attachments, and is nil for a single file.
 func NewBuilder(ctx context.Context, tree fs.FS, o Options) *Builder {
 	return &Builder{
 		Reader:     decode.NewReader(ctx),

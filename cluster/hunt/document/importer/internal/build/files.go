@@ -159,6 +159,7 @@ func fileOf(item decode.ItemName, file string) decode.ItemName {
 	return message.New("%s %s", decode.Shorten(item, 40), name)
 }
 
+// IsWebAddress reports whether a text is an http or https URL.
 func IsWebAddress(s string) bool {
 	return strings.HasPrefix(s, "https://") || strings.HasPrefix(s, "http://")
 }
@@ -290,6 +291,7 @@ func (f File) load(use document.Use) ([]byte, error) {
 	return stripped.Bytes(), err
 }
 
+// IsChallengeFile reports whether a path names a ctfcli challenge, which has its flags.
 func IsChallengeFile(name string) bool {
 	return path.Base(name) == "challenge.yml" || path.Base(name) == "challenge.yaml"
 }

@@ -71,7 +71,7 @@ func (o Options) check() error {
 		}
 	}
 
-	if o.Points < 0 || int64(o.Points) > rules.MaxPoints {
+	if min(o.Points, o.DefaultPoints) < 0 || int64(max(o.Points, o.DefaultPoints)) > rules.MaxPoints {
 		return decode.Invalid("the points must be from 0 to %d", int64(rules.MaxPoints))
 	}
 	if tag, err := language.Parse(o.Language); o.Language != "" && (err != nil || tag.IsRoot()) {

@@ -53,6 +53,7 @@ func layoutLines(s string) string {
 	return blockStart.ReplaceAllString(s, `\$0`)
 }
 
+// Escape returns Markdown that shows a text as it was typed.
 func Escape(s string) string {
 	return markup.ReplaceAllStringFunc(s, func(match string) string {
 		if match[0] == '_' { // the gap of a question, in which every underscore needs its own backslash
@@ -65,6 +66,7 @@ func Escape(s string) string {
 var unsafeInLink = strings.NewReplacer(" ", "%20", "(", "%28", ")", "%29", "<", "%3C", ">", "%3E", `\`, "/", "\n", "",
 	"\r", "", "\t", "")
 
+// MarkdownLink returns a link in Markdown.
 func MarkdownLink(text, target string) string {
 	return "[" + Escape(decode.OneLine(text)) + "](" + unsafeInLink.Replace(strings.TrimSpace(target)) + ")"
 }

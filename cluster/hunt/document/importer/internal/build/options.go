@@ -34,6 +34,8 @@ type Options struct {
 	Kind string
 	// Points replace the points of every row, unless they are 0.
 	Points int
+	// DefaultPoints are the points of a row that states none. If they are 0, the other rows decide.
+	DefaultPoints int
 }
 
 // Result is an imported hunt.

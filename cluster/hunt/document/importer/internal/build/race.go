@@ -72,6 +72,7 @@ func (b *Builder) TimeRace(finish *Clue, score bool) {
 	}
 }
 
+// NoTimeLimit is the note for a score course whose source has no time limit.
 const NoTimeLimit = "the source has no time limit for a score course; set clock.limit, or the limit of its division, " +
 	"and clock.late_penalty"
 

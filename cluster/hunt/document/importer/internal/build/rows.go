@@ -311,7 +311,7 @@ func (b *Builder) completeRows() {
 		}
 	}
 
-	points := b.unstatedPoints()
+	points := cmp.Or(int64(b.Options.DefaultPoints), b.unstatedPoints())
 	for i, id := range pairing.ImportedClueIDs(tasks) {
 		c := b.Clues[i]
 		switch {
@@ -326,7 +326,7 @@ func (b *Builder) completeRows() {
 		}
 		if b.Options.Points == 0 && c.row.Points == nil {
 			c.Defaulted("points")
-			if points == 1 && !b.Options.ForMerge {
+			if points == 1 && b.Options.DefaultPoints == 0 && !b.Options.ForMerge {
 				c.Note("got 1 point, because it states none and other rows have only a few")
 			}
 		}

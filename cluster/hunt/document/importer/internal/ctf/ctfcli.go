@@ -17,6 +17,7 @@ var (
 	challengeField = regexp.MustCompile(`(?m)^(category|flags|value) *:`)
 )
 
+// LooksLikeChallenge reports whether a text has the fields of a challenge.yml.
 func LooksLikeChallenge(text string) bool {
 	return challengeName.MatchString(text) && challengeField.MatchString(text)
 }
@@ -39,6 +40,7 @@ func ConvertCtfcli(b *build.Builder, names []string) error {
 	return nil
 }
 
+// ChallengeFile converts the text of one challenge.yml.
 func ChallengeFile(b *build.Builder, text, name string) error {
 	n, err := b.Budget.DecodeYAML(b.Ctx, text)
 	if err != nil {

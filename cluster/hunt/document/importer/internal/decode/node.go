@@ -92,6 +92,7 @@ func (n *Node) Ignore(names ...string) {
 	}
 }
 
+// Empty reports whether neither the node nor its descendants have any text.
 func (n *Node) Empty() bool {
 	if n == nil {
 		return true
@@ -123,6 +124,7 @@ func (n *Node) JSON() any {
 // Budget counts what an import has parsed, over all of its files.
 type Budget struct{ bytes, nodes int }
 
+// Read returns the content of a file. The error is TooLarge once all files exceed MaxText.
 func (b *Budget) Read(r io.Reader) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, int64(MaxText-b.bytes)+1))
 	if err != nil {
@@ -154,6 +156,7 @@ func (b *Budget) add(parent *Node, name string, depth int) (*Node, error) {
 	return n, nil
 }
 
+// DecodeJSON returns the tree of a JSON text. The error is Invalid or TooLarge.
 func (b *Budget) DecodeJSON(text string) (*Node, error) {
 	if err := json.Unmarshal([]byte(text), new(json.RawMessage)); err != nil {
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {

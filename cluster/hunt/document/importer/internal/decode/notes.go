@@ -89,6 +89,7 @@ func (g *group) note(detail message.Message) Note {
 	return n
 }
 
+// Add records a note about an item.
 func (ns *Notes) Add(item ItemName, format string, args ...any) {
 	ns.addSubject(item, subject{detail: message.New(format, args...)})
 }
@@ -196,4 +197,5 @@ func onOneLine(m message.Message) message.Message {
 	return m
 }
 
+// LineName returns the name of a line in notes.
 func LineName(number int) ItemName { return message.New("line %d", number) }

@@ -28,11 +28,13 @@ func NewReader(ctx context.Context) *Reader {
 	return &Reader{Ctx: ctx, Notes: Notes{index: map[subject]*group{}}}
 }
 
+// Invalid returns an error of the kind Invalid.
 func Invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
 
 // CompoundFileSignature starts an .xls file, and an .xlsx file that has a password ([MS-CFB], section 2.2).
 const CompoundFileSignature = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 
+// ErrOffice rejects a document that is no .xlsx file, or is encrypted.
 var ErrOffice = Invalid("the file is an office document that cannot be read; " +
 	"save it as CSV or as .xlsx without a password, and import that")
 

@@ -30,6 +30,7 @@ func Truncate(s string, most int) string {
 	return s
 }
 
+// Quote returns the start of a text in quotation marks, for a message.
 func Quote(s string) string { return `"` + Truncate(s, 60) + `"` }
 
 // Number parses a finite number with a decimal point or comma.
@@ -44,8 +45,10 @@ func Digits(s string) int {
 	return n
 }
 
+// IsFilled reports whether a cell has more than white space.
 func IsFilled(cell string) bool { return strings.TrimSpace(cell) != "" }
 
+// IsNumber reports whether Number can parse a cell.
 func IsNumber(cell string) bool {
 	_, ok := Number(cell)
 	return ok
@@ -56,8 +59,10 @@ func IsFigure(cell string) bool {
 	return strings.ContainsFunc(cell, unicode.IsDigit) && !strings.ContainsFunc(cell, unicode.IsLetter)
 }
 
+// HasDigit reports whether a cell has an ASCII digit.
 func HasDigit(cell string) bool { return strings.ContainsAny(cell, "0123456789") }
 
+// IsQuestion reports whether a text has a question mark.
 func IsQuestion(task string) bool { return strings.ContainsAny(task, "?？؟") }
 
 // Words returns the runs of letters and the runs of digits in a text, in lower case and without accents. An Arabic word

@@ -103,7 +103,7 @@ func splitLines(text string) (lines []listLine, _ error) {
 			lines = append(lines, l)
 		}
 		if len(lines) > MaxListLines {
-			return nil, fsm.Errorf(fsm.TooLarge, "the list has more than %d lines; split it", MaxListLines)
+			return nil, errManyLines
 		}
 	}
 

@@ -28,6 +28,8 @@ const (
 	minWrappedLine = 55
 )
 
+var errManyLines = fsm.Errorf(fsm.TooLarge, "the list has more than %d lines; split it", MaxListLines)
+
 // giftAnswers matches the answers of a question in Moodle's GIFT, such as "{=Jupiter ~Mars}" and "{T}", or its title.
 var giftAnswers = regexp.MustCompile(`(?m)^::.+::|^\$CATEGORY:|\{\s*(?:\d:\w+:)?[=~][^{}]*\}|` +
 	`(?:^|[\s.?])\{(?:T|F|TRUE|FALSE|#\d[^{}]*)\}`)
@@ -63,6 +65,9 @@ func Convert(b *build.Builder, text string) error {
 	}
 
 	items, above := gatherItems(cutTitle(b, lines), making)
+	if len(items) > MaxListLines { // the entries of a key can share a line
+		return errManyLines
+	}
 	for _, it := range items {
 		it.settleOptions()
 		it.cutPointsAndPlace(making)

@@ -95,7 +95,10 @@ func FindLayout(b *decode.Reader, t *Table, v Vocabulary, choices schema.Choices
 	d.describe(t, index)
 
 	// Under unknown names, only the organizer can tell whether the first row is a header.
-	if choices.HeaderRow == 0 && known == 0 && len(d.FilledColumns) > 1 {
+	// One known word among many may be an option, such as "No" or "Time".
+	width := len(d.FilledColumns)
+	isUnknown := (known == 0 && width > 1) || (known == 1 && width > 2)
+	if choices.HeaderRow == 0 && isUnknown {
 		d.Preview.AddQuestion(schema.AskHeaderRow)
 	}
 	return d, nil
@@ -303,6 +306,7 @@ func (d *Layout) KeepOne(m schema.Meaning) {
 	}
 }
 
+// Content returns a sample of a column.
 func (d *Layout) Content(column int) Content { return contentOf(d.Sample, column) }
 
 // FirstOf returns at most the first of some columns.
@@ -365,6 +369,7 @@ func (c Content) isEmpty() bool { return len(c.Cells) == 0 }
 // IsDense reports whether more than half of the rows have a value.
 func (c Content) IsDense() bool { return 2*len(c.Cells) > c.Rows }
 
+// Distinct returns the number of different values.
 func (c Content) Distinct() int { return len(slices.Compact(slices.Sorted(slices.Values(c.Cells)))) }
 
 // Repeats reports whether a value occurs twice or more on average, as classes and topics do.

@@ -41,6 +41,7 @@ type cellAddress struct {
 	column int
 }
 
+// Row is a row of a table that is not blank.
 type Row struct {
 	Item  decode.ItemName // its name in notes
 	Line  int             // its number in the source, from 1
@@ -70,6 +71,7 @@ func (r Row) Filled() (n int) {
 	return n
 }
 
+// Pick returns the texts in some columns.
 func (r Row) Pick(columns []int) (cells []string) {
 	for _, i := range columns {
 		cells = append(cells, r.Cell(i))
