@@ -165,7 +165,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
       .getByRole('link', { name: /^Grades/ })
       .click();
     const csv = readFileSync(await (await download).path(), 'utf8');
-    for (const row of [/Ada,.*87\.5/, /Ben,.*12\.5/, /Cleo,.*37\.5/]) expect.soft(csv).toMatch(row);
+    for (const row of ['Ada,88,7,8,', 'Ben,13,1,8,', 'Cleo,38,3,8,']) expect(csv).toContain(row);
   });
 
   await test.step('the next class joins on the same tablets, by the board or by cards', async () => {
