@@ -73,6 +73,7 @@ test('an invited creator makes a hunt, which the editor opens under the id that 
   await press('Continue');
 
   await user.click(screen.getByRole('link', { name: 'Create your first hunt' }));
+  await press(/^More/);
   await type('Name of the hunt', 'Fractions');
   await type('Clue 1', 'What is half of 8?');
   await type('Answer 1', '4');
