@@ -12,7 +12,7 @@ import (
 
 // textReaders are the functions that may examine the text of an error, each with its reason.
 var textReaders = map[string]string{
-	"cluster/hunt/document/json.go endsEarly":                         "encoding/json has one type for all syntax errors",
+	"cluster/hunt/document/json.go endsEarly":                         "encoding/json has one type for syntax errors",
 	"cluster/hunt/document/importer/internal/decode/xml.go DecodeXML": "so has encoding/xml",
 	"cluster/hunt/document/yamlsyntax.go locateYAMLError":             "the YAML library's errors have no type",
 
