@@ -16,7 +16,8 @@ const (
 	storeCheckInterval = time.Minute
 	// storeRetryInterval replaces it while a store is failing.
 	storeRetryInterval = 10 * time.Second
-	// backupStoreInterval replaces it for the store of backups, which the controller's leader checks each minute anyway.
+	// backupStoreInterval replaces it for the store of backups, which the controller's leader checks each minute
+	// anyway.
 	backupStoreInterval = time.Hour
 	storeCheckTimeout   = 20 * time.Second
 )

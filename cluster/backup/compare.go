@@ -61,9 +61,10 @@ func announced(ledger table.BackupLedger, b repository.Listed) bool {
 	})
 }
 
-// competes reports whether another branch makes it doubtful that this cluster has the latest data. Besides a clone, that
-// is any cluster that restores connect with this cluster, and that has written since this cluster began. Examples are a
-// rehearsal with the settings of production, and an old server on which play went on after the move to a new server.
+// competes reports whether another branch makes it doubtful that this cluster has the latest data. Besides a clone,
+// that is any cluster that restores connect with this cluster, and that has written since this cluster began. Examples
+// are a rehearsal with the settings of production, and an old server on which play went on after the move to a new
+// server.
 func competes(cluster string, origin table.Origin, other repository.Other, all []repository.Other) bool {
 	id := repository.ClusterOf(other.Branch)
 	if id == cluster || other.Origin.Cluster == cluster {
@@ -138,7 +139,8 @@ func (s *scheduler) reportOthers(ctx context.Context, st *controller.State, c co
 }
 
 // checkProgress begins a new branch if a partition has gone back since the previous backup, as when only some files
-// of the data directory were replaced by old copies. The ledger does not show that, and the better backups would expire.
+// of the data directory were replaced by old copies. The ledger does not show that, and the better backups would
+// expire.
 func (s *scheduler) checkProgress(ctx context.Context, previous, next table.Backup) error {
 	before := map[fsm.PartitionID]uint64{}
 	for _, p := range previous.Partitions {

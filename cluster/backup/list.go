@@ -110,7 +110,8 @@ const listSkew = 24 * time.Hour
 
 // Listing is the scheduled backups in a destination.
 type Listing struct {
-	// Lineages has several elements if unrelated clusters, a clone or an old disk image have written to the destination.
+	// Lineages has several elements if unrelated clusters, a clone or an old disk image have written to the
+	// destination.
 	Lineages []Lineage
 	// Dismissed are the histories against which an admin has decided, by accepting or by restoring another history.
 	Dismissed []Lineage

@@ -121,7 +121,7 @@ func (s *Service) TakeLast(ctx context.Context) {
 		s.conf.Log.Error("the last backup failed, so the latest changes may be only in the data directory; keep it",
 			"err", err)
 	case s.Stats().Mismatches > 0:
-		s.conf.Log.Warn("the last backup went to a destination that is behind, ahead or forked; keep the data directory")
+		s.conf.Log.Warn("the destination of the last backup is behind, ahead or forked; keep the data directory")
 	default:
 		s.conf.Log.Info("all changes are backed up")
 	}

@@ -24,7 +24,7 @@ const (
 
 var (
 	directoryCalls atomic.Int64 // of the whole process, like its threads
-	errNoResponse     = fmt.Errorf("the directory does not respond: %w", os.ErrDeadlineExceeded)
+	errNoResponse  = fmt.Errorf("the directory does not respond: %w", os.ErrDeadlineExceeded)
 )
 
 // unlessStalled returns the result of call, or abandons the call. After an error, the call may still be running, so the

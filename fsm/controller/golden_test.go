@@ -70,8 +70,10 @@ func goldenCommands() []Command {
 		&table.AnnounceBackup{Branch: "C", Writer: table.BackupPosition{ID: "w", Sequence: 7}},
 		&table.ShareBackupDirectory{Path: "/backups", Node: "01NODE", With: "02NODE"},
 		&table.RecordBackupMismatch{
-			Mismatch: table.BackupMismatch{Kind: table.DestinationAhead, At: 5, Node: "01NODE", Destination: "/backups"},
-			Branch:   "C", Found: 3, Others: []table.BackupPosition{{ID: "C", Sequence: 9}},
+			Mismatch: table.BackupMismatch{
+				Kind: table.DestinationAhead, At: 5, Node: "01NODE", Destination: "/backups",
+			},
+			Branch: "C", Found: 3, Others: []table.BackupPosition{{ID: "C", Sequence: 9}},
 			Next: table.BackupBranch{ID: "C_a", Parent: "parent", Rival: "rival"},
 		},
 		&table.AcceptBackupDestination{},

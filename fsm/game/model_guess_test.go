@@ -222,7 +222,8 @@ func (g *generator) vary(c *Submit) {
 	case 3, 5:
 		c.Position = view.Position{Valid: true, Lat: int64(g.pick(2)), Lon: -view.Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
-		c.Match = [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, MaybeThere, MaybeThere}[g.pick(8)]
+		matches := [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, MaybeThere, MaybeThere}
+		c.Match = matches[g.pick(8)]
 	}
 }
 

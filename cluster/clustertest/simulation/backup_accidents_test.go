@@ -202,8 +202,9 @@ func (s *accidentSim) backupWarnings() (codes []string) {
 	return codes
 }
 
-// check waits for a check of the destination, and verifies the invariant: if the status calls the backups good, a restore
-// gives everything that was acknowledged before the time that it names. It then requires one of some warnings, or none.
+// check waits for a check of the destination, and verifies the invariant: if the status calls the backups good, a
+// restore gives everything that was acknowledged before the time that it names. It then requires one of some warnings,
+// or none.
 func (s *accidentSim) check(anyOf ...string) {
 	s.t.Helper()
 	time.Sleep(s.checkTime)
@@ -240,7 +241,9 @@ func (s *accidentSim) requireChoice() backup.Stored {
 		s.must(s.lacks(stored, time.Time{}))
 	}
 
-	complete := slices.DeleteFunc(lineages, func(l backup.Lineage) bool { return s.lacks(l.Newest(), time.Now()) != nil })
+	complete := slices.DeleteFunc(lineages, func(l backup.Lineage) bool {
+		return s.lacks(l.Newest(), time.Now()) != nil
+	})
 	if len(complete) != 1 {
 		s.t.Fatalf("%d histories have all guesses", len(complete))
 	}

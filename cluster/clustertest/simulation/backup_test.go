@@ -341,8 +341,8 @@ func TestScheduledBackups(t *testing.T) {
 			}
 		}
 
-		// A restarted node does not trust its clock at once. By then, only the newest backup is kept. The extra time lets
-		// the verification pass that is due by then, whose failures would be counted below.
+		// A restarted node does not trust its clock at once. By then, only the newest backup is kept. The extra time
+		// lets the verification pass that is due by then, whose failures would be counted below.
 		time.Sleep(2*every + every/2)
 		c := s.backupHistory()
 		taken := len(c.Entries)

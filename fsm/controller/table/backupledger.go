@@ -14,8 +14,8 @@ import (
 const MaxLedgerRows = 100
 
 // BackupLedger is what the cluster expects to find in the destination of its scheduled backups. An old disk image or a
-// clone has the same ids and keys as the original, but its ledger lacks the backups that the original has written since.
-// See store/backup/repository/DESIGN.md.
+// clone has the same ids and keys as the original, but its ledger lacks the backups that the original has written
+// since. See store/backup/repository/DESIGN.md.
 type BackupLedger struct {
 	// Branch is zero until the cluster has had to leave its first branch.
 	Branch BackupBranch `cbor:"1,keyasint,omitempty"`
@@ -219,8 +219,9 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 		return Result{}
 	}
 
-	// An admin may remove the cause, and accept before the next check. So until the backup that an acceptance causes, it
-	// extends to the last backup of a clone that was stopped, and to the older backups on a disk that is mounted again.
+	// An admin may remove the cause, and accept before the next check. So until the backup that an acceptance causes,
+	// it extends to the last backup of a clone that was stopped, and to the older backups on a disk that is mounted
+	// again.
 	l := &t.backups.Ledger
 	justAccepted := l.Due && len(l.Mismatches) == 0
 	knownClone := len(r.Others) > 0 && !slices.ContainsFunc(r.Others, l.isNewBranch)

@@ -392,7 +392,8 @@ func TestPhotosAtOnce(t *testing.T) {
 		h.wantAlbum("red", "")
 
 		const forAnyone = `{"id":"g","registration":"open","photos":{"at_once":true}}`
-		if a := h.do(t, "POST", "/v1/hunts", apitest.Organizer, forAnyone); !strings.Contains(a.body, "photos.at_once") {
+		a := h.do(t, "POST", "/v1/hunts", apitest.Organizer, forAnyone)
+		if !strings.Contains(a.body, "photos.at_once") {
 			t.Errorf("without a registration code: %d %s", a.status, a.body)
 		}
 	})

@@ -90,8 +90,8 @@ type manifest struct {
 	// describes each section, and says how many of those objects it has.
 	Lists []byte `json:"lists"`
 	Index []byte `json:"index"`
-	// Probe names the object with the cluster's secrets, which every check reads. It is small, and as old as any object.
-	// So it disappears with the directory of objects, and is among the first that a lifecycle rule deletes.
+	// Probe names the object with the cluster's secrets, which every check reads. It is small, and as old as any
+	// object. So it disappears with the directory of objects, and is among the first that a lifecycle rule deletes.
 	Probe []byte `json:"probe"`
 }
 

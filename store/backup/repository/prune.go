@@ -87,7 +87,9 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	}
 	maps.DeleteFunc(r.damaged, func(name ObjectName, _ bool) bool { return !needed[name] })
 
-	maps.DeleteFunc(present, func(name ObjectName, _ bool) bool { return needed[name] || name.sequence() > r.horizon() })
+	maps.DeleteFunc(present, func(name ObjectName, _ bool) bool {
+		return needed[name] || name.sequence() > r.horizon()
+	})
 	return needed, r.deleteObjects(ctx, present)
 }
 

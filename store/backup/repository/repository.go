@@ -35,8 +35,8 @@ type Config struct {
 	Announced uint64
 }
 
-// Repository is the backups of one branch, as the cluster's leader in one term maintains them. It is not safe for concurrent
-// use, and a Writer counts as a use until it is closed. Its memory grows by about 100 bytes for each object.
+// Repository is the backups of one branch, as the cluster's leader in one term maintains them. It is not safe for
+// concurrent use, and a Writer counts as a use until it is closed. Its memory grows by about 100 bytes for each object.
 type Repository struct {
 	conf       Config
 	recipients []backup.Recipient

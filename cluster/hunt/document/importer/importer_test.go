@@ -322,8 +322,10 @@ func TestRejected(t *testing.T) {
 		{decode.CompoundFileSignature, fsm.Invalid, "without a password"},
 		{string(zipOf(t, txtar.File{Name: "../challenge.yml"})), fsm.Invalid, "outside the archive"},
 		{string(zipOf(t)), fsm.Invalid, "found no"},
-		{string(zipOf(t, txtar.File{Name: "doc.kml", Data: make([]byte, decode.MaxText+1)})), fsm.TooLarge,
-			"MiB of text"},
+		{
+			string(zipOf(t, txtar.File{Name: "doc.kml", Data: make([]byte, decode.MaxText+1)})), fsm.TooLarge,
+			"MiB of text",
+		},
 		{strings.Repeat("<a>", decode.MaxDepth+2), fsm.TooLarge, "nested"},
 		{strings.Repeat("[", decode.MaxDepth+2) + strings.Repeat("]", decode.MaxDepth+2), fsm.TooLarge, "nested"},
 		{"name: a\nflags: &a [*a]", fsm.TooLarge, "nested"},

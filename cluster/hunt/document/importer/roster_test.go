@@ -133,8 +133,10 @@ func TestChosenRosterColumns(t *testing.T) {
 		{"Who,Age\nAnna,7\nAnna,8", "A=name", "", "Anna | Anna?"},
 		{"Bib,Name,Team\n1,Ada,North\n2,Bo,North", "B=name", "", "Ada | Bo"},
 		{"W21\n1;Ada;7\n2;Bo;9\nM21\n3;Cy;8\n4;Di;6", "B=name", "0", "Ada/W21 | Bo/W21 | Cy/M21 | Di/M21"},
-		{"Student,Quiz\nPoints Possible,9\nAda,7\n\"Student, Test\",0", "A=name", "",
-			"Points Possible? | Ada | Student, Test?"},
+		{
+			"Student,Quiz\nPoints Possible,9\nAda,7\n\"Student, Test\",0", "A=name", "",
+			"Points Possible? | Ada | Student, Test?",
+		},
 		{"role,givenName\nstudent,Ada\nteacher,Bo\nstudent,Cy", "", "", "Ada | Bo? | Cy"},
 		{"teams\t1\n1\tteam001\n2\tteam002", "A=name", "", "1? | 2?"},
 		{"Team,Name\nowls,Ada\nbats,Bo", "A=name", "", "owls | bats"},
@@ -252,8 +254,11 @@ func TestRosterProblems(t *testing.T) {
 func TestDeclaredDivisionsAndCategories(t *testing.T) {
 	hunt := rosters.Hunt{
 		Divisions: []rosters.Declared{{ID: "u12", Title: "Under 12"}},
-		Categories: []rosters.Declared{{ID: "vet", Title: "Old, but fast"}, {ID: "mixed"},
-			{ID: "fam", Title: "Big family"}},
+		Categories: []rosters.Declared{
+			{ID: "vet", Title: "Old, but fast"},
+			{ID: "mixed"},
+			{ID: "fam", Title: "Big family"},
+		},
 		NeedsDivision: true,
 	}
 	for list, want := range map[string]string{

@@ -164,8 +164,10 @@ func TestTablesThatAsk(t *testing.T) {
 		{"It flies,Time,Lead,a\nIt sinks,Cork,Lead,b", quiz, "0", "[Time] [Lead]"},
 		{"Sum?,2,1,2\nHalf?,7,8,8", quiz, "0", "[2] [8]"},
 		{"Prov,,,\n\nFråga,Vänster,Höger,Rätt\nLängsta floden,Nil,Po,A", quiz, "3", "[Nil]"},
-		{"#html:true\n#deck column:1\nMine\tWhat is <b>blue</b>?\tsky &amp; sea", "B=prompt,C=answer", "0",
-			"sky & sea"},
+		{
+			"#html:true\n#deck column:1\nMine\tWhat is <b>blue</b>?\tsky &amp; sea", "B=prompt,C=answer", "0",
+			"sky & sea",
+		},
 	} {
 		r := mustRead(t, tt.table)
 		unmarked := slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Review == "" })

@@ -47,7 +47,7 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 
 		backups := node.Backups().Stats()
 		if backups.Failing && !reported.Failing {
-			fmt.Fprintf(s.out, "\nCairn cannot make backups. Check that the disk has room, and that you may write to\n%s\n",
+			fmt.Fprintf(s.out, "\nCairn cannot make backups. Check the free space, and that you may write to\n%s\n",
 				s.backups)
 		}
 		if backups.Mismatches > reported.Mismatches {
@@ -93,12 +93,12 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 	return nil
 }
 
-// resolveMismatch handles a folder of backups that differs from what the node has written. It returns the backup to which
-// the user wants to return, or nil.
+// resolveMismatch handles a folder of backups that differs from what the node has written. It returns the backup to
+// which the user wants to return, or nil.
 func (s *session) resolveMismatch(ctx context.Context, node httpapi.Node) *candidate {
 	mismatches := node.Hunts.Metadata().State().Backups().Ledger.Mismatches
 	if slices.ContainsFunc(mismatches, func(m table.BackupMismatch) bool { return m.Kind != table.DestinationBehind }) {
-		fmt.Fprintln(s.out, "\nThe backups have changes that your hunts lack. Was an old copy of the folder put back?\n"+
+		fmt.Fprintln(s.out, "\nThe backups have changes that your hunts lack. Was an old copy of them put back?\n"+
 			"Whatever you choose, nothing is deleted. Checking the backups...")
 		// The newest backup of the present data is no alternative to it.
 		noticed := mismatches[len(mismatches)-1].At.Std()
@@ -122,8 +122,8 @@ func (s *session) resolveMismatch(ctx context.Context, node httpapi.Node) *candi
 // lostUploadDelay is how long an upload must be missing. While a node replays its log, it misses deleted uploads too.
 const lostUploadDelay = 20 * watchInterval
 
-// offerUploads reports damaged uploads. All later backups keep their copy of such a file, so restoring the latest backup
-// brings it back. It returns the newest backup if the user wants that, or nil.
+// offerUploads reports damaged uploads. All later backups keep their copy of such a file, so restoring the latest
+// backup brings it back. It returns the newest backup if the user wants that, or nil.
 func (s *session) offerUploads(ctx context.Context) *candidate {
 	fmt.Fprintln(s.out, "\nA photo or another uploaded file is damaged. Checking the backups...")
 	candidates := findCandidates(ctx, []string{s.backups}, anyBackup)

@@ -233,7 +233,8 @@ func TestDamagedUpload(t *testing.T) {
 	c.eventually("Cairn runs again", func() bool { return strings.Count(w.await(started), started) == 2 })
 
 	c.asAdmin("GET", redTeam, "")
-	if got := c.asAdmin("GET", fmt.Sprintf("/v1/hunts/party/media/%x", sha256.Sum256([]byte(content))), ""); got != content {
+	path := fmt.Sprintf("/v1/hunts/party/media/%x", sha256.Sum256([]byte(content)))
+	if got := c.asAdmin("GET", path, ""); got != content {
 		t.Errorf("the file is %q", got)
 	}
 	w.stop()

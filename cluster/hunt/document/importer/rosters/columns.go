@@ -97,8 +97,10 @@ func (r *rosterReader) detect(d *tables.Layout) {
 		findID(d)
 	}
 
-	for _, meaning := range []schema.Meaning{schema.TeamName, schema.MemberOf, schema.Division, schema.Categories,
-		schema.StartsAt, schema.TimeLimit, schema.ID} {
+	for _, meaning := range []schema.Meaning{
+		schema.TeamName, schema.MemberOf, schema.Division, schema.Categories,
+		schema.StartsAt, schema.TimeLimit, schema.ID,
+	} {
 		d.KeepOne(meaning)
 	}
 	d.Set(d.With(someName, someTeam, somePerson, someMember, someGroup, someClass, formEnd, schema.Unused),

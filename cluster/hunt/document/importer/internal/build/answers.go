@@ -135,7 +135,8 @@ func (r FieldSet) options(meaning schema.Meaning) []string {
 	case len(cells) != 1 || separator == "":
 	case separator == schema.NoSeparator && meaning == schema.WrongOption:
 		return cells
-	case separator != schema.NoSeparator && strings.Contains(cells[0], separator) && strings.IndexAny(cells[0], "[{") != 0:
+	case separator != schema.NoSeparator && strings.Contains(cells[0], separator) &&
+		strings.IndexAny(cells[0], "[{") != 0:
 		cells = splitAt(cells[0], separator)
 	}
 	return SplitOptions(cells)

@@ -224,8 +224,10 @@ func describeCells(fields FieldSet, r Row) *Row {
 
 	// Blank cells are kept among filled ones, because the nth cost belongs to the nth hint.
 	r.Other = nil
-	own := []schema.Meaning{schema.Prompt, schema.Answer, schema.Option, schema.RightOption, schema.WrongOption,
-		schema.Points, schema.Kind}
+	own := []schema.Meaning{
+		schema.Prompt, schema.Answer, schema.Option, schema.RightOption, schema.WrongOption,
+		schema.Points, schema.Kind,
+	}
 	if !strings.ContainsAny(strings.Join(r.Answers, ""), ";|/\n") { // the row reads the same without a separator
 		own = append(own, schema.Separator)
 	}

@@ -30,8 +30,10 @@ var (
 		`\d`: `\p{Nd}`, `\D`: `\P{Nd}`, `\w`: "[" + pythonWord + "]", `\W`: "[^" + pythonWord + "]",
 		`\s`: "[" + pythonSpace + "]", `\S`: "[^" + pythonSpace + "]", `\Z`: `\z`,
 	}
-	escapesInClass = map[string]string{`\d`: `\p{Nd}`, `\D`: `\P{Nd}`, `\w`: pythonWord, `\s`: pythonSpace,
-		`\b`: `\x08`, "[": `\[`}
+	escapesInClass = map[string]string{
+		`\d`: `\p{Nd}`, `\D`: `\P{Nd}`, `\w`: pythonWord, `\s`: pythonSpace,
+		`\b`: `\x08`, "[": `\[`,
+	}
 
 	leadingZeros = regexp.MustCompile(`\b0+(\d)`)
 )

@@ -444,8 +444,10 @@ func (b iofReader) addDivisions(courses []*course) {
 					"the class has several courses, and each is ranked as a division of its own")
 				name += " (" + c.Item.Text + ")"
 			}
-			d := document.Division{ID: used.Unique(build.Slug(name, "division"), ""),
-				Title: b.Title(decode.Named(name), name)}
+			d := document.Division{
+				ID:    used.Unique(build.Slug(name, "division"), ""),
+				Title: b.Title(decode.Named(name), name),
+			}
 			if len(courses) > 1 {
 				d.Rounds = []string{c.round}
 			}

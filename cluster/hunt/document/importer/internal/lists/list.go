@@ -118,7 +118,7 @@ func cutTitle(b *build.Builder, lines []listLine) []listLine {
 	isHeading := l.role == headingLine && l.whole != l.text && !hasRounds && !roundHeading().MatchString(l.text)
 	standsApart := slices.Contains([]role{namedLine, numberedLine, bulletLine, headingLine}, next.role) ||
 		(next.role == plainLine && (titleWords().MatchString(l.text) || (next.afterBlank && next.asks())))
-	for i := 2; i < len(lines) && next.ordinal == 1 && !next.afterBlank; i++ { // it may name the first of several rounds
+	for i := 2; i < len(lines) && next.ordinal == 1 && !next.afterBlank; i++ { // it may name the first round
 		standsApart = standsApart && !lines[i-1].namesGroup(lines[i])
 	}
 	hasAnswer := separatorStyles[0].MatchString(l.text)

@@ -176,8 +176,10 @@ func (d *Layout) findMarks(options []int) []int {
 	}
 	hasWrong := func(c Content) bool { return len(c.Cells) < c.Rows || c.Share(isRight) < 1 }
 
-	for _, meaning := range []schema.Meaning{schema.CorrectMark, schema.CorrectAnswer, schema.RightOption,
-		schema.Points} {
+	for _, meaning := range []schema.Meaning{
+		schema.CorrectMark, schema.CorrectAnswer, schema.RightOption,
+		schema.Points,
+	} {
 		marks := d.Where(d.With(meaning), func(c Content) bool { return c.isEmpty() || c.most(isMark) })
 		if len(marks) > 1 && len(marks) == len(options) && len(d.Where(marks, hasWrong)) > 0 {
 			return marks
