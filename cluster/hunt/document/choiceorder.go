@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -22,6 +23,42 @@ func KeepsOrder(options []string) bool {
 	}
 	return slices.ContainsFunc(options, RefersToOthers) || isYesAndNo(folded) || isLettered(folded) ||
 		hasSortedNumbers(folded)
+}
+
+// NaturalOrder returns the indexes of options in their natural order, as KeepsOrder defines it, or nil if they have
+// none. Numbers rise. The resulting sequence does not depend on how the options are listed.
+func NaturalOrder(options []string) []int {
+	order := make([]int, len(options))
+	folded := make([]string, len(options))
+	numbers := make([]float64, len(options))
+	for i, option := range options {
+		order[i], folded[i] = i, foldOption(option)
+		numbers[i], _ = numberIn(folded[i])
+	}
+	sortBy := func(rank func(i int) float64) (texts []string) {
+		slices.SortFunc(order, func(i, j int) int {
+			return cmp.Or(cmp.Compare(rank(i), rank(j)), strings.Compare(folded[i], folded[j]))
+		})
+		for _, i := range order {
+			texts = append(texts, folded[i])
+		}
+		return texts
+	}
+
+	byText := func(int) float64 { return 0 }
+	byNumber := func(i int) float64 { return numbers[i] }
+	byTruth := func(i int) float64 {
+		for _, pair := range yesAndNo {
+			if position := slices.Index(pair[:], folded[i]); position >= 0 {
+				return float64(position)
+			}
+		}
+		return 2 // such as "maybe"
+	}
+	if isLettered(sortBy(byText)) || hasSortedNumbers(sortBy(byNumber)) || isYesAndNo(sortBy(byTruth)) {
+		return order
+	}
+	return nil
 }
 
 // foldOption returns an option in lower case, with ASCII digits and single spaces, and without accents, Arabic vowel
@@ -121,6 +158,20 @@ func isLettered(options []string) bool {
 // firstNumber captures a number's whole part, which may have groups of thousands, and its fraction.
 var firstNumber = regexp.MustCompile(`((?:^-)?\d+(?:[ ,.']\d{3}\b)*)(?:[.,](\d+))?`)
 
+var withoutThousandsSeparators = strings.NewReplacer(" ", "", ",", "", ".", "", "'", "")
+
+// numberIn returns the first number of a folded option.
+func numberIn(option string) (n float64, ok bool) {
+	parts := firstNumber.FindStringSubmatch(option)
+	if parts == nil {
+		return 0, false
+	}
+
+	// The only possible error is an overflow, for which the result is infinite.
+	n, _ = strconv.ParseFloat(withoutThousandsSeparators.Replace(parts[1])+"."+parts[2], 64)
+	return n, true
+}
+
 // hasSortedNumbers reports whether each option has a number, and the numbers rise or fall. Neighbors may be equal, as
 // in "under 5", "5 to 10", "over 10". Two numbers are always sorted, so they do not count.
 func hasSortedNumbers(options []string) bool {
@@ -128,15 +179,12 @@ func hasSortedNumbers(options []string) bool {
 		return false
 	}
 
-	withoutSeparators := strings.NewReplacer(" ", "", ",", "", ".", "", "'", "")
 	numbers := make([]float64, len(options))
 	for i, option := range options {
-		parts := firstNumber.FindStringSubmatch(option)
-		if parts == nil {
+		var ok bool
+		if numbers[i], ok = numberIn(option); !ok {
 			return false
 		}
-		// The only possible error is an overflow, for which the result is infinite.
-		numbers[i], _ = strconv.ParseFloat(withoutSeparators.Replace(parts[1])+"."+parts[2], 64)
 	}
 
 	first, last := numbers[0], numbers[len(numbers)-1]

@@ -216,6 +216,11 @@ func convertFile(b *build.Builder, data []byte, dir string) (format string, _ er
 // isDeclaredTable reports whether the organizer, the file's name or its first lines say that a text is a table.
 func isDeclaredTable(b *build.Builder, text string) bool {
 	delimiter, known := tables.FindDelimiter(text, tables.ClueVocabulary)
+	if lists.HasAnswerLines(text) { // an option such as "A. name, title" is no header
+		firstLine, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+		_, known = tables.FindDelimiter(firstLine, tables.ClueVocabulary)
+	}
+
 	extension := strings.ToLower(path.Ext(b.Options.Name))
 	namedAsTable := delimiter != "" && (extension == ".csv" || extension == ".tsv")
 	hasPreamble := tables.ExcelDelimiter.MatchString(text) || tables.AnkiSetting.MatchString(text)

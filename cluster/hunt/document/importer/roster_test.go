@@ -142,6 +142,8 @@ func TestChosenRosterColumns(t *testing.T) {
 		{"Team,Name\nowls,Ada\nbats,Bo", "A=name", "", "owls | bats"},
 		{"Stone\tAda\nReed\tBo", "A=family_name,B=given_name", "", "Ada Stone | Bo Reed"},
 		{"Owls\tJuniors\nFoxes\tSeniors", "A=name,B=division", "0", "Owls/Juniors | Foxes/Seniors"},
+		{"Ada Stone, 41\nBo Reed, 9.5\nCy Moor, ", "A=name", "0", "Ada Stone | Bo Reed | Cy Moor"},
+		{"Ada, ada@example.org\nBo, bo@example.org", "A=name", "0", "Ada | Bo"},
 		{"Crew\nOwls", "", "0", "Crew | Owls"},
 		{"Joukkue\nOwls", "", "1", "Owls"},
 	} {

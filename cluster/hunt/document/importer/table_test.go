@@ -157,6 +157,7 @@ func TestTablesThatAsk(t *testing.T) {
 		{"Question,Answer,Option 1,Option 2\nq,x,y,z", "C=wrong_option,D=wrong_option", "", "[x]"},
 		{"Question,Option 1,Option 2,Answer\nq,2,1,2", "D=right_option", "", "[1]"},
 		{"Question,Option 1,Option 2,Correct index\nq,x,y,1", "D=right_index", "", "[y]"},
+		{"Question,Option 1,Option 2,Correct,Gap\nq,x,y,B,\nr,,,,z", "E=answer", "", "[y] z"},
 		{"Question,A,B,C,,\nq,x,y,z,A,B\nr,u,v,w,B,", "E=right_option,F=right_option", "", "[x] [y] [v]"},
 
 		{"Which way?,left,right,b\nWhich hand?,this,that,a", quiz, "0", "[right] [this]"},
@@ -200,6 +201,11 @@ func TestOrderOfOptionsRevealsNoAnswer(t *testing.T) {
 	for _, header := range []string{"Correct answer,Wrong 1,Wrong 2,No", "Option 1,Option 2,Option 3,Correct"} {
 		for _, pair := range [][2]string{
 			{"True,False,", "False,True,"},
+			{"Yes,No,Maybe", "No,Maybe,Yes"},
+			{"A,B,C", "B,A,C"},
+			{"9,10,30", "30,10,9"},
+			{"-2 m,1.25 m,1.5 m", "1.25 m,-2 m,1.5 m"},
+			{"4 bits,4 bytes,8 bits", "4 bytes,4 bits,8 bits"},
 			{"Nile,Volga,None of the above", "Volga,Nile,None of the above"},
 			{"Nile,Volga,None of the above", "None of the above,Volga,Nile"},
 		} {
@@ -223,6 +229,29 @@ func TestDamagedRowsAreMarked(t *testing.T) {
 	for i, marked := range []bool{true, false, false, true} {
 		if got := clues[i].Review; (got != "") != marked {
 			t.Errorf("clue %d: review %q, want a mark: %t", i+1, got, marked)
+		}
+	}
+}
+
+func TestAmbiguousAnswersAreMarked(t *testing.T) {
+	for table, separator := range map[string]string{
+		"Question;Answer\nLegs?;8, eight\nGrams in a kilo?;1,000":                           ",",
+		"Question;Answer\nLegs?;8/eight\nA half?;1/2":                                       "/",
+		"Question,Correct,Wrong 1,Wrong 2\nEven?,2|4,3,5\nLong?,1m|100cm,2m|200cm,3m|300cm": "",
+		"Question,Option 1,Option 2,Answer\nq,x,y,y\nWings?,4,6,2\nr,v,w,v":                 "",
+	} {
+		r := mustReadWith(t, table, choose(t, schema.WrittenChoices{Separator: separator}))
+		if r.Rows[0].Review != "" || r.Rows[1].Review != document.ReviewGuessedAnswer {
+			t.Errorf("%q: want a mark only on the second row, got\n%s", table, rowsOf(r))
+		}
+	}
+}
+
+func TestInvalidSeparators(t *testing.T) {
+	for _, separator := range []string{"comma", "or", "\xbc", ";;;;"} {
+		_, err := schema.WrittenChoices{Separator: separator}.Parse(schema.Meanings)
+		if fsm.KindOf(err) != fsm.Invalid {
+			t.Errorf("%q: got %v", separator, err)
 		}
 	}
 }

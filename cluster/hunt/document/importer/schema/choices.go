@@ -2,6 +2,7 @@ package schema
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,11 +46,18 @@ type WrittenChoices struct {
 	Skip      string // such as "2,17"
 }
 
+// validSeparator matches up to three signs. A letter or a stray byte would divide words, and each row carries a copy.
+var validSeparator = regexp.MustCompile(`^[^\pL\pM\pN\x{fffd}]{0,3}$`)
+
 // Parse returns the choices for a table whose columns can have the given meanings. The error is Invalid.
 func (w WrittenChoices) Parse(meanings []Meaning) (c Choices, err error) {
 	c = Choices{Sheet: w.Sheet, Separator: w.Separator}
 	if c.Columns, err = parseColumns(w.Columns, meanings); err != nil {
 		return c, err
+	}
+
+	if w.Separator != NoSeparator && !validSeparator.MatchString(w.Separator) {
+		return c, decode.Invalid("the separator must be up to three signs, such as ; or //, or the word none")
 	}
 
 	if w.HeaderRow != "" {

@@ -50,6 +50,10 @@ func (c *Clue) readAnswers(r FieldSet) {
 	key := r.rightOption(len(options))
 	values := r.answers(hasOptions || len(wrong) > 0)
 
+	if len(values) > 1 && !hasOptions && r.mayHaveCutAnswer(wrong) {
+		c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
+	}
+
 	// If teams typed "true" or "false", they could try both.
 	if len(values) == 1 && !hasOptions && len(wrong) == 0 && kind == Unspecified {
 		text := values[0]
@@ -83,6 +87,11 @@ func (c *Clue) readAnswers(r FieldSet) {
 		right := OptionsWithText(r.One(schema.Answer), options)
 		if right == nil {
 			right = OptionsAt(r.One(schema.Answer), options, false)
+
+			// In a column of texts, 3 may be a position, or an answer that is missing among the options.
+			if right != nil && decode.IsFigure(r.One(schema.Answer)) {
+				c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
+			}
 		}
 		if right == nil {
 			right = OptionsWithText(strings.Join(r.answers(false), "|"), options)
@@ -158,6 +167,20 @@ func (r FieldSet) answers(ofChoice bool) (values []string) {
 	return splitAnswers(r.each(schema.Answer, "|\n"))
 }
 
+// punctuatedNumber matches a part of a number such as 1,000, 2.5, 3/4 or 9:30.
+var punctuatedNumber = regexp.MustCompile(`\d[,./:]\d`)
+
+// mayHaveCutAnswer reports whether a separator may be a part of the answer: it stands within a number, or the wrong
+// options have it too, as in "6 ft | 1.8 m".
+func (r FieldSet) mayHaveCutAnswer(wrong []string) bool {
+	separators := []string{cmp.Or(r.One(schema.Separator), "|"), "\n"}
+	cell := r.One(schema.Answer)
+	uncut := strings.Join(slices.Concat(wrong, punctuatedNumber.FindAllString(cell, schema.MaxColumns)), "")
+	return slices.ContainsFunc(separators, func(separator string) bool {
+		return strings.Contains(cell, separator) && strings.Contains(uncut, separator)
+	})
+}
+
 // splitAt returns the parts of a text that are not blank.
 func splitAt(text, separator string) (parts []string) {
 	for _, part := range strings.SplitN(text, separator, schema.MaxColumns) {
@@ -183,16 +206,18 @@ func TruthOptions(text string) (options []string, right int) {
 var namesLabel = regexp.MustCompile(`(?i)(?:^|[ (])[a-f1-6ابجد](?:$|[ ,)&と])`)
 
 // neutralOrder returns the indexes of options in an order that says nothing about the answer. Many sheets list the
-// right option first. Shuffling hides that, but true and false are not shuffled, and neither are options that end with
-// "none of the above".
+// right option first. Shuffling hides that, but options in a natural order, such as rising numbers, are not shuffled,
+// and neither are options that end with "none of the above".
 func neutralOrder(options []string) (order []int) {
 	var ordinary, referring []int
+	var texts []string // of the ordinary options
 	for i, text := range options {
 		order = append(order, i)
 		if document.RefersToOthers(text) {
 			referring = append(referring, i)
 		} else if text != "" {
 			ordinary = append(ordinary, i)
+			texts = append(texts, text)
 		}
 	}
 
@@ -201,14 +226,17 @@ func neutralOrder(options []string) (order []int) {
 		return cmp.Or(cmp.Compare(decode.Digits(options[i]), decode.Digits(options[j])),
 			strings.Compare(options[i], options[j]))
 	}
-	switch {
+	switch natural := document.NaturalOrder(texts); {
 	case slices.ContainsFunc(referring, func(i int) bool { return namesLabel.MatchString(options[i]) }):
 	case len(referring) > 0:
 		slices.SortStableFunc(ordinary, byText)
 		slices.SortStableFunc(referring, byText)
 		return append(ordinary, referring...)
-	case len(ordinary) == 2 && document.KeepsOrder([]string{options[ordinary[1]], options[ordinary[0]]}):
-		return []int{ordinary[1], ordinary[0]}
+	case natural != nil:
+		order = nil
+		for _, i := range natural {
+			order = append(order, ordinary[i])
+		}
 	}
 	return order
 }

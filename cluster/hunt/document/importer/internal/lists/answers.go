@@ -73,11 +73,19 @@ func findAnswers(items []*listItem, making string) {
 		return strings.Count(text, " ") >= 2 && !placePhrase().MatchString(text) && !explained.MatchString(text)
 	})
 
+	// Where answers have their own lines, the words after a question mark are more likely to be the end of the task.
+	hasAnswerBelow := func(it *listItem) bool {
+		_, text := it.cutAnswer(usual)
+		return strings.HasSuffix(it.text(), "\n"+text)
+	}
+	answersAreBelow := most(open, hasAnswerBelow)
+
 	for _, it := range open {
+		differs := answersAreBelow && !hasAnswerBelow(it)
 		own := slices.IndexFunc(answerStyles, func(style *regexp.Regexp) bool { return fits(style)(it) })
 		switch {
 		case isUsual && take(it, usual):
-			it.doubt(2*len(open) < len(items) || mayBeOptions, document.ReviewGuessedAnswer)
+			it.doubt(2*len(open) < len(items) || mayBeOptions || differs, document.ReviewGuessedAnswer)
 		case own < 0:
 		case isUsual || making == build.Quiz:
 			it.doubt(take(it, answerStyles[own]), document.ReviewGuessedAnswer)

@@ -22,6 +22,7 @@ var (
 	joinedItem     = regexp.MustCompile(`\):?\n|\n\d+ `)
 	leftoverNumber = regexp.MustCompile(`\s\d*[05]$`)
 	leftoverPoints = pattern(`\d\s*`, pointsWord, `(?:\PL|$)`)
+	leftoverMarker = regexp.MustCompile(`^[^\pL\d]?(\d{1,3})[^\pL\d]+\pL`)
 	// foreignNotation matches the syntax of a program's file, such as YAML, HTML or a table with another delimiter.
 	foreignNotation = regexp.MustCompile(`(?m)^[\w"-]+ ?[:=] ?["\[{]|[{}]$|^[<\\@^/|]|</|\S[|*;~#\x60]+[\pL\d]|::`)
 	// innerAnswer matches a word in brackets or before a colon, which may be what a riddle asks for.
@@ -92,6 +93,10 @@ func compareItems(items []*listItem, making string) {
 	manyOptions := most(items, func(it *listItem) bool { return len(it.options) > 2 })
 	oneLineEach := most(items, isOneLine)
 	lettersAnswer := countIf(items, isLetter) > 1
+	keepsNumbers := len(items) > 1 && most(items, func(it *listItem) bool {
+		m := leftoverMarker.FindStringSubmatch(it.text())
+		return m != nil && decode.Digits(m[1]) == slices.Index(items, it)+1
+	})
 	allWords := 0
 	for _, it := range items {
 		allWords += wordCount(it.text())
@@ -100,6 +105,9 @@ func compareItems(items []*listItem, making string) {
 	for i, it := range items {
 		task := it.text()
 		unmarked := it.first.role == plainLine
+
+		// The items may be numbered in a way that is not known.
+		it.doubt(keepsNumbers && unmarked, document.ReviewUnclear)
 
 		// A heading or a remark may have been joined to a task.
 		hasGap := len(it.task) > 1 && it.task[len(it.task)-1].afterBlank

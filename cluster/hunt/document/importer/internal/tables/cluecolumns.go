@@ -133,8 +133,14 @@ func (d *Layout) findQuiz() (options []int, key int) {
 			break
 		}
 
+		// Beside the key, a column may have the answers to the questions without options.
+		v := count(d.Rows, options, keys[0])
+		if v.rows == 0 && d.Columns[keys[0]].Meaning == schema.Answer {
+			continue
+		}
+
 		// Numbered answers are options only if the key refers to them in most rows.
-		if v := count(d.Rows, options, keys[0]); certain || 2*max(v.byPosition, v.byText) >= v.rows {
+		if certain || 2*max(v.byPosition, v.byText) >= v.rows {
 			return options, keys[0]
 		}
 		break

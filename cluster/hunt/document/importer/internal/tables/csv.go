@@ -275,8 +275,10 @@ func FindDelimiter(text string, v Vocabulary) (delimiter string, known int) {
 // divides reports whether a delimiter separates cells in most rows, and is not just their punctuation. People type a
 // blank after a comma or a semicolon, as in "Salt, Pepper", and programs do not.
 func divides(delimiter string, rows []Row) bool {
+	// A class, a number or an email address is no part of a name, as in "Ada Stone, 5a".
 	isOwnCell := func(cell string) bool {
-		return !isIndented(cell) || schema.ClassCode.MatchString(cell[1:]) // as in "Ada Stone, 5a"
+		return !isIndented(cell) || schema.ClassCode.MatchString(cell[1:]) || decode.IsFigure(cell[1:]) ||
+			strings.Contains(cell, "@")
 	}
 
 	divided := 0
