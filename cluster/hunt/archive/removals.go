@@ -199,6 +199,7 @@ func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetitio
 			Photos:    slices.Contains(kinds, "photos"),
 			Positions: slices.Contains(kinds, "positions"),
 			Nicknames: slices.Contains(kinds, "nicknames"),
+			Name:      slices.Contains(kinds, "nicknames") && h.Document.Solo,
 			Questions: slices.Contains(kinds, "questions"),
 			Typed:     typed,
 			Restored:  fsm.Never, // phones may have what the backup lacks

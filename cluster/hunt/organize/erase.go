@@ -80,6 +80,7 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 			Photos:    e.Photos,
 			Positions: e.Positions,
 			Nicknames: e.Nicknames,
+			Name:      e.Nicknames && session.Hunt().Document.Solo,
 			Questions: e.Questions,
 			Typed:     typed,
 			Restored:  session.RestoredAt(),

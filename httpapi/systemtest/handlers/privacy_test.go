@@ -258,6 +258,21 @@ func TestRetentionErasesNameOfOnePerson(t *testing.T) {
 	})
 }
 
+func TestErasureOfNicknamesErasesNameOfOnePerson(t *testing.T) {
+	for _, solo := range []bool{false, true} {
+		withAgingHunt(t, fmt.Sprintf(`"solo":%t,`, solo)+tenDays, func(h *agingHunt) {
+			for _, kind := range []string{"photos", "nicknames"} {
+				h.must(h.t, nil, "POST", "/v1/hunts/h/erase", apitest.Organizer, `{"`+kind+`":true}`)
+
+				erased := !strings.Contains(h.get(nil, "/teams/red", apitest.Organizer).body, "Team red")
+				if want := solo && kind == "nicknames"; erased != want {
+					t.Errorf("solo %t, after erasing %s: name erased = %t, want %t", solo, kind, erased, want)
+				}
+			}
+		})
+	}
+}
+
 func TestRetentionCountsFromEndAndImport(t *testing.T) {
 	end := fmt.Sprintf(`"ends_at":%q,`, apitest.Start.Std().Add(20*day).Format(time.RFC3339))
 	withAgingHunt(t, tenDays+end, func(h *agingHunt) {
