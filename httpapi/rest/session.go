@@ -24,7 +24,7 @@ var (
 	FindHunt = declare[None, HuntSearch, FoundHunt](Operation{
 		ID: "findHunt", Method: "POST", Path: "/v1/hunts:find", Access: permission.Open,
 		Summary: "Find the hunt that a join code belongs to",
-		Doc: "It searches all hunts that are not closed, and the 32 most recent for a generated registration code. " +
+		Doc: "It searches all hunts that are not closed, also for a generated registration code. " +
 			"A wrong code counts toward the same rate limit as in joining.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.NotFound},
 		Idempotent: true,

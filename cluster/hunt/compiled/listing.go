@@ -2,6 +2,7 @@ package compiled
 
 import (
 	"context"
+	"encoding/binary"
 	"strings"
 	"time"
 
@@ -29,7 +30,22 @@ func searchedTitle(title string) string {
 // ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads.
 func ListingOf(cipher *atrest.Cipher, doc *document.Document) catalog.Listing {
 	sealed := cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
-	return catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt}
+	listing := catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt}
+	if isFoundByCode(doc) {
+		listing.CodeHash = ShortCodeHash(doc.RegistrationCode)
+	}
+	return listing
+}
+
+// isFoundByCode reports whether the registration code alone leads players to a hunt. It must be a generated one,
+// because a chosen code such as "party" could be guessed.
+func isFoundByCode(d *document.Document) bool { return d.OpenRegistration() && d.HasGeneratedCode() }
+
+// ShortCodeHash returns the catalog.Listing.CodeHash of a registration code, which is never 0. The catalog is not
+// encrypted, so the hash is too short to determine the code. Summary.HasGeneratedCode confirms a match.
+func ShortCodeHash(code string) uint32 {
+	hash := hashCode(code)
+	return max(binary.BigEndian.Uint32(hash[:]), 1)
 }
 
 // Matches reports whether a hunt's id or title contains text, which must be in lower case. It charges the caller, and

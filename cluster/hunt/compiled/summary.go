@@ -46,7 +46,7 @@ func summarize(d *document.Document) *Summary {
 		brand:         d.Brand,
 		HasTimeDecay:  d.HasTimeDecay(),
 	}
-	if d.OpenRegistration() && d.HasGeneratedCode() {
+	if isFoundByCode(d) {
 		s.codeHash = hashCode(d.RegistrationCode)
 	}
 	return s

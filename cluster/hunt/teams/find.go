@@ -16,14 +16,14 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// MaxSearchedHunts is the number of recent hunts in which FindHunt looks for a registration code, and for a join code
-// while a partition is unavailable.
+// MaxSearchedHunts is the number of hunts that FindHunt reads one by one. While a partition is unavailable, it looks
+// for a join code in that many recent hunts.
 const MaxSearchedHunts = 32
 
 // searchedHuntWork is what a search is charged for each hunt that takes a read of its own.
 const searchedHuntWork admission.Work = 50 * time.Microsecond
 
-// FindHunt returns the hunt in which a team has a join code, or a recent hunt that has it as its registration code,
+// FindHunt returns the hunt in which a team has a join code, or the hunt that has it as its registration code,
 // for a player who has only the code. It needs no session.
 // As for Join, the adapter must limit the rate of calls that fail with NotFound.
 //
@@ -64,19 +64,41 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 	return s.huntWithRegistrationCode(ctx, st, joinCode)
 }
 
-// huntWithRegistrationCode searches the recent hunts. It finds only generated codes, because a chosen code such as
-// "party" could be guessed, and may belong to several hunts.
+// huntWithRegistrationCode returns the current run of the only series that has a generated registration code.
 func (s *Service) huntWithRegistrationCode(ctx context.Context, st *controller.State, code string) (fsm.HuntID, error) {
-	for _, ref := range recentHunts(st) {
-		entry, _ := st.HuntByIncarnation(ref.Incarnation)
-
-		// A hunt that cannot be read must neither hide the others, nor be named to a stranger in an error.
-		if summary, err := s.huntCache.Summary(ctx, st, entry); err == nil && summary.HasGeneratedCode(code) {
-			return s.FindRun(ctx, entry.ID, "") // the runs of a hunt share the code
+	var found *catalog.Hunt
+	reads := 0
+	for entry := range st.HuntsByCodeHash(compiled.ShortCodeHash(code)) {
+		admission.Spend(ctx, listedRunWork)
+		isOtherRun := found != nil && entry.Series() == found.Series() // the runs of a hunt share the code
+		if isOtherRun || st.Suspended(entry.Owner) {
+			continue
 		}
+		if reads++; reads > MaxSearchedHunts {
+			return "", errSharedCode
+		}
+
+		summary, err := s.huntCache.Summary(ctx, st, entry)
+		switch {
+		case err != nil: // it may name the hunt, which a stranger must not learn
+			return "", fsm.Errorf(fsm.Unavailable, "the code cannot be checked at the moment; try again")
+		case !summary.HasGeneratedCode(code):
+			continue
+		case found != nil:
+			// Whoever has seen a poster can write its code into a hunt of their own, whether new or old. Choosing
+			// between the two could send them the guests' names and photos.
+			return "", errSharedCode
+		}
+		found = &entry
 	}
-	return "", errUnknownCode
+
+	if found == nil {
+		return "", errUnknownCode
+	}
+	return s.FindRun(ctx, found.ID, "")
 }
+
+var errSharedCode = fsm.Errorf(fsm.NotFound, "several hunts have this code; scan the QR code, or open the hunt's link")
 
 var errUnknownCode = fsm.Errorf(fsm.NotFound,
 	"no team of a current hunt has this join code; check it, or open the link on the team's card")

@@ -18,6 +18,7 @@ const (
 	publicHunts // the admin's
 	publicByOwner
 	recentHunts
+	huntsByCodeHash
 	laterRunsBySeries
 	trashByID
 	trashByTime
@@ -36,6 +37,7 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 	publicHunts:         func(h *Hunt) string { return keyIf(h.Listing.Public && h.Owner == "", string(h.ID)) },
 	publicByOwner:       func(h *Hunt) string { return keyIf(h.Listing.Public, sorted.GroupKey(h.Owner, h.ID)) },
 	recentHunts:         recentKey,
+	huntsByCodeHash:     codeHashKey,
 
 	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
 	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
+	"strconv"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
@@ -19,11 +20,15 @@ type Listing struct {
 	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document
 	// Starts is the scheduled start, or 0. It decides no list, but where new hunts go; see Catalog.Upcoming.
 	Starts fsm.Time `cbor:"230,keyasint,omitempty"`
+	// CodeHash is a short hash of the registration code by which players can find the hunt, or 0.
+	CodeHash uint32 `cbor:"3,keyasint,omitempty"`
 }
 
 func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle }
 
-func (l Listing) clone() Listing { return Listing{l.Public, slices.Clone(l.Title), l.Starts} }
+func (l Listing) clone() Listing {
+	return Listing{l.Public, slices.Clone(l.Title), l.Starts, l.CodeHash}
+}
 
 var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")
 
@@ -91,6 +96,20 @@ func recentKey(h *Hunt) string {
 	binary.BigEndian.PutUint64(key[8:], ^uint64(h.Incarnation))
 	return string(key[:])
 }
+
+// HuntsByCodeHash yields the hunts that have a Listing.CodeHash, and are neither closed nor in the trash.
+func (cat *Catalog) HuntsByCodeHash(hash uint32) iter.Seq[Hunt] {
+	return groupCopies(sorted.Group(cat.huntIndexes[huntsByCodeHash], codeHashGroup(hash), ""))
+}
+
+func codeHashKey(h *Hunt) string {
+	if h.Listing.CodeHash == 0 || h.State == "closed" || h.InTrash() {
+		return ""
+	}
+	return sorted.GroupKey(codeHashGroup(h.Listing.CodeHash), h.ID)
+}
+
+func codeHashGroup(hash uint32) string { return strconv.FormatUint(uint64(hash), 16) }
 
 func copies[K any](rows iter.Seq2[K, *Hunt]) iter.Seq[Hunt] {
 	return func(yield func(Hunt) bool) {

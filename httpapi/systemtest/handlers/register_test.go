@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -274,6 +275,39 @@ func TestRegistrationChecksTheName(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", tt.body, a.status, a.body, tt.want)
 		}
 	}
+}
+
+func TestFindHuntByRegistrationCode(t *testing.T) {
+	const code = "7KQ2-M9XD-40TB"
+	s := newServer(t)
+	create := func(id, code string) {
+		const doc = `{"id":%q,"registration":"open","registration_code":%q,"clues":[{"id":"a","answers":["x"]}]}`
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, fmt.Sprintf(doc, id, code))
+	}
+	want := func(status int, text string) {
+		t.Helper()
+		a := s.do(t, "POST", "/v1/hunts:find", "", `{"code":"`+code+`"}`)
+		if a.status != status || !strings.Contains(a.body, text) {
+			t.Errorf("got %d %s, want %d with %q", a.status, a.body, status, text)
+		}
+	}
+
+	// A hunt is found however many are newer.
+	create("wedding", code)
+	for i := range teams.MaxSearchedHunts {
+		create(fmt.Sprint("later-", i), "generate")
+	}
+	want(200, "wedding")
+
+	// Its own runs share the code.
+	s.must(t, nil, "POST", "/v1/hunts/wedding/runs", apitest.Admin, `{}`, rest.KeyHeader, longKey("run"))
+	want(200, "wedding")
+
+	// Another hunt that copies the code does not get the guests.
+	create("impostor", code)
+	want(404, "several hunts")
+	s.must(t, nil, "POST", "/v1/hunts/impostor/state", apitest.Admin, `{"state":"closed"}`)
+	want(200, "wedding")
 }
 
 func TestRegistrationCodeInPlaceOfJoinCode(t *testing.T) {
