@@ -2,9 +2,9 @@ package catalog
 
 import (
 	"encoding/binary"
+	"fmt"
 	"iter"
 	"slices"
-	"strconv"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
@@ -109,7 +109,7 @@ func codeHashKey(h *Hunt) string {
 	return sorted.GroupKey(codeHashGroup(h.Listing.CodeHash), h.ID)
 }
 
-func codeHashGroup(hash uint32) string { return strconv.FormatUint(uint64(hash), 16) }
+func codeHashGroup(hash uint32) string { return fmt.Sprintf("%08x", hash) }
 
 func copies[K any](rows iter.Seq2[K, *Hunt]) iter.Seq[Hunt] {
 	return func(yield func(Hunt) bool) {
