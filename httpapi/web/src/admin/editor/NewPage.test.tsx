@@ -40,7 +40,7 @@ test('a template becomes a forgiving draft in the chosen languages, and its file
     state: 'draft',
     languages: ['en', 'es'],
     matching: 'forgiving',
-    on_typo: 'ask',
+    on_typo: 'accept',
     shuffle: true,
     show_answers: true,
     leaderboard: 'none',

@@ -39,7 +39,7 @@ export function withTemplateSettings(name: string, document: JsonObject): JsonOb
   if (CONTESTS.includes(name)) return { ...document, shuffle: true };
   return {
     ...withForgiving(document, 'en'),
-    on_typo: 'ask',
+    on_typo: name === 'school-yard' ? 'accept' : 'ask', // a child's typo would cost a point
     shuffle: name === 'city-trail' ? undefined : true, // its options are times of day, in their order
     show_answers: true,
     ...(name === 'school-yard' && { leaderboard: 'none' }), // pupils do not see each other's scores
