@@ -81,6 +81,9 @@ test('a wedding gets its slideshow and its album without a judge', async ({ clus
 
   // No photo waits at the end, and the host and the guests get the same album.
   await openSection('Live');
+  await expect(desk.getByText('Guests must be on the same Wi-Fi')).toBeVisible();
+  await expect(desk.getByRole('list', { name: 'Legend' })).not.toContainText('Stuck');
+  await expect(desk.getByRole('navigation').getByRole('link', { name: /^Inbox/ })).toBeHidden();
   await button(desk, 'End').click();
   await expect(desk.getByRole('dialog')).not.toContainText('not judged');
   await button(desk, 'End the hunt').click();

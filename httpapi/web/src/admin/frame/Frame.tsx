@@ -82,7 +82,7 @@ export function Frame({ hunt, connection, children }: Props) {
       >
         <Icon />
         {text.sections[section]}
-        {section === 'inbox' && hunt && <OpenItems hunt={hunt.id} />}
+        {section === 'inbox' && hunt && <OpenItems hunt={hunt} />}
       </Link>
     );
   };

@@ -2,17 +2,30 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { isVisible } from '../../data/browser';
 import { frame as text } from '../../i18n/console';
 import { chime, prepareChime } from '../../player/device/chime';
-import { api, body, NEVER, useQuery } from '../data';
+import { api, body, NEVER, useQuery, type Hunt } from '../data';
+import { countUnjudged, listItems } from '../inbox/items';
 import { titleCount } from '../ui/layout';
 
 /** How often a tab in the background asks, in milliseconds. Browsers may stretch that to a minute. */
 const HIDDEN_POLL_MS = 15_000;
 
-/** Returns the number of open items of the inbox. Other queries rest while the tab is hidden, but this one goes on. */
-function useOpenItems(hunt: string): number | undefined {
-  const params = { path: { hunt }, query: { page_size: 1 } };
-  const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
-  const { data } = useQuery(hunt, read, { on: ['inbox'], spacing: 1000, interval: NEVER });
+/** Counts the items that wait for staff. Photos that are shared at once are open, but do not wait. */
+async function countWaiting(hunt: Hunt): Promise<{ open: number }> {
+  if (!hunt.privacy?.at_once) {
+    return body(api.GET('/v1/hunts/{hunt}/inbox', { params: { path: { hunt: hunt.id }, query: { page_size: 1 } } }));
+  }
+
+  const [unjudged, questions] = await Promise.all([countUnjudged(hunt), listItems(hunt.id, 'open', 'question', 1)]);
+  return { open: unjudged + questions.open };
+}
+
+/** Returns the number of items that wait. Other queries rest while the tab is hidden, but this one goes on. */
+function useOpenItems(hunt: Hunt): number | undefined {
+  const atOnce = !!hunt.privacy?.at_once;
+  const key = `${hunt.id} ${atOnce}`;
+  const read = () => countWaiting(hunt);
+  const spacing = atOnce ? 5000 : 1000; // that count reads the items themselves
+  const { data } = useQuery(key, read, { on: ['inbox'], spacing, interval: NEVER });
 
   const [open, setOpen] = useState<number>();
   useEffect(() => setOpen(data?.open), [data]);
@@ -24,12 +37,12 @@ function useOpenItems(hunt: string): number | undefined {
       mounted = false;
       clearInterval(timer);
     };
-  }, [hunt]);
+  }, [key]);
   return open;
 }
 
 /** The inbox's badge. It also puts the number into the tab's title, and plays a sound when that rises. */
-export function OpenItems({ hunt }: { hunt: string }) {
+export function OpenItems({ hunt }: { hunt: Hunt }) {
   const open = useOpenItems(hunt);
   useEffect(() => {
     addEventListener('click', prepareChime);

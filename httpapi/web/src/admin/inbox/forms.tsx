@@ -71,15 +71,18 @@ export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { re
             onChange={setPoints}
           />
         )}
-        <Field
-          label={text.bonus}
-          type="number"
-          inputMode="numeric"
-          min={0}
-          placeholder="0"
-          value={bonus}
-          onChange={setBonus}
-        />
+        {/* Marks that are typed here by mistake would raise a grade above 100 %. */}
+        {occasion !== 'lesson' && (
+          <Field
+            label={text.bonus}
+            type="number"
+            inputMode="numeric"
+            min={0}
+            placeholder="0"
+            value={bonus}
+            onChange={setBonus}
+          />
+        )}
       </div>
       <Alert>{validPoints ? undefined : text.pointsRange({ outOf })}</Alert>
     </>

@@ -40,8 +40,8 @@ interface Props {
   hunt: string;
   teams: TeamProgress[];
   clues: Column[];
-  /** The milliseconds after which a clue is slow. */
-  threshold: number;
+  /** The milliseconds after which a clue is slow. Without it, the grid shows no times. */
+  threshold?: number;
   /** It must be stable across renders. */
   onSelect: (team: string, clue: string) => void;
 }
@@ -89,7 +89,11 @@ export function Grid({ teams, clues, threshold, onSelect, hunt }: Props) {
           </tbody>
         </table>
       </div>
-      <Legend compact={compact} quiz={teams.some((team) => team.clues.some((clue) => clue.spent))} />
+      <Legend
+        timed={!!threshold}
+        compact={compact}
+        quiz={teams.some((team) => team.clues.some((clue) => clue.spent))}
+      />
     </div>
   );
 }
@@ -147,13 +151,15 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
 
 const shortDuration = (duration?: string) => shortTime(Math.floor(parseDuration(duration) / 60_000));
 
-function TeamState({ team: { stuck, clock, absent, done }, threshold }: { team: TeamProgress; threshold: number }) {
+function TeamState({ team: { stuck, clock, absent, done }, threshold }: { team: TeamProgress; threshold?: number }) {
   const over = endedAs(useHunt());
   if (absent) return <span>{t.absent}</span>;
   // Without a clock, the finish does not end a team's play, and its state stays as it is.
   if (clock.elapsed || done) return <span>{t.clocks.finished}</span>;
   if (over && clock.state === 'over') return <span>{t[over]}</span>;
   if (!stuck) return <span>{clock.state === 'running' ? t.waitingForClue : t.clocks[clock.state]}</span>;
+  if (!threshold) return null;
+
   const [heat, label] = [heatOf(stuck, threshold), t.stuckFor({ duration: format.duration(parseDuration(stuck)) })];
   return (
     <>
@@ -203,8 +209,9 @@ export function describe({ state, progress }: Cell): string[] {
   ].filter((fact): fact is string => !!fact);
 }
 
-function Legend({ compact, quiz }: { compact: boolean; quiz: boolean }) {
-  const states: CellState[] = ['locked', 'untouched', 'fresh', 'slow', 'stuck', 'pending', 'solved', 'skipped'];
+function Legend({ timed, compact, quiz }: { timed: boolean; compact: boolean; quiz: boolean }) {
+  const heats: CellState[] = timed ? ['fresh', 'slow', 'stuck'] : [];
+  const states: CellState[] = ['locked', 'untouched', ...heats, 'pending', 'solved', 'skipped'];
   if (quiz) states.push('spent');
   return (
     <ul className="team-grid-legend plain small muted" aria-label={t.legend}>

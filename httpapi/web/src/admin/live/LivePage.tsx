@@ -13,7 +13,7 @@ import { usesMap } from '../data/uses';
 import { LatePlayNotice, useLatePlay } from '../results/LatePlay';
 import { useRoute } from '../route';
 import { PackSummary } from '../teams/Packs';
-import { Page } from '../ui';
+import { AddressWarning, Page } from '../ui';
 import { Controls } from './Controls';
 import { Feed } from './Feed';
 import { Joining } from './Joining';
@@ -77,6 +77,7 @@ export default function LivePage() {
       <AsOf time={progress.asOf} />
       <Controls report={progress.data} />
       {hunt.occasion === 'lesson' && phase !== 'over' && <Joining hasPupils={!!progress.data?.totals.teams} />}
+      {(hunt.occasion === 'photos' || hunt.occasion === 'walk') && phase !== 'over' && <AddressWarning hunt={hunt} />}
       <PackSummary />
       <LatePlayNotice report={late.data} />
       {hunt.occasion === 'photos' && <PhotoHunt />}

@@ -54,7 +54,9 @@ interface Props extends DivisionProps {
 export function ProgressView({ progress, division, setDivision, rows, setRows, lobby }: Props) {
   const hunt = useHunt();
   const { clues, byId } = useClues();
-  const [threshold, setThreshold] = useThreshold(hunt.id);
+  const [chosenThreshold, setThreshold] = useThreshold(hunt.id);
+  // Guests take a photo now and then, so an hour without one is no reason to help them.
+  const threshold = hunt.occasion === 'photos' ? undefined : chosenThreshold;
   const [selected, setSelected] = useState<{ team: string; clue: string }>();
   const select = useCallback((team: string, clue: string) => setSelected({ team, clue }), []);
   // A team that advances may leave the report while its dialog is open.
@@ -109,7 +111,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
     <>
       <div className="live-tools row wrap">
         <DivisionSelect {...{ division, setDivision }} />
-        {!lobby && (
+        {!lobby && threshold && (
           <Select
             compact
             label={t.threshold}

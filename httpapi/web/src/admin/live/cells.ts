@@ -25,11 +25,14 @@ export interface Cell {
   progress?: ClueProgress;
 }
 
-/** Returns a team's cells in the order of the given clues. The threshold is in milliseconds. */
+/**
+ * Returns a team's cells in the order of the given clues. The threshold is in milliseconds. Without one, time does not
+ * matter, and no clue has a heat.
+ */
 export function cellsOf(
   team: Pick<TeamProgress, 'clues' | 'absent'>,
   clues: { id: string }[],
-  threshold: number,
+  threshold: number | undefined,
 ): Cell[] {
   const unlocked = new Map(team.clues.map((progress) => [progress.clue, progress]));
   const focused = team.clues.filter(({ state, spent }) => state === 'open' && !spent).length <= MAX_FOCUS;
@@ -37,6 +40,7 @@ export function cellsOf(
     if (!progress) return 'locked';
     if (progress.state !== 'open') return progress.state;
     if (progress.spent) return 'spent';
+    if (!threshold) return 'untouched';
     if (team.absent || !progress.open_for || !(focused || progress.attempts || progress.hints)) return 'untouched';
     return progress.exhausted ? 'stuck' : heatOf(progress.open_for, threshold);
   }

@@ -101,6 +101,7 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
     >
       {accept !== undefined && <Quoted answer={acceptText ?? accept} clue={titleOf(clue)} />}
       <p className="muted">{accept === undefined ? t.help : t.acceptHelp}</p>
+      {acceptText && <Callout tone="warn">{t.keyStays}</Callout>}
       {accept === undefined && !applied && (
         <Select
           label={t.clue}

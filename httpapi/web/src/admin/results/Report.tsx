@@ -33,16 +33,26 @@ const FIRST_CLUES = 5;
 const showShare = (share?: number) => (share === undefined ? '–' : format.percent(share));
 
 export function Report() {
-  const { frozen } = useHunt();
+  const { frozen, occasion } = useHunt();
   // The page may be on a projector, so the results behind a freeze are shown only on request.
   const [uncovered, setUncovered] = useState(false);
   const { open, dialog } = useRepair();
   const query = useReport(MAX_TEAMS);
+
+  const gradesFirst = occasion === 'lesson';
+  const teams = (report: Props['report']) =>
+    frozen && !uncovered ? (
+      <Button onClick={() => setUncovered(true)}>{t.uncover}</Button>
+    ) : (
+      report.teams.length > 0 && <Teams report={report} />
+    );
+
   return (
     <Loaded query={query}>
       {(report) => (
         <>
           {!!report.near_misses && <NearMisses report={report} onAccept={open} />}
+          {gradesFirst && teams(report)}
           {report.counted > 0 ? (
             <Clues report={report} onAccept={open} />
           ) : (
@@ -50,11 +60,7 @@ export function Report() {
               {t.noneHelp}
             </Empty>
           )}
-          {frozen && !uncovered ? (
-            <Button onClick={() => setUncovered(true)}>{t.uncover}</Button>
-          ) : (
-            report.teams.length > 0 && <Teams report={report} />
-          )}
+          {!gradesFirst && teams(report)}
           {report.other_runs && <Runs report={report} />}
           {dialog}
         </>

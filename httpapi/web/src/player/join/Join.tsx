@@ -130,13 +130,14 @@ export function Connecting() {
 function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNode }) {
   const { hunt } = useGameState();
   const title = hunt?.title ?? huntTitle;
+  const isTreasureHunt = hunt?.occasion !== 'lesson' && hunt?.occasion !== 'photos';
   return (
     <main className="cover">
       <LanguageMenu hunt={hunt} />
       <BrandCover />
       <div className="cover-head brand">
         <Mark size={76} className="stacking" />
-        {title && title !== t.common.tagline && <p className="eyebrow">{t.common.tagline}</p>}
+        {isTreasureHunt && title && title !== t.common.tagline && <p className="eyebrow">{t.common.tagline}</p>}
         <Title>{title ?? t.common.tagline}</Title>
       </div>
       <div className="page">{children}</div>
