@@ -182,9 +182,15 @@ func (it *listItem) settleOptions() {
 	}
 
 	below := slices.IndexFunc(it.task, listLine.asks) + 1
-	isRight := func(l listLine) bool {
-		return strings.EqualFold(l.text, it.answer) || l.right || markedEnd().MatchString(l.text)
+	isMarked := func(l listLine) bool { return markedEnd().MatchString(l.text) }
+	isRight := func(l listLine) bool { return strings.EqualFold(l.text, it.answer) || l.right || isMarked(l) }
+
+	// Without a question mark, a line such as "Owl*" shows that there are options, but not where the task ends.
+	if it.options == nil && below == 0 && len(it.task) > 2 && slices.ContainsFunc(it.task[1:], isMarked) {
+		below = 1
+		it.doubt(true, document.ReviewUnclear)
 	}
+
 	lines := it.task[below:]
 	if it.options == nil && below > 0 && len(lines) > 1 && (countIf(lines, isRight) == 1 || len(it.answer) == 1) {
 		it.task, it.options = it.task[:below], lines
