@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -194,6 +195,99 @@ func TestErasedDataLeavesBackups(t *testing.T) {
 			t.Errorf("these objects still have the hunt's data: %q", left)
 		}
 		s.restoreAll()
+	})
+}
+
+// TestShortRunsEmptyTrashAndPruneBackups starts a laptop for lessons of 35 minutes, each of which ends with a crash.
+func TestShortRunsEmptyTrashAndPruneBackups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		var ahead atomic.Int64
+		now := func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		s := newScheduledSim(t, 1, backup.Schedule{Keep: 24}, func(c *cluster.Config) { c.Now = now })
+		defer s.close()
+		lessons := func(dates ...time.Duration) (inTrash bool) {
+			for _, date := range dates {
+				s.crash(0)
+				ahead.Store(int64(date))
+				s.start(0)
+				time.Sleep(35 * time.Minute)
+			}
+			_, inTrash = s.live(0).Meta.State().Hunt(s.hunt.ID)
+			return inTrash
+		}
+
+		photo := s.photos(10, 0)[0]
+		organizer := s.organize(s.hunt)
+		if _, err := organizer.game.Hunts.Trash(t.Context(), organizer.Session); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Minute)
+		first := s.storedBackups(s.dir).Newest()
+
+		// In the second lesson, the clock is wrong.
+		if inTrash := lessons(5*time.Hour, 500*day, 10*time.Hour); !inTrash {
+			t.Fatal("a wrong clock has emptied the trash")
+		}
+		if !slices.Contains(s.storedBackups(s.dir), first) {
+			t.Fatal("a wrong clock has pruned a backup")
+		}
+
+		if inTrash := lessons(365 * day); !inTrash || !s.warns(0, "erasure_overdue") {
+			t.Fatal("the first lesson after a year must only warn that the trash is overdue")
+		}
+		if inTrash := lessons(372 * day); inTrash || s.warns(0, "erasure_overdue") {
+			t.Fatal("the second lesson must empty the trash")
+		}
+
+		// The backups age from that deletion on, and their dates need a confirmation too.
+		lessons(379*day, 386*day)
+		if left := s.objectsWith(photo); len(left) > 0 {
+			t.Errorf("these objects still have the photo: %q", left)
+		}
+		s.restoreAll()
+	})
+}
+
+// countingDirectory counts the reads of each name.
+type countingDirectory struct {
+	backup.Directory
+	mu    sync.Mutex
+	reads map[string]int
+}
+
+func (d *countingDirectory) Get(ctx context.Context, name string, to io.Writer) error {
+	d.mu.Lock()
+	d.reads[name]++
+	d.mu.Unlock()
+	return d.Directory.Get(ctx, name, to)
+}
+
+func TestRestoreReadsEachObjectOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScheduledSim(t, 1, backup.Schedule{Every: time.Second, Keep: 100})
+		defer s.close()
+		s.photos(10, 0)
+		time.Sleep(5 * time.Second)
+
+		dir := &countingDirectory{Directory: s.dir, reads: map[string]int{}}
+		name, _ := repository.ParseName(s.storedBackups(s.dir).Newest().Name)
+		b, err := repository.Open(t.Context(), dir, name, uint32(feature.Latest))
+		if err != nil {
+			t.Fatal(err)
+		}
+		options := store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf}
+		target := restore.Target{Path: t.TempDir(), Now: time.Now(), Store: options}
+		r, err := restore.Restore(t.Context(), restore.Source{Incremental: b, Game: game.NewHunt}, target)
+		if err != nil || r.Backup.Files == 0 {
+			t.Fatalf("restore: %+v, %v", r, err)
+		}
+
+		for name, n := range dir.reads {
+			if n > 1 {
+				t.Errorf("%s was read %d times", name, n)
+			}
+		}
 	})
 }
 

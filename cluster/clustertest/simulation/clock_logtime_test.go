@@ -93,7 +93,7 @@ func (s *clockSim) requireRightTime(h HuntRef) {
 	}
 }
 
-func (s *clockSim) organize(h HuntRef) *gameSession {
+func (s *sim) organize(h HuntRef) *gameSession {
 	s.t.Helper()
 	req := access.Request{Who: &access.Principal{Role: access.RoleAdmin}, Level: permission.Organize, Hunt: h.ID}
 	session, err := s.live(0).authorize(s.t.Context(), req)
