@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Cluster } from './cluster';
 import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
 import { photograph } from './photo';
@@ -12,6 +13,16 @@ import { button, chooseFile } from './player';
 test.use({ clusterOptions: { publicHost: LAN_HOST } });
 
 const PLACES = ['Mailbox', 'Fridge', 'Spoon', 'Sofa', 'Bed', 'Shoe', 'Toothbrush'];
+
+async function moveStart(cluster: Cluster, hunt: string, start: Date): Promise<void> {
+  const url = `${cluster.url}/v1/hunts/${hunt}`;
+  const headers = { Authorization: `Bearer ${cluster.adminToken}` };
+  const current = await fetch(url, { headers });
+  const body = JSON.stringify({ ...(await current.json()).document, starts_at: start.toISOString() });
+  const version = current.headers.get('ETag')!;
+  const response = await fetch(url, { method: 'PUT', headers: { ...headers, 'If-Match': version }, body });
+  expect(response.status, await response.text()).toBe(200);
+}
 
 test('a parent prints a hunt without typing, and children follow its pictures', async ({ cluster, device }) => {
   const desk = (await device('parent')).page;
@@ -48,9 +59,11 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
     .evaluateAll((all: HTMLImageElement[]) => Promise.all(all.map(async ({ src }) => (await fetch(src)).text())));
   expect(onSlips.slice(0, -1)).toEqual(drawings);
 
-  // However late the children come, their time and the delays of their hints begin with the scan.
-  const hunt = desk.url().split('/').at(-2);
-  const team = () => cluster.api('GET', `/hunts/${hunt}/teams/team-1`);
+  // The children come 18 hours after the hunt was made. Their time and the delays of their hints begin with the scan.
+  const hunt = desk.url().split('/').at(-2)!;
+  const printedAt = Date.now();
+  await moveStart(cluster, hunt, new Date(printedAt - 18 * 3_600_000));
+  const team = () => cluster.api<{ clock: { starts_at: string } }>('GET', `/hunts/${hunt}/teams/team-1`);
   expect(await team()).toMatchObject({ clock: { state: 'ready' } });
   const children = await device('children');
   const phone = children.page;
@@ -60,6 +73,7 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
     phone.locator('.simple-task img').evaluate(async ({ src }: HTMLImageElement) => (await fetch(src)).text());
   await expect.poll(shownDrawing).toBe(drawings[0]);
   await expect(phone.getByRole('navigation')).toBeHidden();
+  expect(Date.parse((await team()).clock.starts_at)).toBeGreaterThan(printedAt);
 
   // The mailbox is beyond the Wi-Fi. Its scan counts once the children are back.
   await decoder;
