@@ -85,7 +85,21 @@ func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {
 
 func (r Reader) GetPhotoUsage(view.GetPhotoUsage) (view.PhotoUsage, error) {
 	temporary := r.m.TemporaryBlobBytes(r.scope.Hunt)
-	return view.PhotoUsage{Kept: r.m.TeamBlobUsage(r.scope.Hunt).Bytes - temporary, Temporary: temporary}, nil
+	usage := view.PhotoUsage{Kept: r.m.TeamBlobUsage(r.scope.Hunt).Bytes - temporary, Temporary: temporary}
+	if r.hunt == nil {
+		return usage, nil
+	}
+
+	for t := range r.hunt.AllTeams() {
+		r.count(teamSteps)
+		if t.Generation > 0 && t.Kind != view.Test && !t.Restricted(t.Generation) {
+			usage.Invited++
+		}
+		if usage.Invited == view.MaxInvited {
+			break
+		}
+	}
+	return usage, nil
 }
 
 func (r Reader) CheckUploader(q view.CheckUploader) (restricted bool, err error) {

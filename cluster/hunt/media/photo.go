@@ -34,7 +34,7 @@ func (s *Service) uploadPhoto(
 	}
 	defer end()
 
-	quota, used, err := s.admitPhoto(ctx, session)
+	quota, claim, err := s.admitPhoto(ctx, session)
 	if err != nil {
 		return b, err
 	}
@@ -66,7 +66,7 @@ func (s *Service) uploadPhoto(
 			"the file is not a photo or video; send a JPEG, PNG or WebP picture, or an MP4, MOV or WebM video")
 	}
 
-	b, err = s.storePhoto(ctx, body, engine.Upload{
+	b, err = s.storePhoto(ctx, body, claim, engine.Upload{
 		Hunt:    session.Ref(),
 		Team:    session.Team(),
 		Type:    mediaType,
@@ -87,14 +87,15 @@ func (s *Service) uploadPhoto(
 		err = fsm.Errorf(fsm.TooLarge, "%v; record a shorter one", err)
 	case errors.Is(err, mediafile.ErrTooManyPixels):
 		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
-	case err == nil:
-		used.add(b)
 	}
 	return b, err
 }
 
-// storePhoto stores body without its metadata, as an upload that lacks only Write.
-func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Upload) (partition.Blob, error) {
+// storePhoto stores body without its metadata, as an upload that lacks only Write. It passes the size to claim,
+// whose error rejects the upload.
+func (s *Service) storePhoto(
+	ctx context.Context, body io.Reader, claim func(size int64) error, u engine.Upload,
+) (partition.Blob, error) {
 	mediaType := u.Type
 	if mediaType == mediafile.QuickTime {
 		u.Type = mediafile.MP4 // browsers play it under that type
@@ -117,7 +118,10 @@ func (s *Service) storePhoto(ctx context.Context, body io.Reader, u engine.Uploa
 		if err == nil {
 			_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return claim(int64(stored))
 	}
 	b, err := s.engine.Blobs().Put(context.WithoutCancel(ctx), u)
 
@@ -159,12 +163,14 @@ func (s *Service) beginUpload(key engine.Key) (end func(), err error) {
 	}, nil
 }
 
-// admitPhoto returns the team's quota, and the hunt's usage, to which the caller adds. The hunt's
-// quota can be exceeded by the uploads in progress, by temporary ones that guesses name later, and by
-// what other nodes admit in cache.MaxAge.
+var errNoPhotoSpace = fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
+
+// admitPhoto returns the team's quota, and a function that counts the received photo against the hunt's quota. The
+// hunt's quota can be exceeded by the uploads in progress of invited teams, by their temporary uploads that guesses
+// name later, and by what other nodes admit in cache.MaxAge.
 func (s *Service) admitPhoto(
 	ctx context.Context, session *access.Session,
-) (quota partition.BlobUsage, used *photoUsage, err error) {
+) (quota partition.BlobUsage, claim func(size int64) error, err error) {
 	restricted, _, err := call.ReadTeam(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
 		view.CheckUploader{Team: session.Team(), Generation: session.Generation()})
 	if err != nil {
@@ -175,46 +181,72 @@ func (s *Service) admitPhoto(
 	if err != nil {
 		return quota, nil, err
 	}
-	used, err = s.usage.Get(ctx, h, struct{}{})
+	used, err := s.usage.Get(ctx, h, struct{}{})
 	if err != nil {
 		return quota, nil, err
 	}
 
-	// Anyone may have registered a restricted team. Such teams stop at half of the hunt's quota, so that they cannot
-	// use up the space of the others.
-	quota = teamQuota
-	_, limit := s.byteLimits(h.Ref())
+	// Anyone may have registered a restricted team, and could begin many uploads at once, or name its temporary
+	// uploads only after the last was admitted. So both kinds count, and the space is checked again at the end.
 	if restricted {
-		quota = openTeamQuota
-		limit /= 2
+		limit := s.openPhotoLimit(h.Ref(), used.Invited)
+		if used.total() >= limit {
+			return quota, nil, errNoPhotoSpace
+		}
+		ref := h.Ref()
+		return openTeamQuota, func(size int64) error { return s.claimOpenSpace(ctx, ref, size, limit) }, nil
 	}
 
 	// An organizer's upload is never temporary.
-	keptFull := atomic.LoadInt64(&used.Kept) >= limit
-	temporaryFull := session.Who().IsTeam() && atomic.LoadInt64(&used.Temporary) >= limit
-	if keptFull || temporaryFull {
-		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
+	count := &used.Kept
+	if session.Who().IsTeam() {
+		count = &used.Temporary
 	}
-	return quota, used, nil
+	_, limit := s.byteLimits(h.Ref())
+	if atomic.LoadInt64(&used.Kept) >= limit || atomic.LoadInt64(count) >= limit {
+		return quota, nil, errNoPhotoSpace
+	}
+	return teamQuota, func(size int64) error {
+		atomic.AddInt64(count, size)
+		return nil
+	}, nil
 }
+
+// claimOpenSpace adds the photo of a restricted team to the hunt's usage, unless that would then exceed limit.
+func (s *Service) claimOpenSpace(ctx context.Context, hunt fsm.HuntRef, size, limit int64) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout) // an upload outlasts ctx
+	defer cancel()
+	h, err := s.huntCache.Load(ctx, hunt)
+	if err != nil {
+		return err
+	}
+	used, err := s.usage.Get(ctx, h, struct{}{})
+	if err != nil {
+		return err
+	}
+
+	if atomic.AddInt64(&used.Temporary, size)+atomic.LoadInt64(&used.Kept) > limit {
+		atomic.AddInt64(&used.Temporary, -size)
+		return errNoPhotoSpace
+	}
+	return nil
+}
+
+// claimTimeout bounds the read of a hunt's usage at the end of an upload.
+const claimTimeout = 5 * time.Second
 
 // UploadLifetime is how long a team's upload is kept unless a guess names it.
 const UploadLifetime = 15 * time.Minute
 
-// photoUsage is the bytes of all teams' photos in a hunt. The quota applies to each count separately,
-// so uploads that no guess names do not use the space of those that one does.
+// photoUsage is the bytes of all teams' photos in a hunt. For invited teams, the quota applies to each count
+// separately, so uploads that no guess names do not use the space of those that one does.
 type photoUsage struct {
 	Kept      int64 `cbor:"1,keyasint,omitempty"` // accessed atomically once it is cached
 	Temporary int64 `cbor:"2,keyasint,omitempty"` // likewise
+	Invited   int64 `cbor:"3,keyasint,omitempty"` // see view.PhotoUsage
 }
 
-func (u *photoUsage) add(b partition.Blob) {
-	if b.Expires == 0 {
-		atomic.AddInt64(&u.Kept, b.Size)
-	} else {
-		atomic.AddInt64(&u.Temporary, b.Size)
-	}
-}
+func (u *photoUsage) total() int64 { return atomic.LoadInt64(&u.Kept) + atomic.LoadInt64(&u.Temporary) }
 
 // usageWait is how long an upload waits for the hunt's aggregator.
 const usageWait = time.Second
@@ -227,6 +259,7 @@ func (s *Service) readPhotoUsage(ctx context.Context, h *compiled.Hunt, _ struct
 	for _, p := range parts {
 		total.Kept += p.Kept
 		total.Temporary += p.Temporary
+		total.Invited = min(total.Invited+p.Invited, view.MaxInvited)
 	}
 	return total, err
 }

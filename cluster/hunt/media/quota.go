@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // byteLimits returns how many bytes a hunt may have in its organizers' files, and in its teams' photos.
@@ -14,6 +15,23 @@ func (s *Service) byteLimits(hunt fsm.HuntRef) (files, photos int64) {
 		return st.FileLimits(&h)
 	}
 	return fileQuota.Bytes, s.photoQuota
+}
+
+// reserveParts is the number of parts of the space for photos, of which self-registered teams must leave some free.
+const reserveParts = 2 * (view.MaxInvited + 1)
+
+// openPhotoLimit returns the bytes of photos in a hunt at which its self-registered teams stop. They leave one part of
+// the hunt's space for each of its invited teams. They also leave one part of the whole quota, which is for the
+// owner's other hunts and for teams that are invited later. For example, of 32 MiB they may fill 30 MiB in a hunt
+// without invited teams, and 16 MiB in a hunt with seven or more.
+func (s *Service) openPhotoLimit(hunt fsm.HuntRef, invited int64) int64 {
+	_, space := s.byteLimits(hunt)
+	whole := space
+	st := s.meta.State()
+	if h, _ := st.HuntByIncarnation(hunt.Incarnation); h.Owner != "" {
+		whole = st.Quota(h.Owner).FileBytes
+	}
+	return space - space*invited/reserveParts - whole/reserveParts
 }
 
 // NewHuntFileLimit returns the most bytes of files that a new hunt of an owner could have, and the error for a hunt

@@ -11,7 +11,12 @@ import (
 type PhotoUsage struct {
 	Kept      int64 `cbor:"1,keyasint,omitempty"`
 	Temporary int64 `cbor:"2,keyasint,omitempty"` // of uploads that no guess has named yet
+	// Invited counts, up to MaxInvited, the teams whose token an organizer has issued. Test teams are left out.
+	Invited int64 `cbor:"3,keyasint,omitempty"`
 }
+
+// MaxInvited is the number of invited teams beyond which no further space is reserved for their photos.
+const MaxInvited = 7
 
 // GetBlob returns the reference of a team, or of the hunt, to a file, or an empty list.
 type GetBlob struct {

@@ -330,7 +330,7 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 	}
 }
 
-// TestPhotoQuotaOfAHunt fills a quota of four photos, of which self-registered teams may use half.
+// TestPhotoQuotaOfAHunt fills a quota of four photos, of which self-registered teams may use three.
 func TestPhotoQuotaOfAHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.NewWith(hunt.Config{PhotoQuota: int64(4 * len(photo(1)))})
@@ -358,15 +358,15 @@ func TestPhotoQuotaOfAHunt(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer,
 			strings.Repeat("an organizer's file does not count", 100))
 		accept(open.Token, 1)
-		// Uploads that no guess names are bounded, and take no space from the others.
+		// Uploads that no guess names are bounded, and take no space from the invited teams.
 		s.must(t, nil, "POST", "/v1/hunts/g/media", open.Token, photo(6))
 		s.must(t, nil, "POST", "/v1/hunts/g/media", open.Token, photo(7))
 		reject(open.Token, 8)
 		accept(red, 2)
 		s.setTime(t, time.Hour)
 		c.Game().Hooks().Maintain(t.Context())
-		reject(open.Token, 3)
 		accept(red, 3)
+		reject(open.Token, 8)
 		accept(blue, 4)
 		reject(blue, 5)
 		time.Sleep(time.Minute) // the node's cached usage expires, and the partitions are read again
