@@ -53,7 +53,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	}
 	joined, err := c.game.Teams.Join(c.Ctx, c.session, code, in.Player)
 	if in.DryRun && fsm.KindOf(err) == fsm.NotFound {
-		registers, err := c.game.Teams.IsRegistrationCode(c.session, in.Code, c.Holder.Address)
+		registers, err := c.game.Teams.IsRegistrationCode(c.Ctx, c.session, in.Code, c.Holder.Address)
 		if err != nil {
 			return nil, err
 		}

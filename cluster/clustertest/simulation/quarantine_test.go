@@ -96,6 +96,12 @@ func (s *buggySim) requireQuarantined() {
 				s.t.Fatalf("a request of the quarantined hunt has the error %v", err)
 			}
 		}
+
+		// The error of a search for a join code has crossed the network too, and must still be recognized.
+		_, err := s.live(i).game().Teams.FindTeamRun(s.t.Context(), s.victim.ID, "7KQ2-M9XD-40TB")
+		if fsm.KindOf(err) != fsm.NotFound {
+			s.t.Fatalf("a wrong join code has the error %v", err)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 )
 
@@ -24,11 +25,24 @@ func BrandOf(entry *catalog.Hunt, sum *Summary) Brand {
 		if media == "" {
 			return ""
 		}
-		mac := hmac.New(sha256.New, entry.Salt[:])
-		mac.Write([]byte("brand " + media))
-		return hex.EncodeToString(mac.Sum(nil)[:16])
+		return brandKeyHalf(entry, "") + brandKeyHalf(entry, media)
 	}
 	return Brand{sum.brand, key(sum.brand.Logo), key(sum.brand.Cover)}
+}
+
+// brandKeyHalf returns the half of a key that stands for a picture or, without a media id, for the hunt.
+func brandKeyHalf(entry *catalog.Hunt, media string) string {
+	mac := hmac.New(sha256.New, entry.Salt[:])
+	mac.Write([]byte("brand " + media))
+	return hex.EncodeToString(mac.Sum(nil)[:8])
+}
+
+// IssuedBrandKey reports whether a key begins like those of a hunt in this node's catalog. It does not read the
+// document, so a stranger's guess costs the same for a private hunt as for a missing one.
+func (c *Cache) IssuedBrandKey(id fsm.HuntID, key string) bool {
+	entry, exists := c.meta.State().Hunt(id)
+	half := brandKeyHalf(&entry, "")
+	return hmac.Equal([]byte(key[:min(len(key), len(half))]), []byte(half)) && exists
 }
 
 // Picture returns the media id of the picture with a key, or "".

@@ -53,6 +53,45 @@ func (c *Cache) Hides(ctx context.Context, id fsm.HuntID, preview bool) (bool, e
 	return c.hidesLocally(ctx, id, preview)
 }
 
+// Locate brings this node's catalog up to date, and returns the current incarnation of a hunt without compiling it.
+// The incarnation is 0 if the hunt is missing, or must look so even to a stranger who presents one of its codes.
+func (c *Cache) Locate(ctx context.Context, id fsm.HuntID) (fsm.HuntRef, error) {
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return fsm.HuntRef{}, err
+	}
+	st := c.meta.State()
+	if entry, exists := st.Hunt(id); exists && !looksDeleted(st, &entry) {
+		return RefOf(&entry), nil
+	}
+	return fsm.HuntRef{ID: id}, nil
+}
+
+func looksDeleted(st *controller.State, entry *catalog.Hunt) bool {
+	return entry.Restoring || entry.InTrash() || st.Suspended(entry.Owner)
+}
+
+// Previewable reports whether a hunt in this node's catalog is public or has open registration, so that a stranger may
+// learn that it exists. It does not compile the hunt.
+func (c *Cache) Previewable(ctx context.Context, id fsm.HuntID) (bool, error) {
+	st := c.meta.State()
+	entry, exists := st.Hunt(id)
+	if !exists || looksDeleted(st, &entry) {
+		return false, nil
+	}
+	if h := c.cached(entry); h != nil {
+		return h.Public() || h.Document.OpenRegistration(), nil
+	}
+
+	hidden, err := c.hidesLocally(ctx, id, true)
+	return err == nil && !hidden, err
+}
+
+// IsPublic reports whether anyone may read a hunt in this node's catalog. It does not read the document.
+func (c *Cache) IsPublic(id fsm.HuntID) bool {
+	entry, exists := c.meta.State().Hunt(id)
+	return exists && entry.Listing.Public && mayBePublic(&entry)
+}
+
 // hidesLocally is Hides for this node's copy of the catalog.
 func (c *Cache) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (bool, error) {
 	st := c.meta.State()
@@ -60,7 +99,7 @@ func (c *Cache) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (
 	switch {
 	case !exists:
 		return false, nil
-	case entry.Restoring || entry.InTrash() || st.Suspended(entry.Owner):
+	case looksDeleted(st, &entry):
 		return true, nil
 	case entry.Listing.Public && mayBePublic(&entry), c.cached(entry) != nil:
 		return false, nil

@@ -14,6 +14,16 @@ import (
 // FindBrand returns the hunt's logo or cover by the secret key in its URL; see compiled.Brand. It needs no token. A
 // wrong key has the error and the latency of a missing hunt.
 func (s *Service) FindBrand(ctx context.Context, session *access.Session, key string) (*File, error) {
+	// A stranger's guess must not make the node compile the hunt.
+	if id := session.Ref().ID; !session.Organizes() && !s.huntCache.IssuedBrandKey(id, key) {
+		if err := s.meta.ReadIndex(ctx); err != nil { // the hunt may be newer than this node's catalog
+			return nil, err
+		}
+		if !s.huntCache.IssuedBrandKey(id, key) {
+			return nil, access.HiddenHunt(id)
+		}
+	}
+
 	// The key may belong to a version of the hunt that this node lacks, so a miss is tried again after a refresh.
 	for _, load := range []func(context.Context) error{session.Load, session.Refresh} {
 		if err := load(ctx); err != nil {

@@ -112,6 +112,9 @@ func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code jo
 		reads.Go(func() error {
 			_, err := ByJoinCode(ctx, s.engine, hunt, code)
 			found[i] = err == nil
+			if isQuarantined(err) { // the error would reveal the hunt to everyone who sends a wrong code
+				return nil
+			}
 			return call.IgnoreNotFound(err)
 		})
 	}

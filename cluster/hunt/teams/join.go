@@ -82,14 +82,21 @@ func (s *Service) Join(
 		return nil, errJoinCode
 	}
 
-	// If the hunt is missing, the lookup of the code still takes place, and only its result is ignored.
-	if err := session.Refresh(ctx); err != nil && fsm.KindOf(err) != fsm.NotFound {
+	// The hunt is compiled only for a correct code. If it is missing, the lookup of the code still takes place.
+	session.SkipRecheck() // it would read again only for a hunt that exists
+	ref, err := s.huntCache.Locate(ctx, session.Ref().ID)
+	if err != nil {
 		return nil, err
 	}
-	session.SkipRecheck() // it would read again only for a hunt that exists
-	id, err := ByJoinCode(ctx, s.engine, session.Ref(), code)
-	noHunt := err == nil && session.Hunt() == nil
-	if fsm.KindOf(err) == fsm.NotFound || noHunt {
+	id, err := ByJoinCode(ctx, s.engine, ref, code)
+	if err == nil {
+		err = session.Load(ctx)
+	}
+
+	// A quarantined hunt cannot tell a correct code from a wrong one, so its error would reach every stranger.
+	concealed := isQuarantined(err) && !s.huntCache.IsPublic(ref.ID)
+	recreated := err == nil && session.Ref() != ref
+	if fsm.KindOf(err) == fsm.NotFound || concealed || recreated {
 		return nil, errJoinCode
 	} else if err != nil {
 		return nil, err
@@ -128,9 +135,20 @@ func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, 
 
 // ByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func ByJoinCode(ctx context.Context, e engine.Engine, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
-	id, _, err := call.Read(call.PartitionOf(ctx, e, engine.Key{Hunt: h, Hash: new(code.Slot())}, engine.Default),
-		view.Scope{Hunt: h}, view.FindJoinCode{Slot: code.Slot(), Code: encryptJoinCode(e, code)})
+	return bySealedCode(ctx, e, h, code.Slot(), encryptJoinCode(e, code))
+}
+
+func bySealedCode(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, slot fsm.Slot, code joincode.Sealed,
+) (fsm.TeamID, error) {
+	id, _, err := call.Read(call.PartitionOf(ctx, e, engine.Key{Hunt: h, Hash: &slot}, engine.Default),
+		view.Scope{Hunt: h}, view.FindJoinCode{Slot: slot, Code: code})
 	return id, err
+}
+
+// isQuarantined compares errors by value, because the error may have come from another node.
+func isQuarantined(err error) bool {
+	return err != nil && *fsm.AsError(err) == *partition.ErrQuarantined
 }
 
 // codesLapsed reports whether a hunt without a retention period has been over for so long that its

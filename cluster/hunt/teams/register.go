@@ -9,10 +9,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
@@ -38,6 +40,10 @@ const (
 	// chose. Four digits then take 100 days on average through one node.
 	maxWrongCodes   = 50
 	wrongCodeWindow = 24 * time.Hour
+	// Codes of at least longCode characters are counted separately, up to maxWrongLongCodes. They are harder to guess
+	// and easier to mistype. Ten digits take 13,000 years on average.
+	longCode          = 10
+	maxWrongLongCodes = 1000
 	// teamCountTimeout bounds the linearizable read of a hunt's team count, and the wait for its aggregator.
 	teamCountTimeout = time.Second
 
@@ -102,7 +108,7 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	// Only an organizer may set more than a name and a division. A player is subject to the hunt's current
 	// settings, so the hunt is refreshed.
 	by := byPlayer
-	load := session.Refresh
+	load := func(ctx context.Context) error { return s.loadForPlayer(ctx, session, &r) }
 	switch {
 	case session.Organizes():
 		by = byOrganizer
@@ -148,6 +154,40 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		return s.createTeam(ctx, session.Ref(), cmd)
 	}
 	return (&selfRegistration{service: s, session: session, in: r, cmd: cmd}).run(ctx)
+}
+
+// loadForPlayer loads the current version of the hunt for a self-registration. A hunt that is hidden from the caller
+// is loaded only for the retry of a registration that has succeeded. Otherwise it causes the same reads and the same
+// error as a missing hunt.
+func (s *Service) loadForPlayer(ctx context.Context, session *access.Session, r *Registration) error {
+	id := session.Ref().ID
+	if session.Who().Can(permission.Read, id, "") || !fsm.ValidID(string(id)) {
+		return session.Refresh(ctx)
+	}
+
+	ref, err := s.huntCache.Locate(ctx, id)
+	if err != nil {
+		return err
+	}
+	previewable, err := s.huntCache.Previewable(ctx, id)
+	if err != nil {
+		return err
+	}
+	if !previewable {
+		isRetry := r.Replayable && s.findCreated(ctx, s.createCommand(ref, byPlayer, r.Key, r.Key, r.NewTeam)) == nil
+		if !isRetry {
+			return access.HiddenHunt(id)
+		}
+	}
+	return session.Load(ctx)
+}
+
+// findCreated returns NotFound unless a team has the join code that a command issues. Unlike a read of the team, this
+// loads no idle hunt in vain. It misses a team whose code has been replaced since.
+func (s *Service) findCreated(ctx context.Context, cmd *game.CreateTeam) error {
+	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
+	_, err := bySealedCode(ctx, s.engine, ref, fsm.SlotOf(cmd.Hunt, cmd.Team), cmd.JoinCode)
+	return err
 }
 
 // visitorNameLength is the number of characters of its id by which staff can tell a visitor from the others.
@@ -259,6 +299,9 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 		if createdNothing(out, err) && fsm.KindOf(err) != game.NameTaken {
 			refund()
 		}
+		if err == nil && out.New {
+			r.service.forgiveWrongCode(r.session, r.in.Code, r.in.Address)
+		}
 	}
 
 	switch {
@@ -307,10 +350,14 @@ func (r *selfRegistration) checkAndCharge() (refund func(), rejection error) {
 }
 
 // IsRegistrationCode reports whether players can register with a code. It is false for a hunt that is missing or needs
-// no code. The error is RateLimited after too many wrong codes from the address. The hunt must have been loaded.
-func (s *Service) IsRegistrationCode(session *access.Session, code, address string) (bool, error) {
-	if session.Hunt() == nil {
-		return false, nil
+// no code. The error is RateLimited after too many wrong codes from the address. It must follow a call of Join, which
+// has brought this node's catalog up to date.
+func (s *Service) IsRegistrationCode(ctx context.Context, session *access.Session, code, address string) (bool, error) {
+	if previewable, err := s.huntCache.Previewable(ctx, session.Ref().ID); !previewable {
+		return false, err
+	}
+	if err := session.Load(ctx); err != nil {
+		return false, call.IgnoreNotFound(err)
 	}
 	if doc := session.Hunt().Document; !doc.OpenRegistration() || doc.RegistrationCode == "" {
 		return false, nil
@@ -323,28 +370,53 @@ func (s *Service) IsRegistrationCode(session *access.Session, code, address stri
 	return err == nil, err
 }
 
-// checkCode compares the registration code. A generated one cannot be guessed, so it has no limit
-// that could lock anyone out. The limit of any other is for one address, hunt and code: a stranger
-// elsewhere cannot spend it, and a new code resets it.
+// checkCode compares the registration code, subject to the limit of wrongCodeLimit.
 func (s *Service) checkCode(session *access.Session, code, address string) error {
-	doc := session.Hunt().Document
-	correct := doc.AcceptsCode(code)
+	correct := session.Hunt().Document.AcceptsCode(code)
+
 	// Every attempt is counted first, and a correct one is refunded. Beyond the limit even a correct code is rejected.
-	if doc.RegistrationCode != "" && code != "" && !doc.HasGeneratedCode() {
-		key := fmt.Sprintf("%d %q %s", session.Ref().Incarnation, address, doc.RegistrationCode)
-		if d := s.wrongCodes.Take(key); !d.Allowed {
+	if limiter, key := s.wrongCodeLimit(session, code, address); limiter != nil {
+		if d := limiter.Take(key); !d.Allowed {
 			const msg = "too many wrong registration codes came from this network; " +
 				"use another one, or ask the organizers to change the code"
 			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: d.Reset}
 		}
 		if correct {
-			s.wrongCodes.Refund(key)
+			limiter.Refund(key)
 		}
 	}
 	if !correct {
 		return errRegistrationCode
 	}
 	return nil
+}
+
+// forgiveWrongCode takes back one wrong code of an address, at which a team has just registered with the correct code.
+// The typos of a school thus do not add up. A stranger cannot earn further guesses that way, because it lacks the code.
+func (s *Service) forgiveWrongCode(session *access.Session, code, address string) {
+	if limiter, key := s.wrongCodeLimit(session, code, address); limiter != nil {
+		limiter.Refund(key)
+	}
+}
+
+// wrongCodeLimit returns the limiter that counts a code which a player has typed, and the key in it. A generated code
+// cannot be guessed, so it has no limiter that could lock anyone out. The limit of any other code is for one address,
+// hunt and code: a stranger elsewhere cannot spend it, and a new code resets it.
+//
+// The length of the typed code selects the limiter, and not the length of the hunt's code. A short code is protected
+// all the same, because a long guess cannot match it. And mistyped join codes, which are long and are entered in the
+// same field, do not use up its limit.
+func (s *Service) wrongCodeLimit(session *access.Session, typed, address string) (*admission.RateLimiter, string) {
+	doc := session.Hunt().Document
+	if doc.RegistrationCode == "" || typed == "" || doc.HasGeneratedCode() {
+		return nil, ""
+	}
+
+	key := fmt.Sprintf("%d %q %s", session.Ref().Incarnation, address, doc.RegistrationCode)
+	if utf8.RuneCountInString(strings.TrimSpace(typed)) >= longCode { // AcceptsCode ignores the same spaces
+		return s.wrongLongCodes, key
+	}
+	return s.wrongCodes, key
 }
 
 // createIfRoom creates the team unless the hunt is closed or full.
@@ -396,7 +468,7 @@ func (r *selfRegistration) replay(ctx context.Context, rejection error) (out *Te
 
 	// The command may be proposed only if its team exists, or it would create what was just rejected. It then returns
 	// its stored result, or Conflict if another request has created that team.
-	if _, _, err = Read(ctx, r.service.engine, r.session.Scope(), r.cmd.Team, engine.Default); err == nil {
+	if err = r.service.findCreated(ctx, r.cmd); err == nil {
 		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}
 	if k := fsm.KindOf(err); k == fsm.NotFound || k == fsm.Conflict {

@@ -2,10 +2,12 @@ package teams
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -19,6 +21,14 @@ const maxJoinRuns = 8
 // names a private run only for the code of one of its stations. If there is no such run it returns id, whether or
 // not that hunt exists.
 func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.HuntID, error) {
+	run, err := s.findRun(ctx, id, code)
+	if errors.Is(err, engine.ErrDocumentLost) { // that error would show that a private hunt exists
+		return id, nil
+	}
+	return run, err
+}
+
+func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code string) (fsm.HuntID, error) {
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
 	runs := runsOf(ctx, st, id)
@@ -29,6 +39,11 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	open, err := s.newestOpen(ctx, st, runs)
 	if err != nil || open == nil {
 		return id, err
+	}
+	if code == "" { // only the check of a station's code needs the compiled hunt
+		if previewable, err := s.huntCache.Previewable(ctx, open.ID); !previewable {
+			return id, err
+		}
 	}
 	s.huntCache.ChargeStranger(ctx, open.ID)
 	h, err := s.huntCache.Load(ctx, fsm.HuntRef{ID: open.ID, Incarnation: open.Incarnation})

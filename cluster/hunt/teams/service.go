@@ -27,8 +27,9 @@ type Service struct {
 	hunts     *hunts.Service
 	log       *slog.Logger
 
-	teamCounts *aggregate.Shared[struct{}, teamCount]
-	wrongCodes *admission.RateLimiter // see maxWrongCodes
+	teamCounts     *aggregate.Shared[struct{}, teamCount]
+	wrongCodes     *admission.RateLimiter // see maxWrongCodes
+	wrongLongCodes *admission.RateLimiter // see maxWrongLongCodes
 }
 
 // New returns the service of a node.
@@ -37,14 +38,15 @@ func New(
 	hunts *hunts.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
 	s := &Service{
-		engine:     e,
-		meta:       e.Metadata(),
-		huntCache:  huntCache,
-		access:     access,
-		values:     values,
-		hunts:      hunts,
-		log:        log,
-		wrongCodes: admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
+		engine:         e,
+		meta:           e.Metadata(),
+		huntCache:      huntCache,
+		access:         access,
+		values:         values,
+		hunts:          hunts,
+		log:            log,
+		wrongCodes:     admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
+		wrongLongCodes: admission.NewRateLimiter(maxWrongLongCodes, wrongCodeWindow),
 	}
 	s.teamCounts = aggregate.NewShared(aggregates, aggregate.IDTeamCount, s.countTeams)
 	s.teamCounts.SetFallback(teamCountTimeout)

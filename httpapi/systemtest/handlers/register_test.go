@@ -230,6 +230,60 @@ func TestShortRegistrationCode(t *testing.T) {
 	})
 }
 
+// TestSchoolMistypesTheCode registers 400 pupils from one address, of whom one in four first mistypes the code.
+func TestSchoolMistypesTheCode(t *testing.T) {
+	for _, tt := range []struct {
+		code, typo string
+		earlyTypos int // before the first pupil has registered
+	}{
+		{"otters", "oters", 0},
+		{"otters", "7KQ2-M9XD-40TB", 200}, // a join code is entered in the same field
+		{"springfield-otters", "springfield-oters", 200},
+	} {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, `"registration": "open", "registration_code": "`+tt.code+`"`)
+
+		for range tt.earlyTypos {
+			s.registerFrom(school, tt.typo)
+		}
+		for pupil := range 400 {
+			if pupil%4 == 0 {
+				s.registerFrom(school, tt.typo)
+			}
+			if status := s.registerFrom(school, tt.code); status != 201 {
+				t.Fatalf("%+v: pupil %d gets %d", tt, pupil, status)
+			}
+		}
+	}
+}
+
+func TestWrongCodesStayLimited(t *testing.T) {
+	for _, tt := range []struct {
+		code, guess string
+		limit       int
+	}{
+		{"0711", "%04d", 50},
+		{"0711", "%04d          ", 50}, // spaces do not make a guess long
+		{"springfield-otters", "springfield-%d", 1000},
+	} {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, `"registration": "open", "registration_code": "`+tt.code+`"`)
+		for range 20 { // these cannot be saved up for later guesses
+			s.registerFrom(school, tt.code)
+		}
+
+		checked := 0
+		for checked <= tt.limit && s.registerFrom(school, fmt.Sprintf(tt.guess, checked)) == 403 {
+			checked++
+		}
+		if checked != tt.limit {
+			t.Errorf("%+v: %d guesses were checked", tt, checked)
+		}
+	}
+}
+
 func TestGeneratedRegistrationCode(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.Limits.Register = 1 })
 	s.withMaze(t)
