@@ -24,10 +24,12 @@ func (r Reader) ListGallery(q view.ListGallery) (items []view.Item, _ error) {
 			return false
 		}
 		r.count(teamSteps + len(t.Items))
+		hidden := hiddenFilesOf(t)
 		for i := 0; i < len(t.Items) && len(items) < q.Limit; i++ {
 			it := &t.Items[i]
 			selected := it.Kind == view.KindPhoto && (q.Clue == "" || h.ClueID(it.Clue) == q.Clue)
-			if selected && (id != q.AfterTeam || it.Seq > q.AfterSeq) {
+			isOnPage := id != q.AfterTeam || it.Seq > q.AfterSeq
+			if selected && isOnPage && !(q.SkipHidden && hidden.covers(t, it)) {
 				items = append(items, *h.viewItem(t, it, r.now()))
 			}
 		}
@@ -45,8 +47,9 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	cutoff := cmp.Or(q.Cutoff, fsm.Never)
 	byClue := make([]newest, len(h.Durable.Dict))
 	for t := range h.AllTeams() {
+		hidden := hiddenFilesOf(t)
 		for i := range t.Items {
-			if it := &t.Items[i]; isShareable(t, it, cutoff, q.Unjudged) {
+			if it := &t.Items[i]; isShareable(t, it, cutoff, q.Unjudged) && !hidden.covers(t, it) {
 				byClue[it.Clue].add(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
 			}
 		}
@@ -67,16 +70,41 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	return photos, nil
 }
 
-// isShareable reports whether a photo may be shown outside its team, if the hunt shares photos. With unjudged, a
-// photo that counts need not wait for a judge.
+// isShareable reports whether a photo may be shown outside its team, if the hunt shares photos and staff have not
+// hidden it. With unjudged, a photo that counts need not wait for a judge.
 func isShareable(t *state.Team, it *state.Item, cutoff fsm.Time, unjudged bool) bool {
 	sharedAtOnce := unjudged && it.Counted && it.Outcome == view.ItemOpen
 	approved := it.Outcome == view.ItemAccepted || sharedAtOnce
-	if !approved || it.Hidden() || it.At >= cutoff || !t.HasRow() {
+	if !approved || it.At >= cutoff || !t.HasRow() {
 		return false
 	}
 	p := t.Progress(it.Clue)
 	return p.HasAccepted(it.Seq) // an adjustment may have revoked the solve
+}
+
+// hiddenFiles is the set of media ids of a team's hidden photos. A team may send one picture for several clues, and
+// hiding any of those items must keep the picture from being passed on.
+type hiddenFiles map[string]bool
+
+func hiddenFilesOf(t *state.Team) (hidden hiddenFiles) {
+	for i := range t.Items {
+		it := &t.Items[i]
+		if !it.Hidden() {
+			continue
+		}
+		if hidden == nil {
+			hidden = hiddenFiles{}
+		}
+		if media := find[*submitted](recordAt(t, it.Seq)).media; media != "" { // an open answer has no file
+			hidden[media] = true
+		}
+	}
+	return hidden
+}
+
+// covers reports whether an item of KindPhoto is hidden, or has the file of a hidden item.
+func (hidden hiddenFiles) covers(t *state.Team, it *state.Item) bool {
+	return it.Hidden() || (len(hidden) > 0 && hidden[find[*submitted](recordAt(t, it.Seq)).media])
 }
 
 func (r Reader) ListAlbum(q view.ListAlbum) (album view.Album, _ error) {
@@ -91,11 +119,12 @@ func (r Reader) ListAlbum(q view.ListAlbum) (album view.Album, _ error) {
 	cutoff := cmp.Or(q.Cutoff, fsm.Never)
 	var positions []view.FeedPosition
 	for t := range h.AllTeams() {
+		hidden := hiddenFilesOf(t)
 		for i := range t.Items {
 			it := &t.Items[i]
 			position := view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}
 			isOnPage := q.Before == nil || position.Compare(*q.Before) < 0
-			if it.Album && isOnPage && isShareable(t, it, cutoff, q.Unjudged) {
+			if it.Album && isOnPage && isShareable(t, it, cutoff, q.Unjudged) && !hidden.covers(t, it) {
 				positions = append(positions, position)
 			}
 		}

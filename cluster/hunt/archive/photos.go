@@ -37,6 +37,7 @@ func (s *Service) ExportPhotos(
 	w := zip.NewWriter(out)
 	names := fileNames{}
 	q.Limit = exportPageSize
+	q.SkipHidden = !all
 	for {
 		if err := reserveExport(ctx, session, fileBytes*(len(names)+q.Limit)); err != nil {
 			return err
@@ -53,8 +54,7 @@ func (s *Service) ExportPhotos(
 			q.AfterTeam = item.Key.Team
 			q.AfterSeq = item.Key.Seq
 			openOrAccepted := item.State == view.ItemOpen || item.State == view.ItemAccepted
-			isFitToShare := openOrAccepted && !item.Hidden
-			if !all && !isFitToShare {
+			if !all && !openOrAccepted {
 				continue
 			}
 			if err := s.exportItem(ctx, session, w, names, &item); err != nil {

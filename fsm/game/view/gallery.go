@@ -26,6 +26,9 @@ type ListGallery struct {
 	AfterTeam fsm.TeamID `cbor:"3,keyasint,omitempty"` // of the previous page's last item
 	AfterSeq  uint32     `cbor:"4,keyasint,omitempty"` // likewise
 	Limit     int        `cbor:"5,keyasint,omitempty"`
+
+	// SkipHidden leaves out the hidden items, and the items of the same team that have the same file.
+	SkipHidden bool `cbor:"6,keyasint,omitempty"`
 }
 
 func (ListGallery) Number() Number[[]Item] { return 60 }

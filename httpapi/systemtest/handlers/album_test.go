@@ -252,6 +252,25 @@ func TestHiddenPhoto(t *testing.T) {
 	})
 }
 
+func TestHidingCoversTheSamePictureAtAnotherClue(t *testing.T) {
+	withAlbum(t, func(t *testing.T, h *testHunt, _ string) {
+		h.decide(h.sendForAlbum("green", "pose", photo(4)), "accept")
+		second := h.sendForAlbum("green", "jump", photo(4))
+		h.decide(second, "accept", "hide")
+
+		h.wantAlbum("red", "123")
+		h.wantShared("display", "123")
+		for query, want := range map[string]int{"?team=green": 0, "?clue=pose": 2, "?team=green&all=true": 2} {
+			if files := unzip(t, h.get(nil, "/photos.zip"+query, apitest.Organizer).body); len(files) != want {
+				t.Errorf("photos.zip%s has %d files, want %d", query, len(files), want)
+			}
+		}
+
+		h.decide(second, "unhide")
+		h.wantShared("display", "1234")
+	})
+}
+
 func TestPhotoStaysHiddenAfterRestore(t *testing.T) {
 	withAlbum(t, func(t *testing.T, h *testHunt, first string) {
 		extract := h.extract(t, "h")

@@ -140,7 +140,7 @@ Without -f, the archive goes to standard output, or to HUNT-photos.zip if that i
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
 	cmd.Flags().StringVar((*string)(&params.Clue), "clue", "", "only those of this `CLUE`")
 	cmd.Flags().StringVar((*string)(&params.Team), "team", "", "only those of this `TEAM`")
-	cmd.Flags().BoolVar(&params.All, "all", false, "include those that were rejected or replaced")
+	cmd.Flags().BoolVar(&params.All, "all", false, "include those that are hidden, rejected or replaced")
 	return cmd
 }
 
