@@ -32,7 +32,7 @@ func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
 		name += "-results"
 		variant = archive.WithResults
 	case p.Copy:
-		name += "-copy"
+		name = "hunt-copy" // the id would lead the recipient to the original
 		variant = archive.AsCopy
 	}
 

@@ -92,8 +92,8 @@ type RetentionParams struct {
 type ExportParams struct {
 	Hunt    fsm.HuntID `path:"hunt"`
 	Results bool       `query:"results"`
-	// true: a draft for another organizer, without the run's name, the registration code, generated station codes
-	// and the secrets of answers by team. An import generates new codes.
+	// true: a draft for another organizer, without the hunt's id, the run's name, the registration code, generated
+	// station codes and the secrets of answers by team. An import generates new codes.
 	Copy bool `query:"copy"`
 }
 

@@ -75,7 +75,11 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 
-	hunt, err := huntFileTask.Run(ctx, s.workers, &huntFileSource{session.Hunt().JSON, variant}, worker.Options{})
+	source := &huntFileSource{Stored: session.Hunt().JSON, Variant: variant}
+	if variant == AsCopy {
+		source.Origin = s.originOf(session.Hunt())
+	}
+	hunt, err := huntFileTask.Run(ctx, s.workers, source, worker.Options{})
 	if err != nil {
 		return err
 	}

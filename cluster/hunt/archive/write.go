@@ -35,13 +35,15 @@ type huntFile struct {
 type huntFileSource struct {
 	Stored  []byte
 	Variant Variant
+
+	Origin copyOrigin // only for AsCopy
 }
 
 // huntFileTask converts a stored document.
 var huntFileTask = worker.Define("export-hunt", newHuntFile)
 
 func newHuntFile(_ context.Context, in *huntFileSource, _ worker.Streams) (*huntFile, error) {
-	doc, err := document.ParseStored(in.Stored)
+	doc, err := document.ParseStored(in.Origin.removeFrom(in.Stored))
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +53,7 @@ func newHuntFile(_ context.Context, in *huntFileSource, _ worker.Streams) (*hunt
 	}
 	if in.Variant == AsCopy {
 		doc.PrepareCopy()
-
-		// The colleague may use the same server, where the hunt's own id is taken.
-		const suffix = "-copy"
-		doc.ID = doc.ID[:min(len(doc.ID), fsm.MaxID-len(suffix))] + suffix
+		in.Origin.rename(doc)
 	}
 
 	// A larger YAML file would be rejected on import, so a large hunt is written as JSON.

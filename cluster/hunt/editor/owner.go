@@ -74,10 +74,16 @@ func withSuffix(id fsm.HuntID, seed string) fsm.HuntID {
 // stem returns the part of an id that stays when it gets a suffix. An earlier suffix does not, because ids would
 // otherwise grow with every copy, run and import.
 func stem(id fsm.HuntID) fsm.HuntID {
-	if i := strings.LastIndexByte(string(id), '-'); i > 0 && looksRandom(string(id[i+1:])) {
-		id = id[:i]
+	if HasRandomSuffix(id) {
+		id = id[:len(id)-suffixLength-1]
 	}
 	return id[:min(len(id), maxStem)]
+}
+
+// HasRandomSuffix reports whether an id ends like the id of an owner's hunt.
+func HasRandomSuffix(id fsm.HuntID) bool {
+	i := strings.LastIndexByte(string(id), '-')
+	return i > 0 && looksRandom(string(id[i+1:]))
 }
 
 // looksRandom reports whether a part of an id has the form of a suffix. That changes at least twice between letters

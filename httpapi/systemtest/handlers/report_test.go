@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"fmt"
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -271,9 +272,35 @@ func TestExportAsCopy(t *testing.T) {
 			}
 		}
 
-		h.must(t, nil, "POST", "/v1/archives", apitest.Organizer, file)
-		given := h.must(t, nil, "GET", "/v1/hunts/h-copy", apitest.Organizer, "")
+		var imported rest.ArchiveImport
+		h.must(t, &imported, "POST", "/v1/archives", apitest.Organizer, file)
+		given := h.must(t, nil, "GET", "/v1/hunts/"+string(imported.Hunt), apitest.Organizer, "")
 		h.wantText(given, `"state":"draft"`, `"registration":"code"`, "piano", `"secret":"`)
 		h.wantText(h.try("GET", "/export?copy=true&results=true", ""), "cannot be combined")
 	})
+}
+
+// TestCopyDoesNotLeadToTheOriginal gives away the second run of a hunt whose texts name the first.
+func TestCopyDoesNotLeadToTheOriginal(t *testing.T) {
+	s := newServer(t)
+	for _, token := range []string{apitest.Organizer, s.creator(t, "Ada").Secret} {
+		const clues = `"registration":"open","clues":[{"id":"a","answers":["spring"]}]`
+		first := s.ownHunt(t, token, `{"id":"spring",`+clues+`}`)
+		id := path.Base(first)
+		intro := "Join at https://example.org/h/" + id + ". See also /h/spring-fair."
+		if id != "spring" {
+			intro += " The file is " + id + "-map.pdf."
+		}
+		s.must(t, nil, "PUT", first, token, fmt.Sprintf(`{"id":%q,"title":%[1]q,"intro":%q,%s}`, id, intro, clues),
+			"If-Match", "*")
+		var run rest.Hunt
+		s.must(t, &run, "POST", first+"/runs", token, "{}")
+
+		file := s.must(t, nil, "GET", "/v1/hunts/"+string(run.ID)+"/export?copy=true", token, "")
+		given := fmt.Sprint(file.header, unzip(t, file.body))
+		if strings.Count(given, "spring") != 2 || !strings.Contains(given, "/h/spring-fair.") {
+			t.Errorf("only the answer and the link to another hunt may say spring: %s", given)
+		}
+		s.must(t, nil, "POST", "/v1/archives", token, file.body)
+	}
 }

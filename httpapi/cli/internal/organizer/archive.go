@@ -87,12 +87,17 @@ func huntExport(a *command.App) *cobra.Command {
 --results adds the teams, their events and photos, and the pauses, but no tokens or join
 codes. "cairn hunt create -f" and "cairn replay" read the archive back.
 
-Without -f, the archive goes to standard output, or to HUNT.zip if that is a terminal.`,
+Without -f, the archive goes to standard output, or to HUNT.zip if that is a terminal.
+A copy goes to hunt-copy.zip instead.`,
 		Example: `  cairn hunt export spring --results -f spring.zip
   cairn hunt create -f spring.zip && cairn replay spring spring.zip`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			params := rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results, Copy: asCopy}
-			return saveZip(a, file, args[0]+".zip", func(w io.Writer) error {
+			name := args[0]
+			if asCopy {
+				name = "hunt-copy" // the id would lead the recipient to the original
+			}
+			return saveZip(a, file, name+".zip", func(w io.Writer) error {
 				return client.Download(ctx, c, rest.ExportHunt, params, w)
 			})
 		}),

@@ -5,7 +5,7 @@ import { frame, hunts } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useStaff, type Schemas } from '../data';
-import { copyUrl } from '../results/downloads';
+import { COPY_FILE, copyUrl } from '../results/downloads';
 import { AccessDialog } from '../ui/AccessDialog';
 
 const text = frame.colleagues;
@@ -58,7 +58,7 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
       {role === 'organizer' && (
         <p className="muted">
           {text.onlyClues}{' '}
-          <a href={copyUrl(path.hunt)} download={`${path.hunt}-copy.zip`}>
+          <a href={copyUrl(path.hunt)} download={COPY_FILE}>
             {hunts.give.action}
           </a>
         </p>

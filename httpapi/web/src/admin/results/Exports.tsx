@@ -15,7 +15,7 @@ import { hunts, report, results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 import { usesOpenAnswers, usesPhotos, usesQuestions } from '../data/uses';
 import { Panel } from '../ui';
-import { copyUrl } from './downloads';
+import { COPY_FILE, copyUrl } from './downloads';
 
 const t = results.exports;
 
@@ -52,7 +52,7 @@ export function Exports({ category }: { category: string }) {
       name: `${id}-photos.zip`,
       url: downloadUrl(`/v1/hunts/${id}/photos.zip`),
     },
-    { icon: Package, title: hunts.give.action, help: hunts.give.contents, name: `${id}-copy.zip`, url: copyUrl(id) },
+    { icon: Package, title: hunts.give.action, help: hunts.give.contents, name: COPY_FILE, url: copyUrl(id) },
     {
       icon: Archive,
       title: t.results,

@@ -8,6 +8,8 @@ import { downloadUrl, useHunt } from '../data';
 import { usesQuestions } from '../data/uses';
 import { useReport } from './reportQuery';
 
+/** The name of a copy's file. It omits the hunt's id, which would lead the recipient to the original. */
+export const COPY_FILE = 'hunt-copy.zip';
 export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`, { copy: true });
 
 export function GradesLink() {
