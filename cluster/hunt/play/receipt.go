@@ -26,7 +26,29 @@ func (s *Service) Receipt(
 	if result.InGrace || !s.timeMatters(session, result) {
 		return ""
 	}
+	if result.Replayed && !isRecordOf(ctx, session, result, g) {
+		return ""
+	}
 	return s.receipt(ctx, session, g.Claim(), describeGuess(result.Key, result.Clue, g), result.At)
+}
+
+// isRecordOf reports whether a replayed result proves that its first request was the same guess. A replay alone does
+// not: once a position or an answer has been erased, the partition replays the key for any other. A team could thus
+// repeat a wrong check-in with the right place, and get a receipt for the right place at the old time.
+func isRecordOf(ctx context.Context, session *access.Session, record *view.Submission, g *input.Guess) bool {
+	position := g.Position.Stored()
+	switch {
+	case record.Answer != g.Answer || record.Media != g.Media:
+		return false
+	case record.Position == position:
+		return true
+	}
+
+	// A position that the clue does not use was never recorded, and cannot change the verdict.
+	if session.Load(ctx) != nil || session.Hunt().Version != record.Version {
+		return false
+	}
+	return session.Hunt().Matcher.IgnoresPosition(&game.Submit{Clue: record.Clue, Position: position})
 }
 
 // timeMatters reports whether the time of a guess can affect a rank. Most guesses are wrong and free, and are spared

@@ -479,6 +479,39 @@ func TestReceiptsOfLimitedAttempts(t *testing.T) {
 	})
 }
 
+// TestReplayGetsReceiptOnlyForItsRecord repeats keys after an erasure, when the partition cannot compare the guesses.
+func TestReplayGetsReceiptOnlyForItsRecord(t *testing.T) {
+	const hunt = `"attempts":{"limit":3},"clues":[{"id":"word","answers":["x"]},
+		{"id":"place","answers":[{"kind":"geo","lat":47,"lon":8,"radius_m":50}]}]`
+	const here, there = `"position":{"lat":48,"lon":8,"accuracy_m":5}`, `"position":{"lat":47,"lon":8,"accuracy_m":5}`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		receipt := func(key, fields string) string {
+			var result rest.Submission
+			a := h.play("red", "/submissions", "{"+fields+"}", "Idempotency-Key", key)
+			a.is(t, 200, fields)
+			a.decode(t, &result)
+			return result.Receipt
+		}
+
+		// An honest retry gets the receipt that its phone has missed, even with a position that the clue ignores.
+		h.at("1m")
+		for key, fields := range map[string]string{
+			"check-in": `"clue":"place",` + here,
+			"answer":   `"clue":"word","answer":"wrong",` + here,
+		} {
+			if first, retry := receipt(key, fields), receipt(key, fields); first == "" || retry != first {
+				t.Errorf("the %s has the receipt %q, and its retry %q", key, first, retry)
+			}
+		}
+
+		h.at("2m").organize("POST", "/erase", `{"teams":["red"],"positions":true}`)
+		if forged := receipt("check-in", `"clue":"place",`+there); forged != "" {
+			t.Errorf("a check-in that was never made has the receipt %q", forged)
+		}
+	})
+}
+
 func TestReceiptCoversOneGuess(t *testing.T) {
 	withTimedHunt(t, raceWithPenalties, func(t *testing.T, h *timedHunt) {
 		h.add("red", "blue", "green", "pink")
