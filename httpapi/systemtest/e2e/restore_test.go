@@ -41,6 +41,9 @@ func startRestored(t *testing.T, nodes int, args []string, flags ...string) *clu
 	if r.code != 0 {
 		t.Fatalf("restore: %+v", r)
 	}
+	if !strings.Contains(r.stderr, "tokens and team cards that were revoked") {
+		t.Errorf("the restore does not warn that revoked credentials work again: %s", r.stderr)
+	}
 	return launchIn(t, dir, nodes, flags...)
 }
 
