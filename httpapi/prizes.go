@@ -57,6 +57,12 @@ func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners
 	if err != nil {
 		return nil, err
 	}
+	if p.Export && p.PageToken == "" {
+		if err := c.game.Archives.AuditExport(c.Ctx, c.session, "winners"); err != nil {
+			return nil, err
+		}
+	}
+
 	out := rest.Winners{Winners: list[:min(len(list), p.PageSize)]}
 	if len(list) > p.PageSize {
 		out.NextPageToken = l.numberToken(uint32(list[p.PageSize-1].Number))

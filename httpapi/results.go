@@ -44,6 +44,10 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+	if err := c.game.Archives.AuditExport(ctx, c.session, "results as "+format); err != nil {
+		return err
+	}
+
 	h := c.session.Hunt()
 	plays := func(teams []standings.Result, each func(*standings.Play) error) error {
 		scans := format == "iof" && h.Document.FinishClue != ""

@@ -50,6 +50,9 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+	if err := c.game.Archives.AuditExport(c.Ctx, c.session, "cards"); err != nil {
+		return err
+	}
 
 	page := &printout{
 		Language: p.Lang,

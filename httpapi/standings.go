@@ -147,6 +147,13 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 
 	c.setStaleness()
 	if format != nil {
+		// The public's view is open to scripts that poll it, and a stale read must work without a quorum.
+		if c.session.SeesLive() && c.consistency != Stale {
+			if err := c.game.Archives.AuditExport(c.Ctx, c.session, "leaderboard as "+p.Format); err != nil {
+				return err
+			}
+		}
+
 		doc := c.session.Hunt().Document
 		of := standings.Selection{Division: query.Division, Category: query.Category}
 		return c.writePage(encodedBoardOf(page.Board).formatted(doc, page.Board, of, format))

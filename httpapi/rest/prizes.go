@@ -126,6 +126,8 @@ type WinnersParams struct {
 	Prize     string     `path:"prize"`
 	PageSize  int        `query:"page_size"`
 	PageToken string     `query:"page_token"`
+	// Whether the list is saved as a file. Its first page then adds an export to the audit log.
+	Export bool `query:"export"`
 }
 
 // Prizes are the prizes of a hunt.

@@ -41,6 +41,9 @@ func (s *Service) ExportAlbum(
 	if err != nil {
 		return err
 	}
+	if err := s.AuditExport(ctx, session, "album"); err != nil {
+		return err
+	}
 
 	w := zip.NewWriter(out)
 	var visible map[view.FeedPosition]bool

@@ -54,7 +54,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 
 	var schedule *Schedule
 	if variant == WithResults {
-		if err := s.auditExport(ctx, session, "with results"); err != nil {
+		if err := s.AuditExport(ctx, session, "with results"); err != nil {
 			return err
 		}
 
@@ -123,9 +123,13 @@ func reserveExport(ctx context.Context, session *access.Session, bytes int) erro
 	return admission.Reserve(ctx, session.Hunt().Memory()+writerBytes+bytes)
 }
 
-// auditExport records an export of personal data, before any of it is sent. The record goes to a partition of the hunt,
+// AuditExport records that staff download a file with players' data. It must be called before any of the file is sent,
+// and does nothing for other callers. The detail names the kind of file. The record goes to a partition of the hunt,
 // because every node would have to store an entry of the controller's log.
-func (s *Service) auditExport(ctx context.Context, session *access.Session, detail string) error {
+func (s *Service) AuditExport(ctx context.Context, session *access.Session, detail string) error {
+	if !session.IsStaff() {
+		return nil
+	}
 	act := session.Act().Describe("hunt.export", "", detail)
 	return retry(ctx, func(ctx context.Context) error {
 		record := partition.RecordAct(act)

@@ -30,7 +30,7 @@ func (s *Service) ExportPhotos(
 	if err := session.Require(permission.Organize); err != nil {
 		return err
 	}
-	if err := s.auditExport(ctx, session, "photos"); err != nil {
+	if err := s.AuditExport(ctx, session, "photos"); err != nil {
 		return err
 	}
 

@@ -42,8 +42,8 @@ var unaudited = map[string]string{
 	"releaseInboxItem": "it ends such a lease",
 }
 
-// auditedReads are the GET operations that take everything out of a hunt or the cluster.
-var auditedReads = []string{"exportHunt", "exportPhotos"}
+// auditedReads are the GET operations that download a file with players' data; see TestDownloadsAreAudited.
+var auditedReads = []string{"exportHunt", "exportPhotos", "getResults", "downloadAlbum", "printCards", "getCTFtimeFeed"}
 
 // auditScript continues exampleScript with the operations that have no effect there, or no example.
 const auditScript = `-POST /cluster/recover {"accept_loss": true}
@@ -60,6 +60,7 @@ POST H/colleagues > COLLEAGUE
 DELETE H/colleagues/$COLLEAGUE
 POST H/media unused > FILE
 DELETE H/media/$FILE
+-GET H/sheets/cards
 DELETE H/teams/blue
 POST /tokens {"role": "admin"} > ADMIN
 DELETE /tokens/$ADMIN
@@ -224,6 +225,49 @@ func TestAuditFiltersAndPages(t *testing.T) {
 			t.Errorf("%s: %d %s", query, a.status, a.body)
 		}
 	}
+}
+
+func TestDownloadsAreAudited(t *testing.T) {
+	const hunt = `"photos":{"album":true},"prizes":[{"id":"mug","clue":"a"}],"clues":[{"id":"a","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		record := func(path, token string) string {
+			before := len(h.audit(t, apitest.Admin, "action=hunt.export").Records)
+			h.must(t, nil, "GET", "/v1/hunts/h"+path, token, "")
+			h.now++
+			h.cluster.Tick()
+			if records := h.audit(t, apitest.Admin, "action=hunt.export").Records; len(records) > before {
+				return records[0].Detail
+			}
+			return ""
+		}
+
+		for path, want := range map[string]string{
+			"/export?results=true":            "with results",
+			"/photos.zip":                     "photos",
+			"/teams/red/album.zip":            "album",
+			"/results":                        "results as csv",
+			"/results?format=report":          "results as report",
+			"/results?format=clues":           "results as clues",
+			"/results?format=iof":             "results as iof",
+			"/leaderboard?format=csv":         "leaderboard as csv",
+			"/leaderboard/ctftime":            "leaderboard as ctftime",
+			"/sheets/cards":                   "cards",
+			"/prizes/mug/winners?export=true": "winners",
+
+			"/export":                          "",
+			"/leaderboard":                     "",
+			"/prizes/mug/winners":              "",
+			"/leaderboard/ctftime?view=public": "",
+		} {
+			if got := record(path, apitest.Organizer); got != want {
+				t.Errorf("%s has the record %q, want %q", path, got, want)
+			}
+		}
+		if got := record("/teams/red/album.zip", h.tokens["red"]); got != "" {
+			t.Errorf("a team's download has the record %q", got)
+		}
+	})
 }
 
 func TestExportIsRecordedInPartition(t *testing.T) {

@@ -5,6 +5,7 @@ package handlers
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -106,7 +107,7 @@ func (t *trial) try(r row, column string, via carrier) response {
 	}
 	t.checkSecrets(r, column, a)
 	// Only these reads add an audit record.
-	audited := strings.HasSuffix(r.path, "/export?results=true") || strings.HasSuffix(r.path, "/photos.zip")
+	audited := auditedPath.MatchString(r.path)
 	if t.state() != before {
 		if (r.reads() && !audited) || a.status >= 300 {
 			t.Errorf("%s as %s: %d, and the state changed", r, column, a.status)
@@ -115,6 +116,10 @@ func (t *trial) try(r row, column string, via carrier) response {
 	}
 	return a
 }
+
+// auditedPath matches the downloads of players' data.
+var auditedPath = regexp.MustCompile(
+	`/(export\?results=true|photos\.zip|album\.zip|results(\?format=\w+)?|ctftime|sheets/cards)$`)
 
 // The columns that organize the maze, and those that belong to it.
 var (

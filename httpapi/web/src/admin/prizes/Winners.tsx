@@ -17,12 +17,17 @@ const MORE_ROWS = 90;
 
 const nameOf = (winner: Winner) => winner.team_name ?? winner.team;
 
-/** Reads pages of winners until there are no more, or until `enough` says so. */
-async function readWinners(hunt: string, prize: string, enough: (count: number) => boolean | void): Promise<Winner[]> {
+/** Reads pages of winners until there are no more, or until `enough` says so. The audit log records an export. */
+async function readWinners(
+  hunt: string,
+  prize: string,
+  enough: (count: number) => boolean | void,
+  isExport?: true,
+): Promise<Winner[]> {
   const winners: Winner[] = [];
   let token: string | undefined;
   do {
-    const params = { path: { hunt, prize }, query: { page_size: 1000, page_token: token } };
+    const params = { path: { hunt, prize }, query: { page_size: 1000, page_token: token, export: isExport } };
     const page = await body(api.GET('/v1/hunts/{hunt}/prizes/{prize}/winners', { params }));
     winners.push(...page.winners);
     token = page.next_page_token;
@@ -35,7 +40,7 @@ export function DownloadWinners({ prize }: { prize: Prize }) {
   const [progress, setProgress] = useState<number>();
   async function download() {
     setProgress(0);
-    const winners = await readWinners(hunt.id, prize.id, setProgress).finally(() => setProgress(undefined));
+    const winners = await readWinners(hunt.id, prize.id, setProgress, true).finally(() => setProgress(undefined));
     saveFile(`${hunt.id}-${prize.id}-winners.csv`, new Blob([winnersCsv(winners)], { type: 'text/csv' }));
   }
   return (
