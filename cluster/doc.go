@@ -21,7 +21,7 @@
 // The path of a request:
 //
 //	engine       the two interfaces between the engine and the game
-//	admission    rate limits, the scheduler and fair pools
+//	admission    rate limits, turns, the scheduler and fair pools
 //	replica*     this node's replicas of partitions; routing and subscriptions
 //	meta*        this node's replica of the controller
 //	raftgroup*   connects the state machines to hashicorp/raft; the proposal queue

@@ -43,6 +43,7 @@ import (
 // replica.Set.serveQuery.
 type nodeEngine struct {
 	scheduler *admission.Scheduler
+	turns     *admission.Turns
 	client    *replica.Client
 	replicas  *replica.Set
 	metadata  *metadata
@@ -55,6 +56,8 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
+	defer admission.Pause(ctx).Resume()
+
 	id, err := e.partitionOf(ctx, cmd.Ref(), cmd.Slot)
 	if err != nil {
 		return res, err
@@ -79,6 +82,7 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 }
 
 func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	defer admission.Pause(ctx).Resume()
 	if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 		return err
 	}
@@ -88,6 +92,8 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 func (e *nodeEngine) Read(
 	ctx context.Context, key engine.Key, consistency engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {
+	defer admission.Pause(ctx).Resume()
+
 	id, err := e.partitionOf(ctx, key.Hunt, key.Slot)
 	if err != nil {
 		return nil, 0, err
@@ -111,21 +117,35 @@ func (e *nodeEngine) Scatter(
 		req.Partition = st.PartitionOf(layout.Home)
 	}
 
+	// Each partition has a goroutine, which computes between its reads.
+	work := admission.Pause(ctx)
+	defer work.Resume()
 	contained := func(slots fsm.Range, read engine.ReadFunc) error {
-		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, read) })
+		defer work.Resume().Pause()
+		readAndCheck := func(query []byte) ([]byte, engine.Staleness, error) {
+			defer work.Pause().Resume()
+			if err := work.Check(ctx); err != nil {
+				return nil, 0, err
+			}
+			return read(query)
+		}
+		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, readAndCheck) })
 	}
 	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, contained) })
 }
 
 func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	defer admission.Pause(ctx).Resume()
 	return e.client.Aggregate(ctx, hunt, request)
 }
 
-func (e *nodeEngine) Go(ctx context.Context, task func(context.Context)) {
+func (e *nodeEngine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context)) {
 	e.tasks.Go(ctx, func(ctx context.Context) {
-		engine.Completes(e.log, "", func() { task(ctx) })
+		engine.Completes(e.log, hunt, func() { engine.RunTask(ctx, e, hunt, task) })
 	})
 }
+
+func (e *nodeEngine) Turns() *admission.Turns { return e.turns }
 
 func (e *nodeEngine) Subscribe(
 	only partition.Tags, handle func(context.Context, engine.Changes) error,

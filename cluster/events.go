@@ -18,6 +18,8 @@ type Events struct {
 	Applied func(entry []byte, result any)
 	// Admitted reports how long a request waited for its permit. Bulk requests are omitted.
 	Admitted func(waited time.Duration)
+	// AwaitedTurn reports how long a goroutine waited for a turn of its tenant, if none was free.
+	AwaitedTurn func(waited time.Duration)
 	// Rejected reports a request that was shed, with one of RejectReasons.
 	Rejected func(reason string)
 	// Forwarded reports a request sent to the presumed leader of its partition, with one of
@@ -59,6 +61,9 @@ func (e Events) withDefaults() Events {
 	}
 	if e.Admitted == nil {
 		e.Admitted = func(time.Duration) {}
+	}
+	if e.AwaitedTurn == nil {
+		e.AwaitedTurn = func(time.Duration) {}
 	}
 	if e.Rejected == nil {
 		e.Rejected = func(string) {}

@@ -104,6 +104,7 @@ type Node struct {
 	engine    *nodeEngine
 	hooks     engine.Hooks
 	scheduler *admission.Scheduler
+	turns     *admission.Turns
 	client    *replica.Client
 	blobs     *blobs.Service
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -69,6 +70,7 @@ func (n *Node) build() error {
 	})
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler,
+		turns:     n.turns,
 		client:    n.client,
 		replicas:  n.replicas,
 		metadata: &metadata{
@@ -164,7 +166,9 @@ func (n *Node) buildDataPlane() (err error) {
 			return n.blobs.Documents.Replicate(ctx, from, cmd, propose)
 		},
 	})
+	n.turns = admission.NewTurns(runtime.GOMAXPROCS(0), n.conf.Events.AwaitedTurn)
 	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
+		Turns:     n.turns,
 		Dir:       n.conf.Dir,
 		Identity:  n.id,
 		Clock:     n.clock,

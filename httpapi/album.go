@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bufio"
-	"time"
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -66,23 +65,13 @@ func albumClues(doc *document.Document, photos []*view.Highlight) []rest.AlbumCl
 	return clues
 }
 
-// downloadAlbum takes turns with the other downloads. It does not count as an export, of which an organizer may run
+// downloadAlbum is paced like the other downloads. It does not count as an export, of which an organizer may run
 // only a few at once: all guests of a party download the album in the same minute.
 func downloadAlbum(c *call, p rest.PhotoFeedParams, _ rest.None) error {
 	if err := c.Acquire(c.Pools.Downloads); err != nil {
 		return err
 	}
 	ctx := c.R.Context()
-
-	// The download may use only half of the caller's credit, so that the team's phones can go on browsing.
-	pace := func() error {
-		select {
-		case <-time.After(c.Account().Quota().Debt() - c.Account().Credit()/2):
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
 
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	out := bufio.NewWriterSize(&attachment{
@@ -93,7 +82,7 @@ func downloadAlbum(c *call, p rest.PhotoFeedParams, _ rest.None) error {
 		checkAccess: c.accessCheck(),
 	}, 32<<10)
 	c.Extend(archiveTimeout)
-	if err := c.game.Archives.ExportAlbum(ctx, c.session, out, p.Clue, pace); err != nil {
+	if err := c.game.Archives.ExportAlbum(ctx, c.session, out, p.Clue); err != nil {
 		return err
 	}
 	return out.Flush()

@@ -37,7 +37,7 @@ func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
 	}
 
 	return c.serveZip(name, func(out io.Writer) error {
-		return c.game.Archives.Export(c.whileAllowed(c.R.Context()), c.session, out, variant)
+		return c.game.Archives.Export(c.R.Context(), c.session, out, variant)
 	})
 }
 

@@ -3,9 +3,11 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"strings"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -46,7 +48,7 @@ func (c *call) tokenConsistency() Consistency {
 	return Default
 }
 
-// Authorize implements pipeline.Handler. It sets c.Principal, c.session and c.Holder.
+// Authorize implements pipeline.Handler. It sets c.Principal, c.session, c.Holder and c.Party.
 func (c *call) Authorize() error {
 	// A team's read asks its partition twice: whether the token is revoked, and then for the data. With this
 	// context, the two share one read barrier.
@@ -63,7 +65,61 @@ func (c *call) Authorize() error {
 		c.Holder = c.session.Holder()
 		c.Holder.Address = address
 	}
+	c.Party = c.party()
+	c.watchCaller()
 	return nil
+}
+
+// party returns whose turns an authorized request takes.
+func (c *call) party() admission.Party {
+	switch {
+	case c.Principal == nil: // the hunt's tenant, or else the one of all anonymous callers
+		party := admission.Party{Holder: c.Holder, Kind: admission.Stranger}
+		if entry, exists := c.game.Metadata().State().Hunt(fsm.HuntID(c.Param("hunt"))); exists && c.session != nil {
+			party.Tenant = entry.Tenant()
+			party.Hunt = entry.ID
+		}
+		return party
+	case c.Principal.Role == access.RoleAdmin: // it must be able to suspend an owner, whatever that owner does
+		return admission.Party{}
+	case c.Principal.IsTeam():
+		return admission.Party{Holder: c.Holder, Kind: admission.Team}
+	}
+	return admission.Party{Holder: c.Holder, Kind: admission.Staff}
+}
+
+// watchCaller prepares Check.
+func (c *call) watchCaller() {
+	// A deletion must finish after it has removed its hunt, and perhaps its own token.
+	if c.session == nil || c.Route.Method == http.MethodDelete {
+		return
+	}
+
+	var owner string
+	if c.Principal.IsCreator() {
+		owner = c.Principal.Owner
+	}
+	c.watch = engine.NewWatch(c.game.Metadata(), c.session.Ref().ID, owner)
+	if c.Principal != nil && c.Principal.Role == access.RoleAdmin {
+		c.watch.IgnoreSuspension()
+	}
+	if c.Principal != nil && !c.Principal.IsTeam() {
+		c.checkStaff = c.accessCheck()
+	}
+}
+
+// Check implements pipeline.Handler. It ends a request whose hunt is deleted or whose owner is suspended, and one of
+// staff who have lost their access.
+func (c *call) Check(ctx context.Context) error {
+	err := c.watch.Check(ctx)
+	deleted := err != nil && fsm.KindOf(err) == fsm.NotFound
+	if deleted || c.checkStaff == nil {
+		return err
+	}
+
+	// Staff get the error of their next request. This may not be the request's goroutine, where a panic would stop the
+	// node.
+	return cmp.Or(engine.Contain(c.api.Logger, "", func() error { return c.checkStaff(ctx) }), err)
 }
 
 // authorize authenticates the request, applies its rate limit, and opens its

@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
@@ -29,6 +31,10 @@ type call struct {
 	token   string          // from the Authorization header or a cookie
 	cookie  bool            // the token came from a cookie
 	session *access.Session // nil on open routes
+
+	// Authorize sets these for Check, and they do not change afterwards.
+	watch      engine.Watch
+	checkStaff func(context.Context) error // or nil
 
 	// parse sets these.
 	key         string      // the idempotency key, if the endpoint is Keyed

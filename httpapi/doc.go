@@ -20,7 +20,8 @@
 //     a call (call.go), which is what every handler receives.
 //  2. call.Authorize (auth.go) verifies the bearer token or the cookie, and charges the team's rate limit. It opens
 //     an access.Session, which tells the game service who asks, and about which hunt and team.
-//  3. The pipeline admits the request, unless the node is full and the team already has its share.
+//  3. The pipeline admits the request, unless the node is full and the team already has its share. It waits for
+//     a turn of the hunt's tenant, in which the remaining steps compute.
 //  4. call.parse reads the idempotency key and the parameters, and decodes the body strictly.
 //  5. The handler, submitGuess (play.go), passes the guess to the game service. The service proposes a command to
 //     the team's partition, and returns once that is committed and applied. A retry with the same idempotency key

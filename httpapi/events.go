@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/show"
@@ -111,12 +112,17 @@ func (w *eventWriter) run(ctx context.Context) error {
 		if err := w.poll(ctx); err != nil {
 			return err
 		}
+
+		work := admission.Pause(ctx)
 		select {
 		case <-w.stream.Ready():
 		case <-keepAlive.C:
 			w.keepAlive()
 		case <-ctx.Done():
-			return ctx.Err()
+		}
+		work.Resume()
+		if err := ctx.Err(); err != nil {
+			return err
 		}
 	}
 }

@@ -73,7 +73,6 @@ func (c *call) changedHunt(v *hunts.View, err error) (*rest.Hunt, error) {
 }
 
 func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
-	c.Ctx = c.whileAllowed(c.Ctx)
 	doc, err := c.documentJSON(in)
 	if err != nil {
 		return nil, err
@@ -110,7 +109,6 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 	if err != nil {
 		return nil, err
 	}
-	c.Ctx = c.whileAllowed(c.Ctx)
 	doc, err := c.documentJSON(in)
 	if err != nil {
 		return nil, err

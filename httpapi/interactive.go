@@ -5,9 +5,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/zipfs"
@@ -66,9 +64,6 @@ func (a *api) restPageLink(link *media.PageLink) rest.PageLink {
 	return rest.PageLink{URL: a.site.Prefix + rest.PageFilesPrefix + link.Token + "/", ExpiresAt: link.Expires}
 }
 
-// bundleEntryWork is the work for each file of a bundle, whose directory every request reads.
-const bundleEntryWork admission.Work = 2 * time.Microsecond
-
 // getPageFile serves a file from the zip archive of an interactive clue. The page runs in a sandbox and gets no
 // credentials, so the secret link in the path authorizes the request.
 func getPageFile(c *call) error {
@@ -104,6 +99,5 @@ func getPageFile(c *call) error {
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "the clue's upload %v", err)
 	}
-	c.Account().Spend(bundleEntryWork * admission.Work(len(files.File)))
 	return sandbox.ServeFile(c.Download(), c.R, files, strings.TrimPrefix(c.R.URL.Path, root), grant.Remaining)
 }

@@ -85,7 +85,7 @@ func (c *call) cleanPage(in io.Reader) (*worker.File, error) {
 	}
 	defer original.Close()
 
-	ctx := c.whileAllowed(c.R.Context())
+	ctx := c.R.Context()
 	cleaned, err := c.game.Workers.NewFile(ctx, maxPageUpload, tooLarge)
 	if err != nil {
 		return nil, err
@@ -134,13 +134,7 @@ func downloadMedia(c *call, p rest.DownloadMediaParams, _ rest.None) error {
 	if p.Thumbnail && f.Team != "" {
 		return c.serveThumbnail(id, f)
 	}
-	return c.serveContent(id, f, func() (io.ReadSeekCloser, error) {
-		file, err := c.openFile(f)
-		if err != nil {
-			return nil, err
-		}
-		return c.game.Offline.ThrottleMedia(c.R.Context(), c.session, id, file), nil
-	})
+	return c.serveFile(id, f)
 }
 
 // serveFile responds with a file, observing ranges and conditions.
@@ -156,9 +150,7 @@ func (c *call) serveThumbnail(id string, f *media.File) error {
 	}
 	defer cancel()
 
-	// Thumbnails may use only half of the caller's credit, so that a large gallery cannot keep a judge from reading.
-	mayDraw := c.Account().Quota().Debt() < c.Account().Credit()/2
-	thumbnail, err := c.game.Media.Thumbnail(ctx, c.session, f, mayDraw)
+	thumbnail, err := c.game.Media.Thumbnail(ctx, c.session, f)
 	if err != nil {
 		return err
 	}

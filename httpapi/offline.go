@@ -100,7 +100,7 @@ func downloadPackFile(c *call, p rest.PackFilePath, _ rest.None) error {
 		if err != nil {
 			return nil, err
 		}
-		return c.game.Offline.Encrypt(c.R.Context(), c.session, f, plain), nil
+		return f.Encrypt(plain), nil
 	})
 }
 

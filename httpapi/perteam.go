@@ -4,9 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"io"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
@@ -26,9 +24,6 @@ func listSharedAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.S
 	return &rest.SharedAnswers{SharedAnswers: list, Total: report.Total}, nil
 }
 
-// personalizeWork is the work for a byte of a file that varies by team, which every request reads and hashes.
-const personalizeWork admission.Work = 5 * time.Nanosecond
-
 // servePersonalized responds with the caller's form of a file that varies by team. The ETag, the length and
 // ranges refer to that form.
 func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) error {
@@ -43,8 +38,7 @@ func (c *call) servePersonalized(p rest.DownloadMediaParams, f *media.File) erro
 	}
 	defer file.Close()
 
-	c.Account().Spend(personalizeWork * admission.Work(f.Size))
-	content, err := media.Personalize(c.InTurns(file), replacements)
+	content, err := media.Personalize(c.Paced(file), replacements)
 	if err != nil {
 		return err
 	}

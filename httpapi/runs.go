@@ -59,7 +59,7 @@ func (c *call) createFromHunt(create func(context.Context) (created bool, _ erro
 		return nil, err
 	}
 	c.Extend(archiveTimeout + pipeline.TransferIdle)
-	ctx, cancel := context.WithTimeout(c.whileAllowed(c.R.Context()), archiveTimeout)
+	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
 	defer cancel()
 	created, err := create(ctx)
 	if err != nil {

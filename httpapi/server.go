@@ -169,8 +169,8 @@ func (h *Handler) Operations() []*rest.Operation {
 // SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
 func (h *Handler) SetLimits(l pipeline.Limits) { h.pipeline.SetLimits(l) }
 
-// Usage returns what the clients of this handler have been granted.
-func (h *Handler) Usage() pipeline.Usage { return h.pipeline.Usage() }
+// Reserved returns the bytes of memory that this handler has reserved for its clients.
+func (h *Handler) Reserved() int { return h.pipeline.Reserved() }
 
 // New returns the API's handler. It panics if cfg is not valid.
 func New(cfg Config) *Handler {
@@ -207,6 +207,7 @@ func New(cfg Config) *Handler {
 		Rejected:        cfg.Rejected,
 		HijackedClosed:  cfg.HijackedClosed,
 		Stopping:        cfg.Stopping,
+		Turns:           a.game.Turns,
 		OwnerRate:       func(token string) (string, int) { return a.game.Metadata().State().OwnerRate(token) },
 	})
 

@@ -149,7 +149,7 @@ func (c *call) print(p *printout) (err error) {
 	if err := c.BeginTransfer(); err != nil {
 		return err
 	}
-	ctx := c.whileAllowed(c.R.Context()) // a browser cannot ask for a longer timeout, which many sheets need
+	ctx := c.R.Context() // a browser cannot ask for a longer timeout, which many sheets need
 	c.Extend(worker.DefaultTimeout + pipeline.TransferIdle)
 
 	p.Hunt = c.api.restHunt(c.game.Hunts.Get(c.session))

@@ -31,6 +31,9 @@ const partSize = 32 << 10
 // otherFields is about the size of a clue or a notice without its texts, in bytes.
 const otherFields = 400
 
+// noTurn is the context of a message that is sent outside a turn, because it takes no time to build.
+var noTurn = context.Background()
+
 // socket serves one WebSocket. It implements live.StateSink.
 //
 // Most sockets are idle, and a goroutine's stack would be a third of their memory. So a socket has only one, which
@@ -49,7 +52,7 @@ type socket struct {
 	cancel    context.CancelCauseFunc
 	keepAlive *time.Timer
 
-	turn    chan struct{} // capacity 1; held by the goroutine that uses the stream
+	using   chan struct{} // capacity 1; held by the goroutine that uses the stream
 	closing atomic.Bool
 	closed  chan struct{}
 }
@@ -75,7 +78,7 @@ func openSocket(c *call, p rest.StateParams, _ rest.None) error {
 			Who: c.Principal, Level: rest.SubmitGuess.Access, Hunt: p.Hunt, Team: p.Team, Language: c.language(),
 		},
 		address: c.Holder.Address,
-		turn:    make(chan struct{}, 1),
+		using:   make(chan struct{}, 1),
 		closed:  make(chan struct{}),
 	}
 
@@ -104,7 +107,7 @@ func (s *socket) run(ctx context.Context) error {
 
 	s.end(s.conn.Recover(func() error { return s.conn.Receive(s.handle) }))
 	<-s.closed
-	s.turn <- struct{}{}
+	s.using <- struct{}{}
 	return context.Cause(s.ctx)
 }
 
@@ -117,14 +120,14 @@ func (s *socket) end(reason error) {
 
 	defer close(s.closed)
 	if reason = context.Cause(s.ctx); fsm.KindOf(reason) != fsm.Internal { // otherwise the connection has failed
-		_ = s.conn.Send(&rest.ServerMessage{Error: problem.Of(reason)}) // it is closed next in any case
+		_ = s.conn.Send(noTurn, &rest.ServerMessage{Error: problem.Of(reason)}) // it is closed next in any case
 	}
 	s.conn.Close()
 }
 
-// useStream calls f, which may use the stream, and passes the turn on. The caller must have the turn.
+// useStream calls f, which may use the stream, and then releases s.using, which the caller must hold.
 func (s *socket) useStream(f func() error) error {
-	defer func() { <-s.turn }()
+	defer func() { <-s.using }()
 	if s.ctx.Err() != nil {
 		return context.Cause(s.ctx)
 	}
@@ -138,10 +141,10 @@ func (s *socket) useStream(f func() error) error {
 	return err
 }
 
-// sendChanges waits for its turn, and polls the stream if that is ready.
+// sendChanges waits until it may use the stream, and polls that if it is ready.
 func (s *socket) sendChanges() {
 	select {
-	case s.turn <- struct{}{}:
+	case s.using <- struct{}{}:
 	case <-s.ctx.Done():
 		return
 	}
@@ -149,6 +152,7 @@ func (s *socket) sendChanges() {
 	err := s.useStream(func() error {
 		select {
 		case <-s.stream.Ready():
+			defer admission.WorkOf(s.ctx).Resume().Pause()
 			return s.stream.poll(s.ctx, s)
 		default:
 			return nil
@@ -162,7 +166,7 @@ func (s *socket) sendChanges() {
 func (s *socket) sendKeepAlive() {
 	err := s.conn.Recover(func() error { return s.stream.checkToken(s.ctx) })
 	if err == nil {
-		err = s.send(&rest.ServerMessage{})
+		err = s.send(noTurn, &rest.ServerMessage{})
 	}
 	if err != nil {
 		s.end(err)
@@ -170,8 +174,8 @@ func (s *socket) sendKeepAlive() {
 }
 
 // send sends each rest.ServerMessage, which also serves as a keepalive.
-func (s *socket) send(messages ...any) error {
-	if err := s.conn.Send(messages...); err != nil {
+func (s *socket) send(ctx context.Context, messages ...any) error {
+	if err := s.conn.Send(ctx, messages...); err != nil {
 		return err
 	}
 	s.keepAlive.Reset(keepAliveInterval)
@@ -207,14 +211,14 @@ func (s *socket) sendState(c *live.Changes, result *rest.ServerMessage) error {
 
 	last := &rest.ServerMessage{State: s.api.restChanges(c, clues, notices)}
 	if result != nil {
-		return s.send(result, last)
+		return s.send(s.ctx, result, last)
 	}
-	return s.send(last)
+	return s.send(s.ctx, last)
 }
 
 func (s *socket) sendPart(c *rest.Changes) error {
 	c.More = true
-	return s.send(&rest.ServerMessage{State: c})
+	return s.send(s.ctx, &rest.ServerMessage{State: c})
 }
 
 // firstPart returns how many clues reach partSize, or else their number.
@@ -230,11 +234,11 @@ func firstPart(clues []rest.Clue) (n int) {
 }
 
 func (s *socket) Board(c *live.BoardChanges) error {
-	return s.send(&rest.ServerMessage{Leaderboard: restBoardChanges(c)})
+	return s.send(s.ctx, &rest.ServerMessage{Leaderboard: restBoardChanges(c)})
 }
 
 func (s *socket) Outdated(since fsm.Time) error {
-	return s.send(&rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
+	return s.send(s.ctx, &rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
 }
 
 // messageOptions accept the same messages as encoding/json, but in one pass. That package first checks the syntax of
@@ -274,24 +278,25 @@ func (s *socket) submit(in *rest.Submit) error {
 		return err
 	}
 
-	// The turn is taken first, so that the hub's report of the guess cannot overtake its result. But a guess does not
+	// The stream is taken first, so that the hub's report of the guess cannot overtake its result. But a guess does not
 	// wait for a stream that is reading its team.
 	select {
-	case s.turn <- struct{}{}:
+	case s.using <- struct{}{}:
 	default:
 		_, result := s.judge(in)
-		return s.conn.Send(result)
+		return s.conn.Send(noTurn, result)
 	}
 
 	return s.useStream(func() error {
 		recorded, result := s.judge(in)
 		if recorded == nil {
-			return s.conn.Send(result)
+			return s.conn.Send(noTurn, result)
 		}
 
+		defer admission.WorkOf(s.ctx).Resume().Pause()
 		changes, err := s.stream.Advance(s.ctx, recorded)
 		if changes == nil || err != nil {
-			return cmp.Or(s.conn.Send(result), err)
+			return cmp.Or(s.conn.Send(s.ctx, result), err)
 		}
 		return s.sendState(changes, result)
 	})
@@ -313,7 +318,7 @@ func (s *socket) judge(in *rest.Submit) (recorded *view.Submission, _ *rest.Serv
 		}
 
 		guess := new(rest.NewSubmission)
-		if err := s.api.guesses.Decode(ctx, in.Guess, guess); err != nil {
+		if err := s.api.guesses.Decode(in.Guess, guess); err != nil {
 			return err
 		}
 		guess.Address = s.address

@@ -92,10 +92,9 @@ func nextChanges(c *call, version string) (*rest.Changes, error) {
 	var sink lastChanges
 	for err == nil && (sink.Changes == nil || sink.Version == version) {
 		_ = admission.Reserve(ctx, 0) // the last poll has found nothing to send; releasing cannot fail
-		select {
-		case <-stream.Ready():
+		if admission.Await(ctx, stream.Ready()) {
 			err = stream.poll(ctx, &sink)
-		case <-ctx.Done():
+		} else {
 			err = ctx.Err()
 		}
 	}

@@ -122,7 +122,7 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := c.game.Teams.Show(c.Ctx, c.session, t).Team
+	out := c.game.Teams.Show(c.session, t).Team
 	out.Pack = offline.Status(c.session, t)
 
 	if p.Rank {

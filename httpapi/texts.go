@@ -15,7 +15,7 @@ var textRoutes = []route{
 }
 
 func exportTexts(c *call, p rest.HuntPath, _ rest.None) error {
-	texts, err := c.game.Hunts.ExportTexts(c.whileAllowed(c.Ctx), c.session)
+	texts, err := c.game.Hunts.ExportTexts(c.Ctx, c.session)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
@@ -231,7 +230,7 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 	return &out, nil
 }
 
-// countDependents returns the dependents of each of the tokens that has any, by its id. It charges for both.
+// countDependents returns the dependents of each of the tokens that has any, by its id.
 func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependents {
 	counts := map[string]*rest.Dependents{}
 	for creator, n := range c.game.Webhooks.CountByCreator() {
@@ -254,9 +253,6 @@ func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependen
 			counts[t.Creator].Displays++
 		}
 	}
-
-	const perToken = 3 * time.Microsecond
-	c.Account().Spend(perToken * admission.Work(visited))
 	return counts
 }
 

@@ -5,7 +5,6 @@ import (
 	"io"
 	"time"
 
-	"cairn/cluster/engine"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/worker"
 	"cairn/fsm"
@@ -17,27 +16,6 @@ import (
 func init() {
 	worker.RegisterError(new(input.FieldError))
 	worker.RegisterError(new(problem.InvalidError))
-}
-
-// whileAllowed returns a context whose workers are killed once the request's hunt is deleted, or its caller has lost
-// access, as by a suspension.
-func (c *call) whileAllowed(ctx context.Context) context.Context {
-	meta := c.game.Metadata()
-	ref := c.session.Ref()
-	before, hasHunt := meta.State().Hunt(ref.ID)
-	checkAccess := c.accessCheck()
-
-	return worker.WithCheck(ctx, func(ctx context.Context) error {
-		h, exists := meta.State().Hunt(ref.ID)
-		trashedSince := exists && h.InTrash() && !before.InTrash()
-		deleted := !exists || h.Incarnation != before.Incarnation || trashedSince
-		if hasHunt && deleted {
-			return fsm.Errorf(fsm.NotFound, "hunt %s was deleted during the request", ref.ID)
-		}
-
-		// This is not the request's goroutine, so a panic here would stop the node.
-		return engine.Contain(c.api.Logger, ref.ID, func() error { return checkAccess(ctx) })
-	})
 }
 
 // accessCheck returns the function with which long work checks that its caller still has access.
@@ -87,5 +65,5 @@ func (c *call) receive(body io.Reader, limit int64, tooLarge error) (*worker.Fil
 // have taken all of it.
 func (c *call) afterUpload(timeout time.Duration) (context.Context, context.CancelFunc) {
 	c.Extend(timeout + pipeline.TransferIdle)
-	return context.WithTimeout(c.whileAllowed(c.R.Context()), timeout)
+	return context.WithTimeout(c.R.Context(), timeout)
 }

@@ -1,14 +1,14 @@
-// Package admission protects a node from overload. It has four mechanisms, and every
+// Package admission protects a node from overload. It has five mechanisms, and every
 // other queue or buffer in the system has only a plain bound. DESIGN.md explains why.
 //
-//  1. RateLimiter limits the request rate of each principal, and the work that its requests cause.
-//  2. Scheduler limits the requests in flight and orders those that wait.
-//  3. Reject and the scheduler's backoff give each rejection a jittered retry delay.
-//  4. Pool shares what a client can hold for long, such as streams, uploads and connections.
+//  1. RateLimiter limits the request rate of each principal.
+//  2. Turns limits how many goroutines compute for each tenant at once.
+//  3. Scheduler limits the requests in flight and orders those that wait.
+//  4. Reject and the scheduler's backoff give each rejection a jittered retry delay.
+//  5. Pool shares what a client can hold for long, such as streams, uploads and connections.
 //
-// Requests differ in cost by a factor of thousands, so each has an Account. Code whose work grows with
-// stored data calls Spend, which charges the caller's rate limit. Code that builds something large calls
-// Reserve first, which takes a lease from the pool of memory.
+// Each request has an Account in its context. Code that waits calls Pause, and a long loop calls Yield; see Work.
+// Code that builds something large calls Reserve first, which takes a lease from the pool of memory.
 //
 // Only the node that receives a request from a client admits it. Forwarded requests
 // and the cluster's own traffic bypass the scheduler.

@@ -98,7 +98,7 @@ func NewPool(conf PoolConfig) *Pool {
 }
 
 // Acquire returns a lease, which the caller must release even if it is displaced. The error is
-// Overloaded, after PoolConfig.Wait or when ctx ends.
+// Overloaded, after PoolConfig.Wait or when ctx ends. While it waits, it gives the turn of ctx back.
 func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 	l := new(Lease)
 	if err := p.AcquireInto(ctx, l, c); err != nil {
@@ -155,6 +155,7 @@ func (p *Pool) Start(ctx context.Context, h Holder) (_ context.Context, release 
 
 // await reports whether l was granted in time.
 func (p *Pool) await(ctx context.Context, l *Lease) bool {
+	defer Pause(ctx).Resume()
 	select {
 	case <-l.granted:
 	case <-time.After(p.conf.Wait):

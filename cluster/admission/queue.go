@@ -3,16 +3,16 @@ package admission
 import "container/list"
 
 // fairQueue is a tree of round-robin queues whose leaves are waiters. A waiter is filed
-// under a path, such as tenant, hunt and team, and each level takes turns among its
+// under a path, such as tenant, hunt and team, and each level rotates among its
 // children. The zero value is an empty queue.
 type fairQueue[W any] struct {
 	size     int       // waiters in this subtree
-	turns    list.List // of *fairQueue[W], next turn first; no child is empty
+	order    list.List // of *fairQueue[W], the next one first; no child is empty
 	children map[string]*fairQueue[W]
 
 	parent  *fairQueue[W]
 	key     string        // in parent.children
-	element *list.Element // in parent.turns
+	element *list.Element // in parent.order
 	waiter  W             // set in leaves only
 }
 
@@ -35,28 +35,49 @@ func (q *fairQueue[W]) push(w W, path ...string) *fairQueue[W] {
 
 func (q *fairQueue[W]) attach(child *fairQueue[W]) *fairQueue[W] {
 	child.parent = q
-	child.element = q.turns.PushBack(child)
+	child.element = q.order.PushBack(child)
 	return child
 }
 
-// next returns the waiter whose turn it is and advances the turn at every level. It
+// next returns the next waiter, and rotates the children at every level. It
 // does not remove the waiter. The queue must not be empty.
 func (q *fairQueue[W]) next() W {
-	for q.turns.Len() > 0 {
-		front := q.turns.Front()
-		q.turns.MoveToBack(front)
+	for q.order.Len() > 0 {
+		front := q.order.Front()
+		q.order.MoveToBack(front)
 		q = front.Value.(*fairQueue[W])
 	}
 	return q.waiter
 }
 
+// nextExcept is next for the waiters that are not filed under path. It returns false if there are none. A nil path
+// excludes nothing.
+func (q *fairQueue[W]) nextExcept(path []string) (w W, found bool) {
+	// At most one child lies on the path, so one of the first two has a waiter if any does.
+	for range min(q.order.Len(), 2) {
+		front := q.order.Front()
+		q.order.MoveToBack(front)
+		child := front.Value.(*fairQueue[W])
+
+		if path == nil || child.key != path[0] {
+			return child.next(), true
+		}
+		if len(path) > 1 {
+			if w, found = child.nextExcept(path[1:]); found {
+				return w, true
+			}
+		}
+	}
+	return w, false
+}
+
 // victim returns the newest waiter of the largest child at every level. The queue must
 // not be empty.
 func (q *fairQueue[W]) victim() W {
-	for q.turns.Len() > 0 {
-		largest := q.turns.Back().Value.(*fairQueue[W])
+	for q.order.Len() > 0 {
+		largest := q.order.Back().Value.(*fairQueue[W])
 		// The scan ends early if all children hold one waiter each.
-		for e := q.turns.Front(); e != nil && q.size > q.turns.Len(); e = e.Next() {
+		for e := q.order.Front(); e != nil && q.size > q.order.Len(); e = e.Next() {
 			if child := e.Value.(*fairQueue[W]); child.size > largest.size {
 				largest = child
 			}
@@ -71,7 +92,7 @@ func (q *fairQueue[W]) remove() {
 	for ; q != nil; q = q.parent {
 		q.size--
 		if q.size == 0 && q.parent != nil {
-			q.parent.turns.Remove(q.element)
+			q.parent.order.Remove(q.element)
 			delete(q.parent.children, q.key)
 		}
 	}

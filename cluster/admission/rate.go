@@ -4,7 +4,6 @@ import (
 	"hash/maphash"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
@@ -15,13 +14,11 @@ import (
 // recently seen principal is evicted and starts again with a full quota.
 const MaxPrincipals = 1 << 16
 
-// RateLimiter keeps a token bucket of requests and a Quota of work for each principal. It is safe for concurrent use.
+// RateLimiter keeps a token bucket of requests for each principal. It is safe for concurrent use.
 type RateLimiter struct {
 	quota  int
-	window time.Duration
 	rate   rate.Limit
 	seed   maphash.Seed
-	spent  atomic.Int64 // Work, of all quotas
 	groups *RateLimiter // nil unless it is from NewGroupLimiter
 
 	mu sync.Mutex
@@ -32,7 +29,6 @@ type RateLimiter struct {
 // bucket is the state of one principal.
 type bucket struct {
 	requests *rate.Limiter
-	work     Quota
 	group    *bucket // or nil
 }
 
@@ -42,14 +38,13 @@ func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
 	buckets, _ := simplelru.NewLRU[uint64, *bucket](MaxPrincipals, nil) // fails only for a size below 1
 	return &RateLimiter{
 		quota:   quota,
-		window:  window,
 		rate:    rate.Limit(float64(quota) / window.Seconds()),
 		seed:    maphash.MakeSeed(),
 		buckets: buckets,
 	}
 }
 
-// NewGroupLimiter is NewRateLimiter for principals that are named GROUP/MEMBER. TakeWork also limits all members of a
+// NewGroupLimiter is NewRateLimiter for principals that are named GROUP/MEMBER. Take also limits all members of a
 // group together, to groupQuota requests per window.
 func NewGroupLimiter(quota, groupQuota int, window time.Duration) *RateLimiter {
 	l := NewRateLimiter(quota, window)
@@ -68,45 +63,23 @@ type Decision struct {
 }
 
 // Take charges one request to principal. A request that is not allowed costs nothing.
-func (l *RateLimiter) Take(principal string) Decision { return l.take(l.bucketOf(principal)) }
-
-// TakeWork is Take for a request whose further work is charged to the quota that it returns. The request is not
-// allowed while the quota's Debt exceeds credit.
-func (l *RateLimiter) TakeWork(principal string, credit time.Duration) (Decision, *Quota) {
+func (l *RateLimiter) Take(principal string) Decision {
 	b := l.bucketOf(principal)
-	if debt := b.work.Debt(); debt > credit {
-		return Decision{Reset: debt - credit}, &b.work
-	}
 	d := l.take(b)
-	if d.Allowed && b.group != nil {
-		// The member's limit comes first, so that its rejected requests take nothing from the other members.
-		shared := l.groups.take(b.group)
-		if !shared.Allowed {
-			l.Refund(principal)
-		}
-		if !shared.Allowed || shared.Remaining < d.Remaining {
-			d = shared
-		}
-	}
-	if !d.Allowed {
-		return d, &b.work
+	if !d.Allowed || b.group == nil {
+		return d
 	}
 
-	// The decision reports whichever runs out first, the requests or the work. An ordinary request uses up both
-	// at the same rate, so the two differ only after large requests.
-	b.work.Spend(RequestWork)
-	if backlog := b.work.backlog(); backlog > d.Reset+l.refillTime(1) {
-		d.Reset = backlog
-		d.Remaining = min(d.Remaining, int(max(l.window+credit-backlog, 0).Seconds()*float64(l.rate)))
+	// The member's limit comes first, so that its rejected requests take nothing from the other members.
+	shared := l.groups.take(b.group)
+	if !shared.Allowed {
+		l.Refund(principal)
 	}
-	return d, &b.work
+	if !shared.Allowed || shared.Remaining < d.Remaining {
+		return shared
+	}
+	return d
 }
-
-// Quota returns the quota of work of a principal.
-func (l *RateLimiter) Quota(principal string) *Quota { return &l.bucketOf(principal).work }
-
-// Spent returns the work that has been charged to all principals.
-func (l *RateLimiter) Spent() Work { return Work(l.spent.Load()) }
 
 func (l *RateLimiter) bucketOf(principal string) *bucket {
 	// The group is looked up with every use of a member, so it is not evicted before its members.
@@ -121,10 +94,7 @@ func (l *RateLimiter) bucketOf(principal string) *bucket {
 	defer l.mu.Unlock()
 	b, ok := l.buckets.Get(key)
 	if !ok {
-		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), work: Quota{limiter: l}, group: group}
-		if group != nil {
-			b.work.group = &group.work
-		}
+		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), group: group}
 		l.buckets.Add(key, b)
 	}
 	return b

@@ -48,38 +48,6 @@ func TestRateLimiterEvictsIdlePrincipals(t *testing.T) {
 	}
 }
 
-func TestLargeRequestsLeaveADebt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := NewRateLimiter(10, time.Second)
-		_, quota := l.TakeWork("a", 0)
-		var account Account
-		account.SetQuota(quota)
-		ctx := WithAccount(t.Context(), &account)
-
-		Spend(ctx, includedWork)
-		if l.Spent() != RequestWork {
-			t.Errorf("an ordinary request has cost %v", l.Spent())
-		}
-		Spend(WithoutAccount(ctx), time.Hour)
-		Spend(ctx, 39*RequestWork)
-
-		// The rate pays for 40 requests in 4 s, of which the window covers the first.
-		if d, _ := l.TakeWork("a", 0); d != (Decision{Reset: 3 * time.Second}) || Debt(ctx) != d.Reset {
-			t.Errorf("in debt: %+v, and the debt is %v", d, Debt(ctx))
-		}
-		if d, _ := l.TakeWork("b", 0); !d.Allowed {
-			t.Error("another principal pays for the debt")
-		}
-		if d, _ := l.TakeWork("a", 3*time.Second); !d.Allowed {
-			t.Error("the credit is ignored")
-		}
-		time.Sleep(Debt(ctx))
-		if d, _ := l.TakeWork("a", 0); !d.Allowed {
-			t.Errorf("after the debt was paid: %+v", d)
-		}
-	})
-}
-
 func TestReservationsShareAPool(t *testing.T) {
 	pool := NewPool(PoolConfig{Name: "bytes", Size: 4 * SmallBytes})
 	var first, second Account

@@ -13,6 +13,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/transport"
@@ -264,6 +265,9 @@ func (s *Service) AwaitRevocation(ctx context.Context) error {
 // awaitMembers returns when every other member has applied the controller's log up to at and the leases of former
 // members have expired, or when ctx ends.
 func (s *Service) awaitMembers(ctx context.Context, at meta.Position) {
+	defer admission.Pause(ctx).Resume()
+	ctx = admission.WithAccount(ctx, nil) // the goroutines below have no turns to give back
+
 	var wg sync.WaitGroup
 	for _, m := range s.meta.State().Members() {
 		if m.ID == s.id.Node {

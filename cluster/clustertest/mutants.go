@@ -130,8 +130,8 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 		"stale-as-strong", "a default read is served from any replica's local state",
 		[]Change{
 			{
-				"cluster/internal/replica/client.go", "	if consistency == engine.Stale {\n",
-				"	if consistency == engine.Stale || mutant.On(\"stale-as-strong\") {\n",
+				"cluster/internal/replica/client.go", "	if req.Stale {\n",
+				"	if req.Stale || mutant.On(\"stale-as-strong\") {\n",
 			},
 			{
 				"cluster/internal/replica/serve.go", "	if req.Stale {\n",

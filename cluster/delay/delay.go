@@ -5,6 +5,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"cairn/cluster/admission"
 )
 
 // MinBackoff and MaxBackoff bound the random part of the delay between retries inside the cluster.
@@ -13,11 +15,13 @@ const (
 	MaxBackoff = 250 * time.Millisecond
 )
 
-// Sleep waits for d. It returns false if ctx ends first.
+// Sleep waits for d, and gives the turn of ctx back meanwhile. It returns false if ctx ends first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}
+
+	defer admission.Pause(ctx).Resume()
 	select {
 	case <-time.After(d):
 		return true

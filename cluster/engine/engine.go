@@ -11,6 +11,8 @@
 // all. A request for a team first waits until this node's catalog has its hunt. Any other request for an
 // unknown hunt is routed as if that had spread.
 //
+// A method that waits gives the caller's turn back meanwhile; see admission.Work.
+//
 // Every method honors its context's deadline and returns an *fsm.Error, or an
 // error that wraps one. A write that has no definite result by the deadline
 // fails with OutcomeUnknown if it may have been applied, and with Unavailable
@@ -138,7 +140,11 @@ type Engine interface {
 	Subscribe(only partition.Tags, handle func(context.Context, Changes) error) Subscription
 	// Go runs a task in a new goroutine. Its context ends with ctx, or when the node stops, which then
 	// waits for it. The application starts no other goroutine that can outlive a request.
-	Go(ctx context.Context, task func(context.Context))
+	//
+	// The task takes the turns of the hunt's tenant, and has a Watch. Only the node's own tasks name no hunt.
+	Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context))
+	// Turns returns the node's turns.
+	Turns() *admission.Turns
 	// Replicas returns the partition replicas on this node.
 	Replicas() []Replica
 	// Metadata returns this node's access to the controller group.
@@ -165,10 +171,6 @@ type Keyring interface {
 	Cipher() *atrest.Cipher
 }
 
-// MetadataWork is the work of a change of the controller's state. Every node applies it, and copies the table that
-// it changes.
-const MetadataWork admission.Work = time.Millisecond
-
 // Metadata reads and changes the controller's state.
 type Metadata interface {
 	// State returns this node's copy of the state. It is immutable and may lag.
@@ -182,7 +184,8 @@ type Metadata interface {
 	// start, when State may come from an old snapshot. Later it does nothing.
 	AwaitStartup(ctx context.Context)
 	// Propose commits a command and returns once State includes it. A rejection
-	// by the state machine is returned as the error. The caller is charged MetadataWork.
+	// by the state machine is returned as the error. A tenant that proposes many waits; see
+	// meta.TenantRate.
 	Propose(ctx context.Context, cmd controller.Command) (controller.Result, error)
 	// CheckLevel returns Conflict if v needs a higher feature level than the cluster's; see feature.Check.
 	// Every proposal is checked, so this is only for a value that a command holds as bytes.
@@ -227,11 +230,11 @@ type Hooks interface {
 	Contents(cmd *partition.Command) (any, error)
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
-	// Query evaluates a query, in one or more calls of view. The work that it spends, by admission.Spend, is
-	// charged to the caller of Engine.Read or Engine.Scatter. If it returns a partition.UnloadedError, the
-	// engine loads that hunt and calls it again.
+	// Query evaluates a query, in one or more calls of view, and in a turn of the hunt's tenant. If it returns a
+	// partition.UnloadedError, the engine loads that hunt and calls it again.
 	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
-	// Aggregate serves a call of Engine.Aggregate. ctx also ends when the node stops leading.
+	// Aggregate serves a call of Engine.Aggregate, in a turn of the hunt's tenant. ctx also ends when the node stops
+	// leading.
 	Aggregate(ctx context.Context, request []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are
 	// none. Salvage uses them when the entry that installed the hunt is lost.
@@ -251,7 +254,7 @@ type Hooks interface {
 // Preparation lets commands that were forwarded in one batch share their waits,
 // so that a slow command does not delay the others.
 type Preparation struct {
-	// Lookup bounds calls to Metadata.ReadIndex, and the wait for a lease to compile a hunt.
+	// Lookup bounds calls to Metadata.ReadIndex, and the waits for a turn and for a lease to compile a hunt.
 	Lookup context.Context
 	// Barrier blocks until the replica has applied every acknowledged command.
 	// Prepare must return its error unchanged.

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -44,8 +45,8 @@ func Completes(log *slog.Logger, hunt fsm.HuntID, f func()) bool {
 	}) == nil
 }
 
-// Group is an errgroup.Group in which a panic counts as an error until Wait, which then panics. The zero value is
-// ready.
+// Group is an errgroup.Group in which a panic counts as an error until Wait, which then panics. Each task takes
+// a turn of its own for the work that has started it. The zero value is ready.
 type Group struct {
 	own         errgroup.Group
 	withContext *errgroup.Group // if it is set, it replaces own
@@ -63,9 +64,11 @@ func (g *Group) tasks() *errgroup.Group { return cmp.Or(g.withContext, &g.own) }
 // SetLimit makes Go block while n tasks are running.
 func (g *Group) SetLimit(n int) { g.tasks().SetLimit(n) }
 
-// Go runs a task in a new goroutine.
-func (g *Group) Go(task func() error) {
-	g.tasks().Go(func() (err error) {
+// Go runs a task in a new goroutine, as a part of the work of ctx.
+func (g *Group) Go(ctx context.Context, task func() error) {
+	work := admission.WorkOf(ctx)
+	run := func() (err error) {
+		defer work.Resume().Pause()
 		defer func() {
 			if cause := recover(); cause != nil {
 				g.panicked.CompareAndSwap(nil, applicationPanic(cause))
@@ -73,11 +76,17 @@ func (g *Group) Go(task func() error) {
 			}
 		}()
 		return task()
-	})
+	}
+
+	if !g.tasks().TryGo(run) { // it is at its limit
+		defer work.Pause().Resume()
+		g.tasks().Go(run)
+	}
 }
 
 // Wait blocks until all tasks have ended, and returns the first error.
-func (g *Group) Wait() error {
+func (g *Group) Wait(ctx context.Context) error {
+	defer admission.Pause(ctx).Resume()
 	err := g.tasks().Wait()
 	if p := g.panicked.Load(); p != nil {
 		panic(p)

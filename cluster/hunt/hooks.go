@@ -5,9 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/leader"
@@ -161,7 +159,7 @@ func (k *hooks) prepare(
 func (k *hooks) prepareSubmit(
 	r engine.Replica, h *compiled.Hunt, s *game.Submit, p engine.Preparation,
 ) (*partition.Command, error) {
-	err := k.huntCache.MatchOnLeader(h, s)
+	err := k.huntCache.MatchOnLeader(p.Lookup, h, s)
 	if err != nil {
 		return nil, err
 	}
@@ -260,7 +258,6 @@ func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (
 	if err != nil {
 		return nil, err
 	}
-	defer func() { admission.Spend(ctx, call.Work(q.Steps(), resp)) }()
 
 	// A query modifies nothing, so the hunt is intact after a panic.
 	if !engine.Completes(k.log, q.Scope.Hunt.ID, func() { resp, err = k.evaluate(ctx, view, q) }) {

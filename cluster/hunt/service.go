@@ -47,6 +47,7 @@ type Config struct {
 
 // Service holds the game's services on one node. Each depends only on those above it. It is safe for concurrent use.
 type Service struct {
+	Turns      *admission.Turns
 	Workers    *worker.Pool
 	Cache      *compiled.Cache // authorizes nothing, so adapters use Hunts
 	Editor     *editor.Editor  // likewise
@@ -88,7 +89,7 @@ func New(e engine.Engine, conf Config) *Service {
 		conf.Rejected = func(string) {}
 	}
 
-	s := &Service{meta: e.Metadata(), log: conf.Logger}
+	s := &Service{Turns: e.Turns(), meta: e.Metadata(), log: conf.Logger}
 	s.Workers = worker.NewPool(worker.Config{
 		Processes: conf.WorkerProcesses,
 		Memory:    conf.Memory,
@@ -119,7 +120,7 @@ func New(e engine.Engine, conf Config) *Service {
 		conf.Rejected)
 	s.Pages = media.NewPages(e, s.Teams, s.Media)
 	s.Highlights = media.NewHighlights(e, s.Teams, s.notices, s.aggregates)
-	s.Offline = offline.New(e, s.Cache, values, s.Teams, s.aggregates, conf.Rejected)
+	s.Offline = offline.New(e, s.Cache, values, s.Teams, s.aggregates)
 
 	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
 	s.Privacy = organize.NewPrivacy(e, s.Cache, s.Editor, s.Access, s.Teams, conf.Logger)

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -111,33 +110,6 @@ func TestReadsCheckVisibility(t *testing.T) {
 		if fsm.KindOf(err) != fsm.NotFound {
 			t.Errorf("%s returned %v, want NotFound", name, err)
 		}
-	}
-}
-
-// TestStrangerPaysForCompiling opens hunts on a node that has never compiled them.
-func TestStrangerPaysForCompiling(t *testing.T) {
-	first, e := newTestService()
-	h, _, err := first.Editor.Create(t.Context(), audit.Act{}, []byte(testHunt))
-	if err != nil {
-		t.Fatal(err)
-	}
-	charge := func(s *Service, who *access.Principal) admission.Work {
-		var account admission.Account
-		ctx := admission.WithAccount(t.Context(), &account)
-		if _, err := s.Access.Authorize(ctx, access.Request{Who: who, Level: permission.Read, Hunt: "h"}); err != nil {
-			t.Fatal(err)
-		}
-		return account.Spent()
-	}
-
-	s := New(e, Config{})
-	if cold, warm := charge(s, nil), charge(s, nil); cold-warm != h.Work() {
-		t.Errorf("a stranger pays %v and then %v, for a compilation of %v", cold, warm, h.Work())
-	}
-	s = New(e, Config{})
-	judge := &access.Principal{Role: access.RoleJudge, Hunt: h.Ref()}
-	if cold, warm := charge(s, judge), charge(s, judge); cold != warm {
-		t.Errorf("the hunt's judge pays %v and then %v", cold, warm)
 	}
 }
 

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -76,6 +77,13 @@ func (f *File) Write(p []byte) (int, error) {
 	return n, err
 }
 
+// Reset implements Output.
+func (f *File) Reset() error {
+	f.size = 0
+	_, err := f.file.Seek(0, io.SeekStart)
+	return cmp.Or(err, f.file.Truncate(0), f.disk.Set(0))
+}
+
 // Reader returns what has been written. Several readers may be used at once.
 func (f *File) Reader() *io.SectionReader { return io.NewSectionReader(f.file, 0, f.size) }
 
@@ -92,6 +100,7 @@ type Buffer struct {
 	parts net.Buffers // one slice would take up to three times the memory while it grows
 	size  int
 	limit int
+	held  int // bytes that the account holds; after Reset, that is more than size
 }
 
 // NewBuffer returns a buffer whose memory the account of ctx holds. A write beyond limit bytes is TooLarge.
@@ -102,12 +111,22 @@ func (b *Buffer) Write(p []byte) (int, error) {
 	if b.size+len(p) > b.limit {
 		return 0, errLargeOutput(int64(b.limit))
 	}
-	if err := admission.Hold(b.ctx, len(p)); err != nil {
-		return 0, err
+	if more := b.size + len(p) - b.held; more > 0 {
+		if err := admission.Hold(b.ctx, more); err != nil {
+			return 0, err
+		}
+		b.held += more
 	}
 	b.parts = append(b.parts, bytes.Clone(p))
 	b.size += len(p)
 	return len(p), nil
+}
+
+// Reset implements Output.
+func (b *Buffer) Reset() error {
+	b.parts = nil
+	b.size = 0
+	return nil
 }
 
 // Size returns the bytes that have been written.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,7 +30,10 @@ const (
 	// attemptTimeout is the time after which such a task starts again in a worker.
 	attemptTimeout = 250 * time.Millisecond
 
-	// checkInterval is the time between two calls of the function of WithCheck.
+	// longJob is the time after which a job may have to give up its worker; see Pool.displaceLongJob.
+	longJob = 2 * time.Second
+
+	// checkInterval is the time between two checks of a task that is waiting or running.
 	checkInterval = 500 * time.Millisecond
 )
 
@@ -92,6 +96,15 @@ type Pool struct {
 	disk     *admission.Pool // the MiB of all Files
 
 	free func(dir string) (uint64, error) // returns the free bytes of a disk; tests replace it
+
+	mu      sync.Mutex
+	running []*runningJob // oldest first
+}
+
+// runningJob is a job that has a worker.
+type runningJob struct {
+	began time.Time
+	end   context.CancelCauseFunc
 }
 
 // NewPool returns the pool of a node.
@@ -123,16 +136,45 @@ func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error)
 		}
 	}
 
+	defer admission.Pause(ctx).Resume()
 	ctx, stop := supervise(ctx)
 	defer stop()
-	release, err := p.acquire(ctx)
+	leave, err := p.tenants.Acquire(ctx, admission.HolderOf(ctx).Tenant)
 	if err != nil {
 		return nil, cmp.Or(checkError(ctx), err)
 	}
-	defer release() // last, so that the memory of the worker that has exited covers decoding its response
+	defer leave()
 
-	response, cpu, err := p.runner.run(ctx, job{Options: o, task: t, input: in})
-	admission.Spend(ctx, cpu)
+	for restarted := false; ; restarted = true {
+		out, err := p.runInWorker(ctx, job{Options: o, task: t, input: in}, restarted)
+		if !errors.Is(err, errDisplaced) {
+			return out, err
+		}
+		if o.Output != nil {
+			if err := o.Output.Reset(); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+var errDisplaced = errors.New("the job has given up its worker")
+
+// runInWorker waits for a worker, and runs a job once. It returns errDisplaced if the job must start again.
+func (p *Pool) runInWorker(ctx context.Context, j job, restarted bool) (any, error) {
+	lease, err := p.awaitWorker(ctx, restarted)
+	if err != nil {
+		return nil, cmp.Or(checkError(ctx), err)
+	}
+	defer lease.Release() // last, so that the memory of the worker that has exited covers decoding its response
+
+	running, end := p.track(ctx)
+	response, cpu, err := p.runner.run(running, j)
+	end()
+	if err != nil && errors.Is(context.Cause(running), errDisplaced) {
+		return nil, errDisplaced
+	}
+
 	if ctx.Err() != nil {
 		err = cmp.Or(checkError(ctx), error(ErrTimeout))
 	}
@@ -140,7 +182,7 @@ func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error)
 		if !errors.Is(ctx.Err(), context.Canceled) { // an editor cancels a check whenever its user goes on typing
 			holder := admission.HolderOf(ctx)
 			p.log.Warn("a worker did not finish",
-				"task", t.name, "tenant", holder.Tenant, "hunt", holder.Hunt, "cpu", cpu, "error", err)
+				"task", j.task.name, "tenant", holder.Tenant, "hunt", holder.Hunt, "cpu", cpu, "error", err)
 		}
 		return nil, err
 	}
@@ -148,7 +190,7 @@ func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error)
 	if err := admission.Hold(ctx, len(response)); err != nil {
 		return nil, err
 	}
-	return decodeResponse(t, response)
+	return decodeResponse(j.task, response)
 }
 
 var errNotSmall = errors.New("the task needs a worker")
@@ -175,57 +217,67 @@ func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
 	return out, err
 }
 
-// acquire waits for a worker. Tenants take turns.
-func (p *Pool) acquire(ctx context.Context) (release func(), _ error) {
-	holder := admission.HolderOf(ctx)
-	debt := admission.Debt(ctx)
-	leave, err := p.tenants.Acquire(ctx, holder.Tenant)
-	if err != nil {
-		return nil, err
+// awaitWorker waits for a worker. Tenants that wait get one in rotation. A job that has been restarted is known to be
+// long, and displaces no other.
+func (p *Pool) awaitWorker(ctx context.Context, restarted bool) (*admission.Lease, error) {
+	if !restarted {
+		defer every(checkInterval, p.displaceLongJob)()
 	}
-
-	// The tasks that this one has waited for have been charged now, and may have used up the caller's credit. An
-	// earlier debt does not count: the first task of a large import would otherwise always prevent the second.
-	if admission.Debt(ctx) > debt {
-		leave()
-		return nil, admission.ErrDebt(admission.Debt(ctx))
-	}
-
-	lease, err := p.workers.Acquire(ctx, admission.Claim{Holder: holder})
-	if err != nil {
-		leave()
-		return nil, err
-	}
-	return func() {
-		lease.Release()
-		leave()
-	}, nil
+	return p.workers.Acquire(ctx, admission.Claim{Holder: admission.HolderOf(ctx)})
 }
 
-// failedCheck is the cause of a context that the function of WithCheck has ended.
+// displaceLongJob frees a worker for a job that waits. The size of a file does not say how long it takes, and two
+// archives could otherwise keep everyone from printing for minutes.
+//
+// It ends the newest job that has run for longJob, which loses the least by starting again. The oldest job is never
+// ended, so that long jobs finish one after another.
+func (p *Pool) displaceLongJob() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := len(p.running) - 1; i > 0; i-- {
+		if j := p.running[i]; time.Since(j.began) >= longJob {
+			j.end(errDisplaced)
+			return
+		}
+	}
+}
+
+// track lists a job as running until end is called, and returns its context.
+func (p *Pool) track(parent context.Context) (_ context.Context, end func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	j := &runningJob{began: time.Now(), end: cancel}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.running = append(p.running, j)
+
+	return ctx, func() {
+		cancel(nil)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.running = slices.DeleteFunc(p.running, func(other *runningJob) bool { return other == j })
+	}
+}
+
+// failedCheck is the cause of a context that its admission.Checker has ended.
 type failedCheck struct{ error }
 
-// checkError returns the error with which the function of WithCheck has ended ctx, or nil.
+// checkError returns the error with which its admission.Checker has ended ctx, or nil.
 func checkError(ctx context.Context) error {
 	failed, _ := errors.AsType[failedCheck](context.Cause(ctx))
 	return failed.error
 }
 
-// supervise returns a context that has a deadline, and that ends when the function of WithCheck fails.
+// supervise returns a context that has a deadline, and that ends when its admission.Checker fails.
 func supervise(parent context.Context) (_ context.Context, stop func()) {
 	deadline, hasDeadline := parent.Deadline()
 	if !hasDeadline {
 		deadline = time.Now().Add(DefaultTimeout)
 	}
 	limited, cancel := context.WithDeadline(parent, deadline)
-	check, hasCheck := parent.Value(checkKey{}).(func(context.Context) error)
-	if !hasCheck {
-		return limited, cancel
-	}
 
 	ctx, fail := context.WithCancelCause(limited)
 	stopChecks := every(checkInterval, func() {
-		if err := check(ctx); err != nil {
+		if err := admission.WorkOf(ctx).Check(ctx); err != nil {
 			fail(failedCheck{err})
 		}
 	})

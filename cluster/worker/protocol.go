@@ -179,6 +179,9 @@ func (inProcess) run(ctx context.Context, j job) ([]byte, time.Duration, error) 
 	}
 
 	response, err := execute(ctx, j.task, input, s)
+	if ctx.Err() != nil { // a worker would have been killed before it could report that as the task's error
+		return nil, 0, ctx.Err()
+	}
 	if len(response) > MaxResult {
 		return nil, 0, errLargeOutput(MaxResult)
 	}

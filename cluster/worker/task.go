@@ -30,7 +30,7 @@ type task struct {
 var tasks = map[string]*task{}
 
 // Define declares a task. It must initialize a package-level variable, so that a worker has the same tasks as its node.
-// convert must not modify its input or use any state of the node, and may be called twice for one Run.
+// convert must not modify its input or use any state of the node, and may be called repeatedly for one Run.
 func Define[In, Out any](name string, convert func(context.Context, *In, Streams) (*Out, error)) Task[In, Out] {
 	if tasks[name] != nil {
 		panic("worker: two tasks have the name " + name)
@@ -50,23 +50,29 @@ type Streams struct {
 	Output io.Writer         // leads to Options.Output
 }
 
+// Output is an empty File or Buffer. Both have a limit, and neither waits for a client.
+type Output interface {
+	io.Writer
+	// Reset discards what has been written, for a task that starts again.
+	Reset() error
+}
+
 // Options are the optional arguments of Task.Run.
 type Options struct {
 	// File is an upload that the task reads.
 	File *File
-	// Output receives what the task writes. It must have a limit, and must not wait for a client: use a File or a
-	// Buffer. Its error ends the task.
-	Output io.Writer
-	// Small lets the node try the task itself, which saves starting a process. The task must have no Streams, must
-	// charge for its work, and must stop when its context ends. See RequireProcess.
+	// Output receives what the task writes. Its error ends the task.
+	Output Output
+	// Small lets the node try the task itself, which saves starting a process. The task must have no Streams, and
+	// must stop when its context ends. See RequireProcess.
 	Small bool
 }
 
-// Run runs the task until ctx ends, or for DefaultTimeout if ctx has no deadline. The account of ctx pays for the
-// worker's CPU time, also after an error, and holds the memory of the result.
+// Run runs the task until ctx ends, or for DefaultTimeout if ctx has no deadline. The account of ctx holds the
+// memory of the result. A worker is killed once the admission.Checker of that account fails.
 //
-// Besides those of the task and of WithCheck, the errors are:
-//   - Overloaded or RateLimited if no worker was started;
+// Besides those of the task and of the Checker, the errors are:
+//   - Overloaded if no worker was started;
 //   - ErrTimeout if ctx has ended;
 //   - TooLarge if the worker has exceeded its memory, or the result MaxResult;
 //   - Internal if the worker has crashed.
@@ -78,16 +84,7 @@ func (t Task[In, Out]) Run(ctx context.Context, p *Pool, in *In, o Options) (*Ou
 	return out.(*Out), nil
 }
 
-type (
-	checkKey   struct{}
-	attemptKey struct{}
-)
-
-// WithCheck returns a context whose tasks end with the error of check, such as when their caller is suspended. check is
-// called periodically from another goroutine.
-func WithCheck(ctx context.Context, check func(context.Context) error) context.Context {
-	return context.WithValue(ctx, checkKey{}, check)
-}
+type attemptKey struct{}
 
 // RequireProcess is for a task that finds its input not to be small after all. If the node is trying the task itself,
 // it ends ctx, and the task starts again in a worker. Otherwise it does nothing.

@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -63,7 +65,12 @@ var testTask = Define("test", func(ctx context.Context, action *string, s Stream
 		time.Sleep(time.Hour)
 	case "sleep":
 		time.Sleep(time.Second)
-		admission.Spend(ctx, time.Second)
+	case "long": // unlike the faults, it ends with its context, as a process would
+		io.WriteString(s.Output, "first half, ")
+		if !delay.Sleep(ctx, time.Minute) {
+			return nil, ctx.Err()
+		}
+		io.WriteString(s.Output, "second half")
 	}
 	return &[]string{fmt.Sprint(os.Getpid())}, nil
 })
@@ -76,6 +83,15 @@ type onWrite func()
 func (f onWrite) Write(p []byte) (int, error) {
 	f()
 	return len(p), nil
+}
+
+func (onWrite) Reset() error { return nil }
+
+// tenantContext returns the context of a request of a tenant.
+func tenantContext(t *testing.T, tenant string) context.Context {
+	account := new(admission.Account)
+	account.Memory.Bind(nil, admission.Holder{Tenant: tenant}, nil)
+	return admission.WithAccount(t.Context(), account)
 }
 
 func TestFilesResultsAndErrorsArrive(t *testing.T) {
@@ -124,17 +140,13 @@ func TestFilesLeaveRoomOnTheDisk(t *testing.T) {
 	}
 }
 
-func TestFaultyTasksAreEndedAndCharged(t *testing.T) {
+func TestFaultyTasksAreEnded(t *testing.T) {
 	p := smallestPool() // the tenant has one worker, which each task must therefore release
-	expect := func(ctx context.Context, action string, output io.Writer, kind fsm.Kind, text string) {
+	expect := func(ctx context.Context, action string, output Output, kind fsm.Kind, text string) {
 		t.Helper()
-		var account admission.Account
-		_, err := testTask.Run(admission.WithAccount(ctx, &account), p, &action, Options{Output: output})
+		_, err := testTask.Run(ctx, p, &action, Options{Output: output})
 		if err == nil || fsm.KindOf(err) != kind || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: got %v, want %v with %q", action, err, kind, text)
-		}
-		if account.Spent() == 0 && runtime.GOOS != "windows" { // its clock has steps of 16 ms
-			t.Errorf("%s: nothing was charged", action)
 		}
 	}
 
@@ -148,7 +160,13 @@ func TestFaultyTasksAreEndedAndCharged(t *testing.T) {
 	expect(request, "hang", onWrite(disconnect), fsm.Unavailable, "in time")
 
 	active, suspend := context.WithCancelCause(t.Context())
-	checked := WithCheck(t.Context(), func(context.Context) error { return context.Cause(active) })
+	var account admission.Account
+	check := admission.CheckFunc(func(context.Context) error { return context.Cause(active) })
+	if err := account.Work.Begin(t.Context(), admission.NewTurns(2, nil), admission.Party{}, check); err != nil {
+		t.Fatal(err)
+	}
+	defer account.Work.Pause()
+	checked := admission.WithAccount(t.Context(), &account)
 	suspension := fsm.Errorf(fsm.Forbidden, "suspended")
 	expect(checked, "hang", onWrite(func() { suspend(suspension) }), fsm.Forbidden, "suspended")
 }
@@ -190,12 +208,8 @@ func TestOnlySmallTasksStayInTheNode(t *testing.T) {
 func TestTenantLeavesWorkersForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(Config{})
-		limiter := admission.NewRateLimiter(1, time.Second)
 		run := func(tenant string) error {
-			var account admission.Account
-			account.Memory.Bind(nil, admission.Holder{Tenant: tenant}, nil)
-			account.SetQuota(limiter.Quota(tenant))
-			_, err := testTask.Run(admission.WithAccount(t.Context(), &account), p, new("sleep"), Options{})
+			_, err := testTask.Run(tenantContext(t, tenant), p, new("sleep"), Options{})
 			return err
 		}
 
@@ -209,17 +223,61 @@ func TestTenantLeavesWorkersForOthers(t *testing.T) {
 			t.Error("the other tenant has waited or failed")
 		}
 
-		// The first task has used up the credit of the tasks that waited for it.
-		limited := 0
 		for range burst {
-			if err := <-results; err != nil && fsm.KindOf(err) == fsm.RateLimited {
-				limited++
+			if err := <-results; err != nil {
+				t.Errorf("a task that had to wait: %v", err)
 			}
 		}
-		if limited != burst-1 {
-			t.Errorf("%d of %d tasks were rejected", limited, burst)
+	})
+}
+
+func TestLongJobGivesUpItsWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewPool(Config{Memory: 1}) // two workers
+		began := time.Now()
+		var jobs sync.WaitGroup
+		defer jobs.Wait()
+		startLong := func(tenant string, wantEnd time.Duration) {
+			ctx, cancel := context.WithTimeout(tenantContext(t, tenant), time.Hour)
+			file, err := p.NewFile(ctx, 100, io.ErrShortWrite)
+			if err != nil {
+				t.Fatal(err)
+			}
+			jobs.Go(func() {
+				defer cancel()
+				defer file.Close()
+				_, err := testTask.Run(ctx, p, new("long"), Options{Output: file})
+				written, _ := io.ReadAll(file.Reader())
+				end := time.Since(began)
+				if err != nil || end != wantEnd || string(written) != "first half, second half" {
+					t.Errorf("the %s job wrote %q and ended after %v, want %v: %v", tenant, written, end, wantEnd, err)
+				}
+			})
+		}
+
+		// The older job is long first, but keeps its worker. The newer one starts again after the short job.
+		const newerBegins = 10 * time.Second
+		const shortEnds = newerBegins + longJob + time.Second
+		startLong("older", time.Minute)
+		time.Sleep(newerBegins)
+		startLong("newer", shortEnds+time.Minute)
+		synctest.Wait()
+
+		_, err := testTask.Run(tenantContext(t, "short"), p, new("sleep"), Options{})
+		if end := time.Since(began); err != nil || end != shortEnds {
+			t.Errorf("the short job ended after %v, want %v: %v", end, shortEnds, err)
 		}
 	})
+}
+
+func TestResetEmptiesBuffer(t *testing.T) {
+	b := NewBuffer(t.Context(), len("second"))
+	io.WriteString(b, "first")
+	b.Reset()
+	io.WriteString(b, "second")
+	if got, _ := io.ReadAll(b); string(got) != "second" {
+		t.Errorf("the buffer has %q", got)
+	}
 }
 
 func TestSizesStayWithinAQuarter(t *testing.T) {

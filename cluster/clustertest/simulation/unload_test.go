@@ -18,11 +18,8 @@ import (
 	"time"
 
 	"cairn/cluster"
-	"cairn/cluster/admission"
 	"cairn/cluster/backup"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
@@ -301,46 +298,6 @@ func TestStateFileIsRepaired(t *testing.T) {
 		time.Sleep(20 * time.Second) // time for several rounds of repair
 		if !repaired() {
 			t.Error("a file that is absent at startup was not fetched")
-		}
-	})
-}
-
-// TestCallerPaysForLoad sends requests that a stranger can send, most of which fail, through every node.
-func TestCallerPaysForLoad(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, h := newUnloadingSim(t)
-		defer s.close()
-		requests := map[string]func(context.Context, *Node){
-			"a stale read": func(ctx context.Context, n *Node) { _, _, _ = n.Team(ctx, h, "unknown", Stale) },
-			"a rejected command": func(ctx context.Context, n *Node) {
-				_, _ = n.Submit(ctx, Submission{Hunt: h, Team: "unknown", Clue: "free", Answer: "no", Key: "k"})
-			},
-			"the shared leaderboard": func(ctx context.Context, n *Node) {
-				if session, err := n.authorize(ctx, access.Request{Level: permission.Read, Hunt: h.ID}); err == nil {
-					_, _ = session.game.Standings.Leaderboard(ctx, session.Session, BoardQuery{})
-				}
-			},
-		}
-
-		for name, send := range requests {
-			for i := range s.nodes {
-				cost := func() admission.Work {
-					var account admission.Account
-					s.do(name, func(ctx context.Context) error {
-						send(admission.WithAccount(ctx, &account), s.live(i))
-						return nil
-					})
-					return account.Spent()
-				}
-				cost() // a node's first request also pays for compiling the hunt
-				stub := s.awaitUnloaded(h)
-				load := 2*admission.RequestWork + admission.Work(stub.File.Size)*100
-				unloaded := cost()
-				loaded := cost()
-				if extra := unloaded - loaded; extra < load*9/10 || extra > load*3/2 {
-					t.Errorf("%s through node %d: the load is charged as %v, want %v", name, i, extra, load)
-				}
-			}
 		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
@@ -166,7 +165,6 @@ func (a *Authorizer) AuditLog(
 	s.Observe(age)
 
 	pages = append(pages, controller.Audit(a.meta.State(), &q))
-	admission.Spend(ctx, call.Work(q.Steps(), nil))
 	return audit.Merge(pages, q.Limit), nil
 }
 

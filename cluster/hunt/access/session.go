@@ -267,10 +267,6 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 		return HiddenHunt(s.ref.ID)
 	}
 
-	if !s.req.Who.Can(permission.Read, s.ref.ID, "") {
-		s.authorizer.huntCache.ChargeStranger(ctx, s.ref.ID)
-	}
-
 	// This node's catalog may lag: a restore may have finished, or the hunt may be a newer one than it knows. The
 	// request must not be rejected for that.
 	h, err := lookup(ctx, s.ref.ID)

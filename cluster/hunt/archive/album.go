@@ -26,13 +26,13 @@ type albumFile struct {
 const albumFileBytes = 1 << 10
 
 // ExportAlbum writes a zip of the album of the request's team, or of one clue in it, oldest photo first. It holds no
-// photo in memory. Each file is charged like a request, and follows a call of pace, which may wait. After an error,
-// out has received an incomplete archive. It needs permission.Team.
+// photo in memory. After an error, out has received an incomplete archive. It needs
+// permission.Team.
 //
 // A phone can take an hour for the download, so the album is read again every second. A photo that has left the album
 // by its turn is skipped, and a revoked token ends the download.
 func (s *Service) ExportAlbum(
-	ctx context.Context, session *access.Session, out io.Writer, clue fsm.ClueID, pace func() error,
+	ctx context.Context, session *access.Session, out io.Writer, clue fsm.ClueID,
 ) error {
 	if err := session.RequireTeam(permission.Team); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (s *Service) ExportAlbum(
 	var visible map[view.FeedPosition]bool
 	var checked time.Time
 	for i := range files {
-		if err := pace(); err != nil {
+		if err := admission.Yield(ctx); err != nil {
 			return err
 		}
 		if time.Since(checked) >= cache.MaxAge {
@@ -98,9 +98,6 @@ func (s *Service) albumFiles(ctx context.Context, session *access.Session, clue 
 		name := names.unique(photoName(session.Hunt(), p.Position.Team, p.TeamName, p.Clue))
 		files = append(files, albumFile{*p, name + extensions[p.File.Type]})
 	}
-
-	const perName admission.Work = 3 * time.Microsecond
-	admission.Spend(ctx, perName*admission.Work(len(files)))
 	return files, err
 }
 
@@ -118,8 +115,6 @@ func (s *Service) visiblePhotos(
 }
 
 func (s *Service) exportAlbumFile(ctx context.Context, hunt fsm.HuntRef, w *zip.Writer, f *albumFile) error {
-	admission.Spend(ctx, admission.RequestWork)
-
 	// The photo may have been erased since the album was read. Its partition is asked only if no copy is found.
 	var content io.ReadCloser
 	content, err := s.engine.Blobs().Open(ctx, hunt, f.File)

@@ -213,12 +213,12 @@ func (s *Service) exportGroup(
 	pages := make([]*game.Export, len(group))
 	var reads engine.Group
 	for i := range group {
-		reads.Go(func() (err error) {
+		reads.Go(ctx, func() (err error) {
 			pages[i], err = s.readExport(ctx, session, group[i].ID, 0)
 			return call.IgnoreNotFound(err)
 		})
 	}
-	if err := reads.Wait(); err != nil {
+	if err := reads.Wait(ctx); err != nil {
 		return nil, err
 	}
 

@@ -1,10 +1,12 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"slices"
 	"sync/atomic"
 
@@ -160,12 +162,12 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 			return send()
 		}
 		out.Teams++
-		workers.Go(send)
+		workers.Go(ctx, send)
 		return context.Cause(ctx)
 	})
 
 	// When a worker fails, the reader usually just sees the cancellation. The worker's error is the cause.
-	if failed := workers.Wait(); failed != nil {
+	if failed := workers.Wait(ctx); failed != nil {
 		err = failed
 	}
 	out.Replayed = out.Events - int(added.Load())
@@ -196,7 +198,13 @@ func (s *Service) importBatch(
 // uploadAll stores files as an organizer's uploads, so they are subject to the same checks and quotas.
 func (s *Service) uploadAll(ctx context.Context, session *access.Session, a *Archive, files []File) error {
 	return forEach(ctx, media.MaxTeamUploads, files, func(ctx context.Context, f File) error {
-		if err := retry(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, f) }); err != nil {
+		// The timeout of an attempt does not apply to reading its file, which may take minutes.
+		watch := engine.NewWatch(s.engine.Metadata(), session.Ref().ID, "")
+		watch.IgnoreSuspension() // the request's own check covers that
+		proceed := func() error { return cmp.Or(admission.Yield(ctx), watch.Check(ctx)) }
+
+		upload := func(ctx context.Context) error { return s.upload(ctx, session, a, f, proceed) }
+		if err := retry(ctx, upload); err != nil {
 			return fmt.Errorf("%s: %w", f.Path, err)
 		}
 		return nil
@@ -208,18 +216,34 @@ func forEach[T any](ctx context.Context, limit int, items []T, do func(context.C
 	workers, ctx := engine.NewGroup(ctx)
 	workers.SetLimit(limit)
 	for _, item := range items {
-		workers.Go(func() error {
+		workers.Go(ctx, func() error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
 			return do(ctx, item)
 		})
 	}
-	return workers.Wait()
+	return workers.Wait(ctx)
 }
 
-// upload stores one file of an archive, unless the hunt has it already.
-func (s *Service) upload(ctx context.Context, session *access.Session, a *Archive, f File) error {
+// stoppableReader calls proceed before each read, and fails with its error.
+type stoppableReader struct {
+	io.Reader
+	proceed func() error
+}
+
+func (r stoppableReader) Read(p []byte) (int, error) {
+	if err := r.proceed(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(p)
+}
+
+// upload stores one file of an archive, unless the hunt has it already. Unpacking and searching a file of a few
+// kilobytes can take a minute, so that ends with the error of proceed.
+func (s *Service) upload(
+	ctx context.Context, session *access.Session, a *Archive, f File, proceed func() error,
+) error {
 	hash, _ := compiled.ParseMediaID(f.ID)
 	if found, err := call.ReadBlob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
 		return err
@@ -231,7 +255,7 @@ func (s *Service) upload(ctx context.Context, session *access.Session, a *Archiv
 	b, err := s.media.Upload(ctx, session, media.Upload{
 		Team:    f.Team,
 		Size:    -1,
-		Body:    content,
+		Body:    stoppableReader{content, proceed},
 		Picture: f.Clean,
 		Bulk:    session.BulkAct("import.media", ""),
 	})

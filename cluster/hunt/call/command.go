@@ -7,7 +7,6 @@ package call
 
 import (
 	"context"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -16,19 +15,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// proposalWork is the fixed work of a command that is proposed on its own, and not in a batch.
-const proposalWork admission.Work = 25 * time.Microsecond
-
-// Work returns what a caller is charged for a command or a query, from the steps that the state machine has counted
-// (see game.Query.Steps) and the size of the result.
-func Work(steps int, result []byte) admission.Work {
-	const perByte = 40 * time.Nanosecond // to build, encode and decode the result, and to convert it for the client
-	return admission.StepWork*admission.Work(steps) + perByte*admission.Work(len(result))
-}
-
-// Propose commits a command and decodes its result, and charges the work to the account of ctx. replayed is true if an
-// earlier command with the same idempotency key has produced the result. After OutcomeUnknown the command may or may
-// not have been applied.
+// Propose commits a command and decodes its result. replayed is true if an earlier command with the same idempotency
+// key has produced the result. After OutcomeUnknown the command may or may not have been applied.
 func Propose[T any](
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (result *T, replayed bool, err error) {
@@ -44,7 +32,6 @@ func ProposeInto(
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command, result any,
 ) (replayed bool, err error) {
 	res, err := e.Propose(ctx, Encode(class, cmd))
-	admission.Spend(ctx, proposalWork+Work(res.Steps, res.Body))
 	if err != nil {
 		return false, err
 	}
@@ -58,9 +45,8 @@ func Encode(class admission.Class, cmd game.Command) *partition.Command {
 	return encoded
 }
 
-// Result returns the value or the error of a result of engine.Engine.ProposeAll, and charges for its work.
-func Result[T any](ctx context.Context, res *partition.Result) (*T, error) {
-	admission.Spend(ctx, Work(res.Steps, res.Body))
+// Result returns the value or the error of a result of engine.Engine.ProposeAll.
+func Result[T any](res *partition.Result) (*T, error) {
 	if res.Err != nil {
 		return nil, res.Err
 	}

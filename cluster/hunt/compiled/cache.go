@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,17 +20,6 @@ import (
 
 // unusedAfter is how long a compiled hunt stays cached without a use, so that memory follows the hunts in play.
 const unusedAfter = 10 * time.Minute
-
-// Each tenant has a quota for work that no caller pays for: an eighth of a core. Most such work is compiling a hunt
-// again after its eviction. One organizer's large hunts can evict each other, so that every guess would compile a hunt.
-const (
-	tenantWindow = 30 * time.Second
-	tenantQuota  = int(tenantWindow / 8 / admission.RequestWork)
-)
-
-// All tenants together may spend half of the node's cores on compiling evicted hunts. When more hunts are in play than
-// fit into the cache, the node thus rejects requests for some of them, and goes on serving the others.
-const quotasPerCore = 4
 
 // Cache holds the newest compiled version of recently used hunts. Every
 // submission needs one, and compiling takes milliseconds. It is safe for concurrent use.
@@ -54,16 +41,6 @@ type Cache struct {
 	summaries  cache.LRU[[32]byte, *Summary]             // by document hash
 	visibility cache.LRU[[32]byte, *document.Visibility] // by document hash; see Cache.Hides
 	public     *publicIndex
-
-	compiled sync.Map               // of compilation, by fsm.Incarnation; it outlasts an eviction
-	tenants  *admission.RateLimiter // see tenantQuota
-	node     *admission.RateLimiter // see quotasPerCore; its only principal is ""
-}
-
-// compilation is the last time that a hunt was compiled.
-type compilation struct {
-	version uint64
-	at      time.Time
 }
 
 // NewCache returns the empty cache of a node.
@@ -83,14 +60,11 @@ func NewCache(e engine.Engine, log *slog.Logger, memory admission.Memory) *Cache
 		memory:    memory,
 
 		lru:        hunts.SharedBy((*Hunt).Tenant),
-		leases:     newLeases(memory),
+		leases:     newLeases(memory, e.Turns()),
 		warmups:    warmups{tenants: map[string]*warmup{}},
 		summaries:  cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.SummaryBytes), summarySize),
 		visibility: cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.VisibilityBytes), visibilitySize),
 		public:     newPublicIndex(),
-
-		tenants: admission.NewRateLimiter(tenantQuota, tenantWindow),
-		node:    admission.NewRateLimiter(tenantQuota*quotasPerCore*runtime.GOMAXPROCS(0), tenantWindow),
 	}
 }
 
@@ -139,55 +113,12 @@ func (c *Cache) compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 		return nil, errUnreadable(entry, err)
 	}
 	c.put(h)
-
-	// The first compilation of a version is paid for by the request that has made the version. A later one follows
-	// an eviction, and is charged to the tenant.
-	if c.wasCompiled(entry) {
-		c.tenants.Quota(entry.Tenant()).Spend(h.work)
-		c.node.Quota("").Spend(h.work)
-	}
-	c.compiled.Store(entry.Incarnation, compilation{entry.Version, time.Now()})
 	return h, nil
 }
 
 // errUnreadable does not wrap err: a stored document that fails to parse is this node's fault, not the client's.
 func errUnreadable(entry catalog.Hunt, err error) error {
 	return fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
-}
-
-// wasCompiled reports whether this node has recently compiled the entry's version.
-func (c *Cache) wasCompiled(entry catalog.Hunt) bool {
-	last, ok := c.compiled.Load(entry.Incarnation)
-	return ok && last.(compilation).version == entry.Version
-}
-
-// inUse reports whether any version of a hunt is cached, or has recently been compiled.
-func (c *Cache) inUse(hunt fsm.Incarnation) bool {
-	if _, cached := c.lru.Get(hunt); cached {
-		return true
-	}
-	_, compiled := c.compiled.Load(hunt)
-	return compiled
-}
-
-// admit returns Overloaded if a hunt would have to be compiled again, and its tenant or the node has used up its quota
-// for that. An admin is always admitted, and can thus delete such a hunt.
-func (c *Cache) admit(ctx context.Context, entry catalog.Hunt) error {
-	if !c.wasCompiled(entry) || admission.IsOperator(ctx) {
-		return nil
-	}
-	if debt := c.tenants.Quota(entry.Tenant()).Debt(); debt > 0 {
-		return &fsm.Error{
-			Kind: fsm.Overloaded, After: debt,
-			Msg: "this organizer's hunts are too large for the node to keep all of them ready; retry later",
-		}
-	}
-	if debt := c.node.Quota("").Debt(); debt > 0 {
-		rejection := *ErrMemory
-		rejection.After = debt
-		return &rejection
-	}
-	return nil
 }
 
 // cached returns the compiled form of exactly this entry, or nil.
@@ -206,7 +137,7 @@ func (c *Cache) put(h *Hunt) {
 	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
 }
 
-// Summary returns a hunt's summary without compiling it. If that is not cached, the caller pays for parsing.
+// Summary returns a hunt's summary without compiling it.
 func (c *Cache) Summary(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Summary, error) {
 	cached := func() *Summary {
 		if s, ok := c.summaries.Get(entry.Hash); ok {
@@ -227,12 +158,10 @@ func (c *Cache) readSummary(ctx context.Context, from *source) (*Summary, error)
 	if err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, document.ReadWork(raw))
 	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, document.RegexWork(doc.RegexSize()))
 
 	s := summarizeAll(doc)
 	c.summaries.Put(from.entry.Hash, s, func(*Summary) bool { return true })

@@ -20,6 +20,8 @@ import (
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
 )
 
 // The exported functions of this file serve the tests of package compiled_test, which import packages above this one.
@@ -131,9 +133,7 @@ func TestPressure(t *testing.T) {
 	}
 }
 
-// TestNodeShedsCompilations checks that a node without the quota to compile evicted hunts still serves the cached
-// ones, and that a hunt which has left the cache for lack of use is compiled regardless.
-func TestNodeShedsCompilations(t *testing.T) {
+func TestEvictedHuntsAreCompiledAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewForTest(hunttest.NewBareEngine())
 		CreateHunts(t, c, 2)
@@ -145,11 +145,12 @@ func TestNodeShedsCompilations(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		evicted, _ := c.meta.State().Hunt("h0")
-		c.lru.RemoveFunc(func(inc fsm.Incarnation) bool { return inc == evicted.Incarnation })
-		c.node.Quota("").Spend(time.Duration(runtime.GOMAXPROCS(0)) * time.Hour)
-		if evicted, cached := get("h0"), get("h1"); fsm.KindOf(evicted) != fsm.Overloaded || cached != nil {
-			t.Errorf("the evicted hunt: %v; the cached one: %v", evicted, cached)
+		// The other hunts of its organizer could evict a hunt before each request.
+		for range 100 {
+			c.lru.RemoveFunc(func(fsm.Incarnation) bool { return true })
+			if err := get("h0"); err != nil {
+				t.Fatal(err)
+			}
 		}
 
 		time.Sleep(unusedAfter)
@@ -159,6 +160,50 @@ func TestNodeShedsCompilations(t *testing.T) {
 		}
 		if err := get("h1"); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+func TestMatchOnLeaderWaitsForATurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := hunttest.NewBareEngine()
+		c := NewForTest(e)
+		CreateHunts(t, c, 2)
+		match := func(id fsm.HuntID, team fsm.TeamID, timeout time.Duration) (waited time.Duration, _ error) {
+			h, err := c.Get(t.Context(), id)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+
+			began := time.Now()
+			guess := &game.Submit{Envelope: partition.Envelope{Team: team}, Clue: "a", Answer: "yes"}
+			err = c.MatchOnLeader(ctx, h, guess)
+			if matched := guess.Version == h.Version; matched != (err == nil) {
+				t.Errorf("the guess has version %d: %v", guess.Version, err)
+			}
+			return time.Since(began), err
+		}
+
+		// The red team of h0 computes for three seconds, in all the turns that one team can have.
+		red := admission.Holder{Tenant: "h0", Hunt: "h0", Principal: "red"}
+		go e.Turns().Do(t.Context(), admission.Party{Holder: red, Kind: admission.Team}, nil, func(context.Context) error {
+			time.Sleep(3 * time.Second)
+			return nil
+		})
+		synctest.Wait()
+
+		for hunt, team := range map[fsm.HuntID]fsm.TeamID{"h0": "blue", "h1": "red"} {
+			if waited, err := match(hunt, team, time.Second); waited != 0 || err != nil {
+				t.Errorf("team %s of %s has waited for %v: %v", team, hunt, waited, err)
+			}
+		}
+		if _, err := match("h0", "red", time.Second); fsm.KindOf(err) != fsm.Unavailable {
+			t.Errorf("a guess whose time has passed: %v", err)
+		}
+		if waited, err := match("h0", "red", time.Minute); waited != 2*time.Second || err != nil {
+			t.Errorf("a patient guess has waited for %v: %v", waited, err)
 		}
 	})
 }

@@ -52,7 +52,6 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 		// is invalid, so it would have another error if it went on.
 		_, editErr := edit.Put(soon(), audit.Act{}, "h0", entry.Version, []byte(`{"id":"h0","unknown":1}`))
 		_, _, createErr := edit.Create(soon(), audit.Act{}, []byte(testHunt))
-		c.ChargeStranger(soon(), "h0")
 		for name, err := range map[string]error{
 			"an edit":        editErr,
 			"Create":         createErr,

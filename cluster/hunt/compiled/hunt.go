@@ -1,9 +1,11 @@
 package compiled
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
@@ -27,9 +29,8 @@ type Hunt struct {
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
 	Matcher *match.Matcher
-	Rules   []byte         // encoded rules.Rules
-	memory  int            // see compiledMemory
-	work    admission.Work // of compiling it
+	Rules   []byte // encoded rules.Rules
+	memory  int    // see compiledMemory
 
 	variants *variants[*Hunt]          // shared by all of them; nil unless the hunt has several languages
 	replies  map[document.Reply]string // nil in the default language
@@ -40,9 +41,6 @@ func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.I
 
 // Memory returns the size of h in bytes.
 func (h *Hunt) Memory() int { return h.memory }
-
-// Work estimates the work of parsing and compiling h again.
-func (h *Hunt) Work() admission.Work { return h.work }
 
 // RanksFinalAt returns when teams without a finish lose their ranks by the passage of time, or fsm.Never.
 func (h *Hunt) RanksFinalAt() fsm.Time {
@@ -67,25 +65,33 @@ func (c *Cache) Match(h *Hunt, s *game.Submit) message.Message {
 }
 
 // MatchOnLeader is Match on the partition's leader. It always sets the Version, and drops a position that the clue does
-// not use. The error is Overloaded.
-func (c *Cache) MatchOnLeader(h *Hunt, s *game.Submit) error {
-	// The sender's account may be on another node, so the hunt's tenant pays for an expensive guess.
-	if cost := h.Matcher.Cost(s.Answer); cost > admission.RequestWork {
-		quota := c.tenants.Quota(h.Tenant())
-		if debt := quota.Debt(); debt > 0 {
-			const msg = "this organizer's answers take too long to check; retry later"
-			return &fsm.Error{Kind: fsm.Overloaded, Msg: msg, After: debt}
-		}
-		quota.Spend(cost)
+// not use. It takes a turn of the hunt's tenant, and is Unavailable if ctx ends first.
+func (c *Cache) MatchOnLeader(ctx context.Context, h *Hunt, s *game.Submit) error {
+	team := admission.Party{
+		Holder: admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: string(s.Team)},
+		Kind:   admission.Team,
+	}
+	noTurn := c.engine.Turns().Do(ctx, team, nil, func(context.Context) error {
+		h.Matcher.Match(s)
+		return nil
+	})
+	if noTurn != nil {
+		return errNotMatched
 	}
 
-	h.Matcher.Match(s)
 	s.Version = h.Version
 	if h.Matcher.IgnoresPosition(s) {
 		s.Position = view.Position{}
 	}
 	h.dropUnusedAddress(s)
 	return nil
+}
+
+// errNotMatched is Unavailable, so that the node which has forwarded the guess sends it again.
+var errNotMatched = &fsm.Error{
+	Kind:  fsm.Unavailable,
+	After: time.Second,
+	Msg:   "this organizer's answers take too long to check; the request was not applied",
 }
 
 // dropUnusedAddress keeps the hash of the sender's address out of the log, unless a prize limits addresses.
@@ -146,7 +152,6 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 		Media:    sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) }),
 		Matcher:  document.NewMatcher(doc),
 		Rules:    CompleteRules(*rules, &entry, len(raw)).Encode(),
-		work:     document.ReadWork(raw) + doc.MatcherWork(),
 	}
 	h.memory = compiledMemory(h)
 	h.variants = newVariants(doc.Languages, h, h.translate)

@@ -25,18 +25,20 @@ var errNoLease = engine.ErrDocumentUnavailable
 // can take a hundred megabytes meanwhile.
 //
 // A tenant holds or awaits one lease at a time, and its other callers queue behind that. However many hunts one tenant
-// needs, another tenant thus finds a free lease. With more tenants than leases, they take turns.
+// needs, another tenant thus finds a free lease. With more tenants than leases, they rotate.
 type leases struct {
 	pool    *admission.Pool
 	tenants *admission.TenantLimit
+	turns   *admission.Turns
 }
 
-func newLeases(memory admission.Memory) *leases {
+func newLeases(memory admission.Memory, turns *admission.Turns) *leases {
 	const unlimited = math.MaxInt64 // only the caller's context ends a wait
 	size := min(memory.Scale(admission.CompilingBytes)/leaseBytes, runtime.GOMAXPROCS(0))
 	return &leases{
 		pool:    admission.NewPool(admission.PoolConfig{Size: max(size, minLeases), Wait: unlimited}),
 		tenants: admission.NewTenantLimit(admission.PoolConfig{Size: 1, Wait: unlimited}),
+		turns:   turns,
 	}
 }
 
@@ -44,31 +46,39 @@ func newLeases(memory admission.Memory) *leases {
 // cache, so that the callers who have queued for the same value need no lease. If ctx ends before read is called, the
 // error is errNoLease, and the caller has caused no work.
 func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T, read func() (*T, error)) (*T, error) {
-	return inTurn(ctx, l, tenant, cached, func() (*T, error) { return withLease(ctx, l, tenant, read) })
+	return inOrder(ctx, l, tenant, cached, func() (*T, error) {
+		return withLease(ctx, l, tenant, func() (*T, error) { return inTurn(ctx, l, tenant, read) })
+	})
 }
 
 // loadFrom is load for a function that reads doc. It can also fail as engine.Documents.Read does.
 func loadFrom[T any](ctx context.Context, doc *source, cached func() *T, read func() (*T, error)) (*T, error) {
 	l, tenant := doc.cache.leases, doc.entry.Tenant()
-	return inTurn(ctx, l, tenant, cached, func() (*T, error) {
+	return inOrder(ctx, l, tenant, cached, func() (*T, error) {
 		if err := doc.prefetch(ctx); err != nil {
 			return nil, err
 		}
-		return withLease(ctx, l, tenant, read)
+		return withLease(ctx, l, tenant, func() (*T, error) {
+			if err := doc.fetch(ctx); err != nil {
+				return nil, err
+			}
+			return inTurn(ctx, l, tenant, read)
+		})
 	})
 }
 
-// inTurn calls f after the tenant's earlier callers, unless the value is cached by then.
-func inTurn[T any](ctx context.Context, l *leases, tenant string, cached func() *T, f func() (*T, error)) (*T, error) {
+// inOrder calls f after the tenant's earlier callers, unless the value is cached by then.
+func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func() *T, f func() (*T, error)) (*T, error) {
 	if v := cached(); v != nil {
 		return v, nil
 	}
 
-	endTurn, err := l.tenants.Acquire(ctx, tenant)
+	defer admission.Pause(ctx).Resume()
+	release, err := l.tenants.Acquire(ctx, tenant)
 	if err != nil {
 		return nil, errNoLease
 	}
-	defer endTurn()
+	defer release()
 	if v := cached(); v != nil {
 		return v, nil
 	}
@@ -86,10 +96,24 @@ func withLease[T any](ctx context.Context, l *leases, tenant string, read func()
 	return read()
 }
 
-// WithLease calls parse with a lease for compiling. It is for work on a private copy of a stored document.
-func (c *Cache) WithLease(ctx context.Context, parse func() error) error {
+// inTurn calls read in a turn of the hunt's tenant. The caller's own turn does not serve: it may have none, as before
+// its request is authorized, or one of another tenant.
+func inTurn[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (value *T, err error) {
+	party := admission.Party{Holder: admission.Holder{Tenant: tenant}, Kind: admission.Background}
+	noTurn := l.turns.Do(ctx, party, nil, func(context.Context) error {
+		value, err = read()
+		return nil
+	})
+	if noTurn != nil {
+		return nil, errNoLease
+	}
+	return value, err
+}
+
+// WithLease calls f with a lease for compiling, in a turn of a tenant. It is for other work that needs about as much
+// memory, such as parsing a private copy of a stored document.
+func (c *Cache) WithLease(ctx context.Context, tenant string, f func() error) error {
 	uncached := func() *Hunt { return nil }
-	read := func() (*Hunt, error) { return nil, parse() }
-	_, err := load(ctx, c.leases, admission.HolderOf(ctx).Tenant, uncached, read)
+	_, err := load(ctx, c.leases, tenant, uncached, func() (*Hunt, error) { return nil, f() })
 	return err
 }

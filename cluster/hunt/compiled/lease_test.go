@@ -4,11 +4,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cairn/cluster/admission"
 )
 
 func TestTenantsShareLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLeases(0)
+		l := newLeases(0, admission.NewTurns(2, nil))
 		compile := func(tenant string, takes time.Duration) time.Duration {
 			began := time.Now()
 			load(t.Context(), l, tenant, func() *Hunt { return nil }, func() (*Hunt, error) {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -19,7 +20,7 @@ import (
 // After a change that may concern the list, a node goes once through the hunts whose listing is public.
 type publicIndex struct {
 	list     atomic.Pointer[publicList] // nil until the first request
-	updating chan struct{}              // a semaphore of capacity 1, held while the list is rebuilt
+	updating admission.Mutex            // held while the list is rebuilt
 }
 
 // publicList is immutable.
@@ -73,7 +74,7 @@ func InOrder(
 }
 
 func newPublicIndex() *publicIndex {
-	return &publicIndex{updating: make(chan struct{}, 1)}
+	return &publicIndex{updating: admission.NewMutex()}
 }
 
 // PublicHunts yields the public hunts of st that follow after in an order. Unless also is empty, it names one
@@ -123,12 +124,10 @@ func (c *Cache) publicList(ctx context.Context, st *controller.State) (*publicLi
 	if list := index.list.Load(); list != nil && list.version == st.PublicVersion() {
 		return list, nil
 	}
-	select {
-	case index.updating <- struct{}{}:
-		defer func() { <-index.updating }()
-	case <-ctx.Done():
+	if !index.updating.Lock(ctx) {
 		return nil, ctx.Err()
 	}
+	defer index.updating.Unlock()
 
 	// The requests that have waited share the result of the first.
 	st = c.meta.State()

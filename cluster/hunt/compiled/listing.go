@@ -1,12 +1,9 @@
 package compiled
 
 import (
-	"context"
 	"encoding/binary"
 	"strings"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm/controller/catalog"
@@ -17,8 +14,6 @@ const (
 	titlePurpose = "hunt title"
 	// maxSearchedTitle is how much of a title a search looks at, in bytes.
 	maxSearchedTitle = 256
-	// titleWork is for decrypting and comparing a title.
-	titleWork admission.Work = 3 * time.Microsecond
 )
 
 // searchedTitle returns the form of a title in which a search looks.
@@ -48,14 +43,13 @@ func ShortCodeHash(code string) uint32 {
 	return max(binary.BigEndian.Uint32(hash[:]), 1)
 }
 
-// Matches reports whether a hunt's id or title contains text, which must be in lower case. It charges the caller, and
-// does not read the document.
-func (c *Cache) Matches(ctx context.Context, entry catalog.Hunt, text string) (bool, error) {
+// Matches reports whether a hunt's id or title contains text, which must be in lower case. It does not read
+// the document.
+func (c *Cache) Matches(entry catalog.Hunt, text string) (bool, error) {
 	if strings.Contains(string(entry.ID), text) {
 		return true, nil
 	}
 
-	admission.Spend(ctx, titleWork)
 	title, err := c.cipher.Open(titlePurpose, entry.Listing.Title)
 	return strings.Contains(string(title), text), err
 }

@@ -39,9 +39,8 @@ func (c *Cache) Uncompiled(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
 	return &Hunt{Hunt: entry}, nil
 }
 
-// Load returns the version of a hunt that this node's catalog has. An incarnation of 0 matches any. It is Overloaded
-// if the hunt must be compiled again and its tenant has used up tenantQuota, and Unavailable if ctx ends during the
-// wait for a lease.
+// Load returns the version of a hunt that this node's catalog has. An incarnation of 0 matches any. It is
+// Unavailable if ctx ends during the wait for a lease.
 func (c *Cache) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 	return c.loadWith(ctx, ref, c.compileCurrent)
 }
@@ -58,9 +57,6 @@ func (c *Cache) loadWith(
 			if h := c.cached(entry); h != nil {
 				return h, nil
 			}
-			if err := c.admit(ctx, entry); err != nil {
-				return nil, err
-			}
 			return compile(ctx, st, entry)
 		}
 
@@ -76,7 +72,7 @@ func (c *Cache) loadWith(
 	}
 }
 
-// compileCurrent is Compile for a caller that accepts a later version, and is subject to Cache.admit.
+// compileCurrent is Compile for a caller that accepts a later version.
 func (c *Cache) compileCurrent(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	// The hunt may be edited during the wait for a lease. The cache keeps only the newest version, so each waiting
 	// caller would compile the old version again.
@@ -89,12 +85,7 @@ func (c *Cache) compileCurrent(ctx context.Context, st *controller.State, entry 
 		return c.cached(doc.entry)
 	}
 
-	return loadFrom(ctx, doc, cached, func() (*Hunt, error) {
-		if err := c.admit(ctx, doc.entry); err != nil { // earlier callers may have used up the quota
-			return nil, err
-		}
-		return doc.compile(ctx)
-	})
+	return loadFrom(ctx, doc, cached, func() (*Hunt, error) { return doc.compile(ctx) })
 }
 
 // LoadVersion is like Load, but waits for the given version or a later one.

@@ -45,10 +45,4 @@ func (c *Cache) Maintain(context.Context) {
 		_, exists := st.HuntByIncarnation(inc)
 		return !exists
 	})
-
-	for inc, last := range c.compiled.Range {
-		if time.Since(last.(compilation).at) >= unusedAfter {
-			c.compiled.Delete(inc)
-		}
-	}
 }

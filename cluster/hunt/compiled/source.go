@@ -2,7 +2,6 @@ package compiled
 
 import (
 	"context"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
@@ -29,11 +28,19 @@ func (c *Cache) source(st *controller.State, entry catalog.Hunt) *source {
 
 // prefetch reads a small document ahead of the lease. A node has few leases, and a hunt whose nodes do not respond
 // must not keep them from other tenants.
-func (s *source) prefetch(ctx context.Context) (err error) {
+func (s *source) prefetch(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return errNoLease
 	}
-	if s.cached() == nil && s.state.DocumentSize(s.entry.Hash) <= maxPrefetched {
+	if s.state.DocumentSize(s.entry.Hash) > maxPrefetched {
+		return nil
+	}
+	return s.fetch(ctx)
+}
+
+// fetch reads the stored document, unless this node has it in memory.
+func (s *source) fetch(ctx context.Context) (err error) {
+	if s.sealed == nil && s.cached() == nil {
 		s.sealed, err = s.cache.documents.Read(ctx, s.state, &s.entry)
 	}
 	return err
@@ -78,13 +85,10 @@ func (c *Cache) Document(ctx context.Context, st *controller.State, entry catalo
 	return c.source(st, entry).read(ctx)
 }
 
-// searchByteWork is for decrypting, inflating and searching a byte of a stored document.
-const searchByteWork admission.Work = 40 * time.Nanosecond
-
-// PrizeCodes returns the voucher codes of a run, at the caller's expense. It does not compile the run, so a long
+// PrizeCodes returns the voucher codes of a run. It does not compile the run, so a long
 // series evicts no hunt that is being played.
 func (c *Cache) PrizeCodes(ctx context.Context, st *controller.State, run catalog.Hunt) ([]string, error) {
-	if ctx.Err() != nil {
+	if admission.Yield(ctx) != nil {
 		return nil, fsm.Errorf(fsm.Unavailable,
 			"the codes could not be compared with the other runs in time; repeat the request with a longer timeout")
 	}
@@ -93,6 +97,5 @@ func (c *Cache) PrizeCodes(ctx context.Context, st *controller.State, run catalo
 	if err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
 	return document.StoredPrizeCodes(raw)
 }

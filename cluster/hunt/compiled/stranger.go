@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -13,30 +12,6 @@ import (
 )
 
 // A stranger is a caller who has no token of the hunt that it asks for.
-
-// ChargeStranger must be called before a hunt is loaded for a stranger. If the hunt is not in use on this node, it
-// compiles it at the caller's expense. A walk through the ids of old hunts would otherwise be free. The hunt's own
-// teams and staff do not pay, because a large hunt would use up their rate limit.
-func (c *Cache) ChargeStranger(ctx context.Context, id fsm.HuntID) {
-	st := c.meta.State()
-	entry, exists := st.Hunt(id)
-	if !exists || c.inUse(entry.Incarnation) {
-		return
-	}
-
-	// Of concurrent callers, only the first compiles and pays. The load that follows reports any error.
-	doc := c.source(st, entry)
-	_, _ = c.load(ctx, doc, func() (*Hunt, error) {
-		if c.inUse(entry.Incarnation) {
-			return nil, nil
-		}
-		h, err := doc.compile(ctx)
-		if err == nil {
-			admission.Spend(ctx, h.work)
-		}
-		return h, err
-	})
-}
 
 // Hides reports whether a hunt can be seen to be hidden from strangers without compiling it. With preview, a hunt
 // whose registration is open is not hidden. False grants nothing: the caller must then load the hunt, and check that.
@@ -118,8 +93,7 @@ func (c *Cache) hidesLocally(ctx context.Context, id fsm.HuntID, preview bool) (
 	return !public && !mayPreview, nil
 }
 
-// visibilityOf returns the settings of a hunt that concern strangers. If they are not cached, the caller pays for
-// searching the document.
+// visibilityOf returns the settings of a hunt that concern strangers. If they are not cached, it searches the document.
 func (c *Cache) visibilityOf(
 	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*document.Visibility, error) {
@@ -134,7 +108,6 @@ func (c *Cache) visibilityOf(
 		if err != nil {
 			return nil, err
 		}
-		admission.Spend(ctx, searchByteWork*admission.Work(len(raw)))
 
 		v := new(document.StoredVisibility(raw))
 		c.visibility.Put(entry.Hash, v, func(*document.Visibility) bool { return true })

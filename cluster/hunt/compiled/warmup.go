@@ -60,6 +60,7 @@ func (c *Cache) awaitWarmup(ctx context.Context, st *controller.State, entry cat
 		return w.waits > maxWarmupWaits && time.Since(w.began) >= maxWarmupAge
 	}
 
+	defer admission.Pause(ctx).Resume()
 	aged := time.After(maxWarmupAge - time.Since(w.began))
 	for !isExcessive() {
 		select {
@@ -95,7 +96,7 @@ func (c *Cache) joinWarmup(
 	p := &pendingHunt{done: make(chan struct{})}
 	w.pending[key] = p
 
-	c.engine.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
+	c.engine.Go(context.WithoutCancel(ctx), entry.ID, func(ctx context.Context) {
 		p.err = engine.Contain(c.log, entry.ID, func() (err error) {
 			p.hunt, err = c.compileCurrent(ctx, st, entry)
 			return err

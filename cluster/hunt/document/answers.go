@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
@@ -400,16 +399,6 @@ func (v *validator) countRegexClasses(path string, c *Clue) bool {
 	return true
 }
 
-// RegexSize returns the sum of answer.Answer.RegexSize over all answers and nudges.
-func (d *Document) RegexSize() (instructions int) {
-	for i := range d.Clues {
-		for _, a := range slices.Concat(d.Clues[i].Answers, d.Clues[i].Nudges) {
-			instructions += a.RegexSize()
-		}
-	}
-	return instructions
-}
-
 // countRegexSize adds the clue's regular expressions to the hunt's total, and reports whether both the clue and the
 // hunt are within their limits.
 func (v *validator) countRegexSize(path string, c *Clue) bool {
@@ -419,7 +408,6 @@ func (v *validator) countRegexSize(path string, c *Clue) bool {
 			return false // reported for an earlier clue
 		}
 		n := a.RegexSize()
-		admission.Spend(v.ctx, checksPerRead*RegexWork(n))
 		size += n
 		v.regexTotal += n
 		if size > MaxClueRegex || v.regexTotal > MaxHuntRegex {

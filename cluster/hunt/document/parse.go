@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 	"unicode/utf8"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -71,28 +69,6 @@ func StoredVisibility(data []byte) Visibility {
 	return v
 }
 
-// ReadWork estimates the work of parsing and compiling a result of [Document.Stored].
-func ReadWork(stored []byte) admission.Work {
-	// A comma ends each value, and unlike one in a sentence, it is not followed by a space.
-	return readWork(len(stored), bytes.Count(stored, []byte(","))-bytes.Count(stored, []byte(", ")))
-}
-
-// readWork is for a document of that many bytes and values. Short values cost far more than their text.
-func readWork(size, values int) admission.Work {
-	const perByte, perValue = 25 * time.Nanosecond, 4 * time.Microsecond
-	const perDocument = 500 * time.Microsecond // to set up the compressor of its rules
-	return perDocument + perByte*admission.Work(size) + perValue*admission.Work(min(values, MaxValues))
-}
-
-// RegexWork is what regular expressions of that size add to ReadWork. Repetitions make them far larger than their text.
-func RegexWork(instructions int) admission.Work {
-	return 2 * time.Microsecond * admission.Work(instructions)
-}
-
-// checksPerRead is how many times its ReadWork a client's document costs. It is also checked for warnings,
-// written, read back and compressed.
-const checksPerRead = 4
-
 // treeReader returns either a tree or a syntax error.
 type treeReader func(context.Context, []byte) (*node, *Problem)
 
@@ -105,8 +81,7 @@ func parse(ctx context.Context, data []byte, syntax treeReader, stored bool) (*D
 	return decode(ctx, root, stored)
 }
 
-// parseTree parses the syntax of a document. It charges the caller's account for all the work that the document
-// will cause, even if it has a syntax error. That concerns only small drafts: a worker has no account, and is measured.
+// parseTree parses the syntax of a document.
 func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
@@ -122,20 +97,12 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 	}
 
 	root, problem := syntax(ctx, data)
-	var values int
-	if root != nil {
-		values = root.count()
-		if !root.isSmall(values) {
-			worker.RequireProcess(ctx)
-		}
-	} else { // at most these were read before the problem
-		values = bytes.Count(data, []byte(",")) + bytes.Count(data, []byte("\n"))
+	if root != nil && !root.isSmall(root.count()) {
+		worker.RequireProcess(ctx)
 	}
 	if ctx.Err() != nil {
 		return nil, worker.ErrTimeout
 	}
-
-	admission.Spend(ctx, checksPerRead*readWork(len(data), values))
 	if problem != nil {
 		return nil, Problems{*problem}.err()
 	}

@@ -4,10 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
-	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -68,19 +66,4 @@ func (e *Editor) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
 	home := call.PartitionOf(ctx, e.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
 	history, _, _ := call.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
 	return history
-}
-
-// chargeVersion charges the caller for a new version of a hunt, which the nodes compile, and under which the
-// partitions score every team again.
-func (e *Editor) chargeVersion(ctx context.Context, h *compiled.Hunt) {
-	admission.Spend(ctx, h.Work())
-
-	// An installation is a broadcast, whose results do not come back. Its work follows from the teams' storage.
-	const storedByteWork admission.Work = 2 * time.Nanosecond
-	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
-	defer cancel()
-	usages, _, _ := call.ReadAll(ctx, e.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetUsage{})
-	for _, usage := range usages { // there are none if a partition does not respond, and nothing is charged then
-		admission.Spend(ctx, storedByteWork*admission.Work(usage.Used))
-	}
 }

@@ -158,7 +158,6 @@ var errUnconfirmed = fsm.Errorf(fsm.OutcomeUnknown,
 // leader supplies the rules, in leader.Installer.PrepareInstall. It returns h even if a later
 // version exists, so that the caller cannot overwrite a version it has not read.
 func (e *Editor) Publish(ctx context.Context, h *compiled.Hunt) (*compiled.Hunt, error) {
-	e.chargeVersion(ctx, h)
 	err := e.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
 	if call.Unconfirmed(err) {
 		err = errUnconfirmed

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -172,8 +171,9 @@ type prepared struct {
 	previous *compiled.Hunt // empty for a new hunt; see Editor.replaced
 }
 
-// smallPrevious is the most work of a replaced document that the node parses itself for an edit.
-const smallPrevious = 20 * time.Millisecond
+// smallPrevious is the largest compiled size, in bytes, of a hunt whose edit the node may check itself. The check parses
+// that version again.
+const smallPrevious = 1 << 20
 
 // complete converts a posted document for the hunt with that id, which need not exist.
 func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
@@ -190,7 +190,7 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 			return nil, err
 		}
 		in.Previous = p.previous.JSON
-		options.Small = options.Small && p.previous.Work() <= smallPrevious
+		options.Small = options.Small && p.previous.Memory() <= smallPrevious
 	} else {
 		rand.Read(p.salt[:])
 	}
@@ -222,14 +222,13 @@ func (e *Editor) mayHaveTeams(ctx context.Context, h *compiled.Hunt) bool {
 	return err != nil || slices.ContainsFunc(partitions, func(s view.Stats) bool { return s.Registered > 0 })
 }
 
-// parseStored calls use with a lease and a document that it may modify. The caller pays for parsing that.
+// parseStored calls use with a lease and a document that it may modify.
 func (e *Editor) parseStored(ctx context.Context, stored []byte, use func(*document.Document) error) error {
-	return e.cache.WithLease(ctx, func() error {
+	return e.cache.WithLease(ctx, admission.HolderOf(ctx).Tenant, func() error {
 		doc, err := document.ParseStored(stored)
 		if err != nil {
 			return err
 		}
-		admission.Spend(ctx, document.ReadWork(stored)+document.RegexWork(doc.RegexSize()))
 		return use(doc)
 	})
 }

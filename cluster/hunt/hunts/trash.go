@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
@@ -71,9 +70,7 @@ func (s *Service) ListTrash(
 
 	st := s.meta.State()
 	for entry := range trashOf(session, st, after) {
-		// Reading the titles of large documents can use up the caller's quota, and the page then ends early.
-		overQuota := len(page) > 0 && admission.Debt(ctx) > 0
-		if len(page) == limit || overQuota {
+		if len(page) == limit {
 			return page, true, nil
 		}
 

@@ -154,10 +154,7 @@ func (s *Service) List(
 	search := strings.ToLower(sel.Search)
 	size, visited := 0, 0
 	for entry := range candidates {
-		// Searching, or parsing large documents, can use up the caller's quota, and the page then ends early too.
-		full := len(page) == sel.Limit || size > maxListBytes || visited == maxVisited
-		overQuota := visited > 0 && admission.Debt(ctx) > 0
-		if full || overQuota {
+		if len(page) == sel.Limit || size > maxListBytes || visited == maxVisited {
 			return page, next, nil
 		}
 		visited++
@@ -167,11 +164,11 @@ func (s *Service) List(
 		}
 
 		var sum *compiled.Summary
-		matches, err := s.huntCache.Matches(ctx, entry, search)
+		matches, err := s.huntCache.Matches(entry, search)
 		if matches {
 			sum, err = s.huntCache.Summary(ctx, st, entry)
 		}
-		if ctx.Err() != nil || errors.Is(err, engine.ErrDocumentUnavailable) {
+		if admission.Yield(ctx) != nil || errors.Is(err, engine.ErrDocumentUnavailable) {
 			return nil, fsm.HuntRef{}, errListTimeout
 		}
 		if errors.Is(err, engine.ErrDocumentLost) { // its organizers must find it, to learn why it does not work

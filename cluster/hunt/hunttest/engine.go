@@ -63,6 +63,7 @@ type Engine struct {
 	Secret string
 
 	hooks      engine.Hooks
+	turns      *admission.Turns
 	confirmed  engine.ConfirmedClock
 	controller *controller.Machine
 	blobs      sync.Map // content by hash
@@ -81,6 +82,7 @@ type Engine struct {
 // NewEngine returns an engine without hunts. It calls attach as a node would.
 func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}}
+	e.turns = admission.NewTurns(2, nil)
 	e.Clock = func() fsm.Time { return e.now + 1000 }
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster:    "test",
@@ -116,7 +118,12 @@ func (bareHooks) Prepare(
 }
 
 // Go implements engine.Engine. This engine never stops.
-func (*Engine) Go(ctx context.Context, task func(context.Context)) { go task(ctx) }
+func (e *Engine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context)) {
+	go engine.RunTask(ctx, e, hunt, task)
+}
+
+// Turns implements engine.Engine.
+func (e *Engine) Turns() *admission.Turns { return e.turns }
 
 // SetSecret changes Secret while requests may be running.
 func (e *Engine) SetSecret(secret string) {
@@ -134,6 +141,7 @@ func (e *Engine) Calls(op string) int {
 
 // Begin counts an operation for Calls, and returns the error of Fault or of ctx.
 func (e *Engine) Begin(ctx context.Context, op string) error {
+	defer admission.Pause(ctx).Resume()
 	e.mu.Lock()
 	e.calls[op]++
 	e.mu.Unlock()
@@ -196,6 +204,7 @@ func typeName(cmd any) string { return reflect.TypeOf(cmd).Elem().Name() }
 
 // Propose implements engine.Engine.
 func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	defer admission.Pause(ctx).Resume()
 	if e.Intercept != nil {
 		if res := e.Intercept(cmd); res != nil {
 			return *res, errorOf(res)
@@ -230,6 +239,7 @@ func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition
 
 // ProposeAll implements engine.Engine.
 func (e *Engine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
+	defer admission.Pause(ctx).Resume()
 	if e.OnProposeAll != nil {
 		e.OnProposeAll(cmds)
 	}
@@ -245,6 +255,7 @@ func (e *Engine) ProposeAll(ctx context.Context, cmds []*partition.Command) []pa
 
 // Broadcast implements engine.Engine.
 func (e *Engine) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	defer admission.Pause(ctx).Resume()
 	_, err := e.lead(ctx, cmd)
 	return err
 }
@@ -330,6 +341,7 @@ func (e *Engine) applyController(cmd controller.Command) (controller.Result, err
 func (e *Engine) Read(
 	ctx context.Context, _ engine.Key, c engine.Consistency, query []byte,
 ) ([]byte, engine.Staleness, error) {
+	defer admission.Pause(ctx).Resume()
 	if err := e.Begin(ctx, "Read"); err != nil {
 		return nil, 0, err
 	}
@@ -436,7 +448,6 @@ func (m metadata) Propose(ctx context.Context, cmd controller.Command) (controll
 	if err := m.e.Begin(ctx, typeName(controller.Unwrap(cmd))); err != nil {
 		return controller.Result{}, err
 	}
-	admission.Spend(ctx, engine.MetadataWork)
 	return m.e.applyController(cmd)
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
@@ -48,7 +49,7 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 			w.head.Store(nil)
 			w.outdated.Store(0)
 			failing = time.Time{}
-			<-wait.Done()
+			admission.Await(ctx, wait.Done())
 			interrupt()
 			continue
 		}

@@ -1,23 +1,17 @@
 package live
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
 
-// The cost of a row that a stream watches.
-const (
-	perWatchedRow                 = 64 // bytes, while it is compared with later ones
-	watchedRowWork admission.Work = 200 * time.Nanosecond
-)
+// perWatchedRow is the bytes of a row that a stream watches, while it is compared with later ones.
+const perWatchedRow = 64
 
 // BoardChanges are the changes of a watched leaderboard. The first ones after a Watch have all rows.
 type BoardChanges struct {
@@ -48,7 +42,7 @@ func (s *StateStream) Watch(w show.Watch) {
 }
 
 // pollBoard sends the changes of the watched leaderboard, or reports that it is outdated.
-func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
+func (s *StateStream) pollBoard(sink StateSink) error {
 	b := &s.board
 	if w := b.request.Swap(nil); w != nil {
 		b.watch = *w
@@ -79,7 +73,6 @@ func (s *StateStream) pollBoard(ctx context.Context, sink StateSink) error {
 		changed := c.diff(b.sent)
 
 		s.throttle(len(c.Page.Rows))
-		admission.Spend(ctx, watchedRowWork*admission.Work(len(c.Page.Rows)))
 
 		b.sent = c
 		if changed || recovered {

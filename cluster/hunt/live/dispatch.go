@@ -30,21 +30,21 @@ func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 		for len(list) > 0 {
 			part := list[:min(len(list), view.MaxTails)]
 			list = list[len(part):]
-			reads.Go(func() error { return h.deliverOrEnd(ctx, w, part, c) })
+			reads.Go(ctx, func() error { return h.deliverOrEnd(ctx, w, part, c) })
 		}
 	}
 
 	changed, behind := h.planHomes(c)
 	if behind {
-		h.engine.Go(ctx, h.catchUp)
+		h.engine.Go(ctx, "", h.catchUp)
 	}
 	for w := range changed {
-		reads.Go(func() error {
+		reads.Go(ctx, func() error {
 			h.extendNotices(w, c.Read)
 			return nil
 		})
 	}
-	return reads.Wait()
+	return reads.Wait(ctx)
 }
 
 func (h *Hub) plan(c engine.Changes) map[*watchedHunt][]view.TailRange {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/internal/cache"
@@ -41,7 +42,7 @@ func (h *Hub) watchNotices(ctx context.Context, w *watchedHunt) {
 	n.loaded, n.setLoaded = context.WithTimeout(ctx, noticesWait)
 	n.wake = make(chan struct{}, 1)
 	n.startRefreshing = sync.OnceFunc(func() {
-		h.engine.Go(ctx, func(ctx context.Context) { h.refreshNotices(ctx, w) })
+		h.engine.Go(ctx, w.ref.ID, func(ctx context.Context) { h.refreshNotices(ctx, w) })
 	})
 }
 
@@ -124,13 +125,7 @@ func (w *watchedHunt) requestNotices() (request uint64) {
 // refreshNotices serves requestNotices until ctx ends.
 func (h *Hub) refreshNotices(ctx context.Context, w *watchedHunt) {
 	n := &w.notices
-	for {
-		select {
-		case <-n.wake:
-		case <-ctx.Done():
-			return
-		}
-
+	for admission.Await(ctx, n.wake) {
 		request := n.requested.Load()
 		for failures := 0; h.readNotices(ctx, w) != nil; failures++ {
 			if !delay.Sleep(ctx, delay.Exponential(minRetry, maxRetry, failures)) {
@@ -163,9 +158,8 @@ func (h *Hub) readNotices(ctx context.Context, w *watchedHunt) error {
 
 // awaitNotices gives the node a moment to load the notices, if the stream is among the first of its hunt.
 func (s *subscriber) awaitNotices(ctx context.Context) {
-	select {
-	case <-s.hunt.notices.loaded.Done():
-	case <-ctx.Done():
+	if loaded := s.hunt.notices.loaded; loaded.Err() == nil {
+		admission.Await(ctx, loaded.Done())
 	}
 }
 

@@ -21,26 +21,29 @@ import (
 
 // maxTeamReads bounds the concurrent reads of teams for streams. The start of a hunt causes one for every
 // watched team. They wait here, in fair order, where the scheduler would reject them after a second.
-const maxTeamReads = 64
+//
+// A read keeps its lease while it waits for a turn, so one tenant may have only half of them.
+const maxTeamReads = 128
 
 // Hub connects the streams of a node to their sources. It subscribes to the teams that have a stream, to the home of
 // each watched hunt, and to all teams of a hunt while a judge or an organizer has a stream. While any stream is open,
 // one goroutine follows the catalog, and one for each watched hunt follows its leaderboard. It is safe for concurrent
 // use.
 type Hub struct {
-	engine    engine.Engine
-	meta      engine.Metadata
-	huntCache *compiled.Cache
-	access    *access.Authorizer
-	values    *standings.ValueCache
-	standings *standings.Service
-	teams     *teams.Service
-	views     *hunts.Service
-	notices   *notices.Store
-	teamReads *admission.Pool // see maxTeamReads
-	versions  *versions
-	sub       engine.Subscription // reports to dispatch
-	log       *slog.Logger
+	engine      engine.Engine
+	meta        engine.Metadata
+	huntCache   *compiled.Cache
+	access      *access.Authorizer
+	values      *standings.ValueCache
+	standings   *standings.Service
+	teams       *teams.Service
+	views       *hunts.Service
+	notices     *notices.Store
+	teamReads   *admission.Pool // see maxTeamReads
+	tenantReads *admission.TenantLimit
+	versions    *versions
+	sub         engine.Subscription // reports to dispatch
+	log         *slog.Logger
 
 	mu    sync.Mutex
 	hunts map[fsm.HuntRef]*watchedHunt
@@ -65,6 +68,9 @@ func NewHub(
 		log:       log,
 		teamReads: admission.NewPool(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
+		}),
+		tenantReads: admission.NewTenantLimit(admission.PoolConfig{
+			Name: "reads of teams", Size: maxTeamReads / 2, Wait: cache.FetchTimeout,
 		}),
 		versions: newVersions(huntCache.Memory().Scale(admission.StreamedHuntBytes)),
 		hunts:    map[fsm.HuntRef]*watchedHunt{},
@@ -166,7 +172,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 	if len(h.hunts) == 0 {
 		ctx, stop := context.WithCancel(context.Background())
 		h.stop = stop
-		h.engine.Go(ctx, h.followCatalog)
+		h.engine.Go(ctx, "", h.followCatalog)
 	}
 
 	w := h.hunts[s.session.Ref()]
@@ -185,7 +191,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 		}
 		h.hunts[w.ref] = w
 		h.watchNotices(ctx, w)
-		h.engine.Go(ctx, func(ctx context.Context) {
+		h.engine.Go(ctx, w.ref.ID, func(ctx context.Context) {
 			for !engine.Completes(h.log, w.ref.ID, func() { h.followBoard(ctx, w) }) {
 				delay.Sleep(ctx, outdatedAfter)
 			}
@@ -210,8 +216,8 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 		if w.teams[id] == nil {
 			w.teams[id] = &watchedTeam{
 				streams: streamSet{},
-				clues:   unlockedClues{lock: make(chan struct{}, 1)},
-				reads:   sharedReads{lock: make(chan struct{}, 1)},
+				clues:   unlockedClues{lock: admission.NewMutex()},
+				reads:   sharedReads{lock: admission.NewMutex()},
 			}
 			h.sub.Add(engine.Topic{Hunt: w.ref, Team: id})
 		}

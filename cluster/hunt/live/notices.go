@@ -62,7 +62,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 		if c.sent.Bit(i) == 1 { // before the stream was resumed
 			continue
 		}
-		n, err := notices.Decode(ctx, stored, i)
+		n, err := notices.Decode(stored, i)
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 		if !slices.Contains(clues, w.clue) {
 			return false
 		}
-		n, _ := notices.Decode(ctx, stored, w.index) // it was decoded above
+		n, _ := notices.Decode(stored, w.index) // it was decoded above
 		deliver(n)
 		return true
 	})
@@ -117,7 +117,7 @@ const minTimerWait = 250 * time.Millisecond
 type unlockedClues struct {
 	valid atomic.Bool
 
-	lock    chan struct{} // capacity 1; held during a read, so that the streams share it
+	lock    admission.Mutex // held during a read, so that the streams share it
 	ids     []fsm.ClueID
 	version uint64   // of the hunt
 	next    fsm.Time // when ids may change without an event, or 0
@@ -133,9 +133,10 @@ func (u *unlockedClues) get(
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
 
-	// This wait needs no timeout: the read that holds the lock began earlier, and times out first.
-	u.lock <- struct{}{}
-	defer func() { <-u.lock }()
+	if !u.lock.Lock(ctx) {
+		return nil, 0, ctx.Err()
+	}
+	defer u.lock.Unlock()
 
 	// Valid is set before the read, so that a change during the read invalidates its result.
 	wasValid := u.valid.Swap(true)
@@ -143,13 +144,13 @@ func (u *unlockedClues) get(
 		return u.ids, u.next, nil
 	}
 
-	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	release, err := h.beginTeamRead(ctx, session)
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err
 	}
 	shown, err := h.teams.GetShown(ctx, session.ForTeam(session.OwnTeam()))
-	lease.Release()
+	release()
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
@@ -40,9 +39,9 @@ func (r *teamRead) serves(session *access.Session, want view.TailRange, asked ti
 // sharedReads makes the reads of one team's streams, one at a time. The streams usually need the same at the
 // same moment, so they share the result.
 type sharedReads struct {
-	lock    chan struct{} // capacity 1
-	waiting atomic.Int32  // callers of get
-	last    *teamRead     // nil unless one of them may use it
+	lock    admission.Mutex
+	waiting atomic.Int32 // callers of get
+	last    *teamRead    // nil unless one of them may use it
 }
 
 // get returns the result of a linearizable read that began after the call.
@@ -54,9 +53,7 @@ func (s *sharedReads) get(
 	defer cancel()
 
 	s.waiting.Add(1)
-	select {
-	case s.lock <- struct{}{}:
-	case <-ctx.Done():
+	if !s.lock.Lock(ctx) {
 		s.waiting.Add(-1)
 		return nil, ctx.Err()
 	}
@@ -64,22 +61,18 @@ func (s *sharedReads) get(
 		if s.waiting.Add(-1) == 0 {
 			s.last = nil
 		}
-		<-s.lock
+		s.lock.Unlock()
 	}()
 
 	if s.last != nil && s.last.serves(session, want, called) {
 		return s.last, nil
 	}
 
-	// The reads ahead of this one may have used up the team's quota.
-	if !delay.Sleep(ctx, admission.Debt(ctx)) {
-		return nil, ctx.Err()
-	}
-	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	release, err := h.beginTeamRead(ctx, session)
 	if err != nil {
 		return nil, err
 	}
-	defer lease.Release()
+	defer release()
 
 	r := &teamRead{at: h.meta.Now(), began: time.Now(), want: want, generation: session.Generation()}
 	if r.tail, r.values, err = h.teams.GetTail(ctx, session, want); err != nil {
@@ -95,7 +88,26 @@ func (s *sharedReads) get(
 
 	// Showing the team costs more than reading it, and after the loss of a node thousands of streams do both at once.
 	// They give way to guesses. The lease is held meanwhile, so the next reads begin only as fast as these end.
-	admission.Yield(ctx)
+	admission.Pace(ctx)
 	s.last = r
 	return r, nil
+}
+
+// beginTeamRead waits for the leases of a read; see maxTeamReads. The error is Overloaded.
+func (h *Hub) beginTeamRead(ctx context.Context, session *access.Session) (release func(), _ error) {
+	holder := session.Holder()
+	leave, err := h.tenantReads.Acquire(ctx, holder.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: holder})
+	if err != nil {
+		leave()
+		return nil, err
+	}
+
+	return func() {
+		lease.Release()
+		leave()
+	}, nil
 }

@@ -167,7 +167,7 @@ func (s *StateStream) Size() int {
 // Poll sends to sink whatever has changed since the last call: first the team's state, then the watched leaderboard.
 // It may send nothing. If it must wait or repeat a read, it returns nil and signals Ready again later.
 //
-// It charges its work to the account of ctx, and reserves the memory of the changes there, which the caller must
+// It reserves the memory of the changes in the account of ctx, which the caller must
 // release once they are sent. An error ends the stream. It is one of Stream.Poll or of the sink, or Overloaded.
 func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	// A new subscription begins with a gap, which makes the team's streams read. If the first read came before that
@@ -180,9 +180,9 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 		s.subscribed = true
 	}
 
-	// The stream is throttled after costly comparisons, and while its team has used up its rate limit. Changes collect
-	// in the mailbox meanwhile, and are then sent together. Only an error, such as a revoked token, does not wait.
-	wait := max(time.Until(s.resumeAt), admission.Debt(ctx))
+	// The stream is throttled after costly comparisons. Changes collect in the mailbox meanwhile, and are then sent
+	// together. Only an error, such as a revoked token, does not wait.
+	wait := time.Until(s.resumeAt)
 	s.postponed = wait > 0
 	if s.postponed {
 		s.timer.Reset(wait)
@@ -213,7 +213,7 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	if s.state == nil {
 		return nil
 	}
-	return s.pollBoard(ctx, sink)
+	return s.pollBoard(sink)
 }
 
 // pollState sends the team's next state, if there is one. It takes that from the cheapest source that is sure to be
@@ -361,9 +361,6 @@ const entrySize = 768
 // bytesPerItem is the size of the texts that take as long to hash as an item takes to compare; see pausePerItem.
 const bytesPerItem = 32 << 10
 
-// hashWork is the work of hashing bytesPerItem.
-const hashWork admission.Work = 5 * time.Microsecond
-
 // send passes the differences between r and the client's copy to sink, and updates s.sent to match.
 //
 // The entries of r continue the client's timeline or replace it from the start, so they are sent as they are.
@@ -451,7 +448,7 @@ func (s *StateStream) replaceState(ctx context.Context, c *Changes, r *teamRead)
 	if has[partNotices], err = s.diffNotices(ctx, c, known, h); err != nil {
 		return err
 	}
-	s.charge(ctx, len(shown.Clues), h)
+	s.throttle(len(shown.Clues) + h.bytes/bytesPerItem)
 
 	if !slices.Equal(had, has) {
 		s.state.diff(c, old, had, has, overview, shown)
@@ -459,12 +456,6 @@ func (s *StateStream) replaceState(ctx context.Context, c *Changes, r *teamRead)
 	s.sent.huntVersion = hunt.Version
 	s.sent.parts = has
 	return nil
-}
-
-// charge charges for what h has hashed, and postpones the next changes for that and for a number of clues.
-func (s *StateStream) charge(ctx context.Context, clues int, h *hasher) {
-	admission.Spend(ctx, hashWork*admission.Work(h.bytes/bytesPerItem))
-	s.throttle(clues + h.bytes/bytesPerItem)
 }
 
 // throttle postpones the next Poll after a comparison of that many clues or rows; see pausePerItem.
@@ -481,7 +472,7 @@ func (s *StateStream) findNotices(ctx context.Context, stored fsm.Notices) (visi
 		s.addressed = nil
 	}
 	for i := s.examined.Count; i < len(stored); i++ {
-		n, err := notices.Decode(ctx, stored, i)
+		n, err := notices.Decode(stored, i)
 		if err != nil {
 			return nil, err
 		}
@@ -550,7 +541,7 @@ func (s *StateStream) diffNotices(
 			if i, found := slices.BinarySearchFunc(known, shown.id, compareID); found && known[i] == shown {
 				continue
 			}
-			n, _ := notices.Decode(ctx, stored, shown.id-1) // findNotices has decoded it
+			n, _ := notices.Decode(stored, shown.id-1) // findNotices has decoded it
 			if !yield(notices.Redact(s.session, n)) {
 				return
 			}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -339,11 +338,6 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 
 	caughtUp := s.seq >= s.length && !s.verify
 	if caughtUp || time.Now().Before(s.retryAt) {
-		return nil
-	}
-	if debt := admission.Debt(ctx); debt > 0 { // the team has used up its rate limit
-		s.retryAt = time.Now().Add(debt)
-		time.AfterFunc(debt, s.mailbox.wake)
 		return nil
 	}
 

@@ -18,7 +18,7 @@ import (
 // its result. It never waits. It returns nil if the guess has changed more than its result says, or if the client has
 // yet to get earlier changes; Poll then sends them later. It must not be called concurrently with Poll.
 //
-// As with Poll, the changes are charged to ctx, and an error, also in sending them, ends the stream.
+// As with Poll, the account of ctx holds the changes, and any error, also in sending them, ends the stream.
 func (s *StateStream) Advance(ctx context.Context, guess *view.Submission) (*Changes, error) {
 	guesses := []*view.Submission{guess}
 	if s.state == nil || s.needsRead || !s.mailbox.isSettled() || !s.follow(guesses) {
@@ -87,7 +87,7 @@ func (s *StateStream) update(ctx context.Context, guesses []*view.Submission) (*
 		s.sent.parts[partNotices] = digest
 	}
 
-	s.charge(ctx, len(touched), h)
+	s.throttle(len(touched) + h.bytes/bytesPerItem)
 	if c.Timeline == nil && c.Clues == nil && c.NoticeIDs == nil {
 		return nil, nil
 	}

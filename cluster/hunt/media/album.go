@@ -3,9 +3,7 @@ package media
 import (
 	"context"
 	"slices"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -31,13 +29,11 @@ type Album struct {
 // team has solved, because a photo can give away a clue. It is empty unless the hunt has an album. It needs
 // permission.Team.
 func (s *Highlights) Album(ctx context.Context, session *access.Session) (*Album, error) {
-	const perPhoto admission.Work = 200 * time.Nanosecond
 
 	album, err := s.selectAlbum(ctx, session, func(*view.Highlight) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	admission.Spend(ctx, perPhoto*admission.Work(len(album.Photos)))
 	return album, nil
 }
 

@@ -53,32 +53,30 @@ type iconKey struct {
 
 type iconCache struct {
 	lru     cache.LRU[iconKey, []byte]
-	drawing chan struct{} // semaphore: a decoded picture is large, so a node draws one at a time
+	drawing *admission.Pool // a decoded picture is large, so a node draws one at a time
 }
 
 func newIconCache(memory admission.Memory) iconCache {
 	size := func(png []byte) int { return len(png) }
 	return iconCache{
 		lru:     cache.NewLRU[iconKey](memory.Scale(maxIcons), memory.Scale(admission.IconBytes), size),
-		drawing: make(chan struct{}, 1),
+		drawing: admission.NewPool(admission.PoolConfig{Name: "icons being drawn", Size: 1, Wait: cache.FetchTimeout}),
 	}
 }
 
 // Icon returns picture.Icon of a result of FindBrand. The icon is nil if the picture cannot be made into one. Each
-// size is drawn and cached separately, so the caller must allow only a few. Drawing is charged, and is
-// RateLimited for a caller in debt.
+// size is drawn and cached separately, so the caller must allow only a few.
 func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, size int) ([]byte, error) {
 	key := iconKey{f.Hash, size}
 	if icon, ok := s.icons.lru.Get(key); ok || f.Size > picture.MaxIconSource {
 		return icon, nil
 	}
 
-	select {
-	case s.icons.drawing <- struct{}{}:
-		defer func() { <-s.icons.drawing }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	lease, err := s.icons.drawing.Acquire(ctx, admission.Claim{Holder: s.huntCache.Holder(session.Ref().ID)})
+	if err != nil {
+		return nil, err
 	}
+	defer lease.Release()
 	if icon, ok := s.icons.lru.Get(key); ok { // another request has drawn it during the wait
 		return icon, nil
 	}
@@ -93,10 +91,6 @@ func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, si
 		return nil, err
 	}
 
-	// A creator can have more logos than the cache holds, so that an anonymous client could keep the node drawing.
-	if err := admission.Pay(ctx, picture.IconWork(source, size)); err != nil {
-		return nil, err
-	}
 	icon := picture.Icon(source, size)
 	s.icons.lru.Put(key, icon, func([]byte) bool { return true })
 	return icon, nil

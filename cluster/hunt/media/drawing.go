@@ -4,24 +4,17 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/worker"
 )
 
-const (
-	// smallDrawing is the most bytes of an SVG file that the node cleans itself. A large file can take seconds.
-	smallDrawing = 128 << 10
-	// drawingWork is the most that cleaning a byte takes.
-	drawingWork admission.Work = 200 * time.Nanosecond
-)
+// smallDrawing is the most bytes of an SVG file that the node cleans itself. A large file can take seconds.
+const smallDrawing = 128 << 10
 
 var cleanDrawingTask = worker.Define("clean-drawing", cleanDrawing)
 
-func cleanDrawing(ctx context.Context, svg *[]byte, _ worker.Streams) (*[]byte, error) {
-	admission.Spend(ctx, drawingWork*admission.Work(len(*svg)))
+func cleanDrawing(_ context.Context, svg *[]byte, _ worker.Streams) (*[]byte, error) {
 	var cleaned bytes.Buffer
 	err := Upload{Picture: true}.copyFile(&cleaned, bytes.NewReader(*svg), mediafile.SVG)
 	return new(cleaned.Bytes()), err

@@ -122,7 +122,7 @@ func (s *Highlights) generalNotices(ctx context.Context, ref fsm.HuntRef) (list 
 	}
 
 	for i := len(stored) - 1; i >= 0 && len(list) < maxNotices; i-- {
-		n, err := notices.Decode(ctx, stored, i)
+		n, err := notices.Decode(stored, i)
 		if err != nil {
 			return nil, err
 		}
@@ -157,7 +157,7 @@ func (s *Highlights) Feed(ctx context.Context, session *access.Session, only fsm
 // solvedClues returns the clues whose photos a team may see during play.
 func (s *Highlights) solvedClues(ctx context.Context, session *access.Session, team *view.Team) map[fsm.ClueID]bool {
 	solved := map[fsm.ClueID]bool{}
-	for _, clue := range s.teams.Show(ctx, session, team).Team.Clues {
+	for _, clue := range s.teams.Show(session, team).Team.Clues {
 		solved[clue.ID] = clue.SolvedAt != nil
 	}
 

@@ -29,8 +29,6 @@ const (
 	searchTimeout    = 2 * time.Second
 	maxSearchResults = 16_384 // in a node's cache
 
-	// searchWork is for reading and searching a byte.
-	searchWork admission.Work = 30 * time.Nanosecond
 )
 
 // positionCache has the result of the search in each file, which never changes.
@@ -68,7 +66,7 @@ func (s *Service) WarnOfPositions(
 		hash, _ := compiled.ParseMediaID(ref.ID)
 		key := huntFile{h.Incarnation, hash}
 		found, known := s.positions.Get(key)
-		if !known && searched < maxSearchedFiles && ctx.Err() == nil {
+		if !known && searched < maxSearchedFiles && admission.Yield(ctx) == nil {
 			searched++
 			if found, err = s.hasPosition(ctx, h.Ref(), hash); err == nil {
 				s.positions.Put(key, found, func(bool) bool { return true })
@@ -84,7 +82,6 @@ func (s *Service) WarnOfPositions(
 
 // hasPosition searches a file of a hunt.
 func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compiled.MediaHash) (bool, error) {
-	admission.Spend(ctx, admission.RequestWork) // HuntFile charges nobody, and does not remember a missing file
 	found, err := s.HuntFile(ctx, hunt, hash)
 	if err != nil {
 		return false, err
@@ -106,12 +103,6 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 	if isArchive {
 		return pageHasPosition(ctx, file)
 	}
-	return searchFile(ctx, file)
-}
-
-// searchFile is mediafile.HasPosition, and charges for it.
-func searchFile(ctx context.Context, file *io.SectionReader) (bool, error) {
-	admission.Spend(ctx, searchWork*admission.Work(min(file.Size(), 2*mediafile.SearchedBytes)))
 	return mediafile.HasPosition(file)
 }
 
@@ -124,19 +115,17 @@ func pageHasPosition(ctx context.Context, archive *io.SectionReader) (bool, erro
 	}
 
 	for _, f := range page.File {
-		const unpackWork = 10 * time.Nanosecond
-		admission.Spend(ctx, unpackWork*admission.Work(f.UncompressedSize64))
 		r, err := f.Open()
 		if err != nil {
 			return false, err
 		}
 		data, err := io.ReadAll(r) // OpenBundle has limited the sizes
 		r.Close()
-		if err := cmp.Or(err, ctx.Err()); err != nil {
+		if err := cmp.Or(err, admission.Yield(ctx)); err != nil {
 			return false, err
 		}
 
-		if found, _ := searchFile(ctx, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))); found {
+		if found, _ := mediafile.HasPosition(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))); found {
 			return true, nil
 		}
 	}

@@ -25,10 +25,6 @@ const (
 	thumbnailPeriod = 15 * time.Minute
 	// thumbnailWait is how long a request waits for those of others. It then gets the photo itself.
 	thumbnailWait = 2 * time.Second
-
-	// A tenant's shared photos may take sharedDrawing of a node's CPU time in each thumbnailPeriod. That is enough for
-	// 2,000 photos of the player app.
-	sharedDrawing admission.Work = 90 * time.Second
 )
 
 type thumbnailKey struct {
@@ -38,8 +34,7 @@ type thumbnailKey struct {
 
 type thumbnailCache struct {
 	lru     cache.LRU[thumbnailKey, []byte]
-	drawing chan struct{}          // semaphore: a node draws one at a time, so they take at most one core
-	tenants *admission.RateLimiter // of sharedDrawing
+	drawing *admission.Pool // a node draws one at a time, because the pixels of a photo take much memory
 }
 
 func newThumbnailCache(memory admission.Memory) thumbnailCache {
@@ -47,8 +42,7 @@ func newThumbnailCache(memory admission.Memory) thumbnailCache {
 	maxBytes := memory.Scale(admission.ThumbnailBytes)
 	return thumbnailCache{
 		lru:     cache.NewLRU[thumbnailKey](memory.Scale(maxThumbnails), maxBytes, size),
-		drawing: make(chan struct{}, 1),
-		tenants: admission.NewRateLimiter(int(sharedDrawing/admission.RequestWork), thumbnailPeriod),
+		drawing: admission.NewPool(admission.PoolConfig{Size: 1, Wait: thumbnailWait}),
 	}
 }
 
@@ -59,24 +53,15 @@ func (s *Service) currentThumbnailPeriod() int64 {
 // Thumbnail returns picture.Thumbnail of a team's photo that the caller may download, or nil if the caller should get
 // the file itself. Teams get thumbnails only of shared photos, so that strangers who register teams cannot keep a node
 // drawing their uploads.
-//
-// The hunt's tenant pays for drawing a shared photo: all teams use the result, and the first team to open an album
-// could not afford it. The caller pays for any other photo, which is not drawn unless mayDraw is set.
-func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File, mayDraw bool) ([]byte, error) {
+func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *File) ([]byte, error) {
 	isPhoto := f.Team != "" && (f.Type == mediafile.JPEG || f.Type == mediafile.PNG)
 	getsThumbnails := session.IsStaff() || f.Shared
 	if !getsThumbnails || !isPhoto || f.Size > picture.MaxIconSource {
 		return nil, nil
 	}
 
-	charge := func(work admission.Work) { admission.Spend(ctx, work) }
-	if f.Shared {
-		quota := s.thumbnails.tenants.Quota(s.huntCache.Holder(session.Ref().ID).Tenant)
-		charge = quota.Spend
-		mayDraw = quota.Debt() == 0
-	}
 	key := thumbnailKey{f.Hash, s.currentThumbnailPeriod()}
-	if thumbnail, ok := s.thumbnails.lru.Get(key); ok || !mayDraw {
+	if thumbnail, ok := s.thumbnails.lru.Get(key); ok {
 		return thumbnail, nil
 	}
 
@@ -87,14 +72,11 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	}
 	defer file.Close()
 
-	select {
-	case s.thumbnails.drawing <- struct{}{}:
-		defer func() { <-s.thumbnails.drawing }()
-	case <-time.After(thumbnailWait):
-		return nil, nil
-	case <-ctx.Done():
+	lease, err := s.thumbnails.drawing.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	if err != nil {
 		return nil, ctx.Err()
 	}
+	defer lease.Release()
 	if thumbnail, ok := s.thumbnails.lru.Get(key); ok { // another request has drawn it during the wait
 		return thumbnail, nil
 	}
@@ -103,7 +85,6 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	if err != nil {
 		return nil, err
 	}
-	charge(picture.ThumbnailWork(photo))
 	thumbnail := bytes.Clone(picture.Thumbnail(photo)) // without the encoder's spare capacity
 	s.thumbnails.lru.Put(key, thumbnail, func([]byte) bool { return true })
 	return thumbnail, nil

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
@@ -21,8 +22,8 @@ var errSlowHome = fsm.Errorf(fsm.Unavailable, "the hunt's notices could not be r
 type Copy struct {
 	store   *Store
 	hunt    fsm.HuntRef
-	users   int           // guarded by Store.mu
-	reading chan struct{} // capacity 1; held during a linearizable read, so that waiting callers share the next
+	users   int             // guarded by Store.mu
+	reading admission.Mutex // held during a linearizable read, so that waiting callers share the next
 
 	mu   sync.Mutex
 	home fsm.Notices // from the home partition
@@ -68,12 +69,10 @@ func (c *Copy) Refresh(ctx context.Context, consistency engine.Consistency) erro
 
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
-	select {
-	case c.reading <- struct{}{}:
-		defer func() { <-c.reading }()
-	case <-ctx.Done():
+	if !c.reading.Lock(ctx) {
 		return errSlowHome
 	}
+	defer c.reading.Unlock()
 
 	if isCurrent() {
 		return nil

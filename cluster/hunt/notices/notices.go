@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -57,10 +56,7 @@ type Notice struct {
 }
 
 // Decode decodes stored[i]. An unknown field is an error, because it may restrict the audience.
-func Decode(ctx context.Context, stored []fsm.Notice, i int) (*Notice, error) {
-	const perNotice, perByte = 2 * time.Microsecond, 8 * time.Nanosecond
-	admission.Spend(ctx, perNotice+perByte*admission.Work(len(stored[i].Body)))
-
+func Decode(stored []fsm.Notice, i int) (*Notice, error) {
 	n := &Notice{ID: i + 1, At: stored[i].At}
 	if err := wire.UnmarshalStrict(stored[i].Body, n); err != nil {
 		return nil, fmt.Errorf("decode notice %d: %w", i+1, err)
@@ -229,7 +225,7 @@ func (s *Service) visible(ctx context.Context, session *access.Session, stored f
 	var list []Notice
 	var team *show.State // read only if a notice depends on one of the team's clues
 	for i := range stored {
-		n, err := Decode(ctx, stored, i)
+		n, err := Decode(stored, i)
 		if err != nil {
 			return nil, err
 		}

@@ -8,7 +8,6 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -23,9 +22,6 @@ const (
 	maxIdleCopies = 4096
 	idleTimeout   = 2 * time.Minute
 )
-
-// addWork is the work of a command that adds a notice, which searches and copies its hunt's list on each replica.
-const addWork admission.Work = 200 * time.Microsecond
 
 // Store reads and writes the notices of hunts, in their home partitions; see DESIGN.md.
 // It authorizes nothing, and is safe for concurrent use.
@@ -67,7 +63,7 @@ func (s *Store) Open(hunt fsm.HuntRef) *Copy {
 		if idle, found := s.idle.Get(hunt); found {
 			c = idle.copy
 		} else {
-			c = &Copy{store: s, hunt: hunt, reading: make(chan struct{}, 1)}
+			c = &Copy{store: s, hunt: hunt, reading: admission.NewMutex()}
 		}
 		s.open[hunt] = c
 	}
@@ -124,7 +120,6 @@ func (s *Store) Add(
 	cmd.Class = uint8(admission.Operator)
 	cmd.Act = act
 	res, err := s.engine.Propose(ctx, cmd)
-	admission.Spend(ctx, addWork+call.Work(res.Steps, res.Body))
 	if err != nil {
 		return end, false, err
 	}

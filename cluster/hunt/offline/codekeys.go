@@ -87,8 +87,8 @@ func (s *Service) loadKeys(ctx context.Context, h *compiled.Hunt) (map[string]se
 	return fetched.Keys, err
 }
 
-// deriveKeys runs on the aggregator. It takes one turn of the throttle for each code, so that a large hunt does not
-// hold up the others. After deriveTimeout it returns Overloaded, and the next request continues where it stopped.
+// deriveKeys runs on the aggregator. Each code takes much memory, and has a lease of its own, so that a large hunt does
+// not hold up the others. After deriveTimeout it returns Overloaded, and the next request continues where it stopped.
 func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) (codeKeys, error) {
 	secret := s.secret(h)
 	salt := seal.Salt(secret)
@@ -100,14 +100,14 @@ func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) 
 			return err
 		}
 
-		deriveNext := func() time.Duration {
+		deriveNext := func() error {
 			code := k.Missing[0]
 			k.Keys[code] = s.derive(code, salt)
 			k.Missing = k.Missing[1:]
-			return 0
+			return nil
 		}
 		for len(k.Missing) > 0 {
-			if ctx.Err() != nil || s.preparing.run(ctx, s.huntCache.Holder(h.ID), deriveNext) != nil {
+			if s.huntCache.WithLease(ctx, h.Tenant(), deriveNext) != nil {
 				percent := 100 * len(k.Keys) / (len(k.Keys) + len(k.Missing))
 				return admission.Reject(fmt.Sprintf("the hunt is being prepared (%d %% done); try again", percent))
 			}

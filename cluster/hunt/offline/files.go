@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -20,13 +19,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-const (
-	// maxFiles is the number of files beyond which a hunt's packs are TooLarge. No hunt can upload more.
-	maxFiles = 10_000
-	// fileByteCost estimates the CPU time to read, encrypt and send one byte. It is not measured, because a read
-	// may wait for a disk or a bucket.
-	fileByteCost = 4 * time.Nanosecond
-)
+// maxFiles is the number of files beyond which a hunt's packs are TooLarge. No hunt can upload more.
+const maxFiles = 10_000
 
 // File is an encrypted file. It is the same for all teams and versions of a hunt.
 type File struct {
@@ -134,42 +128,13 @@ func (s *Service) FindFile(ctx context.Context, session *access.Session, name st
 // Blob returns the plaintext's reference.
 func (f *File) Blob() partition.Blob { return f.blob }
 
-// Encrypt returns the ciphertext of a file, and takes over the content of its Blob. Each read waits for the
-// team's turn, and fails with Overloaded if ctx ends first. The result is not safe for concurrent use.
-func (s *Service) Encrypt(
-	ctx context.Context, session *access.Session, f *File, plain io.ReadSeekCloser,
-) io.ReadSeekCloser {
-	encrypted := f.sealed.Encrypt(&seekingReader{file: plain}, f.blob.Size)
-	return &throttledFile{ReadSeeker: encrypted, Closer: plain, ctx: ctx, throttle: s.sending, holder: session.Holder()}
-}
-
-// ThrottleMedia subjects a plain file to the throttle of the packs' files, if phones download it together with
-// those, as they do the map. It returns any other file as it is.
-func (s *Service) ThrottleMedia(
-	ctx context.Context, session *access.Session, id string, file io.ReadSeekCloser,
-) io.ReadSeekCloser {
-	h := session.Hunt()
-	if h.Document.Offline == "" || h.Media()[id].Audience < compiled.AudienceTeams {
-		return file
-	}
-	return &throttledFile{ReadSeeker: file, Closer: file, ctx: ctx, throttle: s.sending, holder: session.Holder()}
-}
-
-// throttledFile charges each Read to a throttle.
-type throttledFile struct {
-	io.ReadSeeker
-	io.Closer
-	ctx      context.Context
-	throttle *throttle
-	holder   admission.Holder
-}
-
-func (f *throttledFile) Read(p []byte) (int, error) {
-	cost := func() time.Duration { return time.Duration(len(p)) * fileByteCost }
-	if err := f.throttle.run(f.ctx, f.holder, cost); err != nil {
-		return 0, err
-	}
-	return f.ReadSeeker.Read(p)
+// Encrypt returns the ciphertext of the file, and takes over the content of its Blob. The result is not safe for
+// concurrent use.
+func (f *File) Encrypt(plain io.ReadSeekCloser) io.ReadSeekCloser {
+	return struct {
+		io.ReadSeeker
+		io.Closer
+	}{f.sealed.Encrypt(&seekingReader{file: plain}, f.blob.Size), plain}
 }
 
 // seekingReader is an io.ReaderAt for one goroutine.

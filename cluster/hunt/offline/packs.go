@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
@@ -19,8 +18,6 @@ import (
 const (
 	// queueTimeout bounds each wait behind other requests, so that a client gets Overloaded instead of a timeout.
 	queueTimeout = 5 * time.Second
-	// packByteCost estimates the CPU time to encode and send one byte of a pack.
-	packByteCost = 8 * time.Nanosecond
 )
 
 // Pack is a hunt in one language, encrypted for one team.
@@ -56,13 +53,7 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 	}
 
 	var media []string
-	var packErr error
-	err = s.packing.run(ctx, session.Holder(), func() time.Duration {
-		p.Data, media, packErr = c.prepared.Pack(t)
-		admission.Spend(ctx, time.Duration(len(p.Data))*packByteCost)
-		return time.Duration(len(p.Data)) * packByteCost
-	})
-	if err := cmp.Or(err, packErr); err != nil {
+	if p.Data, media, err = c.prepared.Pack(t); err != nil {
 		return nil, err
 	}
 
@@ -192,10 +183,9 @@ func (s *Service) prepare(ctx context.Context, h *compiled.Hunt, index fileIndex
 	}
 
 	var prepared *preparedPack
-	var prepareErr error
-	err = s.preparing.run(ctx, s.huntCache.Holder(h.ID), func() time.Duration {
-		prepared, prepareErr = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
-		return 0
+	err = s.huntCache.WithLease(ctx, h.Tenant(), func() (err error) {
+		prepared, err = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
+		return err
 	})
-	return prepared, cmp.Or(err, prepareErr)
+	return prepared, err
 }

@@ -4,7 +4,6 @@ package offline
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"cairn/cluster/admission"
@@ -36,16 +35,13 @@ type Service struct {
 	keys     cache.Fair[fsm.Incarnation, codeKeys]
 	indexes  cache.Fair[fsm.Incarnation, fileIndex]
 	contents cache.Fair[contentsKey, contents]
-
-	preparing, packing, sending *throttle
 }
 
-// New returns the service of a node. For rejected, see admission.PoolConfig.
+// New returns the service of a node.
 func New(
 	e engine.Engine, huntCache *compiled.Cache, values *standings.ValueCache, teams *teams.Service,
-	aggregates *aggregate.Server, rejected func(reason string),
+	aggregates *aggregate.Server,
 ) *Service {
-	cpus := runtime.GOMAXPROCS(0)
 	s := &Service{
 		engine:    e,
 		huntCache: huntCache,
@@ -55,12 +51,9 @@ func New(
 
 		// The caches are separate, so that contents do not evict the keys of codes, which cost far more CPU time
 		// per byte.
-		keys:      cache.NewFair[fsm.Incarnation, codeKeys](huntCache.Memory().Scale(admission.PackKeyBytes)),
-		indexes:   cache.NewFair[fsm.Incarnation, fileIndex](huntCache.Memory().Scale(admission.PackIndexBytes)),
-		contents:  cache.NewFair[contentsKey, contents](huntCache.Memory().Scale(admission.PackContentBytes)),
-		preparing: newThrottle("hunts being prepared for offline play", cpus, 3*time.Second, rejected),
-		packing:   newThrottle("packs", cpus, 100*time.Millisecond, rejected),
-		sending:   newThrottle("files of packs", cpus, 20*time.Millisecond, rejected),
+		keys:     cache.NewFair[fsm.Incarnation, codeKeys](huntCache.Memory().Scale(admission.PackKeyBytes)),
+		indexes:  cache.NewFair[fsm.Incarnation, fileIndex](huntCache.Memory().Scale(admission.PackIndexBytes)),
+		contents: cache.NewFair[contentsKey, contents](huntCache.Memory().Scale(admission.PackContentBytes)),
 	}
 	s.fetchKeys = aggregate.NewMethod(aggregates, aggregate.IDCodeKeys, s.deriveKeys)
 	return s

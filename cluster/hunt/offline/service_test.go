@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"runtime"
 	"strings"
 	"sync"
@@ -19,7 +18,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/hunttest"
-	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/offline"
 	"cairn/cluster/hunt/offline/seal"
@@ -158,7 +156,7 @@ func TestManyCodesDoNotDelayOtherHunts(t *testing.T) {
 		for range 5 {
 			phones.Go(func() { c.pack(0, "large") })
 		}
-		time.Sleep(time.Minute)
+		time.Sleep(1000 * derivationTime)
 		before := c.derivations.Load()
 		c.pack(0, "small")
 		if n := c.derivations.Load() - before; n > 25 {
@@ -168,8 +166,8 @@ func TestManyCodesDoNotDelayOtherHunts(t *testing.T) {
 		if n := c.derivations.Load(); n != 2010 {
 			t.Errorf("%d derivations; retries should continue the work", n)
 		}
-		if cpus := float64(2010*derivationTime) / float64(time.Since(began)); cpus < 0.2 || cpus > 0.27 {
-			t.Errorf("derivations took %.2f of 2 CPUs, want an eighth", cpus)
+		if cpus := float64(2010*derivationTime) / float64(time.Since(began)); cpus < 0.8 || cpus > 1.05 {
+			t.Errorf("derivations took %.2f of 2 CPUs, want one", cpus)
 		}
 	})
 }
@@ -192,8 +190,6 @@ type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
 
-func open(file []byte) io.ReadSeekCloser { return memoryFile{bytes.NewReader(file)} }
-
 func link(file []byte) string { return fmt.Sprintf("[file](media:%x)", sha256.Sum256(file)) }
 
 func TestLateUploadReplacesThePack(t *testing.T) {
@@ -206,51 +202,6 @@ func TestLateUploadReplacesThePack(t *testing.T) {
 		after := c.pack(0, "trail")
 		if len(before.Files) != 0 || len(after.Files) != 1 || before.ID == after.ID {
 			t.Errorf("pack %s has %d files, and %s has %d", before.ID, len(before.Files), after.ID, len(after.Files))
-		}
-	})
-}
-
-func TestCrowdDelaysNeitherGuessesNorOtherHunts(t *testing.T) {
-	withCluster(t, 1, func(t *testing.T, c *cluster) {
-		file := bytes.Repeat([]byte("song "), 10_000)
-		for _, id := range []fsm.HuntID{"crowded", "quiet"} {
-			c.create(id, link(file)+strings.Repeat(" Listen.", 4000), 0)
-			c.upload(id, file)
-		}
-		node := c.nodes[0]
-		encrypted := c.pack(0, "crowded").Files[0]
-		for name, download := range map[string]func(fsm.HuntID){
-			"packs": func(id fsm.HuntID) { c.pack(0, id) },
-			"files": func(id fsm.HuntID) {
-				content := node.Offline.Encrypt(t.Context(), c.session(0, id), encrypted, open(file))
-				must(io.Copy(io.Discard, content))
-			},
-			"covers": func(id fsm.HuntID) {
-				must(io.Copy(io.Discard, node.Offline.ThrottleMedia(t.Context(), c.session(0, id), cover, open(file))))
-			},
-		} {
-			var done atomic.Int64
-			var phones sync.WaitGroup
-			for range 1000 {
-				phones.Go(func() {
-					download("crowded")
-					done.Add(1)
-				})
-			}
-			synctest.Wait()
-			burst := done.Load()
-			began := time.Now()
-			guess := input.Guess{Clue: "riddle", Answer: "oak"}
-			must(node.Play.Submit(t.Context(), c.session(0, "crowded"), name, guess))
-			must(node.Offline.Checkpoint(t.Context(), c.session(0, "crowded")))
-			if burst > 500 || time.Since(began) != 0 {
-				t.Errorf("%d %s passed at once, and a guess waited for %v", burst, name, time.Since(began))
-			}
-			download("quiet")
-			if n := done.Load() - burst; n > 20 {
-				t.Errorf("another hunt waited for %d %s", n, name)
-			}
-			phones.Wait()
 		}
 	})
 }

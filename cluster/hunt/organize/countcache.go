@@ -16,8 +16,10 @@ const (
 	// Polling therefore keeps a node counting for at most a twentieth of the time.
 	minReuse    = time.Second
 	reuseFactor = 19
-	// countTimeout bounds a count, which continues if its request ends.
+	// countTimeout bounds a count, which can take longer than one request.
 	countTimeout = 2 * time.Minute
+	// retryWait is how long a count continues without a request that waits for it, so that a retry finds it.
+	retryWait = 3 * time.Second
 	// maxRunningCounts bounds the counts in progress on a node; more are Overloaded.
 	maxRunningCounts = 8
 	// maxCounts bounds the cached counts; further ones are not reused.
@@ -51,6 +53,9 @@ type count[T any] struct {
 	done    chan struct{} // closed when answers and err are set
 	answers *T
 	err     error
+
+	waiting int         // requests; guarded by countCache.mu
+	abandon *time.Timer // ends the scan; it runs while no request waits
 }
 
 // Get returns a recent result of compute, which must not be modified. If fresh is
@@ -63,34 +68,43 @@ func (c *countCache[T]) Get(
 	c.mu.Lock()
 	result := c.cached[key]
 	if result == nil || fresh {
-		// A count can take longer than a request. It outlives this one, so that a retry finds it running or done.
 		countCtx, release, err := c.running.Start(context.WithoutCancel(ctx), holder)
 		if err != nil {
 			c.mu.Unlock()
 			return nil, err
 		}
 
-		result = &count[T]{done: make(chan struct{})}
+		result = &count[T]{done: make(chan struct{}), abandon: time.AfterFunc(countTimeout, release)}
 		if c.cached[key] != nil || len(c.cached) < maxCounts {
 			c.cached[key] = result
 		}
-		c.start(countCtx, func(ctx context.Context) {
+		c.start(countCtx, s.Hunt.ID, func(ctx context.Context) {
 			defer close(result.done)
 			defer release()
 			c.run(ctx, s, key, result)
 		})
 	}
+	result.waiting++
+	result.abandon.Stop()
 	c.mu.Unlock()
 
-	select {
-	case <-result.done:
-		return result.answers, result.err
-	case <-ctx.Done():
+	defer c.leave(result)
+	if !admission.Await(ctx, result.done) {
 		return nil, &fsm.Error{
 			Kind:  fsm.Unavailable,
 			After: time.Second,
 			Msg:   "the wrong answers are still being counted; try again",
 		}
+	}
+	return result.answers, result.err
+}
+
+// leave ends a request's wait for a count.
+func (c *countCache[T]) leave(result *count[T]) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if result.waiting--; result.waiting == 0 {
+		result.abandon.Reset(retryWait)
 	}
 }
 

@@ -161,7 +161,7 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 	)
 	workers.SetLimit(eraseWorkers)
 	for _, cmd := range cmds {
-		workers.Go(func() error {
+		workers.Go(ctx, func() error {
 			result, _, err := call.Propose[view.Rewritten](ctx, e, admission.Bulk, cmd)
 			if err != nil {
 				return call.IgnoreNotFound(err)
@@ -175,6 +175,6 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 		})
 	}
 
-	err := workers.Wait()
+	err := workers.Wait(ctx)
 	return total, err
 }

@@ -129,12 +129,12 @@ func (s *Guesses) AcceptClaims(ctx context.Context, session *access.Session) (te
 		cmd := &game.AcceptClaims{Envelope: session.ForTeam(team).Envelope("", "", "")}
 		cmd.Version = h.Version
 		cmd.Act = act
-		proposals.Go(func() error {
+		proposals.Go(ctx, func() error {
 			_, _, err := call.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 			return call.IgnoreNotFound(err)
 		})
 	}
-	return len(claiming), proposals.Wait()
+	return len(claiming), proposals.Wait(ctx)
 }
 
 // claimingTeams returns the teams that have queued play which does not count at its claimed time; see game.ScanClaims.

@@ -144,7 +144,7 @@ func (s *Guesses) matchPlan(
 			return fsm.Errorf(fsm.Internal, "cannot decode a planned command: %v", err)
 		}
 		if guess, ok := cmd.(*game.Submit); ok {
-			if err := admission.Pay(ctx, matcher.Cost(guess.Answer)); err != nil {
+			if err := admission.Yield(ctx); err != nil {
 				return err
 			}
 			matcher.Match(guess)

@@ -147,13 +147,10 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 	planPartition := func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
 		plans := make([]*teamPlan, len(teams))
 		for i := range teams {
-			if err := ctx.Err(); err != nil {
+			var err error
+			if plans[i], err = s.matchTeam(ctx, &teams[i], o); err != nil {
 				return nil, err
 			}
-			if err := admission.Pay(ctx, s.cost(&teams[i])); err != nil {
-				return nil, err
-			}
-			plans[i] = s.matchTeam(&teams[i], o)
 		}
 		return plans, s.preview(read, o, plans)
 	}
@@ -164,19 +161,11 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 	return all, err
 }
 
-// cost returns the work of matchTeam.
-func (s source) cost(t *view.TeamGuesses) (work admission.Work) {
-	for i := range t.Guesses {
-		work += s.Matcher.Cost(t.Guesses[i].Answer)
-	}
-	return work
-}
-
 // matchTeam matches a team's guesses. Its plan has a command for each clue that may change.
 //
 // A code without a clue can match other clues than the clue that is being rejudged, but counts for only one. The
 // partition needs the commands of all those clues to decide which gets the code, and changes only the selected clue.
-func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) *teamPlan {
+func (s source) matchTeam(ctx context.Context, t *view.TeamGuesses, o RejudgeOptions) (*teamPlan, error) {
 	out := &teamPlan{TeamRejudges: game.TeamRejudges{Team: t.Team}, wrongAnswers: map[fsm.ClueID]string{}}
 	commandFor := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
@@ -199,6 +188,9 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) *teamPlan {
 			}
 		}
 
+		if err := admission.Yield(ctx); err != nil { // a regular expression can take long
+			return nil, err
+		}
 		outcome := s.match(t.Team, g)
 		for _, target := range outcome.Targets() {
 			if g.Clue == "" && target.Match == game.Arrived {
@@ -222,7 +214,7 @@ func (s source) matchTeam(t *view.TeamGuesses, o RejudgeOptions) *teamPlan {
 			}
 		}
 	}
-	return out
+	return out, nil
 }
 
 // decidable reports whether a guess that does not match is known to be wrong. Only such a guess can be revoked.
@@ -286,7 +278,7 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 			continue
 		}
 
-		group.Go(func() error {
+		group.Go(ctx, func() error {
 			for _, cmd := range p.commands { // in order: a solve may unlock the clue of a later change
 				made, err := s.propose(ctx, p.Team, cmd)
 				if err != nil {
@@ -299,7 +291,7 @@ func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 			return nil
 		})
 	}
-	return group.Wait()
+	return group.Wait(ctx)
 }
 
 // propose commits a command. The command is idempotent by itself; its idempotency key only lets the engine retry

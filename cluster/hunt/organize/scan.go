@@ -3,6 +3,7 @@ package organize
 import (
 	"context"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -35,9 +36,6 @@ const (
 	batchRecords = 128 << 10
 	// partitionRecords limits one partition's share of batchRecords, which is in memory at one time.
 	partitionRecords = 8 << 10
-	// maxScans is the number of partitions that a batch reads at a time. On two cores, a second
-	// scan shortens a dry run by a third but can quadruple the players' p99 latency.
-	maxScans = 1
 )
 
 // batch is a range of team ids whose guesses are read together.
@@ -86,10 +84,14 @@ func scanBatch[T any](
 	}
 	scan.Version = s.Version
 
-	permits := make(chan struct{}, maxScans)
+	// One partition is read at a time, so that only its guesses are in memory.
+	scanning := admission.NewMutex()
 	scanPartition := func(read engine.ReadFunc) (result T, _ error) {
-		permits <- struct{}{}
-		defer func() { <-permits }()
+		if !scanning.Lock(ctx) {
+			return result, ctx.Err()
+		}
+		defer scanning.Unlock()
+
 		teams, err := s.readTeams(read, scan)
 		if err != nil {
 			return result, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -182,10 +183,12 @@ func (s source) findSources(ctx context.Context, candidates []candidate) (shared
 
 // eachTeam visits all teams, one at a time. If a partition splits, it visits that partition's teams again.
 func (s source) eachTeam(ctx context.Context, visit func(*view.Team)) error {
-	permit := make(chan struct{}, 1)
+	scanning := admission.NewMutex()
 	scan := func(read engine.ReadFunc) (none struct{}, _ error) {
-		permit <- struct{}{}
-		defer func() { <-permit }()
+		if !scanning.Lock(ctx) {
+			return none, ctx.Err()
+		}
+		defer scanning.Unlock()
 
 		q := view.ListTeams{Limit: teamsPerQuery}
 		for {

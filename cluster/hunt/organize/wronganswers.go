@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -41,18 +41,20 @@ type WrongAnswers struct {
 // neither accepts nor nudges. It reads all guesses of the hunt; see countCache. clue may be empty.
 func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
 	c := wrongCounter{groups: map[groupKey]*wrongGroup{}, limit: maxGroupBytes}
-	var mu sync.Mutex
+	mu := admission.NewMutex()
 
 	// After a split, scanBatch calls a function again only if a query of that function has failed. This one makes no
 	// query, so it counts no team twice.
 	count := func(_ engine.ReadFunc, teams []view.TeamGuesses) (none struct{}, _ error) {
-		mu.Lock()
+		if !mu.Lock(ctx) {
+			return none, ctx.Err()
+		}
 		defer mu.Unlock()
 		for _, t := range teams {
 			c.team++
 			c.uncounted = t.Uncounted
 			for _, g := range t.Guesses {
-				if err := ctx.Err(); err != nil { // a regular expression can take long
+				if err := admission.Yield(ctx); err != nil { // a regular expression can take long
 					return none, err
 				}
 				if r, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer); wrong {

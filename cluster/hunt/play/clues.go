@@ -4,10 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
@@ -38,7 +36,6 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 	}
 
 	h := session.Hunt()
-	chargeSearch(ctx, h)
 	for _, language := range slices.Concat([]string{""}, h.Document.Languages) {
 		list, err := s.teams.ShowClues(ctx, session, h.In(language), t, values)
 		if err != nil {
@@ -49,12 +46,6 @@ func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id str
 		}
 	}
 	return false, nil
-}
-
-// chargeSearch charges for searching the texts of a hunt, in all of its languages.
-func chargeSearch(ctx context.Context, h *compiled.Hunt) {
-	const bytesPerNanosecond = 2
-	admission.Spend(ctx, admission.Work(len(h.JSON)/bytesPerNanosecond))
 }
 
 // readTeam returns the arguments of teams.Service.ShowClues.

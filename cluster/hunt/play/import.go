@@ -89,7 +89,7 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 	// There is one result, in order, for each line that has passed checkLines.
 	for _, l := range lines {
 		if l.Err == nil {
-			l.Result, l.Err = call.Result[view.Submission](ctx, &results[0])
+			l.Result, l.Err = call.Result[view.Submission](&results[0])
 			results = results[1:]
 		}
 		if l.Err == nil { // pending prizes are settled in the background, in the order of time
@@ -125,11 +125,10 @@ func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*par
 		*cmd = im.command(l)
 		cmd.Act = act
 		if h != nil {
-			admission.Spend(ctx, h.Matcher.Cost(cmd.Answer))
 			im.service.huntCache.Match(h, cmd)
 		}
 		cmds = append(cmds, call.Encode(admission.Bulk, cmd))
-		if time.Since(began) >= limit {
+		if admission.Yield(ctx) != nil || time.Since(began) >= limit {
 			break
 		}
 	}
@@ -161,7 +160,7 @@ func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
 				"the team's line with key %s has no result yet; this line was not applied: retry that one first",
 				earlier)
 		} else if l.Media != "" {
-			reads.Go(func() error {
+			reads.Go(ctx, func() error {
 				cmd := im.command(l)
 				l.Err = checkPicture(ctx, im.service.engine, &cmd)
 				l.form = cmd.Form
@@ -169,7 +168,7 @@ func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
 			})
 		}
 	}
-	_ = reads.Wait() // the errors are in the lines
+	_ = reads.Wait(ctx) // the errors are in the lines
 }
 
 // Fail takes the place of Submit for lines that the caller rejects with err.

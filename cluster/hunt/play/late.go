@@ -43,9 +43,6 @@ func (s *Service) proposeLate(
 	// The outcome of matching is not stored. It only tells an open answer, which an erasure must find, and a position
 	// that the clue does not use, which must stay out of the log.
 	if guess, ok := action.(*game.Submit); ok {
-		if err := admission.Pay(ctx, h.Matcher.Cost(guess.Answer)); err != nil {
-			return false, err
-		}
 		h.Matcher.Match(guess)
 		late.Form = guess.Form
 		if h.Matcher.IgnoresPosition(guess) {

@@ -25,7 +25,6 @@ func (s *Service) FileReplacements(
 	}
 
 	h := session.Hunt()
-	chargeSearch(ctx, h)
 
 	var selected *document.Clue
 	selectedUnsolved := false

@@ -108,13 +108,9 @@ func Propose(
 	}
 
 	// Matching here spares the leader, through which all of a partition's guesses pass. But compiling a hunt takes
-	// milliseconds, so a node that does not have it ready leaves the matching to the leader. A pattern can be costly,
-	// and is paid for before it runs.
+	// milliseconds, so a node that does not have it ready leaves the matching to the leader.
 	var reply message.Message
 	if h := hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
-		if err := admission.Pay(ctx, h.Matcher.Cost(cmd.Answer)); err != nil {
-			return nil, err
-		}
 		reply = hunts.Match(h, cmd)
 	}
 

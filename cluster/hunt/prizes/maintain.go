@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
@@ -63,7 +64,7 @@ func (s *Service) Maintain(ctx context.Context) {
 					continue
 				}
 
-				jobs.Go(func() error {
+				jobs.Go(ctx, func() error {
 					var mayWait bool
 					err := engine.Contain(s.log, ref.ID, func() (err error) {
 						mayWait, err = s.finish(ctx, r, ref, work)
@@ -85,7 +86,7 @@ func (s *Service) Maintain(ctx context.Context) {
 		}
 	}
 
-	_ = jobs.Wait() // the errors are logged
+	_ = jobs.Wait(ctx) // the errors are logged
 }
 
 // workOf returns the unfinished work of a hunt in a replica. That includes erasing the winners' addresses, which cannot
@@ -238,8 +239,11 @@ func (s *Service) serveSweep(ctx context.Context, h *compiled.Hunt, prize string
 	// Concurrent callers share a sweep. But a sweep that is already under way may have read the claims before this
 	// caller's change. A caller that has only joined a sweep therefore runs or joins the next sweep as well.
 	var err error
+	work := admission.Pause(ctx)
+	defer work.Resume()
 	for attempt, ran := 0, false; attempt < 2 && !ran && err == nil; attempt++ {
 		_, err, _ = s.sweeps.Do(fmt.Sprint(h.Incarnation, " ", prize), func() (any, error) {
+			defer work.Resume().Pause()
 			ran = true
 			return nil, s.ledgerOf(h.Ref(), prize).sweep(ctx, h, list)
 		})

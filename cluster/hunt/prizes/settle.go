@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/call"
@@ -167,13 +168,11 @@ func (s *Service) claim(ctx context.Context, key batchKey, claim view.PendingCla
 		outcome, ok := b.outcomes[claim.Claimant]
 		return outcome, ok
 	}
-	select {
-	case <-b.done:
-		outcome, ok := b.outcomes[claim.Claimant]
-		return outcome, ok
-	case <-ctx.Done():
+	if !admission.Await(ctx, b.done) {
 		return view.TeamPrize{}, false
 	}
+	outcome, ok := b.outcomes[claim.Claimant]
+	return outcome, ok
 }
 
 // send waits for the previous batch, claims the prize for b's teams, and records the outcomes. While it waits,
@@ -182,10 +181,7 @@ func (s *Service) send(ctx context.Context, key batchKey, b, previous *batch) {
 	defer close(b.done)
 
 	if previous != nil {
-		select {
-		case <-previous.claimed:
-		case <-ctx.Done():
-		}
+		admission.Await(ctx, previous.claimed)
 	}
 	s.mu.Lock()
 	b.closed = true
@@ -273,7 +269,7 @@ func (ledger ledgerClient) recordClaim(
 	// An outcome is reported only as the team's journal has it. A team whose command failed stays pending.
 	outcomes := map[view.Claimant]view.TeamPrize{}
 	for i, res := range ledger.record(ctx, l, decisions) {
-		list, err := call.Result[[]view.TeamPrize](ctx, &res)
+		list, err := call.Result[[]view.TeamPrize](&res)
 		if err != nil {
 			continue
 		}

@@ -76,13 +76,13 @@ func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args histor
 	scope := current.Value.values.Scope(h.Ref())
 	var reads engine.Group
 	for i, row := range rows {
-		reads.Go(func() error {
+		reads.Go(ctx, func() error {
 			points, err := readScores(ctx, s.engine, scope, row.Team)
 			out.Teams[i] = TeamHistory{Team: row.Team, Name: row.Name, Points: points}
 			return err
 		})
 	}
-	if err := reads.Wait(); err != nil {
+	if err := reads.Wait(ctx); err != nil {
 		return nil, err
 	}
 

@@ -47,13 +47,13 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 	reads.SetLimit(scanReaders)
 	for i := range report.Teams {
 		t := &report.Teams[i]
-		reads.Go(func() (err error) {
+		reads.Go(ctx, func() (err error) {
 			t.Actions, _, err = call.ReadTeam(ctx, s.engine, session.Scope(), t.Team, engine.Default,
 				view.ListLateActions{Team: t.Team, Restored: session.RestoredAt()})
 			return call.IgnoreNotFound(err)
 		})
 	}
-	if err := reads.Wait(); err != nil {
+	if err := reads.Wait(ctx); err != nil {
 		return nil, err
 	}
 

@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -130,12 +129,8 @@ func compareAll(
 	return all, err
 }
 
-const (
-	// pagePlanBytes is the size of planned commands at which a page ends, so that its query fits in a message.
-	pagePlanBytes = 16 << 10
-	// pageWork is the least work of a page. Paying it in advance ends a preview whose caller has no credit left.
-	pageWork = 2 * admission.RequestWork
-)
+// pagePlanBytes is the size of planned commands at which a page ends, so that its query fits in a message.
+const pagePlanBytes = 16 << 10
 
 // pageQuery returns q for the page that begins with a team, with only the plans that the page can reach.
 func pageQuery(q game.CompareResults, from fsm.TeamID) game.CompareResults {
@@ -161,9 +156,6 @@ func pageQuery(q game.CompareResults, from fsm.TeamID) game.CompareResults {
 func comparePage(
 	ctx context.Context, read engine.ReadFunc, scope view.Scope, q game.CompareResults,
 ) (game.Comparison, error) {
-	if err := admission.Pay(ctx, pageWork); err != nil {
-		return game.Comparison{}, err
-	}
 	for attempt := 0; ; attempt++ {
 		page, _, err := call.Read(read, scope, q)
 		switch {

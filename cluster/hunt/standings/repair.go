@@ -35,7 +35,7 @@ func ReportRepair(
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	if !admission.HasSpareCredit(ctx) || session.Load(ctx) != nil {
+	if session.Load(ctx) != nil {
 		return unknownEffect
 	}
 	play, err := findPlay(ctx, e, session.Ref(), engine.Default)

@@ -242,10 +242,10 @@ func (s *Service) readPlays(
 		p := newPlay(&teams[i], row)
 		plays = append(plays, p)
 		if scans && !p.Clock.Finished && p.Submitted > 0 {
-			reads.Go(func() error { return call.IgnoreNotFound(s.readScans(ctx, session, p)) })
+			reads.Go(ctx, func() error { return call.IgnoreNotFound(s.readScans(ctx, session, p)) })
 		}
 	}
-	return plays, reads.Wait()
+	return plays, reads.Wait(ctx)
 }
 
 func newPlay(r *Result, row *view.TeamProgress) *Play {

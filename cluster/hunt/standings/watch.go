@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
@@ -106,6 +107,8 @@ func (ws *watches) await(ctx context.Context, h *compiled.Hunt, since changeMark
 	if missed {
 		return changeResponse{Changed: true}, nil
 	}
+
+	defer admission.Pause(ctx).Resume()
 	select {
 	case <-changed:
 		return changeResponse{Changed: true}, nil

@@ -3,9 +3,7 @@ package teams
 import (
 	"context"
 	"slices"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
@@ -19,9 +17,6 @@ import (
 // MaxSearchedHunts is the number of hunts that FindHunt reads one by one. While a partition is unavailable, it looks
 // for a join code in that many recent hunts.
 const MaxSearchedHunts = 32
-
-// searchedHuntWork is what a search is charged for each hunt that takes a read of its own.
-const searchedHuntWork admission.Work = 50 * time.Microsecond
 
 // FindHunt returns the hunt in which a team has a join code, or the hunt that has it as its registration code,
 // for a player who has only the code. It needs no session.
@@ -42,7 +37,6 @@ func (s *Service) FindHunt(ctx context.Context, joinCode string) (fsm.HuntID, er
 
 	// The zero scope names no hunt, so the query goes to all partitions. Stale reads add nothing to their logs, and a
 	// code reaches the replicas long before it reaches a player.
-	admission.Spend(ctx, searchedHuntWork*admission.Work(len(st.Partitions())))
 	lists, _, err := call.ReadAll(ctx, s.engine, view.Scope{}, engine.Stale, query)
 	if err != nil {
 		// The hunt may be in another partition than the one that has failed.
@@ -69,7 +63,6 @@ func (s *Service) huntWithRegistrationCode(ctx context.Context, st *controller.S
 	var found *catalog.Hunt
 	reads := 0
 	for entry := range st.HuntsByCodeHash(compiled.ShortCodeHash(code)) {
-		admission.Spend(ctx, listedRunWork)
 		isOtherRun := found != nil && entry.Series() == found.Series() // the runs of a hunt share the code
 		if isOtherRun || st.Suspended(entry.Owner) {
 			continue
@@ -105,11 +98,10 @@ var errUnknownCode = fsm.Errorf(fsm.NotFound,
 
 // huntWithCode returns the first of the hunts in which a team has the code, or NotFound. It reads them concurrently.
 func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code joincode.Code) (fsm.HuntID, error) {
-	admission.Spend(ctx, searchedHuntWork*admission.Work(len(hunts)))
 	found := make([]bool, len(hunts))
 	var reads engine.Group
 	for i, hunt := range hunts {
-		reads.Go(func() error {
+		reads.Go(ctx, func() error {
 			_, err := ByJoinCode(ctx, s.engine, hunt, code)
 			found[i] = err == nil
 			if isQuarantined(err) { // the error would reveal the hunt to everyone who sends a wrong code
@@ -118,7 +110,7 @@ func (s *Service) huntWithCode(ctx context.Context, hunts []fsm.HuntRef, code jo
 			return call.IgnoreNotFound(err)
 		})
 	}
-	err := reads.Wait()
+	err := reads.Wait(ctx)
 
 	// A hunt that has the code is the result, even if the partition of another could not be read.
 	if i := slices.Index(found, true); i >= 0 {

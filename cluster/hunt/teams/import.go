@@ -77,12 +77,12 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	reads.SetLimit(maxImportReads)
 	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
 		t := teams[i]
-		created, err := call.Result[view.Team](ctx, &res)
+		created, err := call.Result[view.Team](&res)
 		switch {
 		case err != nil:
 			t.Err = err
 		case res.Replayed: // the stored result is that of the earlier import
-			reads.Go(func() error {
+			reads.Go(ctx, func() error {
 				t.Result, t.Err = im.existingTeam(ctx, t.ID())
 				return nil
 			})
@@ -91,7 +91,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 			t.Result = im.service.withToken(im.session.Ref(), created, true)
 		}
 	}
-	_ = reads.Wait() // the errors are in the teams
+	_ = reads.Wait(ctx) // the errors are in the teams
 
 	for _, t := range teams {
 		if t.Result != nil {

@@ -248,9 +248,6 @@ func (s *Service) List(
 	return teams, err
 }
 
-// listedTeamWork is for sorting a team into a list, and decrypting its join code.
-const listedTeamWork admission.Work = 10 * time.Microsecond
-
 // ReadAll returns up to limit teams with ids greater than after, in order of id. A team's id, name or
 // division must contain search, ignoring case.
 func ReadAll(
@@ -266,7 +263,6 @@ func ReadAll(
 		// Any partition may have all teams of the page, so each is asked for a whole page, and the first are kept.
 		lists, age, err := call.ReadAll(ctx, e, scope, c, view.ListTeams{Search: search, After: after, Limit: limit})
 		teams := slices.Concat(lists...)
-		admission.Spend(ctx, listedTeamWork*admission.Work(len(teams)))
 		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
 		teams = teams[:min(limit, len(teams))]
 

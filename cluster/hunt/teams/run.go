@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
@@ -31,7 +29,7 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code string) (fsm.HuntID, error) {
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
-	runs := runsOf(ctx, st, id)
+	runs := runsOf(st, id)
 	if len(runs) == 1 && runs[0].ID == id { // it has no other runs
 		return id, nil
 	}
@@ -45,7 +43,6 @@ func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 			return id, err
 		}
 	}
-	s.huntCache.ChargeStranger(ctx, open.ID)
 	h, err := s.huntCache.Load(ctx, fsm.HuntRef{ID: open.ID, Incarnation: open.Incarnation})
 	if err != nil {
 		return "", err
@@ -57,14 +54,9 @@ func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code string) (fsm.
 	return id, nil
 }
 
-// listedRunWork is the cost of copying a run and sorting it into its series.
-const listedRunWork admission.Work = 500 * time.Nanosecond
-
-// runsOf returns the runs of a hunt, and charges for each. Those of a suspended owner look deleted.
-func runsOf(ctx context.Context, st *controller.State, id fsm.HuntID) []catalog.Hunt {
-	runs := st.Runs(id)
-	admission.Spend(ctx, listedRunWork*admission.Work(len(runs)))
-	return slices.DeleteFunc(runs, func(run catalog.Hunt) bool { return st.Suspended(run.Owner) })
+// runsOf returns the runs of a hunt. Those of a suspended owner look deleted.
+func runsOf(st *controller.State, id fsm.HuntID) []catalog.Hunt {
+	return slices.DeleteFunc(st.Runs(id), func(run catalog.Hunt) bool { return st.Suspended(run.Owner) })
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
@@ -106,7 +98,7 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		return id, err
 	}
 
-	runs := slices.DeleteFunc(runsOf(ctx, s.meta.State(), id), isClosed)
+	runs := slices.DeleteFunc(runsOf(s.meta.State(), id), isClosed)
 	if len(runs) == 0 {
 		runs = []catalog.Hunt{{ID: id}}
 	}

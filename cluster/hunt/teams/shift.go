@@ -51,10 +51,10 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 			}
 			cmd := &game.ShiftStart{Envelope: session.ForTeam(t.ID).Envelope(key, "", ""), By: by}
 			cmd.Act = act
-			group.Go(func() error { return s.shiftTeam(ctx, cmd, &moved) })
+			group.Go(ctx, func() error { return s.shiftTeam(ctx, cmd, &moved) })
 		}
 
-		if err := group.Wait(); err != nil || len(page) < shiftPage {
+		if err := group.Wait(ctx); err != nil || len(page) < shiftPage {
 			return int(moved.Load()), shiftError(err, moved.Load())
 		}
 		after = page[len(page)-1].ID

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -26,14 +25,10 @@ func ShowProfile(session *access.Session, t *view.Team) show.Team {
 	return show.Show(nil, t, viewer(session), show.Profile, 0).Team
 }
 
-// Show returns a result of Get with the state of each clue, and without texts. It charges the caller for the
-// clues that it shows.
-func (s *Service) Show(ctx context.Context, session *access.Session, t *view.Team) *show.State {
-	const perClue admission.Work = 500 * time.Nanosecond
+// Show returns a result of Get with the state of each clue, and without texts.
+func (s *Service) Show(session *access.Session, t *view.Team) *show.State {
 	now := s.meta.Now()
-	shown := show.Show(shownHunt(session.Hunt(), t, now), t, viewer(session), show.Progress, now)
-	admission.Spend(ctx, perClue*admission.Work(len(shown.Team.Clues)))
-	return shown
+	return show.Show(shownHunt(session.Hunt(), t, now), t, viewer(session), show.Progress, now)
 }
 
 // GetShown is a linearizable Get followed by Show.
@@ -42,24 +37,22 @@ func (s *Service) GetShown(ctx context.Context, session *access.Session) (*show.
 	if err != nil {
 		return nil, err
 	}
-	return s.Show(ctx, session, t), nil
+	return s.Show(session, t), nil
 }
 
-// ShowClues returns a result of Get with the texts of h, which is the session's hunt in some language. It charges
-// the caller for that and reserves the state's memory, or returns Overloaded.
+// ShowClues returns a result of Get with the texts of h, which is the session's hunt in some language. It reserves
+// the state's memory, or returns Overloaded.
 func (s *Service) ShowClues(
 	ctx context.Context, session *access.Session, h *compiled.Hunt, t *view.Team, values *standings.Values,
 ) (*show.State, error) {
 	now := s.meta.Now()
 	hunt := shownHunt(h, t, now)
 
-	// Hidden clues cause no work, and a charge for them would tell the caller how many there are.
+	// Hidden clues take no memory, and a reservation for them could tell the caller how many there are.
 	if hunt.ShowsClues(t, viewer(session)) {
-		size := ShownSize(h, t)
-		if err := admission.Reserve(ctx, size); err != nil {
+		if err := admission.Reserve(ctx, ShownSize(h, t)); err != nil {
 			return nil, err
 		}
-		admission.Spend(ctx, listByteWork*admission.Work(size))
 	}
 
 	hunt.Closed = Closed(h, t)
@@ -100,9 +93,6 @@ func shownHunt(h *compiled.Hunt, t *view.Team, now fsm.Time) *show.Hunt {
 
 // Barred reports whether the caller is the team itself, and it is disqualified.
 func Barred(session *access.Session, t *view.Team) bool { return show.Barred(t, viewer(session)) }
-
-// listByteWork is the work of building a byte of a show.State, and of comparing it with an earlier one.
-const listByteWork admission.Work = 4 * time.Nanosecond
 
 // ShownSize estimates the bytes of a result of ShowClues. Most texts are shared with the hunt, and do not count.
 func ShownSize(h *compiled.Hunt, t *view.Team) (bytes int) {

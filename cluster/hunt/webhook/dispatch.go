@@ -37,13 +37,14 @@ func (s *Service) Maintain(ctx context.Context) {
 		return
 	}
 	for _, stored := range s.meta.State().Webhooks() {
-		if h, _ := s.meta.State().HuntByIncarnation(stored.Hunt); h.InTrash() {
+		entry, _ := s.meta.State().HuntByIncarnation(stored.Hunt)
+		if entry.InTrash() {
 			continue
 		}
 		if _, running := s.running.LoadOrStore(stored.ID, true); running {
 			continue
 		}
-		s.engine.Go(ctx, func(ctx context.Context) {
+		s.engine.Go(ctx, entry.ID, func(ctx context.Context) {
 			defer s.running.Delete(stored.ID)
 			if w, err := Decode(s.cipher, stored); err != nil {
 				s.log.Error("cannot deliver a webhook", "err", err)
@@ -140,12 +141,12 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 	var g engine.Group
 	g.SetLimit(maxParallel)
 	for i := range pages {
-		g.Go(func() error {
+		g.Go(ctx, func() error {
 			results[i] = s.deliver(ctx, w, hunt, &pages[i])
 			return results[i].err
 		})
 	}
-	err = g.Wait()
+	err = g.Wait(ctx)
 
 	// The pages' ranges replace those that they cover. They differ if a cursor spanned several partitions.
 	w.Cursors = w.Cursors.outside(pages)

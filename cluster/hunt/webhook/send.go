@@ -21,6 +21,7 @@ import (
 	"syscall"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm/message"
 )
 
@@ -136,6 +137,7 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	req.Header.Set("Webhook-Timestamp", timestamp)
 	req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 
+	defer admission.Pause(ctx).Resume()
 	resp, err := s.client.Do(req)
 	if err != nil {
 		return describeFailure(err)

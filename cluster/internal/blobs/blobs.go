@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
@@ -150,6 +151,8 @@ func (s *Service) Stats() Stats {
 // Open implements engine.Blobs. A node without a copy fetches the whole file into its cache, once
 // for all concurrent readers.
 func (s *Service) Open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error) {
+	defer admission.Pause(ctx).Resume()
+
 	f := &file{reopen: func(ctx context.Context) (*blob.Reader, error) { return s.open(ctx, hunt, b) }, ctx: s.ctx}
 	var err error
 	if f.reader, err = f.reopen(ctx); err != nil {

@@ -62,6 +62,8 @@ func openDocuments(ctx context.Context, conf Config) (d *Documents, err error) {
 
 // Read implements engine.Documents. A node without a copy writes nothing, because its caller caches the compiled hunt.
 func (d *Documents) Read(ctx context.Context, st *controller.State, h *catalog.Hunt) ([]byte, error) {
+	defer admission.Pause(ctx).Resume()
+
 	file := st.FileOf(h)
 	if file.Size == 0 { // h is from another state
 		return nil, engine.ErrDocumentUnavailable

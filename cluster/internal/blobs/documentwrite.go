@@ -39,6 +39,8 @@ var (
 
 // Stage implements engine.Documents.
 func (d *Documents) Stage(ctx context.Context, cmd controller.Command, content []byte) error {
+	defer admission.Pause(ctx).Resume()
+
 	file, payer := d.conf.Meta.State().NewFile(cmd)
 	if err := d.charge(payer, file); err != nil {
 		return err

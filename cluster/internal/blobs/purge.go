@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -28,6 +29,8 @@ const (
 
 // Purge implements engine.Blobs. It asks every member, because any may have a copy in its cache.
 func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error {
+	defer admission.Pause(ctx).Resume()
+
 	removed = slices.Clone(removed) // references to one file should arrive together; see servePurge
 	slices.SortFunc(removed, func(a, b partition.Blob) int { return bytes.Compare(a.Hash[:], b.Hash[:]) })
 

@@ -5,11 +5,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
@@ -37,6 +39,15 @@ func commitTimeout(size int64) time.Duration {
 
 // Put implements engine.Blobs. It writes the file to the cache, from which the replicas fetch it.
 func (s *Service) Put(ctx context.Context, u engine.Upload) (_ partition.Blob, err error) {
+	// Only Write computes for the caller. The rest waits for disks and other nodes.
+	work := admission.Pause(ctx)
+	defer work.Resume()
+	write := u.Write
+	u.Write = func(w io.Writer) error {
+		defer work.Resume().Pause()
+		return write(w)
+	}
+
 	b, pinned, err := s.receive(u)
 	if err != nil {
 		return b, s.explainFullDisk(err)

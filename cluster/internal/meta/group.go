@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
@@ -68,17 +69,19 @@ type Group struct {
 	valid      context.Context // ends when this replica's history is superseded
 	invalidate context.CancelFunc
 
-	requests   requestBatcher
-	departures departures
+	requests    requestBatcher
+	departures  departures
+	tenantRates *admission.RateLimiter // see TenantRate
 }
 
 // New returns an unopened group and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) *Group {
 	g := &Group{
-		conf:    conf,
-		log:     conf.Raft.Logger,
-		ctx:     ctx,
-		changed: make(chan struct{}, 1),
+		conf:        conf,
+		log:         conf.Raft.Logger,
+		ctx:         ctx,
+		changed:     make(chan struct{}, 1),
+		tenantRates: newTenantRates(),
 	}
 	g.next.Store(new(make(chan struct{})))
 	g.machine = newMachine(func() {
@@ -245,6 +248,8 @@ func (g *Group) Changed() <-chan struct{} { return g.changed }
 
 // AwaitChange blocks until State no longer returns old, or ctx ends.
 func (g *Group) AwaitChange(ctx context.Context, old *controller.State) {
+	defer admission.Pause(ctx).Resume()
+
 	// The channel is loaded before the state is compared, so a change in between closes a channel that is held here.
 	for next := *g.next.Load(); g.State() == old; next = *g.next.Load() {
 		select {

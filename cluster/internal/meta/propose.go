@@ -3,9 +3,10 @@ package meta
 import (
 	"context"
 	"errors"
+	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/engine"
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -30,7 +31,11 @@ type committed struct {
 // Propose commits a command through the controller's leader and returns once this node has applied
 // it. The error is the state machine's rejection, or one of [rpc.Router.Route].
 func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
-	admission.Spend(ctx, engine.MetadataWork)
+	defer admission.Pause(ctx).Resume()
+	if err := g.awaitRate(ctx); err != nil {
+		return controller.Result{}, err
+	}
+
 	at, res, err := g.Commit(ctx, cmd)
 	if err != nil {
 		return res, err
@@ -49,6 +54,35 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 			"the controller's leader changed before this node applied the change; try again")
 	}
 	return res, err
+}
+
+// Every node applies each change of the controller's state, outside any turn. So one tenant's requests may propose
+// only TenantRate changes a second through a node, averaged over tenantWindow. Further changes wait.
+const (
+	TenantRate   = 50
+	tenantWindow = time.Minute
+)
+
+func newTenantRates() *admission.RateLimiter {
+	return admission.NewRateLimiter(TenantRate*int(tenantWindow/time.Second), tenantWindow)
+}
+
+// awaitRate waits until the tenant of the request of ctx, if any, is within TenantRate. The error is Overloaded.
+func (g *Group) awaitRate(ctx context.Context) error {
+	party, takesTurns := admission.WorkOf(ctx).Party()
+	if !takesTurns || party.Kind == admission.Background {
+		return nil
+	}
+
+	for {
+		decision := g.tenantRates.Take(party.Tenant)
+		if decision.Allowed {
+			return nil
+		}
+		if !delay.Sleep(ctx, decision.Reset+delay.Jitter(delay.MaxBackoff)) {
+			return admission.Reject("this organizer is making too many changes; the request was not applied")
+		}
+	}
 }
 
 // CheckLevel is feature.Check at the cluster's level. An upgrade may have been finalized a moment ago, so the

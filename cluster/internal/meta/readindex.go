@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -59,6 +60,8 @@ var errTimeout = fsm.Errorf(fsm.Unavailable, "the controller did not respond in 
 // ReadIndex blocks until State includes every change that was acknowledged, on any node, before the
 // call. It returns Unavailable on a timeout or if too many callers are waiting.
 func (g *Group) ReadIndex(ctx context.Context) error {
+	defer admission.Pause(ctx).Resume()
+
 	b := &g.requests
 	b.mu.Lock()
 	if b.waiters >= maxWaiters {

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -14,7 +13,6 @@ type aggregateRequest struct {
 	Body []byte   `cbor:"2,keyasint,omitempty"`
 
 	Hunt fsm.HuntRef `cbor:"175,keyasint,omitempty"`
-	Load bool        `cbor:"176,keyasint,omitempty"` // the caller has paid aggregateResponse.ToLoad
 }
 
 // aggregateResponse carries the error of the hook as a value. Returned as the call's error, an Unavailable from
@@ -22,8 +20,6 @@ type aggregateRequest struct {
 type aggregateResponse struct {
 	Body []byte     `cbor:"1,keyasint,omitempty"`
 	Err  *fsm.Error `cbor:"2,keyasint,omitempty"`
-	// ToLoad, unless it is 0, means that the hook was not called; see Replica.workToLoad.
-	ToLoad admission.Work `cbor:"175,keyasint,omitempty"`
 }
 
 var aggregateMethod = rpc.Method[aggregateRequest, aggregateResponse]{ID: rpc.IDAggregate, Large: true}
@@ -36,11 +32,6 @@ func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte
 	var resp aggregateResponse
 	call := func(ctx context.Context, to fsm.NodeID) (err error) {
 		resp, err = aggregateMethod.Await(ctx, c.router, to, group, req)
-		if err == nil && resp.ToLoad > 0 {
-			admission.SpendEvenIfShared(ctx, resp.ToLoad)
-			req.Load = true
-			resp, err = aggregateMethod.Await(ctx, c.router, to, group, req)
-		}
 		return err
 	}
 	err := c.router.Route(ctx, group, rpc.Call{
@@ -75,17 +66,11 @@ func (s *Set) serveAggregate(
 			return partition.ErrMoved
 		}
 
-		// The aggregator's own reads would load the hunt too, but they have no caller to charge.
-		if work := r.workToLoad(req.Hunt); work > 0 && !req.Load {
-			resp.ToLoad = work
-			return nil
-		} else if work > 0 {
-			if _, err := r.load(ctx, req.Hunt); err != nil {
-				return err
-			}
-		}
-
-		if resp.Body, err = r.hooks.Aggregate(ctx, req.Body); err != nil {
+		err = r.turns.Do(ctx, r.partyOf(req.Hunt.Incarnation), nil, func(ctx context.Context) (err error) {
+			resp.Body, err = r.hooks.Aggregate(ctx, req.Body)
+			return err
+		})
+		if err != nil {
 			resp.Err = fsm.AsError(err)
 		}
 		return ctx.Err()

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/rpc"
@@ -44,7 +43,12 @@ func (c *Client) Read(
 		group := rpc.GroupOf(id)
 
 		// An earlier read of the same request may have passed a read barrier on this partition, which saves another.
-		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query, Hunt: key.Hunt.Incarnation}
+		req := queryRequest{
+			Slots: fsm.Range{First: slot, Last: slot},
+			Body:  query,
+			Hunt:  key.Hunt.Incarnation,
+			Team:  key.Team,
+		}
 		if barrier.Partition == id {
 			req.After = barrier.Index
 		}
@@ -101,27 +105,12 @@ func (c *Client) reader(
 	}
 }
 
-// read evaluates a query on a partition, and charges for it. It has the leader load the hunt if necessary.
+// read calls a partition's leader. A stale read first tries the local replica, then one other replica.
 func (c *Client) read(
 	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
-) (queryResponse, error) {
-	req.Stale = consistency == engine.Stale
-	resp, err := c.query(ctx, group, consistency, req)
-	if err == nil && resp.ToLoad > 0 {
-		admission.SpendEvenIfShared(ctx, resp.ToLoad)
-		req.Load = true
-		resp, err = queryMethod.CallLeader(ctx, c.router, group, req)
-		err = rpc.ReadError(err)
-	}
-	admission.Spend(ctx, resp.Work)
-	return resp, err
-}
-
-// query calls a partition's leader. A stale read first tries the local replica, then one other replica.
-func (c *Client) query(
-	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
 ) (resp queryResponse, err error) {
-	if consistency == engine.Stale {
+	req.Stale = consistency == engine.Stale
+	if req.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
 			return resp, nil
 		}

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"runtime"
 	"sync"
 	"time"
 
@@ -13,9 +12,9 @@ import (
 )
 
 // A log entry takes whatever is in the queue, up to thousands of commands. If each took milliseconds to apply, the
-// partition's other hunts would wait for many seconds. A rate limit cannot prevent that, because it learns of the work
-// afterwards. So the leader limits the work that each tenant has in the queue. Further expensive commands of that
-// tenant wait outside the queue, where the commands of other tenants pass them.
+// partition's other hunts would wait for many seconds. Turns cannot prevent that, because Apply takes none. So the
+// leader limits the work that each tenant has in the queue. Further expensive commands of that tenant
+// wait outside the queue, where the commands of other tenants pass them.
 
 const (
 	// MaxEntrySteps limits the expensive commands of one tenant in one log entry, by partition.Machine.MaxSteps.
@@ -26,11 +25,8 @@ const (
 	cheapSteps = 500
 )
 
-var (
-	errTenantBusy = fsm.Errorf(fsm.Unavailable,
-		"earlier changes of this organizer's hunts are still being applied; the request was not applied")
-	errTenantReading = fsm.Errorf(fsm.Unavailable, "earlier reads of this organizer's hunts are still being evaluated")
-)
+var errTenantBusy = fsm.Errorf(fsm.Unavailable,
+	"earlier changes of this organizer's hunts are still being applied; the request was not applied")
 
 // expensiveCommand is a prepared command that must wait for room in the queue.
 type expensiveCommand struct {
@@ -65,34 +61,6 @@ func (r *Replica) commitExpensive(ctx context.Context, tenant string, cmds []exp
 		entry.wait()
 		room.Release(steps)
 	}
-}
-
-// viewInTurn is View for a tenant's query. It returns Unavailable if ctx ends first.
-//
-// An entry waits for all queries that are being evaluated, so hundreds of slow queries would hold up the partition for
-// seconds. A tenant therefore evaluates at most one on each core, and its other queries wait without the lock.
-func (r *Replica) viewInTurn(ctx context.Context, tenant string, f func(*partition.Machine)) error {
-	turns := r.evaluating.open(tenant, int64(runtime.GOMAXPROCS(0)))
-	defer r.evaluating.close(tenant)
-
-	// Quick queries seldom overlap, unless they hold their turns while they wait for an entry.
-	evaluated := false
-	r.View(func(m *partition.Machine) {
-		if evaluated = turns.TryAcquire(1); evaluated {
-			defer turns.Release(1)
-			f(m)
-		}
-	})
-	if evaluated {
-		return nil
-	}
-
-	if turns.Acquire(ctx, 1) != nil {
-		return errTenantReading
-	}
-	defer turns.Release(1)
-	r.View(f)
-	return nil
 }
 
 // tenantSemaphores has a semaphore for each tenant with work in progress. The zero value is ready for use.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -52,28 +51,6 @@ var (
 		Msg: `the hunt's stored state cannot be read; an admin must check "cairn status"`,
 	}
 )
-
-// maxLoadWork limits the charge for a load to a second of a team's default rate. Otherwise the first player to return
-// to a large hunt would be rate limited. A hunt is loaded at most once per idle period, so that cannot be exploited.
-const maxLoadWork = 50 * admission.RequestWork
-
-// loadWork estimates the work of loading a state file: two commits, and folding its records twice.
-func loadWork(size int64) admission.Work {
-	return min(2*admission.RequestWork+admission.Work(size)*100*time.Nanosecond, maxLoadWork)
-}
-
-// workToLoad returns the work of loading a hunt, or 0 if it is not unloaded.
-//
-// A read that meets a stub is first answered with this amount alone. Its caller pays, and then repeats the read with
-// permission to load. A charge in the final response would be lost if the read failed, or if its client hung up.
-func (r *Replica) workToLoad(hunt fsm.HuntRef) (work admission.Work) {
-	r.View(func(m *partition.Machine) {
-		if stub := m.Stub(hunt); stub != nil {
-			work = loadWork(stub.File.Size)
-		}
-	})
-	return work
-}
 
 // loader is a leader's soft state of loads. The zero value is ready.
 type loader struct {
@@ -157,39 +134,38 @@ func (l *loader) undecodable(m *partition.Machine) (ids []fsm.HuntID) {
 	return ids
 }
 
-// load loads a hunt as the leader, unless that has been done, and returns the work that it has caused. The caller
+// load loads a hunt as the leader, unless that has been done, and reports whether this call has done it. The caller
 // then repeats its request. The error is NotLeader or Unavailable, because that request has not been applied,
 // whatever has become of the load.
-func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (admission.Work, error) {
+func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (loaded bool, _ error) {
 	if !r.Leads() {
-		return 0, r.notLeader()
+		return false, r.notLeader()
 	}
 	unlock, err := r.loader.lock(ctx, hunt)
 	if err != nil {
-		return 0, err
+		return false, err
 	}
 	defer unlock()
 
 	var stub *partition.Stub
 	r.View(func(m *partition.Machine) { stub = m.Stub(hunt) })
 	if stub == nil {
-		return 0, nil
+		return false, nil
 	}
 
 	// A load writes the whole hunt to the log, and anyone can cause it by reading a public leaderboard. On a full
 	// disk, that would use up the space that is set aside for restarts and deletions.
 	if r.outOfSpace(r.id) {
-		return 0, errNoSpaceToLoad
+		return false, errNoSpaceToLoad
 	}
 	content, err := r.readState(ctx, stub)
 	if err != nil {
-		return 0, err
+		return false, err
 	}
 
 	r.idle.touch(hunt.Incarnation)
-	work := loadWork(stub.File.Size)
 	if err := r.commitLoad(ctx, stub, content); err != nil {
-		return work, err
+		return false, err
 	}
 	r.loads.Add(1)
 
@@ -199,7 +175,7 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (admission.Work, e
 		install := partition.InstallHunt(hunt.ID, hunt.Incarnation, version, fsm.Layout{}, nil)
 		r.commit(ctx, []*proposal{{cmd: install}}, lookupTimeout)
 	}
-	return work, nil
+	return true, nil
 }
 
 // commitLoad commits the content of a stub's state file. The error is that of load.
@@ -250,7 +226,13 @@ func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, 
 
 	// A file that this release cannot decode would stop every replica if it reached the log.
 	if err == nil {
-		_, _, err = r.machine.conf.ReadStateFile(stub.Hunt, content)
+		noTurn := r.turns.Do(ctx, r.partyOf(stub.Hunt.Incarnation), nil, func(context.Context) error {
+			_, _, err = r.machine.conf.ReadStateFile(stub.Hunt, content)
+			return nil
+		})
+		if noTurn != nil {
+			return nil, errNotLoaded
+		}
 	}
 
 	// A file on which the game panics is loaded all the same, so that the hunt is quarantined, or served by another
@@ -290,9 +272,7 @@ func (r *Replica) isCurrent(ctx context.Context, stub *partition.Stub) bool {
 func (r *Replica) loadFor(ctx context.Context, ps []*proposal) (ready []*proposal) {
 	for _, p := range ps {
 		if p.res.Err == partition.ErrUnloaded {
-			work, err := r.load(ctx, p.cmd.Ref())
-			p.loadWork += work
-			if err != nil {
+			if _, err := r.load(ctx, p.cmd.Ref()); err != nil {
 				failAll([]*proposal{p}, err)
 				continue
 			}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/meta"
@@ -25,15 +24,12 @@ type proposal struct {
 	res partition.Result
 	err error // why the command was not applied or has no result, or else res.Err
 
-	loadWork admission.Work // on the leader, of loading the command's hunt
-
 	history rpc.History     // on the node that routes the command
 	ctx     context.Context // on the leader, if the command has a trace of its own
 }
 
 func (p *proposal) setResult(res partition.Result) {
 	p.res = res
-	p.res.Steps += int(p.loadWork / admission.StepWork)
 	p.err = nil
 	if res.Err != nil {
 		p.err = res.Err
@@ -220,6 +216,14 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 // forward makes one attempt on another node. The commands are encoded like a log entry, or like
 // several if one is too small.
 func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []*proposal) {
+	// A team's command without a version has not been prepared on this node. The leader may have to match a guess, in
+	// a turn of the team, and the commands of other teams must not wait for that.
+	dst := rpc.Destination{Node: to, Group: group}
+	if i := slices.IndexFunc(ps, func(p *proposal) bool { return p.cmd.ForTeam() && p.cmd.Version == 0 }); i >= 0 {
+		dst.Hunt = ps[i].cmd.Hunt
+		dst.Team = ps[i].cmd.Team
+	}
+
 	for len(ps) > 0 {
 		// Take as many commands as fit into one entry. The leader adds the timestamps.
 		var b partition.Batch
@@ -232,7 +236,7 @@ func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []
 		if b.Len() == 0 {
 			failAll(ps[:n], fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes",
 				partition.MaxEntry))
-		} else if results, err := c.forwarder.Send(ctx, to, group, b.Bytes(), n); err != nil {
+		} else if results, err := c.forwarder.Send(ctx, dst, b.Bytes(), n); err != nil {
 			failAll(ps[:n], err)
 		} else {
 			for i, res := range results {

@@ -9,6 +9,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/heartbeat"
@@ -44,12 +45,12 @@ type Replica struct {
 	outOfSpace func(fsm.PartitionID) bool // see Config.OutOfSpace
 
 	queuedSteps tenantSemaphores // see commitExpensive
-	evaluating  tenantSemaphores // see viewInTurn
 
 	files  StateFiles
 	log    *slog.Logger
 	meta   *meta.Group
 	hooks  engine.Hooks
+	turns  *admission.Turns
 	tracer trace.TracerProvider
 }
 

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -88,8 +87,8 @@ type queryRequest struct {
 	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
 	// Hunt, unless it is 0, is the hunt whose load the query counts as, and which it keeps in memory.
 	Hunt fsm.Incarnation `cbor:"230,keyasint,omitempty"`
-	// Load is set once the caller has paid queryResponse.ToLoad.
-	Load bool `cbor:"175,keyasint,omitempty"`
+	// Team, unless it is empty, is the team in whose turn the query is evaluated.
+	Team fsm.TeamID `cbor:"7,keyasint,omitempty"`
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
@@ -101,9 +100,6 @@ type queryResponse struct {
 	Age   engine.Staleness `cbor:"1,keyasint,omitempty"`
 	Index uint64           `cbor:"2,keyasint,omitempty"` // applied by the replica
 	Body  []byte           `cbor:"3,keyasint,omitempty"`
-	Work  admission.Work   `cbor:"4,keyasint,omitempty"` // that the evaluation has spent
-	// ToLoad, unless it is 0, means that the query was not evaluated; see Replica.workToLoad.
-	ToLoad admission.Work `cbor:"175,keyasint,omitempty"`
 }
 
 var queryMethod = rpc.Method[queryRequest, queryResponse]{ID: rpc.IDQuery, Large: true}
@@ -131,12 +127,54 @@ func (s *Set) serveQuery(
 		r.countRead(&req)
 	}
 
+	r.idle.touch(req.Hunt)
+	for {
+		resp.Body, err = r.evaluate(ctx, &req)
+		unloaded, ok := errors.AsType[*partition.UnloadedError](err)
+		if !ok {
+			break
+		}
+
+		// A follower cannot load the hunt. Its NotLeader sends the caller of a stale read to the leader.
+		if _, err := r.load(ctx, unloaded.Hunt); err != nil {
+			return resp, err
+		}
+	}
+	resp.Index = r.group.Applied()
+	return resp, err
+}
+
+// evaluate calls Hooks.Query in a turn of the hunt's tenant. An entry waits for all queries that are being evaluated,
+// so this also keeps hundreds of slow queries from holding up the partition.
+func (r *Replica) evaluate(ctx context.Context, req *queryRequest) ([]byte, error) {
+	party := r.partyOf(req.Hunt)
+	if req.Team != "" {
+		party.Kind = admission.Team
+		party.Principal = string(req.Team)
+	}
+
+	// A long entry, or the restore of a snapshot, is awaited without a turn.
+	r.View(func(*partition.Machine) {})
+
+	// After rpc.AttemptTimeout, the caller would take this node for unresponsive. It gets an error before, and retries.
+	var account admission.Account
+	waiting, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout/2)
+	err := account.Work.Begin(waiting, r.turns, party, nil)
+	cancel()
+	if err != nil {
+		return nil, errTenantReading
+	}
+	defer account.Work.Pause()
+	ctx = admission.WithAccount(ctx, &account)
+
 	// A long query calls view several times, and entries are applied in between. Any of them may be a split, so
 	// the caller's assumptions are checked in each call.
-	hunt, _ := r.meta.State().HuntByIncarnation(req.Hunt)
-	tenant := hunt.Tenant()
+	calls := 0
 	view := func(f func(*partition.Machine) error) (err error) {
-		noTurn := r.viewInTurn(ctx, tenant, func(m *partition.Machine) {
+		if calls++; calls > 1 && admission.Yield(ctx) != nil {
+			return errTenantReading
+		}
+		r.View(func(m *partition.Machine) {
 			layout, installed := m.Layout(req.Small)
 			hasSpread := installed && !layout.Final().Small
 			if !req.fits(m.Info().Range) || hasSpread {
@@ -145,34 +183,21 @@ func (s *Set) serveQuery(
 				err = f(m)
 			}
 		})
-		return cmp.Or(noTurn, err)
+		return err
 	}
+	return r.hooks.Query(ctx, view, req.Body)
+}
 
-	// The caller's account may be on another node, so the work is counted here and charged there.
-	var counted admission.Account
-	r.idle.touch(req.Hunt)
-	for {
-		resp.Body, err = r.hooks.Query(admission.WithAccount(ctx, &counted), view, req.Body)
-		unloaded, ok := errors.AsType[*partition.UnloadedError](err)
-		if !ok {
-			break
-		}
+var errTenantReading = fsm.Errorf(fsm.Unavailable, "earlier reads of this organizer's hunts are still being evaluated")
 
-		// A follower cannot load the hunt, and may not know yet that another caller has paid for that. Its NotLeader
-		// sends the caller of a stale read to the leader.
-		if !r.Leads() {
-			return resp, r.notLeader()
-		}
-		if req.Load {
-			if _, err := r.load(ctx, unloaded.Hunt); err != nil {
-				return resp, err
-			}
-		} else if resp.ToLoad = r.workToLoad(unloaded.Hunt); resp.ToLoad > 0 {
-			err = nil
-			break
-		}
+// clusterTenant takes the turns for reads that span hunts, such as those of subscriptions. No hunt's id has a slash.
+const clusterTenant = "/cluster"
+
+// partyOf returns whose turns this node takes to compute for a hunt, which may be 0.
+func (r *Replica) partyOf(hunt fsm.Incarnation) admission.Party {
+	holder := admission.Holder{Tenant: clusterTenant}
+	if entry, exists := r.meta.State().HuntByIncarnation(hunt); exists {
+		holder = admission.Holder{Tenant: entry.Tenant(), Hunt: entry.ID}
 	}
-	resp.Work = counted.Spent()
-	resp.Index = r.group.Applied()
-	return resp, err
+	return admission.Party{Holder: holder, Kind: admission.Background}
 }

@@ -11,6 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/heartbeat"
@@ -30,6 +31,7 @@ type Config struct {
 	Clock    *clock.Clock
 	Router   *rpc.Router
 	Meta     *meta.Group
+	Turns    *admission.Turns
 	// Raft returns the settings and callbacks of the named group. The Set adds its machine and storage.
 	Raft   func(name string) raftgroup.Config
 	Tracer trace.TracerProvider

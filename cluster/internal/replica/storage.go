@@ -280,6 +280,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		log:           s.log,
 		meta:          s.conf.Meta,
 		hooks:         s.hooks,
+		turns:         s.conf.Turns,
 		tracer:        s.conf.Tracer,
 	}
 

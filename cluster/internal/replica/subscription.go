@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/rpc"
@@ -121,6 +122,7 @@ func (s *subscription) Remove(t engine.Topic) {
 }
 
 func (s *subscription) Await(ctx context.Context, t engine.Topic) {
+	defer admission.Pause(ctx).Resume()
 	for {
 		s.mu.Lock()
 		pending := false
@@ -348,10 +350,8 @@ func (src *source) report(ctx context.Context, session subscribeResponse, c engi
 		return nil
 	}
 	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
-		// The gap of a new topic can be the first read of an unloaded hunt. A subscription serves all streams of its
-		// node, and has no account to charge, so it does not ask for the price of the load.
 		resp, err := queryMethod.CallNode(ctx, src.sub.client.router, session.Node, src.group,
-			queryRequest{Stale: true, Slots: session.Slots, Body: query, Load: true})
+			queryRequest{Stale: true, Slots: session.Slots, Body: query})
 		return resp.Body, resp.Age, err
 	}
 

@@ -18,8 +18,8 @@ const (
 	// The time between two rounds is half of the idle time, within these bounds.
 	minUnloadInterval = 100 * time.Millisecond
 	maxUnloadInterval = 2 * time.Second
-	// idleWithoutMemory is the longest idle time on a node that lacks memory. A caller pays for the CPU time of a load,
-	// and not for the hour in memory. A crawler of public leaderboards could otherwise fill the node with old hunts.
+	// idleWithoutMemory is the longest idle time on a node that lacks memory. A crawler of public leaderboards could
+	// otherwise fill the node with old hunts.
 	idleWithoutMemory = time.Minute
 	// huntsPerRound limits the hunts that a partition unloads in one round, those that it loads because they are
 	// due, and those that it loads for a missed edit.
@@ -258,7 +258,7 @@ func (r *Replica) loadForMaintenance(ctx context.Context, hunts []fsm.HuntRef, l
 		if ctx.Err() != nil || len(loaded) >= limit {
 			break
 		}
-		if work, err := r.load(ctx, hunt); err == nil && work > 0 { // it reports a lost file itself
+		if didLoad, _ := r.load(ctx, hunt); didLoad { // it reports a lost file itself
 			r.View(func(m *partition.Machine) { r.idle.setIdle(hunt.Incarnation, m.HuntTime(hunt.ID)) })
 			loaded = append(loaded, hunt)
 		}

@@ -51,12 +51,16 @@ type Forwarder[R any] struct {
 	rejected func(reason string)
 
 	mu     sync.Mutex
-	queues map[destination]*queue[R]
+	queues map[Destination]*queue[R]
 }
 
-type destination struct {
-	node  fsm.NodeID
-	group uint32
+// Destination selects the queue of a request.
+type Destination struct {
+	Node  fsm.NodeID
+	Group uint32
+	// Hunt and Team, unless they are empty, keep the request out of the batches of other teams.
+	Hunt fsm.HuntID
+	Team fsm.TeamID
 }
 
 // queue is guarded by the forwarder's mutex.
@@ -87,14 +91,14 @@ type request[R any] struct {
 func NewForwarder[R any](
 	ctx context.Context, r *Router, read func(*wire.Reader) R, rejected func(reason string),
 ) *Forwarder[R] {
-	return &Forwarder[R]{ctx: ctx, router: r, read: read, rejected: rejected, queues: map[destination]*queue[R]{}}
+	return &Forwarder[R]{ctx: ctx, router: r, read: read, rejected: rejected, queues: map[Destination]*queue[R]{}}
 }
 
 // Send forwards a request of at most MaxBatch commands and returns their results. The error is
 // Overloaded if the queue is full, and otherwise that of the batch's call. If ctx ends first, it
 // wraps transport.ErrUnsent or ErrLost.
 func (f *Forwarder[R]) Send(
-	ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int,
+	ctx context.Context, dst Destination, body []byte, commands int,
 ) (res []R, err error) {
 	req := &request[R]{
 		body:     body,
@@ -105,7 +109,6 @@ func (f *Forwarder[R]) Send(
 	}
 	req.deadline, _ = ctx.Deadline()
 
-	dst := destination{to, group}
 	f.mu.Lock()
 	q := f.queues[dst]
 	if q == nil {
@@ -157,7 +160,7 @@ func (f *Forwarder[R]) abandon(req *request[R], cause error) error {
 }
 
 // drain sends batches until the queue is empty.
-func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
+func (f *Forwarder[R]) drain(dst Destination, q *queue[R]) {
 	for {
 		// Finding the queue empty and leaving it happen under one lock. Otherwise Send could add a request in
 		// between, and count on a goroutine that is about to end.
@@ -175,7 +178,7 @@ func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
 		}
 
 		ctx, cancel := batchContext(f.ctx, batch)
-		err := f.router.callRemote(ctx, dst.group, dst.node, Call{
+		err := f.router.callRemote(ctx, dst.Group, dst.Node, Call{
 			Method: IDCommands,
 			Body:   encodeBatch(batch, size),
 			Decode: func(body []byte) error { return f.decodeResults(body, batch) },

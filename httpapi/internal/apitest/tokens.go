@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -66,7 +65,6 @@ func (c *Cluster) CreateToken(
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return catalog.Token{}, "", err
 	}
-	admission.Spend(ctx, engine.MetadataWork)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,6 +19,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/time/rate"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -94,6 +95,8 @@ func New(u URL, version string) *Client {
 // Search returns the places that match a text. The result must not be modified. The errors are Invalid,
 // Overloaded and Unavailable; they never contain the URL, which may hold an API key.
 func (c *Client) Search(ctx context.Context, query string) (*rest.Addresses, error) {
+	defer admission.Pause(ctx).Resume() // the geocoder decides how long this takes
+
 	query = strings.TrimSpace(query)
 	if utf8.RuneCountInString(query) > maxChars {
 		return nil, fsm.Errorf(fsm.Invalid, "an address has at most %d characters", maxChars)

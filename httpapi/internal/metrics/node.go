@@ -62,6 +62,8 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 		Durations).WithLabelValues()
 	admitted := histogram("cairn_admission_wait_seconds",
 		"Time that admitted requests waited for a permit, excluding batch lines.", Durations).WithLabelValues()
+	turns := histogram("cairn_turn_wait_seconds",
+		"Time that work waited for a turn of its tenant, if none was free.", Durations).WithLabelValues()
 	batches := histogram("cairn_batch_size", "Commands per committed log entry, excluding read barriers.",
 		prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", Durations).WithLabelValues()
@@ -93,6 +95,7 @@ func NewNode(reg *prometheus.Registry, version string) *Node {
 			waits.Observe(waited.Seconds())
 		},
 		Admitted:      func(waited time.Duration) { admitted.Observe(waited.Seconds()) },
+		AwaitedTurn:   func(waited time.Duration) { turns.Observe(waited.Seconds()) },
 		Rejected:      func(reason string) { rejected.WithLabelValues(reason).Inc() },
 		Forwarded:     func(result string) { forwarded[result].Inc() },
 		LeaderChanged: func(group string, _ bool) { changes.WithLabelValues(group).Inc() },

@@ -22,7 +22,7 @@ const (
 // needs no token, can then take only half of the turns.
 const (
 	stepConnect = "connect" // a TLS handshake or, without TLS, the handshake of a socket
-	stepState   = "state"   // what a stream does with a team that it has read; see admission.Yield
+	stepState   = "state"   // what a stream does with a team that it has read; see admission.Pace
 )
 
 // arrivals makes the expensive steps of new clients wait behind the requests of connected ones.
@@ -70,8 +70,8 @@ func (a *arrivals) awaitHandshake(ctx context.Context, address string, namesServ
 	return a.await(ctx, step)
 }
 
-// Yield implements admission.Yielder. Streams have had their fair order in the pool of their reads.
-func (a *arrivals) Yield(ctx context.Context) {
+// Pace implements admission.Pacer. Streams have had their fair order in the pool of their reads.
+func (a *arrivals) Pace(ctx context.Context) {
 	_ = a.await(ctx, admission.Holder{Tenant: stepState}) // the read is done, so its result is used in any case
 }
 

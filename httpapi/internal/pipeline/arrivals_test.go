@@ -68,17 +68,18 @@ func withArrivals(t *testing.T, useTLS bool, test func(*arrivalServer)) {
 	})
 }
 
-// arrivalHandler responds at once, except that /state first yields as a stream does.
+// arrivalHandler responds at once, except that /state is first paced as a stream is.
 type arrivalHandler struct{ *Call }
 
-func (arrivalHandler) Authorize() error      { return nil }
-func (arrivalHandler) Reauthenticate() error { return nil }
-func (arrivalHandler) Failed(error)          {}
+func (arrivalHandler) Authorize() error            { return nil }
+func (arrivalHandler) Reauthenticate() error       { return nil }
+func (arrivalHandler) Check(context.Context) error { return nil }
+func (arrivalHandler) Failed(error)                {}
 
 func (h arrivalHandler) Handle() error {
 	if h.R.URL.Path == "/state" {
 		h.StreamReservation()
-		admission.Yield(h.Ctx)
+		admission.Pace(h.Ctx)
 	}
 	h.W.WriteHeader(http.StatusNoContent)
 	return nil

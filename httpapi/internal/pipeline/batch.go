@@ -27,10 +27,6 @@ const (
 	headerDelay = 500 * time.Millisecond
 	// bufferGrowth is the factor by which the buffer of a body grows when it is full.
 	bufferGrowth = 8
-
-	// lineWork is the work of judging and committing one line. It is a fraction of the work of a request,
-	// because the lines of a round share their log entries.
-	lineWork admission.Work = 20 * time.Microsecond
 )
 
 // Lines executes the lines of a batch. In is a line as it was sent, and T a line together with its result.
@@ -62,7 +58,6 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], begin, allowed func(cont
 	ctx := context.WithoutCancel(c.R.Context())
 
 	// While the client sends the body, the batch holds only the memory for what has arrived.
-	c.leases.endTurn()
 	var buffer admission.Reservation
 	buffer.Bind(c.Pools.batches, c.Holder, c.displace)
 	defer buffer.Close()
@@ -70,7 +65,6 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], begin, allowed func(cont
 	if err != nil {
 		return err
 	}
-	c.Account().Spend(decodeWork * admission.Work(len(body.data)))
 	if err := c.beginBatch(ctx, begin); err != nil {
 		return err
 	}
@@ -79,15 +73,13 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], begin, allowed func(cont
 	c.W.WriteHeader(http.StatusOK)
 
 	w := &window[In, T]{lines: lines, size: c.pipeline.cfg.Window, last: map[fsm.TeamID]*slot[T]{}}
-	run := func(round []T) (done int) {
+	run := func(round []T) int {
 		ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 
 		err := allowed(ctx)
 		if err == nil {
-			done = lines.Run(ctx, round)
-			c.Account().Spend(lineWork * admission.Work(done))
-			return done
+			return lines.Run(ctx, round)
 		}
 
 		// A revoked token ends the batch. Any other failure of the check may pass, and fails only this round.
@@ -151,6 +143,7 @@ var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
 
 // receiveBatch reads the whole body. A failure to read is not its error, but the last line of the result.
 func (c *Call) receiveBatch(buffer *admission.Reservation, allowed func(context.Context) error) (*batchBody, error) {
+	defer c.pause().Resume()
 	if c.R.ContentLength > rest.MaxBatch {
 		return nil, errBatchTooLarge
 	}

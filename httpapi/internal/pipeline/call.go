@@ -31,14 +31,15 @@ type Call struct {
 	Ctx     context.Context // ends at the request's deadline
 	Pools   *Pools
 
-	// Handler.Authorize sets the next two. Until then, Holder has only the client's address.
+	// Handler.Authorize sets the next three. Until then, Holder has only the client's address.
 	Principal *access.Principal // nil: no token was sent
 	Holder    admission.Holder  // whose share of each pool the request's leases count against
+	Party     admission.Party   // whose turns the request takes; without a Kind, it takes none
 
 	// These are fields so that they share the allocation of the Call.
-	response Response          // W points to it
-	request  http.Request      // R points to it
-	charged  admission.Context // the context of request, which carries the account
+	response  Response          // W points to it
+	request   http.Request      // R points to it
+	accounted admission.Context // the context of request, which carries the account
 
 	pipeline   *Pipeline
 	handler    Handler
@@ -46,7 +47,7 @@ type Call struct {
 	limits     *rateLimits
 	logger     *slog.Logger // without the request's attributes; see Log
 	trace      string       // the trace id, if this node records a span
-	policy     *ratePolicy  // the rate limit that the request is charged to; nil if there is none
+	computing  bool         // the request has begun its admission.Work, and has not ended it
 	authorized bool
 	unreadable bool      // reading the body failed, which is not a failure of the cluster
 	opened     time.Time // when an event stream began, which ends the measured duration
@@ -162,7 +163,7 @@ func (c *Call) setHeaders() {
 	}
 }
 
-// Account returns the account to which the request's work and memory are charged. c.Ctx and the context of c.R
+// Account returns the account of the request's turns and memory. c.Ctx and the context of c.R
 // carry it too. It stays valid after the handler has returned, and does not retain the request.
 func (c *Call) Account() *admission.Account { return &c.leases.account }
 

@@ -48,22 +48,27 @@ func (c *Call) readBody() ([]byte, error) {
 		defer func() { _ = control.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
 	}
 
-	// A slow client must not hold a turn that its principal's other requests need. The body is charged only once the
-	// request has its turn again, so that its own size cannot get it rejected.
-	c.leases.endTurn()
+	// A slow client must not hold a turn.
+	work := c.pause()
 	var in io.Reader = http.MaxBytesReader(c.W, c.R.Body, limit)
 	if limit == rest.MaxHuntBody {
 		in = heldReader{in, c.Ctx}
 	}
 	body, err := readAll(in, c.R.ContentLength)
-	defer c.Account().Spend(decodeWork * admission.Work(len(body)))
+	arrivedInTime := c.Ctx.Err() == nil
+	work.Resume()
 	if err != nil {
 		c.unreadable = true
 		c.closeConnection() // net/http would otherwise reuse a connection whose read failed
 		return nil, bodyError(err, limit)
 	}
 	c.W.unread = false
-	if err := c.awaitEvaluation(); err != nil {
+
+	// The caller may have left during the wait for the turn. Nothing has been applied yet.
+	if c.R.Context().Err() != nil || (c.Ctx.Err() != nil && arrivedInTime) {
+		return nil, admission.ErrNoTurn()
+	}
+	if err := work.Check(c.Ctx); err != nil {
 		return nil, err
 	}
 

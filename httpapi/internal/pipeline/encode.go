@@ -7,13 +7,10 @@ import (
 	"errors"
 	"io"
 	"reflect"
-	"time"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	jsonv1 "github.com/go-json-experiment/json/v1"
-
-	"cairn/cluster/admission"
 )
 
 const (
@@ -22,17 +19,6 @@ const (
 	maxWhole = 128 << 10
 	// partSize is the size of those parts in bytes.
 	partSize = 32 << 10
-
-	// The work for each byte of a request.
-	decodeWork admission.Work = 20 * time.Nanosecond
-	uploadWork admission.Work = 4 * time.Nanosecond // to hash and store a file
-
-	// The work for each byte of a response.
-	encodeWork   admission.Work = 5 * time.Nanosecond
-	compressWork admission.Work = 10 * time.Nanosecond
-	sendWork     admission.Work = time.Nanosecond
-	// valueWork is for building, measuring and encoding a field or an element of a response.
-	valueWork admission.Work = 60 * time.Nanosecond
 )
 
 // footprint is the memory of a value that is about to be encoded.
@@ -42,13 +28,11 @@ type footprint struct {
 	bytes int
 	// longest bounds the size of the longest string in JSON, which the encoder holds in one piece.
 	longest int
-	values  int // fields and elements, at any depth
 }
 
-// measure returns the footprint of v, and charges an account for its values.
-func measure(v any, account *admission.Account) (f footprint) {
+// measure returns the footprint of v.
+func measure(v any) (f footprint) {
 	f.add(reflect.ValueOf(v))
-	account.Spend(valueWork * admission.Work(f.values))
 	return f
 }
 
@@ -60,7 +44,6 @@ var rawMessageType = reflect.TypeFor[json.RawMessage]()
 
 // add adds what v refers to, but not v itself. The bodies of the API have no cycles.
 func (f *footprint) add(v reflect.Value) {
-	f.values++
 	switch v.Kind() {
 	case reflect.String:
 		f.bytes += v.Len()
@@ -131,23 +114,11 @@ func copyTokens(out *jsontext.Encoder, raw json.RawMessage) error {
 	}
 }
 
-// streamJSON encodes v to w in parts, and charges each to an account.
-func streamJSON(w io.Writer, v any, account *admission.Account) error {
-	parts := bufio.NewWriterSize(chargedWriter{w, account, encodeWork}, partSize)
+// streamJSON encodes v to w in parts.
+func streamJSON(w io.Writer, v any) error {
+	parts := bufio.NewWriterSize(w, partSize)
 	if err := jsonv2.MarshalWrite(parts, v, streamOptions); err != nil {
 		return err
 	}
 	return parts.Flush()
-}
-
-// chargedWriter charges work for each byte, before it passes the byte on.
-type chargedWriter struct {
-	w       io.Writer
-	account *admission.Account
-	perByte admission.Work
-}
-
-func (c chargedWriter) Write(p []byte) (int, error) {
-	c.account.Spend(c.perByte * admission.Work(len(p)))
-	return c.w.Write(p)
 }

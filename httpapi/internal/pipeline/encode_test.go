@@ -11,7 +11,6 @@ import (
 	"testing"
 	"testing/quick"
 
-	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
@@ -31,7 +30,7 @@ func TestStreamedJSONIsTheSame(t *testing.T) {
 
 			want, wantErr := json.Marshal(v.Interface())
 			var got bytes.Buffer
-			err := streamJSON(&got, v.Interface(), new(admission.Account))
+			err := streamJSON(&got, v.Interface())
 			if err != nil || wantErr != nil || !bytes.Equal(got.Bytes(), want) {
 				t.Errorf("%s: got %.300s, %v\nwant %.300s, %v", op.ID, &got, err, want, wantErr)
 			}

@@ -19,12 +19,13 @@ type EventConn interface {
 
 // flushingBody is an EventConn that stays inside net/http.
 type flushingBody struct {
-	http.ResponseWriter
+	*Response
 	control *http.ResponseController
 }
 
 func (b flushingBody) Write(p []byte) (int, error) {
-	n, err := b.ResponseWriter.Write(p)
+	defer b.leases.account.Work.Pause().Resume() // one pause covers both waits
+	n, err := b.Response.Write(p)
 	if err != nil {
 		return n, err
 	}
@@ -38,8 +39,19 @@ func (b flushingBody) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
+// pausingConn is an EventConn that has been taken over from net/http.
+type pausingConn struct {
+	net.Conn
+	work *admission.Work
+}
+
+func (c pausingConn) Write(p []byte) (int, error) {
+	defer c.work.Pause().Resume()
+	return c.Conn.Write(p)
+}
+
 // ServeEventBody sends the response header, and calls run once to write the body. The context
-// of run ends when the client disconnects.
+// of run ends when the client disconnects. run has a turn, which it must give back while it waits for events.
 //
 // An HTTP/1 connection, as every reverse proxy opens for each stream, is taken over from net/http,
 // and run continues after the handler has returned. That frees the request's buffers and stack,
@@ -70,13 +82,16 @@ func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
 			cancel()
 		}()
 
-		run(ctx, conn)
+		defer account.Work.Resume().Pause()
+		run(ctx, pausingConn{conn, &account.Work})
 	})
 }
 
 // detach calls run in a goroutine that takes over a hijacked connection and the request's leases.
 func (c *Call) detach(conn net.Conn, run func()) {
 	c.detached = true
+	c.endTurn()
+	c.Account().Work.DropChecker() // a stream checks its access itself
 	c.leases.onDisplace(func() { closeAbruptly(conn) })
 	go c.pipeline.runDetached(conn, c.leases, run)
 }
@@ -97,7 +112,6 @@ func (p *Pipeline) runDetached(conn net.Conn, held *leases, run func()) {
 // Hold returns a context that ends after d, for a request that waits by design. The wait does not count toward
 // its measured duration.
 func (c *Call) Hold(d time.Duration) (context.Context, context.CancelFunc) {
-	c.leases.endTurn()
 	c.opened = time.Now()
 
 	// Both fail only if there is no connection, which then has no deadlines.

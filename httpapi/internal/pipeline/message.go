@@ -22,18 +22,17 @@ func (p *Pipeline) MessageRoute(op *rest.Operation) *MessageRoute {
 	return &MessageRoute{op, p.requestObserver(&Route{Operation: op})}
 }
 
-// Decode reads the body of a message into v, as strictly as that of a request. ctx is the message's.
-func (rt *MessageRoute) Decode(ctx context.Context, body []byte, v any) error {
+// Decode reads the body of a message into v, as strictly as that of a request.
+func (rt *MessageRoute) Decode(body []byte, v any) error {
 	if int64(len(body)) > rt.MaxBody {
 		return TooLarge(rt.MaxBody)
 	}
-	admission.Spend(ctx, decodeWork*admission.Work(len(body)))
 	return DecodeStrict(body, v)
 }
 
 // Serve calls handle for a message with an idempotency key, and returns the problem if that fails. The message has the
-// rate limit, deadline, trace, metrics and log of a request. It needs no lease, because the socket holds one and
-// serves one message at a time.
+// rate limit, turns, deadline, trace, metrics and log of a request. It needs no lease, because the socket holds
+// one and serves one message at a time.
 func (s *Socket) Serve(rt *MessageRoute, handle func(context.Context) error) (failure *rest.Problem) {
 	began := time.Now()
 	account := new(admission.Account)
@@ -47,9 +46,9 @@ func (s *Socket) Serve(rt *MessageRoute, handle func(context.Context) error) (fa
 		return withTrace(s.pipeline.cfg.Logger.With("request", s.request, "method", rt.Method, "route", rt.Path), span)
 	}
 
-	policy, err := s.charge(account)
+	err := s.Charge()
 	if err == nil {
-		err = s.evaluate(ctx, policy, account, handle)
+		err = s.inTurn(ctx, &account.Work, handle)
 	}
 
 	status := http.StatusOK
@@ -69,35 +68,22 @@ func (s *Socket) Serve(rt *MessageRoute, handle func(context.Context) error) (fa
 	return failure
 }
 
-// evaluate calls handle when it is the message's turn; see Call.awaitEvaluation. One token can open many sockets.
-func (s *Socket) evaluate(
-	ctx context.Context, policy *ratePolicy, account *admission.Account, handle func(context.Context) error,
-) error {
-	if quota := account.Quota(); quota != nil && takesTurns(s.principal, false) {
-		if d := takeTurn(ctx, account); !d.Allowed {
-			return s.pipeline.limits.Load().enforce(policy, d)
-		}
-		defer quota.EndTurn()
+// inTurn calls handle in a turn of the socket's party.
+func (s *Socket) inTurn(ctx context.Context, work *admission.Work, handle func(context.Context) error) error {
+	if err := work.Begin(ctx, s.pipeline.turnsOf(s.party), s.party, nil); err != nil {
+		return err
 	}
+	defer work.Pause()
 	return handle(ctx)
 }
 
-// Charge charges a message that does not pass through Serve like a request. It returns nil or RateLimited.
+// Charge is Call.Charge for a message. Serve calls it, so it is needed only for other messages. It returns nil or
+// RateLimited.
 func (s *Socket) Charge() error {
-	_, err := s.charge(new(admission.Account))
-	return err
-}
-
-// charge is Call.Charge for a message, which counts as a write. It returns the policy that applies, or nil.
-func (s *Socket) charge(account *admission.Account) (*ratePolicy, error) {
-	account.SetCredit(creditOf(s.principal, writeCredit))
 	limits := s.pipeline.limits.Load()
 	policy, key := limits.ofToken(s.principal)
 	if policy == nil {
-		return nil, nil
+		return nil
 	}
-
-	decision, quota := policy.limiter.TakeWork(key, account.Credit())
-	account.SetQuota(quota)
-	return policy, limits.enforce(policy, decision)
+	return limits.enforce(policy, policy.limiter.Take(key))
 }

@@ -16,10 +16,10 @@ import (
 const (
 	// readsPerCPU is how many reads of client connections may continue in one round of a pacer, for each CPU.
 	readsPerCPU = 16
-	// turnsPerCPU is the same for downloads, each of which then processes turnBytes. Such a round takes about a
-	// millisecond. Shorter turns cost more CPU time per byte.
-	turnsPerCPU = 4
-	turnBytes   = 128 << 10
+	// piecesPerCPU is the same for downloads, each of which then processes pieceBytes. Such a round takes about a
+	// millisecond. Smaller pieces cost more CPU time per byte.
+	piecesPerCPU = 4
+	pieceBytes   = 128 << 10
 )
 
 // pacer keeps clients from delaying the messages between nodes.
@@ -132,7 +132,7 @@ func Pace(l net.Listener) (net.Listener, error) {
 	var errs [3]error
 	var steps *pacer
 	paced.pacer, errs[0] = newPacer(readsPerCPU)
-	paced.downloads, errs[1] = newPacer(turnsPerCPU)
+	paced.downloads, errs[1] = newPacer(piecesPerCPU)
 	steps, errs[2] = newPacer(arrivalsPerCPU)
 	paced.arrivals = newArrivals(steps)
 

@@ -2,15 +2,14 @@
 // traces, metrics and logs, rate limits, the pools that share memory fairly, deadlines, strict decoding,
 // batches, error responses and recovery from panics. It does not know what any endpoint does.
 //
-//	request ─ Router ─ deadline ─ Handler.Authorize ─ leases ─ Handler.Handle ─ response or problem
+//	request ─ Router ─ deadline ─ Handler.Authorize ─ leases ─ turn ─ Handler.Handle ─ response or problem
 //
 // Begin with Pipeline.serve and Pipeline.run, which are these steps.
 //
-// Two mechanisms of package admission keep one client from taking what others need:
+// Three mechanisms of package admission keep one client from taking what others need:
 //
-//   - Time (rate.go). Each principal, which is a team, a token or an address, has a rate limit. A request costs
-//     one unit when it arrives, and its further work, such as encoding a large response, is charged to the same
-//     principal as it happens.
+//   - Requests (rate.go). Each principal, which is a team, a token or an address, has a rate limit.
+//   - CPU time. Handle runs in a turn of the caller's tenant, which a request gives back while it waits for its client.
 //   - Memory (pools.go). A request holds a lease from a pool for each resource that it occupies. When a pool is
 //     full, a client with a small share displaces a request of the client with the largest share: that request is
 //     interrupted, and fails with Overloaded.
@@ -70,6 +69,8 @@ type Route struct {
 type Handler interface {
 	// Authorize authenticates the request, charges its rate limit, and checks its access.
 	Authorize() error
+	// Check says whether an authorized request may go on; see admission.Checker.
+	Check(context.Context) error
 	// Handle serves an authorized request. It writes a response or returns an error.
 	Handle() error
 	// Reauthenticate is called once the body has arrived. An error ends the request.
@@ -100,6 +101,8 @@ type Config struct {
 	HijackedClosed func(net.Conn)
 	Stopping       context.Context
 
+	// Turns are those of the node.
+	Turns *admission.Turns
 	// OwnerRate is controller.State.OwnerRate of the current state.
 	OwnerRate func(token string) (owner string, rate int)
 }
@@ -136,16 +139,8 @@ func (p *Pipeline) SetLimits(l Limits) {
 	}
 }
 
-// Usage is what the clients of a node have been granted.
-type Usage struct {
-	Reserved int            // bytes of memory that the leases of all pools stand for, at present
-	Charged  admission.Work // to the rate limits, since they were set
-}
-
-// Usage returns the current usage.
-func (p *Pipeline) Usage() Usage {
-	return Usage{Reserved: p.pools.reserved(), Charged: p.limits.Load().spent()}
-}
+// Reserved returns the bytes of memory that the leases of all pools stand for.
+func (p *Pipeline) Reserved() int { return p.pools.reserved() }
 
 // Server returns a server for h at addr, with timeouts that disconnect slow clients.
 func Server(addr string, h http.Handler) *http.Server {
@@ -220,7 +215,6 @@ func (p *Pipeline) newCall(rt *Route, w http.ResponseWriter, r *http.Request) *C
 			ResponseWriter: w,
 			unread:         r.ContentLength != 0,
 			http1:          r.ProtoMajor == 1,
-			file:           rt.Page,
 		},
 		Route:    rt,
 		ID:       requestID(r),
@@ -232,8 +226,8 @@ func (p *Pipeline) newCall(rt *Route, w http.ResponseWriter, r *http.Request) *C
 		leases:   new(leases),
 	}
 
-	c.charged = admission.Context{Context: r.Context(), Account: c.Account()}
-	c.request = *r.WithContext(&c.charged)
+	c.accounted = admission.Context{Context: r.Context(), Account: c.Account()}
+	c.request = *r.WithContext(&c.accounted)
 	c.R = &c.request
 
 	c.response.leases = c.leases
@@ -264,7 +258,7 @@ func (p *Pipeline) run(c *Call) (err error) {
 	})
 	c.displace = c.leases.displace
 	defer func() {
-		c.leases.endTurn()
+		c.endTurn()
 		if !c.detached {
 			c.leases.release()
 		}

@@ -44,7 +44,7 @@ type Pools struct {
 	Downloads   *admission.Pool // of media and of the files of a clue's page
 	transfers   *admission.Pool // see Call.BeginTransfer
 	responses   *admission.Pool // large responses and messages, in bytes
-	turns       *admission.Pool // see Call.awaitTurn
+	rounds      *admission.Pool // see Call.awaitRound
 
 	tenantTransfers *admission.TenantLimit
 
@@ -84,8 +84,8 @@ func newPools(cfg Config) *Pools {
 			Name: "imports and exports", Size: MaxTenantTransfers, Wait: admission.MaxWait, Rejected: cfg.Rejected,
 		}),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
-		turns: admission.NewPool(admission.PoolConfig{
-			Name: "downloads", Size: turnsPerCPU * runtime.GOMAXPROCS(0), Wait: TransferIdle,
+		rounds: admission.NewPool(admission.PoolConfig{
+			Name: "downloads", Size: piecesPerCPU * runtime.GOMAXPROCS(0), Wait: TransferIdle,
 		}),
 		unitBytes: unitBytes,
 	}
@@ -104,9 +104,8 @@ type leases struct {
 	// Only the request's goroutine uses these.
 	request     admission.Lease // of Pools.authorizing at first, and then of Pools.requests
 	others      []*admission.Lease
-	endTransfer func()           // nil unless the request has a lease of Pools.tenantTransfers
-	turn        int              // bytes that are left of a download's turn
-	evaluating  *admission.Quota // whose turn the request has; see Call.awaitEvaluation
+	endTransfer func() // nil unless the request has a lease of Pools.tenantTransfers
+	piece       int    // bytes that a transfer may process before it waits for the next round
 
 	account admission.Account
 	state   admission.Reservation // further units of Pools.Events; see Call.StreamReservation
@@ -159,14 +158,6 @@ func (l *leases) unpin() {
 	if l.conn != nil {
 		l.conn.addPins(-1)
 		l.conn = nil
-	}
-}
-
-// endTurn lets the principal's next request be evaluated.
-func (l *leases) endTurn() {
-	if l.evaluating != nil {
-		l.evaluating.EndTurn()
-		l.evaluating = nil
 	}
 }
 
@@ -233,7 +224,7 @@ func (c *Call) cancelOnDisplace(cancel context.CancelFunc) {
 	})
 }
 
-// admit takes the leases that the route of an authorized request needs.
+// admit takes the leases that the route of an authorized request needs, and its first turn.
 func (c *Call) admit() error {
 	// Anonymous clients at one address cannot be told apart. If no other holder has a larger share, the new
 	// request replaces their oldest, so that one of them cannot lock out the others.
@@ -244,15 +235,38 @@ func (c *Call) admit() error {
 	c.leases.pin(connOf(c.R))
 	c.Account().Memory.Bind(c.Pools.responses, c.Holder, c.displace)
 	c.Account().Buffers.Bind(c.Pools.buffers, c.Holder, c.displace)
-	return c.awaitEvaluation()
+
+	// The lease of the request bounds the queue for turns, and a displacement ends the wait.
+	err := c.Account().Work.Begin(c.Ctx, c.pipeline.turnsOf(c.Party), c.Party, c.handler)
+	c.computing = err == nil
+	return err
 }
 
+// turnsOf returns the turns that a party takes, or nil.
+func (p *Pipeline) turnsOf(party admission.Party) *admission.Turns {
+	if party.Kind == "" {
+		return nil
+	}
+	return p.cfg.Turns
+}
+
+// endTurn gives the request's turn back for good. It may be called repeatedly.
+func (c *Call) endTurn() {
+	if c.computing {
+		c.computing = false
+		c.Account().Work.Pause()
+	}
+}
+
+// pause gives the request's turn back while it waits for its client.
+func (c *Call) pause() *admission.Work { return c.Account().Work.Pause() }
+
 // StreamReservation returns the function with which a stream declares the bytes that it holds between two
-// messages. Its error is Overloaded. It does not retain the request. From now on, admission.Yield makes the stream
+// messages. Its error is Overloaded. It does not retain the request. From now on, admission.Pace makes the stream
 // wait behind requests.
 func (c *Call) StreamReservation() func(bytes int) error {
 	if conn := connOf(c.R); conn != nil && conn.paced != nil {
-		c.Account().SetYielder(conn.paced.arrivals)
+		c.Account().SetPacer(conn.paced.arrivals)
 	}
 
 	state := &c.leases.state

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"net/http"
@@ -13,14 +12,14 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 )
 
 // Limits are the rate limits of one node; other nodes count separately. A request beyond
-// its limit fails with RateLimited and has no effect. Zero disables a limit. A request whose work grows
-// with a size counts as several; see admission.Account.
+// its limit fails with RateLimited and has no effect. Zero disables a limit.
 type Limits struct {
 	// Team is the requests per second for each team, averaged over RateWindow.
 	Team int
@@ -55,14 +54,6 @@ const (
 	// phones at one address may load the app at once, and a page that fails to load cannot retry.
 	pageRateFactor = 10
 
-	// Work is charged after it is done, so a principal can exceed its limit and be in debt. A credit is the debt up
-	// to which its requests are still admitted. A credit is needed because people cause work in bursts, as when
-	// all phones of a team load a large hunt. The credits differ so that the least important requests stop first: an
-	// editor's checks cannot keep its organizer from saving, and a team's reads cannot keep it from guessing.
-	draftCredit = 20 * time.Second
-	readCredit  = time.Minute
-	writeCredit = 2 * time.Minute
-
 	// maxForwarded is how many addresses are examined at the end of X-Forwarded-For.
 	maxForwarded = 16
 )
@@ -89,8 +80,7 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	const seconds, minutes = int(RateWindow / time.Second), int(RegisterWindow / time.Minute)
 	perSecond := func(name string, rate int) *ratePolicy {
 		message := fmt.Sprintf(
-			"rate limit exceeded: more than %d requests per second over %d seconds, of which a large one counts "+
-				"as several; the request was not applied",
+			"rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied",
 			rate, seconds,
 		)
 		return newRatePolicy(name, rate*seconds, RateWindow, message)
@@ -115,21 +105,7 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	return limits
 }
 
-// spent returns the work that has been charged.
-func (l *rateLimits) spent() (work admission.Work) {
-	for _, p := range []*ratePolicy{l.team, l.staff, l.address, l.pages} {
-		if p != nil {
-			work += p.limiter.Spent()
-		}
-	}
-	for _, p := range l.owners.Range {
-		work += p.(*ratePolicy).limiter.Spent()
-	}
-	return work
-}
-
-// Charge charges a request whose authentication ended with authErr, and directs its further work to the
-// same principal. It returns nil or RateLimited.
+// Charge charges a request whose authentication ended with authErr. It returns nil or RateLimited.
 func (c *Call) Charge(authErr error) error {
 	// The token could not be checked, for example without a quorum. It may well be valid, so the request is
 	// not charged to its address.
@@ -137,28 +113,12 @@ func (c *Call) Charge(authErr error) error {
 		return nil
 	}
 
-	credit := writeCredit
-	if c.IsRead() {
-		credit = readCredit
-	} else if c.Route.Draft {
-		credit = draftCredit
-	}
-	c.Account().SetCredit(creditOf(c.Principal, credit))
-
 	// Each new team would otherwise bring a new quota for registering more teams.
 	teamRegisters := c.Principal.IsTeam() && c.limits.address != nil && c.Route.Access == permission.Register
 	if authErr != nil || c.Principal == nil || teamRegisters {
-		return c.takeWork(c.limits.address, c.Holder.Address)
+		return c.take(c.limits.address, c.Holder.Address)
 	}
-	return c.takeWork(c.limits.ofToken(c.Principal))
-}
-
-// creditOf returns the credit of a principal, which may be nil, for a kind of request with the usual credit.
-func creditOf(p *access.Principal, usual time.Duration) time.Duration {
-	if p != nil && p.Role == access.RoleAdmin {
-		return admission.UnlimitedCredit
-	}
-	return usual
+	return c.take(c.limits.ofToken(c.Principal))
 }
 
 // ofToken returns the limit of a token's requests, which may be nil, and the key of its quota.
@@ -187,7 +147,7 @@ type staffGroup struct {
 // ofStaff is ofToken for a token of the staff. A token's sessions share its quota.
 //
 // An owner can create tokens, so all of its tokens share one rate. Organizers get half of that rate, and judges and
-// displays get the other half: a large export during an event must not stop the judging or the big screen.
+// displays get the other half: an organizer's script during an event must not stop the judging or the big screen.
 func (l *rateLimits) ofStaff(p *access.Principal) (*ratePolicy, string) {
 	if l.staff == nil || l.ownerRate == nil {
 		return l.staff, p.Token
@@ -224,59 +184,6 @@ func (g staffGroup) newPolicy(tokenRate int) *ratePolicy {
 	return policy
 }
 
-// takeWork is take, and directs the request's further work to the same principal.
-func (c *Call) takeWork(p *ratePolicy, principal string) error {
-	if p == nil {
-		return nil
-	}
-	d, quota := p.limiter.TakeWork(principal, c.Account().Credit())
-	c.policy = p
-	c.Account().SetQuota(quota)
-	return c.enforce(p, d)
-}
-
-// awaitEvaluation blocks until it is the request's turn. Work is charged after it is done, so a burst of expensive
-// requests would all be admitted before the first has been charged. Only a few requests of one principal are
-// therefore evaluated at a time. The turn ends when the response begins. The error is RateLimited.
-func (c *Call) awaitEvaluation() error {
-	quota := c.Account().Quota()
-	if quota == nil || c.Route.TakesFile || !takesTurns(c.Principal, c.IsRead()) { // an upload is as slow as its client
-		return nil
-	}
-
-	if d := takeTurn(c.Ctx, c.Account()); !d.Allowed {
-		return c.enforce(c.policy, d)
-	}
-	c.leases.evaluating = quota
-	return nil
-}
-
-// takesTurns reports whether the reads or the writes of a principal, which may be nil, wait for their turn.
-func takesTurns(p *access.Principal, read bool) bool {
-	switch {
-	case p == nil: // one address may stand for many hunts, and its reads are shared by all callers
-		return false
-	case p.Role == access.RoleTeam: // a guess never waits for a read
-		return read
-	}
-	return p.Role != access.RoleAdmin
-}
-
-// takeTurn waits for a turn of an account's quota, which must not be nil. If the decision allows the request, the
-// caller must end the turn.
-func takeTurn(ctx context.Context, account *admission.Account) admission.Decision {
-	quota := account.Quota()
-	if quota.AwaitTurn(ctx) {
-		if quota.Debt() <= account.Credit() {
-			return admission.Decision{Allowed: true}
-		}
-		quota.EndTurn()
-	}
-
-	// The request timed out while it waited, or the requests before it have used up the credit.
-	return admission.Decision{Reset: max(quota.Debt()-account.Credit(), time.Second)}
-}
-
 // ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and
 // no team is created, the caller must call refund.
 func (c *Call) ChargeRegistration() (refund func(), err error) {
@@ -289,8 +196,7 @@ func (c *Call) ChargeRegistration() (refund func(), err error) {
 
 // ChargePage charges a request for a page or one of its files. It returns nil or RateLimited.
 func (c *Call) ChargePage() error {
-	c.Account().SetCredit(readCredit)
-	return c.takeWork(c.limits.pages, c.Holder.Address)
+	return c.take(c.limits.pages, c.Holder.Address)
 }
 
 // take charges one request to a principal. p may be nil. It returns nil or RateLimited.
@@ -412,10 +318,7 @@ func (c *Call) ChargeJoin(err error) error {
 	}
 
 	c.limits.rejected(admission.ReasonRate)
-	select {
-	case <-time.After(wrongJoinDelay):
-	case <-c.R.Context().Done():
-	}
+	delay.Sleep(c.R.Context(), wrongJoinDelay)
 	const msg = "too many wrong join codes came from this address; this one is wrong too; check it"
 	return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: wrongJoinDelay}
 }

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -58,13 +57,12 @@ func TestStaffShareTheirOwnersRate(t *testing.T) {
 		// A token is named OWNER-NAME. Each half of an owner's staff has 100 requests in a window.
 		l := newRateLimits(Limits{Staff: 1000}, func(string) {})
 		l.ownerRate = func(token string) (string, int) { return strings.Split(token, "-")[0], 40 }
-		expect := func(role, token string, work admission.Work, want int) {
+		expect := func(role, token string, want int) {
 			t.Helper()
 			allowed := 0
 			for range 200 {
 				policy, key := l.ofToken(&access.Principal{Role: role, Token: token})
-				if d, quota := policy.limiter.TakeWork(key, readCredit); d.Allowed {
-					quota.Spend(work)
+				if policy.limiter.Take(key).Allowed {
 					allowed++
 				}
 			}
@@ -74,24 +72,17 @@ func TestStaffShareTheirOwnersRate(t *testing.T) {
 		}
 
 		// An invitation brings no new requests.
-		expect(access.RoleCreator, "ada-own", 0, 100)
+		expect(access.RoleCreator, "ada-own", 100)
 		for i := range 3 {
-			expect(access.RoleOrganizer, "ada-colleague"+strconv.Itoa(i), 0, 0)
+			expect(access.RoleOrganizer, "ada-colleague"+strconv.Itoa(i), 0)
 		}
-		expect(access.RoleCreator, "bo-own", 0, 100)
-		expect(access.RoleOrganizer, "-unowned", 0, 200)
+		expect(access.RoleCreator, "bo-own", 100)
+		expect(access.RoleOrganizer, "-unowned", 200)
 
 		// Neither the organizers nor one screen can stop a judge, but further judges bring nothing either.
-		expect(access.RoleDisplay, "ada-hall", 0, 50)
-		expect(access.RoleJudge, "ada-judge", 0, 50)
-		expect(access.RoleJudge, "ada-another", 0, 0)
-
-		// The debt for a large request is shared in the same way.
-		time.Sleep(RateWindow)
-		expect(access.RoleCreator, "ada-own", time.Second, 1)
-		expect(access.RoleOrganizer, "ada-new", 0, 0)
-		expect(access.RoleDisplay, "ada-hall", 10*time.Millisecond, 10)
-		expect(access.RoleJudge, "ada-judge", 0, 50)
+		expect(access.RoleDisplay, "ada-hall", 50)
+		expect(access.RoleJudge, "ada-judge", 50)
+		expect(access.RoleJudge, "ada-another", 0)
 	})
 }
 

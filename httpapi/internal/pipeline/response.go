@@ -5,12 +5,10 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"cairn/cluster/admission"
 )
 
-// Response is the http.ResponseWriter of a request. It records the status and the size, charges for the bytes that
-// it sends, and lets another goroutine interrupt the request.
+// Response is the http.ResponseWriter of a request. It records the status and the size, and
+// lets another goroutine interrupt the request.
 type Response struct {
 	http.ResponseWriter
 	leases  *leases // of the request; nil in tests of the writer alone
@@ -18,7 +16,6 @@ type Response struct {
 	bytes   int64
 	http1   bool
 	unread  bool // the request body may not have been read to its end
-	file    bool // the body is sent in turns or has a limit of its own, and is not charged by size
 	Private bool // the response depends on a cookie
 
 	mu          sync.Mutex
@@ -32,8 +29,7 @@ func (w *Response) begin(status int) {
 		return
 	}
 
-	if w.leases != nil { // from here on, the request waits for its client
-		w.leases.endTurn()
+	if w.leases != nil {
 		w.leases.account.Buffers.Close() // the response has a reservation of its own
 	}
 	if w.Private {
@@ -60,13 +56,21 @@ func (w *Response) WriteHeader(status int) {
 }
 
 func (w *Response) Write(b []byte) (int, error) {
-	if w.leases != nil && !w.file {
-		w.leases.account.Spend(sendWork * admission.Work(len(b)))
+	if w.leases != nil { // the client decides how long this takes
+		defer w.leases.account.Work.Pause().Resume()
 	}
 	w.begin(http.StatusOK)
 	n, err := w.ResponseWriter.Write(b)
 	w.bytes += int64(n)
 	return n, err
+}
+
+// FlushError is called by http.ResponseController. Like Write, it waits for the client.
+func (w *Response) FlushError() error {
+	if w.leases != nil {
+		defer w.leases.account.Work.Pause().Resume()
+	}
+	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
 // Begun reports whether the status has been sent.

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"sync"
 
@@ -81,10 +82,11 @@ type unrouted struct {
 	mux *chi.Mux
 }
 
-func (u unrouted) Authorize() error    { return u.c.Charge(nil) }
-func (u unrouted) Handle() error       { return reject(u.c, u.mux) }
-func (unrouted) Reauthenticate() error { return nil }
-func (unrouted) Failed(error)          {}
+func (u unrouted) Authorize() error          { return u.c.Charge(nil) }
+func (u unrouted) Handle() error             { return reject(u.c, u.mux) }
+func (unrouted) Reauthenticate() error       { return nil }
+func (unrouted) Check(context.Context) error { return nil }
+func (unrouted) Failed(error)                {}
 
 // reject handles a request that matches no route. It sets the status for a known path with the
 // wrong method itself, because 405 has no error kind.

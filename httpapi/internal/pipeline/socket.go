@@ -62,8 +62,8 @@ type Socket struct {
 	principal *access.Principal
 	client    *clientConn
 
-	account  *admission.Account
 	holder   admission.Holder
+	party    admission.Party
 	displace func()
 }
 
@@ -71,24 +71,20 @@ type Socket struct {
 // fragments by itself, and a client could otherwise occupy a core with them.
 type frameMeter struct {
 	net.Conn
-	account *admission.Account
-	unpaid  atomic.Int64 // bytes that have been read, and not charged yet
+	charge func() error // Socket.Charge
+	unpaid atomic.Int64 // bytes that have been read, and not charged yet
 }
 
-const (
-	// paidPerMessage is the size of a usual message, for which its own charge pays.
-	paidPerMessage = 256
-	// frameByteWork assumes the shortest frames, of six bytes.
-	frameByteWork admission.Work = time.Microsecond
-)
+// paidPerMessage is the size of a usual message. So many other bytes count as one more request.
+const paidPerMessage = 256
 
 func (m *frameMeter) Read(p []byte) (int, error) {
 	// Up to MaxMessage bytes may belong to one message that is still arriving, and that is charged when it is handled.
-	if m.unpaid.Load() > rest.MaxMessage {
-		if m.account.Quota().Debt() > max(writeCredit, m.account.Credit()) {
+	for m.unpaid.Load() > rest.MaxMessage {
+		if m.charge() != nil {
 			return 0, errors.New("the client sends too many frames")
 		}
-		m.account.Spend(frameByteWork * admission.Work(m.unpaid.Swap(0)))
+		m.unpaid.Add(-paidPerMessage)
 	}
 
 	n, err := m.Conn.Read(p)
@@ -96,7 +92,10 @@ func (m *frameMeter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (m *frameMeter) countMessage() { m.unpaid.Store(max(m.unpaid.Load()-paidPerMessage, 0)) }
+// countMessage pays for a message and its frames, because the message is charged as a request.
+func (m *frameMeter) countMessage(size int) {
+	m.unpaid.Store(max(m.unpaid.Load()-int64(size)-paidPerMessage, 0))
+}
 
 // expectPong pays for the response to one ping. Further pongs are charged like any other frame.
 func (m *frameMeter) expectPong() { m.unpaid.Add(-pongSize) }
@@ -135,8 +134,10 @@ func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 
 // ServeSocket completes a WebSocket handshake, and calls run once, after the handler has returned. The socket
 // keeps the request's leases until run returns, and is then disconnected. The caller must have checked the origin.
+//
+// run has no turn. It takes those of the account of its context for what it sends.
 func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
-	u := &upgrader{Response: c.W, frames: &frameMeter{account: c.Account()}}
+	u := &upgrader{Response: c.W, frames: new(frameMeter)}
 	ws, err := websocket.Accept(u, c.R, &websocket.AcceptOptions{
 		InsecureSkipVerify:   true, // it concerns only the origin, which the caller has checked
 		CompressionMode:      websocket.CompressionNoContextTakeover,
@@ -161,13 +162,15 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 		request:   c.ID,
 		principal: c.Principal,
 		client:    connOf(c.R),
-		account:   c.Account(),
 		holder:    c.Holder,
+		party:     c.Party,
 		displace:  c.displace,
 	}
+	s.frames.charge = s.Charge
 
 	c.opened = time.Now()
-	c.detach(s.conn, func() { run(admission.WithAccount(context.Background(), s.account), s) })
+	ctx := admission.WithAccount(context.Background(), c.Account())
+	c.detach(s.conn, func() { run(ctx, s) })
 	return nil
 }
 
@@ -181,7 +184,10 @@ func (s *Socket) Close() {
 
 // Send writes each value as a message in JSON, all in one write if they are small. It returns Overloaded if the node
 // has no memory for one, and fails if the client has not taken them within WriteTimeout. It adds a ping if one is due.
-func (s *Socket) Send(messages ...any) error {
+// It gives back a turn of ctx meanwhile, because the client decides how long that takes.
+func (s *Socket) Send(ctx context.Context, messages ...any) error {
+	defer admission.Pause(ctx).Resume()
+
 	s.sending <- struct{}{}
 	defer func() { <-s.sending }()
 	now := time.Now()
@@ -214,7 +220,7 @@ func (s *Socket) write(v any) error {
 		return s.writeEncoded(message.Bytes())
 	}
 
-	if f := measure(v, s.account); f.bytes > maxWhole {
+	if f := measure(v); f.bytes > maxWhole {
 		return s.reserving(f.whileStreamed(), func() error { return s.stream(v) })
 	}
 
@@ -226,13 +232,10 @@ func (s *Socket) write(v any) error {
 }
 
 func (s *Socket) writeEncoded(message []byte) error {
-	s.account.Spend(encodeWork * admission.Work(len(message)))
-
 	write := func() error { return s.ws.Write(context.Background(), websocket.MessageText, message) }
 	if len(message) < minDeflate {
 		return write()
 	}
-	s.account.Spend(compressWork * admission.Work(len(message)))
 	return s.reserving(2*cap(message), write) // with its compressed copy; the compressor is free before a write blocks
 }
 
@@ -260,7 +263,7 @@ func (s *Socket) stream(v any) error {
 		return err
 	}
 
-	if err := streamJSON(chargedWriter{w, s.account, sendWork}, v, s.account); err != nil {
+	if err := streamJSON(w, v); err != nil {
 		closeAbruptly(s.conn) // no other message can follow an unfinished one
 		_ = w.Close()         // it only unlocks the socket now
 		return err
@@ -280,7 +283,7 @@ func (s *Socket) Receive(handle func([]byte) error) error {
 			return err
 		}
 
-		s.frames.countMessage()
+		s.frames.countMessage(len(message))
 		if err := handle(message); err != nil {
 			return err
 		}

@@ -23,26 +23,25 @@ const (
 // Upload returns the body of a request that is a file. Its pace is measured from the first Read.
 func (c *Call) Upload() io.Reader { return &uploadBody{call: c} }
 
-// Download returns the writer of a response that is a file. It takes turns with other downloads between writes, so
+// Download returns the writer of a response that is a file. It lets other downloads go first between writes, so
 // these should be small, as with io.Copy.
 func (c *Call) Download() http.ResponseWriter {
-	c.W.file = true
 	_ = c.Account().Reserve(0) // what was built to authorize the download is garbage now; releasing cannot fail
 	return &downloadWriter{c.W, c, newPace(c)}
 }
 
-// InTurns makes the reads of a file take turns, too. It is for a response that reads more than it sends.
-func (c *Call) InTurns(file io.ReadSeeker) io.ReadSeeker { return turnReader{file, c} }
+// Paced makes the reads of a file wait for rounds, too. It is for a response that reads more than it sends.
+func (c *Call) Paced(file io.ReadSeeker) io.ReadSeeker { return pacedReader{file, c} }
 
-// awaitTurn blocks until a download or an upload may process its next n bytes. The error is Overloaded.
+// awaitRound blocks until a download or an upload may process its next n bytes. The error is Overloaded.
 //
 // A download to a fast client never blocks, so a thousand of them would fill the runtime's run queues, and each step
-// of a guess would wait behind them all. The pacer lets one round of turns continue after each pass over the
+// of a guess would wait behind them all. The pacer lets one round of pieces continue after each pass over the
 // readable sockets, which takes microseconds on an idle node. The pool fills the rounds fairly. Nothing is held while
 // the bytes are read or sent, so a slow client delays only itself.
-func (c *Call) awaitTurn(n int) error {
-	if c.leases.turn >= n {
-		c.leases.turn -= n
+func (c *Call) awaitRound(n int) error {
+	if c.leases.piece >= n {
+		c.leases.piece -= n
 		return nil
 	}
 
@@ -51,13 +50,14 @@ func (c *Call) awaitTurn(n int) error {
 		return nil
 	}
 
-	lease, err := c.Pools.turns.Acquire(c.R.Context(), admission.Claim{Holder: c.Holder})
+	defer c.pause().Resume()
+	lease, err := c.Pools.rounds.Acquire(c.R.Context(), admission.Claim{Holder: c.Holder})
 	if err != nil {
 		return err
 	}
 	defer lease.Release()
 	conn.paced.downloads.wait()
-	c.leases.turn = turnBytes - n
+	c.leases.piece = pieceBytes - n
 	return nil
 }
 
@@ -93,7 +93,7 @@ func (p *pace) extend(by time.Duration) {
 type uploadBody struct {
 	call    *Call
 	pace    *pace
-	authErr error // of the check at the end; every later Read repeats it
+	authErr error // of a check; every later Read repeats it
 }
 
 func (b *uploadBody) Read(p []byte) (int, error) {
@@ -108,11 +108,16 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 		b.pace = newPace(b.call)
 	}
 	b.pace.advance(0)
+	work := b.call.pause()
 	n, err := b.call.R.Body.Read(p)
 	b.pace.bytes += int64(n)
-	b.call.Account().Spend(uploadWork * admission.Work(n))
 	if err == nil { // hashing and cleaning the uploads of fast clients would otherwise delay every request
-		err = b.call.awaitTurn(n)
+		err = b.call.awaitRound(n)
+	}
+	work.Resume()
+	if stop := work.Check(b.call.R.Context()); stop != nil {
+		b.authErr = stop
+		return 0, stop
 	}
 
 	if errors.Is(err, io.EOF) {
@@ -137,20 +142,21 @@ type downloadWriter struct {
 }
 
 func (w *downloadWriter) Write(p []byte) (int, error) {
-	if err := w.call.awaitTurn(len(p)); err != nil {
+	defer w.call.pause().Resume() // one pause covers both waits
+	if err := w.call.awaitRound(len(p)); err != nil {
 		return 0, err
 	}
 	w.pace.advance(len(p))
 	return w.ResponseWriter.Write(p)
 }
 
-type turnReader struct {
+type pacedReader struct {
 	io.ReadSeeker
 	call *Call
 }
 
-func (r turnReader) Read(p []byte) (int, error) {
-	if err := r.call.awaitTurn(len(p)); err != nil {
+func (r pacedReader) Read(p []byte) (int, error) {
+	if err := r.call.awaitRound(len(p)); err != nil {
 		return 0, err
 	}
 	return r.ReadSeeker.Read(p)

@@ -39,9 +39,9 @@ func (w blockWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestDownloadsTakeTurns(t *testing.T) {
+func TestDownloadsShareRounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		round := turnsPerCPU * runtime.GOMAXPROCS(0)
+		round := piecesPerCPU * runtime.GOMAXPROCS(0)
 		passes := make(chan struct{})
 		pass := func(n int) {
 			for range n {
@@ -50,7 +50,7 @@ func TestDownloadsTakeTurns(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		downloads := &pacer{poller: manualPoller{passes: passes}, perCPU: turnsPerCPU}
+		downloads := &pacer{poller: manualPoller{passes: passes}, perCPU: piecesPerCPU}
 		conn := &clientConn{paced: &pacedConn{downloads: downloads}}
 		pools := newPools(Config{Rejected: func(string) { t.Error("a rejection was counted") }})
 		newCall := func(ctx context.Context, tenant string, team int, sent func()) *Call {
@@ -61,9 +61,9 @@ func TestDownloadsTakeTurns(t *testing.T) {
 				Holder: admission.Holder{Tenant: tenant, Principal: fmt.Sprint(team)},
 			}
 		}
-		const turns, blocksPerTurn = 4, turnBytes / (32 << 10)
-		const blocks = turns * blocksPerTurn
-		file := make([]byte, turns*turnBytes)
+		const pieces, blocksPerPiece = 4, pieceBytes / (32 << 10)
+		const blocks = pieces * blocksPerPiece
+		file := make([]byte, pieces*pieceBytes)
 		download := func(c *Call) { http.ServeContent(c.Download(), c.R, "", time.Time{}, bytes.NewReader(file)) }
 
 		// These clients stop reading for the rest of the test.
@@ -78,29 +78,29 @@ func TestDownloadsTakeTurns(t *testing.T) {
 			go download(newCall(t.Context(), "large", team, func() { large.Add(1) }))
 		}
 		pass(3)
-		if got := int(large.Load()); got != 3*round*blocksPerTurn {
-			t.Errorf("%d blocks were sent in 3 rounds of %d turns", got, round)
+		if got := int(large.Load()); got != 3*round*blocksPerPiece {
+			t.Errorf("%d blocks were sent in 3 rounds of %d pieces", got, round)
 		}
 
-		// A turn waits for at most two rounds, however long another tenant's queue is.
+		// A piece waits for at most two rounds, however long another tenant's queue is.
 		go download(newCall(t.Context(), "small", 0, func() { small.Add(1) }))
-		pass(2 * turns)
+		pass(2 * pieces)
 		if small.Load() != blocks {
 			t.Errorf("the small hunt got %d of %d blocks", small.Load(), blocks)
 		}
 
-		// A canceled download, as after a seek in a video, ends without a turn.
+		// A canceled download, as after a seek in a video, ends outside a round.
 		canceled, cancel := context.WithCancel(t.Context())
 		cancel()
 		download(newCall(canceled, "small", 0, func() { t.Error("a canceled download was sent") }))
 
 		go func() {
-			n, _ := io.Copy(io.Discard, newCall(t.Context(), "small", 0, nil).InTurns(bytes.NewReader(file)))
+			n, _ := io.Copy(io.Discard, newCall(t.Context(), "small", 0, nil).Paced(bytes.NewReader(file)))
 			read.Store(n)
 		}()
 		synctest.Wait()
 		if read.Load() != 0 {
-			t.Error("a file was read without a turn")
+			t.Error("a file was read outside a round")
 		}
 
 		// On an idle node a pass ends at once. Wait does not advance the clock, so no rate limit applies.

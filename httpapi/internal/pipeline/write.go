@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"sync"
 
-	"cairn/cluster/admission"
 	"cairn/httpapi/rest"
 )
 
@@ -30,8 +29,6 @@ func (c *Call) writeSubmission(status int, s *rest.Submission) error {
 	var scratch [512]byte // holds most submissions
 	var body bytes.Buffer
 	json.HTMLEscape(&body, append(rest.AppendSubmission(scratch[:0], s), '\n'))
-
-	c.Account().Spend(encodeWork * admission.Work(body.Len()))
 	return c.WriteBody(status, body.Bytes())
 }
 
@@ -39,7 +36,7 @@ func (c *Call) writeSubmission(status int, s *rest.Submission) error {
 func (c *Call) WriteCompressed(v any) error { return c.write(http.StatusOK, v, true) }
 
 func (c *Call) write(status int, v any, compress bool) error {
-	if f := measure(v, c.Account()); f.bytes > maxWhole {
+	if f := measure(v); f.bytes > maxWhole {
 		return c.stream(status, v, f, compress)
 	}
 
@@ -48,10 +45,8 @@ func (c *Call) write(status int, v any, compress bool) error {
 		return fmt.Errorf("encode the response: %w", err)
 	}
 	body = append(body, '\n')
-	c.Account().Spend(encodeWork * admission.Work(len(body)))
 
 	if compress && len(body) >= MinGzip {
-		c.Account().Spend(compressWork * admission.Work(len(body)))
 		c.W.Header().Set("Content-Encoding", "gzip")
 		body = Gzip(body)
 	}
@@ -76,12 +71,12 @@ func (c *Call) stream(status int, v any, f footprint, compress bool) error {
 		compressor := gzipWriters.Get().(*gzip.Writer)
 		defer gzipWriters.Put(compressor)
 		compressor.Reset(c.W)
-		out = chargedWriter{compressor, c.Account(), compressWork}
+		out = compressor
 		finish = compressor.Close
 	}
 
 	c.W.WriteHeader(status)
-	if err := streamJSON(out, v, c.Account()); err != nil {
+	if err := streamJSON(out, v); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(out, "\n"); err != nil {
@@ -104,6 +99,9 @@ func (c *Call) WriteAs(contentType string, status int, body []byte) error {
 	if len(body) > 1<<10 { // net/http adds it to a smaller one
 		h.Set("Content-Length", strconv.Itoa(len(body)))
 	}
+
+	// Nothing is left to compute. The end of the response must not wait for another turn.
+	c.endTurn()
 	c.W.WriteHeader(status)
 	_, err := c.W.Write(body)
 	return err

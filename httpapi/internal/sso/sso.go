@@ -33,6 +33,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/time/rate"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -106,6 +107,8 @@ func (b Browser) derive(purpose, attempt string) string {
 // Start returns the provider's URL to which the browser must go, and the state with which it will return.
 // With prompt, the provider asks for credentials even if it has a session. The error is Unavailable.
 func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state string, err error) {
+	defer admission.Pause(ctx).Resume() // the provider decides how long this takes
+
 	p, err := c.discover(oidc.ClientContext(ctx, c.http))
 	if err != nil {
 		return "", "", c.fail(errUnavailable, "discovery", err)
@@ -125,6 +128,8 @@ func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state 
 
 // Finish redeems the code with which the browser has returned. The error is Unauthenticated or Unavailable.
 func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Person, error) {
+	defer admission.Pause(ctx).Resume() // the provider decides how long this takes
+
 	// The state is checked first, so that a forged one causes no request to the provider.
 	attempt, mac, _ := strings.Cut(state, ".")
 	seconds, _, _ := strings.Cut(attempt, "-")

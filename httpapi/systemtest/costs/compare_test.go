@@ -4,7 +4,6 @@ package costs
 
 import (
 	"fmt"
-	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,7 +15,6 @@ import (
 
 // TestComparisonOfManyTeams has more teams, and more planned commands, than one page of a comparison.
 func TestComparisonOfManyTeams(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // as in TestCosts
 	synctest.Test(t, func(t *testing.T) {
 		const players, clueCount, solves = 1200, 40, 10
 		n := newNode(t, pipeline.Limits{Staff: pipeline.MaxRate})
@@ -48,10 +46,9 @@ func TestComparisonOfManyTeams(t *testing.T) {
 			}
 		}
 
-		// The work is charged, and yet the default limit lets an organizer try one edit after another.
+		// The default limit lets an organizer try one edit after another.
 		doubled := strings.ReplaceAll(h.document, `"points":777`, `"points":1554`)
 		edit := request{"PUT", h.path(""), apitest.Organizer, doubled}
-		n.checkWork("an edit of the points", h, func() request { return edit }, false)
 		n.api.SetLimits(pipeline.Limits{Staff: 1000})
 		for range clueCount {
 			want(edit, fmt.Sprintf(`"teams":%d,`, players))

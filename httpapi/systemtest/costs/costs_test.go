@@ -12,23 +12,11 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/fsm/game"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
-)
-
-// A request may allocate these bytes and take these steps for each unit that it is charged. An ordinary read allocates
-// about a quarter of the bytes, and takes a few steps.
-const (
-	maxBytesPerUnit = 192 << 10
-	maxStepsPerUnit = 3000
-	// maxBytesPerFileByte is what a download may allocate besides, to read and encrypt a file.
-	maxBytesPerFileByte = 3
 )
 
 // connectionBytes is the memory of both ends of a connection, which the limit on connections bounds.
@@ -67,8 +55,7 @@ func TestCosts(t *testing.T) {
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				// The limits are never reached, so that the requests are charged but not rejected.
-				const rate = pipeline.MaxRate
+				const rate = pipeline.MaxRate // it is never reached
 				n := newNode(t, pipeline.Limits{Team: rate, Staff: rate, Address: rate})
 				h := state.build(n)
 				h.values["archive"] = string(n.must("GET", h.path("/export?results=true"), apitest.Organizer, ""))
@@ -114,11 +101,11 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 			}
 			name := fmt.Sprintf("%s %.120s as %s", op.Method, n.expand(h, url), role)
 
-			_, uncharged := wholeNode[op]
-			w := n.checkWork(name, h, next, uncharged)
+			_, exempt := wholeNode[op]
+			w := n.call(name, next())
 			succeeded = succeeded || w.status < http.StatusMultipleChoices
 			servedOrganizer = role == "organizer" && w.status < http.StatusMultipleChoices
-			if uncharged && role != "admin" && w.status < http.StatusMultipleChoices {
+			if exempt && role != "admin" && w.status < http.StatusMultipleChoices {
 				n.t.Errorf("%s: only an operator's requests can be in wholeNode", name)
 			}
 
@@ -128,7 +115,7 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 
 			// Printing takes seconds, so the short form checks the memory only of the first URL, which has every sheet.
 			repeatsPrinting := i > 0 && strings.Contains(op.Path, "/sheets/") && !longForm
-			if lasts && !uncharged && !unread[w.received] && !repeatsPrinting {
+			if lasts && !exempt && !unread[w.received] && !repeatsPrinting {
 				unread[w.received] = true
 				n.checkMemory(name, next)
 			}
@@ -137,93 +124,23 @@ func (n *node) checkOperation(h *hunt, op *rest.Operation) (succeeded bool) {
 	return succeeded
 }
 
-// work is what requests have done, and what they were charged.
-type work struct {
-	bytes    float64 // allocated
-	steps    float64 // taken in the game's state
-	units    float64 // charged to the rate limits
-	status   int64   // of the first response; 0 if the request is still waiting, as a long poll may
-	received int64   // bytes in the body of the first response
+// outcome is what a client that reads has received.
+type outcome struct {
+	status   int64 // 0 if the request is still waiting, as a long poll may
+	received int64 // bytes in the body
 }
 
-func (w work) inProportion() bool {
-	units := max(w.units, 1)
-	return w.bytes <= units*maxBytesPerUnit && w.steps <= units*maxStepsPerUnit
-}
+// call sends a request with a client that reads.
+func (n *node) call(name string, r request) outcome {
+	clients := n.openAll(r, 1, true)
+	closeAll(clients)
 
-// measure sends a request several times at once, with clients that read.
-func (n *node) measure(r request, count int) (w work) {
-	var before, after runtime.MemStats
-	charged := n.api.Usage().Charged
-	runtime.ReadMemStats(&before)
-
-	var clients []*client
-	w.steps = float64(game.CountSteps(func() {
-		clients = n.openAll(r, count, true)
-		closeAll(clients)
-	}))
-
-	runtime.ReadMemStats(&after)
-	w.bytes = float64(after.TotalAlloc - before.TotalAlloc)
-	w.units = float64(n.api.Usage().Charged-charged) / float64(admission.RequestWork)
-	w.status = clients[0].status.Load()
-	if w.status == http.StatusBadRequest || w.status == http.StatusConflict {
-		n.log(clients[0].problem.Load())
+	c := clients[0]
+	n.log(fmt.Sprintf("%s: %d", name, c.status.Load()))
+	if problem := c.problem.Load(); problem != nil {
+		n.log(problem)
 	}
-	if w.status != http.StatusUnauthorized && w.status != http.StatusForbidden {
-		n.cachesFilledAt = time.Time{}
-	}
-	w.received = clients[0].received.Load()
-	if clients[0].isFile.Load() { // a download pays with turns, which the node shares fairly
-		w.bytes -= float64(count) * maxBytesPerFileByte * float64(w.received)
-	}
-	return w
-}
-
-// checkWork fails the test if a request does more than it is charged for.
-func (n *node) checkWork(name string, h *hunt, next func() request, uncharged bool) work {
-	r := next()
-	if r.method != "GET" {
-		n.fillCaches(h)
-	}
-	w := n.measure(r, 1)
-
-	// A node does some work once for all callers, at most once a second or once for each change. What counts is
-	// therefore the work that a further request adds. That may still include filling a sync.Pool, but not each time.
-	for range 3 {
-		switch {
-		case w.inProportion():
-		case w.status == http.StatusCreated:
-			w = n.measure(next(), 1)
-		case r.method == "GET":
-			const further = 4
-			one, several := n.measure(r, 1), n.measure(r, 1+further)
-			w.bytes = (several.bytes - one.bytes) / further
-			w.steps = (several.steps - one.steps) / further
-			w.units = (several.units - one.units) / further
-		}
-	}
-
-	report := fmt.Sprintf("%s: %d, charged %.1f units, allocates %.0f KiB, takes %.0f steps",
-		name, w.status, w.units, w.bytes/1024, w.steps)
-	if w.inProportion() || uncharged {
-		n.log(report)
-	} else {
-		n.t.Errorf("%s; charge for its size with admission.Spend", report)
-	}
-	return w
-}
-
-// fillCaches makes the node compute the standings and the hunt's list of files. The first reader after a change
-// computes these for all later readers, which must not count as the work of a write. Filling the caches is expensive,
-// so it is skipped if nothing can have changed, for example after a request that was denied.
-func (n *node) fillCaches(h *hunt) {
-	if n.cachesFilledAt.Equal(time.Now()) {
-		return
-	}
-	n.do(request{"GET", h.path("/teams/heavy/clues"), apitest.Admin, ""})
-	n.do(request{"GET", h.path("/media/" + h.values["bundle"]), h.tokens["team"], ""})
-	n.cachesFilledAt = time.Now()
+	return outcome{status: c.status.Load(), received: c.received.Load()}
 }
 
 // checkMemory fails the test if requests whose clients do not read hold memory without a lease.
@@ -236,7 +153,7 @@ func (n *node) checkMemory(name string, next func() request) {
 
 	before := liveHeap()
 	clients := n.openAll(r, count, false)
-	reserved := n.api.Usage().Reserved
+	reserved := n.api.Reserved()
 	during := liveHeap()
 	closeAll(clients)
 
@@ -252,7 +169,7 @@ func (n *node) checkMemory(name string, next func() request) {
 	} else {
 		n.t.Errorf("%s; reserve it with admission.Reserve", report)
 	}
-	if left := n.api.Usage().Reserved; left != 0 {
+	if left := n.api.Reserved(); left != 0 {
 		n.t.Fatalf("%s: %d bytes stay reserved after the clients have gone", name, left)
 	}
 }

@@ -92,8 +92,8 @@ func prose(size int) string {
 }
 
 // longProse returns a text for a hunt's document. Most of the time of TestCosts goes into parsing and rendering these
-// texts, so the short form makes them a quarter as long. Together they still exceed maxBytesPerUnit, so a request that
-// handles them without a charge still fails.
+// texts, so the short form makes them a quarter as long. Together they still exceed admission.SmallBytes, so a
+// request that holds them without a reservation still fails.
 func longProse(size int) string {
 	if !longForm {
 		size /= 4

@@ -23,21 +23,6 @@ var faultsOfFirstRelease = []struct {
 			{File: "cluster/admission/account.go", Old: "r.pool == nil ||", New: "true ||"},
 		},
 	},
-	{
-		"play", "getCheckpoint|awaitChanges",
-		[]string{"/checkpoint.* as team.*admission.Spend", `/changes\?version=.* as team.*admission.Spend`},
-		[]clustertest.Change{
-			{File: "cluster/hunt/hooks.go", Old: "call.Work(q.Steps(), resp)", New: "call.Work(0, nil)"},
-		},
-	},
-	{
-		"cluster", "listHunts",
-		[]string{`/v1/hunts\?.* as stranger.*admission.Spend`},
-		[]clustertest.Change{
-			{File: "cluster/hunt/hunts/view.go", Old: `return s.huntCache.PublicHunts(ctx, st, order, after, "")`},
-			{File: "cluster/hunt/compiled/cache.go", Old: "admission.Spend(ctx, document.ReadWork(raw))", New: ""},
-		},
-	},
 }
 
 // TestCostsFindsFaults shows that TestCosts can fail. That needs a build of its own, which "make test-release" asks

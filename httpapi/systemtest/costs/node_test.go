@@ -36,11 +36,9 @@ type node struct {
 	api     *httpapi.Handler
 	conns   chan net.Conn
 	keys    int // counts the idempotency keys
-
-	cachesFilledAt time.Time // in virtual time; zero after a request that may have changed something
 }
 
-// TestMain lets this program be the workers of its nodes, because only a process is charged its CPU time.
+// TestMain lets this program be the workers of its nodes, so that conversions stay out of the measured heap.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == worker.Flag {
 		os.Exit(worker.Main(os.Args[2:]))
@@ -142,7 +140,6 @@ type client struct {
 	conn     net.Conn
 	status   atomic.Int64 // 0 until the response has begun
 	received atomic.Int64 // bytes of the body
-	isFile   atomic.Bool
 	problem  atomic.Value // the body of an error
 }
 
@@ -161,7 +158,6 @@ func (n *node) open(r request, reads bool) *client {
 		if err != nil {
 			return
 		}
-		c.isFile.Store(response.Header.Get("Accept-Ranges") != "")
 		c.status.Store(int64(response.StatusCode))
 		if response.StatusCode >= http.StatusBadRequest {
 			problem, _ := io.ReadAll(response.Body) // it only explains a failure

@@ -205,7 +205,7 @@ func TestUnfinishedDraftsAreDisplaced(t *testing.T) {
 	fmt.Fprintf(w, "POST /v1/hunts HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
 		apitest.Organizer, 3*size, unbuffered[:2*size])
 	w.Flush()
-	for deadline := time.Now().Add(time.Minute); n.Handler.(*httpapi.Handler).Usage().Reserved < 2*size; {
+	for deadline := time.Now().Add(time.Minute); n.Handler.(*httpapi.Handler).Reserved() < 2*size; {
 		if time.Now().After(deadline) {
 			t.Fatal("the draft's bytes are not reserved")
 		}

@@ -6,9 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
-	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -170,19 +168,6 @@ func TestBrandOfPrivateHunt(t *testing.T) {
 	corner, _, _, _ := icon.At(191, 191).RGBA()
 	if center != 0 || corner != 0xffff {
 		t.Errorf("the icon is %x on %x, want black on white", center, corner)
-	}
-}
-
-func TestCallerPaysForIcon(t *testing.T) {
-	s := newServer(t)
-	s.withYard(t)
-	var hunt rest.Hunt
-	s.must(t, &hunt, "GET", "/v1/hunts/g", apitest.Organizer, "")
-	s.Handler.(*httpapi.Handler).SetLimits(pipeline.Limits{Address: 1})
-
-	s.must(t, nil, "GET", hunt.Brand.LogoURL+"?icon=512", "", "")
-	if a := s.do(t, "GET", hunt.Brand.LogoURL+"?icon=192", "", ""); a.status != 429 {
-		t.Errorf("a client that is in debt got a second icon: %d", a.status)
 	}
 }
 

@@ -13,10 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
-	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
-	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -161,38 +158,6 @@ func TestKeptPositionGetsWarnings(t *testing.T) {
 
 	if got := rehearse(strings.Replace(doc, `"g"`, `"other"`, 1)); strings.Contains(got, "where it was made") {
 		t.Errorf("a rehearsal has reported on the files of another hunt: %s", got)
-	}
-}
-
-// A small file can take much work, which must count against its caller's share.
-func TestUnpackingIsCharged(t *testing.T) {
-	var photo, zipped bytes.Buffer
-	if err := png.Encode(&photo, image.NewGray(image.Rect(0, 0, 2000, 2000))); err != nil {
-		t.Fatal(err)
-	}
-	z := zip.NewWriter(&zipped)
-	for _, name := range []string{"index.html", "doc.kml"} {
-		w, _ := z.Create(name)
-		w.Write([]byte("<kml>" + strings.Repeat(" ", 10<<20) + "</kml>"))
-	}
-	z.Close()
-
-	for _, tt := range []struct{ method, path, body string }{
-		{"GET", "/v1/hunts/g/media/" + mediaID(photo.String()) + "?thumbnail=true", ""},
-		{"POST", "/v1/hunts/g/media?page=true", zipped.String()},
-		{"POST", "/v1/imports", zipped.String()},
-	} {
-		c := apitest.NewWith(hunt.Config{WorkerProcesses: true})
-		api := httpapi.New(httpapi.Config{Cluster: c})
-		s := &server{api, c}
-		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))
-		s.must(t, nil, "POST", "/v1/hunts/g/media", s.team(t, "g", "red"), photo.String())
-		api.SetLimits(pipeline.Limits{Staff: 1})
-
-		if a := s.do(t, tt.method, tt.path, apitest.Organizer, tt.body); a.status == 429 {
-			t.Fatalf("%s: the limit was reached too early", tt.path)
-		}
-		s.do(t, "GET", "/v1/hunts/g", apitest.Organizer, "").is(t, 429, "after "+tt.path)
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -163,7 +162,7 @@ func TestWrongGuessCostsWhatChanged(t *testing.T) {
 				calls := func() string {
 					return fmt.Sprint(s.cluster.Calls("Read"), s.cluster.Calls("Feed"), s.cluster.Calls("Verify"))
 				}
-				before, charged := calls(), s.Handler.(*httpapi.Handler).Usage().Charged
+				before := calls()
 				ann.send(guessMessage("k1", `{"clue":"c7","answer":"no"}`))
 				bob.expect(tt.sent)
 				ann.expect(tt.sent)
@@ -171,9 +170,6 @@ func TestWrongGuessCostsWhatChanged(t *testing.T) {
 				bob.expect("state 1 clues;")
 				if after := calls(); after != before {
 					t.Errorf("reads, queries of the hub and checks of signatures were %s, and are %s", before, after)
-				}
-				if work := s.Handler.(*httpapi.Handler).Usage().Charged - charged; work > 3*admission.RequestWork {
-					t.Errorf("the team was charged %v", work)
 				}
 				s.requireFresh(ann, "on the phone that guessed")
 				s.requireFresh(bob, "on a teammate's phone")

@@ -5,7 +5,6 @@ package match
 import (
 	"math"
 	"slices"
-	"sync"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
@@ -55,9 +54,6 @@ type Matcher struct {
 	hunt  Hunt
 	clues map[fsm.ClueID]*clueMatcher
 	codes map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
-
-	costOnce    sync.Once
-	highestCost answer.Cost
 }
 
 type clueMatcher struct {

@@ -33,7 +33,7 @@ type fair[K comparable, V Sized] struct {
 }
 
 type fairEntry[V any] struct {
-	lock  chan struct{} // capacity 1; guards value
+	lock  admission.Mutex // guards value
 	value V
 
 	tenant string
@@ -53,12 +53,11 @@ type Sized interface {
 
 func (c *fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error) {
 	e := c.entry(tenant, key)
-	select {
-	case e.lock <- struct{}{}:
-		defer func() { <-e.lock }()
-	case <-ctx.Done():
+	if !e.lock.Lock(ctx) {
 		return value, admission.Reject("the hunt is being prepared; try again")
 	}
+	defer e.lock.Unlock()
+
 	var err error
 	resetOnPanic(&e.value, func() { err = f(&e.value) })
 	c.mu.Lock()
@@ -87,7 +86,7 @@ func (c *fair[K, V]) entry(tenant string, key K) *fairEntry[V] {
 	defer c.mu.Unlock()
 	e := c.entries[key]
 	if e == nil {
-		e = &fairEntry[V]{lock: make(chan struct{}, 1), tenant: tenant}
+		e = &fairEntry[V]{lock: admission.NewMutex(), tenant: tenant}
 		c.entries[key] = e
 		c.resize(e, fairOverhead)
 	}

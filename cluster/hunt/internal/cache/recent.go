@@ -72,7 +72,7 @@ type Fetched[V any] struct {
 }
 
 // StartFunc runs a task that may outlive its request; see engine.Engine.Go.
-type StartFunc func(ctx context.Context, task func(context.Context))
+type StartFunc func(ctx context.Context, hunt fsm.HuntID, task func(context.Context))
 
 // NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
 func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) Recent[K, V] {
@@ -160,8 +160,8 @@ func (r *recent[K, V]) join(
 	f = r.latest[key]
 	hit = f != nil && time.Since(f.Began) < MaxAge
 	if !hit {
-		// Other requests will share the fetch, so it must outlast this one, and is not charged to it.
-		fetchCtx, release, err := r.fetches.Start(admission.WithoutAccount(context.WithoutCancel(ctx)), holder)
+		// Other requests will share the fetch, so it must outlast this one.
+		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
 		if err != nil {
 			r.mu.Unlock()
 			return nil, false, err
@@ -170,7 +170,7 @@ func (r *recent[K, V]) join(
 		f = &Fetched[V]{holder: holder, Began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
 		r.latest[key] = f
 		begun := f // the caller's variable is overwritten if its wait fails
-		r.start(fetchCtx, func(ctx context.Context) {
+		r.start(fetchCtx, holder.Hunt, func(ctx context.Context) {
 			defer close(begun.done)
 			defer release()
 			begun.err = engine.ErrPanicked // unless fetch returns
@@ -192,7 +192,8 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	default:
 	}
 
-	// Only a request that really has to wait counts against maxWaiters.
+	// Only a request that really has to wait counts against maxWaiters, and not while it waits for its turn again.
+	defer admission.Pause(ctx).Resume()
 	ctx, release, err := r.waiters.Start(ctx, holder)
 	if err != nil {
 		return &fsm.Error{
@@ -201,12 +202,10 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 	defer release()
 
-	select {
-	case <-event:
-		return nil
-	case <-ctx.Done():
+	if !admission.Await(ctx, event) {
 		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 	}
+	return nil
 }
 
 func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {

@@ -104,4 +104,4 @@ func TestAgeCountsBothCaches(t *testing.T) {
 	})
 }
 
-func start(ctx context.Context, task func(context.Context)) { go task(ctx) }
+func start(ctx context.Context, _ fsm.HuntID, task func(context.Context)) { go task(ctx) }

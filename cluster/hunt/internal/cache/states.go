@@ -45,7 +45,7 @@ type state[K comparable, V any] struct {
 	key    stateKey[K]
 	cutoff fsm.Time
 	value  *V
-	lock   chan struct{} // capacity 1
+	lock   admission.Mutex
 	bytes  int
 	used   time.Time
 }
@@ -64,17 +64,15 @@ func (s *states[K, V]) Update(
 	s.mu.Lock()
 	st, ok := s.lru.Get(k)
 	if !ok || st.cutoff != cutoff {
-		st = state[K, V]{key: k, cutoff: cutoff, value: new(V), lock: make(chan struct{}, 1), used: time.Now()}
+		st = state[K, V]{key: k, cutoff: cutoff, value: new(V), lock: admission.NewMutex(), used: time.Now()}
 		s.lru.Put(k, st, func(state[K, V]) bool { return false })
 	}
 	s.mu.Unlock()
 
-	select {
-	case st.lock <- struct{}{}:
-		defer func() { <-st.lock }()
-	case <-ctx.Done():
+	if !st.lock.Lock(ctx) {
 		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 	}
+	defer st.lock.Unlock()
 
 	resetOnPanic(st.value, func() { st.bytes, err = f(st.value) })
 	st.used = time.Now()

@@ -130,7 +130,7 @@ func (sm *StorageMeter) AdmitGrowth(
 func (sm *StorageMeter) awaitMeasurement(
 	ctx context.Context, owner string, growth *ownerGrowth, admit func() bool,
 ) bool {
-	ctx, cancel := context.WithTimeout(admission.WithoutAccount(ctx), growthTimeout)
+	ctx, cancel := context.WithTimeout(admission.WithAccount(ctx, nil), growthTimeout)
 	defer cancel()
 	select {
 	case growth.measuring <- struct{}{}:

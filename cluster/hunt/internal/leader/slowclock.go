@@ -45,7 +45,7 @@ func (p *Periods) Suspend(ctx context.Context, cmd *partition.Command) error {
 		return errPeriodsRunning
 	}
 	suspend := &catalog.SuspendPeriods{Hunt: cmd.Incarnation}
-	if _, err := p.meta.Propose(admission.WithoutAccount(ctx), suspend); err != nil {
+	if _, err := p.meta.Propose(admission.WithAccount(ctx, nil), suspend); err != nil {
 		return errPeriodsRunning
 	}
 	return nil

@@ -143,7 +143,7 @@ type copier struct {
 	steps, consumed int64 // see step
 }
 
-// Each field that is parsed costs as much as copying dozens of bytes, and an upload is charged by its bytes. So a file
+// Each field that is parsed costs as much as copying dozens of bytes, and an upload is limited by its bytes. So a file
 // may take one step for every bytesPerStep, and a number of further steps. Beyond that it is ErrMalformed.
 const (
 	bytesPerStep   = 32

@@ -1,5 +1,5 @@
 // Package picture scales pictures: a hunt's logo to an icon, and a team's photo to a thumbnail.
 //
-// That requires decoding pixels, of which a small file can have many. The source is therefore limited, and [IconWork]
-// and [ThumbnailWork] estimate the CPU time beforehand. Package mediafile has what needs no decoding.
+// That requires decoding pixels, of which a small file can have many. The source is therefore limited. Package
+// mediafile has what needs no decoding.
 package picture

@@ -6,7 +6,6 @@ import (
 	_ "image/jpeg" // for image.Decode
 	"image/png"
 	"math"
-	"time"
 
 	"golang.org/x/image/draw"
 )
@@ -22,12 +21,6 @@ const (
 // safeZone is the diameter of the circle that a launcher's mask leaves visible, as a fraction of the icon
 // (https://www.w3.org/TR/appmanifest/#icon-masks).
 const safeZone = 0.8
-
-// IconWork estimates the CPU time of Icon, which decodes like Thumbnail, and then compresses its result.
-func IconWork(logo []byte, size int) time.Duration {
-	const perPixel = 200 * time.Nanosecond
-	return ThumbnailWork(logo) + time.Duration(size*size)*perPixel
-}
 
 // Icon returns a white square of size pixels, as a PNG, with a logo in its safe zone. It returns nil unless the
 // logo is a PNG or a JPEG within the limits.

@@ -5,7 +5,6 @@ import (
 	"image"
 	"image/jpeg"
 	"slices"
-	"time"
 
 	"golang.org/x/image/draw"
 
@@ -17,18 +16,6 @@ const (
 	thumbnailSide    = 384
 	thumbnailQuality = 60
 )
-
-// ThumbnailWork estimates the CPU time of Thumbnail. It depends on the pixels, of which a small file can have many.
-func ThumbnailWork(photo []byte) time.Duration {
-	const perPixel, perPixelAndScan = 15 * time.Nanosecond, 3 * time.Nanosecond
-	const scaling = 10 * time.Millisecond
-
-	pixels, scans, ok := measure(photo)
-	if !ok {
-		return 0
-	}
-	return scaling + time.Duration(pixels)*(perPixel+time.Duration(scans)*perPixelAndScan)
-}
 
 // Thumbnail returns a small JPEG of a result of mediafile.Strip. It returns nil if the photo itself should be shown:
 // if it is small, or is not a PNG or a JPEG within the limits of an icon's source.

@@ -1,12 +1,10 @@
 package document
 
 import (
-	"time"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/message"
 )
@@ -17,11 +15,6 @@ const MaxAnswerText = 1 << 20
 
 // asciiPerUnit is how many bytes of a text in ASCII count as one, because such a text needs no Unicode tables.
 const asciiPerUnit = 16
-
-// MatcherWork is what NewMatcher adds to ReadWork.
-func (d *Document) MatcherWork() admission.Work {
-	return RegexWork(d.RegexSize()) + time.Microsecond*admission.Work(d.answerText())
-}
 
 // checkAnswerText applies MaxAnswerText.
 func (d *Document) checkAnswerText() error {

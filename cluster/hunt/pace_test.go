@@ -16,13 +16,13 @@ import (
 	"cairn/fsm/partition"
 )
 
-// streamSteps records in which order a stream yields and sends states.
+// streamSteps records in which order a stream is paced and sends states.
 type streamSteps struct {
 	live.StateSink
 	steps []string
 }
 
-func (s *streamSteps) Yield(context.Context) { s.steps = append(s.steps, "yield") }
+func (s *streamSteps) Pace(context.Context) { s.steps = append(s.steps, "pace") }
 
 func (s *streamSteps) State(*live.Changes) error {
 	s.steps = append(s.steps, "state")
@@ -30,7 +30,7 @@ func (s *streamSteps) State(*live.Changes) error {
 }
 
 // After the loss of a node, thousands of streams need their first state at once. Guesses must not wait behind them.
-func TestStreamYieldsBeforeItShowsATeam(t *testing.T) {
+func TestStreamIsPacedBeforeItShowsATeam(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute) // the hub's goroutines end some time after its last stream
 		s, e := newTestService()
@@ -45,7 +45,7 @@ func TestStreamYieldsBeforeItShowsATeam(t *testing.T) {
 
 		var account admission.Account
 		var recorded streamSteps
-		account.SetYielder(&recorded)
+		account.SetPacer(&recorded)
 		ctx := admission.WithAccount(t.Context(), &account)
 
 		who := &access.Principal{Role: access.RoleTeam, Hunt: h.Ref(), Team: "red", Generation: 1}
@@ -62,7 +62,7 @@ func TestStreamYieldsBeforeItShowsATeam(t *testing.T) {
 
 		<-stream.Ready()
 		err = stream.Poll(ctx, &recorded)
-		if err != nil || !slices.Equal(recorded.steps, []string{"yield", "state"}) {
+		if err != nil || !slices.Equal(recorded.steps, []string{"pace", "state"}) {
 			t.Errorf("the steps were %q: %v", recorded.steps, err)
 		}
 	})

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestAnswerTextIsLimited(t *testing.T) {
@@ -21,9 +20,6 @@ func TestAnswerTextIsLimited(t *testing.T) {
 		d, _, err := Prepare(huntWith(100, answer), nil)
 		if err != nil {
 			t.Fatalf("%s, within the limit: %v", name, err)
-		}
-		if work := d.MatcherWork(); work < 500*time.Millisecond {
-			t.Errorf("%s: compiling is charged only %v", name, work)
 		}
 
 		large := huntWith(200, answer)

@@ -1,0 +1,318 @@
+package admission
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// longOverlap is how long a tenant may hold all of its turns at once. It is the time for which Go lets a goroutine
+	// run, so beyond it every goroutine of another tenant has to wait for a preemption.
+	longOverlap = 10 * time.Millisecond
+	// After a long overlap, the tenant's last turn is withheld for withholdFactor times as long, up to maxWithheld.
+	withholdFactor = 50
+	maxWithheld    = 10 * time.Second
+
+	// stallTimeout is how long a tenant's waiters wait while none of its turns ends. One of them then gets an extra
+	// turn, so that a request which hangs on a disk or a lock cannot stop its tenant for good.
+	stallTimeout = 5 * time.Second
+)
+
+// Kind is a kind of party.
+type Kind string
+
+// The kinds of parties. All but the teams count as one party when turns are limited; see Turns.
+const (
+	Team       Kind = "team"
+	Staff      Kind = "staff"
+	Stranger   Kind = "stranger"
+	Background Kind = "background" // work that many callers share, or that has no caller on this node
+)
+
+// Party is whom a turn is for: one of a tenant's teams, tokens or visitors, or one of its hunts.
+type Party struct {
+	Holder
+	Kind Kind
+}
+
+// path returns the party's position in the queue of its tenant. The teams together get every second turn, and so does
+// everything else: a judge does not wait behind a thousand teams, and no team waits behind a thousand strangers.
+func (p *Party) path() []string {
+	if p.Kind == Team {
+		return p.group()
+	}
+	return append(p.group(), string(p.Kind), string(p.Hunt), p.Address, p.Principal)
+}
+
+// group returns the beginning of path that all parties share for which inGroupOf is true.
+func (p *Party) group() []string {
+	if p.Kind == Team {
+		return []string{"teams", string(p.Hunt), p.Principal}
+	}
+	return []string{"others"}
+}
+
+// inGroupOf reports whether both parties are the same team, or neither is a team.
+func (p *Party) inGroupOf(q *Party) bool {
+	if p.Kind != Team || q.Kind != Team {
+		return p.Kind != Team && q.Kind != Team
+	}
+	return p.Principal == q.Principal && p.Hunt == q.Hunt
+}
+
+// Turns limits how many goroutines compute for each tenant at once. It is safe for concurrent use.
+//
+// A tenant has one turn for each core, and at least two. Its further goroutines wait in a fair queue. There is no queue
+// across tenants: Go's scheduler shares the cores among the few goroutines that each tenant can run.
+//
+// Invariants, apart from stallTimeout:
+//
+//  1. A tenant holds at most as many turns as it has.
+//  2. No team holds all of its tenant's turns, and neither do all other parties together. So a team can play while
+//     another team floods the node, or while its organizer reads a report.
+//  3. A tenant that holds all of its turns for long loses the last one for a while, which leaves a core to the other
+//     tenants and to Raft.
+type Turns struct {
+	size   int
+	waited func(time.Duration)
+
+	mu      sync.Mutex
+	tenants map[string]*tenantTurns // those that hold a turn, or whose last turn is withheld
+	spare   *tenantTurns            // an unused value; on an idle node each request would otherwise allocate several
+}
+
+// tenantTurns is the state of one tenant.
+type tenantTurns struct {
+	name     string
+	held     []*Work // one element for each turn
+	waiting  fairQueue[*turnWaiter]
+	withheld bool      // see invariant 3
+	fullAt   time.Time // when the tenant took its last turn
+	movedAt  time.Time // when a waiter last got a turn
+}
+
+// turnWaiter is a goroutine that waits for a turn.
+type turnWaiter struct {
+	work    *Work
+	leaf    *fairQueue[*turnWaiter] // nil once it has the turn
+	granted chan struct{}
+}
+
+// NewTurns returns the turns of a node with that many cores. waited, which may be nil and must not block, receives the
+// time of each wait for a turn.
+func NewTurns(cores int, waited func(time.Duration)) *Turns {
+	if waited == nil {
+		waited = func(time.Duration) {}
+	}
+	return &Turns{size: max(cores, 2), waited: waited, tenants: map[string]*tenantTurns{}}
+}
+
+// Do calls f in a turn of a party, as work of its own: f's context is ctx with a new Account. The caller must not hold
+// a turn. The error is that of f, or of Work.Begin.
+func (t *Turns) Do(ctx context.Context, p Party, check Checker, f func(context.Context) error) error {
+	own := new(struct {
+		account Account
+		ctx     Context
+	})
+	own.ctx = Context{ctx, &own.account}
+
+	if err := own.account.Work.Begin(ctx, t, p, check); err != nil {
+		return err
+	}
+	defer own.account.Work.Pause()
+	return f(&own.ctx)
+}
+
+// RunInBackground is Do for a task that must be called in any case, because others wait for it. If it cannot have a turn,
+// its context has ended.
+func (t *Turns) RunInBackground(ctx context.Context, h Holder, check Checker, task func(context.Context)) {
+	err := t.Do(ctx, Party{h, Background}, check, func(ctx context.Context) error {
+		task(ctx)
+		return nil
+	})
+	if err != nil {
+		ended, cancel := context.WithCancel(WithAccount(ctx, nil))
+		cancel()
+		task(ended)
+	}
+}
+
+// resume counts one more computing goroutine of w, and blocks until that has a turn. If giveUp is closed first, it
+// returns false, and the goroutine is not counted.
+func (t *Turns) resume(w *Work, giveUp <-chan struct{}) bool {
+	t.mu.Lock()
+	w.computing++
+	if w.computing <= w.held+w.waiting { // it ends a pause within a pause
+		t.mu.Unlock()
+		return true
+	}
+
+	// No waiter may take a turn that is free, or it would have done so. This therefore overtakes none.
+	tenant := t.tenant(w.party.Tenant)
+	if free, excluded := t.vacancy(tenant); free && (excluded == nil || !excluded.inGroupOf(&w.party)) {
+		t.grant(tenant, w)
+		t.mu.Unlock()
+		return true
+	}
+
+	waiter := &turnWaiter{work: w, granted: make(chan struct{})}
+	waiter.leaf = tenant.waiting.push(waiter, w.party.path()...)
+	w.waiting++
+	t.mu.Unlock()
+	return t.await(tenant, waiter, giveUp)
+}
+
+// await is the part of resume that waits.
+func (t *Turns) await(tenant *tenantTurns, waiter *turnWaiter, giveUp <-chan struct{}) (granted bool) {
+	began := time.Now()
+	stalled := time.NewTicker(stallTimeout)
+	defer stalled.Stop()
+	for gaveUp := false; !granted && !gaveUp; {
+		select {
+		case <-waiter.granted:
+			granted = true
+		case <-giveUp:
+			gaveUp = true
+		case <-stalled.C:
+			t.breakStall(tenant, waiter)
+		}
+	}
+	t.waited(time.Since(began))
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	w := waiter.work
+	if waiter.leaf != nil {
+		waiter.leaf.remove()
+		w.waiting--
+	}
+	if !granted {
+		w.computing--
+	}
+	t.releaseExcess(w) // the turn may have arrived too late, or other goroutines of w may have paused meanwhile
+	return granted
+}
+
+// breakStall grants an extra turn if the tenant's queue has not moved for stallTimeout, while waiter was in it.
+func (t *Turns) breakStall(tenant *tenantTurns, waiter *turnWaiter) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if waiter.leaf != nil && time.Since(tenant.movedAt) >= stallTimeout {
+		t.grantTo(tenant, tenant.waiting.next())
+	}
+}
+
+// pause counts one computing goroutine of w less.
+func (t *Turns) pause(w *Work) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	w.computing--
+	t.releaseExcess(w)
+}
+
+// The methods below require t.mu.
+
+func (t *Turns) tenant(name string) *tenantTurns {
+	tenant := t.tenants[name]
+	if tenant == nil {
+		if tenant, t.spare = t.spare, nil; tenant == nil {
+			tenant = new(tenantTurns)
+		}
+		tenant.name = name
+		t.tenants[name] = tenant
+	}
+	return tenant
+}
+
+// vacancy reports whether a tenant has a free turn. Unless excluded is nil, that is its last turn, and the group of
+// that party holds all others.
+func (t *Turns) vacancy(tenant *tenantTurns) (free bool, excluded *Party) {
+	switch unused := t.size - len(tenant.held); {
+	case unused > 1:
+		return true, nil
+	case unused < 1 || tenant.withheld:
+		return false, nil
+	}
+
+	first := &tenant.held[0].party
+	if slices.ContainsFunc(tenant.held[1:], func(w *Work) bool { return !w.party.inGroupOf(first) }) {
+		return true, nil
+	}
+	return true, first
+}
+
+func (t *Turns) grant(tenant *tenantTurns, w *Work) {
+	w.held++
+	tenant.held = append(tenant.held, w)
+	if len(tenant.held) == t.size {
+		tenant.fullAt = time.Now()
+	}
+}
+
+func (t *Turns) grantTo(tenant *tenantTurns, waiter *turnWaiter) {
+	waiter.leaf.remove()
+	waiter.leaf = nil
+	waiter.work.waiting--
+	tenant.movedAt = time.Now()
+	t.grant(tenant, waiter.work)
+	close(waiter.granted)
+}
+
+// releaseExcess ends the turns that w holds beyond its computing goroutines.
+func (t *Turns) releaseExcess(w *Work) {
+	for w.held > max(w.computing-w.waiting, 0) {
+		tenant := t.tenants[w.party.Tenant]
+		if len(tenant.held) == t.size && !tenant.withheld {
+			t.withholdIfLong(tenant, time.Since(tenant.fullAt))
+		}
+
+		i := slices.Index(tenant.held, w)
+		tenant.held = slices.Delete(tenant.held, i, i+1)
+		w.held--
+		t.dispatch(tenant)
+	}
+}
+
+// withholdIfLong keeps invariant 3, for a tenant that has just held all of its turns for that long.
+//
+// The overlap is read from a clock, so a garbage collection or a busy machine can make it long too. The tenant then
+// has one turn less for a moment, and nothing is rejected.
+func (t *Turns) withholdIfLong(tenant *tenantTurns, overlap time.Duration) {
+	if overlap <= longOverlap {
+		return
+	}
+	tenant.withheld = true
+	time.AfterFunc(min(withholdFactor*overlap, maxWithheld), func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		tenant.withheld = false
+		t.dispatch(tenant)
+	})
+}
+
+// dispatch grants a tenant's free turns to its waiters, and forgets a tenant that is idle.
+func (t *Turns) dispatch(tenant *tenantTurns) {
+	for tenant.waiting.size > 0 {
+		free, excluded := t.vacancy(tenant)
+		if !free {
+			break
+		}
+
+		var skipped []string
+		if excluded != nil {
+			skipped = excluded.group()
+		}
+		waiter, found := tenant.waiting.nextExcept(skipped)
+		if !found {
+			break
+		}
+		t.grantTo(tenant, waiter)
+	}
+
+	if len(tenant.held) == 0 && !tenant.withheld {
+		delete(t.tenants, tenant.name)
+		t.spare = tenant
+	}
+}

@@ -1,0 +1,171 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// timeSlice is how long work keeps its turn in spite of Yield. Passing a turn on takes a few microseconds.
+const timeSlice = time.Millisecond
+
+// Checker says whether work is still wanted.
+type Checker interface {
+	// Check returns an error once the work must end, as when its hunt is deleted. It is called often and from any
+	// goroutine, and must be cheap.
+	Check(ctx context.Context) error
+}
+
+// CheckFunc is a function that is a Checker.
+type CheckFunc func(context.Context) error
+
+// Check implements Checker.
+func (f CheckFunc) Check(ctx context.Context) error { return f(ctx) }
+
+// Work is the computing for one request, stream or background task. Each of its goroutines holds a turn from Begin or
+// Resume until Pause, so code that knows nothing of turns is limited too. Code that waits gives its turn back:
+//
+//	defer admission.Pause(ctx).Resume()
+//
+// A goroutine that waits without that delays only its own tenant. Pauses may be nested.
+//
+// A nil *Work, and the zero value before Begin, take no turns. It is safe for concurrent use after Begin.
+type Work struct {
+	turns *Turns
+	party Party
+	check Checker // or nil
+
+	yieldAt atomic.Int64 // in Unix nanoseconds, when Yield next passes the turn on
+
+	// turns.mu guards the rest.
+	computing int // goroutines that need a turn; negative during a pause within a pause
+	held      int // turns
+	waiting   int // goroutines in the tenant's queue
+}
+
+// ErrNoTurn returns the Overloaded error for a request whose time has passed while it waited for a turn.
+func ErrNoTurn() error {
+	return Reject("too much is being computed for this organizer's hunts; the request was not applied")
+}
+
+// Begin blocks until the work has its first turn. If turns is nil, it needs none. check may be nil. The error is that of
+// check, or Overloaded if ctx ends first. Without an error, the caller must end the work with Pause.
+func (w *Work) Begin(ctx context.Context, turns *Turns, party Party, check Checker) error {
+	w.turns, w.party, w.check = turns, party, check
+	if turns == nil {
+		return nil
+	}
+	if ctx.Err() != nil || !turns.resume(w, ctx.Done()) {
+		return ErrNoTurn()
+	}
+
+	err := w.Check(ctx)
+	if err != nil {
+		w.Pause()
+	}
+	return err
+}
+
+// Pause gives back the turn of the calling goroutine, and returns w.
+func (w *Work) Pause() *Work {
+	if w != nil && w.turns != nil {
+		w.turns.pause(w)
+	}
+	return w
+}
+
+// Resume blocks until the calling goroutine has a turn, and returns w. It follows Pause, or begins a further goroutine.
+//
+// It waits even if the work has been canceled. A client could otherwise compute without a turn by hanging up.
+func (w *Work) Resume() *Work {
+	if w != nil && w.turns != nil {
+		w.turns.resume(w, nil)
+	}
+	return w
+}
+
+// Check returns the error of the work's Checker.
+func (w *Work) Check(ctx context.Context) error {
+	if w == nil || w.check == nil {
+		return nil
+	}
+	return w.check.Check(ctx)
+}
+
+// Party returns whom the work takes turns for, and false if it takes none.
+func (w *Work) Party() (Party, bool) {
+	if w == nil || w.turns == nil {
+		return Party{}, false
+	}
+	return w.party, true
+}
+
+// DropChecker removes the Checker, for a stream that must not retain its request. No other goroutine may use w.
+func (w *Work) DropChecker() { w.check = nil }
+
+// WorkOf returns the work of the account of ctx, or nil.
+func WorkOf(ctx context.Context) *Work {
+	if a := accountOf(ctx); a != nil {
+		return &a.Work
+	}
+	return nil
+}
+
+// Pause is Work.Pause for the work of ctx.
+func Pause(ctx context.Context) *Work { return WorkOf(ctx).Pause() }
+
+// Yield belongs in every loop that can take long, at a point where it may stop. It returns the error of ctx. Once in
+// each timeSlice, it also lets the tenant's other work go first, and returns the error of the work's Checker.
+func Yield(ctx context.Context) error {
+	w := WorkOf(ctx)
+	if w == nil || time.Now().UnixNano() < w.yieldAt.Load() {
+		return ctx.Err()
+	}
+
+	w.Pause().Resume()
+	if err := cmp.Or(ctx.Err(), w.Check(ctx)); err != nil {
+		return err
+	}
+	w.yieldAt.Store(time.Now().Add(timeSlice).UnixNano())
+	return nil
+}
+
+// Mutex is a lock that may be held during a pause, or while a turn is awaited. A goroutine that waited for a sync.Mutex
+// would keep the turn that the holder needs. Make it with NewMutex.
+type Mutex chan struct{}
+
+// NewMutex returns an unlocked mutex.
+func NewMutex() Mutex { return make(Mutex, 1) }
+
+// Lock blocks until it has locked m, and gives the turn of ctx back meanwhile. It returns false if ctx ends first.
+func (m Mutex) Lock(ctx context.Context) bool {
+	select {
+	case m <- struct{}{}:
+		return true
+	default:
+	}
+
+	defer Pause(ctx).Resume()
+	select {
+	case m <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Unlock unlocks m.
+func (m Mutex) Unlock() { <-m }
+
+// Await blocks until event is closed or has a value, and gives the turn of ctx back meanwhile. It returns false if ctx
+// ends first.
+func Await(ctx context.Context, event <-chan struct{}) bool {
+	defer Pause(ctx).Resume()
+	select {
+	case <-event:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
