@@ -218,20 +218,19 @@ func TestAnOwnersHuntsShareItsRecords(t *testing.T) {
 	}
 }
 
-func TestListingCostsWhatItVisits(t *testing.T) {
+func TestOwnersListingDoesNotScanTheLog(t *testing.T) {
 	const hunts = 1000
 	var l Log
 	for at := 1; at <= hunts; at++ {
 		l.Add(act(at, "creator", "k", at), 1, 0)
 	}
 
-	own := Query{Among: []fsm.Incarnation{7, 500}, Limit: MaxPage}
-	if p := l.List(&own); len(p.Records) != 2 || own.Steps() > 10 {
-		t.Errorf("an owner gets %d records in %d steps", len(p.Records), own.Steps())
+	for _, rec := range l.records.Items() { // a scan would now find nothing
+		l.records.Delete(rec)
 	}
-	all := Query{Action: "none", Limit: MaxPage}
-	if l.List(&all); all.Steps() < hunts {
-		t.Errorf("a scan of %d records counts as %d steps", hunts, all.Steps())
+	own := Query{Among: []fsm.Incarnation{7, 500}, Limit: MaxPage}
+	if p := l.List(&own); len(p.Records) != 2 {
+		t.Errorf("an owner gets %d records", len(p.Records))
 	}
 }
 

@@ -24,12 +24,7 @@ type Query struct {
 	Limit     int         `cbor:"8,keyasint,omitempty"` // 1 to MaxPage
 	// Among selects acts on these hunts, in ascending order. Only nodes that know owners get such a query.
 	Among []fsm.Incarnation `cbor:"150,keyasint,omitempty"`
-
-	steps int `cbor:"-"`
 }
-
-// Steps returns the number of records and streams that Log.List has visited for q, for which its caller is charged.
-func (q *Query) Steps() int { return q.steps }
 
 func (q *Query) covers(h fsm.HuntRef) bool {
 	if _, found := slices.BinarySearch(q.Among, h.Incarnation); !found && len(q.Among) > 0 {
@@ -71,7 +66,6 @@ func (l *Log) List(q *Query) (p Page) {
 	if len(hunts) == 0 {
 		p.Records = q.newest(l.records, Act{}, func(*Record) bool { return true })
 		l.streams.Scan(func(s *stream) bool {
-			q.steps++
 			if q.covers(s.oldest.Hunt) {
 				p.Dropped = max(p.Dropped, s.dropped)
 			}
@@ -80,7 +74,6 @@ func (l *Log) List(q *Query) (p Page) {
 	}
 
 	for _, hunt := range hunts {
-		q.steps++
 		first := &stream{oldest: &Record{Act: Act{Hunt: fsm.HuntRef{Incarnation: hunt}}}}
 		l.streams.Ascend(first, func(s *stream) bool {
 			if id := s.id(); id.hunt.Incarnation == hunt && q.covers(id.hunt) {
@@ -108,7 +101,6 @@ func (q *Query) newest(set ordered.Set[*Record], from Act, inRange func(*Record)
 	}
 
 	set.Descend(&Record{Act: from}, func(rec *Record) bool {
-		q.steps++
 		if rec.At < q.Since || !inRange(rec) {
 			return false
 		}

@@ -62,7 +62,6 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 
 		switch teamless, isTeamless := cmd.(teamlessCommand); {
 		case rec.rewrite != nil:
-			h.countRewrite(t)
 			err = h.commitRewrite(tx, c, rec)
 		case isTeamless && len(rec.events) > 0:
 			err = teamless.commit(h, tx, c, rec)
@@ -170,13 +169,7 @@ func (h *hunt) handle(
 		return partition.Result{}, fatal
 	}
 
-	h.Visited = &h.scratch.visited
-	h.UnlockSteps = &h.scratch.steps
-	defer func() {
-		h.scratch = scratch{}
-		h.Visited = nil
-		h.UnlockSteps = nil
-	}()
+	defer func() { h.scratch = scratch{} }()
 
 	cmd, malformed := h.scratch.decodeCommand(c)
 	if errors.Is(malformed, wire.ErrUnknownField) {
@@ -191,9 +184,9 @@ func (h *hunt) handle(
 
 	v, err := run(cmd)
 	if err != nil {
-		return partition.Result{Err: err, Steps: h.commandSteps(nil)}, nil
+		return partition.Result{Err: err}, nil
 	}
-	return partition.Result{Body: h.scratch.encodeResult(v), Steps: h.commandSteps(v)}, nil
+	return partition.Result{Body: h.scratch.encodeResult(v)}, nil
 }
 
 // authorize validates cmd and its token.

@@ -20,9 +20,6 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 // could scan the other teams each time.
 func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplete bool) error {
 	defer func() { h.foldScratch = foldScratch{} }()
-	if h.Visited != nil { // a command is being applied, rather than a snapshot restored
-		h.scratch.records++
-	}
 
 	stored := j.At(j.Len() - 1)
 	kind, err := commandByNumber(stored.Kind)

@@ -188,7 +188,7 @@ func (f *Fork) Team() *view.Team {
 
 // Timeline returns all of the team's entries.
 func (f *Fork) Timeline() (entries []view.Entry) {
-	for entry := range timelineOf(f.hunt, f.team, f.valuer(), 0, func(int) {}) {
+	for entry := range timelineOf(f.hunt, f.team, f.valuer(), 0) {
 		entries = append(entries, *entry)
 	}
 	return entries

@@ -28,8 +28,6 @@ type Query struct {
 	Number    uint16     `cbor:"1,keyasint,omitempty"`
 	Scope     view.Scope `cbor:"2,keyasint,omitempty"`
 	Arguments []byte     `cbor:"3,keyasint,omitempty"`
-
-	steps int `cbor:"-"`
 }
 
 // EncodeQuery returns the input of DecodeQuery.
@@ -98,7 +96,6 @@ func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 		}
 	}
 	r.scope = q.Scope
-	r.steps = &q.steps
 	return r, nil
 }
 

@@ -16,7 +16,6 @@ type Reader struct {
 	m     *partition.Machine
 	scope view.Scope
 	hunt  *hunt // nil if the incarnation is not installed, is unloaded or is quarantined
-	steps *int  // of the query, if any; see count
 }
 
 // NewReader returns a Reader of m, which must have been created with NewHunt.
@@ -44,9 +43,4 @@ func (r Reader) lookup(id fsm.TeamID, generation uint32) (*hunt, *state.Team, er
 	return r.hunt, t, nil
 }
 
-func (r Reader) valuer() *index.Valuer {
-	for _, clue := range deref(r.scope.Valuation).Clues { // they have also been encoded and decoded
-		r.count(recordSteps * (1 + len(clue.Bonuses)))
-	}
-	return r.hunt.Valuer(r.scope.Valuation, r.now())
-}
+func (r Reader) valuer() *index.Valuer { return r.hunt.Valuer(r.scope.Valuation, r.now()) }

@@ -108,15 +108,13 @@ func recordAt(t *state.Team, seq uint32) *record { return mustDecode(t.Journal.A
 // guessDecoder decodes only the submitted event of a record, and reuses its memory. It is several
 // times as fast as mustDecode.
 type guessDecoder struct {
-	codec   wire.Codec
-	event   submitted
-	decoded int // records so far
+	codec wire.Codec
+	event submitted
 }
 
 // decode returns the submission at a position of the journal. It is valid until the next call.
 func (d *guessDecoder) decode(t *state.Team, seq uint32) (*submitted, fsm.Time) {
 	state.CountSteps(1)
-	d.decoded++
 	data := t.Journal.At(int(seq - 1)).Data
 	d.event = submitted{}
 	var rec record

@@ -166,9 +166,8 @@ func (l *scoreLedger) scoreRecords() []uint32 {
 	return seqs
 }
 
-// seek positions a new ledger of t after n records. It decodes only those that can change the score, and returns
-// their number.
-func (l *scoreLedger) seek(t *state.Team, n uint32) (decoded int) {
+// seek positions a new ledger of t after n records. It decodes only those that can change the score.
+func (l *scoreLedger) seek(t *state.Team, n uint32) {
 	defer l.applyLatePenalty()
 	changes := l.scoreRecords()
 	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only free answers follow
@@ -176,16 +175,14 @@ func (l *scoreLedger) seek(t *state.Team, n uint32) (decoded int) {
 			t = l.valuer.TeamBefore(t, fsm.Never)
 		}
 		l.resume(t)
-		return 0
+		return
 	}
 	for _, seq := range changes {
 		if seq > n {
 			break
 		}
 		l.apply(recordAt(t, seq), seq)
-		decoded++
 	}
-	return decoded
 }
 
 // applyToEntry applies the next record, and sets its effect in its entry.

@@ -26,9 +26,7 @@ type scratch struct {
 	guesses guessDecoder
 	result  view.Submission
 
-	visited int // teams; see commandSteps
-	records int // that were folded or rewritten
-	steps   int // of any other work
+	steps int // work besides unlocks, which limits a preview; see applyPlan
 }
 
 // foldScratch is the temporary memory of one call of Fold, under the same terms.

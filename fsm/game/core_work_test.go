@@ -14,6 +14,15 @@ import (
 	"cairn/fsm/partition"
 )
 
+// countSteps runs f, and returns how often the rules have accessed the records and lists of teams meanwhile. That is
+// independent of the estimate of MaxSteps. The test must not be parallel.
+func countSteps(f func()) (steps int) {
+	state.StepCounter = &steps
+	defer func() { state.StepCounter = nil }()
+	f()
+	return steps
+}
+
 // chainedRules returns rules that rank by release time. All clues are in a round that opens after some timers, and
 // each clue opens a second after the next one.
 func chainedRules(clues, timers int) *rules.Hunt {
@@ -58,7 +67,7 @@ func TestChainedUnlocksTakeLinearWork(t *testing.T) {
 	}
 
 	var rejection *fsm.Error
-	steps := CountSteps(func() { rejection = installNext(t, m, chainedRules(clues, timers)) })
+	steps := countSteps(func() { rejection = installNext(t, m, chainedRules(clues, timers)) })
 	if rejection != nil || steps > teams*perEvaluation {
 		t.Errorf("the edit took %d steps for each team: %v", steps/teams, rejection)
 	}
@@ -67,11 +76,10 @@ func TestChainedUnlocksTakeLinearWork(t *testing.T) {
 	solve.Version = 3
 	var b batch
 	b.Add(epoch+fsm.Time(time.Hour.Microseconds()), solve)
-	charged := 0
 	predicted := m.MaxSteps(Encode(solve))
-	steps = CountSteps(func() { charged = apply(t, m, &b)[0].Steps })
-	if steps > 4*perEvaluation || charged < steps/2 || predicted < steps/2 {
-		t.Errorf("the guess took %d steps; %d were predicted, and %d charged", steps, predicted, charged)
+	steps = countSteps(func() { apply(t, m, &b) })
+	if steps > 4*perEvaluation || predicted < steps/2 {
+		t.Errorf("the guess took %d steps, and %d were predicted", steps, predicted)
 	}
 }
 

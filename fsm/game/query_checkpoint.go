@@ -68,9 +68,6 @@ func (r Reader) GetCheckpoint(q GetCheckpoint) (*Checkpoint, error) {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's rules are too large for offline play; play with a connection")
 	}
 
-	r.count(4*h.unlockSteps(t) + len(h.encoded)/2) // the rules are evaluated twice, and copied with their history
-	r.count(recordSteps * (t.Journal.Len() + len(h.Numbers)))
-
 	// The log time is that of the last write by any team, which a frozen leaderboard must not reveal. The
 	// present serves as well, up to the team's next change by time, which only the log time can bring about.
 	shown := viewTeam(h, t, r.valuer(), r.logTime(), r.now())

@@ -65,8 +65,6 @@ type TeamResult struct {
 const (
 	// comparisonSteps is the work at which a page ends, because the partition applies no command meanwhile.
 	comparisonSteps = 200_000
-	// ruleBytesPerStep is how much of the rules' memory a step decodes and indexes.
-	ruleBytesPerStep = 8
 )
 
 func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
@@ -86,16 +84,11 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 
 	now := r.now()
 	steps := 0
-	defer func() { r.count(steps + teamSteps*len(h.Durable.Dict)) }()
 
 	before, after := h.sharingRules(), h.sharingRules()
 	if q.Rules != nil {
 		if after, err = h.withRules(q.Rules, now); err != nil {
 			return out, err
-		}
-		r.count(int(h.RulesMemory+after.RulesMemory) / ruleBytesPerStep)
-		if h.Gates.Cost.Scorings > 0 { // see pastUnlockLimit
-			r.countAllTeams(false)
 		}
 		out.DropsUnlocks = after.Durable.DropsRevisionsOf(&h.Durable)
 	}
@@ -212,7 +205,6 @@ func (r Reader) GetPlay(GetPlay) (play RecordedPlay, _ error) {
 	}
 	play.Teams = r.hunt.Teams.Len()
 	for t := range r.hunt.AllTeams() {
-		r.count(teamSteps)
 		if t.Kind != view.Test && (t.Retention.Played || len(t.Adjustments) > 0) {
 			play.Exists = true
 			break

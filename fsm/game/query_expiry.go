@@ -13,7 +13,6 @@ func (r Reader) GetExpiries(q view.GetExpiries) (x view.Expiries, _ error) {
 	if h == nil {
 		return x, nil
 	}
-	r.countAllTeams(false)
 	h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
 		if t.Retention.Expired && q.Until == 0 {
 			x.Expired++

@@ -47,7 +47,6 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		stored := t.Journal.At(i)
 		rec := mustDecode(stored)
 		if i == t.Journal.Len()-1 && len(h.Durable.Revisions) > 0 {
-			r.count(2 * h.unlockSteps(t))
 			h.addPastReleases(t, rec, r.logTime())
 		}
 
@@ -62,7 +61,6 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		}
 		x.Records = append(x.Records, out)
 		size += len(stored.Key) + len(stored.Data)
-		r.count(2 * entrySteps) // the caller walks its fields again, and compresses them
 	}
 
 	for i := range x.Clues {

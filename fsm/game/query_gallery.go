@@ -23,7 +23,6 @@ func (r Reader) ListGallery(q view.ListGallery) (items []view.Item, _ error) {
 		if q.Team != "" && id != q.Team {
 			return false
 		}
-		r.count(teamSteps + len(t.Items))
 		hidden := hiddenFilesOf(t)
 		for i := 0; i < len(t.Items) && len(items) < q.Limit; i++ {
 			it := &t.Items[i]

@@ -59,7 +59,6 @@ func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
 	}
 	s := view.TimeSurvey{Log: r.logTime()}
 	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) {
-		r.count(recordSteps)
 		s.AddRecorded(t, q.Horizon)
 	})
 	s.Future = fsm.Breakpoints(s.Future)
@@ -72,11 +71,7 @@ func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
 	return s, nil
 }
 
-func (r Reader) ListAudit(q view.ListAudit) (audit.Page, error) {
-	page := r.m.Audit(&q.Query)
-	r.count(q.Query.Steps())
-	return page, nil
-}
+func (r Reader) ListAudit(q view.ListAudit) (audit.Page, error) { return r.m.Audit(&q.Query), nil }
 
 func (r Reader) GetRuleHistory(view.GetRuleHistory) ([]byte, error) {
 	if r.hunt == nil {

@@ -95,7 +95,6 @@ func (r Reader) GetItem(q view.GetItem) (*view.ItemDetail, error) {
 		return nil, missing
 	}
 
-	r.count(recordSteps * min(t.Journal.Len(), maxGuessesRead))
 	v := &view.ItemDetail{Item: *h.viewItem(t, it, r.now()), Guesses: h.recentGuesses(t, it)}
 	if i, ok := h.Index[v.Clue]; ok {
 		for _, hint := range h.Rules.Clues[i].Hints {

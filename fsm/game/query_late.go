@@ -44,7 +44,6 @@ func (r Reader) ScanLatePlay(q view.ScanLatePlay) (scan view.LateScan, _ error) 
 		}
 		return scan.Next == ""
 	})
-	r.count(steps)
 	return scan, nil
 }
 
@@ -53,9 +52,7 @@ func (r Reader) ListLateActions(q view.ListLateActions) ([]view.LateAction, erro
 	if err != nil {
 		return nil, err
 	}
-	steps := 0
-	defer func() { r.count(steps) }()
-	return r.lateActions(t, q.Restored, &steps), nil
+	return r.lateActions(t, q.Restored, new(int)), nil
 }
 
 // lateActions returns the result of ListLateActions, and adds its work to steps.
@@ -260,8 +257,6 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 		return nil, err
 	}
 
-	steps := 0
-	defer func() { r.count(steps) }()
 	ids := slices.Sorted(slices.Values(q.IDs))
 	chosen := func(id uint32) bool {
 		_, found := slices.BinarySearch(ids, id)
@@ -276,7 +271,7 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 
 	// The actions of one phone keep their order, even if its clock was set back.
 	latest := map[uint32]fsm.Time{}
-	for _, seq := range unjudgedActions(t, &steps) {
+	for _, seq := range unjudgedActions(t, new(int)) {
 		if !chosen(seq) {
 			continue
 		}
@@ -289,7 +284,7 @@ func (r Reader) PlanLatePlay(q PlanLatePlay) (plan []PlannedCommand, _ error) {
 	}
 
 	var guesses []uint32
-	for _, solve := range h.delayedSolves(t, &steps) {
+	for _, solve := range h.delayedSolves(t, new(int)) {
 		if chosen(solve.ID) {
 			guesses = append(guesses, solve.ID)
 		}

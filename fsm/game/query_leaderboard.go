@@ -44,7 +44,6 @@ func (r Reader) page(unlisted bool, division string, after *view.Place, limit in
 		return view.Page{}
 	}
 	if v := r.valuer(); v != nil {
-		r.countAllTeams(true)
 		return v.Page(unlisted, division, after, limit)
 	}
 	if unlisted {
@@ -59,7 +58,6 @@ func (r Reader) CountBetter(q view.CountBetter) (int, error) {
 		return 0, nil
 	}
 	if v := r.valuer(); v != nil {
-		r.countAllTeams(true)
 		return v.Better(q.Place), nil
 	}
 	n := index.Better(h.Boards.All, q.Place.Key)
@@ -83,7 +81,6 @@ func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
 	if h == nil {
 		return nil, nil
 	}
-	r.countAllTeams(true)
 	if q.Cutoff == 0 {
 		return h.Solves(), nil
 	}

@@ -42,7 +42,6 @@ func (r Reader) ScanOutcomes(q view.ScanOutcomes) (scan view.OutcomeScan, _ erro
 		}
 		return scan.Next == ""
 	})
-	r.count(steps + len(scan.Clues))
 	return scan, nil
 }
 
@@ -61,7 +60,6 @@ func (r Reader) ListOutcomes(q view.ListOutcomes) (rows []view.TeamOutcomes, _ e
 	case len(teams) > 1 && steps > maxListSteps:
 		return nil, errTooManyRows()
 	}
-	r.count(steps)
 
 	valuer := r.valuer()
 	for _, t := range teams {

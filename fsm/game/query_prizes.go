@@ -44,7 +44,6 @@ func (r Reader) ListPendingClaims(q view.ListPendingClaims) (list []view.Pending
 	}
 
 	r.hunt.ScanPending(q.Prize, q.Held, func(claim view.PendingClaim) bool {
-		r.count(1)
 		if q.Address == nil || *q.Address == claim.Address {
 			list = append(list, claim)
 		}
@@ -67,7 +66,6 @@ func (r Reader) GetEntrants(q view.GetEntrants) (list []view.Entrant, _ error) {
 		return nil, nil
 	}
 
-	r.count(teamSteps * len(q.Teams))
 	p := h.prize(q.Prize)
 	for _, id := range q.Teams {
 		if t, ok := h.Teams.Get(id); ok {
@@ -83,7 +81,6 @@ func (r Reader) ListRunnersUp(q view.ListRunnersUp) (list []view.Entrant, _ erro
 		return nil, nil
 	}
 
-	r.countAllTeams(false)
 	p := h.prize(q.Prize)
 	for t := range h.AllTeams() {
 		e := h.ViewEntrant(t, p)
@@ -106,11 +103,9 @@ func (r Reader) ListHeldGroups(q view.ListHeldGroups) (groups []view.HeldGroup, 
 
 	positions := map[uint64]int{} // in groups, by address
 	h.ScanPending(q.Prize, true, func(claim view.PendingClaim) bool {
-		r.count(1)
 		if i, known := positions[claim.Address]; known {
 			groups[i].Teams++
 		} else if len(groups) < rules.MaxPrizeBatch {
-			r.count(teamSteps)
 			t, _ := h.Teams.Get(claim.Team)
 			positions[claim.Address] = len(groups)
 			groups = append(groups, view.HeldGroup{First: h.ViewEntrant(t, h.prize(q.Prize)), Teams: 1})

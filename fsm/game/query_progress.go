@@ -37,7 +37,6 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 		}
 		return s.Next == ""
 	})
-	r.count(steps)
 
 	s.Keys = view.FirstKeys(s.Keys, q.Limit)
 	return s, nil
@@ -53,7 +52,6 @@ func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ e
 	if steps > maxListSteps && len(q.Teams) > 1 {
 		return nil, errTooManyRows()
 	}
-	r.count(steps)
 
 	for _, id := range q.Teams {
 		if h, t, err := r.lookup(id, 0); err == nil {

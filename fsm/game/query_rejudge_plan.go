@@ -76,7 +76,6 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 
 		g := newRejudgePlanner(h, t, &q)
 		planned, rejected := g.plan(&each, r.logTime())
-		r.count(g.work)
 		if rejected != nil {
 			return nil, rejected
 		}

@@ -88,8 +88,6 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 		page.More = full()
 		return !page.More
 	})
-
-	r.count(records*recordSteps + 2*cap(all))
 	return page, nil
 }
 

@@ -30,7 +30,6 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 		}
 		heads.Add(t, &q.Filter)
 	} else if h != nil {
-		r.countAllTeams(false)
 		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { heads.Add(t, &q.Filter); return true })
 	}
 	for i := len(heads)/2 - 1; i >= 0; i-- {
@@ -53,7 +52,6 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 
 		last = head.FeedPosition
 		e, _ := d.decode(head.T, head.Seq)
-		r.count(recordSteps + len(e.answer)/16)
 		selected := (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
 			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
 			(text == "" || strings.Contains(strings.ToLower(e.answer), text))
@@ -75,7 +73,6 @@ func (r Reader) ListSubmissions(q view.ListSubmissions) ([]view.Submission, erro
 	if err != nil {
 		return nil, err
 	}
-	r.count(t.Journal.Len() / marksPerStep)
 
 	var out []view.Submission
 	number := uint32(t.Submissions())

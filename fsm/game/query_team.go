@@ -166,8 +166,6 @@ func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.count(h.unlockSteps(t))
-	r.countScore(t)
 	return viewTeam(h, t, r.valuer(), r.logTime(), r.now()), nil
 }
 
@@ -197,10 +195,8 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	var out []view.Team
 	v := r.valuer()
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
-		r.count(teamSteps + (len(id)+len(t.Name)+len(t.Division))/16)
 		if id != q.After && matches(t) {
 			out = append(out, *h.View(t, r.now()))
-			r.countScore(t)
 			v.ApplyTo(&out[len(out)-1], t)
 		}
 		return len(out) < q.Limit
@@ -225,7 +221,6 @@ func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
 
 func (r Reader) FindHuntsByJoinCode(q view.FindHuntsByJoinCode) (hunts []fsm.HuntRef, _ error) {
 	for ref := range r.m.Layouts() {
-		r.count(recordSteps) // a search in two trees takes about as long
 		if NewReader(r.m, ref).teamWithCode(q.Code) != "" {
 			hunts = append(hunts, ref)
 		}
@@ -251,7 +246,6 @@ func (r Reader) GetStarts(view.GetStarts) (starts view.Starts, _ error) {
 	if r.hunt == nil {
 		return starts, nil
 	}
-	r.countAllTeams(false)
 	for t := range r.hunt.AllTeams() {
 		if t.AwaitsStart() {
 			starts.Add(view.Starts{Teams: 1, First: t.StartsAt, Last: t.StartsAt})
@@ -268,7 +262,6 @@ func (r Reader) WasPlayed(q view.WasPlayed) (bool, error) {
 	// Staff may have entered all solves, as in a hunt that is played on paper.
 	solvedBy := func(solve state.ProgressRow) bool { return solve.Ranked && solve.SolvedAt <= q.By }
 	for t := range r.hunt.AllTeams() {
-		r.count(teamSteps + t.Journal.Len())
 		if r.hunt.playedBy(t, q.By) || slices.ContainsFunc(t.Clues.Rows, solvedBy) {
 			return true, nil
 		}
@@ -281,7 +274,6 @@ func (r Reader) GetDeadlines(view.GetDeadlines) (deadlines view.Deadlines, _ err
 		return deadlines, nil
 	}
 	for t := range r.hunt.AllTeams() {
-		r.count(teamSteps)
 		if t.HasRow() {
 			at := cmp.Or(r.hunt.ClockDeadline(t, r.now()), fsm.Never)
 			deadlines.Add(view.Deadlines{First: at, Last: at})

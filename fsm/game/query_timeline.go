@@ -23,7 +23,7 @@ func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entr
 	if limit <= 0 {
 		return nil
 	}
-	for entry := range timelineOf(r.hunt, t, r.valuer(), after, r.count) {
+	for entry := range timelineOf(r.hunt, t, r.valuer(), after) {
 		if out = append(out, *entry); len(out) == limit {
 			break
 		}
@@ -33,22 +33,20 @@ func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entr
 
 // digest returns the digest of t's first n entries.
 func (r Reader) digest(t *state.Team, n uint32) (d view.Digest) {
-	for entry := range timelineOf(r.hunt, t, r.valuer(), 0, r.count) {
+	for entry := range timelineOf(r.hunt, t, r.valuer(), 0) {
 		if entry.Seq > n {
 			break
 		}
-		r.count(entrySteps + len(t.Journal.At(int(entry.Seq-1)).Data)/textBytesPerStep)
 		d = d.Append([]view.Entry{*entry})
 	}
 	return d
 }
 
-// timelineOf yields t's entries that follow position after. Each is valid until the next. count receives the
-// steps that it takes to get there.
-func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32, count func(int)) iter.Seq[*view.Entry] {
+// timelineOf yields t's entries that follow position after. Each is valid until the next.
+func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32) iter.Seq[*view.Entry] {
 	return func(yield func(*view.Entry) bool) {
 		l := newScoreLedger(h, t, v)
-		count(t.Journal.Len()/marksPerStep + recordSteps*l.seek(t, after))
+		l.seek(t, after)
 
 		var entry view.Entry
 		for i := after; i < uint32(t.Journal.Len()); i++ {

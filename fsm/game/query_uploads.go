@@ -91,7 +91,6 @@ func (r Reader) GetPhotoUsage(view.GetPhotoUsage) (view.PhotoUsage, error) {
 	}
 
 	for t := range r.hunt.AllTeams() {
-		r.count(teamSteps)
 		if t.Generation > 0 && t.Kind != view.Test && !t.Restricted(t.Generation) {
 			usage.Invited++
 		}

@@ -12,7 +12,6 @@ func (r Reader) GetVisits(q view.GetVisits) (v view.Visits, _ error) {
 	}
 	v.Add(&h.PastVisits)
 	if !q.OnlyDeleted {
-		r.countAllTeams(true)
 		for t := range h.AllTeams() {
 			h.CountVisit(&v, t)
 		}

@@ -98,7 +98,6 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	}
 
 	if cmd.AddReleases {
-		h.scratch.records += w.journal.Len()
 		if err := scratch.convertReleases(imported, w, now); err != nil {
 			return record{}, err
 		}

@@ -16,11 +16,8 @@ import (
 // within fails if f takes more than a budget of steps; see countSteps.
 func within(t *testing.T, budget int, what string, f func()) {
 	t.Helper()
-	state.StepCounter = new(int)
-	defer func() { state.StepCounter = nil }()
-	f()
-	if *state.StepCounter > budget {
-		t.Fatalf("%s took %d steps, and the budget is %d", what, *state.StepCounter, budget)
+	if steps := countSteps(f); steps > budget {
+		t.Fatalf("%s took %d steps, and the budget is %d", what, steps, budget)
 	}
 }
 

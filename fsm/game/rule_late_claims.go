@@ -341,6 +341,5 @@ func (r Reader) ScanClaims(q ScanClaims) (scan ClaimScan, _ error) {
 		}
 		return scan.Next == ""
 	})
-	r.count(steps)
 	return scan, nil
 }

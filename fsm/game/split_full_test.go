@@ -130,7 +130,6 @@ func TestSplitIsInvisible(t *testing.T) {
 			}
 			want := whole.apply(t, now, c)
 			for _, got := range parts.apply(t, now, c) {
-				got.Steps = want[0].Steps // a smaller partition has less work
 				if !reflect.DeepEqual(got, want[0]) {
 					t.Fatalf("seed %d, %T %+v: got %+v, want %+v", seed, op, op, got, want[0])
 				}

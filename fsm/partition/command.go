@@ -254,17 +254,13 @@ type Result struct {
 
 	// Slots is the range for which an InstallHunt or a DeleteHunt took effect.
 	Slots fsm.Range `cbor:"4,keyasint,omitempty"`
-
-	// Steps is the work of a command that did much, such as rewriting a journal, in the unit of game.Query.Steps.
-	// Its sender is charged for it. It is 0 for an ordinary command, and affects no state.
-	Steps int `cbor:"5,keyasint,omitempty"`
 }
 
 // AppendResult encodes r for another node: the body, and then the other fields in the tagged encoding.
 // They take one byte if none is set, as for an accepted submission.
 func AppendResult(w *wire.Writer, r *Result) {
 	w.Bytes(r.Body)
-	onlyBody := r.Err == nil && !r.Replayed && !r.ConsistencyCheck && r.Slots == (fsm.Range{}) && r.Steps == 0
+	onlyBody := r.Err == nil && !r.Replayed && !r.ConsistencyCheck && r.Slots == (fsm.Range{})
 	if onlyBody {
 		w.Bytes(nil)
 	} else {

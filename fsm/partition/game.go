@@ -23,8 +23,8 @@ type Hunt interface {
 	// journal through tx, which it must not retain.
 	Execute(now fsm.Time, c *Command, tx *Tx) (res Result, fatal error)
 
-	// MaxSteps estimates the worst case of Execute in the unit of Result.Steps, given the team's journal, which may be
-	// empty. It takes constant time, changes nothing and affects no result.
+	// MaxSteps estimates the worst case of Execute in steps, given the team's journal, which may be empty. A step
+	// takes about as long as evaluating one clue for one team. MaxSteps takes constant time and affects no result.
 	MaxSteps(c *Command, j *Journal) int
 
 	// Replay returns the result of a retry: a command whose kind and idempotency key are those of rec.

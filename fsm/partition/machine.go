@@ -499,7 +499,7 @@ func (m *Machine) flushActs() {
 	m.acts = actRun{}
 }
 
-// MaxSteps estimates the worst case of applying c now, in the unit of Result.Steps. It takes constant time. For an
+// MaxSteps estimates the worst case of applying c now, in the unit of Hunt.MaxSteps. It takes constant time. For an
 // installation, whose rules it does not decode, it returns math.MaxInt.
 func (m *Machine) MaxSteps(c *Command) int {
 	if c.Kind == KindInstallHunt {

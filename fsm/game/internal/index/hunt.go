@@ -38,19 +38,8 @@ type Hunt struct {
 	Visitors   visitors
 	PastVisits view.Visits // of the visitors that were deleted; stored, like Claims
 
-	// Visited counts the teams that the current command has gone through. It is nil between commands.
-	Visited *int
-
 	pending []*pendingClaims // for each prize of the rules
 	changes *changeLog
-}
-
-// countAllTeams must be called by a change that goes through all teams. Queries run concurrently, and count for
-// themselves.
-func (h *Hunt) countAllTeams() {
-	if h.Visited != nil {
-		*h.Visited += h.Teams.Len()
-	}
 }
 
 func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
@@ -67,7 +56,6 @@ func (h *Hunt) Rescore() {
 	h.Tally = newTally(&h.Ruleset)
 	h.Boards = newBoards(false)
 	h.Unlisted = newBoards(true)
-	h.countAllTeams()
 	for t := range h.AllTeams() {
 		h.RescoreTeam(t, state.Standing{})
 	}

@@ -124,7 +124,6 @@ func (h *Hunt) findFirstSolves(clues ...uint32) {
 	if len(clues) == 0 {
 		return
 	}
-	h.countAllTeams()
 	for t := range h.AllTeams() {
 		if !t.Competes() || t.IsVisitor() {
 			continue

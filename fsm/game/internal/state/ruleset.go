@@ -32,8 +32,8 @@ type Ruleset struct {
 	ranksReleaseTime bool
 	HasTimeDecay     bool // see rules.Hunt.HasTimeDecay
 
-	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. It is nil between commands, because queries
-	// run concurrently. A query that needs the count sets it in a copy of the Ruleset.
+	// UnlockSteps counts the work of evaluating unlocks; see UnlockCost. Queries run concurrently, so code that limits
+	// this work sets the field in a copy of the Ruleset.
 	UnlockSteps *int
 }
 

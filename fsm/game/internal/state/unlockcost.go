@@ -121,7 +121,7 @@ func (x *gateIndex) routeSteps(r *route) int {
 	return stopSteps*len(r.Stops) + 2*longest + len(versions)/versionsPerStep
 }
 
-// count adds to the steps of the current command, if there is one.
+// count adds to UnlockSteps, if that is set.
 func (h *Ruleset) count(steps int) {
 	CountSteps(steps)
 	if h.UnlockSteps != nil {
