@@ -11,7 +11,7 @@ import (
 // Endpoints for editors, which store nothing.
 var (
 	ValidateHunt = declare[None, Document, Validation](Operation{
-		ID: "validateHunt", Method: "POST", Path: "/v1/hunts:validate", Access: permission.Create, Draft: true,
+		ID: "validateHunt", Method: "POST", Path: "/v1/hunts:validate", Access: permission.Create,
 		Summary: "Check a hunt's document without storing it",
 		Doc: "An invalid document is not an error of this request: the response lists its problems. The response " +
 			"also has the document as JSON and as YAML, so the operation converts between the two.",
@@ -19,7 +19,7 @@ var (
 		Sample: "$document",
 	})
 	RehearseHunt = declare[None, NewRehearsal, Rehearsal](Operation{
-		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: permission.Create, Draft: true,
+		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: permission.Create,
 		Summary: "Play a document with simulated teams, and report the findings and what was checked",
 		Doc: "The hunt is played in memory with the real rules, and nothing is stored. The same request has the " +
 			"same response, except for findings about the server's address and the hunt's uploads. An invalid " +
@@ -28,7 +28,7 @@ var (
 		Sample: `{"document": $document}`,
 	})
 	RescheduleHunt = declare[None, NewSchedule, Rescheduled](Operation{
-		ID: "rescheduleHunt", Method: "POST", Path: "/v1/hunts:reschedule", Access: permission.Create, Draft: true,
+		ID: "rescheduleHunt", Method: "POST", Path: "/v1/hunts:reschedule", Access: permission.Create,
 		Summary: "Move all times of a document to a new start, without storing it",
 		Doc: "Times move as for a new run or a copy: on the clocks of the hunt's time zone, and keeping their order. " +
 			"Rehearse the result, or store it by replacing the hunt. The starts of teams are not part of a document; " +
@@ -37,7 +37,7 @@ var (
 		Sample: `{"document": $document, "starts_at": "2020-05-01T10:00:00Z"}`,
 	})
 	TryGuess = declare[None, NewTrial, Trial](Operation{
-		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: permission.Create, Draft: true,
+		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: permission.Create,
 		Summary: "Judge a guess against a document without recording it",
 		Doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are " +
 			"ignored. A code without a `value` matches nothing, because it is generated when the hunt is stored.",
@@ -46,7 +46,7 @@ var (
 		Sample: `{"document": $document, "clue": "$open_clue", "answer": "$answer"}`,
 	})
 	PreviewClue = declare[None, NewPreview, Clue](Operation{
-		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: permission.Create, Draft: true,
+		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: permission.Create,
 		Summary:    "Get a clue of a document as a team would see it",
 		Doc:        "The response is the clue of a team that has just unlocked it.",
 		Errors:     []fsm.Kind{fsm.NotFound},

@@ -73,7 +73,6 @@ type Operation struct {
 	Localized    bool // the hunt's texts are in the language of the parameter lang, or else of Accept-Language
 	LocalView    bool // with consistency=stale, it is served without a quorum
 	Exempt       bool // it is not subject to rate limits or to the limit on requests
-	Draft        bool // it examines a document and stores nothing, so a rate limit rejects it before any other
 	BigScreen    bool // a display token may use it
 	CookieOnly   bool // a session's cookie suffices without its key, as an img element requires
 	GrantsAccess bool // its result outlasts a session, so a session without a key may not use it
