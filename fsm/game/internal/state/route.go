@@ -32,18 +32,29 @@ func (r *route) stations() []Stop {
 	return r.Stops
 }
 
-// releaseTimes returns when the route releases each clue to a team, by clue number.
+// releaseTimes returns when the route releases each clue to a team, by clue number. It omits the clues that the
+// route does not release unless the team plays on.
 func (r *route) releaseTimes(u *Unlocks) map[uint16]fsm.Time {
-	times := make(map[uint16]fsm.Time, len(r.Stops))
-	passed := make([]fsm.Time, 0, len(r.Stops)) // when the earlier stops ceased to be pending, sorted
+	expected := min(u.T.Clues.Len()+r.Open, len(r.Stops))
+	times := make(map[uint16]fsm.Time, expected)
+	passed := make([]fsm.Time, 0, expected) // when the earlier stops ceased to be pending, sorted
 	for i, s := range r.Order(u.H, u.T) {
 		open := r.Open
 		if r.Finish && i == len(r.Stops)-1 {
 			open = 1
 		}
+
+		var released fsm.Time
 		if i >= open {
-			times[s.Clue] = passed[i-open]
+			released = passed[i-open]
 		}
+		// The pending stops that hold this stop back also hold back all later stops. At the third of 200 questions, a
+		// guess thus looks at three stops.
+		if released == fsm.Never {
+			break
+		}
+		times[s.Clue] = released
+
 		at := s.passedAt(u)
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)

@@ -145,7 +145,11 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 		u.H.count(u.H.Gates.routeSteps(g.route))
 		u.released[g.route] = g.route.releaseTimes(u)
 	}
-	return max(at, u.released[g.route][g.Clue])
+	released, isReleased := u.released[g.route][g.Clue]
+	if !isReleased {
+		return fsm.Never
+	}
+	return max(at, released)
 }
 
 func (u *Unlocks) start(g *gateRef) fsm.Time {
