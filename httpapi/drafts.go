@@ -162,7 +162,7 @@ func restTranslationIssue(i *translation.Issue) rest.TranslationIssue {
 }
 
 func rehearseHunt(c *call, r *draftRequest) (*rest.Rehearsal, error) {
-	out, err := rehearseTask.Run(c.Ctx, c.game.Workers, r, worker.Options{}) // even a small hunt can take a second
+	out, err := rehearseTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
 	if err != nil {
 		return nil, err
 	}

@@ -25,10 +25,12 @@ const (
 	ampleMemory = 512 << 20
 	maxMemory   = 1 << 30
 
-	// maxAttempts bounds the small tasks that the node tries itself at once. Further tasks wait.
+	// maxAttempts bounds the small tasks that the node tries itself at once. Further tasks wait. One tenant may have
+	// half of them, because an attempt keeps its place while it waits for its tenant's turn.
 	maxAttempts = 4
-	// attemptTimeout is the time after which such a task starts again in a worker.
-	attemptTimeout = 250 * time.Millisecond
+	// attemptTimeout is the time after which such a task starts again in a worker. Rehearsing a quiz of 200 questions
+	// takes a fraction of it, so that an editor's work is not done twice on a slow machine.
+	attemptTimeout = time.Second
 
 	// longJob is the time after which a job may have to give up its worker; see Pool.displaceLongJob.
 	longJob = 2 * time.Second
@@ -90,10 +92,11 @@ type Pool struct {
 	runner runner
 	log    *slog.Logger
 
-	tenants  *admission.TenantLimit // of workers
-	workers  *admission.Pool
-	attempts *admission.Pool // small tasks in the node
-	disk     *admission.Pool // the MiB of all Files
+	tenants        *admission.TenantLimit // of workers
+	workers        *admission.Pool
+	tenantAttempts *admission.TenantLimit
+	attempts       *admission.Pool // small tasks in the node
+	disk           *admission.Pool // the MiB of all Files
 
 	free func(dir string) (uint64, error) // returns the free bytes of a disk; tests replace it
 
@@ -115,13 +118,14 @@ func NewPool(conf Config) *Pool {
 	}
 
 	p := &Pool{
-		runner:   inProcess{},
-		log:      cmp.Or(conf.Logger, slog.New(slog.DiscardHandler)),
-		tenants:  admission.NewTenantLimit(limit("conversions", sizes.Workers/2, DefaultTimeout)),
-		workers:  admission.NewPool(limit("conversions", sizes.Workers, DefaultTimeout)),
-		attempts: admission.NewPool(limit("checks of drafts", maxAttempts, DefaultTimeout)),
-		disk:     admission.NewPool(limit("temporary files", MaxDisk>>20, 0)),
-		free:     store.FreeIn,
+		runner:         inProcess{},
+		log:            cmp.Or(conf.Logger, slog.New(slog.DiscardHandler)),
+		tenants:        admission.NewTenantLimit(limit("conversions", sizes.Workers/2, DefaultTimeout)),
+		workers:        admission.NewPool(limit("conversions", sizes.Workers, DefaultTimeout)),
+		tenantAttempts: admission.NewTenantLimit(limit("checks of drafts", maxAttempts/2, DefaultTimeout)),
+		attempts:       admission.NewPool(limit("checks of drafts", maxAttempts, DefaultTimeout)),
+		disk:           admission.NewPool(limit("temporary files", MaxDisk>>20, 0)),
+		free:           store.FreeIn,
 	}
 	if conf.Processes {
 		p.runner = &processes{program: findProgram(), memory: sizes.Memory}
@@ -197,6 +201,11 @@ var errNotSmall = errors.New("the task needs a worker")
 
 // attempt runs a small task in the node. It returns errNotSmall if the task must start again in a worker.
 func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
+	leave, err := p.tenantAttempts.Acquire(parent, admission.HolderOf(parent).Tenant)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	lease, err := p.attempts.Acquire(parent, admission.Claim{Holder: admission.HolderOf(parent)})
 	if err != nil {
 		return nil, err

@@ -9,10 +9,10 @@ import (
 )
 
 // Limits of a small draft, which a node checks itself, so that an editor need not wait for a worker process. They
-// leave room for a hundred ordinary clues.
+// leave room for a quiz of 300 questions with four choices each.
 const (
 	smallBytes  = 128 << 10
-	smallValues = 4096
+	smallValues = 8192
 	smallDepth  = 12
 )
 

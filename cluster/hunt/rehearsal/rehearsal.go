@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -246,7 +247,7 @@ func usualGroups(groups []*group) map[string]*group {
 // spend accounts for work before it is done, and reports whether it may be done.
 func (r *rehearsal) spend(steps int) bool {
 	r.steps -= steps
-	r.stopped = r.stopped || r.steps < 0 || r.ctx.Err() != nil
+	r.stopped = r.stopped || r.steps < 0 || admission.Yield(r.ctx) != nil
 	return !r.stopped
 }
 
