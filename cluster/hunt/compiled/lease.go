@@ -46,9 +46,7 @@ func newLeases(memory admission.Memory, turns *admission.Turns) *leases {
 // cache, so that the callers who have queued for the same value need no lease. If ctx ends before read is called, the
 // error is errNoLease, and the caller has caused no work.
 func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T, read func() (*T, error)) (*T, error) {
-	return inOrder(ctx, l, tenant, cached, func() (*T, error) {
-		return withLease(ctx, l, tenant, func() (*T, error) { return inTurn(ctx, l, tenant, read) })
-	})
+	return inOrder(ctx, l, tenant, cached, func() (*T, error) { return withLease(ctx, l, tenant, read) })
 }
 
 // loadFrom is load for a function that reads doc. It can also fail as engine.Documents.Read does.
@@ -58,12 +56,7 @@ func loadFrom[T any](ctx context.Context, doc *source, cached func() *T, read fu
 		if err := doc.prefetch(ctx); err != nil {
 			return nil, err
 		}
-		return withLease(ctx, l, tenant, func() (*T, error) {
-			if err := doc.fetch(ctx); err != nil {
-				return nil, err
-			}
-			return inTurn(ctx, l, tenant, read)
-		})
+		return withLease(ctx, l, tenant, read)
 	})
 }
 
@@ -85,33 +78,34 @@ func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func()
 	return f()
 }
 
-func withLease[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (*T, error) {
-	// A free lease is granted even to a context that has ended. A leader passes such a context to prepare only those
-	// commands of a batch that cause no delay.
-	lease, err := l.pool.Acquire(ctx, admission.Claim{Holder: admission.Holder{Tenant: tenant}})
-	defer lease.Release()
-	if err != nil || ctx.Err() != nil {
-		return nil, errNoLease
-	}
-	return read()
-}
-
-// inTurn calls read in a turn of the hunt's tenant. The caller's own turn does not serve: it may have none, as before
-// its request is authorized, or one of another tenant.
-func inTurn[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (value *T, err error) {
+// withLease calls read with a lease, in a turn of the hunt's tenant. The caller's own turn does not serve: it may have
+// none, as before its request is authorized, or one of another tenant.
+//
+// The turn comes first, and is kept during the wait for the lease. A tenant that floods its own turns would otherwise
+// hold one of the node's few leases for as long as its queue takes.
+func withLease[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (value *T, err error) {
 	party := admission.Party{Holder: admission.Holder{Tenant: tenant}, Kind: admission.Background}
-	noTurn := l.turns.Do(ctx, party, nil, func(context.Context) error {
+	noLease := l.turns.Do(ctx, party, nil, func(context.Context) error {
+		lease, noLease := l.pool.Acquire(ctx, admission.Claim{Holder: admission.Holder{Tenant: tenant}})
+		if noLease != nil {
+			return noLease
+		}
+		defer lease.Release()
+
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
 		value, err = read()
 		return nil
 	})
-	if noTurn != nil {
+	if noLease != nil {
 		return nil, errNoLease
 	}
 	return value, err
 }
 
 // WithLease calls f with a lease for compiling, in a turn of a tenant. It is for other work that needs about as much
-// memory, such as parsing a private copy of a stored document.
+// memory, such as parsing a private copy of a stored document, or decoding a photo.
 func (c *Cache) WithLease(ctx context.Context, tenant string, f func() error) error {
 	uncached := func() *Hunt { return nil }
 	_, err := load(ctx, c.leases, tenant, uncached, func() (*Hunt, error) { return nil, f() })

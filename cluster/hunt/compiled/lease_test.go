@@ -1,6 +1,7 @@
 package compiled
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,5 +38,35 @@ func TestTenantsShareLeases(t *testing.T) {
 		if l.pool.Held() != 0 {
 			t.Errorf("%d leases are left", l.pool.Held())
 		}
+	})
+}
+
+func TestNoLeaseIsHeldWhileATurnIsAwaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		turns := admission.NewTurns(2, nil)
+		l := newLeases(0, turns)
+		compile := func(tenant string) {
+			load(t.Context(), l, tenant, func() *Hunt { return nil }, func() (*Hunt, error) { return nil, nil })
+		}
+
+		// As many tenants as there are leases keep their turns busy, and ask for a compilation.
+		for _, tenant := range []string{"first", "second"} {
+			staff := admission.Party{Holder: admission.Holder{Tenant: tenant}, Kind: admission.Staff}
+			go turns.Do(t.Context(), staff, nil, func(context.Context) error {
+				time.Sleep(time.Second)
+				return nil
+			})
+			synctest.Wait()
+			go compile(tenant)
+		}
+		synctest.Wait()
+
+		began := time.Now()
+		held := l.pool.Held()
+		compile("quiet")
+		if waited := time.Since(began); held != 0 || waited != 0 {
+			t.Errorf("tenants without a turn hold %d leases, and another tenant has waited for %v", held, waited)
+		}
+		time.Sleep(time.Hour)
 	})
 }

@@ -28,19 +28,11 @@ func (c *Cache) source(st *controller.State, entry catalog.Hunt) *source {
 
 // prefetch reads a small document ahead of the lease. A node has few leases, and a hunt whose nodes do not respond
 // must not keep them from other tenants.
-func (s *source) prefetch(ctx context.Context) error {
+func (s *source) prefetch(ctx context.Context) (err error) {
 	if ctx.Err() != nil {
 		return errNoLease
 	}
-	if s.state.DocumentSize(s.entry.Hash) > maxPrefetched {
-		return nil
-	}
-	return s.fetch(ctx)
-}
-
-// fetch reads the stored document, unless this node has it in memory.
-func (s *source) fetch(ctx context.Context) (err error) {
-	if s.sealed == nil && s.cached() == nil {
+	if s.cached() == nil && s.state.DocumentSize(s.entry.Hash) <= maxPrefetched {
 		s.sealed, err = s.cache.documents.Read(ctx, s.state, &s.entry)
 	}
 	return err

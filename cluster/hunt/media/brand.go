@@ -51,47 +51,49 @@ type iconKey struct {
 	size int
 }
 
-type iconCache struct {
-	lru     cache.LRU[iconKey, []byte]
-	drawing *admission.Pool // a decoded picture is large, so a node draws one at a time
-}
-
-func newIconCache(memory admission.Memory) iconCache {
+func newIconCache(memory admission.Memory) cache.LRU[iconKey, []byte] {
 	size := func(png []byte) int { return len(png) }
-	return iconCache{
-		lru:     cache.NewLRU[iconKey](memory.Scale(maxIcons), memory.Scale(admission.IconBytes), size),
-		drawing: admission.NewPool(admission.PoolConfig{Name: "icons being drawn", Size: 1, Wait: cache.FetchTimeout}),
-	}
+	return cache.NewLRU[iconKey](memory.Scale(maxIcons), memory.Scale(admission.IconBytes), size)
 }
 
 // Icon returns picture.Icon of a result of FindBrand. The icon is nil if the picture cannot be made into one. Each
 // size is drawn and cached separately, so the caller must allow only a few.
 func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, size int) ([]byte, error) {
 	key := iconKey{f.Hash, size}
-	if icon, ok := s.icons.lru.Get(key); ok || f.Size > picture.MaxIconSource {
+	if icon, ok := s.icons.Get(key); ok || f.Size > picture.MaxIconSource {
 		return icon, nil
 	}
 
-	lease, err := s.icons.drawing.Acquire(ctx, admission.Claim{Holder: s.huntCache.Holder(session.Ref().ID)})
-	if err != nil {
-		return nil, err
-	}
-	defer lease.Release()
-	if icon, ok := s.icons.lru.Get(key); ok { // another request has drawn it during the wait
-		return icon, nil
-	}
-
+	// The file may have to come from another node, which must not take place under a lease.
 	file, err := s.Open(ctx, session, f)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	source, err := io.ReadAll(file)
-	if err != nil {
-		return nil, err
-	}
 
-	icon := picture.Icon(source, size)
-	s.icons.lru.Put(key, icon, func([]byte) bool { return true })
-	return icon, nil
+	return draw(ctx, s.huntCache, session, s.icons, key, file, func(logo []byte) []byte {
+		return picture.Icon(logo, size)
+	})
+}
+
+// draw converts a picture, and caches the result. Decoded pixels take much memory, so it needs a lease for compiling.
+func draw[K comparable](
+	ctx context.Context, hunts *compiled.Cache, session *access.Session,
+	results cache.LRU[K, []byte], key K, file io.Reader, convert func([]byte) []byte,
+) (result []byte, _ error) {
+	err := hunts.WithLease(ctx, hunts.Holder(session.Ref().ID).Tenant, func() error {
+		var cached bool
+		if result, cached = results.Get(key); cached { // another request has drawn it during the wait
+			return nil
+		}
+
+		source, err := io.ReadAll(file)
+		if err != nil {
+			return err
+		}
+		result = convert(source)
+		results.Put(key, result, func([]byte) bool { return true })
+		return nil
+	})
+	return result, err
 }

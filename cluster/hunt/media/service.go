@@ -33,8 +33,8 @@ type Service struct {
 	photoQuota int64
 	usage      *aggregate.Shared[struct{}, photoUsage]
 	files      cache.Recent[huntFile, []partition.Blob]
-	icons      iconCache
-	thumbnails thumbnailCache
+	icons      cache.LRU[iconKey, []byte]
+	thumbnails cache.LRU[thumbnailKey, []byte]
 	positions  positionCache
 
 	mu        sync.Mutex

@@ -3,7 +3,6 @@ package media
 import (
 	"bytes"
 	"context"
-	"io"
 	"time"
 
 	"cairn/cluster/admission"
@@ -32,18 +31,9 @@ type thumbnailKey struct {
 	period int64
 }
 
-type thumbnailCache struct {
-	lru     cache.LRU[thumbnailKey, []byte]
-	drawing *admission.Pool // a node draws one at a time, because the pixels of a photo take much memory
-}
-
-func newThumbnailCache(memory admission.Memory) thumbnailCache {
+func newThumbnailCache(memory admission.Memory) cache.LRU[thumbnailKey, []byte] {
 	size := func(jpeg []byte) int { return cap(jpeg) }
-	maxBytes := memory.Scale(admission.ThumbnailBytes)
-	return thumbnailCache{
-		lru:     cache.NewLRU[thumbnailKey](memory.Scale(maxThumbnails), maxBytes, size),
-		drawing: admission.NewPool(admission.PoolConfig{Size: 1, Wait: thumbnailWait}),
-	}
+	return cache.NewLRU[thumbnailKey](memory.Scale(maxThumbnails), memory.Scale(admission.ThumbnailBytes), size)
 }
 
 func (s *Service) currentThumbnailPeriod() int64 {
@@ -61,7 +51,7 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	}
 
 	key := thumbnailKey{f.Hash, s.currentThumbnailPeriod()}
-	if thumbnail, ok := s.thumbnails.lru.Get(key); ok {
+	if thumbnail, ok := s.thumbnails.Get(key); ok {
 		return thumbnail, nil
 	}
 
@@ -72,26 +62,19 @@ func (s *Service) Thumbnail(ctx context.Context, session *access.Session, f *Fil
 	}
 	defer file.Close()
 
-	lease, err := s.thumbnails.drawing.Acquire(ctx, admission.Claim{Holder: session.Holder()})
-	if err != nil {
+	waiting, cancel := context.WithTimeout(ctx, thumbnailWait)
+	defer cancel()
+	thumbnail, err := draw(waiting, s.huntCache, session, s.thumbnails, key, file, func(photo []byte) []byte {
+		return bytes.Clone(picture.Thumbnail(photo)) // without the encoder's spare capacity
+	})
+	if err != nil && waiting.Err() != nil {
 		return nil, ctx.Err()
 	}
-	defer lease.Release()
-	if thumbnail, ok := s.thumbnails.lru.Get(key); ok { // another request has drawn it during the wait
-		return thumbnail, nil
-	}
-
-	photo, err := io.ReadAll(file)
-	if err != nil {
-		return nil, err
-	}
-	thumbnail := bytes.Clone(picture.Thumbnail(photo)) // without the encoder's spare capacity
-	s.thumbnails.lru.Put(key, thumbnail, func([]byte) bool { return true })
-	return thumbnail, nil
+	return thumbnail, err
 }
 
 // expireThumbnails removes those of earlier periods from the cache.
 func (s *Service) expireThumbnails() {
 	period := s.currentThumbnailPeriod()
-	s.thumbnails.lru.RemoveFunc(func(key thumbnailKey) bool { return key.period != period })
+	s.thumbnails.RemoveFunc(func(key thumbnailKey) bool { return key.period != period })
 }
