@@ -18,19 +18,34 @@ var coalesceBuffers = sync.Pool{New: func() any { return new([maxCoalesced]byte)
 //
 // Only one goroutine at a time may be between begin and end. Others may write control frames meanwhile, each in one
 // piece.
+//
+// The client decides how long a write takes, so the sender's turn is given back meanwhile. That applies to a control
+// frame too, because the sender then waits for it inside the library.
 type coalescer struct {
 	w io.Writer
 
 	// The lock is held during writes too. What is held back may be the rest of a frame, which nothing may overtake.
-	lock chan struct{} // capacity 1
-	held []byte        // nil except between begin and end
+	lock chan struct{}   // capacity 1
+	held []byte          // nil except between begin and end
+	work *admission.Work // the sender's; nil except between begin and end
 }
 
 func newCoalescer(w io.Writer) *coalescer { return &coalescer{w: w, lock: make(chan struct{}, 1)} }
 
-func (c *coalescer) begin() {
-	c.lock <- struct{}{}
+// acquire takes a semaphore, and gives the turn of work back if it has to wait. work may be nil.
+func acquire(semaphore chan<- struct{}, work *admission.Work) {
+	select {
+	case semaphore <- struct{}{}:
+	default:
+		defer work.Pause().Resume()
+		semaphore <- struct{}{}
+	}
+}
+
+func (c *coalescer) begin(work *admission.Work) {
+	acquire(c.lock, work)
 	defer func() { <-c.lock }()
+	c.work = work
 	c.held = coalesceBuffers.Get().(*[maxCoalesced]byte)[:0]
 }
 
@@ -42,6 +57,7 @@ func (c *coalescer) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 
+	defer c.work.Pause().Resume()
 	if err := c.flush(); err != nil {
 		return 0, err
 	}
@@ -50,8 +66,12 @@ func (c *coalescer) Write(p []byte) (int, error) {
 
 func (c *coalescer) end() error {
 	c.lock <- struct{}{}
+	work := c.work.Pause()
+	defer work.Resume() // last, so that a control frame does not wait for the turn
 	defer func() { <-c.lock }()
+
 	err := c.flush()
+	c.work = nil
 	coalesceBuffers.Put((*[maxCoalesced]byte)(c.held[:maxCoalesced]))
 	c.held = nil
 	return err

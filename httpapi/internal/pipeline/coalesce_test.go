@@ -35,7 +35,7 @@ func TestCoalescerKeepsTheOrderOfWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := &slowStart{proceed: make(chan struct{})}
 		c := newCoalescer(conn)
-		c.begin()
+		c.begin(nil)
 		c.Write([]byte("rest of a frame, "))
 		go c.end()
 		synctest.Wait()

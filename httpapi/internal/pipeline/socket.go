@@ -184,11 +184,10 @@ func (s *Socket) Close() {
 
 // Send writes each value as a message in JSON, all in one write if they are small. It returns Overloaded if the node
 // has no memory for one, and fails if the client has not taken them within WriteTimeout. It adds a ping if one is due.
-// It gives back a turn of ctx meanwhile, because the client decides how long that takes.
+// It encodes and compresses in the turn of ctx, which it gives back while it waits for the client.
 func (s *Socket) Send(ctx context.Context, messages ...any) error {
-	defer admission.Pause(ctx).Resume()
-
-	s.sending <- struct{}{}
+	work := admission.WorkOf(ctx)
+	acquire(s.sending, work)
 	defer func() { <-s.sending }()
 	now := time.Now()
 	if err := s.conn.SetWriteDeadline(now.Add(WriteTimeout)); err != nil {
@@ -196,7 +195,7 @@ func (s *Socket) Send(ctx context.Context, messages ...any) error {
 	}
 
 	var err error
-	s.out.begin()
+	s.out.begin(work)
 	for i := 0; i < len(messages) && err == nil; i++ {
 		err = s.write(messages[i])
 	}
