@@ -230,6 +230,8 @@ type Hooks interface {
 	Contents(cmd *partition.Command) (any, error)
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
+	// IsGuess reports whether Prepare matches a command, in a turn of its team, unless it has its hunt's version.
+	IsGuess(cmd *partition.Command) bool
 	// Query evaluates a query, in one or more calls of view, and in a turn of the hunt's tenant. If it returns a
 	// partition.UnloadedError, the engine loads that hunt and calls it again.
 	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
@@ -254,8 +256,11 @@ type Hooks interface {
 // Preparation lets commands that were forwarded in one batch share their waits,
 // so that a slow command does not delay the others.
 type Preparation struct {
-	// Lookup bounds calls to Metadata.ReadIndex, and the waits for a turn and for a lease to compile a hunt.
+	// Lookup bounds calls to Metadata.ReadIndex, and other waits for the cluster.
 	Lookup context.Context
+	// Turn bounds the waits that depend on the hunt's tenant: for its hunt to be compiled, and for a turn to match a
+	// guess. It ends no later than Lookup.
+	Turn context.Context
 	// Barrier blocks until the replica has applied every acknowledged command.
 	// Prepare must return its error unchanged.
 	Barrier func() error

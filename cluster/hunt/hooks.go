@@ -77,6 +77,9 @@ func (*hooks) AddsData(cmd *partition.Command) bool { return game.AddsData(cmd.K
 
 var kindSubmit = game.Encode(&game.Submit{}).Kind
 
+// IsGuess implements engine.Hooks.
+func (*hooks) IsGuess(cmd *partition.Command) bool { return cmd.Kind == kindSubmit }
+
 // Prepare implements engine.Hooks. It runs on a partition's leader, before a command is proposed.
 //
 // A hunt's rules live in the catalog, and a partition gets its copy only when a command needs it. Prepare installs
@@ -107,7 +110,7 @@ func (k *hooks) prepare(
 		return cmd, nil
 	}
 
-	h, err := k.huntCache.LoadForCommand(p.Lookup, ref)
+	h, err := k.huntCache.LoadForCommand(p.Turn, ref)
 	if err != nil {
 		return nil, err
 	}
@@ -159,11 +162,13 @@ func (k *hooks) prepare(
 func (k *hooks) prepareSubmit(
 	r engine.Replica, h *compiled.Hunt, s *game.Submit, p engine.Preparation,
 ) (*partition.Command, error) {
-	err := k.huntCache.MatchOnLeader(p.Lookup, h, s)
-	if err != nil {
-		return nil, err
+	if s.Version != h.Version { // otherwise the node that received it has done so
+		if err := k.huntCache.MatchOnLeader(p.Turn, h, s); err != nil {
+			return nil, err
+		}
 	}
 
+	var err error
 	if s.At == 0 { // an imported submission with a time of its own may be a repeat
 		err = rejectRepeat(r, s, p.Barrier)
 	}

@@ -76,7 +76,7 @@ func preparer(t testing.TB, matched bool) func() bool {
 	}
 	ctx, cmd, r := t.Context(), game.Encode(in), e.Replicas()[0]
 	return func() bool {
-		ready, err := hooks.Prepare(ctx, r, cmd, engine.Preparation{Lookup: ctx})
+		ready, err := hooks.Prepare(ctx, r, cmd, engine.Preparation{Lookup: ctx, Turn: ctx})
 		if err != nil {
 			t.Fatal(err)
 		}

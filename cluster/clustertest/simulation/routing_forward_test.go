@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -85,6 +86,10 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 			})
 			return err
 		}
+		// Only guesses that their node has matched share a queue with other commands.
+		if _, err := from.node.Hunt(t.Context(), h.ID); err != nil {
+			t.Fatal(err)
+		}
 		s.net.hold(s.nodes[lead].name, from.name, true)
 		var all sync.WaitGroup
 		for i := range rpc.CallsPerQueue {
@@ -108,6 +113,79 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 		if err != nil || got.Status != view.Hidden {
 			t.Errorf("the team that was hidden last is %+v, %v", got, err)
 		}
+	})
+}
+
+// TestBusyTenantDoesNotDelayBatches checks that the guesses of a hunt which its leader cannot compile for lack of a
+// turn do not hold up a neighbor's guesses, and that they succeed in the end.
+func TestBusyTenantDoesNotDelayBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const busyTeams = rpc.CallsPerQueue
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		busy := s.create(busyTeams)
+		neighbor := s.createFrom(strings.Replace(simHunt, `"id":"h"`, `"id":"neighbor"`, 1), 1)
+		time.Sleep(20 * time.Second)
+		lead := s.leads(rpc.GroupOf(0))
+		from := (lead + 1) % 3
+
+		// The sender has the neighbor's hunt ready, so its guesses travel in the shared batches.
+		if _, err := s.nodes[from].node.Hunt(t.Context(), neighbor.ID); err != nil {
+			t.Fatal(err)
+		}
+		guesses := 0
+		slowestGuess := func() (slowest time.Duration) {
+			for range 10 {
+				began := time.Now()
+				guesses++
+				key := fmt.Sprint("k", guesses)
+				if _, err := s.submit(from, neighbor, team(0), "free", key, key); err != nil {
+					t.Error(err)
+				}
+				slowest = max(slowest, time.Since(began))
+				time.Sleep(50 * time.Millisecond)
+			}
+			return slowest
+		}
+		idle := slowestGuess()
+
+		// The tenant's staff take every turn that they can get on the leader, and edit the hunt through another node.
+		var all sync.WaitGroup
+		end := time.Now().Add(3 * time.Second)
+		leader := s.nodes[lead].node.engine()
+		staff := admission.Party{Kind: admission.Staff}
+		staff.Tenant = leader.Metadata().State().Tenant(busy.ID)
+		for range runtime.GOMAXPROCS(0) {
+			all.Go(func() {
+				_ = leader.Turns().Do(t.Context(), staff, nil, func(context.Context) error {
+					time.Sleep(time.Until(end))
+					return nil
+				})
+			})
+		}
+		all.Go(func() { s.put(from, strings.Replace(simHunt, `"title":"H"`, `"title":"Edited"`, 1)) })
+		s.until("the edit reaches the sender", func() bool {
+			info, err := s.nodes[from].node.Hunt(t.Context(), busy.ID)
+			return err == nil && info.Version > 1
+		})
+
+		for i := range busyTeams {
+			all.Go(func() {
+				_, err := s.submit(from, busy, team(i), "a", "yes", "k")
+				if fsm.KindOf(err) == fsm.Overloaded { // too many have waited for the compilation
+					time.Sleep(time.Until(end) + time.Second)
+					_, err = s.submit(from, busy, team(i), "a", "yes", "k")
+				}
+				if err != nil {
+					t.Error(err)
+				}
+			})
+			synctest.Wait()
+		}
+		if slowest := slowestGuess(); slowest > idle+100*time.Millisecond {
+			t.Errorf("a neighbor's guess took %v of simulated time, and %v before", slowest, idle)
+		}
+		all.Wait()
 	})
 }
 

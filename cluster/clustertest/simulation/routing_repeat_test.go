@@ -67,11 +67,19 @@ func TestRepeatsDelayNoOtherTeam(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		n := s.nodes[lead].node
+		hunt, err := n.game().Cache.Load(t.Context(), h)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		// The guesses of different teams share a batch only if their sender has matched them.
 		answer := func(team fsm.TeamID, answer, key string) *partition.Command {
-			return game.Encode(&game.Submit{
+			guess := &game.Submit{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team, Key: key},
 				Clue:     "a", Answer: answer,
-			})
+			}
+			n.game().Cache.Match(hunt, guess)
+			return game.Encode(guess)
 		}
 		var all sync.WaitGroup
 		for i := range rules.MaxSubmissions / 4 * 3 {

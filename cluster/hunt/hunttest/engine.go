@@ -266,7 +266,7 @@ func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Re
 	moved := false
 	for {
 		ready, err := e.hooks.Prepare(ctx, replica{e}, cmd, engine.Preparation{
-			Lookup: ctx, Barrier: func() error { return nil },
+			Lookup: ctx, Turn: ctx, Barrier: func() error { return nil },
 		})
 		if err != nil {
 			return partition.Result{}, err

@@ -30,6 +30,9 @@ const (
 	// not know a hunt's version yet. The whole batch is delayed, so it is better to let the
 	// affected callers retry.
 	lookupTimeout = 300 * time.Millisecond
+	// sharedTurnTimeout limits how long a batch that all hunts share waits for the turns of one tenant, which that
+	// tenant can keep busy. The sender then repeats the affected commands in batches of their own.
+	sharedTurnTimeout = 20 * time.Millisecond
 	// maxResultBytes leaves room in a response to replace all further results with errResultDropped.
 	maxResultBytes = transport.MaxBody - 256*rpc.MaxBatch
 )
@@ -45,7 +48,7 @@ var (
 var withoutWaiting = func() engine.Preparation {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	return engine.Preparation{Lookup: ended, Barrier: func() error { return errWouldWait }}
+	return engine.Preparation{Lookup: ended, Turn: ended, Barrier: func() error { return errWouldWait }}
 }()
 
 // Execute prepares and commits a command as the leader. It returns Result.Err as the error.
@@ -133,6 +136,7 @@ func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Dur
 		defer cancel()
 		second, _ := r.start(ctx, slow, engine.Preparation{
 			Lookup:  lookup,
+			Turn:    lookup,
 			Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) }),
 		}, maxLookup)
 		second.wait()
@@ -156,6 +160,7 @@ func (r *Replica) start(
 	q.proposals = make([]*proposal, 0, len(ps))
 	q.prepared = make([]*partition.Command, 0, len(ps))
 	expensive := map[string][]expensiveCommand{} // by tenant
+	busy := map[string]bool{}                    // by tenant; see prepare
 	for _, p := range ps {
 		if r.machine.quarantine.refuses(p.cmd) {
 			failAll([]*proposal{p}, partition.ErrQuarantined)
@@ -163,7 +168,7 @@ func (r *Replica) start(
 			continue
 		}
 
-		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
+		cmd, err := r.prepare(cmp.Or(p.ctx, ctx), p, prep, busy)
 		// A command that Prepare has replaced was created on this node, which must therefore check its level.
 		if err == nil && cmd != p.cmd {
 			err = SetLevel(prep.Lookup, r.meta, r.hooks, cmd)
@@ -194,6 +199,30 @@ func (r *Replica) start(
 		}
 	}
 	return q, failed
+}
+
+// prepare calls Hooks.Prepare. A command of a shared batch waits for its tenant's turns only for sharedTurnTimeout. If
+// that is in vain, the tenant is added to busy, and its further commands do not wait.
+func (r *Replica) prepare(
+	ctx context.Context, p *proposal, prep engine.Preparation, busy map[string]bool,
+) (*partition.Command, error) {
+	if !p.shared || prep.Turn.Err() != nil {
+		return r.hooks.Prepare(ctx, r, p.cmd, prep)
+	}
+
+	tenant := r.meta.State().Tenant(p.cmd.Hunt)
+	wait, cancel := context.WithTimeout(prep.Turn, sharedTurnTimeout)
+	defer cancel()
+	if busy[tenant] {
+		cancel()
+	}
+
+	prep.Turn = wait
+	cmd, err := r.hooks.Prepare(ctx, r, p.cmd, prep)
+	if err != nil && fsm.KindOf(err) == fsm.Unavailable && wait.Err() != nil {
+		busy[tenant] = true
+	}
+	return cmd, err
 }
 
 func (q *queued) add(p *proposal, prepared *partition.Command) {
@@ -303,7 +332,7 @@ func (r *Replica) decodeBatch(ctx context.Context, body []byte) ([]proposal, err
 
 		all = slices.Grow(all, len(cmds))
 		for i := range cmds {
-			all = append(all, proposal{cmd: &cmds[i].Command})
+			all = append(all, proposal{cmd: &cmds[i].Command, shared: !req.Separate})
 		}
 		if req.Span != nil {
 			all[len(all)-len(cmds)].ctx, _ = req.Span.Resume(ctx, r.tracer, "execute")

@@ -26,6 +26,7 @@ type proposal struct {
 
 	history rpc.History     // on the node that routes the command
 	ctx     context.Context // on the leader, if the command has a trace of its own
+	shared  bool            // on the leader, if the commands of other hunts may wait for its batch
 }
 
 func (p *proposal) setResult(res partition.Result) {
@@ -213,13 +214,27 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 	wg.Wait()
 }
 
+// mayWaitForTurn reports whether the leader may need a turn of the hunt's tenant for a command, to compile the hunt or
+// to match a guess. Such a command gets a batch of its own team or hunt, so that no others wait with it.
+func (c *Client) mayWaitForTurn(p *proposal) bool {
+	rejected := p.res.Err != nil && p.res.Err.Kind == fsm.Unavailable // see sharedTurnTimeout
+	if rejected || !p.cmd.ForTeam() {
+		return true
+	}
+	if !c.set.hooks.IsGuess(p.cmd) {
+		return false
+	}
+
+	// A guess has the version against which this node has matched it, or 0.
+	entry, _ := c.set.conf.Meta.State().HuntByIncarnation(p.cmd.Incarnation)
+	return p.cmd.Version < max(entry.Version, 1)
+}
+
 // forward makes one attempt on another node. The commands are encoded like a log entry, or like
 // several if one is too small.
 func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []*proposal) {
-	// A team's command without a version has not been prepared on this node. The leader may have to match a guess, in
-	// a turn of the team, and the commands of other teams must not wait for that.
 	dst := rpc.Destination{Node: to, Group: group}
-	if i := slices.IndexFunc(ps, func(p *proposal) bool { return p.cmd.ForTeam() && p.cmd.Version == 0 }); i >= 0 {
+	if i := slices.IndexFunc(ps, c.mayWaitForTurn); i >= 0 {
 		dst.Hunt = ps[i].cmd.Hunt
 		dst.Team = ps[i].cmd.Team
 	}

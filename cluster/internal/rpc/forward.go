@@ -58,7 +58,7 @@ type Forwarder[R any] struct {
 type Destination struct {
 	Node  fsm.NodeID
 	Group uint32
-	// Hunt and Team, unless they are empty, keep the request out of the batches of other teams.
+	// Hunt and Team, unless they are empty, keep the request out of the batches of other hunts and teams.
 	Hunt fsm.HuntID
 	Team fsm.TeamID
 }
@@ -180,7 +180,7 @@ func (f *Forwarder[R]) drain(dst Destination, q *queue[R]) {
 		ctx, cancel := batchContext(f.ctx, batch)
 		err := f.router.callRemote(ctx, dst.Group, dst.Node, Call{
 			Method: IDCommands,
-			Body:   encodeBatch(batch, size),
+			Body:   encodeBatch(batch, size, dst.Hunt != ""),
 			Decode: func(body []byte) error { return f.decodeResults(body, batch) },
 		})
 		cancel()
@@ -250,7 +250,8 @@ func batchContext[R any](ctx context.Context, batch []*request[R]) (context.Cont
 
 // batchTrailer is the tagged part of a batch.
 type batchTrailer struct {
-	Sampled []sampledRequest `cbor:"1,keyasint,omitempty"`
+	Sampled  []sampledRequest `cbor:"1,keyasint,omitempty"`
+	Separate bool             `cbor:"2,keyasint,omitempty"` // see Forwarded
 }
 
 type sampledRequest struct {
@@ -258,10 +259,10 @@ type sampledRequest struct {
 	Span  tracing.SpanRef `cbor:"2,keyasint,omitzero"`
 }
 
-func encodeBatch[R any](batch []*request[R], size int) []byte {
+func encodeBatch[R any](batch []*request[R], size int, separate bool) []byte {
 	w := wire.Writer{B: make([]byte, 0, size+4*len(batch)+8)}
 	w.Uvarint(uint64(len(batch)))
-	var trailer batchTrailer
+	trailer := batchTrailer{Separate: separate}
 	for i, req := range batch {
 		w.Bytes(req.body)
 		if req.span != nil {
@@ -269,7 +270,7 @@ func encodeBatch[R any](batch []*request[R], size int) []byte {
 		}
 	}
 
-	if trailer.Sampled == nil {
+	if trailer.Sampled == nil && !separate {
 		w.Bytes(nil)
 	} else {
 		w.Bytes(wire.Marshal(trailer))
@@ -302,6 +303,8 @@ func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
 type Forwarded struct {
 	Body []byte
 	Span *tracing.SpanRef // nil unless sampled
+	// Separate means that the Destination has named a hunt, so that no other hunt waits for the batch.
+	Separate bool
 }
 
 // DecodeBatch decodes the body of an IDCommands request. The requests alias it.
@@ -319,6 +322,9 @@ func DecodeBatch(body []byte) ([]Forwarded, error) {
 	var trailer batchTrailer
 	if err := wire.Unmarshal(tagged, &trailer); err != nil {
 		return nil, err
+	}
+	for i := range batch {
+		batch[i].Separate = trailer.Separate
 	}
 	for _, s := range trailer.Sampled {
 		if s.Index >= uint(len(batch)) || batch[s.Index].Span != nil {

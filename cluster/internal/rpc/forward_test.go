@@ -78,8 +78,8 @@ func TestBatchDeadline(t *testing.T) {
 // FuzzDecodeBatch checks that a batch and its trace contexts survive the encoding.
 func FuzzDecodeBatch(f *testing.F) {
 	span := &tracing.SpanRef{Trace: [16]byte{1}, Span: [8]byte{2}}
-	seed := encodeBatch([]*request[int]{{body: []byte("a")}, {body: []byte("b"), span: span}}, 0)
-	want := []Forwarded{{Body: []byte("a")}, {Body: []byte("b"), Span: span}}
+	seed := encodeBatch([]*request[int]{{body: []byte("a")}, {body: []byte("b"), span: span}}, 0, true)
+	want := []Forwarded{{Body: []byte("a"), Separate: true}, {Body: []byte("b"), Span: span, Separate: true}}
 	if got, err := DecodeBatch(seed); err != nil || !reflect.DeepEqual(got, want) {
 		f.Fatalf("got %v, %v", got, err)
 	}
@@ -93,7 +93,9 @@ func FuzzDecodeBatch(f *testing.F) {
 		for _, req := range batch {
 			requests = append(requests, &request[int]{body: req.Body, span: req.Span})
 		}
-		if again, err := DecodeBatch(encodeBatch(requests, 0)); err != nil || !reflect.DeepEqual(again, batch) {
+		separate := len(batch) > 0 && batch[0].Separate
+		again, err := DecodeBatch(encodeBatch(requests, 0, separate))
+		if err != nil || !reflect.DeepEqual(again, batch) {
 			t.Errorf("%v became %v: %v", batch, again, err)
 		}
 	})
