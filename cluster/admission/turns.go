@@ -15,8 +15,8 @@ const (
 	withholdFactor = 50
 	maxWithheld    = 10 * time.Second
 
-	// stallTimeout is how long a tenant's waiters wait while none of its turns ends. One of them then gets an extra
-	// turn, so that a request which hangs on a disk or a lock cannot stop its tenant for good.
+	// If none of a tenant's waiters has got a turn in a period of stallTimeout, one of them gets an extra turn,
+	// so that a request which hangs on a disk or a lock cannot stop its tenant for good.
 	stallTimeout = 5 * time.Second
 )
 
@@ -79,7 +79,7 @@ type Turns struct {
 	waited func(time.Duration)
 
 	mu      sync.Mutex
-	tenants map[string]*tenantTurns // those that hold a turn, or whose last turn is withheld
+	tenants map[string]*tenantTurns // those that hold a turn, or have a timer
 	spare   *tenantTurns            // an unused value; on an idle node each request would otherwise allocate several
 }
 
@@ -90,7 +90,8 @@ type tenantTurns struct {
 	waiting  fairQueue[*turnWaiter]
 	withheld bool      // see invariant 3
 	fullAt   time.Time // when the tenant took its last turn
-	movedAt  time.Time // when a waiter last got a turn
+	watched  bool      // a call of breakStall is scheduled
+	moved    bool      // a waiter has got a turn since that was scheduled
 }
 
 // turnWaiter is a goroutine that waits for a turn.
@@ -160,24 +161,18 @@ func (t *Turns) resume(w *Work, giveUp <-chan struct{}) bool {
 	waiter := &turnWaiter{work: w, granted: make(chan struct{})}
 	waiter.leaf = tenant.waiting.push(waiter, w.party.path()...)
 	w.waiting++
+	t.watchForStall(tenant)
 	t.mu.Unlock()
-	return t.await(tenant, waiter, giveUp)
+	return t.await(waiter, giveUp)
 }
 
 // await is the part of resume that waits.
-func (t *Turns) await(tenant *tenantTurns, waiter *turnWaiter, giveUp <-chan struct{}) (granted bool) {
+func (t *Turns) await(waiter *turnWaiter, giveUp <-chan struct{}) (granted bool) {
 	began := time.Now()
-	stalled := time.NewTicker(stallTimeout)
-	defer stalled.Stop()
-	for gaveUp := false; !granted && !gaveUp; {
-		select {
-		case <-waiter.granted:
-			granted = true
-		case <-giveUp:
-			gaveUp = true
-		case <-stalled.C:
-			t.breakStall(tenant, waiter)
-		}
+	select {
+	case <-waiter.granted:
+		granted = true
+	case <-giveUp:
 	}
 	t.waited(time.Since(began))
 
@@ -195,13 +190,19 @@ func (t *Turns) await(tenant *tenantTurns, waiter *turnWaiter, giveUp <-chan str
 	return granted
 }
 
-// breakStall grants an extra turn if the tenant's queue has not moved for stallTimeout, while waiter was in it.
-func (t *Turns) breakStall(tenant *tenantTurns, waiter *turnWaiter) {
+// breakStall grants an extra turn if the tenant's queue has not moved for stallTimeout.
+func (t *Turns) breakStall(tenant *tenantTurns) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if waiter.leaf != nil && time.Since(tenant.movedAt) >= stallTimeout {
+	if tenant.waiting.size > 0 && !tenant.moved {
 		t.grantTo(tenant, tenant.waiting.next())
 	}
+
+	tenant.watched = false
+	if tenant.waiting.size > 0 {
+		t.watchForStall(tenant)
+	}
+	t.dispatch(tenant)
 }
 
 // pause counts one computing goroutine of w less.
@@ -224,6 +225,14 @@ func (t *Turns) tenant(name string) *tenantTurns {
 		t.tenants[name] = tenant
 	}
 	return tenant
+}
+
+func (t *Turns) watchForStall(tenant *tenantTurns) {
+	if !tenant.watched {
+		tenant.watched = true
+		tenant.moved = false
+		time.AfterFunc(stallTimeout, func() { t.breakStall(tenant) })
+	}
 }
 
 // vacancy reports whether a tenant has a free turn. Unless excluded is nil, that is its last turn, and the group of
@@ -255,7 +264,7 @@ func (t *Turns) grantTo(tenant *tenantTurns, waiter *turnWaiter) {
 	waiter.leaf.remove()
 	waiter.leaf = nil
 	waiter.work.waiting--
-	tenant.movedAt = time.Now()
+	tenant.moved = true
 	t.grant(tenant, waiter.work)
 	close(waiter.granted)
 }
@@ -311,7 +320,7 @@ func (t *Turns) dispatch(tenant *tenantTurns) {
 		t.grantTo(tenant, waiter)
 	}
 
-	if len(tenant.held) == 0 && !tenant.withheld {
+	if len(tenant.held) == 0 && !tenant.withheld && !tenant.watched {
 		delete(t.tenants, tenant.name)
 		t.spare = tenant
 	}
