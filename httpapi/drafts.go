@@ -79,7 +79,6 @@ func bindDraft[In, Out any](
 ) route {
 	undecoded := rest.Endpoint[rest.None, rest.Document, Out](e)
 	return bind(undecoded, func(c *call, _ rest.None, body rest.Document) (*Out, error) {
-
 		// A proxy may replace the request's host by a local host. Links then have the origin of the organizer's page.
 		base := cmp.Or(c.api.site.LinkURL(), c.R.Header.Get("Origin"), c.api.site.BaseURL(c.R))
 		return handle(c, &draftRequest{

@@ -126,8 +126,8 @@ func (t *Turns) Do(ctx context.Context, p Party, check Checker, f func(context.C
 	return f(&own.ctx)
 }
 
-// RunInBackground is Do for a task that must be called in any case, because others wait for it. If it cannot have a turn,
-// its context has ended.
+// RunInBackground is Do for a task that must be called in any case, because others wait for it. If it cannot have a
+// turn, its context has ended.
 func (t *Turns) RunInBackground(ctx context.Context, h Holder, check Checker, task func(context.Context)) {
 	err := t.Do(ctx, Party{h, Background}, check, func(ctx context.Context) error {
 		task(ctx)

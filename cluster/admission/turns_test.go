@@ -211,7 +211,8 @@ func TestTurnsKeepTheirLimits(t *testing.T) {
 			computeFor := func(p Party, d time.Duration) {
 				mu.Lock()
 				computing = append(computing, &p)
-				ofTenant := slices.DeleteFunc(slices.Clone(computing), func(q *Party) bool { return q.Tenant != p.Tenant })
+				isOther := func(q *Party) bool { return q.Tenant != p.Tenant }
+				ofTenant := slices.DeleteFunc(slices.Clone(computing), isOther)
 				oneGroup := !slices.ContainsFunc(ofTenant, func(q *Party) bool { return !q.inGroupOf(&p) })
 				if len(ofTenant) > size || (len(ofTenant) == size && oneGroup) {
 					faults = append(faults, fmt.Sprintf("%v is one of %d that compute", p, len(ofTenant)))

@@ -49,8 +49,8 @@ func ErrNoTurn() error {
 	return Reject("too much is being computed for this organizer's hunts; the request was not applied")
 }
 
-// Begin blocks until the work has its first turn. If turns is nil, it needs none. check may be nil. The error is that of
-// check, or Overloaded if ctx ends first. Without an error, the caller must end the work with Pause.
+// Begin blocks until the work has its first turn. If turns is nil, it needs none. check may be nil. The error is that
+// of check, or Overloaded if ctx ends first. Without an error, the caller must end the work with Pause.
 func (w *Work) Begin(ctx context.Context, turns *Turns, party Party, check Checker) error {
 	w.turns, w.party, w.check = turns, party, check
 	if turns == nil {

@@ -65,6 +65,8 @@ var testTask = Define("test", func(ctx context.Context, action *string, s Stream
 		time.Sleep(time.Hour)
 	case "sleep":
 		time.Sleep(time.Second)
+	case "slow":
+		time.Sleep(2 * attemptTimeout)
 	case "long": // unlike the faults, it ends with its context, as a process would
 		io.WriteString(s.Output, "first half, ")
 		if !delay.Sleep(ctx, time.Minute) {
@@ -195,7 +197,7 @@ func TestWorkerGetsNoCredentials(t *testing.T) {
 }
 
 func TestOnlySmallTasksStayInTheNode(t *testing.T) {
-	for action, want := range map[string]bool{"small": true, "not small": false, "sleep": false} {
+	for action, want := range map[string]bool{"small": true, "not small": false, "slow": false} {
 		synctest.Test(t, func(t *testing.T) {
 			pid, err := testTask.Run(t.Context(), smallestPool(), &action, Options{Small: true})
 			if err != nil || ((*pid)[0] == fmt.Sprint(os.Getpid())) != want {

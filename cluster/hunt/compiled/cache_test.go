@@ -188,7 +188,8 @@ func TestMatchOnLeaderWaitsForATurn(t *testing.T) {
 
 		// The red team of h0 computes for three seconds, in all the turns that one team can have.
 		red := admission.Holder{Tenant: "h0", Hunt: "h0", Principal: "red"}
-		go e.Turns().Do(t.Context(), admission.Party{Holder: red, Kind: admission.Team}, nil, func(context.Context) error {
+		party := admission.Party{Holder: red, Kind: admission.Team}
+		go e.Turns().Do(t.Context(), party, nil, func(context.Context) error {
 			time.Sleep(3 * time.Second)
 			return nil
 		})

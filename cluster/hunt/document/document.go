@@ -146,7 +146,7 @@ type Document struct {
 	Clues []Clue `field:"clues" items:"MaxClues"`
 	// The ids of deleted clues whose solves and costs no longer count. Otherwise teams keep them.
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
-	// What teams win, by their final ranks or by solving a clue first.
+	// What teams win by solving a clue first, or are given by staff.
 	Prizes []Prize `field:"prizes" items:"MaxPrizes"`
 	// The translations whose original an edit has changed. The server maintains this list, and restores the entries
 	// that a document leaves out.

@@ -171,8 +171,8 @@ type prepared struct {
 	previous *compiled.Hunt // empty for a new hunt; see Editor.replaced
 }
 
-// smallPrevious is the largest compiled size, in bytes, of a hunt whose edit the node may check itself. The check parses
-// that version again.
+// smallPrevious is the largest compiled size, in bytes, of a hunt whose edit the node may check itself. The check
+// parses that version again.
 const smallPrevious = 1 << 20
 
 // complete converts a posted document for the hunt with that id, which need not exist.

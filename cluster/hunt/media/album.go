@@ -29,7 +29,6 @@ type Album struct {
 // team has solved, because a photo can give away a clue. It is empty unless the hunt has an album. It needs
 // permission.Team.
 func (s *Highlights) Album(ctx context.Context, session *access.Session) (*Album, error) {
-
 	album, err := s.selectAlbum(ctx, session, func(*view.Highlight) bool { return true })
 	if err != nil {
 		return nil, err

@@ -82,7 +82,7 @@ type Skip struct {
 type Hint struct {
 	// Unique in the clue.
 	ID string `field:"id,required" as:"id" cbor:"1,keyasint,omitempty"`
-	// The price in points. An edit applies to the teams that have taken the hint.
+	// The price in points. A lower price also applies to the teams that have taken the hint.
 	Cost int64 `field:"cost" max:"MaxPoints" cbor:"2,keyasint,omitempty"`
 	// Added to the team's time.
 	Penalty time.Duration `field:"penalty" cbor:"3,keyasint,omitempty"`
