@@ -8,6 +8,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/valid"
+	"cairn/fsm/wire"
 )
 
 // MaxLedgerRows limits each list of a BackupLedger. Beyond it, the row that was updated longest ago is dropped.
@@ -218,6 +219,7 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	if r.Branch != t.BackupBranch() {
 		return Result{}
 	}
+	before := wire.Marshal(t.backups)
 
 	// An admin may remove the cause, and accept before the next check. So until the backup that an acceptance causes,
 	// it extends to the last backup of a clone that was stopped, and to the older backups on a disk that is mounted
@@ -250,7 +252,7 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	case r.Mismatch.Kind == DestinationBehind:
 		t.forgetBackups(r.Mismatch, r.Found)
 	}
-	return Result{Changed: true}
+	return Result{Changed: !bytes.Equal(before, wire.Marshal(t.backups))}
 }
 
 func (l BackupLedger) isNewBranch(p BackupPosition) bool {

@@ -113,8 +113,11 @@ type RecordBackup struct {
 	Backup Backup `cbor:"1,keyasint,omitzero"`
 }
 
-// Kind allows a retry, because the ID identifies the backup.
-func (*RecordBackup) Kind() command.Kind { return command.Kind{Number: 30, RetrySafe: true} }
+// Kind allows a retry for an archive, because the ID identifies it. An incremental backup is forgotten once its
+// destination has lost it, and a late retry would make the status name it again.
+func (r *RecordBackup) Kind() command.Kind {
+	return command.Kind{Number: 30, RetrySafe: r.Backup.Sequence == 0}
+}
 
 func (r *RecordBackup) apply(t *Tx) Result {
 	previous, found := t.backups.Last(func(b *Backup) bool { return b.Sequence != 0 })
