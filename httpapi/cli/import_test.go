@@ -138,8 +138,9 @@ func TestRejudgeKeepsAnswersOfAReorderedQuiz(t *testing.T) {
 	h.run(0, "hunt import --into q --yes "+h.file(corrected), "is now version")
 	h.run(0, "hunt rejudge q --revoke", "")
 
-	h.wantScore("red", "30")
-	h.wantScore("blue", "20")
+	// A quiz with a time limit has 1,000 points for each question.
+	h.wantScore("red", "3000")
+	h.wantScore("blue", "2000")
 }
 
 func TestImportIntoKeepsTheChosenOption(t *testing.T) {

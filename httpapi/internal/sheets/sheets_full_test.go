@@ -13,7 +13,9 @@ import (
 
 // TestPrintedCodes prints the page with a browser, and scans the PDF.
 func TestPrintedCodes(t *testing.T) {
-	want := []string{app, app + "/c#7K2M-Q9XD", app + "/c#B", app + "/c#T%C3%BCr%20%231%20&%2050%25"}
+	want := []string{
+		app + "#register=daffodil", app + "/c#7K2M-Q9XD", app + "/c#B", app + "/c#T%C3%BCr%20%231%20&%2050%25",
+	}
 	for i := range 7 {
 		want = append(want, fmt.Sprintf("%s/join#ABCD-EFGH-000%d", app, i))
 	}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectAccessible, json, networkError, screen, server, user } from '../../../testing';
-import { choose, field, oldTown, press } from '../../../testing/console';
+import { allowLivePage, choose, field, oldTown, press } from '../../../testing/console';
 import { expectGoldenVersions, openEditor, openNewHunt, pick, save, stored } from '../../../testing/editor';
 import type { JsonObject } from '../json';
 import { copyClues, mediaOf } from './copies';
@@ -32,16 +32,17 @@ test('a mission is added in all languages of the hunt, and is not offered again'
   expect(screen.getByRole('dialog')).not.toHaveTextContent(de);
 });
 
-test('a school trip is made without typing, and shares no photos', async () => {
+test('a school trip is made without typing, and staff see its photos first', async () => {
   server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt({ form: 'photos' });
   await press('Choose ready-made missions');
   await user.click(field('School trip'));
   await press('Pick 10 for me');
   await press('Add 10 clues');
+  allowLivePage();
   await press('Make my hunt');
 
-  expect(stored().photos).toBeUndefined();
+  expect(stored().photos).toEqual({ slideshow: true, album: true });
   expect(stored().clues!.map(({ answers }) => answers)).toEqual(Array.from({ length: 10 }, () => [{ kind: 'photo' }]));
 });
 
