@@ -207,7 +207,7 @@ func (s source) matchTeam(ctx context.Context, t *view.TeamGuesses, o RejudgeOpt
 		// Revoke a guess that was accepted for a clue, and no longer matches it.
 		for _, clue := range g.AcceptedFor {
 			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })
-			if o.Revoke && !right && decidable(g, outcome.Match) {
+			if o.Revoke && !right && (decidable(g, outcome.Match) || s.wrongAnywhere(t.Team, clue, g)) {
 				cmd := commandFor(clue)
 				cmd.Wrong = append(cmd.Wrong, g.Seq)
 				out.wrongAnswers[clue] = view.Abbreviate(g.Answer)
@@ -217,7 +217,7 @@ func (s source) matchTeam(ctx context.Context, t *view.TeamGuesses, o RejudgeOpt
 	return out, nil
 }
 
-// decidable reports whether a guess that does not match is known to be wrong. Only such a guess can be revoked.
+// decidable reports whether a guess that does not match is known to be wrong from the outcome m alone.
 func decidable(g *view.RecordedGuess, m game.Match) bool {
 	if m == game.PoorFix || m == game.MaybeThere {
 		return false // the current version would have asked the team for a more accurate position
@@ -229,6 +229,16 @@ func decidable(g *view.RecordedGuess, m game.Match) bool {
 	// The guess has no position, so two cases remain open. The current version may require a position, which the team
 	// would have been asked for. Or the guess was only a position, which has been erased since.
 	return m != game.NotThere && g.Answer != ""
+}
+
+// wrongAnywhere reports whether a clue would not accept the text of a guess even at its place. A missing or inaccurate
+// position is then no reason to keep the solve.
+func (s source) wrongAnywhere(team fsm.TeamID, clue fsm.ClueID, g *view.RecordedGuess) bool {
+	if g.Answer == "" {
+		return false
+	}
+	result, _ := s.Matcher.WrongAnswer(clue, team, g.Answer)
+	return result.Match != game.Correct
 }
 
 // preview asks one partition what the plans of its teams would change, and sets their commands and changes.

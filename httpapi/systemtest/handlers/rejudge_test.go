@@ -66,6 +66,14 @@ func TestRevokeKeepsWhatItCannotJudge(t *testing.T) {
 	h.wantBoard("1 red 15")
 }
 
+// A guess without a position cannot be checked against a new place, but its answer may be wrong at any place.
+func TestRevokeOfAWrongAnswerWithoutAPosition(t *testing.T) {
+	h := newTestHunt(t, `"clues":[{"id":"oak","points":1,"answers":["x"]}]`, "red")
+	h.guess("red", "oak", "x")
+	h.edit(`"clues":[{"id":"oak","points":1,"answers":["y"],"location":{"lat":50,"lon":8,"required_within_m":50}}]`)
+	h.wantRejudge(`{"revoke":true}`, "red oak solved unsolved  -1")
+}
+
 func TestAccept(t *testing.T) {
 	h := newTestHunt(t, `"clues":[{"id":"flag","answers":["f{a}"],"nudges":[{"value":"f{b}","reply":"No."},{"value":"f{c}","reply":"No."}]},
 		{"id":"parts",`+partAnswers(`"all"`, "x", "y")+`},{"id":"choice",`+choiceAnswers+`"x"}]}]`, "red", "blue")
