@@ -35,7 +35,7 @@ func TestPhoneAgreesWithServer(t *testing.T) {
 			t.Run(fmt.Sprint(mode, "/", seed), func(t *testing.T) {
 				t.Parallel()
 				r := newRun(t, mode, seed)
-				for range 30 {
+				for range 60 {
 					r.playHunt()
 				}
 				for _, name := range strings.Fields(expected) {
