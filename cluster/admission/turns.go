@@ -8,10 +8,13 @@ import (
 )
 
 const (
-	// longOverlap is how long a tenant may hold all of its turns at once. It is the time for which Go lets a goroutine
-	// run, so beyond it every goroutine of another tenant has to wait for a preemption.
+	// An overlap is a time in which a tenant holds all of its turns. It is long if it exceeds the time for which Go lets
+	// a goroutine run, because every goroutine of another tenant then has to wait for a preemption.
 	longOverlap = 10 * time.Millisecond
-	// After a long overlap, the tenant's last turn is withheld for withholdFactor times as long, up to maxWithheld.
+	// If the long overlaps of one overlapWindow add up to maxOverlaps, the tenant's last turn is withheld for
+	// withholdFactor times that sum, up to maxWithheld.
+	overlapWindow  = 250 * time.Millisecond
+	maxOverlaps    = 100 * time.Millisecond
 	withholdFactor = 50
 	maxWithheld    = 10 * time.Second
 
@@ -88,7 +91,9 @@ type tenantTurns struct {
 	name     string
 	held     []*Work // one element for each turn
 	waiting  fairQueue[*turnWaiter]
-	withheld bool      // see invariant 3
+	withheld bool          // see invariant 3
+	overlaps time.Duration // the sum of the long overlaps since windowAt
+	windowAt time.Time
 	fullAt   time.Time // when the tenant took its last turn
 	watched  bool      // a call of breakStall is scheduled
 	moved    bool      // a waiter has got a turn since that was scheduled
@@ -286,14 +291,22 @@ func (t *Turns) releaseExcess(w *Work) {
 
 // withholdIfLong keeps invariant 3, for a tenant that has just held all of its turns for that long.
 //
-// The overlap is read from a clock, so a garbage collection or a busy machine can make it long too. The tenant then
-// has one turn less for a moment, and nothing is rejected.
+// The overlap is read from a clock, so a garbage collection or a busy machine can make it long too. One short stall
+// therefore has no effect: with a turn less, thousands of cheap guesses would queue, which costs more than they do.
 func (t *Turns) withholdIfLong(tenant *tenantTurns, overlap time.Duration) {
 	if overlap <= longOverlap {
 		return
 	}
+	if tenant.fullAt.Sub(tenant.windowAt) > overlapWindow {
+		tenant.windowAt = tenant.fullAt
+		tenant.overlaps = 0
+	}
+	if tenant.overlaps += overlap; tenant.overlaps < maxOverlaps {
+		return
+	}
+
 	tenant.withheld = true
-	time.AfterFunc(min(withholdFactor*overlap, maxWithheld), func() {
+	time.AfterFunc(min(withholdFactor*tenant.overlaps, maxWithheld), func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		tenant.withheld = false
@@ -322,6 +335,7 @@ func (t *Turns) dispatch(tenant *tenantTurns) {
 
 	if len(tenant.held) == 0 && !tenant.withheld && !tenant.watched {
 		delete(t.tenants, tenant.name)
+		tenant.overlaps = 0
 		t.spare = tenant
 	}
 }
