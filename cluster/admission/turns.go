@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// An overlap is a time in which a tenant holds all of its turns. It is long if it exceeds the time for which Go lets
-	// a goroutine run, because every goroutine of another tenant then has to wait for a preemption.
+	// An overlap is a time in which a tenant holds all of its turns. It is long if it exceeds the time for which Go
+	// lets a goroutine run, because every goroutine of another tenant then has to wait for a preemption.
 	longOverlap = 10 * time.Millisecond
 	// If the long overlaps of one overlapWindow add up to maxOverlaps, the tenant's last turn is withheld for
 	// withholdFactor times that sum, up to maxWithheld.

@@ -8,7 +8,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/valid"
-	"cairn/fsm/wire"
 )
 
 // MaxLedgerRows limits each list of a BackupLedger. Beyond it, the row that was updated longest ago is dropped.
@@ -219,7 +218,7 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	if r.Branch != t.BackupBranch() {
 		return Result{}
 	}
-	before := wire.Marshal(t.backups)
+	before := t.backups
 
 	// An admin may remove the cause, and accept before the next check. So until the backup that an acceptance causes,
 	// it extends to the last backup of a clone that was stopped, and to the older backups on a disk that is mounted
@@ -252,7 +251,21 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	case r.Mismatch.Kind == DestinationBehind:
 		t.forgetBackups(r.Mismatch, r.Found)
 	}
-	return Result{Changed: !bytes.Equal(before, wire.Marshal(t.backups))}
+	sameHistory := len(before.Entries) == len(t.backups.Entries) && before.Verification == t.backups.Verification
+	return Result{Changed: !sameHistory || !before.Ledger.equal(*l)}
+}
+
+func (l BackupLedger) equal(other BackupLedger) bool {
+	sameDestination := func(a, b BackupDestination) bool {
+		return a.URL == b.URL && a.Last == b.Last && slices.Equal(a.Nodes, b.Nodes)
+	}
+	return l.Branch == other.Branch &&
+		l.Due == other.Due &&
+		slices.Equal(l.Writers, other.Writers) &&
+		slices.Equal(l.Others, other.Others) &&
+		slices.Equal(l.Dismissed, other.Dismissed) &&
+		slices.Equal(l.Mismatches, other.Mismatches) &&
+		slices.EqualFunc(l.Destinations, other.Destinations, sameDestination)
 }
 
 func (l BackupLedger) isNewBranch(p BackupPosition) bool {
