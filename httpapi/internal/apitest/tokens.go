@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -66,6 +67,7 @@ func (c *Cluster) CreateToken(
 		return catalog.Token{}, "", err
 	}
 
+	defer admission.Pause(ctx).Resume() // the proposal below must not wait for a turn under the lock
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n := len(c.tokens)
@@ -139,6 +141,7 @@ func (c *Cluster) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	if err := c.Begin(ctx, "RevokeToken"); err != nil {
 		return err
 	}
+	defer admission.Pause(ctx).Resume() // the proposal below must not wait for a turn under the lock
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for secret, t := range c.tokens {
@@ -205,6 +208,7 @@ func (c *Cluster) findTokens(limit int, match func(*catalog.Token) bool) (found 
 func (c *Cluster) CreateCreator(
 	ctx context.Context, act audit.Act, in auth.NewCreator,
 ) (catalog.Token, string, error) {
+	defer admission.Pause(ctx).Resume() // the proposal below must not wait for a turn under the lock
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.creators++
