@@ -1,19 +1,17 @@
 package admission
 
-import "container/list"
-
 // fairQueue is a tree of round-robin queues whose leaves are waiters. A waiter is filed
 // under a path, such as tenant, hunt and team, and each level rotates among its
-// children. The zero value is an empty queue.
+// children. No path may be the beginning of another. The zero value is an empty queue.
 type fairQueue[W any] struct {
-	size     int       // waiters in this subtree
-	order    list.List // of *fairQueue[W], the next one first; no child is empty
+	size     int           // waiters in this subtree
+	front    *fairQueue[W] // the next child, in a ring of all children; none of them is empty
 	children map[string]*fairQueue[W]
 
-	parent  *fairQueue[W]
-	key     string        // in parent.children
-	element *list.Element // in parent.order
-	waiter  W             // set in leaves only
+	parent        *fairQueue[W]
+	key           string        // in parent.children
+	before, after *fairQueue[W] // in the parent's ring; a container/list would double the allocations of a wait
+	waiter        W             // set in leaves only
 }
 
 // push adds w under path and returns its leaf.
@@ -33,19 +31,44 @@ func (q *fairQueue[W]) push(w W, path ...string) *fairQueue[W] {
 	return child.push(w, path[1:]...)
 }
 
+// attach makes child the last in the ring.
 func (q *fairQueue[W]) attach(child *fairQueue[W]) *fairQueue[W] {
 	child.parent = q
-	child.element = q.order.PushBack(child)
+	if q.front == nil {
+		q.front = child
+		child.before = child
+	}
+
+	last := q.front.before
+	child.before, child.after = last, q.front
+	last.after = child
+	q.front.before = child
+	return child
+}
+
+// detach takes child out of the ring.
+func (q *fairQueue[W]) detach(child *fairQueue[W]) {
+	child.before.after = child.after
+	child.after.before = child.before
+	if child.after == child {
+		q.front = nil
+	} else if q.front == child {
+		q.front = child.after
+	}
+}
+
+// rotate returns the next child, and makes it the last.
+func (q *fairQueue[W]) rotate() *fairQueue[W] {
+	child := q.front
+	q.front = child.after
 	return child
 }
 
 // next returns the next waiter, and rotates the children at every level. It
 // does not remove the waiter. The queue must not be empty.
 func (q *fairQueue[W]) next() W {
-	for q.order.Len() > 0 {
-		front := q.order.Front()
-		q.order.MoveToBack(front)
-		q = front.Value.(*fairQueue[W])
+	for q.front != nil {
+		q = q.rotate()
 	}
 	return q.waiter
 }
@@ -54,11 +77,8 @@ func (q *fairQueue[W]) next() W {
 // excludes nothing.
 func (q *fairQueue[W]) nextExcept(path []string) (w W, found bool) {
 	// At most one child lies on the path, so one of the first two has a waiter if any does.
-	for range min(q.order.Len(), 2) {
-		front := q.order.Front()
-		q.order.MoveToBack(front)
-		child := front.Value.(*fairQueue[W])
-
+	for range min(len(q.children), 2) {
+		child := q.rotate()
 		if path == nil || child.key != path[0] {
 			return child.next(), true
 		}
@@ -74,12 +94,15 @@ func (q *fairQueue[W]) nextExcept(path []string) (w W, found bool) {
 // victim returns the newest waiter of the largest child at every level. The queue must
 // not be empty.
 func (q *fairQueue[W]) victim() W {
-	for q.order.Len() > 0 {
-		largest := q.order.Back().Value.(*fairQueue[W])
-		// The scan ends early if all children hold one waiter each.
-		for e := q.order.Front(); e != nil && q.size > q.order.Len(); e = e.Next() {
-			if child := e.Value.(*fairQueue[W]); child.size > largest.size {
-				largest = child
+	for q.front != nil {
+		last := q.front.before
+		largest := last
+		// There is nothing to compare if the children are waiters, or hold one waiter each.
+		if len(q.children) > 0 && q.size > len(q.children) {
+			for child := q.front; child != last; child = child.after {
+				if child.size > largest.size {
+					largest = child
+				}
 			}
 		}
 		q = largest
@@ -92,7 +115,7 @@ func (q *fairQueue[W]) remove() {
 	for ; q != nil; q = q.parent {
 		q.size--
 		if q.size == 0 && q.parent != nil {
-			q.parent.order.Remove(q.element)
+			q.parent.detach(q)
 			delete(q.parent.children, q.key)
 		}
 	}
