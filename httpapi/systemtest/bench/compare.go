@@ -45,6 +45,7 @@ type compareBench struct {
 	builds
 	only     []string
 	rounds   int
+	together bool
 	profiles string
 	crowd    crowdBench // the settings of each run of the crowd
 }
@@ -57,6 +58,9 @@ func compareCommand(o *options) *cobra.Command {
 submissions:  closed loops of 1, 64 and 512 clients over HTTP, and batches, as in "throughput"
 sockets:      a closed loop of 512 sockets
 crowd:        the phases of "crowd", without the idle one
+
+With --together, the builds share the machine during a closed loop. Their rates are then lower, but a change in the
+machine's speed affects both alike, so the ratios show a difference of a few percent.
 
 The columns are the median of each build, and the median, the lowest and the highest of the rounds' ratios of
 this build to the baseline. CPU and memory are those of all nodes. Resident memory is read at the end of a
@@ -76,6 +80,7 @@ baseline. The command fails if a figure is worse again, or if this build lacks a
 	f.StringSliceVar(&p.only, "only", []string{"submissions", "sockets", "crowd"}, "measure these `PARTS`")
 	f.IntVar(&p.rounds, "rounds", 4, "`N` rounds")
 	f.DurationVar(&p.duration, "for", 3*time.Second, "duration of each closed loop")
+	f.BoolVar(&p.together, "together", false, "run the closed loops of both builds at the same time")
 	f.IntVar(&p.crowd.phones, "phones", p.crowd.phones, "`N` phones in the crowd, a multiple of 4")
 	f.DurationVar(&p.crowd.every, "every", p.crowd.every, "mean time between the guesses of a team of the crowd")
 	f.DurationVar(&p.crowd.steady, "steady", 18*time.Second, "duration of the crowd's steady phase")
@@ -220,18 +225,29 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 
 	for _, loop := range loops {
 		var rates, cpus, resident [2]float64
-		for _, i := range r.order {
-			result, err := loop.run(ctx, beds[i], workloads[i], r.profileDir(i, loop.name))
-			if err == nil {
-				err = checkLoop(result)
-			}
-			if err != nil {
-				return fmt.Errorf("%s of %s: %w", loop.name, r.builds[i].name, err)
-			}
-			rates[i] = result.PerSecond()
-			cpus[i] = result.CPUPerThousand().Seconds() * 1e3
-			resident[i] = beds[i].residentMB()
+		var measuring errgroup.Group
+		if !p.together {
+			measuring.SetLimit(1)
 		}
+		for _, i := range r.order {
+			measuring.Go(func() error {
+				result, err := loop.run(ctx, beds[i], workloads[i], r.profileDir(i, loop.name))
+				if err == nil {
+					err = checkLoop(result)
+				}
+				if err != nil {
+					return fmt.Errorf("%s of %s: %w", loop.name, r.builds[i].name, err)
+				}
+				rates[i] = result.PerSecond()
+				cpus[i] = result.CPUPerThousand().Seconds() * 1e3
+				resident[i] = beds[i].residentMB()
+				return nil
+			})
+		}
+		if err := measuring.Wait(); err != nil {
+			return err
+		}
+
 		r.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
 		r.record(figure{subject: loop.name, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
 		r.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance, memory: true}, resident)
