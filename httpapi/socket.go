@@ -31,9 +31,6 @@ const partSize = 32 << 10
 // otherFields is about the size of a clue or a notice without its texts, in bytes.
 const otherFields = 400
 
-// noTurn is the context of a message that is sent outside a turn, because it takes no time to build.
-var noTurn = context.Background()
-
 // socket serves one WebSocket. It implements live.StateSink.
 //
 // Most sockets are idle, and a goroutine's stack would be a third of their memory. So a socket has only one, which
@@ -120,12 +117,13 @@ func (s *socket) end(reason error) {
 
 	defer close(s.closed)
 	if reason = context.Cause(s.ctx); fsm.KindOf(reason) != fsm.Internal { // otherwise the connection has failed
-		_ = s.conn.Send(noTurn, &rest.ServerMessage{Error: problem.Of(reason)}) // it is closed next in any case
+		_ = s.conn.Send(&rest.ServerMessage{Error: problem.Of(reason)}) // it is closed next in any case
 	}
 	s.conn.Close()
 }
 
-// useStream calls f, which may use the stream, and then releases s.using, which the caller must hold.
+// useStream calls f, which may use the stream, and writes the messages that f has queued. It then releases s.using,
+// which the caller must hold.
 func (s *socket) useStream(f func() error) error {
 	defer func() { <-s.using }()
 	if s.ctx.Err() != nil {
@@ -133,7 +131,7 @@ func (s *socket) useStream(f func() error) error {
 	}
 
 	// After an error the stream may be ahead of the client, so the next goroutine must not continue with it.
-	err := s.conn.Recover(f)
+	err := cmp.Or(s.conn.Recover(f), s.conn.Flush())
 	if err != nil {
 		s.cancel(err)
 	}
@@ -166,30 +164,32 @@ func (s *socket) sendChanges() {
 func (s *socket) sendKeepAlive() {
 	err := s.conn.Recover(func() error { return s.stream.checkToken(s.ctx) })
 	if err == nil {
-		err = s.send(noTurn, &rest.ServerMessage{})
+		err = s.conn.Send(&rest.ServerMessage{})
 	}
 	if err != nil {
 		s.end(err)
+		return
 	}
+	s.keepAlive.Reset(keepAliveInterval)
 }
 
-// send sends each rest.ServerMessage, which also serves as a keepalive.
-func (s *socket) send(ctx context.Context, messages ...any) error {
-	if err := s.conn.Send(ctx, messages...); err != nil {
+// queue queues each rest.ServerMessage, which also serves as a keepalive. It must be called within useStream.
+func (s *socket) queue(ctx context.Context, messages ...any) error {
+	if err := s.conn.Queue(ctx, messages...); err != nil {
 		return err
 	}
 	s.keepAlive.Reset(keepAliveInterval)
 	return nil
 }
 
-func (s *socket) State(c *live.Changes) error { return s.sendState(c, nil) }
+func (s *socket) State(c *live.Changes) error { return s.queueState(s.ctx, c, nil) }
 
-// sendState sends the clues and the notices in parts, and everything else with the last. Unless result is nil, it
-// precedes that part in the same write.
-func (s *socket) sendState(c *live.Changes, result *rest.ServerMessage) error {
+// queueState queues the clues and the notices in parts, and everything else with the last. Unless result is nil, it
+// precedes that part.
+func (s *socket) queueState(ctx context.Context, c *live.Changes, result *rest.ServerMessage) error {
 	clues := c.Clues
 	for n := firstPart(clues); n < len(clues); n = firstPart(clues) {
-		if err := s.sendPart(&rest.Changes{Clues: clues[:n]}); err != nil {
+		if err := s.queuePart(ctx, &rest.Changes{Clues: clues[:n]}); err != nil {
 			return err
 		}
 		clues = clues[n:]
@@ -199,7 +199,7 @@ func (s *socket) sendState(c *live.Changes, result *rest.ServerMessage) error {
 	size := 0
 	for n := range c.Notices {
 		if size >= partSize {
-			if err := s.sendPart(&rest.Changes{Notices: notices}); err != nil {
+			if err := s.queuePart(ctx, &rest.Changes{Notices: notices}); err != nil {
 				return err
 			}
 			notices = nil
@@ -211,14 +211,14 @@ func (s *socket) sendState(c *live.Changes, result *rest.ServerMessage) error {
 
 	last := &rest.ServerMessage{State: s.api.restChanges(c, clues, notices)}
 	if result != nil {
-		return s.send(s.ctx, result, last)
+		return s.queue(ctx, result, last)
 	}
-	return s.send(s.ctx, last)
+	return s.queue(ctx, last)
 }
 
-func (s *socket) sendPart(c *rest.Changes) error {
+func (s *socket) queuePart(ctx context.Context, c *rest.Changes) error {
 	c.More = true
-	return s.send(s.ctx, &rest.ServerMessage{State: c})
+	return s.queue(ctx, &rest.ServerMessage{State: c})
 }
 
 // firstPart returns how many clues reach partSize, or else their number.
@@ -234,11 +234,11 @@ func firstPart(clues []rest.Clue) (n int) {
 }
 
 func (s *socket) Board(c *live.BoardChanges) error {
-	return s.send(s.ctx, &rest.ServerMessage{Leaderboard: restBoardChanges(c)})
+	return s.queue(s.ctx, &rest.ServerMessage{Leaderboard: restBoardChanges(c)})
 }
 
 func (s *socket) Outdated(since fsm.Time) error {
-	return s.send(s.ctx, &rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
+	return s.queue(s.ctx, &rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
 }
 
 // messageOptions accept the same messages as encoding/json, but in one pass. That package first checks the syntax of
@@ -283,61 +283,80 @@ func (s *socket) submit(in *rest.Submit) error {
 	select {
 	case s.using <- struct{}{}:
 	default:
-		_, result := s.judge(in)
-		return s.conn.Send(noTurn, result)
+		return cmp.Or(s.serveGuess(in, s.queueResult), s.conn.Flush())
 	}
 
 	return s.useStream(func() error {
-		recorded, result := s.judge(in)
-		if recorded == nil {
-			return s.conn.Send(noTurn, result)
-		}
-
-		defer admission.WorkOf(s.ctx).Resume().Pause()
-		changes, err := s.stream.Advance(s.ctx, recorded)
-		if changes == nil || err != nil {
-			return cmp.Or(s.conn.Send(s.ctx, result), err)
-		}
-		return s.sendState(changes, result)
+		s.stream.BeginGuess()
+		defer s.stream.EndGuess()
+		return s.serveGuess(in, s.queueResultAndChanges)
 	})
 }
 
-// judge submits a guess as submitGuess does, and returns the message with its result. recorded is nil unless the guess
-// was recorded.
-func (s *socket) judge(in *rest.Submit) (recorded *view.Submission, _ *rest.ServerMessage) {
+// serveGuess judges a guess. It passes the result of one that was recorded to respond, in the same turn, and sends any
+// other result itself.
+func (s *socket) serveGuess(
+	in *rest.Submit, respond func(context.Context, *view.Submission, *rest.ServerMessage) error,
+) (err error) {
 	result := &rest.SubmitResult{Key: in.Key}
-	var receipt string
-	result.Problem = s.conn.Serve(s.api.guesses, func(ctx context.Context) error {
-		began := time.Now()
-		session, err := s.authorize(ctx)
-		if err != nil {
-			if outcomeOf(err) != outcomeRejected { // see call.Failed
-				s.api.metrics.submitted(nil, err, false, time.Since(began))
-			}
-			return err
+	message := &rest.ServerMessage{Result: result}
+	failure := s.conn.Serve(s.api.guesses, func(ctx context.Context) error {
+		recorded, receipt, rejected := s.judge(ctx, in)
+		if rejected != nil {
+			return rejected
 		}
 
-		guess := new(rest.NewSubmission)
-		if err := s.api.guesses.Decode(in.Guess, guess); err != nil {
-			return err
-		}
-		guess.Address = s.address
-
-		recorded, err = s.api.game.Play.Submit(ctx, session, in.Key, *guess)
-		if !isMalformed(err) {
-			s.api.metrics.submitted(recorded, err, false, time.Since(began))
-		}
-		if err == nil {
-			receipt = s.api.game.Play.Receipt(ctx, session, guess, recorded)
-		}
-		return session.Recheck(ctx, err)
-	})
-
-	if result.Problem == nil {
 		result.Submission = new(show.SubmissionOf(recorded))
 		result.Submission.Receipt = receipt
+		err = respond(ctx, recorded, message)
+		return nil
+	})
+
+	if failure != nil {
+		result.Problem = failure
+		return s.conn.Send(message)
 	}
-	return recorded, &rest.ServerMessage{Result: result}
+	return err
+}
+
+func (s *socket) queueResult(ctx context.Context, _ *view.Submission, result *rest.ServerMessage) error {
+	return s.conn.Queue(ctx, result)
+}
+
+// queueResultAndChanges must be called within useStream.
+func (s *socket) queueResultAndChanges(ctx context.Context, guess *view.Submission, result *rest.ServerMessage) error {
+	changes, err := s.stream.Advance(s.ctx, guess)
+	if changes == nil || err != nil {
+		return cmp.Or(s.conn.Queue(ctx, result), err)
+	}
+	return s.queueState(ctx, changes, result)
+}
+
+// judge submits a guess as submitGuess does.
+func (s *socket) judge(ctx context.Context, in *rest.Submit) (_ *view.Submission, receipt string, _ error) {
+	began := time.Now()
+	session, err := s.authorize(ctx)
+	if err != nil {
+		if outcomeOf(err) != outcomeRejected { // see call.Failed
+			s.api.metrics.submitted(nil, err, false, time.Since(began))
+		}
+		return nil, "", err
+	}
+
+	guess := new(rest.NewSubmission)
+	if err := s.api.guesses.Decode(in.Guess, guess); err != nil {
+		return nil, "", err
+	}
+	guess.Address = s.address
+
+	recorded, err := s.api.game.Play.Submit(ctx, session, in.Key, *guess)
+	if !isMalformed(err) {
+		s.api.metrics.submitted(recorded, err, false, time.Since(began))
+	}
+	if err == nil {
+		receipt = s.api.game.Play.Receipt(ctx, session, guess, recorded)
+	}
+	return recorded, receipt, session.Recheck(ctx, err)
 }
 
 // authorize opens the session of a guess.

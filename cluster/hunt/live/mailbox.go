@@ -1,6 +1,7 @@
 package live
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -31,6 +32,7 @@ type mailbox struct {
 	pending delivery
 	// The timeline that the client of a StateStream has; see view.Tail.
 	epoch, length uint32
+	guessing      bool // see StateStream.BeginGuess
 }
 
 // delivery is the content of a mailbox: everything that the hub has left since the stream last took it.
@@ -125,14 +127,36 @@ func (m *mailbox) addGuess(guess *view.Submission) {
 	defer m.mu.Unlock()
 
 	switch {
-	case guess.Effect.Epoch == m.epoch && guess.Effect.Seq <= m.length:
-		return
+	case m.clientHas(guess):
 	case len(m.pending.guesses) == maxTeamBacklog:
 		m.pending.verify = true
+		m.wake()
 	default:
 		m.pending.guesses = append(m.pending.guesses, guess)
+		if !m.guessing {
+			m.wake()
+		}
 	}
-	m.wake()
+}
+
+// clientHas requires m.mu.
+func (m *mailbox) clientHas(guess *view.Submission) bool {
+	return guess.Effect.Epoch == m.epoch && guess.Effect.Seq <= m.length
+}
+
+func (m *mailbox) holdGuesses() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.guessing = true
+}
+
+func (m *mailbox) releaseGuesses() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.guessing = false
+	if m.pending.guesses = slices.DeleteFunc(m.pending.guesses, m.clientHas); len(m.pending.guesses) > 0 {
+		m.wake()
+	}
 }
 
 // addTail accepts a tail of the stream's own team, which was read at a time. A tail without entries follows a gap or

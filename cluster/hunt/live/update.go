@@ -14,6 +14,13 @@ import (
 // This file makes the changes that need neither a read of the team nor a look at all of its clues: those of a guess
 // with a view.Effect, of the end of a cooldown, and of a new notice.
 
+// BeginGuess announces a guess of the stream's own client. The hub may report that guess before Advance has it, and
+// the Poll that followed would find nothing to send. Until EndGuess, a reported guess therefore does not signal Ready.
+func (s *StateStream) BeginGuess() { s.mailbox.holdGuesses() }
+
+// EndGuess signals Ready if the hub has reported a guess since BeginGuess that the client lacks.
+func (s *StateStream) EndGuess() { s.mailbox.releaseGuesses() }
+
 // Advance returns the changes of a guess that the stream's own client has made, so that they can be sent along with
 // its result. It never waits. It returns nil if the guess has changed more than its result says, or if the client has
 // yet to get earlier changes; Poll then sends them later. It must not be called concurrently with Poll.

@@ -54,7 +54,7 @@ type Socket struct {
 	conn    net.Conn
 	frames  *frameMeter
 	out     *coalescer
-	sending chan struct{} // capacity 1; held during Send
+	sending chan struct{} // capacity 1; held during Queue and Flush
 	pinged  time.Time     // when the last ping was sent, or the socket opened; guarded by sending
 
 	pipeline  *Pipeline
@@ -182,10 +182,17 @@ func (s *Socket) Close() {
 	_ = s.ws.Close(websocket.StatusNormalClosure, "") // the connection is closed in any case
 }
 
-// Send writes each value as a message in JSON, all in one write if they are small. It returns Overloaded if the node
-// has no memory for one, and fails if the client has not taken them within WriteTimeout. It adds a ping if one is due.
-// It encodes and compresses in the turn of ctx, which it gives back while it waits for the client.
-func (s *Socket) Send(ctx context.Context, messages ...any) error {
+// Send is Queue and Flush, for a caller without a turn and a message that takes no time to encode.
+func (s *Socket) Send(message any) error {
+	return cmp.Or(s.Queue(context.Background(), message), s.Flush())
+}
+
+// Queue encodes each value as a message in JSON, in the turn of ctx, and adds a ping if one is due. Small messages are
+// held back until Flush, which must follow. For large ones it gives the turn back, and waits for the client.
+//
+// It returns Overloaded if the node has no memory for a message. It or Flush fails if the client has not taken the
+// messages within WriteTimeout.
+func (s *Socket) Queue(ctx context.Context, messages ...any) error {
 	work := admission.WorkOf(ctx)
 	acquire(s.sending, work)
 	defer func() { <-s.sending }()
@@ -196,6 +203,7 @@ func (s *Socket) Send(ctx context.Context, messages ...any) error {
 
 	var err error
 	s.out.begin(work)
+	defer s.out.end()
 	for i := 0; i < len(messages) && err == nil; i++ {
 		err = s.write(messages[i])
 	}
@@ -207,7 +215,14 @@ func (s *Socket) Send(ctx context.Context, messages ...any) error {
 		s.frames.expectPong()
 		_, err = s.out.Write(pingFrame)
 	}
-	return cmp.Or(s.out.end(), err)
+	return err
+}
+
+// Flush writes what Queue has held back, in one write. It waits for the client, so the caller must not hold a turn.
+func (s *Socket) Flush() error {
+	s.sending <- struct{}{}
+	defer func() { <-s.sending }()
+	return s.out.flush()
 }
 
 func (s *Socket) write(v any) error {

@@ -56,7 +56,7 @@ func TestSocketEncodesInItsTurn(t *testing.T) {
 
 		inTurn := false
 		_ = turns.Do(t.Context(), redTeam, nil, func(ctx context.Context) error {
-			return s.Send(ctx, probe(func() { inTurn = !hasFreeTurn(turns) }))
+			return s.Queue(ctx, probe(func() { inTurn = !hasFreeTurn(turns) }))
 		})
 		if !inTurn {
 			t.Error("a message was not encoded in its sender's turn")
@@ -84,13 +84,17 @@ func TestClientThatDoesNotReadHoldsNoTurn(t *testing.T) {
 				client, conn := io.Pipe()
 				c := newCoalescer(conn)
 				sent := make(chan struct{})
-				go turns.Do(t.Context(), redTeam, nil, func(ctx context.Context) error {
-					tc.beforeBegin(c)
-					c.begin(admission.WorkOf(ctx))
-					tc.afterBegin(c)
+				go func() {
 					defer close(sent)
-					return c.end()
-				})
+					_ = turns.Do(t.Context(), redTeam, nil, func(ctx context.Context) error {
+						tc.beforeBegin(c)
+						c.begin(admission.WorkOf(ctx))
+						tc.afterBegin(c)
+						c.end()
+						return nil
+					})
+					_ = c.flush()
+				}()
 
 				time.Sleep(time.Second)
 				if !hasFreeTurn(turns) {

@@ -36,9 +36,6 @@ const headroom = 0.1
 // TestGuessAllocations keeps features from making every guess a little more expensive. The hunt has so many clues
 // that work for each of them cannot hide. The race detector empties pools at random, so it is excluded.
 func TestGuessAllocations(t *testing.T) {
-	// Waiting for a turn allocates. With several CPUs, the scheduler would decide whether two phones of a team overlap.
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-
 	for transport, want := range guessCosts {
 		t.Run(transport, func(t *testing.T) {
 			withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
