@@ -23,7 +23,7 @@ TEST = $(GO) test -tags full
 MAKEFLAGS += --no-print-directory
 .PHONY: test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz clean
-.PHONY: packages web-if-possible web-tools lint-web lint-go lint-api release test-release test-upgrade test-interop test-deploy toolchain vulncheck
+.PHONY: packages web-if-possible web-tools lint-web lint-go lint-api release test-release test-extended test-upgrade test-interop test-deploy toolchain vulncheck
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-19s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -122,14 +122,17 @@ test: build ## the fast tier: the Go tests of the game, the cluster and the API,
 test-full: build web-tools ## the full tier: slow suites, simulations, and the tests of processes, faults and the pages
 	@.ci/test.sh full
 
-test-release: ## run every check for a release, resume where it stopped, and print a table (ARGS="seeds soak", or table)
-	@.ci/release-checks.sh $(ARGS)
+test-release: ## run the checks of a release, resume where they stopped, and print a table (ARGS="lint race", or table)
+	@.ci/checks.sh release $(ARGS)
+
+test-extended: ## the same for the soak, the long sweeps, the mutants on real processes and other programs
+	@.ci/checks.sh extended $(ARGS)
 
 test-engines: build web-tools ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
 	CAIRN_BINARY="$(CURDIR)/cairn" $(NPM) run e2e:engines
 
-mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack)
-	MUTANT=$(or $(MUTANT),every) CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
+mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack; MUTANT=seeded tries random seeds)
+	MUTANT=$(or $(MUTANT),every) $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
 
 test-upgrade: web ## upgrade a cluster, roll back and finalize, with open pages and under faults (needs a full clone)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^Test(Baseline|Upgrade|Fixtures)' ./httpapi/systemtest/e2e
@@ -150,12 +153,16 @@ security: web-tools vulncheck ## run govulncheck and the attacks of docs/operate
 
 # Process tests use the whole machine, so they run one package at a time.
 PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/jepsen/process
-OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list -tags full ./...)))
+
+# A package is concurrent if it synchronizes goroutines, or if its tests run some in virtual time.
+IMPORTS = {{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}
+CONCURRENT = $(shell $(GO) list -f '$(IMPORTS)' ./cluster/... ./httpapi/... ./store/... | \
+  grep -E ' (sync|sync/atomic|testing/synctest|golang.org/x/sync/errgroup)( |$$)' | cut -d ' ' -f 1)
 
 race: RACE = 1
-race: web-tools ## run both tiers with the race detector
-	$(TEST) -race -timeout 2h $(OTHERS)
-	$(TEST) -race -count 1 -timeout 2h -p 1 $(PROCESSES)
+race: web ## run the race detector on the concurrent packages, without the tag "full", and on real processes under faults
+	$(GO) test -race -vet=off -timeout 1h $(CONCURRENT)
+	$(MAKE) jepsen-short RACE=1
 
 lint: lint-web lint-go lint-api ## run golangci-lint, oasdiff and the pages' checks, and build for Windows and macOS
 	for os in windows/amd64 darwin/arm64; do GOOS=$${os%/*} GOARCH=$${os#*/} .ci/build.sh -o /dev/null . || exit; done
@@ -174,16 +181,19 @@ lint-api: ## check with oasdiff that the API is compatible with that of each rel
 release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
 	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
 
-deps: ## install the system packages that some tests need (as root; ARGS=engines or interop adds those of make test-engines or test-interop)
+deps: ## install the system packages that some tests need (as root; ARGS=engines, interop or deploy adds those of make test-engines, test-interop or test-deploy)
 	.ci/deps.sh $(ARGS)
 
 bench: build web ## run a benchmark (ARGS=crowd, the default; compare, service, backup, scale, watched, throughput, overload, failure or help)
 	@.ci/build.sh -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 
-# Go's cache keeps the packages that have passed, so a second run repeats only the others.
+# The packages that have a long form, apart from the process tests. Go's cache keeps those that have passed, so a second
+# run repeats only the others.
+LONG = $(filter-out $(PROCESSES),$(sort $(patsubst %/,./%,$(dir $(shell git grep -l CAIRN_LONG -- '*_test.go')))))
+
 test-long: web-tools ## run the long form of every test that needs no processes
-	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(OTHERS)
+	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(LONG)
 
 # The skipped tests are those of test-upgrade and test-interop.
 test-long-processes: build web-tools ## run the long form of the process and browser tests

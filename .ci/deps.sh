@@ -6,7 +6,7 @@
 # Caddy, Compose and systemd-analyze check the files in docs/deploy.
 # Tests whose package is missing are skipped.
 # "deps.sh engines" also installs Firefox and WebKitGTK for "make test-engines", which the merge gate does not run.
-# "deps.sh interop" also installs the programs of "make test-interop".
+# "deps.sh interop" also installs the programs of "make test-interop", and "deps.sh deploy" those of "make test-deploy".
 # "deps.sh check" prints what the full tier will skip, and installs nothing.
 set -euo pipefail
 
@@ -33,6 +33,12 @@ if [ "${1:-}" = interop ]; then
 	packages+=(ffmpeg libimage-exiftool-perl)
 fi
 
+if [ "${1:-}" = deploy ]; then
+	packages+=(wine wine64 binutils-mingw-w64-x86-64 netavark aardvark-dns conmon)
+	programs+=(podman:podman crun:crun etcd:etcd kubectl:kubernetes-client)
+	programs+=(kube-apiserver:kubernetes-server kube-controller-manager:kubernetes-server)
+fi
+
 missing=()
 for p in "${packages[@]}"; do
 	dpkg-query -W -f '${Status}' "$p" 2>/dev/null | grep -q 'ok installed' || missing+=("$p")
@@ -57,7 +63,7 @@ for p in "${programs[@]}"; do
 	elif [ "$(id -u)" -ne 0 ]; then
 		echo "SKIPPED: installing $package requires root. Run: sudo $0" >&2
 	else
-		micromamba create -q -y -p "/opt/$package" -c conda-forge "$package"
+		[ -e "/opt/$package/bin/$program" ] || micromamba create -q -y -p "/opt/$package" -c conda-forge "$package"
 		ln -sf "/opt/$package/bin/$program" "/usr/local/bin/$program"
 	fi
 done

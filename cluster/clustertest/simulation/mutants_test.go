@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -174,8 +175,8 @@ var (
 // TestMutants requires that every mutant is killed by its directed test. That needs a second build of the whole
 // module, so it runs only with MUTANT=every, as in "make mutants", or with a list of names.
 //
-// With CAIRN_LONG=1 or TIME (per mutant), it also runs random seeds against the mutants in seeded. The seeds must kill
-// more than half of those mutants, which shows that the history checkers are effective.
+// MUTANT=seeded runs random seeds instead, against the mutants in seeded, each for TIME or two minutes. The seeds must
+// kill more than half of those mutants, which shows that the history checkers are effective.
 func TestMutants(t *testing.T) {
 	if os.Getenv(clustertest.MutantVariable) != "" {
 		t.Skip("this is a mutant")
@@ -184,6 +185,10 @@ func TestMutants(t *testing.T) {
 		if _, known := directed[m.Name]; !known {
 			t.Fatalf("the mutant %s has no directed test", m.Name)
 		}
+	}
+	if os.Getenv("MUTANT") == "seeded" {
+		killWithSeeds(t)
+		return
 	}
 	chosen := chosenMutants(t)
 	b := buildMutants(t)
@@ -199,31 +204,33 @@ func TestMutants(t *testing.T) {
 		}
 	}
 
-	var seedTime time.Duration
-	if os.Getenv("CAIRN_LONG") == "1" {
-		seedTime = 2 * time.Minute
-	}
-	if s := os.Getenv("TIME"); s != "" {
-		var err error
-		if seedTime, err = time.ParseDuration(s); err != nil {
-			t.Fatalf("TIME: %v", err)
-		}
-	}
-
-	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
-	found := 0
+	fmt.Printf(mutantRow, "mutant", "after", "caught by", "how")
 	for _, m := range chosen {
 		b.kill(t, m, trial{test: directed[m.Name]})
-		if kinds := seeded[m.Name]; kinds != "" && seedTime > 0 {
-			if b.kill(t, m, trial{test: "TestFaultSeeds", kinds: kinds, limit: seedTime}) {
-				found++
-			}
+	}
+}
+
+func killWithSeeds(t *testing.T) {
+	limit, err := time.ParseDuration(cmp.Or(os.Getenv("TIME"), "2m"))
+	if err != nil {
+		t.Fatalf("TIME: %v", err)
+	}
+	b := buildMutants(t)
+
+	fmt.Printf(mutantRow, "mutant", "after", "caught by", "how")
+	found := 0
+	for _, m := range clustertest.Mutants {
+		kinds := seeded[m.Name]
+		if kinds != "" && b.kill(t, m, trial{test: "TestFaultSeeds", kinds: kinds, limit: limit}) {
+			found++
 		}
 	}
-	if len(chosen) == len(clustertest.Mutants) && seedTime > 0 && found <= len(seeded)/2 {
+	if found <= len(seeded)/2 {
 		t.Errorf("random seeds found only %d of %d mutants", found, len(seeded))
 	}
 }
+
+const mutantRow = "%-18s %-8s %-50s %.200s\n"
 
 // chosenMutants returns the mutants that MUTANT names, and skips the test if it names none.
 func chosenMutants(t *testing.T) (chosen []clustertest.Mutant) {
@@ -272,7 +279,7 @@ func (b builtMutants) kill(t *testing.T, m clustertest.Mutant, tr trial) (caught
 			t.Errorf("%s (%s) survived %s in %d tries:\n%s", m.Name, m.Description, tr.test, tries, out)
 		}
 	}
-	fmt.Printf("%-18s %-8s %-50s %.200s\n", m.Name, time.Since(begin).Round(100*time.Millisecond), name, by)
+	fmt.Printf(mutantRow, m.Name, time.Since(begin).Round(100*time.Millisecond), name, by)
 	return caught
 }
 

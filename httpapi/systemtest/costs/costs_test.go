@@ -28,7 +28,7 @@ var (
 	printAll = flag.Bool("measurements", false, "with -v, also print the measurements that are within their limits")
 )
 
-// longForm selects the longest texts, the fullest cluster and every role, as "make test-release" does.
+// longForm selects the longest texts, the fullest cluster and every role, as "make test-extended" does.
 var longForm = os.Getenv("CAIRN_LONG") == "1"
 
 // roles are the keys of hunt.tokens, and "stranger", who has no token.

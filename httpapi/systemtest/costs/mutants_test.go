@@ -25,7 +25,7 @@ var faultsOfFirstRelease = []struct {
 	},
 }
 
-// TestCostsFindsFaults shows that TestCosts can fail. That needs a build of its own, which "make test-release" asks
+// TestCostsFindsFaults shows that TestCosts can fail. That needs a build of its own, which "make test-extended" asks
 // for with CAIRN_LONG=1. In the fast tier the test only checks that the changes still match the source.
 func TestCostsFindsFaults(t *testing.T) {
 	var changes []clustertest.Change

@@ -8,7 +8,7 @@
 //     A data race or a panic in a node's log fails the test.
 //   - Faults are derived from a printed seed, which CAIRN_SEED=N sets.
 //   - A test starts one node, unless it injects a fault or its subject is what happens between nodes.
-//   - CAIRN_LONG=1 selects the long forms, as "make test-release" does; see form and onlyLongForm.
+//   - CAIRN_LONG=1 selects the long forms, as "make test-extended" does; see form and onlyLongForm.
 //   - Tests named TestInterop… run only in "make test-interop"; see interop.
 //   - Tests that do not measure performance run in parallel; see parallel.
 //   - Waits poll a condition with a generous deadline, so a busy machine only slows them.

@@ -22,7 +22,7 @@ var binary string
 // pebbleWorker ignores the goroutine of Pebble's validator, which cannot be stopped.
 var pebbleWorker = goleak.IgnoreAnyFunction("github.com/letsencrypt/pebble/v2/va.VAImpl.processTasks")
 
-// longForm selects the long form of each test, which "make test-release" runs.
+// longForm selects the long form of each test, which "make test-extended" runs.
 var longForm = os.Getenv("CAIRN_LONG") == "1"
 
 // form returns the value of a parameter for the form that is running. For example, form(1, 20) kills a node once in
@@ -39,7 +39,7 @@ func form[V any](short, long V) V {
 func onlyLongForm(t *testing.T, reason string) {
 	t.Helper()
 	if !longForm {
-		t.Skip("CAIRN_LONG=1 (make test-release) runs this test: " + reason)
+		t.Skip("CAIRN_LONG=1 (make test-extended) runs this test: " + reason)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// long reports whether the tests run in their long form, as in "make test-release".
+// long reports whether the tests run in their long form, as in "make test-extended".
 func long() bool { return os.Getenv("CAIRN_LONG") == "1" }
 
 const (

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs every check for a release, and prints one table. Usage: .ci/release-checks.sh [table | NAME...]
+# Runs a suite of checks, and prints one table. Usage: .ci/checks.sh release|extended [table | NAME...]
 #
-# The checks take many hours, so each result is kept in bin/checks, with its output and its commit. A later run skips
+# The checks take hours, so each result is kept in bin/checks, with its output and its commit. A later run skips
 # the checks that have passed on the current commit. It first runs those that have not passed at all, and then those
 # that passed on another commit. With names, it considers only those checks, and with "table" it runs nothing.
 #
@@ -15,29 +15,36 @@ unset MAKEFLAGS MAKELEVEL ARGS NEMESIS MUTANT SEED SEEDS TIME LAYOUT REPLICAS RE
 unset CAIRN_OLD_COMMIT CAIRN_OLD_PROGRAM
 
 # Each line has a name and a command. The checks that fail most often for their time come first.
-checks='
+release='
 fast            make test
 lint            make lint
 full            make test-full
-security        make security
+vulnerabilities make vulncheck
 engines         make test-engines
 upgrade         make test-upgrade
-seeds           make seeds SEEDS=200
-long            make test-long
-long-processes  make test-long-processes
-faults          make jepsen TIME=30s
+race            make race
+seeds           make seeds SEEDS=50
 mutants         make mutants
-mutants-faults  make jepsen MUTANT=every TIME=1m
-fuzz            make fuzz
+new-user        .ci/new-clone.sh
+speed           make bench ARGS=compare
+'
+extended='
 interop         make test-interop
 deploy          make test-deploy
-clone-1         .ci/new-clone.sh
-clone-2         .ci/new-clone.sh
-clone-new-user  .ci/new-clone.sh new-user
-speed           make bench ARGS=compare
+faults          make jepsen TIME=30s
+long            make test-long
+long-processes  make test-long-processes
+many-seeds      make seeds SEEDS=200
+mutants-seeds   make mutants MUTANT=seeded
+mutants-faults  make jepsen MUTANT=every TIME=1m
+fuzz            make fuzz
 soak            make jepsen NEMESIS=soak TIME=2h
-race            make race
 '
+case ${1:-} in
+release | extended) checks=${!1} && shift ;;
+*) echo "usage: $0 release|extended [table | NAME...]" >&2 && exit 2 ;;
+esac
+
 names() { awk 'NF { print $1 }' <<<"$checks"; }
 command_of() { sed -n "s/^$1  *//p" <<<"$checks"; }
 
@@ -55,9 +62,9 @@ load() {
 }
 
 # Prints the tests in a check's output that lacked a program or a privilege, and fails if there are none. The new user
-# is meant to lack privileges. The tests that mount a file system must run in the other clones.
+# is meant to lack privileges. The tests that mount a file system must run in the check "fast".
 skipped() {
-	if [ "$1" = clone-new-user ]; then
+	if [ "$1" = new-user ]; then
 		grep SKIPPED | grep -v 'permission to mount'
 	else
 		grep SKIPPED
