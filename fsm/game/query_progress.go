@@ -56,11 +56,7 @@ func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ e
 	for _, id := range q.Teams {
 		if h, t, err := r.lookup(id, 0); err == nil {
 			u := &state.Unlocks{H: &h.Ruleset, T: t}
-			row := reportTeam(u, r.now())
-			if q.WithKeys {
-				row.Team.Keys = reportKeys(u, r.now())
-			}
-			rows = append(rows, row)
+			rows = append(rows, reportTeam(u, r.now()))
 		}
 	}
 	return rows, nil
@@ -90,16 +86,6 @@ func (r Reader) UnlockTimes(team fsm.TeamID, clues []int) ([]UnlockTime, error) 
 		times[n] = UnlockTime{Unlocked: u.At(i), Offered: u.Offer(i).From}
 	}
 	return times, nil
-}
-
-func reportKeys(u *state.Unlocks, now fsm.Time) *view.Keys {
-	keys := u.H.ViewKeys(u.T)
-	for i := range u.H.Numbers {
-		if offer := u.Offer(i); offer.From <= now && u.At(i) > now {
-			keys.Offers = append(keys.Offers, offer)
-		}
-	}
-	return keys
 }
 
 func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {

@@ -151,8 +151,6 @@ func (q ScanProgress) InRange() bool              { return validLimit(q.Limit) }
 // evaluates unlocks at Scope.Now, because nothing is played from a report.
 type ListProgress struct {
 	Teams []fsm.TeamID `cbor:"1,keyasint,omitempty"`
-	// WithKeys sets Team.Keys. Its offers include clues that have closed.
-	WithKeys bool `cbor:"95,keyasint,omitempty"`
 }
 
 func (ListProgress) Number() Number[[]TeamProgress] { return 20 }
