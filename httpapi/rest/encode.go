@@ -1,8 +1,10 @@
 package rest
 
 import (
+	"bytes"
 	"encoding/json"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"cairn/fsm"
@@ -115,54 +117,20 @@ func appendValue(b []byte, name string, value any) []byte {
 
 func appendTime(b []byte, t fsm.Time) []byte { return append(t.Append(append(b, '"')), '"') }
 
-// appendString appends s as a JSON string. Bytes that are not UTF-8 become
-// U+FFFD; U+2028 and U+2029 are escaped, as encoding/json does.
+// appendString appends s as a JSON string. Ids, keys and most answers need no escape, and are copied as they are.
 func appendString(b []byte, s string) []byte {
-	b = append(b, '"')
-	start := 0 // of the run of bytes that need no escape, and are still to be appended
-	for i := 0; i < len(s); {
-		c := s[i]
-		if c >= utf8.RuneSelf {
-			r, n := utf8.DecodeRuneInString(s[i:])
-			switch {
-			case r == utf8.RuneError && n == 1:
-				b = append(append(b, s[start:i]...), `\ufffd`...)
-				start = i + n
-			case r == '\u2028' || r == '\u2029':
-				b = append(append(b, s[start:i]...), `\u202`...)
-				b = append(b, "0123456789abcdef"[r&0xf])
-				start = i + n
-			}
-			i += n
-			continue
-		}
-
-		if c >= 0x20 && c != '"' && c != '\\' {
-			i++
-			continue
-		}
-		b = appendEscape(append(b, s[start:i]...), c)
-		i++
-		start = i
+	if !strings.ContainsFunc(s, mayNeedEscape) {
+		return append(append(append(b, '"'), s...), '"')
 	}
-	return append(append(b, s[start:]...), '"')
+
+	var quoted bytes.Buffer
+	encoder := json.NewEncoder(&quoted)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(s) // a string always encodes
+	return append(b, bytes.TrimSuffix(quoted.Bytes(), []byte("\n"))...)
 }
 
-func appendEscape(b []byte, c byte) []byte {
-	switch c {
-	case '"', '\\':
-		return append(b, '\\', c)
-	case '\b':
-		return append(b, '\\', 'b')
-	case '\f':
-		return append(b, '\\', 'f')
-	case '\n':
-		return append(b, '\\', 'n')
-	case '\r':
-		return append(b, '\\', 'r')
-	case '\t':
-		return append(b, '\\', 't')
-	}
-	const hex = "0123456789abcdef"
-	return append(b, '\\', 'u', '0', '0', hex[c>>4], hex[c&0xf])
+// mayNeedEscape reports whether encoding/json may escape a character. RuneError also stands for invalid UTF-8.
+func mayNeedEscape(r rune) bool {
+	return r < ' ' || r == '"' || r == '\\' || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
 }
