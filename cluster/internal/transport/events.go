@@ -1,18 +1,11 @@
 package transport
 
-import (
-	"time"
-
-	"cairn/fsm"
-)
+import "cairn/fsm"
 
 // EventListener receives a Link's events, for logs, metrics and failure detection. Any function
 // may be nil. They are called concurrently and without locks, and must not block, because the
 // connection waits for them.
 type EventListener struct {
-	// Connected is called when a connection for calls to node is open, with the duration of the
-	// dial and handshake.
-	Connected func(node fsm.NodeID, took time.Duration)
 	// DialFailed is called when a connection to node cannot be opened. err wraps the cause, such
 	// as syscall.ECONNREFUSED.
 	DialFailed func(node fsm.NodeID, err error)
@@ -34,9 +27,6 @@ type EventListener struct {
 
 // withDefaults replaces nil functions with no-ops.
 func (e EventListener) withDefaults() EventListener {
-	if e.Connected == nil {
-		e.Connected = func(fsm.NodeID, time.Duration) {}
-	}
 	if e.DialFailed == nil {
 		e.DialFailed = func(fsm.NodeID, error) {}
 	}

@@ -81,7 +81,6 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 // run dials and, on success, starts the connection.
 func (p *peer) run(a *attempt) {
 	defer p.link.wg.Done()
-	start := time.Now()
 	tc, t, err := p.link.open(p.link.ctx, p.node)
 	var c *callConn
 	if err == nil {
@@ -104,7 +103,6 @@ func (p *peer) run(a *attempt) {
 		p.link.conf.Events.DialFailed(p.node, err)
 		return
 	}
-	p.link.conf.Events.Connected(p.node, time.Since(start))
 	c.start()
 }
 

@@ -55,9 +55,8 @@ func TestIdle(t *testing.T) {
 		n := newMemNet()
 		r := newRig(t, n)
 		b := r.start("b", nil)
-		var connected, lost atomic.Int64
+		var lost atomic.Int64
 		a := r.start("a", func(c *Config) {
-			c.Events.Connected = func(fsm.NodeID, time.Duration) { connected.Add(1) }
 			c.Events.Disconnected = func(fsm.NodeID, error) { lost.Add(1) }
 		})
 		for range 24 {
@@ -66,8 +65,8 @@ func TestIdle(t *testing.T) {
 			}
 			time.Sleep(time.Hour)
 		}
-		if connected.Load() != 1 || lost.Load() != 0 {
-			t.Errorf("%d connections, %d lost, want one that stays", connected.Load(), lost.Load())
+		if openConns(a) != 1 || lost.Load() != 0 {
+			t.Errorf("%d connections, %d lost, want one that stays", openConns(a), lost.Load())
 		}
 		n.blackhole.Store(true)
 		time.Sleep((serverIdleTicks + 1) * keepaliveTick)
