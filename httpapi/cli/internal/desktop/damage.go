@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
+	"cairn/cluster/delay"
 	"cairn/cluster/restore"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -36,7 +37,7 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 	givenUp := map[blob.Hash]fsm.HuntID{}
 	var reported backup.Stats
 	var uploadsLostFor time.Duration
-	for wait(ctx, watchInterval) {
+	for delay.Sleep(ctx, watchInterval) {
 		if node.HasLostReplica() {
 			return errLacksData
 		}
@@ -80,7 +81,7 @@ func (s *session) watchDamage(ctx context.Context, node httpapi.Node) error {
 
 		if err := s.repairFiles(ctx, node, lost); err != nil {
 			slog.Warn("cannot put a lost file back; will retry", "err", err)
-			wait(ctx, repairRetry)
+			delay.Sleep(ctx, repairRetry)
 			continue
 		}
 		if len(lost) > 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/rest"
@@ -36,7 +37,7 @@ func (g gap) length() time.Duration { return g.until.Std().Sub(g.from.Std()) }
 // It reads the wall clock, which the teams' clocks follow too. Whether the monotonic clock counts sleep depends on
 // the system.
 func detectSleep(ctx context.Context, now func() fsm.Time, gaps chan<- gap) {
-	for last := now(); wait(ctx, watchInterval); {
+	for last := now(); delay.Sleep(ctx, watchInterval); {
 		g := gap{from: last, until: now(), slept: true}
 		last = g.until
 		if g.length() >= minOutage {

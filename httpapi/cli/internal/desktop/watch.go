@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi"
@@ -72,16 +73,6 @@ func (s *session) Watch(node httpapi.Node, fail func(error)) (stop func(), _ err
 // wallTime returns the time in whole seconds, so that the bounds of an outage pass through any client unchanged.
 func wallTime() fsm.Time { return fsm.TimeOf(time.Now().Truncate(time.Second)) }
 
-// wait returns true after d, or false once ctx ends.
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // watcher keeps the computer awake during play, and reports outages and new addresses to the window and the console.
 type watcher struct {
 	*session
@@ -97,7 +88,7 @@ type watcher struct {
 func (w *watcher) run(ctx context.Context) {
 	defer w.awake.set(false)
 
-	for running := true; running; running = wait(ctx, watchInterval) {
+	for running := true; running; running = delay.Sleep(ctx, watchInterval) {
 		// While the node replays its log, a hunt that ended long ago can appear to be open.
 		meta := w.node.Hunts.Metadata()
 		if meta.ReadIndex(ctx) != nil {
