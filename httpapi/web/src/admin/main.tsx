@@ -3,9 +3,9 @@ import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { prefix } from '../data/page';
 import { startRouter } from '../ui/router';
+import { applyTheme } from '../ui/theme';
 import { startSession } from './data/session';
 import { App } from './frame/App';
-import { applyTheme } from './frame/theme';
 
 applyTheme();
 startSession();

@@ -5,10 +5,10 @@ import { createRoot } from 'preact/compat/client';
 import { followLastRun } from '../data/runs';
 import { takeLinkLanguage } from '../i18n/choice';
 import { startRouter } from '../ui/router';
+import { applyTheme } from '../ui/theme';
 import { App } from './App';
 import { huntPath } from './data';
 import { takeLinkCode } from './openedLinks';
-import { applyTheme } from './theme';
 
 takeLinkLanguage();
 applyTheme();

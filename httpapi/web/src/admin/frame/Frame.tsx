@@ -23,6 +23,7 @@ import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Link, navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
+import { theme, themes } from '../../ui/theme';
 import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
 import { useAction, useStaff, type Hunt } from '../data';
 import { nameOfRun } from '../data/hunt';
@@ -36,7 +37,6 @@ import { OpenItems } from './OpenItems';
 import { RetentionBanner } from './Retention';
 import { icons, sectionsOf, useLayout, type Section } from './sections';
 import { StorageWarning } from './Storage';
-import { theme } from './theme';
 
 interface Props {
   hunt?: Hunt;
@@ -195,7 +195,6 @@ function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => voi
   const { busy, error, run } = useAction();
   const administration = sectionsOf(staff).global.filter((section) => section !== 'hunts');
   const drafts = huntsWithDrafts();
-  const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
   return (
     <Dialog title={text.roles[staff.role]} onClose={onClose}>
       <p className="muted">
@@ -204,7 +203,7 @@ function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => voi
       </p>
       <Segmented
         label={text.account.theme}
-        options={themes}
+        options={themes.map((value) => ({ value, label: text.account.themes[value] }))}
         value={useObservable(theme)}
         onChange={(value) => theme.set(value)}
       />
