@@ -8,7 +8,6 @@ interface Props {
   history: History;
   /** The id of a team whose line stands out. */
   highlight?: string;
-  className?: string;
 }
 
 interface Size {
@@ -19,7 +18,7 @@ interface Size {
 }
 
 /** The scores of the leading teams over time. CSS sets its size; each line ends at its team's name. */
-export function ScoreGraph({ history, highlight, className = '' }: Props) {
+export function ScoreGraph({ history, highlight }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const [size, setSize] = useState<Size>();
   useLayoutEffect(() => {
@@ -34,7 +33,7 @@ export function ScoreGraph({ history, highlight, className = '' }: Props) {
 
   const teams = history.history.filter(({ points }) => points.length > 0);
   return (
-    <div ref={box} className={`graph ${className}`} dir="ltr">
+    <div ref={box} className="graph" dir="ltr">
       {teams.length === 0 ? (
         <p className="muted">{t.graph.empty}</p>
       ) : (

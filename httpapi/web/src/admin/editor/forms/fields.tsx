@@ -85,7 +85,6 @@ interface InputProps extends FieldProps {
   codec?: Codec;
   /** What to say if the codec cannot read the text. */
   unreadable?: string;
-  exact?: boolean;
   /** Turns off autocorrection. */
   verbatim?: boolean;
   attributes?: Pick<ComponentProps<'input'>, 'inputMode' | 'className'> & { type?: string };
