@@ -20,7 +20,6 @@ import (
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
 	"cairn/fsm"
-	"cairn/fsm/feature"
 	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
@@ -49,8 +48,7 @@ type draftRequest struct {
 	IsYAML  bool
 	Address playerAddress
 	Now     fsm.Time
-	Level   feature.Level // of the cluster
-	Body    []byte        // last, because a field after it would double the encoder's buffer
+	Body    []byte // last, because a field after it would double the encoder's buffer
 }
 
 // playerAddress describes the address in links and QR codes.
@@ -87,8 +85,7 @@ func bindDraft[In, Out any](
 				LacksHTTPS: c.api.site.LacksHTTPS(c.R),
 				IsLocal:    reach.IsLocal(base),
 			},
-			Now:   c.game.Metadata().Now(),
-			Level: c.game.Metadata().State().Level(),
+			Now: c.game.Metadata().Now(),
 		})
 	})
 }
