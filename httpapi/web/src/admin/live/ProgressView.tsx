@@ -1,5 +1,7 @@
 import { Users } from 'lucide-preact';
 import { useCallback, useRef, useState } from 'preact/compat';
+import { useObservable } from '../../data/live';
+import { stored } from '../../data/stored';
 import { format } from '../../i18n';
 import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
@@ -22,27 +24,6 @@ export const MAX_ROWS = 500;
 /** The times after which a clue may count as slow, in milliseconds. A walk needs a short one, a puzzle weekend a long one. */
 const thresholds = [5, 15, 30, 60, 240].map((minutes) => minutes * 60_000);
 
-/** The threshold is kept for each hunt. */
-function useThreshold(hunt: string): [number, (threshold: number) => void] {
-  const key = `cairn console slow after ${hunt}`;
-  const [threshold, setThreshold] = useState(() => {
-    try {
-      return thresholds.find((ms) => ms === Number(localStorage.getItem(key)));
-    } catch {
-      return undefined;
-    }
-  });
-  function set(ms: number) {
-    setThreshold(ms);
-    try {
-      localStorage.setItem(key, String(ms));
-    } catch {
-      // It lasts until a reload.
-    }
-  }
-  return [threshold ?? thresholds[1]!, set];
-}
-
 interface Props extends DivisionProps {
   progress: Live<Progress>;
   rows: number;
@@ -54,7 +35,8 @@ interface Props extends DivisionProps {
 export function ProgressView({ progress, division, setDivision, rows, setRows, lobby }: Props) {
   const hunt = useHunt();
   const { clues, byId } = useClues();
-  const [chosenThreshold, setThreshold] = useThreshold(hunt.id);
+  const slowAfter = stored(`slow after ${hunt.id}`, thresholds[1]!);
+  const chosenThreshold = useObservable(slowAfter);
   // Guests take a photo now and then, so an hour without one is no reason to help them.
   const threshold = hunt.occasion === 'photos' ? undefined : chosenThreshold;
   const [selected, setSelected] = useState<{ team: string; clue: string }>();
@@ -120,7 +102,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
               label: t.slowAfter({ duration: format.duration(ms) }),
             }))}
             value={String(threshold)}
-            onChange={(ms) => setThreshold(Number(ms))}
+            onChange={(ms) => slowAfter.set(Number(ms))}
           />
         )}
       </div>

@@ -2,35 +2,26 @@
 
 import type { Team } from '../../data/model';
 import { prefix } from '../../data/page';
+import { stored } from '../../data/stored';
 import { timeOf } from './starts';
 
 /** A plan takes one request for each team, so it is for hunts up to this size. */
 export const MAX_PLANNED_TEAMS = 2000;
 
-const keyOf = (hunt: string) => `cairn console pasted teams ${prefix} ${hunt}`;
-
-function readPasted(hunt: string): string[] {
-  try {
-    return localStorage.getItem(keyOf(hunt))?.split(' ') ?? [];
-  } catch {
-    return [];
-  }
-}
+const pastedIds = (hunt: string) => stored<string[]>(`pasted teams ${prefix} ${hunt}`, []);
 
 /** Puts the ids of a pasted list after those of earlier lists. An id that is pasted again moves. */
 export function rememberPasted(hunt: string, ids: string[]): void {
   const pasted = new Set(ids);
-  const all = [...readPasted(hunt).filter((id) => !pasted.has(id)), ...ids];
-  try {
-    localStorage.setItem(keyOf(hunt), all.slice(-MAX_PLANNED_TEAMS).join(' '));
-  } catch {
-    // The teams are then ordered by the time of their registration.
-  }
+  const earlier = pastedIds(hunt).get();
+  const all = [...earlier.filter((id) => !pasted.has(id)), ...ids];
+  pastedIds(hunt).set(all.slice(-MAX_PLANNED_TEAMS));
 }
 
 /** Returns a comparison that has the pasted teams in their order, and then the others as they registered. */
 export function asAdded(hunt: string): (a: Team, b: Team) => number {
-  const lines = new Map(readPasted(hunt).map((id, line) => [id, line]));
+  const ids = pastedIds(hunt).get();
+  const lines = new Map(ids.map((id, line) => [id, line]));
   const lineOf = ({ id }: Team) => lines.get(id) ?? MAX_PLANNED_TEAMS;
   return (a, b) => lineOf(a) - lineOf(b) || timeOf(a.created_at) - timeOf(b.created_at);
 }
