@@ -96,6 +96,8 @@ type Service struct {
 	health  atomic.Pointer[health] // never nil
 	pending atomic.Pointer[pendingChange]
 
+	missed atomic.Bool // this node's directory lacked the backup that noteSharedDirectory has last looked for
+
 	lookedFor string          // the id of a backup; only for noteSharedDirectory
 	stopping  chan chan error // requests of TakeLast to Run
 }
@@ -104,6 +106,7 @@ type Service struct {
 func New(ctx context.Context, conf Config) *Service {
 	s := &Service{conf: conf, ctx: ctx, writing: make(chan struct{}, 1), stopping: make(chan chan error)}
 	s.health.Store(new(health))
+	lastMethod.Handle(conf.Router, s.serveLast)
 	changedMethod.Handle(conf.Router, s.serveChanged)
 	referenceMethod.Handle(conf.Router, s.serveReference)
 	stateFilesMethod.Handle(conf.Router, s.serveStateFiles)

@@ -8,6 +8,8 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
 )
 
@@ -22,7 +24,7 @@ func (s *scheduler) changed(ctx context.Context) bool {
 	// A lost file can return without a log entry. A backup with a date in the future would keep its parent for as long.
 	recheckLost := s.last.Lost > 0 && s.conf.Clock.Now().Sub(s.last.Started.Std()) >= s.conf.Schedule.period()
 	flawed := s.repo.NeedsBackup() || s.last.Started > s.conf.Clock.Time() || recheckLost
-	if flawed || s.repo.Dismissed() || s.conf.Meta.State().Version() != s.covered {
+	if flawed || s.repo.Dismissed() || s.conf.Meta.State().Version() != s.covered || s.actedSince(s.last) {
 		return true
 	}
 
@@ -68,8 +70,17 @@ func (s *Service) lastScheduled() (_ table.Backup, ok bool) {
 	return s.conf.Meta.State().Backups().Last(func(b *table.Backup) bool { return b.Destination != "" })
 }
 
-// notePendingChange looks at the partitions that this node leads. Every node does that by itself, so that a backup is
-// known to be overdue even if the controller's leader has no schedule.
+// actedSince reports whether the controller has recorded an act, such as a revocation, since a backup began. The
+// version of its state shows that only to the scheduler, which knows how many changes were its own.
+//
+// An act during the backup may be in it nevertheless. The scheduler then takes another, so that none seems overdue.
+func (s *Service) actedSince(b table.Backup) bool {
+	q := audit.Query{Since: b.Started + 1, Before: audit.Key{At: s.conf.Clock.Time()}, Limit: 1}
+	return len(controller.Audit(s.conf.Meta.State(), &q).Records) > 0
+}
+
+// notePendingChange looks at the controller, and the partitions that this node leads. Every node does that by itself,
+// so that a backup is known to be overdue even if the controller's leader has no schedule.
 func (s *Service) notePendingChange() {
 	if s.conf.Schedule.To == nil || !s.conf.Meta.Synced() || s.waiting() > 0 {
 		return
@@ -80,7 +91,7 @@ func (s *Service) notePendingChange() {
 		r := s.conf.Replicas.Get(position.ID)
 		return r != nil && r.Leads() && hasChanged(r, position)
 	}
-	if !found || slices.ContainsFunc(last.Partitions, changedHere) {
+	if !found || slices.ContainsFunc(last.Partitions, changedHere) || s.actedSince(last) {
 		s.pending.Store(&pendingChange{after: last.ID, seen: time.Now()})
 	}
 }

@@ -97,6 +97,7 @@ func (s *scheduler) confirm(ctx context.Context, found repository.Contents) erro
 		return errNewBranch
 	}
 	c := compare(st.Cluster(), st.Backups(), found)
+	s.others = found.Others
 
 	if len(c.others) > 0 {
 		if err := s.reportOthers(ctx, st, c); err != nil {
@@ -207,6 +208,7 @@ func (s *Service) noteSharedDirectory(ctx context.Context) {
 	}
 
 	found := to.Get(ctx, StoredName(last), io.Discard) == nil
+	s.missed.Store(!found)
 	if !found || s.propose(ctx, &table.ShareBackupDirectory{Path: to.URL(), Node: self, With: last.Node}) == nil {
 		s.lookedFor = last.ID
 	}

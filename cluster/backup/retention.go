@@ -71,7 +71,8 @@ func (s Schedule) tooOld(replaced, now time.Time) bool {
 		return now.Sub(replaced) >= s.retention()-s.Every
 	}
 	// The backup's real successor may have been thinned out, but began in the same hour as the next that remains.
-	return now.Sub(replaced.Truncate(defaultPeriod)) >= s.retention()-pruneSlack
+	// With a retention of one hour, that alone would leave only the newest backup in the last minutes of each hour.
+	return now.Sub(replaced.Truncate(defaultPeriod)) >= s.retention()-pruneSlack && now.Sub(replaced) > keepAllFor
 }
 
 // thinnedOut keeps the backups that had the current state at a full hour or, while they are younger, at a multiple of

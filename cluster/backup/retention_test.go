@@ -100,6 +100,14 @@ func TestExpired(t *testing.T) {
 	}
 }
 
+func TestShortestRetentionKeepsRecentBackups(t *testing.T) {
+	backups := []repository.Description{takenAt(0, 0), takenAt(30*time.Minute, 0), takenAt(50*time.Minute, 0)}
+	got := (Schedule{Keep: 1}).expired(backups, epoch.Add(51*time.Minute))
+	if !slices.Equal(got, []bool{true, false, false}) {
+		t.Errorf("expired: %v", got)
+	}
+}
+
 func TestLastCopyIsNotThinnedOut(t *testing.T) {
 	backups := []repository.Description{takenAt(time.Minute, 0), takenAt(2*time.Minute, 1), takenAt(5*time.Minute, 0)}
 	if got := (Schedule{Keep: 24}).expired(backups, epoch.Add(20*time.Hour)); slices.Contains(got, true) {

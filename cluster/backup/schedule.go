@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller/table"
 	"cairn/store/backup/repository"
@@ -19,6 +20,8 @@ const (
 	checkInterval = time.Minute
 	// firstRetry is the delay after a failure. It doubles up to the interval of the backups.
 	firstRetry = 10 * time.Second
+	// lastAttempts is how often a stopping node asks for a backup, because the leader may be stopping too.
+	lastAttempts = 3
 
 	// Without Schedule.Every, a backup is taken after defaultInterval, and one of each defaultPeriod is kept.
 	defaultInterval = time.Minute
@@ -67,8 +70,8 @@ func (s *Service) Run(ctx context.Context) {
 	}
 
 	var current *scheduler
-	var stopping chan error // for the result of the last backup, once TakeLast waits for it
 	for meta := s.conf.Meta; ; {
+		var stopping chan error // for the result of a last backup
 		select {
 		case <-ctx.Done():
 			return
@@ -78,6 +81,9 @@ func (s *Service) Run(ctx context.Context) {
 
 		term := meta.Raft().Term()
 		if !meta.Raft().LeadsIn(term) || !meta.Synced() || !meta.State().Bootstrapped() {
+			if stopping != nil {
+				stopping <- meta.NotLeader()
+			}
 			s.health.Store(new(health))
 			s.noteSharedDirectory(ctx)
 			continue
@@ -87,33 +93,39 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		if stopping != nil {
 			stopping <- current.takeLast(ctx)
-			return
+			continue
 		}
 		current.step(ctx)
 	}
 }
 
-// TakeLast ends the schedule of a single node that is stopping, with a backup of any changes. If that fails or ctx ends
-// first, it logs an error. A larger cluster keeps running without this node, and its next leader takes the backup.
+// TakeLast has the controller's leader back up any changes, because this node is stopping. Every member does
+// that, since it cannot know whether the others are stopping too. If that fails or ctx ends first, it logs an error.
 func (s *Service) TakeLast(ctx context.Context) {
 	if s.conf.Schedule.To == nil {
 		return
 	}
-	if !s.conf.Clock.Alone() {
-		s.conf.Log.Warn("a member of a cluster takes no last backup; if all nodes stop, keep their data directories")
-		return
-	}
 
 	s.conf.Log.Info("taking a last backup", "to", s.conf.Schedule.To.URL())
-	err := errors.New("it did not finish in time")
-	result := make(chan error, 1)
-	select {
-	case s.stopping <- result:
-	case <-ctx.Done():
-	}
-	select {
-	case err = <-result:
-	case <-ctx.Done():
+	var err error
+	for range lastAttempts {
+		// The last nodes of a cluster have no quorum, and must not wait long for it.
+		barrier, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+		noQuorum := s.conf.Meta.ReadIndex(barrier)
+		cancel()
+		if ctx.Err() != nil {
+			err = cmp.Or(err, ctx.Err())
+			break
+		} else if noQuorum != nil {
+			s.conf.Log.Warn("no quorum is left for a last backup; keep the data directories, unless play had ended " +
+				"when another node logged that it has taken one")
+			return
+		}
+
+		leader := s.conf.Meta.Raft().Leader().Node
+		if _, err = lastMethod.Await(ctx, s.conf.Router, leader, rpc.ControllerGroup, struct{}{}); err == nil {
+			break
+		}
 	}
 
 	switch {
@@ -127,10 +139,32 @@ func (s *Service) TakeLast(ctx context.Context) {
 	}
 }
 
+// lastMethod returns once the controller's leader has backed up all changes.
+var lastMethod = rpc.Method[struct{}, struct{}]{ID: rpc.IDLastBackup}
+
+func (s *Service) serveLast(ctx context.Context, _ fsm.NodeID, _ uint32, none struct{}) (struct{}, error) {
+	if s.conf.Schedule.To == nil {
+		return none, fsm.Errorf(fsm.Conflict, "the controller's leader has no --backup-to")
+	}
+
+	result := make(chan error, 1)
+	select {
+	case s.stopping <- result:
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-result:
+		return none, err
+	case <-ctx.Done():
+		return none, errors.New("it did not finish in time")
+	}
+}
+
 // health is what the controller's leader knows about the scheduled backups.
 type health struct {
 	failure string // why the last attempt to take, prune or verify them has failed, if it has
 	damaged int    // see repository.Repository.Damaged
+	others  []repository.Other
 }
 
 // scheduler is the state of the schedule in one term of the controller's leader. Its tasks take turns, as the
@@ -144,6 +178,8 @@ type scheduler struct {
 
 	compared bool   // the destination has been compared with the ledger in this term
 	expected uint64 // the sequence number of the backup that the next comparison must find
+
+	others []repository.Other // the destination's other branches at the last comparison
 
 	branchState
 }
@@ -185,7 +221,7 @@ func (s *scheduler) step(ctx context.Context) {
 		s.finish(ctx, &s.verifying, s.newID(), s.verify(ctx))
 	}
 
-	h := new(health)
+	h := &health{others: s.others}
 	if err := cmp.Or(s.taking.failure, s.pruning.failure, s.verifying.failure); err != nil {
 		h.failure = err.Error()
 	}

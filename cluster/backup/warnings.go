@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm/controller/table"
+	"cairn/store/backup/repository"
 )
 
 const (
@@ -20,6 +21,10 @@ const (
 	minSlowBackup = time.Minute
 	// defaultTolerance takes the place of defaultInterval in warnings, because a few videos can take longer than that.
 	defaultTolerance = 5 * time.Minute
+	// restoredFor is how long the status reports a restore. A server's script or window may have done that unseen.
+	restoredFor = 24 * time.Hour
+	// maxForeignShown is the number of other clusters and histories that a warning names.
+	maxForeignShown = 3
 	// warningInterval is how often new warnings are logged.
 	warningInterval = time.Minute
 )
@@ -45,6 +50,11 @@ var (
 		Message: "Parts of the stored backups are damaged or missing. The next backup replaces what the cluster " +
 			"still has, but some older backups may stay damaged. Check the storage, " +
 			"and that nothing else deletes from it.",
+	}
+	warnUnshared = heartbeat.Warning{
+		Code: "backup_unshared",
+		Message: "The directory of --backup-to lacks the backup that another node has written. Each node's backups " +
+			"would be lost with its machine, and only the leader prunes its own. Use a shared file system or a bucket.",
 	}
 	warnOverdue = heartbeat.Warning{
 		Code: "backup_overdue",
@@ -122,7 +132,50 @@ func (s *Service) Warnings() (warnings []heartbeat.Warning) {
 	if scheduled && len(schedule.Recipients) == 0 && !schedule.BesideData {
 		warnings = append(warnings, warnUnencrypted)
 	}
+	if s.missed.Load() && !st.Backups().Ledger.Destination(last.Destination, last.Node).UsedBy(s.conf.Router.Self()) {
+		warnings = append(warnings, warnUnshared)
+	}
+	if branches := s.foreignBranches(health.others); len(branches) > 0 {
+		warnings = append(warnings, foreignWarning(branches))
+	}
+	origin := st.Backups().Origin
+	if s.conf.Clock.Now().Sub(origin.Restored.Std()).Abs() < restoredFor && s.conf.Meta.Raft().Leads() {
+		warnings = append(warnings, restoredWarning(origin))
+	}
 	return warnings
+}
+
+// foreignBranches returns those of the destination's other branches that need an admin. No server prunes them, so they
+// keep erased data for longer than the retention. And if this cluster is empty, it may have formed by itself after the
+// nodes of such a branch lost their disks.
+func (s *Service) foreignBranches(others []repository.Other) (branches []string) {
+	empty := s.conf.Meta.State().HuntCount() == 0
+	for _, other := range others {
+		if other.ID != "" && (empty || s.conf.Clock.Now().Sub(startOf(other.ID)) > s.conf.Schedule.retention()) {
+			branches = append(branches, other.Branch)
+		}
+	}
+	slices.Sort(branches)
+	return branches[:min(len(branches), maxForeignShown)]
+}
+
+func foreignWarning(branches []string) heartbeat.Warning {
+	return heartbeat.Warning{
+		Code: "backup_foreign",
+		Message: fmt.Sprintf("The destination has backups of another cluster or history, with the ID %s. If this "+
+			"cluster should have their hunts, stop it and restore them. They are never pruned, and keep erased data, "+
+			"so delete cairn-ID-* and objects-ID/ once no cluster needs them, and that cluster's files in --media.",
+			strings.Join(branches, " or ")),
+	}
+}
+
+func restoredWarning(o table.Origin) heartbeat.Warning {
+	return heartbeat.Warning{
+		Code: "backup_restored",
+		Message: fmt.Sprintf("This server was restored from a backup of %s. What staff did after that time is undone, "+
+			"so erased data, hidden photos, disqualified teams and revoked tokens may be back. Repeat those acts, "+
+			"and resume the giveaways. This warning ends after a day.", o.Started.Std().UTC().Format(time.RFC3339)),
+	}
 }
 
 // LogWarnings looks for changes that wait for a backup, and logs each of Warnings when it appears, until ctx ends.

@@ -22,11 +22,14 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/backup"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/restore"
+	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller"
 	"cairn/store"
 	format "cairn/store/backup"
 	"cairn/store/backup/repository"
@@ -194,8 +197,10 @@ func (s *accidentSim) lacks(stored backup.Stored, before time.Time) error {
 
 // backupWarnings returns the codes by which the status says that the backups are not good.
 func (s *accidentSim) backupWarnings() (codes []string) {
+	// A warning excuses a cluster from the invariant, and these must not.
+	notAboutLoss := []string{"backup_unencrypted", "backup_unshared", "backup_foreign", "backup_restored"}
 	for _, w := range s.view().Warnings {
-		if strings.HasPrefix(w.Code, "backup_") && w.Code != "backup_unencrypted" {
+		if strings.HasPrefix(w.Code, "backup_") && !slices.Contains(notAboutLoss, w.Code) {
 			codes = append(codes, w.Code)
 		}
 	}
@@ -410,6 +415,9 @@ func TestBackupAccidents(t *testing.T) {
 					}
 					s.check()
 					s.must(s.lacks(s.lineages()[0].Newest(), time.Now()))
+					if s.warns(0, "backup_unshared") {
+						t.Fatal("the shared directory causes a warning")
+					}
 				}
 			})
 		})
@@ -445,6 +453,7 @@ func TestDirectoryOnEachNode(t *testing.T) {
 			if warnings := s.backupWarnings(); len(warnings) > 0 {
 				t.Fatalf("the status warns of %q", warnings)
 			}
+			s.until("the status warns of the directories", func() bool { return s.warns(0, "backup_unshared") })
 		}
 
 		s.local.Delete(s.nodes[s.leads(rpc.ControllerGroup)].name)
@@ -486,5 +495,81 @@ func TestLastBackupIsBounded(t *testing.T) {
 			s.must(s.lacks(s.lineages()[0].Newest(), time.Now()))
 			startAll(s.sim)
 		}
+	})
+}
+
+func TestClusterTakesLastBackup(t *testing.T) {
+	for _, together := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newAccidentSim(t, 3, backup.Schedule{Keep: 24})
+			defer s.close()
+			s.guessOn(s.sim)
+
+			var stopping sync.WaitGroup
+			for _, sn := range s.nodes {
+				stopping.Go(func() {
+					ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+					defer cancel()
+					sn.node.BeginShutdown()
+					sn.node.Backups().TakeLast(ctx)
+				})
+				if !together {
+					break
+				}
+			}
+			stopping.Wait()
+
+			s.stopNodes()
+			s.must(s.lacks(s.lineages()[0].Newest(), time.Now().Add(time.Second)))
+		})
+	}
+}
+
+func TestWarningsAfterTotalLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newAccidentSim(t, 1, backup.Schedule{Every: time.Minute, Keep: 20})
+		defer func() { s.close() }()
+		want := func(when string, restored, foreign bool) {
+			t.Helper()
+			time.Sleep(s.checkTime)
+			if s.warns(0, "backup_restored") != restored || s.warns(0, "backup_foreign") != foreign {
+				t.Fatalf("%s, the warnings are %v", when, s.view().Warnings)
+			}
+		}
+		want("at first", false, false)
+		lost, last := s.live(0).Cluster(), s.lineages()[0].Newest()
+
+		// The node returns without its disk.
+		s.close()
+		s.sim = newSimTuned(t, 1, 1, s.tune)
+		want("in an empty cluster", false, true)
+		empty := s.live(0).Cluster()
+
+		s.replaceBy(s.restoredFrom(last))
+		want("after the restore", true, false)
+		time.Sleep(20 * time.Minute)
+		want("after the retention", true, true)
+
+		s.remove("*-" + lost + "*")
+		s.remove("*-" + empty + "*")
+		want("without the old backups", true, false)
+	})
+}
+
+func TestControllerChangeBecomesOverdue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScheduledSim(t, 1, briefSchedule)
+		defer s.close()
+		time.Sleep(10 * briefSchedule.Every)
+		s.intercept.Store(new(func(string) error { return errors.New("the disk is full") }))
+
+		act := auth.NewAct(fsm.TimeOf(time.Now()), audit.Actor{Role: "admin"}).Describe("site.update", "", "")
+		if _, err := s.live(0).Meta.Propose(t.Context(), &controller.Audited{Act: act}); err != nil {
+			t.Fatal(err)
+		}
+		s.until("a backup is overdue", func() bool { return s.warns(0, "backup_overdue") })
+
+		s.intercept.Store(nil)
+		s.until("the backup is taken", func() bool { return !s.warns(0, "backup_overdue") })
 	})
 }
