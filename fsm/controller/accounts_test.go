@@ -7,6 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
 )
 
 func signInAs(account, role, session string) *catalog.SignIn {
@@ -49,4 +50,14 @@ func TestSignIn(t *testing.T) {
 		}
 	}
 	wantKind(t, apply(t, m, &catalog.RevokeToken{ID: "last"}), fsm.Conflict)
+}
+
+func TestRecoveryEndsSessions(t *testing.T) {
+	h := newHomes(t, 1)
+	h.must(signInAs("ada", "organizer", "laptop"))
+
+	h.must(&table.Resume{Now: 2, Node: "n1", Skip: 10})
+	if left := sessionsOf(h.m.State()); len(left) > 0 {
+		t.Errorf("these sessions may have been ended by lost entries: %v", left)
+	}
 }

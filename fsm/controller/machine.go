@@ -109,6 +109,7 @@ func (t *tx) apply(c Command) Result {
 func (t *tx) afterTable(res table.Result) Result {
 	if res.Skipped > 0 {
 		t.catalog.SkipAhead(res.Skipped)
+		t.catalog.EndSessions()
 	}
 	if res.LostWrites {
 		t.catalog.SuspendPrizes()

@@ -31,6 +31,9 @@ func (t *Tx) SkipAhead(skip uint64) {
 	}
 }
 
+// EndSessions signs everyone out, because lost entries of the controller's log may have ended any of the sessions.
+func (t *Tx) EndSessions() { t.sessions = sorted.Map[string, sessionList]{} }
+
 // AdvanceHunt gives a hunt a new version with the same document. It is a no-op if the hunt's version is above
 // Past, unless Suspend is set.
 type AdvanceHunt struct {

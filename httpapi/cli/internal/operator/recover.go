@@ -2,6 +2,7 @@ package operator
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -66,11 +67,23 @@ func recoverySummary(out *rest.Recoveries) string {
 			"first be marked down; see \"cairn nodes\"."
 	case out.Done:
 		return term.Count(n, "partition") + " recovered, each from one replica; the other replicas are being rebuilt." +
-			emptiedWarning(out, "is empty now: its", "are empty now: their")
+			emptiedWarning(out, "is empty now: its", "are empty now: their") + lostWritesWarning(out)
 	}
 	return term.Count(n, "partition") + ` without a quorum. Nothing was done.
 First try to start the nodes listed as abandoned below: with them, nothing is lost.
-If they are permanently lost, run this command again with --accept-loss.` + emptiedWarning(out, "would be recreated empty if named: its", "would be recreated empty if named: their")
+If they are permanently lost, run this command again with --accept-loss.` +
+		emptiedWarning(out, "would be recreated empty if named: its", "would be recreated empty if named: their") +
+		lostWritesWarning(out)
+}
+
+func lostWritesWarning(out *rest.Recoveries) string {
+	warning := `
+Warning: a recovery loses the writes that the survivor lacks. Phones do not send that play again, and apps may miss
+the next notices. Repeat the latest erasures, revoked cards and decisions of staff, and resume the prizes.`
+	if slices.ContainsFunc(out.Recoveries, func(r rest.Recovery) bool { return r.Damaged }) {
+		warning += "\nA damaged survivor can also lack older writes, and an idle hunt or its photos. Keep the backups."
+	}
+	return warning
 }
 
 // emptiedWarning returns a warning about the partitions that have no replica left, if there are any.

@@ -74,7 +74,7 @@ func describeControllerCopy(c *server.ControllerCopy) string {
 
 	if c.Done {
 		return "The controller was recovered from this copy: " + have +
-			".\nStart this node, and then the other remaining nodes."
+			".\nStart this node, and then the other remaining nodes.\n" + lostChangesWarning
 	}
 	if c.Interrupted {
 		return "This node's copy of the controller: " + have + `.
@@ -89,8 +89,13 @@ run this command again with --accept-loss.`
 	}
 	return "This node's copy of the controller: " + have + `.
 Nothing was done. First try to start the unreachable voters below: with a majority, nothing is lost.
-If they are permanently lost, run this command again with --accept-loss on the node with the highest term and entry.`
+If they are permanently lost, run this command again with --accept-loss on the node with the highest term and entry.
+` + lostChangesWarning
 }
+
+const lostChangesWarning = `Warning: a recovery undoes the changes that this copy lacks.
+REVOKED TOKENS CAN WORK AGAIN, deleted hunts can return, and the latest edits can be lost.
+Staff must sign in again. Afterwards, check "cairn token list" and the hunts.`
 
 func voterTable(all []server.ControllerVoter) *term.Table {
 	t := term.NewTable("VOTER", "=ADDRESS", "STATE")

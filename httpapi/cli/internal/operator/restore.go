@@ -320,7 +320,10 @@ func warnMissingFiles(a *command.App, s *restore.Summary) {
 }
 
 const revocationWarning = `Warning: tokens and team cards that were revoked after %s work again, and data
-that was erased since is back. Check "cairn token list", and repeat those acts before players return.
+that was erased since is back. Later disqualifications, rejected or hidden photos and edits are undone.
+Check "cairn token list", and repeat those acts before players return. Prizes are suspended, and the
+periods of privacy.retain start again. Check each team that starts its clock after the restore.
+Cairn never deletes the old cluster's backups, or its files in --media. Delete them once it is replaced.
 `
 
 func backupRestore(a *command.App) *cobra.Command {

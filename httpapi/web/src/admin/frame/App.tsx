@@ -75,7 +75,10 @@ function Console() {
           {hunt.data && staff.role !== 'judge' && (
             <TimeWarning hunt={hunt.data.id} title={hunt.data.title} className="console-time-warning" />
           )}
-          <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt, layout)}</Boundary>
+          {/* After a restore, the numbers in an open list or dialog may name other photos or adjustments. */}
+          <Boundary key={`${route.hunt}/${route.page}/${hunt.data?.restored_at}`}>
+            {content(route, staff, hunt, layout)}
+          </Boundary>
         </Frame>
       </MediaUrl>
       {hunt.data && <FirstTeams hunt={hunt.data.id} />}
