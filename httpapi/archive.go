@@ -138,6 +138,9 @@ func (c *call) finishImport(
 		out.Events = r.Events
 		out.Replayed = r.Replayed
 		out.Photos = r.Photos
+		for _, w := range r.Warnings {
+			out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
+		}
 		c.Log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
 
@@ -166,14 +169,16 @@ func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error)
 			return nil, err
 		}
 		return &rest.RestoredHunt{
-			Hunt:      r.Hunt,
-			Backup:    r.Backup,
-			Restored:  r.Restored,
-			State:     r.State,
-			Teams:     r.Teams,
-			Files:     r.Files,
-			HasPrizes: r.HasPrizes,
-			Removals:  rest.Removals(r.Removals),
+			Hunt:        r.Hunt,
+			Backup:      r.Backup,
+			Restored:    r.Restored,
+			State:       r.State,
+			Teams:       r.Teams,
+			Files:       r.Files,
+			HasPrizes:   r.HasPrizes,
+			SharesCodes: r.SharesCodes,
+			Expires:     r.Expires,
+			Removals:    rest.Removals(r.Removals),
 		}, nil
 	})
 }

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/show"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -110,7 +111,10 @@ func revokePrize(c *call, p rest.WinnerPath, _ rest.None) (*rest.Winner, error) 
 }
 
 func resumePrize(c *call, p rest.PrizePath, in rest.Resumption) (*rest.Prize, error) {
-	prize, err := c.game.Prizes.Resume(c.Ctx, c.session, p.Prize, in.Skip)
+	if in.Skip == nil {
+		return nil, problem.Invalid("skip", "is required; it is 0 if no winner can have been lost")
+	}
+	prize, err := c.game.Prizes.Resume(c.Ctx, c.session, p.Prize, *in.Skip)
 	if err != nil {
 		return nil, err
 	}

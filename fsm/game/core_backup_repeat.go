@@ -10,14 +10,14 @@ import (
 	"cairn/fsm/partition"
 )
 
-// A backup has data that may have been erased since, and join codes that may have been revoked. Repeat applies those
+// Since a backup was taken, data may have been erased, photos rejected and teams disqualified. Repeat applies those
 // commands to the backup itself, before any of it is stored. A restore that stops halfway has then stored nothing that
 // should be gone.
 
 // Repetition is a command that was applied after a backup was taken.
 type Repetition struct {
-	// Command is an Erase, an Expire, a ResetTeam, a DeleteTeam, a ReplaceJoinCode or a HidePhoto. Its envelope is
-	// ignored.
+	// Command is an Erase, an Expire, a ResetTeam, a DeleteTeam, a ReplaceJoinCode, a PatchTeam, a Decide or a
+	// HidePhoto. Its envelope is ignored.
 	Command Command
 	Team    fsm.TeamID // empty for every team
 	At      fsm.Time   // when it was applied
@@ -141,11 +141,13 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 		h.Rules.EndsAt = 1
 		h.Rules.Retain = max(rep.Retain, time.Microsecond)
 	}
-	rec, err := rep.Command.decide(h, journal.Derived.(*state.Team), at)
-	if _, hides := rep.Command.(*HidePhoto); hides && err != nil {
-		return nil, nil // the photo was sent after the backup
-	}
+	t := journal.Derived.(*state.Team)
+	rec, err := rep.Command.decide(h, t, at)
 	if err != nil {
+		switch rep.Command.(type) {
+		case *Decide, *HidePhoto:
+			return nil, nil // the backup lacks the photo, or the play or the edit that the decision has depended on
+		}
 		return nil, err
 	}
 	w := deref(rec.rewrite)
@@ -155,6 +157,8 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 
 	if rec.rewrite != nil {
 		b.records = recordsOf(&w.journal) // which is empty for a visitor who is deleted
+	} else {
+		h.completeRecord(t, &rec)
 	}
 	if len(rec.events) > 0 {
 		added := partition.Record{Kind: kindOf(rep.Command).number, Data: marshal(&rec)}

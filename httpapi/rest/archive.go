@@ -163,8 +163,8 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
-	// Warnings name the settings whose files say where they were made, and the prizes by rank of version 1 that were
-	// changed or dropped.
+	// Warnings name the settings whose files say where they were made, the prizes by rank of version 1 that were
+	// changed or dropped, and a retention period that starts again.
 	Warnings []FieldError `json:"warnings,omitempty"`
 }
 
@@ -177,11 +177,14 @@ type RestoredHunt struct {
 	Teams     int        `json:"teams"`      // the number of its teams in the backup
 	Files     int        `json:"files"`      // the number of its files and photos in the backup
 	HasPrizes bool       `json:"has_prizes"` // whether it has prizes, which a restore suspends
+	// SharesCodes is true if another run has one of its voucher codes. Remove those before you resume its prizes.
+	SharesCodes bool `json:"shares_codes"`
+	Expires     bool `json:"expires"` // whether it has privacy.retain, whose period a restore starts again
 
-	Removals Removals `json:"removals"` // what was erased, deleted or revoked after the backup, and stays so
+	Removals Removals `json:"removals"` // what staff did after the backup
 }
 
-// Removals says what a restore has done about the erasures, deletions and revoked join codes that followed its backup.
+// Removals says what a restore has done about the erasures, revocations and other acts that followed its backup.
 type Removals struct {
 	// Complete is false if the cluster may not know of all: the backup is of another cluster, or the audit log has
 	// dropped records since. Erased data, deleted teams and revoked join codes may then be back.
@@ -192,6 +195,9 @@ type Removals struct {
 	DeletedTeams int          `json:"deleted_teams"`  // teams that stay deleted
 	DeletedFiles int          `json:"deleted_files"`  // files and photos that stay deleted
 	NewJoinCodes []fsm.TeamID `json:"new_join_codes"` // teams whose code in the backup was revoked; they need new cards
+	Decisions    int          `json:"decisions"`      // repeated decisions of judges, and changes of status
+	// Undone counts the acts that the restore could not repeat, by their action in the audit log, such as team.adjust.
+	Undone map[string]int `json:"undone"`
 }
 
 // CTFtimeFeed is a leaderboard as the minimal standings feed of https://ctftime.org/json-scoreboard-feed.

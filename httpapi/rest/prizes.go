@@ -99,7 +99,8 @@ var (
 		Summary:    "Award a prize again after a restore or an unsafe recovery",
 		Doc:        "It has no effect unless the prize is suspended.",
 		Errors:     []fsm.Kind{fsm.Conflict},
-		Idempotent: true, OptionalBody: true, Fresh: true,
+		Idempotent: true, Fresh: true,
+		Sample: `{"skip": 0}`,
 	})
 )
 
@@ -149,8 +150,8 @@ type Ticket struct {
 // Resumption is a request to resume a suspended prize.
 type Resumption struct {
 	// Skip is how many may have gone to winners that the cluster has forgotten. That many are written off, and so
-	// are the next codes.
-	Skip int `json:"skip,omitempty"`
+	// are the next codes. It is required, because too low a number gives one code to two teams.
+	Skip *int `json:"skip"`
 }
 
 // NewAward is a request to give a prize to a team.

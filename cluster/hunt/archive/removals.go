@@ -1,8 +1,12 @@
 package archive
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
+	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,9 +23,12 @@ import (
 	"cairn/fsm/partition"
 )
 
-// A removal is an act that takes away personal data or access. A restore must not undo it. All that a cluster still has
-// of a deleted hunt is its audit log, so the removals to repeat are the records that the cluster has and the backup
-// lacks. Comparing the two logs needs no clock, unlike comparing a record's time with that of the backup.
+// A removal is an act that takes away personal data or access. A restore must not undo it, nor a judge's decision or a
+// disqualification. All that a cluster still has of a deleted hunt is its audit log, so the acts to repeat are the
+// records that the cluster has and the backup lacks. Comparing the two logs needs no clock, unlike comparing a record's
+// time with that of the backup.
+//
+// A record has no text that a user typed, so some acts cannot be repeated, such as an edit. The restore reports those.
 
 // removalActions are the actions of removals in the audit log.
 var removalActions = []string{
@@ -29,17 +36,23 @@ var removalActions = []string{
 	"team.rotate_token", "media.delete", "inbox.hide",
 }
 
+// unrestoredActions matches the acts that change nothing of what a restore brings back.
+var unrestoredActions = regexp.MustCompile(
+	`^(token|webhook|backup)\.|^hunt\.(export|trash|untrash|delete|restore|finish_restore)$`)
+
 // auditMargin is how long before a backup the comparison begins. It covers requests that were in progress, and clocks
 // that differ.
 const auditMargin = 24 * time.Hour
 
-// Removals says what a restore has done about the removals that followed its backup.
+// Removals says what a restore has done about the acts that followed its backup.
 type Removals struct {
 	Complete bool // the cluster knows of all
 
 	ErasedTeams, ResetTeams, DeletedTeams int
 	DeletedFiles                          int
 	NewJoinCodes                          []fsm.TeamID
+	Decisions                             int
+	Undone                                map[string]int // by action
 }
 
 // removalQuery selects the records that are compared for a backup that began at a time.
@@ -47,17 +60,16 @@ func removalQuery(id fsm.HuntID, began fsm.Time, limit int) audit.Query {
 	return audit.Query{Hunt: fsm.HuntRef{ID: id}, Since: began - fsm.Time(auditMargin.Microseconds()), Limit: limit}
 }
 
-// backedUpRemovals returns the removals that a backup has.
-func backedUpRemovals(b *engine.HuntBackup) []audit.Record {
-	since := removalQuery(b.Entry.ID, b.Began, 0).Since
-	return slices.DeleteFunc(slices.Clone(b.Audit), func(r audit.Record) bool {
-		return r.At < since || !slices.Contains(removalActions, r.Action)
-	})
+// backedUpActs returns the records that a backup has.
+func backedUpActs(b *engine.HuntBackup) []audit.Record {
+	q := removalQuery(b.Entry.ID, b.Began, math.MaxInt)
+	all := slices.Concat(b.Audit, controller.Audit(b.Controller, &q).Records)
+	return slices.DeleteFunc(all, func(r audit.Record) bool { return r.At < q.Since })
 }
 
-// laterRemovals returns the removals that x lacks, oldest first, and whether those are certainly all. h is the hunt
-// that x is restored as.
-func (s *Service) laterRemovals(ctx context.Context, h *compiled.Hunt, x *extract) ([]audit.Record, bool, error) {
+// laterActs returns the records that x lacks, oldest first, and whether those are certainly all. h is the hunt that
+// x is restored as.
+func (s *Service) laterActs(ctx context.Context, h *compiled.Hunt, x *extract) ([]audit.Record, bool, error) {
 	// Incarnations mean nothing in another cluster, and a hunt with this id may be an unrelated one. A restored
 	// cluster continues the incarnations and the audit log of its predecessor, but lacks the end of that log.
 	st := s.meta.State()
@@ -81,7 +93,7 @@ func (s *Service) laterRemovals(ctx context.Context, h *compiled.Hunt, x *extrac
 		}
 	}
 
-	// Bulk work adds to the count of one record. Of equal acts only the last is needed.
+	// Bulk work adds to the count of one record. Of equal removals only the last is needed.
 	backedUp := map[audit.Key]uint64{}
 	for _, r := range x.Removals {
 		backedUp[r.Key] = r.Count
@@ -94,8 +106,8 @@ func (s *Service) laterRemovals(ctx context.Context, h *compiled.Hunt, x *extrac
 		}
 		ofThisHunt := r.Hunt.Incarnation >= x.Entry.Incarnation && r.Hunt.Incarnation < end
 		act := audit.Act{}.Describe(r.Action, r.Target, r.Detail)
-		if ofThisHunt && slices.Contains(removalActions, r.Action) && r.Count > backedUp[r.Key] && !seen[act] {
-			seen[act] = true
+		if ofThisHunt && !unrestoredActions.MatchString(r.Action) && r.Count > backedUp[r.Key] && !seen[act] {
+			seen[act] = slices.Contains(removalActions, r.Action)
 			later = append(later, r)
 		}
 	}
@@ -128,19 +140,32 @@ func (s *Service) readAudit(ctx context.Context, q audit.Query) (all []audit.Rec
 // repeatRemovals changes x as the hunt was changed after the backup. The result is the same for each attempt to
 // restore it as h.
 func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extract) (Removals, error) {
-	records, complete, err := s.laterRemovals(ctx, h, x)
+	records, complete, err := s.laterActs(ctx, h, x)
 	if err != nil {
 		return Removals{}, err
 	}
 
 	var list []game.Repetition
 	deletedFiles := map[[32]byte]bool{}
+	undone := map[string]int{}
+	decisions := map[game.Command]string{} // their actions, until they have had an effect
 	for _, r := range records {
-		id, isFile := strings.CutPrefix(r.Target, "media/")
-		if !isFile {
-			list = append(list, s.repetitionOf(h, &r))
-		} else if hash, ok := compiled.ParseMediaID(id); ok && h.Media()[id].Audience == compiled.AudienceNone {
-			deletedFiles[hash] = true // unless the backup's document needs it
+		if r.Action == "media.delete" {
+			id := strings.TrimPrefix(r.Target, "media/")
+			if hash, ok := compiled.ParseMediaID(id); ok && h.Media()[id].Audience == compiled.AudienceNone {
+				deletedFiles[hash] = true // unless the backup's document needs it
+			}
+			continue
+		}
+
+		rep, whole := s.repetitionOf(h, &r, x.Entry.Incarnation)
+		if rep.Command != nil {
+			list = append(list, rep)
+		}
+		if !whole {
+			undone[r.Action]++
+		} else if strings.HasPrefix(r.Action, "inbox.") || r.Action == "team.update" {
+			decisions[rep.Command] = r.Action
 		}
 	}
 	effects, err := x.Game.Repeat(h.Rules, list)
@@ -150,9 +175,13 @@ func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extra
 
 	erased, reset, deleted, newCode := teamSet{}, teamSet{}, teamSet{}, teamSet{}
 	withoutFiles := teamSet{}
+	repeated := 0
 	for _, e := range effects {
+		delete(decisions, e.Command)
 		withoutFiles[e.Team] = withoutFiles[e.Team] || e.RemovesFiles
 		switch e.Command.(type) {
+		case *game.Decide, *game.HidePhoto, *game.PatchTeam:
+			repeated++
 		case *game.Erase:
 			erased[e.Team] = true
 		case *game.Expire:
@@ -170,6 +199,11 @@ func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extra
 		}
 	}
 
+	// Phones send the photos that the backup lacks again, and a judge must then decide them again.
+	for _, action := range decisions {
+		undone[action]++
+	}
+
 	before := len(x.Blobs)
 	x.Blobs = slices.DeleteFunc(x.Blobs, func(b partition.Blob) bool {
 		return deletedFiles[b.Hash] || withoutFiles[b.Team]
@@ -181,26 +215,31 @@ func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extra
 		DeletedTeams: len(deleted),
 		DeletedFiles: before - len(x.Blobs),
 		NewJoinCodes: append([]fsm.TeamID{}, slices.Sorted(maps.Keys(newCode))...),
+		Decisions:    repeated,
+		Undone:       undone,
 	}, nil
 }
 
 type teamSet map[fsm.TeamID]bool
 
-// repetitionOf returns the command of a removal that concerns teams.
-func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetition {
+// repetitionOf returns the command that repeats an act on teams, if there is one, and whether that repeats the whole
+// act. backedUp is the hunt's incarnation in the backup.
+func (s *Service) repetitionOf(
+	h *compiled.Hunt, r *audit.Record, backedUp fsm.Incarnation,
+) (_ game.Repetition, whole bool) {
 	// The time is that of the original, so that phones discard what came before it, and send the rest again.
 	rep := game.Repetition{Team: fsm.TeamID(strings.TrimPrefix(r.Target, "team/")), At: min(r.Last, s.meta.Now())}
 	typed := h.Document.CluesWithPositions()
+	details := strings.Split(r.Detail, ", ")
 
 	switch r.Action {
 	case "hunt.erase":
-		kinds := strings.Split(r.Detail, ", ")
 		rep.Command = &game.Erase{
-			Photos:    slices.Contains(kinds, "photos"),
-			Positions: slices.Contains(kinds, "positions"),
-			Nicknames: slices.Contains(kinds, "nicknames"),
-			Name:      slices.Contains(kinds, "nicknames") && h.Document.Solo,
-			Questions: slices.Contains(kinds, "questions"),
+			Photos:    slices.Contains(details, "photos"),
+			Positions: slices.Contains(details, "positions"),
+			Nicknames: slices.Contains(details, "nicknames"),
+			Name:      slices.Contains(details, "nicknames") && h.Document.Solo,
+			Questions: slices.Contains(details, "questions"),
 			Typed:     typed,
 			Restored:  fsm.Never, // phones may have what the backup lacks
 		}
@@ -214,13 +253,44 @@ func (s *Service) repetitionOf(h *compiled.Hunt, r *audit.Record) game.Repetitio
 		rep.Command = new(game.ResetTeam)
 	case "team.delete":
 		rep.Command = new(game.DeleteTeam)
-	case "inbox.hide":
-		_, item, _ := view.ParseItemID(strings.TrimPrefix(r.Detail, "item ")) // the original request has parsed it
-		rep.Command = &game.HidePhoto{Item: item}
-	default:
+	case "team.update":
+		for status := view.Active; status <= view.Disqualified; status++ {
+			if details[0] == "status "+status.Name() {
+				rep.Command = &game.PatchTeam{Status: new(status)}
+			}
+		}
+		return rep, rep.Command != nil && len(details) == 1
+	case "inbox.hide", "inbox.unhide", "inbox.accept", "inbox.reject", "inbox.reopen":
+		// After an earlier restore, the item's id may have named another photo. Only hiding that does no harm.
+		if r.Hunt.Incarnation == backedUp || r.Action == "inbox.hide" {
+			rep.Command = decisionOf(r, details)
+		}
+	case "team.replace_join_code", "team.rotate_token":
 		// The code that replaced the backup's was deleted with the hunt. A restore revokes all tokens anyway.
 		envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: rep.Team}
 		rep.Command = &game.ReplaceJoinCode{JoinCode: teams.NewJoinCode(s.engine, "restore", envelope)}
 	}
-	return rep
+	return rep, rep.Command != nil
+}
+
+// decisionOf returns the command of an act on an item of the inbox, without the judge's message.
+func decisionOf(r *audit.Record, details []string) game.Command {
+	_, item, _ := view.ParseItemID(strings.TrimPrefix(details[0], "item ")) // the original request has parsed it
+
+	// The original request has also checked what the judge may do.
+	judge := view.Judge{Token: r.Actor.Token, Name: cmp.Or(r.Actor.Name, "Organizer"), Organizer: true}
+	switch r.Action {
+	case "inbox.reject":
+		return &game.Decide{Item: item, Judge: judge, Action: game.ActionReject}
+	case "inbox.reopen":
+		return &game.Decide{Item: item, Judge: judge, Action: game.ActionReopen}
+	case "inbox.accept":
+		accept := &game.Decide{Item: item, Judge: judge, Action: game.ActionAccept}
+		for _, detail := range details { // each matches at most one of the formats
+			_, _ = fmt.Sscanf(detail, "bonus %d", &accept.Bonus)
+			_, _ = fmt.Sscanf(detail, "points %d", &accept.Points)
+		}
+		return accept
+	}
+	return &game.HidePhoto{Item: item, Undo: r.Action == "inbox.unhide"}
 }

@@ -42,7 +42,7 @@ type extract struct {
 	Game     game.Backup      `cbor:"5,keyasint,omitempty"` // its join codes are not encrypted
 	Blobs    []partition.Blob `cbor:"6,keyasint,omitempty"`
 
-	// These identify the backup's place in the audit log; see laterRemovals.
+	// These identify the backup's place in the audit log; see laterActs.
 	Cluster  string         `cbor:"7,keyasint,omitempty"`
 	Began    fsm.Time       `cbor:"8,keyasint,omitempty"`
 	Removals []audit.Record `cbor:"9,keyasint,omitempty"`
@@ -87,7 +87,7 @@ func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 		Blobs:    b.Blobs,
 		Cluster:  b.Controller.Cluster(),
 		Began:    b.Began,
-		Removals: backedUpRemovals(b),
+		Removals: backedUpActs(b),
 	})
 	if _, err := w.Write(encoded); err != nil {
 		return err
@@ -143,6 +143,8 @@ type RestoredHunt struct {
 	State        string
 	Teams, Files int
 	HasPrizes    bool
+	SharesCodes  bool // with another run
+	Expires      bool // it has a retention period
 	Removals     Removals
 }
 
@@ -180,6 +182,11 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		return nil, err
 	}
 
+	sharesCodes, err := s.editor.SharesCodes(ctx, h.Document)
+	if err != nil {
+		return nil, err
+	}
+
 	if h.Restoring {
 		// The teams' retention periods start again.
 		sameCode := func(code joincode.Sealed) joincode.Sealed { return code }
@@ -193,14 +200,16 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	}
 
 	return &RestoredHunt{
-		Hunt:      h.ID,
-		Backup:    h.Backup,
-		Restored:  h.Restoring,
-		State:     h.State,
-		Teams:     backedUpTeams,
-		Files:     len(x.files) - 1, // without extractName
-		HasPrizes: h.HasPrizes,
-		Removals:  removals,
+		Hunt:        h.ID,
+		Backup:      h.Backup,
+		Restored:    h.Restoring,
+		State:       h.State,
+		Teams:       backedUpTeams,
+		Files:       len(x.files) - 1, // without extractName
+		HasPrizes:   h.HasPrizes,
+		SharesCodes: sharesCodes,
+		Expires:     h.Document.Privacy.Retain.Period > 0,
+		Removals:    removals,
 	}, nil
 }
 

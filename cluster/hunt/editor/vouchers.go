@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"cairn/cluster/hunt/document"
+	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // checkSeriesCodes returns Invalid if replacing a version's document by next adds a voucher code that another run of
@@ -32,17 +34,37 @@ func (e *Editor) checkSeriesCodes(
 	}
 
 	runs, otherRuns := st.OtherRunsWithPrizes(next.ID)
+	taken, err := e.takenCodes(ctx, st, runs, added)
+	if err != nil {
+		return otherRuns, err
+	}
+	return otherRuns, next.RejectTakenPrizeCodes(taken)
+}
+
+// SharesCodes reports whether another run has a voucher code of a restored hunt. The code may have been passed on after
+// the backup.
+func (e *Editor) SharesCodes(ctx context.Context, doc *document.Document) (bool, error) {
+	st := e.meta.State()
+	runs, _ := st.OtherRunsWithPrizes(doc.ID)
+	taken, err := e.takenCodes(ctx, st, runs, doc.PrizeCodesAddedSince(nil))
+	return len(taken) > 0, err
+}
+
+// takenCodes returns those of the wanted codes that one of the runs has.
+func (e *Editor) takenCodes(
+	ctx context.Context, st *controller.State, runs []catalog.Hunt, wanted map[string]bool,
+) (map[string]bool, error) {
 	taken := map[string]bool{}
 	for _, run := range runs {
 		codes, err := e.cache.PrizeCodes(ctx, st, run)
 		if err != nil {
-			return otherRuns, err
+			return nil, err
 		}
 		for _, code := range codes {
-			if added[code] {
+			if wanted[code] {
 				taken[code] = true
 			}
 		}
 	}
-	return otherRuns, next.RejectTakenPrizeCodes(taken)
+	return taken, nil
 }

@@ -129,7 +129,7 @@ func TestArchiveWithPrizesByRank(t *testing.T) {
 	}
 
 	// A converted prize is like any other.
-	h.expect(200, "POST", "/prizes/medal/resume", "")
+	h.expect(200, "POST", "/prizes/medal/resume", `{"skip":0}`)
 	h.expect(409, "POST", "/prizes/medal/awards", `{"team":"red"}`)
 	h.expect(200, "POST", "/prizes/medal/winners/green/revoke", "")
 	h.expect(200, "POST", "/prizes/medal/awards", `{"team":"red"}`)

@@ -60,6 +60,7 @@ func TestRestoredPrizesAreNotIssuedTwice(t *testing.T) {
 	h.want("red", "won C-1")
 	h.want("blue", "")
 	h.want("pink", "pending")
+	h.expect(400, "POST", "/prizes/mug/resume", `{}`)
 	h.expect(200, "POST", "/prizes/mug/resume", `{"skip":1}`)
 	h.want("pink", "won C-4")
 }
@@ -285,7 +286,7 @@ func TestRestoreKeepsRemovals(t *testing.T) {
 		for range 2 { // the response may be lost
 			h.wantText(h.do(t, "POST", restores, apitest.Admin, extract),
 				`"removals":{"complete":true,"erased_teams":2,"reset_teams":1,`,
-				`"deleted_teams":1,"deleted_files":4,"new_join_codes":["card","token"]}`)
+				`"deleted_teams":1,"deleted_files":4,"new_join_codes":["card","token"],"decisions":0,"undone":{}}`)
 		}
 		for team, kept := range want {
 			h.wantKept(team, photos[team], codes[team], kept)
@@ -319,6 +320,73 @@ func TestRestoreKeepsRemovals(t *testing.T) {
 		h.wantKept("kept", photos["kept"], codes["kept"], "photo, code")
 		if r := h.deleteAndRestore(extract); r.Complete {
 			t.Errorf("it is unknown which hunt the last restore brought back, but: %+v", r)
+		}
+	})
+}
+
+func TestRestoreKeepsDecisions(t *testing.T) {
+	const judged = `"clues":[{"id":"selfie","points":10,"answers":[{"kind":"photo"}]}]`
+	for _, hunt := range []string{judged, `"photos":{"at_once":true},` + judged} {
+		withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+			teams := []string{"rejected", "reversed", "bonus", "cheat", "hidden", "pardoned", "adjusted"}
+			removalHunt(h, teams...)
+			h.organize("POST", "/inbox/reversed.2/accept", `{}`)
+			extract := h.extract(t, "h")
+
+			h.at("10m").organize("POST", "/inbox/rejected.2/reject", `{"reason":"Blurred"}`)
+			h.organize("POST", "/inbox/reversed.2/reopen", "")
+			h.organize("POST", "/inbox/reversed.2/reject", `{}`)
+			h.organize("POST", "/inbox/bonus.2/accept", `{"bonus":3}`)
+			h.organize("PATCH", "/teams/cheat", `{"status":"disqualified"}`)
+			h.organize("PATCH", "/teams/hidden", `{"status":"hidden"}`)
+			h.organize("PATCH", "/teams/pardoned", `{"status":"disqualified"}`)
+			h.organize("PATCH", "/teams/pardoned", `{"status":"active"}`)
+			results := func() (all []string) {
+				for _, id := range teams {
+					var team rest.Team
+					var item rest.InboxItem
+					h.get(&team, "/teams/"+id, apitest.Organizer)
+					h.get(&item, "/inbox/"+id+".2", apitest.Organizer)
+					all = append(all, fmt.Sprintln(id, team.Status, team.Score, item.State))
+				}
+				return all
+			}
+			want := results()
+
+			// These acts cannot be repeated. The last is about a photo that the backup lacks.
+			h.organize("POST", "/teams/adjusted/adjustments", `{"kind":"points","value":5,"reason":"Fair play"}`)
+			h.organize("PATCH", "/teams/adjusted", `{"name":"Polite"}`)
+			h.update(`"title":"Edited",` + hunt)
+			removalHunt(h, "late")
+			h.organize("POST", "/inbox/late.2/reject", `{}`)
+
+			r := h.at("20m").deleteAndRestore(extract)
+			if got := results(); !slices.Equal(got, want) {
+				t.Errorf("the restored teams are\n%s\nwant\n%s", got, want)
+			}
+			const undone = "map[hunt.update:1 inbox.reject:1 team.adjust:1 team.create:1 team.update:1]"
+			if r.Decisions != 8 || fmt.Sprint(r.Undone) != undone {
+				t.Errorf("the restore reports %+v", r)
+			}
+
+			// The repeated records are like any others.
+			archive := h.get(nil, "/export?results=true", apitest.Organizer).body
+			h.must(t, nil, "POST", "/v1/archives?results=true&id=copy", apitest.Organizer, archive)
+		})
+	}
+}
+
+func TestImportWarnsThatRetentionStartsAgain(t *testing.T) {
+	withTimedHunt(t, `"privacy":{"retain":"30d"},`+selfie, func(t *testing.T, h *timedHunt) {
+		removalHunt(h, "red")
+		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
+
+		for id, after := range map[string]string{"fresh": "1h", "old": "100h"} {
+			var imported rest.ArchiveImport
+			h.at(after).must(t, &imported, "POST", "/v1/archives?results=true&id="+id, apitest.Organizer, archive)
+			if warned := strings.Contains(fmt.Sprint(imported.Warnings), "privacy.retain"); warned != (id == "old") {
+				t.Errorf("after %s the warnings are %v", after, imported.Warnings)
+			}
 		}
 	})
 }

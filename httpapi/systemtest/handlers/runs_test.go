@@ -171,7 +171,9 @@ func TestRunsShareNoVoucher(t *testing.T) {
 	backup := h.extract(t, "h-3")
 	h.must(t, nil, "DELETE", "/v1/hunts/h-3", apitest.Admin, "")
 	h.setCodes(t, "h", `"SECRET-1","SECRET-2"`).is(t, 200, "taking the code of a deleted run")
-	h.must(t, nil, "POST", restores, apitest.Admin, backup)
+	if a := h.do(t, "POST", restores, apitest.Admin, backup); !strings.Contains(a.body, `"shares_codes":true`) {
+		t.Fatalf("the restore does not report the shared code: %s", a.body)
+	}
 	h.solve("red", "won SECRET-1")
 
 	for _, code := range []string{"SECRET-1", "SECRET-2", "secret-1 "} {

@@ -66,7 +66,7 @@ func (pc *PrizeClaims) AuditRestored(ctx context.Context, c *Client, backup stri
 		delay.Sleep(ctx, time.Millisecond)
 		resume := func(ctx context.Context, _ *Op) error {
 			prize := rest.PrizePath{Hunt: PrizeClaimsID, Prize: p.id}
-			return onlyErr(client.Call(ctx, c.asAdmin(0), rest.ResumePrize, prize, rest.Resumption{}))
+			return onlyErr(client.Call(ctx, c.asAdmin(0), rest.ResumePrize, prize, rest.Resumption{Skip: new(0)}))
 		}
 		restored.worker.callUntilOK(ctx, Op{Kind: ResumePrize, Prize: p.id, Backup: backup}, resume)
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -27,8 +29,8 @@ func backupRestoreHunt(a *command.App) *cobra.Command {
 cards and station sheets work again, but players must join again. The hunt's own staff
 tokens and its webhooks are not restored.
 
-What was erased, reset, deleted or revoked after the backup stays so, if this cluster's audit
-log has it. Otherwise the command says what may be back.
+Erasures, resets, deletions, revocations, disqualifications and judges' decisions that followed
+the backup are repeated, if this cluster's audit log has them. The command names what is undone.
 
 An existing hunt is never replaced. If the command is interrupted, the hunt cannot be used
 until it has been run again. "cairn backup inspect" lists the hunts of a backup.` + backupSources +
@@ -122,6 +124,7 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string, inTrash b
 		{r.Removals.ResetTeams, "team", "reset"},
 		{r.Removals.DeletedTeams, "team", "deleted"},
 		{r.Removals.DeletedFiles, "file", "deleted"},
+		{r.Removals.Decisions, "decision", "of staff"},
 	} {
 		if removal.count > 0 {
 			repeated = append(repeated, term.Count(removal.count, removal.noun)+" "+removal.what)
@@ -138,15 +141,29 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string, inTrash b
 	if !r.Removals.Complete {
 		p.Printf("  - This cluster's audit log does not cover all the time since the backup. Erased nicknames,\n" +
 			"    photos, positions and questions, deleted or reset teams, and revoked team cards MAY BE BACK.\n" +
-			"    Repeat those changes.\n")
+			"    Disqualifications, judges' decisions and edits may be undone. Repeat those changes.\n")
+	}
+	if undone := r.Removals.Undone; len(undone) > 0 {
+		p.Printf("  - These acts followed the backup, and are UNDONE. Repeat those that still matter.\n"+
+			"    \"cairn audit --hunt %s --since %s\" has the details.\n", r.Hunt, asOf)
+		for _, action := range slices.Sorted(maps.Keys(undone)) {
+			p.Printf("      %s: %d\n", action, undone[action])
+		}
 	}
 	if teams := r.Removals.NewJoinCodes; len(teams) > 0 {
 		p.Printf("  - The cards of these teams were revoked after the backup. Print their new ones: %s.\n",
 			strings.Trim(fmt.Sprint(teams), "[]"))
 	}
-	p.Printf("  - Decisions after the backup are undone, such as the rejection of a photo or a disqualification.\n")
+	if r.Expires {
+		p.Printf("  - privacy.retain has started again. To keep an earlier date, run \"cairn hunt erase\" then.\n")
+	}
+	p.Printf("  - Phones send lost play again, but a changed app can omit a hint or start again. Check new starts.\n")
 	p.Printf("  - Players join again with their team cards. Invite the hunt's staff, and add its webhooks, again.\n")
 	if r.HasPrizes {
-		p.Printf("  - Prizes are suspended until \"cairn prize resume\". Use --skip for those won since the backup.\n")
+		p.Printf("  - Prizes are suspended until \"cairn prize resume\". Use --skip for those won since the backup.\n" +
+			"    Wins per address are counted from zero.\n")
+	}
+	if r.SharesCodes {
+		p.Printf("  - ANOTHER RUN HAS SOME OF ITS VOUCHER CODES. Remove those from one run before you resume a prize.\n")
 	}
 }

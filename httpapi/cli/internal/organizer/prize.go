@@ -23,7 +23,7 @@ one code to two teams. The command has no effect unless the prize is suspended.`
 		Example: "  cairn prize resume lighthouse coffee --skip 20",
 	})
 	c.Cmd.Bind(&c.Params.Hunt, &c.Params.Prize)
-	c.Cmd.Flags().IntVar(&c.Body.Skip, "skip", 0, "set `N` aside for winners that were lost; 0 if there are none")
+	c.Body.Skip = c.Cmd.Flags().Int("skip", 0, "set `N` aside for winners that were lost; 0 if there are none")
 	c.Cmd.Command.MarkFlagRequired("skip") // cannot fail: the flag was just declared
 	return c.Print(func(p *term.Page, prize *rest.Prize) {
 		var left any = "-"
