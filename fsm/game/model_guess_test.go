@@ -149,12 +149,38 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 		switch {
 		case !t.playable(one.Target) || !h.meets(h.rules.Clues[i].ClosesAt, h.claim(t, &one, at), at):
 		case !found && t.away(&h.rules.Clues[i]) == (one.Match == Arrived):
-			advancing = append(advancing, &one)
+			if one.Match != Arrived && h.repeatsVisit(t, c, i) {
+				unlocked = unlocked[:len(unlocked)-1]
+			} else {
+				advancing = append(advancing, &one)
+			}
 		case one.Match == Arrived:
 			revisiting = append(revisiting, &one)
 		}
 	}
 	return slices.Concat(advancing, revisiting, unlocked, []*Submit{c})[0]
+}
+
+// repeatsVisit reports whether a scan of a station at which the team has solved a clue was made well before the guesses
+// that led to clue i.
+func (h *modelHunt) repeatsVisit(t *modelTeam, c *Submit, i int) bool {
+	scanned := c.ClaimedAt + fsm.Time(clockTolerance.Microseconds())
+	isSolved := func(target Target) bool {
+		exists := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == target.Clue })
+		return exists && t.solved[target.Clue] != nil && !t.isVoid(t.solved[target.Clue])
+	}
+	if c.ClaimedAt <= 0 || scanned >= h.unlockedAt(t, i) || !slices.ContainsFunc(c.Targets(), isSolved) {
+		return false
+	}
+
+	for n, unlocking := range slices.Backward(t.subs) {
+		if slices.Contains(unlocking.Unlocked, h.rules.Clues[i].ID) {
+			return !slices.ContainsFunc(t.subs[n:], func(s view.Submission) bool {
+				return s.Clue == unlocking.Clue && (s.At <= scanned || (s.ClaimedAt > 0 && s.ClaimedAt <= scanned))
+			})
+		}
+	}
+	return false
 }
 
 // codeRule is a clue without an id, whose strikes are the team's unknown codes.

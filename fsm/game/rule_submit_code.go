@@ -2,6 +2,7 @@ package game
 
 import (
 	"cmp"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
@@ -15,7 +16,7 @@ import (
 // what the team has unlocked, so it lists them all as targets. This selects the first of those for which the code
 // is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
 //
-// withheld reports whether CountedFor has kept the code from a clue that needs it.
+// withheld reports whether CountedFor or repeatsEarlierVisit has kept the code from a clue that needs it.
 func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.ClueID, withheld bool) {
 	if cmd.Clue != "" {
 		return cmd.Clue, false
@@ -61,7 +62,8 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		} else if open && isArrival {
 			use = revisits
 		}
-		if !cmd.mayCountFor(target.Clue) {
+		tooEarly := use == advances && !isArrival && cmd.repeatsEarlierVisit(h, t, h.Numbers[i], unlockedAt)
+		if tooEarly || !cmd.mayCountFor(target.Clue) {
 			withheld = withheld || use == advances
 		} else if use > best {
 			chosen = n
@@ -81,6 +83,44 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		cmd.Part = target.Part
 	}
 	return cmd.Target, withheld
+}
+
+// maxVisitRecords is how many of a team's latest records repeatsEarlierVisit examines.
+const maxVisitRecords = 100
+
+// repeatsEarlierVisit reports whether a queued scan belongs to a visit that the team has already recorded, and not to
+// the next clue of the station. For example, a route leads from the oak to the well and back. Two teammates scan the
+// oak, but one phone finds a signal only after the team has solved the well. Its scan is not the return to the oak.
+//
+// The time of the unlock cannot decide that: if one phone has queued all three scans, the well is solved on their
+// arrival, which follows them all. The scan is therefore compared with the earliest guess at the well, by its claim.
+func (cmd *Submit) repeatsEarlierVisit(h *hunt, t *state.Team, clue uint32, unlockedAt fsm.Time) bool {
+	scanned := cmd.timeClaim().earliest() + state.Micros(clockTolerance)
+	if len(cmd.Others) == 0 || cmd.ClaimedAt <= 0 || cmd.CountedFor != "" || scanned >= unlockedAt {
+		return false
+	}
+	isSolved := func(target Target) bool {
+		i, exists := h.Index[target.Clue]
+		return exists && h.EffectiveProgress(t, h.Numbers[i]).Solved
+	}
+	if !slices.ContainsFunc(cmd.Targets(), isSolved) {
+		return false
+	}
+
+	earliest := map[uint32]fsm.Time{} // of the guesses at each clue
+	for seq := t.Journal.Len(); seq > max(0, t.Journal.Len()-maxVisitRecords); seq-- {
+		if !t.IsSubmission(uint32(seq)) {
+			continue
+		}
+		h.scratch.steps += recordSteps
+		rec := recordAt(t, uint32(seq))
+		guess := find[*submitted](rec)
+		earliest[guess.clue] = min(cmp.Or(earliest[guess.clue], fsm.Never), cmp.Or(guess.claimedAt, rec.at), rec.at)
+		if solve := find[*solved](rec); solve != nil && slices.Contains(solve.unlocked, clue) {
+			return scanned < earliest[guess.clue]
+		}
+	}
+	return false
 }
 
 func (cmd *Submit) mayCountFor(clue fsm.ClueID) bool { return cmp.Or(cmd.CountedFor, clue) == clue }

@@ -42,7 +42,7 @@ type submitted struct {
 	provisional bool   // see state.Item
 	address     uint64 // see state.Team.Address
 
-	// withheld means that Submit.CountedFor has kept a code from a clue that needed it. A rejudge must do the same, or
+	// withheld means that Submit.resolveClue has kept a code from a clue that needed it. A rejudge must do the same, or
 	// a team could scan the finish, play on, and have the finish moved back later.
 	withheld bool
 
