@@ -100,9 +100,6 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		if err := t.CheckWork(); err != nil {
 			return err
 		}
-		if err := h.checkScoreHistory(t); err != nil && !kindOf(cmd).essential {
-			return err
-		}
 	}
 	if t != nil {
 		h.completeRecord(t, rec)

@@ -136,11 +136,7 @@ func (h *hunt) installRules(now fsm.Time, version uint64, encoded []byte) (*fsm.
 		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
 
-	var pastFits func(state.UnlockCost) bool
-	if h.Rules != nil {
-		pastFits = h.pastUnlockLimit()
-	}
-	if rejected := h.ReplaceRules(now, version, compiled, pastFits); rejected != nil {
+	if rejected := h.ReplaceRules(now, version, compiled, pastUnlocksFit); rejected != nil {
 		return rejected, nil
 	}
 	h.encoded = wire.Marshal(&h.Durable)

@@ -12,12 +12,12 @@ import (
 //
 //	work                           limit               enforced
 //	one team's unlocks             MaxUnlockSteps      when a hunt is saved
-//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions, and by checkScoreHistory
+//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions; see also state.Ruleset.CostFor
 //	scoring all teams again        the storage budget  by every command that stores something
 //	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
 const (
 	MaxUnlockSteps     = 50_000
-	MaxPastUnlockSteps = 150_000
+	MaxPastUnlockSteps = state.MaxPastUnlockSteps
 )
 
 // CheckUnlockCost returns TooLarge if evaluating the unlocks of valid rules for one team can take more than
@@ -38,32 +38,8 @@ func CheckUnlockCost(r *rules.Hunt) error {
 		cost.Steps(), MaxUnlockSteps)
 }
 
-// pastUnlockLimit returns a function that reports whether past revisions with some cost may be kept.
-func (h *hunt) pastUnlockLimit() (fits func(state.UnlockCost) bool) {
-	// A revision with a condition on the score values all of a team's play again. The team with the longest history
-	// therefore decides how many such revisions are kept.
-	longest := state.ScoringSteps
-	if h.Gates.Cost.Scorings > 0 {
-		for t := range h.AllTeams() {
-			longest = max(longest, t.ScoreHistorySteps())
-		}
-	}
-
-	return func(past state.UnlockCost) bool {
-		return past.Steps() <= MaxPastUnlockSteps && past.Scorings <= MaxPastUnlockSteps/longest
-	}
-}
-
-// checkScoreHistory returns TooLarge if t's history has grown to twice what pastUnlockLimit has allowed for. The next
-// version of the hunt then drops revisions.
-func (h *hunt) checkScoreHistory(t *state.Team) *fsm.Error {
-	pastScorings := h.CostFor(t).Scorings - h.Gates.CurrentCost().Scorings
-	if pastScorings == 0 || t.ScoreHistorySteps() <= 2*max(MaxPastUnlockSteps/pastScorings, state.ScoringSteps) {
-		return nil
-	}
-	return fsm.Errorf(fsm.TooLarge, "the team's history is too long for the hunt's earlier conditions on the score; "+
-		"an organizer must pause and resume the hunt, which forgets the oldest conditions")
-}
+// pastUnlocksFit reports whether past revisions with some cost may be kept.
+func pastUnlocksFit(past state.UnlockCost) bool { return past.Steps() <= MaxPastUnlockSteps }
 
 // MaxSteps implements partition.Hunt.
 func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {

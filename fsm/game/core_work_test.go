@@ -162,48 +162,50 @@ func TestCalendarKeepsItsRevisions(t *testing.T) {
 // which values that history again.
 func TestPastScoreConditionsAreLimited(t *testing.T) {
 	const edits = 100
-	m := populated(t, 1, 0)
+	m := populated(t, 2, 0)
+	bonus := func(id fsm.TeamID, key int) {
+		t.Helper()
+		cmd := &Adjust{Envelope: to(id, fmt.Sprint(key)), Kind: view.AdjustPoints, Value: 1, Reason: "bonus"}
+		if err := applyOne(t, m, cmd).Err; err != nil {
+			t.Fatalf("bonus %d: %v", key, err)
+		}
+	}
+
+	// Both teams get the last clue through the first condition, and reach none of the later conditions.
+	busy, quiet := benchTeam(0), benchTeam(1)
+	bonus(busy, -1)
+	bonus(quiet, -1)
 	r := tenClues()
+	r.Clues = append(r.Clues, rules.Clue{ID: "last"})
 	for k := range edits {
-		r.Clues[9].Unlock = rules.Cond{Op: rules.MinScore, K: 1_000_000 + k}
+		r.Clues[10].Unlock = rules.Cond{Op: rules.MinScore, K: 1 + k*10_000}
 		if err := installNext(t, m, r); err != nil {
 			t.Fatal(err)
 		}
 	}
+	wantLastClue := func(id fsm.TeamID, want bool) {
+		t.Helper()
+		steps := 0
+		h := m.hunt("h", 1).countingUnlocks(&steps)
+		team, _ := h.Teams.Get(id)
+		has := h.UnlockedAt(team, 10) != fsm.Never
+		if has != want || max(steps, h.unlockSteps(team)) > 3*MaxPastUnlockSteps {
+			t.Errorf("%s has the clue: %v, after %d of %d steps", id, has, steps, h.unlockSteps(team))
+		}
+	}
+	wantLastClue(busy, true)
 
-	bonus := func(id fsm.TeamID, key int) *fsm.Error {
-		cmd := &Adjust{Envelope: to(id, fmt.Sprint(key)), Kind: view.AdjustPoints, Value: 1, Reason: "bonus"}
-		return applyOne(t, m, cmd).Err
+	// The busy team can go on, at a bounded cost.
+	for key := range 2_000 {
+		bonus(busy, key)
 	}
-	steps := func() int {
-		h := m.hunt("h", 1)
-		team, _ := h.Teams.Get(benchTeam(0))
-		return h.unlockSteps(team)
-	}
+	wantLastClue(busy, false)
 
-	// Neither play nor an import gets far beyond the limit.
-	var rejection *fsm.Error
-	for key := 0; rejection == nil && key < 2_000; key++ {
-		rejection = bonus(benchTeam(0), key)
-	}
-	if rejection == nil || rejection.Kind != fsm.TooLarge || steps() > 3*MaxPastUnlockSteps {
-		t.Errorf("the unlocks take %d steps: %v", steps(), rejection)
-	}
-	archive := newForged()
-	for i := range uint32(2_000) {
-		archive.add(&adjusted{id: i + 1, Change: state.Change{Kind: view.AdjustPoints, Value: 1}})
-	}
-	if err := archive.importAs(t, m, "imported"); err == nil || err.Kind != fsm.TooLarge {
-		t.Errorf("the import returned %v", err)
-	}
-
-	// Any new version drops the oldest revisions.
+	// Its history takes nothing from the other team, also in the next version.
 	if err := installNext(t, m, r); err != nil {
 		t.Fatal(err)
 	}
-	if err := bonus(benchTeam(0), -1); err != nil || steps() > MaxPastUnlockSteps*11/10 {
-		t.Errorf("after an edit, the unlocks take %d steps: %v", steps(), err)
-	}
+	wantLastClue(quiet, true)
 }
 
 // TestProgressQueriesAreLimited checks that no query evaluates the unlocks of many expensive teams at once.

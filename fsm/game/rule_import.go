@@ -93,10 +93,6 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	}
 
 	imported, _ := scratch.Teams.Get(cmd.Team)
-	if err := h.checkScoreHistory(imported); err != nil {
-		return record{}, err
-	}
-
 	if cmd.AddReleases {
 		if err := scratch.convertReleases(imported, w, now); err != nil {
 			return record{}, err

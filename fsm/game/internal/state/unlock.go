@@ -196,6 +196,9 @@ func (u *Unlocks) evaluate(node *condNode) fsm.Time {
 		}
 		return cond.At
 	case rules.MinScore:
+		if node.gate.revision.Until != fsm.Never && !u.H.keepsPastScores(u.T) {
+			return fsm.Never
+		}
 		return u.scored(&node.gate.revision.Scoring, int64(cond.K))
 	case rules.MinSolves:
 		return u.solvedCount(cond.K)

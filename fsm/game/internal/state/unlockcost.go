@@ -17,6 +17,9 @@ const (
 
 	// ScoringSteps stands for the history of a team's score, where the team is not known: about 340 changes.
 	ScoringSteps = 1024
+
+	// MaxPastUnlockSteps limits the steps of all past revisions, for a team with such a history.
+	MaxPastUnlockSteps = 150_000
 )
 
 // UnlockCost is the most work that evaluating some gates takes for one team, by its cause.
@@ -42,13 +45,28 @@ func (x *gateIndex) CurrentCost() UnlockCost { return x.Cost.minus(x.costs[len(x
 
 // CostFor returns the part of Gates.Cost that applies to t. Gates that were replaced before it registered cost nothing,
 // except that Unlocks.settle visits the anchored conditions of all revisions.
+//
+// Each past revision with a condition on the score values the team's whole history again. After 100 such edits, a team
+// with 1,000 wrong answers reaches twice MaxPastUnlockSteps. Beyond that, those past conditions no longer hold for it.
+// It plays on under the current conditions and keeps its solves, and no other team loses a clue because of it.
 func (h *Ruleset) CostFor(t *Team) UnlockCost {
+	cost := h.Gates.Cost
 	past := h.Durable.Revisions
 	skipped := h.Gates.costs[sort.Search(len(past), func(i int) bool { return past[i].Until >= t.Admitted(h) })]
-	if skipped.Anchored > 0 {
-		return h.Gates.Cost
+	if skipped.Anchored == 0 {
+		cost = cost.minus(skipped)
 	}
-	return h.Gates.Cost.minus(skipped)
+
+	current := h.Gates.CurrentCost().Scorings
+	if (cost.Scorings-current)*t.ScoreHistorySteps() > 2*MaxPastUnlockSteps {
+		cost.Scorings = current
+	}
+	return cost
+}
+
+// keepsPastScores reports whether the conditions on the score of past revisions still hold for t; see CostFor.
+func (h *Ruleset) keepsPastScores(t *Team) bool {
+	return h.CostFor(t).Scorings > h.Gates.CurrentCost().Scorings
 }
 
 // LimitRevisions drops the oldest past revisions until the cost of the others fits.
