@@ -126,7 +126,23 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if it.Kind == view.KindQuestion {
 		return newRecord(now, e), nil
 	}
-	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
+	rec := newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...)
+	if it.Counted && find[*unsolved](&rec) != nil && latePlayNeeds(t, it.Clue) {
+		return record{}, fsm.Errorf(fsm.Conflict, "a rejection would lock clues at which the team may have late play; "+
+			"an organizer must first accept or dismiss that play under Results")
+	}
+	return rec, nil
+}
+
+// latePlayNeeds reports whether t has undecided late play, and has yet to solve a clue that its solve of the given clue
+// has unlocked. A late scan names no clue, so any late action may be for that one.
+func latePlayNeeds(t *state.Team, clue uint32) bool {
+	isUndecided := func(seq uint32) bool { return t.LateDecision(seq) == state.LateUndecided }
+	if !slices.ContainsFunc(unjudgedActions(t, new(int)), isUndecided) {
+		return false
+	}
+	solve := find[*solved](recordAt(t, t.Progress(clue).Accepted.Last()))
+	return solve != nil && slices.ContainsFunc(solve.unlocked, func(n uint32) bool { return !t.Progress(n).Solved })
 }
 
 // creditFor returns the credit of a photo that gets some of its clue's points, or all of them for 0.

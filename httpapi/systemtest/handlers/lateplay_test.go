@@ -457,3 +457,25 @@ func TestPreviewNeedsOneCorrection(t *testing.T) {
 		}
 	})
 }
+
+func TestRejectionWaitsForLatePlay(t *testing.T) {
+	const fields = `"offline":"all","clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
+		{"id":"next","points":7,"unlock":"motto","answers":["x"]}]`
+	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("1m").guess("red", "motto", "Onward")
+		phone := h.disconnect("red", "a")
+		h.at("10m").setState("closed")
+		h.at("20m")
+		phone.guess("next", "x", "@5m", `"late":true`)
+
+		var inbox rest.Inbox
+		h.get(&inbox, "/inbox?kind=photo", apitest.Organizer)
+		reject := "/inbox/" + inbox.Inbox[0].ID + "/reject"
+		h.wantStatus(409, h.try("POST", reject, `{}`), "late play")
+
+		h.decideLate("red", "accept", h.wantLate("red guess next after solutions"))
+		h.wantStatus(200, h.try("POST", reject, `{}`), "")
+		h.wantPlaces("1 red 7 1h20m0s")
+	})
+}

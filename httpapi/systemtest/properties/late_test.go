@@ -25,7 +25,7 @@ import (
 // one.
 //
 // "What reporting later can gain" in docs/organize/results.md lists the exceptions, which newWorldOfEqualTeams,
-// rewardsLosingPoints, beforeLatePlay, canQueue and hasUnpaidCosts describe.
+// rewardsLosingPoints, canQueue and hasUnpaidCosts describe.
 func TestReportingLater(t *testing.T) {
 	required := []string{
 		"arrival", "claimed", "a guess arrives in a grace period", "a late guess is accepted",
@@ -41,8 +41,8 @@ func TestReportingLater(t *testing.T) {
 		tr.count("arrival", !w.document.Clock.ClaimedTimes)
 
 		w.playAndReport(reporters)
-		w.judge(w.beforeLatePlay)
-		for range 2 { // a photo that missed a grace period is listed once a judge has accepted it
+		w.judge(byClue) // a rejection that would lock the clues of late play fails, and is repeated below
+		for range 2 {   // a photo that missed a grace period is listed once a judge has accepted it
 			w.acceptLatePlay()
 			w.judge(byClue)
 		}
@@ -120,17 +120,6 @@ func (w *world) rewardsLosingPoints() bool {
 	hasBonuses := slices.ContainsFunc(d.Clues, func(c document.Clue) bool { return len(c.FirstSolves) > 0 })
 	lastScore := slices.Index(d.Ranking, "last_score")
 	return (hasBonuses || d.HasTimeDecay()) && lastScore >= 0 && !slices.Contains(d.Ranking[:lastScore], "points")
-}
-
-// beforeLatePlay is byClue while late play is undecided. A rejection can lock the clues of that play, and so cost a
-// late team solves. A ranking that begins with a time may reward that, so there the rejections follow the late play.
-func (w *world) beforeLatePlay(item rest.InboxItem) string {
-	decision := byClue(item)
-	times := []string{"solve_time", "release_time", "last_score"}
-	if ranking := w.document.Ranking; decision == "reject" && len(ranking) > 0 && slices.Contains(times, ranking[0]) {
-		return ""
-	}
-	return decision
 }
 
 // playAndReport lets the teams play with a signal for a while, and then without. It ends with the hunt closed.
