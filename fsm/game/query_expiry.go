@@ -13,6 +13,12 @@ func (r Reader) GetExpiries(q view.GetExpiries) (x view.Expiries, _ error) {
 	if h == nil {
 		return x, nil
 	}
+	if q.Retain != 0 {
+		h = new(*h)
+		h.Rules = new(*h.Rules)
+		h.Rules.Retain, h.Rules.EndsAt = q.Retain, q.EndsAt
+	}
+
 	h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
 		if t.Retention.Expired && q.Until == 0 {
 			x.Expired++

@@ -31,6 +31,10 @@ func (r Reader) ScanLatePlay(q view.ScanLatePlay) (scan view.LateScan, _ error) 
 		}
 
 		if actions := r.lateActions(t, q.Restored, &steps); len(actions) > 0 {
+			isSuspect := func(a view.LateAction) bool { return a.AfterSolutions && isLateRecord(t, a.ID) }
+			if slices.ContainsFunc(actions, isSuspect) {
+				scan.AfterSolutions++
+			}
 			actions = slices.DeleteFunc(actions, func(a view.LateAction) bool { return a.Dismissed })
 			scan.Teams = append(scan.Teams, view.LateTeam{Team: id, Name: t.Name, Undecided: len(actions)})
 		}

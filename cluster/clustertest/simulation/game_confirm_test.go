@@ -75,9 +75,9 @@ func TestComparisonAcrossPartitions(t *testing.T) {
 			t.Errorf("without a partition: %+v, %v", effect, err)
 		}
 
-		// This edit is committed, and then waits for the partition.
+		// The replicas that are left show no play, but they may lag.
 		effect, err = s.editUnconfirmed("unplayed", dynamicHunt("unplayed", 9, 2100))
-		if entry, _ := s.live(0).Meta.State().Hunt("unplayed"); entry.Version != 2 {
+		if effect == nil || !effect.Unknown {
 			t.Errorf("without a partition and without play: %+v, %v", effect, err)
 		}
 	})

@@ -80,10 +80,10 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 	edit = cmp.Or(edit, &prepared{completed: &completed{Stored: h.JSON}, doc: h.Document, rules: ofDocument})
 	before := compiled.CompleteRules(*ofDocument, &entry, len(h.JSON))
 	after := compiled.CompleteRules(*edit.rules, next, len(edit.Stored))
-	if reflect.DeepEqual(scoringPart(*before), scoringPart(*after)) && standings.SameValues(h.Document, edit.doc) {
-		return nil
+	if !reflect.DeepEqual(scoringPart(*before), scoringPart(*after)) || !standings.SameValues(h.Document, edit.doc) {
+		err = standings.CheckChange(ctx, e.engine, h, standings.Change{Rules: after.Encode(), Document: edit.doc})
 	}
-	return standings.CheckChange(ctx, e.engine, h, standings.Change{Rules: after.Encode(), Document: edit.doc})
+	return standings.AddWarnings(ctx, e.engine, h.Ref(), before, after, err)
 }
 
 // stopsOrResumes reports whether cmd only pauses, resumes or closes a hunt now. An organizer must be able to do that at

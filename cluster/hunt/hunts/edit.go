@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
@@ -17,6 +18,7 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/game/view"
 	"cairn/fsm/message"
 )
 
@@ -127,7 +129,37 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 			view.warn(warnings)
 		}
 	}
+	if warnings := s.warnUnfinished(ctx, h); warnings != nil {
+		view.warn(warnings)
+	}
 	return view, nil
+}
+
+// warnUnfinished returns a warning if teams of a closed hunt have no place for lack of a finish. Closing never asks
+// first, because it must work at once.
+func (s *Service) warnUnfinished(ctx context.Context, h *compiled.Hunt) document.Problems {
+	if h.State != "closed" || !h.Document.FinishRequired() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+
+	parts, _, err := call.ReadAll(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Default, view.GetStats{})
+	unfinished := 0
+	for _, stats := range parts {
+		unfinished += stats.Teams
+		for _, clue := range stats.Clues {
+			if clue.ID == h.Document.FinishClue {
+				unfinished -= clue.Ranked
+			}
+		}
+	}
+	if err != nil || unfinished <= 0 {
+		return nil
+	}
+	const format = "teams that have not finished have no place now (teams: %d); " +
+		"grant a finish with its time, or reopen the hunt"
+	return document.Problems{{Path: "place_requires", Detail: message.New(format, unfinished)}}
 }
 
 // Delete deletes the hunt and its teams. It needs permission.Organize. An owner's colleagues can only move its hunt to

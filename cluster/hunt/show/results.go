@@ -13,6 +13,9 @@ type ResultsChange struct {
 	Teams   int           `json:"teams"`             // the number of teams whose score, time or rank would change
 	Places  []PlaceChange `json:"places"`            // the 20 with the best rank before or after, in their new order
 	Unknown bool          `json:"unknown,omitempty"` // the results could not be compared, so teams is 0
+
+	// Warning means that the change has another consequence, such as an erasure, which the problem's detail names.
+	Warning bool `json:"warning,omitempty"`
 }
 
 // ResultsChangeError rejects a change that needs a confirmation.

@@ -27,12 +27,8 @@ const (
 	MaxComparisonTime = 4 * time.Second // or half of the time that the request has left
 )
 
-const (
-	// comparedTeamBytes is the memory of a team's two rows and places.
-	comparedTeamBytes = 1024
-	// replicaTimeout bounds the read of any replica, after a leader has not responded.
-	replicaTimeout = time.Second
-)
+// comparedTeamBytes is the memory of a team's two rows and places.
+const comparedTeamBytes = 1024
 
 // CheckChange returns a *show.ResultsChangeError if a change of h would alter a score, a time or a rank, or if that is
 // unknown. The error ignores a freeze, so only an organizer may see it. h has no Document if that is lost.
@@ -44,7 +40,7 @@ func CheckChange(ctx context.Context, e engine.Engine, h *compiled.Hunt, change 
 
 	play, err := findPlay(limited, e, h.Ref(), engine.Strong)
 	if err != nil {
-		return afterFailedRead(ctx, e, h, err)
+		return afterFailedRead(err)
 	}
 	if !play.Exists {
 		return nil
@@ -66,7 +62,7 @@ func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team f
 	if fsm.KindOf(err) == fsm.NotFound { // a partition without teams may not know the hunt either
 		return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
 	} else if err != nil {
-		return afterFailedRead(ctx, e, h, err)
+		return afterFailedRead(err)
 	}
 
 	alone := page.Teams[0]
@@ -77,7 +73,7 @@ func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team f
 
 	play, err := findPlay(limited, e, h.Ref(), engine.Strong)
 	if err != nil {
-		return afterFailedRead(ctx, e, h, err)
+		return afterFailedRead(err)
 	}
 	becomesListed := alone.After != nil && !alone.After.Row.Unlisted // a test team can bring the first result
 	if !play.Exists && !becomesListed {
@@ -107,19 +103,13 @@ func findPlay(
 	return all, err
 }
 
-// afterFailedRead decides about a change when the leader of a partition has not responded. A hunt without play needs
-// no confirmation even then, if the remaining replicas show that it has none.
-func afterFailedRead(ctx context.Context, e engine.Engine, h *compiled.Hunt, cause error) error {
-	if !call.Unconfirmed(cause) {
-		return cause
+// afterFailedRead asks for a confirmation if the leader of a partition has not responded. Another replica cannot show
+// that the hunt has no play, because it may lack any number of guesses.
+func afterFailedRead(cause error) error {
+	if call.Unconfirmed(cause) {
+		return errNotCompared
 	}
-
-	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
-	defer cancel()
-	if play, err := findPlay(ctx, e, h.Ref(), engine.Stale); err == nil && !play.Exists {
-		return nil
-	}
-	return errNotCompared
+	return cause
 }
 
 // checkPlay is CheckChange for a hunt that has play.
@@ -133,10 +123,8 @@ func checkPlay(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Ch
 
 	effect, err := preview(ctx, e, h, change)
 	switch {
-	case call.Unconfirmed(err):
-		return errNotCompared
 	case err != nil:
-		return err
+		return afterFailedRead(err)
 	case len(effect.Places) > 0:
 		teams := len(effect.Places)
 		return needsConfirmation(

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
+	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
 
@@ -33,9 +34,18 @@ type LatePlay struct {
 	Implausible []view.ImplausibleSolve
 }
 
+// lateReport adds what only a warning needs.
+type lateReport struct {
+	LatePlay
+	afterSolutions int // see view.LateScan
+}
+
 // LatePlay scans all teams. It needs permission.Organize.
 func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LatePlay, error) {
-	report, err := s.scanLatePlay(ctx, session)
+	if err := session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
+	report, err := scanLatePlay(ctx, s.engine, session.ScopeNow(), session.RestoredAt())
 	if err != nil {
 		return nil, err
 	}
@@ -64,35 +74,33 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 		listed += len(t.Actions)
 		return full || len(t.Actions) == 0
 	})
-	return report, nil
+	return &report.LatePlay, nil
 }
 
 // scanLatePlay returns a report without the teams' actions.
-func (s *Service) scanLatePlay(ctx context.Context, session *access.Session) (*LatePlay, error) {
-	if err := session.Require(permission.Organize); err != nil {
-		return nil, err
-	}
-
-	all := &LatePlay{
+func scanLatePlay(ctx context.Context, e engine.Engine, scope view.Scope, restored fsm.Time) (*lateReport, error) {
+	all := &lateReport{LatePlay: LatePlay{
 		Teams:        []view.LateTeam{},
 		SilentPhones: []view.SilentPhone{},
 		Implausible:  []view.ImplausibleSolve{},
-	}
+	}}
 
-	scanPartition := func(read engine.ReadFunc) (part LatePlay, _ error) {
-		q := view.ScanLatePlay{Restored: session.RestoredAt()}
+	scanPartition := func(read engine.ReadFunc) (part lateReport, _ error) {
+		q := view.ScanLatePlay{Restored: restored}
 		for {
-			scan, _, err := call.Read(read, session.ScopeNow(), q)
+			scan, _, err := call.Read(read, scope, q)
 			part.add(latePlayOf(&scan))
+			part.afterSolutions += scan.AfterSolutions
 			if q.After = scan.Next; err != nil || q.After == "" {
 				return part, err
 			}
 		}
 	}
 
-	parts, _, err := engine.Gather(ctx, s.engine, session.Ref(), engine.Default, scanPartition)
+	parts, _, err := engine.Gather(ctx, e, scope.Hunt, engine.Default, scanPartition)
 	for _, part := range parts {
-		all.add(part)
+		all.add(part.LatePlay)
+		all.afterSolutions += part.afterSolutions
 	}
 	return all, err
 }

@@ -59,6 +59,9 @@ type LateScan struct {
 	Silent      []SilentPhone      `cbor:"3,keyasint,omitempty"`
 	Implausible []ImplausibleSolve `cbor:"4,keyasint,omitempty"` // at most one for each team
 	Next        fsm.TeamID         `cbor:"5,keyasint,omitempty"` // where to continue; empty at the end
+
+	// AfterSolutions counts the teams that have an unjudged action with LateAction.AfterSolutions.
+	AfterSolutions int `cbor:"6,keyasint,omitempty"`
 }
 
 // ScanLatePlay examines a bounded number of the teams whose ids follow After.

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"time"
+
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/partition"
@@ -83,6 +85,10 @@ type GetExpiries struct {
 	// Until, unless it is 0, selects the teams that have not expired and are due by then. An unloaded hunt that has
 	// no work by then has none of them, and is not loaded.
 	Until fsm.Time `cbor:"165,keyasint,omitempty"`
+
+	// Unless Retain is 0, these two replace the hunt's own, to show what an edit would erase. Until must then be 0.
+	Retain time.Duration `cbor:"2,keyasint,omitempty"`
+	EndsAt fsm.Time      `cbor:"3,keyasint,omitempty"`
 }
 
 func (GetExpiries) Number() Number[Expiries] { return 30 }

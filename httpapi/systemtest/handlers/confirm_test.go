@@ -282,3 +282,65 @@ func TestEveryWriteIsConfirmableOrExempt(t *testing.T) {
 		t.Errorf("these operations do not exist: %v", exempt)
 	}
 }
+
+// wantWarning requires that a change needs a confirmation because of a warning with a text.
+func (h *timedHunt) wantWarning(a response, text string) *rest.ResultsChange {
+	h.t.Helper()
+	effect := h.wantQuestion(a)
+	if !effect.Warning || !strings.Contains(a.body, text) {
+		h.t.Errorf("no warning says %q: %s", text, a.body)
+	}
+	return effect
+}
+
+func TestErasureByAnEditNeedsConfirmation(t *testing.T) {
+	withSprint(t, func(t *testing.T, h *timedHunt) {
+		retain := func(period string) string {
+			return editedSprint(`"ranking"`, `"privacy":{"retain":"`+period+`"},"ranking"`)
+		}
+		h.setState("closed")
+		h.at("50h")
+		h.wantWarning(h.try("PUT", "", retain("1d")), "erased at once")
+		h.wantStatus(200, h.try("PUT", "", retain("90d")), "")
+		h.wantStatus(200, h.try("PUT", "", retain("3d")), "")
+
+		// One confirmation covers both consequences, so both are shown.
+		both := strings.Replace(retain("1d"), `"points":100`, `"points":50`, 1)
+		if effect := h.wantWarning(h.try("PUT", "", both), "erased at once"); effect.Teams != 3 {
+			t.Errorf("the effect is %+v", effect)
+		}
+		h.wantStatus(200, h.try("PUT", "?confirm=true", both), "")
+	})
+}
+
+func TestDeletingAClueAsksWhilePhonesAreSilent(t *testing.T) {
+	const kept = `"offline":"all","clues":[{"id":"a","answers":["x"]}`
+	withTimedHunt(t, kept+`,{"id":"b","answers":["x"]}]`, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("1m").play("red", "/reports", `{"phone":"a"}`)
+		h.at("10m").wantWarning(h.try("PUT", "", testDocument(kept+"]")), "deleted clue")
+
+		h.play("red", "/reports", `{"phone":"a"}`)
+		h.wantStatus(200, h.try("PUT", "", testDocument(kept+"]")), "")
+	})
+}
+
+func TestReopeningAsksAboutLatePlay(t *testing.T) {
+	withTimedHunt(t, offlineRace("all", "arrival"), func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		phone := h.at("1m").disconnect("red", "a")
+		h.at("10m").setState("closed")
+		h.at("11m").wantStatus(200, h.try("POST", "/state", `{"state":"open"}`), "")
+
+		h.at("12m").setState("closed")
+		h.at("20m")
+		phone.guess("gate", "x", "@5m", `"late":true`)
+		h.wantWarning(h.try("POST", "/state", `{"state":"open"}`), "late play")
+	})
+}
+
+func TestClosingNamesTheTeamsWithoutAPlace(t *testing.T) {
+	withSprint(t, func(_ *testing.T, h *timedHunt) {
+		h.wantStatus(200, h.try("POST", "/state", `{"state":"closed"}`), "have no place now (teams: 2)")
+	})
+}

@@ -155,6 +155,7 @@ type refusal struct {
 	Results struct {
 		Teams   int
 		Unknown bool
+		Warning bool
 		Places  []struct {
 			Team          fsm.TeamID
 			Before, After standing
@@ -188,10 +189,11 @@ func (w *world) checkChange(c change) (applied bool) {
 	beginsAnew := c.subject == "state" && len(listed) == 0
 	shown := refused.Results
 	showsTeams := !shown.Unknown && shown.Teams > 0 && shown.Teams == len(shown.Places)
-	if !showsTeams && !beginsAnew {
+	onlyWarns := shown.Warning && !shown.Unknown && shown.Teams == 0 // checkConfirmed requires that no result changes
+	if !showsTeams && !beginsAnew && !onlyWarns {
 		w.Fatalf("the refusal does not show its teams: %s", response.Body)
 	}
-	if c.deletes != "" {
+	if c.deletes != "" && !onlyWarns {
 		w.Fatalf("clue %s would not keep its whole effect if it were deleted: %s", c.deletes, response.Body)
 	}
 

@@ -53,9 +53,13 @@ func (a *App) Ask(question string) bool {
 // returns nil if --yes or the user confirms the request, and otherwise a Conflict.
 func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error {
 	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
-	if change := rejection.Results; change.Unknown {
+	change := rejection.Results
+	if change.Unknown {
 		p.Printf("This may change scores, times or ranks: %s.\n", rejection.Detail)
-	} else {
+	} else if change.Warning {
+		p.Printf("warning: %s.\n", rejection.Detail)
+	}
+	if change.Teams > 0 {
 		p.Printf("This changes the results of %s:\n", term.Count(change.Teams, "team"))
 		PrintPlaces(p, change.Places, change.Teams)
 	}

@@ -12,7 +12,7 @@ export class Canceled extends Error {}
 export interface Confirmation {
   id: number;
   change: ResultsChange;
-  /** A remark on the rows, or the server's reason why the effect is unknown. */
+  /** A remark on the rows, or the server's warning or reason why the effect is unknown. */
   note?: string;
   decide: (confirmed: boolean) => void;
 }
@@ -45,7 +45,8 @@ export async function withConfirmation(url: string, sendTo: (url: string) => Pro
     const { results, detail, localized_detail = detail } = asApiError(cause).problem;
     const target = new URL(url);
     if (!results || target.searchParams.has('confirm')) throw cause;
-    if (!(await confirmResults(results, results.unknown ? localized_detail : undefined))) throw new Canceled();
+    const note = results.unknown || results.warning ? localized_detail : undefined;
+    if (!(await confirmResults(results, note))) throw new Canceled();
 
     target.searchParams.set('confirm', 'true');
     return sendTo(target.href);

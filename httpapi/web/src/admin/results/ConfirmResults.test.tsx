@@ -106,6 +106,18 @@ test('a confirmation does not cover the merge with a colleague’s later save', 
   expect(stored()).toMatchObject({ title: 'Relay', clues: [{ points: 5 }] });
 });
 
+test.each([[[]], [NEW_WINNER]])('a warning is shown with and without changed places', async (places) => {
+  const results = { teams: places.length, places, warning: true };
+  await removePauses(
+    problem(409, 'conflict', { reason: 'changes_results', detail: 'photos would be erased', results }),
+  );
+
+  expect(shown()).toContain('Photos would be erased.');
+  expect(shown().includes('This would change the results')).toBe(places.length > 0);
+  await press(places.length > 0 ? 'Change the results' : 'Apply anyway');
+  expect(server.requests(REMOVE_PAUSE)).toHaveLength(2);
+});
+
 test('changed times, ranks in categories and solves are below their team', async () => {
   await removePauses(
     changesResults([

@@ -24,18 +24,17 @@ export function ConfirmResults() {
 
   // The focus stays on the button that closes the dialog, so that a second Enter in a form confirms nothing.
   const { id, change, note, decide } = first;
-  const words = change.unknown ? t.unknown : t.known;
+  const isKnown = change.teams > 0 && !change.unknown;
+  const words = isKnown ? t.known : change.unknown ? t.unknown : { title: t.warning, action: t.unknown.action };
+  const warns = change.unknown || change.warning;
   return (
     <Dialog key={id} persistent className="confirm-results" title={words.title} onClose={() => decide(false)}>
-      {change.unknown ? (
-        <>
-          <p>{t.unknown.help}</p>
-          {note && <Callout tone="warn">{sentence(note)}</Callout>}
-        </>
-      ) : (
+      {change.unknown && <p>{t.unknown.help}</p>}
+      {warns && note && <Callout tone="warn">{sentence(note)}</Callout>}
+      {isKnown && (
         <>
           <p>
-            {t.known.help({ n: change.teams })} {note}
+            {t.known.help({ n: change.teams })} {!warns && note}
           </p>
           <Leaders changes={change.places} />
           <PlacesTable rows={causesFirst(change.places)} more={change.teams - change.places.length} />

@@ -1,0 +1,105 @@
+package standings
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/message"
+)
+
+// Some changes leave the recorded results as they are, but erase data, or decide about play that is still on phones.
+// They need a confirmation too. A request has only one confirmation, so its rejection names all consequences at once.
+
+// AddWarnings extends compared, a result of CheckChange, by the other consequences of replacing a hunt's rules.
+func AddWarnings(
+	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt, compared error,
+) error {
+	rejection, needed := errors.AsType[*show.ResultsChangeError](compared)
+	if compared != nil && !needed {
+		return compared
+	}
+
+	ctx, cancel := limitComparison(ctx)
+	defer cancel()
+	warnings := warnOfErasure(ctx, e, hunt, before, after)
+	ofPhones, err := warnOfPhones(ctx, e, hunt, before, after)
+	if err != nil && !needed {
+		return afterFailedRead(err)
+	}
+	if warnings = append(warnings, ofPhones...); len(warnings) == 0 {
+		return compared
+	}
+
+	effect := show.ResultsChange{Places: []show.PlaceChange{}}
+	rest := message.New("nothing was applied; confirm it to apply it")
+	if needed {
+		effect, rest = *rejection.Change, rejection.Err.Message()
+	}
+	effect.Warning = true
+	return needsConfirmation(fsm.Errorf(fsm.Conflict, "%s", message.Join("%s; %s", append(warnings, rest))), &effect)
+}
+
+// warnOfErasure reports a change after which a team's personal data is due at once. The period counts from the hunt's
+// end, so a mistyped year of that end has the same effect as a shorter period.
+func warnOfErasure(
+	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt,
+) []message.Message {
+	shorter := before.Retain == 0 || after.Retain < before.Retain
+	if after.Retain == 0 || (!shorter && after.EndsAt == before.EndsAt) {
+		return nil
+	}
+
+	now := e.Metadata().Now()
+	query := view.GetExpiries{
+		Restored: e.Metadata().State().PeriodStart(hunt.ID, now),
+		Retain:   after.Retain,
+		EndsAt:   after.EndsAt,
+	}
+	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: hunt}, engine.Strong, query)
+	switch {
+	case err != nil:
+		return []message.Message{message.New("personal data may be erased at once, if its retention period is over")}
+	case slices.ContainsFunc(parts, func(x view.Expiries) bool { return x.Scheduled > 0 && x.First <= now }):
+		return []message.Message{message.New("the retention period would already be over, " +
+			"so teams' photos, positions and nicknames would be erased at once")}
+	}
+	return nil
+}
+
+// warnOfPhones reports a change that decides about play which the server has not judged yet.
+func warnOfPhones(
+	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt,
+) (warnings []message.Message, _ error) {
+	kept := map[fsm.ClueID]bool{}
+	for i := range after.Clues {
+		kept[after.Clues[i].ID] = true
+	}
+	deletesClue := slices.ContainsFunc(before.Clues, func(c rules.Clue) bool { return !kept[c.ID] })
+
+	// A phone sends its late play again as soon as the team can play on.
+	running := after.State == rules.Open || after.State == rules.Paused
+	reschedules := after.State != before.State || after.EndsAt != before.EndsAt ||
+		after.Clock.Limit != before.Clock.Limit
+	mayResume := running && reschedules
+	if !deletesClue && !mayResume {
+		return nil, nil
+	}
+
+	report, err := scanLatePlay(ctx, e, view.Scope{Hunt: hunt, Now: e.Metadata().Now()}, 0)
+	if deletesClue && report.Silent+report.Undecided > 0 {
+		warnings = append(warnings, message.New("some phones have not reported or have late play, "+
+			"and their guesses at a deleted clue would be rejected"))
+	}
+	if mayResume && report.afterSolutions > 0 {
+		warnings = append(warnings, message.New("late play arrived when its team could read solutions or free hints, "+
+			"and counts without your decision if that team can play on (teams: %d)", report.afterSolutions))
+	}
+	return warnings, err
+}
