@@ -135,7 +135,7 @@ func TestRejudgeKeepsAnswersOfAReorderedQuiz(t *testing.T) {
 	}
 
 	corrected := header + "How many legs has a spider?,Six,Eight,2,\n" + sky + peru + norway + "2,\n"
-	h.run(0, "hunt import --into q --yes "+h.file(corrected), "is now version")
+	h.run(0, "hunt import --into q --missing remove-clues --yes "+h.file(corrected), "is now version")
 	h.run(0, "hunt rejudge q --revoke", "")
 
 	// A quiz with a time limit has 1,000 points for each question.
@@ -157,7 +157,7 @@ func TestImportIntoKeepsTheChosenOption(t *testing.T) {
 		"", // deleted
 		"q1,Capital of Norway?,Bodo,Bergen,Oslo,3", // restored
 	} {
-		h.run(0, "hunt import --into q --yes "+h.file(start+row), "is now version")
+		h.run(0, "hunt import --into q --missing remove-clues "+h.file(start+row), "is now version")
 		h.run(0, "hunt rejudge q --revoke", "")
 
 		h.run(0, "hunt submissions q", `red[^\n]*Oslo`)
@@ -169,7 +169,7 @@ func TestImportIntoKeepsTheChosenOption(t *testing.T) {
 
 func TestRestoredRowPaysOnce(t *testing.T) {
 	for name, apply := range map[string]func(h importedHunt, file string){
-		"into": func(h importedHunt, file string) { h.run(0, "hunt import --into q --yes "+file, "") },
+		"into": func(h importedHunt, file string) { h.run(0, "hunt import --into q --missing remove-clues "+file, "") },
 		"update": func(h importedHunt, file string) {
 			h.run(0, "hunt update -f "+written(h.T, "q.yaml", h.run(0, "hunt import "+file, "")), "")
 		},
@@ -186,6 +186,26 @@ func TestRestoredRowPaysOnce(t *testing.T) {
 			h.wantScore("red", "10")
 		})
 	}
+}
+
+func TestUpdateAsksBeforeRemovingLaterWork(t *testing.T) {
+	h := newImportedHunt(t, quizHeader+skyRow)
+	update := func(fields string) string { return "hunt update -f " + written(t, "q.yaml", "{id: q, "+fields+"}") }
+	const old = "clues: [{id: gate, prompt: Gate, answers: [tide]}]"
+	h.run(0, update(old), "")
+
+	h.run(0, "hunt rejudge q --clue gate --accept ebb", "")
+	h.run(command.ExitRejected, update(old)+" --yes", `the answer "ebb" of clue gate.*--force`)
+	h.run(0, "api getHunt -f hunt=q", "ebb")
+	h.run(0, update(old)+" --force", "is now version")
+
+	h.run(0, update("languages: [en, de], title: {en: Bay, de: Bucht}, "+
+		"clues: [{id: gate, prompt: {en: Gate, de: Tor}, answers: [tide], hints: [{id: h, text: Wet}]}]"), "")
+	h.run(command.ExitRejected, update(old), "translations of the hunt, hints of clue gate, translations of clue gate")
+
+	// A corrected answer is no omission.
+	h.run(0, update(old)+" --force", "")
+	h.run(0, update(strings.Replace(old, "tide", "tides", 1)), "is now version")
 }
 
 func TestImportIntoUploadsAttachments(t *testing.T) {

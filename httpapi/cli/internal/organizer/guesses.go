@@ -49,6 +49,10 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			status.Clear()
 
 			// A rejudge that fails midway has applied its earlier steps, so their changes are still printed.
+			hasBegun := all.HuntVersion != 0 || fsm.KindOf(err) == fsm.OutcomeUnknown
+			if err != nil && hasBegun && !in.DryRun {
+				fmt.Fprintln(a.Stderr, "The rejudge is incomplete. Repeat the command; no team is changed twice.")
+			}
 			if err != nil && (in.DryRun || len(all.Changes) == 0) {
 				return err
 			}

@@ -2,11 +2,17 @@ package organizer
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/pairing"
+	"cairn/fsm"
 )
 
 // maxDifferences limits the differences that are listed individually.
@@ -36,10 +42,85 @@ func differences(old, now []byte) (out []string) {
 		}
 	}
 
-	if more := len(out) - maxDifferences; more > 0 {
-		out = append(out[:maxDifferences:maxDifferences], fmt.Sprintf("and %d more", more))
+	return shortened(out)
+}
+
+func shortened(list []string) []string {
+	if more := len(list) - maxDifferences; more > 0 {
+		return append(list[:maxDifferences:maxDifferences], fmt.Sprintf("and %d more", more))
 	}
-	return out
+	return list
+}
+
+// omissions lists what a stored document has and a hunt file lacks, of the kinds that a rejudge, a translator or the
+// console adds to a hunt. It leaves out the clues that the file deletes, and a first answer that the file corrects.
+func omissions(stored, posted []byte) (out []string) {
+	hunt, err := document.ParseStored(stored)
+	if err != nil {
+		return nil // the caller may not read the document, and so cannot replace it
+	}
+	file, err := document.Parse(posted)
+	if err != nil {
+		return nil // the server reports that
+	}
+	pairing.KeepClueIDs(file, hunt) // as the server will, if the file is a fresh import
+
+	before, after := countAdditions(hunt), countAdditions(file)
+	for _, key := range slices.SortedFunc(maps.Keys(before), addition.compare) {
+		if key.clue == "" && after[key] < before[key] {
+			out = append(out, key.kind+" of the hunt")
+		} else if file.Clue(key.clue) != nil && after[key] < before[key] {
+			out = append(out, fmt.Sprintf("%s of clue %s", key.kind, key.clue))
+		}
+	}
+
+	for i := range hunt.Clues {
+		clue := file.Clue(hunt.Clues[i].ID)
+		for n, old := range hunt.Clues[i].Answers {
+			mayBeAccepted := n > 0 && (old.Kind == answer.Text || old.Kind == answer.Choice)
+			isChosenCode := old.Kind == answer.Code && old.Value != "" && !answer.LooksGenerated(old.Value)
+			isSame := func(a answer.Answer) bool { return a.Value == old.Value }
+			if clue != nil && (mayBeAccepted || isChosenCode) && !slices.ContainsFunc(clue.Answers, isSame) {
+				out = append(out, fmt.Sprintf("the answer %q of clue %s", old.Value, clue.ID))
+			}
+		}
+	}
+	return shortened(out)
+}
+
+// addition is a kind of content of a clue or, without a clue, of the rest of a hunt.
+type addition struct {
+	clue fsm.ClueID
+	kind string
+}
+
+func (a addition) compare(b addition) int {
+	return cmp.Or(cmp.Compare(a.clue, b.clue), cmp.Compare(a.kind, b.kind))
+}
+
+func countAdditions(d *document.Document) map[addition]int {
+	counts := map[addition]int{}
+	clues := map[string]fsm.ClueID{} // by path
+	for i := range d.Clues {
+		clues[fmt.Sprintf("clues[%d]", i)] = d.Clues[i].ID
+		counts[addition{d.Clues[i].ID, "hints"}] = len(d.Clues[i].Hints)
+	}
+	count := func(path, kind string) {
+		parent, _, _ := strings.Cut(path, ".")
+		counts[addition{clues[parent], kind}]++
+	}
+
+	for file := range d.Media() {
+		count(file.Path, "files")
+	}
+	for _, text := range d.Texts() {
+		for _, language := range d.Languages {
+			if language != d.Language() && text.In(language) != "" {
+				count(text.Path, "translations")
+			}
+		}
+	}
+	return counts
 }
 
 // listDifferences describes the changes of a list that is known to differ, given its items by id.

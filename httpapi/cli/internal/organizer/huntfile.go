@@ -86,6 +86,7 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 
 func huntUpdate(a *command.App) *cobra.Command {
 	var file, ifMatch string
+	var force bool
 	cmd := &cobra.Command{
 		Use:   "update -f FILE",
 		Short: "Replace a hunt's document",
@@ -93,7 +94,8 @@ func huntUpdate(a *command.App) *cobra.Command {
 new submission is judged under the old document. The file's state is ignored: use "hunt
 draft", "hunt open", "hunt pause" and "hunt close". Without --if-match the command
 replaces the current version and lists the changes, so check that it did not revert
-someone else's edit.
+someone else's edit. It asks first if the file lacks further answers, chosen codes, hints,
+files or translations that the hunt has, such as an answer that a rejudge has accepted.
 
 Teams keep the clues that they have unlocked, even if they have not played yet. To apply
 a stricter unlock condition or a new route to them before play has begun, run
@@ -114,18 +116,19 @@ terminal, it applies such an edit only with --yes.
 To apply a corrected sheet, map or CTF, use "hunt import --into".`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			return updateHunt(ctx, a, c, file, ifMatch)
+			return updateHunt(ctx, a, c, file, ifMatch, force)
 		}),
 	}
 
 	fileFlag(cmd, &file)
 	command.YesFlag(cmd)
+	cmd.Flags().BoolVar(&force, "force", false, "remove what the file lacks without being asked")
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
 	return cmd
 }
 
 // updateHunt replaces the version of a hunt that has the given ETag, or the current one if that is empty.
-func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string) error {
+func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string, force bool) error {
 	doc, files, err := readHunt(a, file)
 	if err != nil {
 		return err
@@ -138,6 +141,12 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	var before *rest.Hunt
 	if etag == "" {
 		if before, err = client.Call(ctx, c, rest.GetHunt, hunt, nil, client.SaveETag(&etag)); err != nil {
+			return err
+		}
+	}
+
+	if before != nil && !force {
+		if err := confirmOmissions(a, before, doc); err != nil {
 			return err
 		}
 	}
@@ -164,6 +173,21 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	return a.Print(h, func(p *term.Page) {
 		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
 	})
+}
+
+// confirmOmissions asks before an update removes work that may have been done since the file was written.
+func confirmOmissions(a *command.App, hunt *rest.Hunt, file *document.Document) error {
+	lacking := omissions(hunt.Document, file.JSON())
+	if len(lacking) == 0 {
+		return nil
+	}
+
+	fmt.Fprintf(a.Stderr, "Hunt %s has what the file lacks: %s.\n", hunt.ID, term.Printable(strings.Join(lacking, ", ")))
+	if a.Ask("Remove that from the hunt?") {
+		return nil
+	}
+	return fsm.Errorf(fsm.Conflict, "nothing was changed; to keep that, add it to the file or start from "+
+		"\"cairn hunt export %s\"; to remove it, repeat the command with --force", hunt.ID)
 }
 
 // warnEdit reports a state in the file that an update has ignored, and the server's warnings that

@@ -34,7 +34,6 @@ type importFlags struct {
 	dryRun, force bool
 
 	into, changed, missing string
-	yes                    bool
 }
 
 func huntImport(a *command.App) *cobra.Command {
@@ -65,7 +64,8 @@ Only the fields that the source has are changed, and an empty cell changes nothi
 keep their play in rows that were moved, corrected, renamed or restored. The command asks:
 
   - whether a row or a right option in other words is a correction; --changed answers;
-  - before it removes a clue that the source lacks; --missing or --yes answers;
+  - before it removes a clue that the source lacks; --missing answers;
+  - before it imports a row that may have been misread; --force answers;
   - before it changes a score, a time or a rank; --yes answers.
 
 Without a terminal, it changes nothing while a question is open.`,
@@ -107,14 +107,15 @@ Without a terminal, it changes nothing while a question is open.`,
 	f.StringVar(&flags.choices.Separator, "separator", "", "the `TEXT` between the answers in a cell, or none")
 	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
 	f.BoolVar(&flags.dryRun, "dry-run", false, "print the result, but copy no attachments and change no hunt")
-	f.BoolVar(&flags.force, "force", false, "replace attachments that exist with other content")
+	f.BoolVar(&flags.force, "force", false,
+		"replace attachments that exist with other content; with --into, import rows that may have been misread")
 
 	f.StringVar(&flags.into, "into", "", "correct the hunt with this `ID`, instead of printing a hunt file")
 	f.StringVar(&flags.changed, "changed", "", "`WHAT` rows are that only resemble a clue of that hunt: same or new")
 	f.StringVar(&flags.missing, "missing", "",
-		"`WHAT` to do with clues and values that the source lacks: keep or remove")
-	f.BoolVarP(&flags.yes, "yes", "y", false, "remove the clues that the source lacks, and confirm a change of results")
-	for _, setting := range []string{"order", "language", "young", "dir", "force"} {
+		"`WHAT` to do with clues and values that the source lacks: keep, remove-clues or remove")
+	command.YesFlag(cmd)
+	for _, setting := range []string{"order", "language", "young", "dir"} {
 		cmd.MarkFlagsMutuallyExclusive("into", setting)
 	}
 	return cmd

@@ -64,8 +64,8 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if len(merged.Changes) == 0 {
 		return printMerge(a, hunt, merged, false)
 	}
-	if reportMisread(a, imported.Rows, merged) && !flags.yes && !a.Ask("Import these rows as they were read?") {
-		return fsm.Errorf(fsm.Conflict, "nothing was changed; check these rows, then add --columns or --yes")
+	if reportMisread(a, imported.Rows, merged) && !flags.force && !a.Ask("Import these rows as they were read?") {
+		return fsm.Errorf(fsm.Conflict, "nothing was changed; check these rows, then add --columns or --force")
 	}
 
 	if err := uploadFiles(ctx, a, c, files); err != nil {
@@ -79,8 +79,8 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	return printMerge(a, hunt, merged, true)
 }
 
-// answers returns what the flags answer. --yes says nothing about a row that only resembles a clue, because either
-// answer can be wrong: a team would be paid twice, or for a question that it has never seen.
+// answers returns what the flags answer. --yes answers nothing here: it confirms only a change of the results, so that
+// an organizer who adds it for one question does not also agree to another that the command has yet to ask.
 func (f importFlags) answers() (answers merge.Answers, _ error) {
 	switch f.changed {
 	case "same":
@@ -92,15 +92,16 @@ func (f importFlags) answers() (answers merge.Answers, _ error) {
 		return answers, command.Usagef("--changed must be same or new")
 	}
 
-	switch {
-	case f.missing == "remove":
+	switch f.missing {
+	case "remove":
 		answers.Yes = append(answers.Yes, merge.Remove, merge.Clear)
-	case f.missing == "keep":
-		answers.No = append(answers.No, merge.Remove, merge.Clear)
-	case f.missing != "":
-		return answers, command.Usagef("--missing must be keep or remove")
-	case f.yes:
+	case "remove-clues":
 		answers.Yes = append(answers.Yes, merge.Remove)
+	case "keep":
+		answers.No = append(answers.No, merge.Remove, merge.Clear)
+	case "":
+	default:
+		return answers, command.Usagef("--missing must be keep, remove-clues or remove")
 	}
 	return answers, nil
 }
@@ -176,8 +177,8 @@ func reportOpen(a *command.App, questions []merge.Question) error {
 		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --changed same for corrections, "+
 			"with --changed new for new clues or options, or in a terminal to decide for each row")
 	case open[merge.Remove]:
-		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --yes to remove the clues that "+
-			"the source lacks, or with --missing keep")
+		return fsm.Errorf(fsm.Conflict, "nothing was changed; repeat the command with --missing remove-clues to "+
+			"remove the clues that the source lacks, or with --missing keep")
 	}
 	return nil
 }
