@@ -150,11 +150,20 @@ func (g *generator) fillCodes(c, earlier *Clue) {
 	g.keepCodes(codesOf(c.Answers), codesOf(earlier.Answers))
 	g.keepCodes(codesOf(c.Nudges), codesOf(earlier.Nudges))
 
+	// An author replaces a leaked code by choosing a value. If that value is removed later, the new code depends on it,
+	// so that the leaked code does not return.
+	var chosen []byte
+	for _, old := range earlier.codes() {
+		if !g.keeps(old.Value) {
+			chosen = fmt.Appendf(chosen, " %q", old.Value)
+		}
+	}
+
 	n := 0
 	for _, a := range c.codes() {
 		for ; a.Value == ""; n++ {
 			// The printed sheet of a code that this edit removes may still exist, so that code is not used again.
-			code := g.newCode("code %s %d", c.ID, n)
+			code := g.newCode("code %s %d%s", c.ID, n, chosen)
 			if !slices.ContainsFunc(earlier.codes(), func(old *answer.Answer) bool { return old.Value == code }) {
 				g.assign(a, code)
 			}

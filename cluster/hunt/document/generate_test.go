@@ -22,6 +22,16 @@ func generated(t *testing.T, clue string, before *Document, secret string) *Docu
 	return mustParse(t, string(d.JSON()))
 }
 
+func TestLeakedCodeDoesNotReturn(t *testing.T) {
+	leaked := generated(t, `answers: [{kind: code}]`, nil, "key")
+	replaced := generated(t, `answers: [{kind: code, value: PINE-CONE-32}]`, leaked, "key")
+	again := generated(t, `answers: [{kind: code}]`, replaced, "key")
+
+	if code := again.Clues[0].Answers[0].Value; code == leaked.Clues[0].Answers[0].Value || !answer.IsGenerated(code) {
+		t.Errorf("without the chosen value, the code is %s", code)
+	}
+}
+
 func TestGeneratedCodes(t *testing.T) {
 	const clue = `answers: [{kind: code, reply: north}, {kind: code, reply: south}], nudges: [{kind: code}]`
 	values := func(d *Document) (out []string) {

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
@@ -26,6 +27,7 @@ pattern: ^[a-z0-9][a-z0-9._-]{0,63}$`
 func init() {
 	define(format[string]{name: "id", check: checkID, schema: idSchema})
 	define(lineFormat("name", MaxNameChars, ""))
+	define(lineFormat("template", answer.MaxTemplate, ""))
 	define(lineFormat("line", MaxAnswerChars, input.PastedControls))
 	define(translatable(lineFormat("title", MaxNameChars, "")))
 	define(translatable(lineFormat("label", MaxAnswerChars, input.PastedControls)))

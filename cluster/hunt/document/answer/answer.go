@@ -100,7 +100,7 @@ type Answer struct {
 	// For text: whole words that do not count in the answer or in a guess, such as articles.
 	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text"`
 	// For per_team: the answer, in which %s stands for 16 hex digits that depend on the team and the clue's secret.
-	Template string `field:"template" as:"name" kinds:"per_team"`
+	Template string `field:"template" as:"template" kinds:"per_team"`
 	// For regex.
 	IgnoreCase bool `field:"ignore_case" kinds:"regex"`
 	// For number: how far a correct guess may be from the value.

@@ -12,8 +12,8 @@ import (
 const (
 	// tagVerb marks the place of the Tag in a template.
 	tagVerb = "%s"
-	// maxTemplate is in bytes. It bounds how much a text grows when the answer is inserted.
-	maxTemplate = 100
+	// MaxTemplate is in bytes. It bounds how much a text grows when the answer is inserted.
+	MaxTemplate = 100
 )
 
 // Tag is the part of a PerTeam answer that differs by team: the start of an HMAC-SHA256 (RFC 2104).
@@ -65,8 +65,8 @@ func checkPerTeam(a *Answer, c *Guessable, report Report) {
 	switch {
 	case strings.Count(a.Template, tagVerb) != 1:
 		report("template", "must contain %s exactly once, where the answers of teams differ", tagVerb)
-	case len(a.Template) > maxTemplate:
-		report("template", "has %d bytes; at most %d are allowed", len(a.Template), maxTemplate)
+	case len(a.Template) > MaxTemplate:
+		report("template", "has %d bytes; at most %d are allowed", len(a.Template), MaxTemplate)
 	case c.count(PerTeam) > 1:
 		report("", "a clue can have only one answer that differs by team")
 	}

@@ -19,6 +19,10 @@ func warnPrizes(w *report, d *document.Document) {
 		w.add("prizes", "can all go to one person, because a player can register several teams; "+
 			"limit the wins per address")
 	}
+	if d.HasVisitors() && len(d.Prizes) > 0 {
+		w.add("prizes", "disappear from a visitor's phone when that visitor is deleted for being idle; "+
+			"ask winners to collect or save them at once")
+	}
 	warnFinishPrizes(w, d)
 	warnUnearnedPrizes(w, d)
 	warnSharedPrizeClues(w, d)

@@ -77,3 +77,11 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		}
 	}
 }
+
+func TestPrizeWarningWithVisitors(t *testing.T) {
+	var w report
+	warnPrizes(&w, &document.Document{Registration: document.RegistrationVisitors, Prizes: []document.Prize{{Count: 1}}})
+	if !strings.Contains(fmt.Sprint(w), "deleted for being idle") {
+		t.Errorf("the warnings are %v", w)
+	}
+}
