@@ -1,6 +1,6 @@
 import { use, useLayoutEffect, useRef, useState, type MouseEvent } from 'preact/compat';
 import './markdown.css';
-import { MediaUrl } from './MediaUrl';
+import { MediaUrl, ShownClue } from './MediaUrl';
 import { Lightbox, type Source } from './Picture';
 import { renderMarkdown } from './sanitize';
 
@@ -10,9 +10,10 @@ export { MediaUrl };
 export function Markdown({ text }: { text: string }) {
   const ref = useRef<HTMLDivElement>(null);
   const mediaUrl = use(MediaUrl);
+  const clue = use(ShownClue);
   const [enlarged, setEnlarged] = useState<Source>();
   useLayoutEffect(() => {
-    const fragment = renderMarkdown(text, mediaUrl);
+    const fragment = renderMarkdown(text, mediaUrl, clue);
     const formulas = fragment.querySelectorAll<HTMLElement>('[data-math]');
     const grids = fragment.querySelectorAll<HTMLImageElement>('img[title*="×"]');
     const sounds = fragment.querySelectorAll('audio');
@@ -22,7 +23,7 @@ export function Markdown({ text }: { text: string }) {
     if (grids.length > 0) import('./grid').then(({ addCells }) => grids.forEach(addCells)).catch(() => {});
     if (sounds.length > 0)
       import('./play-button').then(({ addPlayButton }) => sounds.forEach(addPlayButton)).catch(() => {});
-  }, [text, mediaUrl]);
+  }, [text, mediaUrl, clue]);
 
   function enlarge({ target }: MouseEvent) {
     const image = (target as Element).closest('button')?.querySelector('img');

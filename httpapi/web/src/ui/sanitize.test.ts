@@ -19,6 +19,12 @@ test('ordinary Markdown is kept', () => {
   expect(root.querySelector('summary')?.textContent).toBe('More');
 });
 
+test('a link to a file names the clue that shows it', () => {
+  const fragment = renderMarkdown(`[log](media:${id}) ![map](media:${id})`, (media) => `/media/${media}`, 'vault');
+  expect(fragment.querySelector('a')?.getAttribute('href')).toBe(`/media/${id}?clue=vault`);
+  expect(fragment.querySelector('img')?.getAttribute('src')).toBe(`/media/${id}`);
+});
+
 test('each block has its own direction, unless the author sets one', () => {
   const blocks = render('North\n\nצפון\n\n- شمال\n\n<p dir="rtl">42</p>').children;
   expect([...blocks].map((block) => block.getAttribute('dir'))).toEqual(['auto', 'auto', 'auto', 'rtl']);

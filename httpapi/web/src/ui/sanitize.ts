@@ -2,6 +2,7 @@ import DOMPurify from 'dompurify';
 import { marked } from 'marked';
 import { t } from '../i18n';
 import { mathSyntax } from './math-syntax';
+import { fileUrl } from './MediaUrl';
 
 marked.use({ extensions: mathSyntax });
 
@@ -19,9 +20,9 @@ const externalLink = /^(https?:\/\/|mailto:|tel:|sms:|geo:)/i;
  * becomes a link, so that no third party learns who reads a clue. A text that cannot be
  * rendered is shown as it was written, so the error does not reach the rest of the page.
  */
-export function renderMarkdown(text: string, mediaUrl: (id: string) => string): DocumentFragment {
+export function renderMarkdown(text: string, mediaUrl: (id: string) => string, clue = ''): DocumentFragment {
   try {
-    return renderSanitized(text, mediaUrl);
+    return renderSanitized(text, mediaUrl, clue);
   } catch {
     const fragment = document.createDocumentFragment();
     const paragraph = fragment.appendChild(document.createElement('p'));
@@ -31,7 +32,7 @@ export function renderMarkdown(text: string, mediaUrl: (id: string) => string): 
   }
 }
 
-function renderSanitized(text: string, mediaUrl: (id: string) => string): DocumentFragment {
+function renderSanitized(text: string, mediaUrl: (id: string) => string, clue: string): DocumentFragment {
   // The fragment belongs to an inert document, which loads nothing until the fragment is inserted.
   const fragment = DOMPurify.sanitize(marked.parse(text, { async: false }), {
     ALLOWED_TAGS: tags.split(/\s+/),
@@ -51,7 +52,10 @@ function renderSanitized(text: string, mediaUrl: (id: string) => string): Docume
     if (id) element.replaceWith(player(kind!, mediaUrl(id), element.getAttribute('alt') ?? element.textContent));
   }
   for (const image of fragment.querySelectorAll('img')) rewriteImage(image, resolve(image.getAttribute('src') ?? ''));
-  for (const link of fragment.querySelectorAll('a')) rewriteLink(link, resolve(link.getAttribute('href') ?? ''));
+  for (const link of fragment.querySelectorAll('a')) {
+    const media = resolve(link.getAttribute('href') ?? '');
+    rewriteLink(link, media && fileUrl(media, clue));
+  }
   for (const heading of fragment.querySelectorAll('h1')) heading.setAttribute('aria-level', '2');
   for (const scrollable of fragment.querySelectorAll<HTMLElement>('pre, table')) scrollable.tabIndex = 0;
   for (const block of fragment.children) block.setAttribute('dir', block.getAttribute('dir') ?? 'auto');

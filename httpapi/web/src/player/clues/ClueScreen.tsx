@@ -4,6 +4,7 @@ import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
+import { fileUrl, ShownClue } from '../../ui/MediaUrl';
 import { goBack } from '../../ui/router';
 import { mediaUrl, useNow, type Clue } from '../data';
 import { Boundary } from '../frame/Boundary';
@@ -74,7 +75,7 @@ export function ClueBody({ clue, page }: { clue: Clue; page?: ReactNode }) {
   const place = placeOf(clue);
   const arrived = !clue.arrive && timeline.some((event) => event.clue === clue.id && event.verdict === 'arrived');
   return (
-    <>
+    <ShownClue value={clue.id}>
       <Heading clue={clue} arrived={arrived} />
       {clue.prizes && isOpen(clue) && <Prizes show="all" clue={clue.id} />}
       {notices
@@ -110,7 +111,7 @@ export function ClueBody({ clue, page }: { clue: Clue; page?: ReactNode }) {
       <Guesses clue={clue} />
       <Hints clue={clue} />
       <ClueQuestions clue={clue} />
-    </>
+    </ShownClue>
   );
 }
 
@@ -193,9 +194,4 @@ function ClosesIn({ at }: { at: string }) {
       {t.clue.closesIn({ time: format.clock(Date.parse(at) - useNow(1000)) })}
     </Chip>
   );
-}
-
-/** Names the clue, because clues with the same file may each put another answer into it. */
-function fileUrl(url: string, clue: string): string {
-  return url.startsWith('blob:') ? url : `${url}?clue=${clue}`;
 }
