@@ -223,22 +223,33 @@ func TestFailingObjectStore(t *testing.T) {
 		}}
 		s := newBucketSim(t, objects)
 		defer s.close()
-		s.create(1)
+		s.create(3)
 
-		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 1)
-		err := s.live(0).uploadPhoto(t.Context(), "h", team(0), photo)
-		if fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "stopped responding") {
-			t.Errorf("an upload to a store that stalls: %v", err)
+		var photos [][]byte
+		upload := func(wantAttempts int, onReplica bool) {
+			t.Helper()
+			photo := clustertest.Photo(rand.New(rand.NewPCG(1, uint64(len(photos)))), 1)
+			err := s.live(0).uploadPhoto(t.Context(), "h", team(len(photos)), photo)
+			if err != nil || len(tried) != wantAttempts || s.holds(0, photo) != onReplica {
+				t.Fatalf("photo %d: %v after %d attempts; the replica has it: %t",
+					len(photos), err, len(tried), s.holds(0, photo))
+			}
+			photos = append(photos, photo)
 		}
+
+		// The replica keeps the photo for which the store stalls. The next photo does not wait for the store.
+		upload(1, true)
 		s.until("the status reports it", func() bool { return s.warns(0, "store_failing") })
+		upload(1, true)
 
 		// The store removes what a broken request has written only after the next request has succeeded.
-		s.do("upload", func(ctx context.Context) error { return s.live(0).uploadPhoto(ctx, "h", team(0), photo) })
+		time.Sleep(5 * time.Minute)
+		upload(3, false)
 		objects.objects.Delete(tried[1])
 		s.until("the warning has gone", func() bool { return !s.warns(0, "store_failing") })
 		s.crash(0) // empties the cache
 		s.start(0)
-		s.readable([][]byte{photo})
+		s.readable(photos)
 	})
 }
 

@@ -46,6 +46,13 @@ func (h *storeHealth) observe(ctx context.Context, op operation, err error) erro
 	return err
 }
 
+// rejectsUploads reports whether the latest upload has failed, within healthMemory.
+func (h *storeHealth) rejectsUploads() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.last[opUpload].err != nil && time.Since(h.last[opUpload].at) < healthMemory
+}
+
 func (h *storeHealth) observeSlow() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -252,7 +252,12 @@ func (s *Service) serveCommit(
 
 	// Make the content durable, in the object store or on a majority of the voters.
 	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
-	inObjectStore := b.Location != "" || (s.conf.Objects != nil && !exists)
+
+	// A phone sends in order, so a photo that waits for a failing store would hold back its later guesses. The replicas
+	// keep such a photo. An organizer's file is large and can wait, so its upload fails instead.
+	isNewPhoto := b.Team != "" && !exists
+	avoidsStore := isNewPhoto && s.health.rejectsUploads()
+	inObjectStore := b.Location != "" || (s.conf.Objects != nil && !exists && !avoidsStore)
 	if inObjectStore {
 		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Team)
 		upload := objectUpload{service: s, replica: r, hunt: req.Hunt, blob: b, origin: from}
@@ -261,12 +266,18 @@ func (s *Service) serveCommit(
 		} else {
 			b.Location, err = upload.create(ctx, slot)
 		}
-		if kind := fsm.KindOf(err); kind == fsm.NotLeader || kind == fsm.Moved {
+		switch kind := fsm.KindOf(err); {
+		case err == nil:
+			cmd = partition.AddObject(req.Hunt, b, req.Quota, slot)
+		case kind == fsm.NotLeader || kind == fsm.Moved:
 			return resp, err
-		} else if err != nil {
+		case isNewPhoto:
+			s.conf.Log.Warn("cannot store a photo in the object store; the replicas keep it", "err", err)
+			inObjectStore = false
+			err = nil
+		default:
 			return fail(putFailure(err), err)
 		}
-		cmd = partition.AddObject(req.Hunt, b, req.Quota, slot)
 	}
 
 	// A caller with an object store has set no deadline, but the reference must arrive within gracePeriod.
