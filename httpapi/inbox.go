@@ -111,6 +111,7 @@ func (c *call) restItem(v *organize.InboxItem) rest.InboxItem {
 		Media:    v.Media,
 		Form:     show.Form(v.Form),
 		Album:    v.Album,
+		Shared:   v.Shared,
 		Hidden:   v.Hidden,
 	}
 	if v.Definition != nil {

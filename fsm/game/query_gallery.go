@@ -48,7 +48,7 @@ func (r Reader) ListAcceptedPhotos(q view.ListAcceptedPhotos) (photos []view.Hig
 	for t := range h.AllTeams() {
 		hidden := hiddenFilesOf(t)
 		for i := range t.Items {
-			if it := &t.Items[i]; isShareable(t, it, cutoff, q.Unjudged) && !hidden.covers(t, it) {
+			if it := &t.Items[i]; it.Shared && isShareable(t, it, cutoff, q.Unjudged) && !hidden.covers(t, it) {
 				byClue[it.Clue].add(view.FeedPosition{At: it.At, Team: t.ID, Seq: it.Seq}, q.PerClue)
 			}
 		}

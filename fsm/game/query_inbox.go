@@ -18,6 +18,7 @@ func (h *hunt) viewItem(t *state.Team, it *state.Item, now fsm.Time) *view.Item 
 		At:       it.At,
 		Counted:  it.Counted,
 		Album:    it.Album,
+		Shared:   it.Shared,
 		Hidden:   it.Hidden(),
 	}
 

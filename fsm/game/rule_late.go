@@ -80,6 +80,7 @@ type RecordLate struct {
 	Contact            Contact       `cbor:"10,keyasint,omitempty"`
 	Address            uint64        `cbor:"13,keyasint,omitempty"`
 	Album              bool          `cbor:"14,keyasint,omitempty"`
+	Shared             bool          `cbor:"15,keyasint,omitempty"`
 
 	// Locked means that the team lacked the clue or its task. The action is then late only if an earlier one is,
 	// which may have led to that clue.
@@ -97,7 +98,7 @@ func NewRecordLate(rejected Command, reason fsm.Kind) *RecordLate {
 		late = RecordLate{
 			Kind: LateGuess, Clue: cmd.Clue, Player: cmd.Player, ClaimedAt: cmd.ClaimedAt, Contact: cmd.Contact,
 			Answer: cmd.Answer, Position: cmd.Position, Media: cmd.Media, Form: cmd.Form, Address: cmd.Address,
-			Album: cmd.Album,
+			Album: cmd.Album, Shared: cmd.Shared,
 		}
 	case *TakeHint:
 		late = RecordLate{
@@ -153,6 +154,7 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		media:          cmd.Media,
 		form:           cmd.Form,
 		album:          cmd.Album,
+		shared:         cmd.Shared,
 		player:         cmd.Player,
 		claimedAt:      claimed,
 		phone:          cmd.Contact.Phone,
@@ -213,6 +215,7 @@ type lateRecorded struct {
 	media    string
 	form     view.Form
 	album    bool
+	shared   bool
 	player   string
 
 	claimedAt      fsm.Time // moved forward to the phone's contact
@@ -236,6 +239,7 @@ func (e *lateRecorded) code(c *wire.Codec) {
 	wire.Bool(c, &e.afterSolutions)
 	wire.Unsigned(c, &e.address)
 	wire.Added(c, 1, &e.album, wire.Bool)
+	wire.Added(c, 2, &e.shared, wire.Bool)
 }
 
 func (*lateRecorded) points() int64 { return 0 }
@@ -269,6 +273,7 @@ func (e *lateRecorded) fields(f *field.Walker) {
 	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
 	formNames.Field(f, "form", &e.form)
 	f.Visit("album", &e.album)
+	f.Visit("shared", &e.shared)
 	f.Label("player", &e.player, rules.MaxName)
 	f.Time("claimed_at", &e.claimedAt)
 	f.Count("phone", &e.phone)
@@ -317,7 +322,7 @@ func (e *lateRecorded) command(at fsm.Time) Command {
 
 	return &Submit{
 		Clue: e.clue, Answer: e.answer, Position: e.position, Media: e.media, Form: e.form, Player: e.player,
-		ClaimedAt: at, Contact: contact, Address: e.address, Album: e.album, Accepted: true,
+		ClaimedAt: at, Contact: contact, Address: e.address, Album: e.album, Shared: e.shared, Accepted: true,
 	}
 }
 

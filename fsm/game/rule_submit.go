@@ -121,6 +121,8 @@ type Submit struct {
 	Address uint64
 	// Album means that the player sent Media for the hunt's album; see state.Item.
 	Album bool
+	// Shared is likewise for the slideshow and the feed.
+	Shared bool
 }
 
 // CountedForNone is the Submit.CountedFor of a code that matched no open clue. It is not a valid id.
@@ -162,6 +164,7 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.Added(c, 4, &cmd.CountedFor, wire.String)
 	wire.Added(c, 5, &cmd.Address, wire.Fixed64)
 	wire.Added(c, 6, &cmd.Album, wire.Bool)
+	wire.Added(c, 7, &cmd.Shared, wire.Bool)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -345,6 +348,7 @@ func (cmd *Submit) newEvent(h *hunt, t *state.Team, clue fsm.ClueID, timing stat
 		},
 		form:        cmd.Form,
 		album:       cmd.Album,
+		shared:      cmd.Shared,
 		queued:      queued{timing.Queued},
 		afterFinish: afterFinish,
 	}

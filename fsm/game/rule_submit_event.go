@@ -46,7 +46,8 @@ type submitted struct {
 	// a team could scan the finish, play on, and have the finish moved back later.
 	withheld bool
 
-	album bool // see state.Item
+	album  bool // see state.Item
+	shared bool // likewise
 
 	price    state.Terms // that was in force, for a wrong answer
 	reopened bool        // the clue had a void solve; see state.Scoring.IsVoid
@@ -187,6 +188,7 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			Counted:     e.verdict != view.VerdictPending,
 			Provisional: e.provisional,
 			Album:       e.album,
+			Shared:      e.shared,
 		})
 	}
 	if e.address != 0 {
@@ -260,6 +262,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 10, &e.price.Price, codePrice)
 	wire.Added(c, 11, &e.price.IfSolved, wire.Bool)
 	wire.Added(c, 12, &e.reopened, wire.Bool)
+	wire.Added(c, 13, &e.shared, wire.Bool)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -312,6 +315,7 @@ func (e *submitted) fields(f *field.Walker) {
 	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
 	formNames.Field(f, "form", &e.form)
 	f.Visit("album", &e.album)
+	f.Visit("shared", &e.shared)
 	f.Label("player", &e.player, rules.MaxName)
 	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.Time("claimed_at", &e.claimedAt)

@@ -160,6 +160,7 @@ type InboxItem struct {
 	Text      string     `json:"text,omitempty"`       // the question or the open answer, as plain text
 	Media     string     `json:"media,omitempty"`      // the id of the photo or video
 	Album     bool       `json:"album,omitempty"`      // the photo was sent for the album
+	Shared    bool       `json:"shared,omitempty"`     // the photo was sent for the slideshow and the feed
 	Hidden    bool       `json:"hidden,omitempty"`     // staff keep the photo out of the album, the feed and the slideshow
 	// Form is present if an item of kind photo is a video or an open answer.
 	Form string `json:"form,omitempty" enum:"video,text"`

@@ -7,7 +7,7 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// Photos is the audience of the photos and videos that count.
+// Photos is the audience of the photos and videos that count. Each audience gets only those whose senders were told.
 type Photos struct {
 	// Whether a big screen that has a display token shows them.
 	Slideshow bool `field:"slideshow" use:"service"`

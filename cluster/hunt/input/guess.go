@@ -24,6 +24,9 @@ type Guess struct {
 	// Album says that the player was told, before sending the photo, that all teams can see and download it. Only such
 	// a photo enters the album. It is ignored unless the hunt has photos.album.
 	Album bool `json:"album,omitempty"`
+	// Shared says that the player was told, before sending the photo, that the big screen and other teams can show it.
+	// Only such a photo enters the slideshow and the feed.
+	Shared bool `json:"shared,omitempty"`
 
 	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
 	// with would_finish and not recorded, so that the client can ask the player first.

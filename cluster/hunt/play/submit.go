@@ -59,6 +59,7 @@ func (s *Service) Submit(
 	address := s.prizes.HashAddress(session, g.Address)
 	cmd.Address = address
 	cmd.Album = album
+	cmd.Shared = g.Shared && g.Media != ""
 
 	result, err := Propose(ctx, s.engine, s.huntCache, admission.Player, &cmd)
 	if err != nil {

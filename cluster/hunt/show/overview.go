@@ -119,7 +119,7 @@ type Privacy struct {
 	Public   bool   `json:"public,omitempty"`    // anyone can read team names and scores once the hunt is not a draft
 	TileHost string `json:"tile_host,omitempty"` // the server from which phones load the map
 
-	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos are shown on the big screen
+	Slideshow bool `json:"slideshow,omitempty"` // accepted photos and videos that are sent with shared are shown on the big screen
 	Feed      bool `json:"feed,omitempty"`      // they are shown to the teams that have solved the same clue
 	Album     bool `json:"album,omitempty"`     // if they are sent with album, all teams can see and download them
 	AtOnce    bool `json:"at_once,omitempty"`   // they count and are shared without waiting for a judge

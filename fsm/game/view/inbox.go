@@ -23,6 +23,7 @@ type Item struct {
 	Form     Form       `cbor:"16,keyasint,omitempty"`
 	Album    bool       `cbor:"240,keyasint,omitempty"` // the photo was sent for the album
 	Hidden   bool       `cbor:"241,keyasint,omitempty"` // see game.HidePhoto
+	Shared   bool       `cbor:"242,keyasint,omitempty"` // the photo was sent for the slideshow and the feed
 
 	// Judge is the holder of the claim on an open item, or the author of the decision.
 	Judge        Judge    `cbor:"11,keyasint,omitempty"`

@@ -229,7 +229,7 @@ func (n *node) create(id string, doc object) *hunt {
 
 	photo := n.field(post("/media", h.tokens["team"], logo), "id")
 	sendPhoto := func(clue string) (item string) {
-		n.guess(h, object{"clue": clue, "media": photo, "album": true})
+		n.guess(h, object{"clue": clue, "media": photo, "album": true, "shared": true})
 		var inbox rest.Inbox
 		if err := json.Unmarshal(n.must("GET", h.path("/inbox"), apitest.Organizer, ""), &inbox); err != nil {
 			n.t.Fatal(err)

@@ -24,7 +24,7 @@ func (h *testHunt) sendForAlbum(team, clue, content string) string {
 	h.t.Helper()
 	h.post(nil, "/media", h.tokens[team], content)
 	h.post(nil, "/teams/"+team+"/submissions", h.tokens[team],
-		fmt.Sprintf(`{"clue":%q,"media":%q,"album":true}`, clue, mediaID(content)))
+		fmt.Sprintf(`{"clue":%q,"media":%q,"album":true,"shared":true}`, clue, mediaID(content)))
 	return h.lastEvent(team).Item
 }
 
@@ -304,7 +304,7 @@ func TestAlbumFollowsRetention(t *testing.T) {
 func TestAlbumHasAcceptedLatePlay(t *testing.T) {
 	withAlbum(t, func(t *testing.T, h *testHunt, _ string) {
 		h.post(nil, "/media", h.tokens["green"], photo(4))
-		queued := fmt.Sprintf(`{"clue":"pose","media":%q,"album":true,"claimed_at":%q}`,
+		queued := fmt.Sprintf(`{"clue":"pose","media":%q,"album":true,"shared":true,"claimed_at":%q}`,
 			mediaID(photo(4)), h.cluster.Now())
 		h.advance(time.Minute)
 		h.enterState("closed")

@@ -87,7 +87,7 @@ POST /invitations:accept
 GET H/colleagues
 POST T/requests {"clue": "tower", "text": "Is the tower open today?"} > QUESTION
 POST H/media?team=red > MEDIA
--POST T/submissions {"clue": "statue", "media": "$MEDIA", "album": true}
+-POST T/submissions {"clue": "statue", "media": "$MEDIA", "album": true, "shared": true}
 GET H/inbox
 -GET H/inbox?kind=photo > PHOTO
 POST H/inbox/$QUESTION/claim {}

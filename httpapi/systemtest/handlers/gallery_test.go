@@ -199,6 +199,21 @@ func TestSharedPhotos(t *testing.T) {
 	})
 }
 
+func TestSlideshowAndFeedLeaveOutEarlierPhotos(t *testing.T) {
+	withRally(t, func(_ *testing.T, h *testHunt) {
+		// Red's phone has shown no notice, because the hunt did not share photos yet.
+		h.post(nil, "/media", h.tokens["red"], photo(1))
+		h.post(nil, "/teams/red/submissions", h.tokens["red"], `{"clue":"pose","media":"`+mediaID(photo(1))+`"}`)
+		h.decide(h.lastEvent("red").Item, "accept")
+
+		h.edit(`"photos":{"slideshow":true,"feed":true},` + rallyClues)
+		h.decide(h.sendPhoto("blue", "pose", 2), "accept")
+
+		h.wantShared("display", "2")
+		h.wantShared("blue", "2")
+	})
+}
+
 // TestSlideshowAfterPlaying checks the big screen of an organizer whose browser is also signed in as a team.
 func TestSlideshowAfterPlaying(t *testing.T) {
 	withRally(t, func(t *testing.T, h *testHunt) {

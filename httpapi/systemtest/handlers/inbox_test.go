@@ -24,7 +24,8 @@ func (s *server) judge(t *testing.T, hunt, name string) rest.TokenCreated {
 func (h *testHunt) sendPhoto(team, clue string, n int) string {
 	h.t.Helper()
 	h.post(nil, "/media", h.tokens[team], photo(n))
-	h.post(nil, "/teams/"+team+"/submissions", h.tokens[team], fmt.Sprintf(`{"clue":%q,"media":%q}`, clue, mediaID(photo(n))))
+	h.post(nil, "/teams/"+team+"/submissions", h.tokens[team],
+		fmt.Sprintf(`{"clue":%q,"media":%q,"shared":true}`, clue, mediaID(photo(n))))
 	return h.lastEvent(team).Item
 }
 

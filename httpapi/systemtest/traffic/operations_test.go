@@ -146,7 +146,7 @@ var writes = []operation{
 		return err
 	}},
 	guess("pending", func(p *phone, n int) rest.NewSubmission {
-		return rest.NewSubmission{Clue: "photo", Media: p.photos[n], Album: true}
+		return rest.NewSubmission{Clue: "photo", Media: p.photos[n], Album: true, Shared: true}
 	}),
 }
 

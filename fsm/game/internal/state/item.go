@@ -17,6 +17,7 @@ type Item struct {
 	Counted     bool           // a photo that counts before it is reviewed
 	Provisional bool           // see Team.Unjudged; false for an imported photo that version 1.0 recorded
 	Album       bool           // the player was told, before sending the photo, that all teams will get it
+	Shared      bool           // likewise, that the slideshow and the feed may show it
 	HideChanges uint8          // how often staff have hidden the photo or shown it again
 	Decisions   uint8          // including reversals
 	Outcome     view.ItemState // of the decision in effect; ItemOpen if there is none

@@ -57,6 +57,8 @@ export interface Guess {
   photo?: Blob;
   /** The screen on which the photo was sent said that it goes into the hunt's album. */
   album?: boolean;
+  /** Likewise for the slideshow and the feed. */
+  shared?: boolean;
   /** The player has agreed to finish. Otherwise a station code that would end play is rejected with would_finish. */
   mayFinish?: boolean;
   /** With `offline: all`, the outbox also carries requests for a hint of the clue, and for its skip. */

@@ -47,7 +47,9 @@ function Switch({ setting, ...labels }: { setting: 'slideshow' | 'album' | 'at_o
 /** Hides a photo, and says why it is not shared. A photo can be hidden before a switch would show it. */
 export function PhotoSharing({ item }: { item: Item }) {
   const { id, privacy } = useHunt();
-  const note = item.hidden ? words.hidden : privacy?.album && !item.album && words.notInAlbum;
+  const notShared = (privacy?.slideshow || privacy?.feed) && !item.shared && words.notShared;
+  const notInAlbum = privacy?.album && !item.album && words.notInAlbum;
+  const note = item.hidden ? words.hidden : notShared || notInAlbum;
   return (
     <>
       <IconButton

@@ -131,6 +131,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
   const usable = clue.kinds.filter((kind) => hasLocation || kind !== 'geo');
   const shown = controls.filter(({ kinds }) => usable.some((kind) => kinds.includes(kind)));
   const within = clue.location?.required_within_m;
+  const { album, slideshow, feed } = hunt.privacy ?? {};
   if (!hasLocation && (within || (usable.length === 0 && clue.kinds.includes('geo'))) && !clue.kinds.includes('staff'))
     return <NoLocation />;
 
@@ -139,9 +140,9 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       {clue.arrive && <p>{t.arrival.help[clue.arrive.by]}</p>}
       {clue.parts && <Parts clue={clue} {...clue.parts} />}
       <WrongAnswerPrice clue={clue} />
-      {hunt.privacy?.album && takesUpload(clue) && (
+      {(album || slideshow || feed) && takesUpload(clue) && (
         <p className="muted small">
-          {t.privacy.album} {hunt.privacy.slideshow && t.privacy.slideshow}
+          {album && t.privacy.album} {(slideshow || feed) && t.privacy.shared}
         </p>
       )}
       {shown.map(({ kinds, Control }, i) => (

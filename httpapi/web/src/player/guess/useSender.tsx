@@ -59,11 +59,12 @@ export function useSender(origin?: string) {
       const fix = locator.acquire(needs.maxAccuracy).finally(() => setLocating(false));
       return needs.position === 'optional' ? fix.catch(() => undefined) : fix;
     }
-    // The mark is stored with the photo, so a photo that is queued before the hunt has an album never gets it.
-    const album = guess.photo && hunt.privacy?.album;
+    // The marks are stored with the photo, so a photo that is queued before the hunt shares photos never gets them.
+    const { album, slideshow, feed } = hunt.privacy ?? {};
+    const marks = guess.photo && { album, shared: slideshow || feed };
     const proceed = () =>
       action.run(async () => {
-        const key = await game.submit({ ...guess, album, position: await locate(), mayFinish: needs.confirmation });
+        const key = await game.submit({ ...guess, ...marks, position: await locate(), mayFinish: needs.confirmation });
         if (origin && !guess.clue) setOrigins({ ...origins, [key]: origin });
         setLastKey(key);
         onStored?.();

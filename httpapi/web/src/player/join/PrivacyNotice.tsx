@@ -50,8 +50,7 @@ function NoticeText({ privacy = {}, ...rest }: Props) {
   return (
     <>
       <Storage privacy={privacy} {...rest} />
-      {privacy.slideshow && <p>{t.privacy.slideshow}</p>}
-      {privacy.feed && <p>{t.privacy.feed}</p>}
+      {(privacy.slideshow || privacy.feed) && <p>{t.privacy.shared}</p>}
       {privacy.album && <p>{t.privacy.album}</p>}
       {privacy.at_once && <p>{t.privacy.atOnce}</p>}
       {privacy.address && <p>{t.privacy.address}</p>}
