@@ -58,7 +58,6 @@ type rosterRequest struct {
 	Now     fsm.Time
 	Zone    string
 	Teams   []rest.NewTeam // that the hunt has
-	Solo    bool           // each team is one person
 }
 
 func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) {
@@ -89,7 +88,6 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 	}
 	doc := session.Hunt().Document
 	request.Options.Hunt = rosters.HuntOf(doc)
-	request.Solo = doc.Solo
 	request.Zone = cmp.Or(p.TimeZone, doc.Zone().String())
 	request.Teams, err = registeredTeams(c, session)
 	return request, err
@@ -140,8 +138,6 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 	}
 	list := roster.Describe(r)
 	roster.Compare(list, request.Teams)
-	if request.Solo {
-		roster.RandomizeIDs(list)
-	}
+	roster.RandomizeIDs(list)
 	return list, nil
 }

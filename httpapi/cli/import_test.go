@@ -222,17 +222,17 @@ func TestImportIntoUploadsAttachments(t *testing.T) {
 func TestRosterAsksAboutAnotherClass(t *testing.T) {
 	h := newImportedHunt(t, quizHeader+skyRow)
 	list := func(rows string) string { return h.file("Name,Class\n" + rows) }
-	h.run(0, "team import q "+list("Cy Moor,M21\nBo Reed,M21\n"), "")
-	h.guess("m21-cy-moor", "What color", "blue")
+	h.run(0, "team import q "+h.file("Id,Name,Class\ncy,Cy Moor,M21\nbo,Bo Reed,M21\n"), "")
+	h.guess("cy", "What color", "blue")
 
 	moved := list("Cy Moor,M35\nBo Reed,M21\n")
 	h.run(command.ExitRejected, "team import q "+moved, `Has Cy Moor changed division from M21 to M35\?`)
 	h.run(command.ExitRejected, "team import --changed same q "+moved, "changes the results")
-	h.run(0, "team import --yes q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
-	h.run(0, "team import q "+moved, `m21-cy-moor\tCy Moor\t\S+\texists\tM35`)
+	h.run(0, "team import --yes q "+moved, `cy\tCy Moor\t\S+\texists\tM35`)
+	h.run(0, "team import q "+moved, `cy\tCy Moor\t\S+\texists\tM35`)
 
 	// In the list of a further class, the same name is more likely another person.
 	further := list("Bo Reed,M50\nEd Lake,M50\n")
 	h.run(command.ExitRejected, "team import --yes q "+further, "--changed new")
-	h.run(0, "team import --changed new q "+further, `m50-bo-reed\tBo Reed\t\S+\tcreated`)
+	h.run(0, "team import --changed new q "+further, `t-\w{16}\tBo Reed\t\S+\tcreated`)
 }

@@ -75,8 +75,8 @@ func hasOwnID(list *rest.TeamImport, row *rest.TeamImportRow) bool {
 	return column >= 0 && row.Cells[column] != ""
 }
 
-// RandomizeIDs replaces the ids that derive from names, in the rows that Compare has not found. It is for hunts in
-// which each team is one person: the name is erased in the end, but an id such as ada-lovelace would stay.
+// RandomizeIDs replaces the ids that derive from names, in the rows that Compare has not found. A name can be
+// erased, but an id such as ada-lovelace would stay in the audit log and in the nodes' logs, even after a deletion.
 func RandomizeIDs(list *rest.TeamImport) {
 	for i := range list.Rows {
 		row := &list.Rows[i]

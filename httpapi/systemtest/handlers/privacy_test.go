@@ -237,15 +237,6 @@ func TestRetentionErasesNameOfOnePerson(t *testing.T) {
 	withAgingHunt(t, `"solo":true,`+tenDays, func(h *agingHunt) {
 		h.must(h.t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"name":"Ada Lovelace"}`)
 
-		// The id of a pupil of a list would keep the name.
-		var list rest.TeamImport
-		url := rest.ReadRoster.URL(rest.ReadRosterParams{Hunt: "h"})
-		const class = "Name\nAda Lovelace\nGrace Hopper\n"
-		h.must(h.t, &list, "POST", url, apitest.Organizer, class, "Content-Type", "text/csv")
-		if list.Rows[0].Team.ID != "red" || strings.Contains(string(list.Rows[1].Team.ID), "hopper") {
-			t.Errorf("the list has the rows %+v", list.Rows)
-		}
-
 		h.wait(11 * day)
 
 		h.wantExpired("red")
@@ -256,6 +247,19 @@ func TestRetentionErasesNameOfOnePerson(t *testing.T) {
 			}
 		}
 	})
+}
+
+// An id outlives its team in the audit log, so it must not contain a name.
+func TestTeamsOfAListGetRandomIDs(t *testing.T) {
+	h := newTestHunt(t, personalClues, "red")
+
+	var list rest.TeamImport
+	url := rest.ReadRoster.URL(rest.ReadRosterParams{Hunt: "h"})
+	h.must(t, &list, "POST", url, apitest.Organizer, "Name\nTeam red\nGrace Hopper\n", "Content-Type", "text/csv")
+
+	if list.Rows[0].Team.ID != "red" || strings.Contains(string(list.Rows[1].Team.ID), "hopper") {
+		t.Errorf("the list has the rows %+v", list.Rows)
+	}
 }
 
 func TestErasureOfNicknamesErasesNameOfOnePerson(t *testing.T) {

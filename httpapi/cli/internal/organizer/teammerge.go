@@ -35,14 +35,7 @@ func compareWithTeams(
 		teams[i] = roster.Entry(&page.Teams[i])
 	}
 	roster.Compare(list, teams)
-
-	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
-	if err != nil {
-		return false, err
-	}
-	if h.Solo {
-		roster.RandomizeIDs(list)
-	}
+	roster.RandomizeIDs(list)
 
 	found := 0
 	for _, row := range list.Rows {

@@ -605,10 +605,10 @@ func (ids declaredIDs) findAll(list string) (found []string) {
 // maxTeamSlug leaves room in a team's id for a hash and a counter.
 const maxTeamSlug = 48
 
-// deriveTeamID returns a readable id that depends only on the name and the division, so that a list can be imported
-// twice. A hash tells apart names that differ in what an id cannot contain.
+// deriveTeamID returns an id that depends only on the name and the division, so that the rows of one team can be found.
+// A hash tells apart names that differ in what an id cannot contain.
 //
-// The console of version 1.1.0 derived the same ids. With any others, a list that it imported would be added again.
+// A new team gets a random id in its place. The teams in an archive of version 1.x have these ids.
 func deriveTeamID(name, division string) fsm.TeamID {
 	whole := strings.ToLower(norm.NFC.String(strings.TrimSpace(division + " " + name)))
 	readable := strings.Join(strings.Fields(strings.Map(func(c rune) rune {

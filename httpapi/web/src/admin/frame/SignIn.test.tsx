@@ -94,7 +94,7 @@ test('a session that ends loses no input', async () => {
 
   await signIn(`${location.origin}/admin#token=cairn_o_second`);
   await press('Add');
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams')).toEqual([{ id: 'owls', name: 'Owls', kind: 'normal' }]);
+  expect(server.bodies('POST /v1/hunts/{hunt}/teams')).toEqual([{ name: 'Owls', kind: 'normal' }]);
   expect(screen.getByRole('link', { name: 'Owls' })).toBeVisible();
 });
 

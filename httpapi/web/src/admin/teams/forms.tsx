@@ -4,10 +4,9 @@ import { useState } from 'preact/compat';
 import { parseDuration } from '../../data/time';
 import { teams as text } from '../../i18n/console';
 import { Field } from '../../ui/Field';
-import { api, asApiError, body, useHunt, useQuery, type Schemas, type Team } from '../data';
+import { api, body, useHunt, useQuery, type Schemas, type Team } from '../data';
 import { Checkbox, FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
 import { needsDivision } from './divisions';
-import { teamId } from './ids';
 import { MINUTE, timeOf, timestamp } from './starts';
 
 export interface TeamDialogProps {
@@ -74,12 +73,7 @@ export function AddDialog({ onClose }: { onClose: () => void }) {
   async function submit(key: string) {
     const team = { name: name.trim(), division: division.trim() || undefined, categories, kind };
     const params = { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } };
-    const register = (id?: string) => api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, id } });
-    // Names need not be unique. If the readable id is taken, the server chooses one. It also does for a person,
-    // whose name must be erasable.
-    await register(hunt.solo ? undefined : teamId(team.name, team.division)).catch((error) =>
-      asApiError(error).code === 'conflict' ? register() : Promise.reject(error),
-    );
+    await api.POST('/v1/hunts/{hunt}/teams', { params, body: team });
     toast(text.add.done({ team: team.name }));
   }
   return (
