@@ -20,8 +20,8 @@ var (
 	UpdateOwner = declare[OwnerPath, OwnerPatch, Owner](Operation{
 		ID: "updateOwner", Method: "PATCH", Path: ownerPath, Access: permission.Admin,
 		Summary: "Rename or suspend an owner, or change its quota",
-		Doc: "While an owner is suspended, neither it nor its hunts' staff can sign in, and its hunts look paused " +
-			"to their teams and missing to others. Nothing is deleted, and the hunts' clocks keep running.",
+		Doc: "While an owner is suspended, neither it nor its hunts' staff can sign in, and its open hunts are " +
+			"paused. To all but their teams they look missing. Nothing is deleted.",
 		Errors: []fsm.Kind{fsm.NotFound},
 		Sample: `{"quota": {"webhooks": true}}`,
 	})

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"slices"
 	"iter"
 
 	"cairn/fsm"
@@ -237,7 +238,31 @@ func (c *UpdateOwner) apply(t *Tx) Result {
 	}
 	t.setOwner(o.ID, &o)
 	t.publicVersion = t.table.Version() // it may have changed which hunts are listed
+	if o.Suspended != old.Suspended {
+		t.pauseForSuspension(o.ID, old.Suspended, c.Now)
+	}
 	return Result{Changed: true}
+}
+
+// pauseForSuspension pauses an owner's open hunts when its suspension begins, so that the time counts on no team's
+// clock. When the suspension ends, it resumes the hunts that have been paused since it began. since is 0 at the start.
+func (t *Tx) pauseForSuspension(owner string, since, now fsm.Time) {
+	for _, h := range slices.Collect(t.HuntsOwnedBy(owner, "")) {
+		switch {
+		case since == 0 && h.State == "open":
+			t.transition(&h, "paused", now)
+		case since != 0 && h.State == "paused" && h.Transitioned == since && !h.InTrash():
+			t.transition(&h, "open", now)
+		default:
+			continue
+		}
+
+		// An owner must not be able to prevent its suspension by using up a hunt's pauses.
+		if h.Pauses.Valid() {
+			h.Version++
+			t.storeHunt(&h)
+		}
+	}
 }
 
 // DeleteOwner removes an owner with its tokens and the invitations that it has accepted. It is Conflict while the

@@ -428,6 +428,25 @@ func TestSuspension(t *testing.T) {
 	}
 }
 
+func TestSuspensionPausesOpenHunts(t *testing.T) {
+	s := newRealServer(t)
+	ada := s.creator(t, "Ada")
+	open, paused := s.ownHunt(t, ada.Secret, maze), s.ownHunt(t, ada.Secret, secret)
+	s.must(t, nil, "POST", paused+"/state", ada.Secret, `{"state":"paused"}`)
+
+	for _, step := range []struct{ suspended, state string }{{"true", "paused"}, {"false", "open"}} {
+		s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":`+step.suspended+`}`)
+
+		for hunt, want := range map[string]string{open: step.state, paused: "paused"} {
+			var h rest.Hunt
+			s.must(t, &h, "GET", hunt, apitest.Admin, "")
+			if h.State != want || len(h.Pauses) != 1 {
+				t.Errorf("suspended %s: %s is %s with the pauses %v", step.suspended, hunt, h.State, h.Pauses)
+			}
+		}
+	}
+}
+
 func TestTransfer(t *testing.T) {
 	s := newRealServer(t)
 	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
