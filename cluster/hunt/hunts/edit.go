@@ -132,6 +132,11 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	if warnings := s.warnUnfinished(ctx, h); warnings != nil {
 		view.warn(warnings)
 	}
+	if state == "open" {
+		if warnings := s.warnNewerRun(ctx, h); warnings != nil {
+			view.warn(warnings)
+		}
+	}
 	return view, nil
 }
 
@@ -191,16 +196,35 @@ func (s *Service) Transfer(ctx context.Context, session *access.Session, owner s
 	if err := session.Require(permission.Admin); err != nil {
 		return nil, err
 	}
+	before, _ := s.meta.State().Hunt(session.Ref().ID)
 	cmd := &catalog.TransferHunt{Hunt: session.Ref(), Owner: owner}
 	h, err := s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
 	if err != nil {
 		return nil, err
 	}
-	return s.fullView(session, h), nil
+
+	// New codes would void the printed cards, perhaps during play, so that is left to the new owner.
+	view := s.fullView(session, h)
+	hasTeams := func(run catalog.Hunt) bool {
+		return s.mayHaveTeams(ctx, fsm.HuntRef{ID: run.ID, Incarnation: run.Incarnation})
+	}
+	if before.Owner != "" && before.Owner != owner && slices.ContainsFunc(s.meta.State().Runs(h.ID), hasTeams) {
+		view.warn(document.Problems{{Path: "teams", Detail: message.Plain("the previous owner may know the teams' " +
+			"join codes and tokens, which stay valid; to replace them, run cairn api rotateTeamToken for each team")}})
+	}
+	return view, nil
 }
 
 // warningTimeout bounds a read that only decides whether to warn.
 const warningTimeout = time.Second
+
+// mayHaveTeams reports whether a hunt has teams, or their number cannot be read in time.
+func (s *Service) mayHaveTeams(ctx context.Context, hunt fsm.HuntRef) bool {
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, hunt, engine.Default)
+	return err != nil || stats.Teams > 0
+}
 
 // warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
 // already. An organizer who is still preparing the hunt would expect them to be locked again.
@@ -211,15 +235,7 @@ func (s *Service) warnKeptUnlocks(
 		return nil
 	}
 	ids := after.Document.RestrictedSince(before.Document)
-	if len(ids) == 0 {
-		return nil
-	}
-
-	// A hunt without teams needs no warning. If their number cannot be read, the warning is given.
-	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
-	defer cancel()
-	stats, _, err := standings.ReadStats(ctx, s.engine, s.huntCache, session.Ref(), engine.Default)
-	if err == nil && stats.Teams == 0 {
+	if len(ids) == 0 || !s.mayHaveTeams(ctx, session.Ref()) {
 		return nil
 	}
 

@@ -1,6 +1,7 @@
 package hunts
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -81,6 +82,25 @@ func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h
 		return nil
 	}
 	return warnShift(h.ID, starts, "began before the hunt was opened, so teams have lost time", h.Opened-starts.First)
+}
+
+// warnNewerRun returns a warning if a newer run of an open hunt is under way. All runs have the same sheets, which lead
+// a new phone to the newest such run.
+func (s *Service) warnNewerRun(ctx context.Context, h *compiled.Hunt) document.Problems {
+	st, now := s.meta.State(), s.meta.Now()
+	for _, run := range st.Runs(h.ID) {
+		takesPlayers := !compiled.IsDraft(&run) && run.State != "closed" && !run.InTrash()
+		if run.RunNumber() <= h.RunNumber() || !takesPlayers {
+			continue
+		}
+
+		sum, err := s.huntCache.Summary(ctx, st, run)
+		if err == nil && sum.StartsAt <= now && now < cmp.Or(sum.EndsAt, fsm.Never) {
+			return document.Problems{{Path: "state", Detail: message.New("run %d is under way too, so phones that "+
+				"have not joined go there when they scan a sheet or the poster; close that run", run.RunNumber())}}
+		}
+	}
+	return nil
 }
 
 func warnShift(hunt fsm.HuntID, starts view.Starts, problem string, micros fsm.Time) document.Problems {

@@ -456,14 +456,23 @@ func TestTransfer(t *testing.T) {
 	awaitEnd := s.watchEvents(t, hunt, ada.Secret)
 
 	s.do(t, "POST", hunt+"/transfer", apitest.Admin, `{}`).is(t, 400, "a transfer without an owner")
-	s.must(t, nil, "POST", hunt+"/transfer", apitest.Admin, `{"owner":"`+bo.Owner+`"}`)
+	if a := s.must(t, nil, "POST", hunt+"/transfer", apitest.Admin, `{"owner":"`+bo.Owner+`"}`); warnsOfCodes(a) {
+		t.Errorf("a hunt without teams: %s", a.body)
+	}
 	awaitEnd()
 	s.do(t, "GET", hunt+"/teams", ada.Secret, "").is(t, 403, "the previous owner")
 	s.do(t, "GET", hunt+"/teams", colleague, "").is(t, 401, "its colleague")
 	if ofAda, ofBo := s.listed(t, ada.Secret), s.listed(t, bo.Secret); len(ofAda) != 0 || len(ofBo) != 2 {
 		t.Errorf("the owners have %v and %v", ofAda, ofBo)
 	}
+
+	s.must(t, nil, "POST", hunt+"/teams", bo.Secret, `{"name":"Red"}`)
+	if a := s.must(t, nil, "POST", hunt+"/transfer", apitest.Admin, `{"owner":""}`); !warnsOfCodes(a) {
+		t.Errorf("a hunt with a team: %s", a.body)
+	}
 }
+
+func warnsOfCodes(a response) bool { return strings.Contains(a.body, "previous owner may know") }
 
 func TestDeleteOwner(t *testing.T) {
 	s := newRealServer(t)

@@ -111,6 +111,29 @@ func TestSheetsLeadToTheNewestOpenRun(t *testing.T) {
 	}
 }
 
+func TestOpeningAnOlderRunWarnsOfTheNewerRun(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, schoolYard)
+	s.runAgain(t, "yard", "")
+
+	for _, step := range []struct {
+		run, state string
+		warns      bool
+	}{
+		{"yard", "open", false}, // the newer run is a draft
+		{"yard", "closed", false},
+		{"yard-2", "open", false},
+		{"yard", "open", true},
+		{"yard-2", "closed", false},
+		{"yard", "open", false},
+	} {
+		a := s.must(t, nil, "POST", "/v1/hunts/"+step.run+"/state", apitest.Organizer, `{"state":"`+step.state+`"}`)
+		if strings.Contains(a.body, "run 2 is under way") != step.warns {
+			t.Errorf("%+v: %s", step, a.body)
+		}
+	}
+}
+
 func TestFindRunChargesWrongJoinCodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) { c.Limits.Join = 1 })

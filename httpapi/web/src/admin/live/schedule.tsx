@@ -20,6 +20,7 @@ import {
   type Team,
 } from '../data';
 import { Canceled } from '../data/confirmation';
+import { sentence } from '../data/errors';
 import { usesOpenAnswers, sharesPhotos } from '../data/uses';
 import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
@@ -41,7 +42,10 @@ interface Props {
 }
 
 export async function setState(hunt: string, state: Schemas['HuntState']['state'], reason?: string): Promise<void> {
-  await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
+  const { data } = await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
+  // The dialogs show the other warnings before the hunt opens.
+  const warning = data?.warnings?.find(({ path }) => path === 'state');
+  if (warning) toast(sentence(warning.detail), { tone: 'bad' });
 }
 
 /** Opens the hunt as the last step of a dialog. If the user cancels that, `saved` says what the earlier steps did. */
