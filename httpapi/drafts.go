@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/rehearsal"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
@@ -163,7 +164,9 @@ func rehearseHunt(c *call, r *draftRequest) (*rest.Rehearsal, error) {
 		return nil, err
 	}
 	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(out.Hunt), out.Hunt, out.Files) {
-		out.Findings = append(out.Findings, rehearse.Finding(rehearsal.PositionFinding(w.Path)))
+		if w.Detail.Text == media.PositionWarning { // the save reports an unfinished search
+			out.Findings = append(out.Findings, rehearse.Finding(rehearsal.PositionFinding(w.Path)))
+		}
 	}
 	return &out.Rehearsal, nil
 }

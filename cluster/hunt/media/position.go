@@ -21,7 +21,12 @@ import (
 
 // PositionWarning is the detail of a warning about a setting whose file has mediafile.HasPosition.
 const PositionWarning = "has a file that tells teams where it was made; unless that is the puzzle, upload it again " +
-	"in the console or with cairn media upload, which remove its metadata"
+	"in the console or with cairn media upload, which remove its metadata, except from the pictures inside a PDF or " +
+	"a zip archive"
+
+// UnsearchedWarning is the detail of a warning about the first file that the search has not reached.
+const UnsearchedWarning = "has a file that was not yet checked for a position in its metadata, like any after it; " +
+	"save the hunt again to continue the check"
 
 // Limits of the search for positions.
 const (
@@ -41,8 +46,8 @@ func newPositionCache() positionCache {
 // WarnOfPositions returns a warning for each reference to an upload that says where it was made. Such a file was stored
 // byte for byte, by choice or by mistake. It is not changed, because it may be a puzzle, and its id is its hash.
 //
-// It is best effort: it leaves out the files that it cannot read in time. It returns nothing unless the hunt exists
-// and the caller organizes it.
+// It adds one UnsearchedWarning if it reaches a limit. It returns nothing unless the hunt exists and the caller
+// organizes it.
 func (s *Service) WarnOfPositions(
 	ctx context.Context, who *access.Principal, id fsm.HuntID, refs []document.MediaRef,
 ) (warnings document.Problems) {
@@ -62,6 +67,7 @@ func (s *Service) WarnOfPositions(
 	}
 
 	searched := 0
+	complete := true
 	for _, ref := range refs {
 		hash, _ := compiled.ParseMediaID(ref.ID)
 		key := huntFile{h.Incarnation, hash}
@@ -70,9 +76,14 @@ func (s *Service) WarnOfPositions(
 			searched++
 			if found, err = s.hasPosition(ctx, h.Ref(), hash); err == nil {
 				s.positions.Put(key, found, func(bool) bool { return true })
+				known = true
 			}
 		}
 
+		if atLimit := searched == maxSearchedFiles || ctx.Err() != nil; atLimit && !known && complete {
+			complete = false
+			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: message.Plain(UnsearchedWarning)})
+		}
 		if found {
 			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: message.Plain(PositionWarning)})
 		}
@@ -89,7 +100,7 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 	b := found[0]
 	isArchive := b.Type == "application/zip"
 	isSmallArchive := isArchive && b.Size <= zipfs.MaxBundleBytes
-	if !mediafile.IsPicture(b.Type) && !mediafile.IsRecording(b.Type) && !isSmallArchive {
+	if !mediafile.CanHavePosition(b.Type) && !isSmallArchive {
 		return false, nil
 	}
 
@@ -101,25 +112,25 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 
 	file := io.NewSectionReader(seekingReader{content}, 0, b.Size)
 	if isArchive {
-		return pageHasPosition(ctx, file)
+		return archiveHasPosition(ctx, file)
 	}
 	return mediafile.HasPosition(file)
 }
 
-// pageHasPosition searches the files of an interactive page. Any other archive is a download that hides its content on
-// purpose.
-func pageHasPosition(ctx context.Context, archive *io.SectionReader) (bool, error) {
-	page, err := zipfs.OpenBundle(archive, archive.Size())
+// archiveHasPosition searches the files of an interactive page, or of a download such as a word processor's document.
+func archiveHasPosition(ctx context.Context, archive *io.SectionReader) (bool, error) {
+	limits := zipfs.Limits{Files: zipfs.MaxBundleFiles, Bytes: zipfs.MaxBundleBytes}
+	z, err := zipfs.Open(archive, archive.Size(), limits)
 	if err != nil {
-		return false, nil //nolint:nilerr // it is no page
+		return false, nil //nolint:nilerr // it is too large, or encrypted or damaged as part of a puzzle
 	}
 
-	for _, f := range page.File {
+	for _, f := range z.File {
 		r, err := f.Open()
 		if err != nil {
 			return false, err
 		}
-		data, err := io.ReadAll(r) // OpenBundle has limited the sizes
+		data, err := io.ReadAll(r) // Open has limited the sizes
 		r.Close()
 		if err := cmp.Or(err, admission.Yield(ctx)); err != nil {
 			return false, err

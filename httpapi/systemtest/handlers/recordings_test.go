@@ -161,6 +161,42 @@ func TestKeptPositionGetsWarnings(t *testing.T) {
 	}
 }
 
+func TestSearchForPositionsSaysWhereItStops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","state":"draft"}`)
+		var download bytes.Buffer
+		z := zip.NewWriter(&download)
+		w, _ := z.Create("a.mov")
+		w.Write([]byte(recordingFile(t, "place.mov")))
+		z.Close()
+
+		// One save searches 1,000 files, and the archive follows them.
+		var clues []string
+		for i := range 1001 {
+			content := fmt.Sprint("file ", i)
+			if i == 1000 {
+				content = download.String()
+			}
+			s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, content)
+			clues = append(clues,
+				fmt.Sprintf(`{"id":"c%d","answers":["x"],"files":[{"name":"f","media":%q}]}`, i, mediaID(content)))
+		}
+		doc := `{"id":"g","state":"draft","clues":[` + strings.Join(clues, ",") + `]}`
+
+		for _, want := range []string{"not yet checked", "where it was made"} {
+			var saved rest.Hunt
+			s.must(t, &saved, "PUT", "/v1/hunts/g", apitest.Organizer, doc, "If-Match", "*")
+			ofFiles := slices.DeleteFunc(saved.Warnings, func(w rest.FieldError) bool {
+				return !strings.HasPrefix(w.Detail, "has a file")
+			})
+			if len(ofFiles) != 1 || !strings.Contains(ofFiles[0].Detail, want) {
+				t.Errorf("the warnings are %+v, want %q", ofFiles, want)
+			}
+		}
+	})
+}
+
 func TestNewClipReplacesAbandonedOne(t *testing.T) {
 	s := newServer(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, photoHunt("g"))

@@ -41,6 +41,7 @@ const (
 	WAV       = "audio/wav"
 	FLAC      = "audio/flac"
 	Ogg       = "application/ogg"
+	PDF       = "application/pdf"
 	PMTiles   = "application/vnd.pmtiles"
 )
 

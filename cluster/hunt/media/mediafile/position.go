@@ -14,8 +14,10 @@ import (
 
 // Limits of the search for a position.
 const (
-	// SearchedBytes is the size of each part of a file that HasPosition searches. There are at most four.
+	// SearchedBytes is the size of each part of a file that HasPosition searches at a time.
 	SearchedBytes = 256 << 10
+	// maxSearchedPDF is how much of a PDF is searched. Its pictures can be anywhere, and keep their metadata.
+	maxSearchedPDF = 64 << 20
 
 	maxExifHeaders = 16  // in one part and of one byte order
 	maxExifEntries = 512 // of one directory
@@ -24,13 +26,18 @@ const (
 // iso6709 matches a position as phones write it in a recording, such as +47.2057+008.5000.
 var iso6709 = regexp.MustCompile(`[+-]\d\d\.\d+[+-]\d\d\d\.\d`)
 
-// HasPosition reports whether a picture or a recording says where it was made: in Exif, in XMP, as ISO 6709 text, or
-// in the box that 3GPP TS 26.244 defines. It does not look into tracks of data. The error is that of file.
+// CanHavePosition reports whether HasPosition searches the files of a type.
+func CanHavePosition(mediaType string) bool {
+	return IsPicture(mediaType) || IsRecording(mediaType) || mediaType == PDF
+}
+
+// HasPosition reports whether a picture, a recording or a PDF says where it was made: in Exif, in XMP, as ISO 6709
+// text, in the box that 3GPP TS 26.244 defines, or in a camera's track of sensor data. The error is that of file.
 func HasPosition(file *io.SectionReader) (bool, error) {
 	m := &Movie{file: file} // it reads any file, and keeps the first error
 	size := file.Size()
 	mediaType := Type(m.read(span{0, min(size, SniffLen)}))
-	if !IsPicture(mediaType) && !IsRecording(mediaType) {
+	if !CanHavePosition(mediaType) {
 		return false, m.err
 	}
 
@@ -38,10 +45,13 @@ func HasPosition(file *io.SectionReader) (bool, error) {
 	if size > SearchedBytes {
 		parts = append(parts, span{size - SearchedBytes, size})
 	}
+	for at := int64(SearchedBytes); mediaType == PDF && at < min(size, maxSearchedPDF); at += SearchedBytes {
+		parts = append(parts, span{at, size})
+	}
 	if IsMovie(mediaType) {
 		// The header of a long movie is large, and can be followed by the frames.
 		header := m.find(span{0, size}, "moov")
-		if m.find(header, "udta", "loci") != (span{}) {
+		if m.find(header, "udta", "loci") != (span{}) || m.hasSensorTrack(header) {
 			return true, nil
 		}
 		parts = append(parts, m.find(header, "udta"), m.find(header, "meta"))
@@ -57,6 +67,19 @@ func HasPosition(file *io.SectionReader) (bool, error) {
 		return found, nil
 	}
 	return found, m.err
+}
+
+// hasSensorTrack reports whether a movie has a track in which action cameras (gpmd) or panoramic cameras (camm) log
+// their way.
+func (m *Movie) hasSensorTrack(header span) bool {
+	return slices.ContainsFunc(m.children(header), func(b boxPosition) bool {
+		if b.name != "trak" {
+			return false
+		}
+		formats := m.find(b.content, "mdia", "minf", "stbl", "stsd")
+		formats.start += 8 // after the version, the flags and the count
+		return m.find(formats, "gpmd") != (span{}) || m.find(formats, "camm") != (span{})
+	})
 }
 
 // exifHeaders has the byte order for each start of Exif data.

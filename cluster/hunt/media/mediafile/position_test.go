@@ -40,6 +40,14 @@ func TestHasPosition(t *testing.T) {
 	}
 	header := wrap("moov", wrap("trak", filler)+wrap("udta", wrap("\xa9xyz", "+47.2057+008.5000/")))
 	check("long movie", wrap("ftyp", "isom")+header+wrap("mdat", filler), true)
+
+	for format, want := range map[string]bool{"gpmd": true, "avc1": false} {
+		table := wrap("stbl", wrap("stsd", "\x00\x00\x00\x00\x00\x00\x00\x01"+wrap(format, "settings")))
+		check(format, wrap("ftyp", "isom")+wrap("moov", wrap("trak", wrap("mdia", wrap("minf", table)))), want)
+	}
+
+	check("PDF", "%PDF-1.7"+filler+exifWithLatitude(47)+filler, true)
+	check("PDF without a fix", "%PDF-1.7"+filler+exifWithLatitude(0)+filler, false)
 }
 
 func FuzzHasPosition(f *testing.F) {
