@@ -309,7 +309,8 @@ func (n *Node) warnings() []heartbeat.Warning {
 			Code: "hunt_quarantined",
 			Hunt: id,
 			Message: fmt.Sprintf("Hunt %s (%s in metrics) is quarantined, because it has met a bug in Cairn. Its data "+
-				"is kept. If this lasts, run a corrected version, or delete the hunt.", id, n.MetricLabel(string(id))),
+				"is kept, and none is erased. Pause the hunt, because its clocks run on. If this lasts, run a corrected "+
+				"version, or delete the hunt.", id, n.MetricLabel(string(id))),
 		})
 	}
 	for _, f := range n.blobs.Lost(maxLostWarnings) {
@@ -369,7 +370,8 @@ func lostFileWarning(f blobs.HuntFile) heartbeat.Warning {
 		Code: code,
 		Hunt: f.Hunt.ID,
 		Message: fmt.Sprintf("No running node has an intact copy of the %s of %s. Start any nodes that are down, or "+
-			`put it back with "cairn backup repair FILE", which loses no play. Keep the hunt.`, what, f.Hunt.ID),
+			`put it back with "cairn backup repair FILE", which loses no play. Keep the hunt. `+
+			"Its personal data cannot be erased meanwhile.", what, f.Hunt.ID),
 	}
 }
 

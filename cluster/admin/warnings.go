@@ -47,7 +47,7 @@ func (v *View) checkDisks(heartbeats heartbeat.Table) {
 	}
 	if readOnly > 0 {
 		v.warn("read_only", "Teams in %d of %d partitions cannot play until there is disk space. "+
-			"Reads and deletions still work, but idle hunts cannot be opened.", readOnly, len(v.Partitions))
+			"Reads and deletions still work, but idle hunts cannot be opened or erased.", readOnly, len(v.Partitions))
 	}
 
 	names := map[store.Space][]string{}

@@ -15,9 +15,9 @@ var (
 		ID: "exportHunt", Method: "GET", Path: huntPath + "/export", Access: permission.Organize,
 		Summary: "Download a hunt as an archive",
 		Doc: "The zip archive has the hunt file, with its answers, and the files that it refers to. With " +
-			"`results=true` it also has the teams, their events and photos, and the pauses, but no tokens or " +
-			"join codes. Teams are read one after another, so pause or close the hunt to get the results of one " +
-			"instant.",
+			"`results=true` it also has the teams, their events and photos, even hidden ones, and the pauses, " +
+			"but no tokens or join codes. Teams are read one after another, so pause or close the hunt to get the " +
+			"results of one instant.",
 		Media: "application/zip", Fresh: true,
 		Errors: []fsm.Kind{fsm.TooLarge},
 	})

@@ -201,7 +201,8 @@ func awaitGone(
 		done := time.Since(left) >= exitTimeout || !serves(n.HTTP)
 		return n.Name + " has left; waiting for its process to exit", done, nil
 	}
-	return await(ctx, a, c, n, timeout, onUnreachable, check, "left the cluster")
+	const outcome = "left the cluster. Its data directory keeps players' data, which no erasure reaches"
+	return await(ctx, a, c, n, timeout, onUnreachable, check, outcome)
 }
 
 // await polls a node and shows the line that check returns, until check reports done or fails. outcome ends

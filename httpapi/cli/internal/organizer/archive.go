@@ -93,6 +93,9 @@ A copy goes to hunt-copy.zip instead.`,
   cairn hunt create -f spring.zip && cairn replay spring spring.zip`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			params := rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results, Copy: asCopy}
+			if results {
+				fmt.Fprintln(a.Stderr, "note: the archive has players' personal data, with hidden and rejected photos")
+			}
 			name := args[0]
 			if asCopy {
 				name = "hunt-copy" // the id would lead the recipient to the original
