@@ -67,8 +67,7 @@ type TeamImportRow struct {
 	Line int `json:"line"`
 	// Cells has the start of the row's text in each of Columns.
 	Cells []string `json:"cells"`
-	// Team is a line for teams:batch. Unless the list has ids, its id derives from its name and its division, so that
-	// the same list can be imported twice.
+	// Team is a line for teams:batch. Unless the list has ids, a team that the hunt does not have gets a random id.
 	Team NewTeam `json:"team"`
 	// Problem is a sentence that says why the team cannot be registered. Team is then incomplete.
 	Problem string `json:"problem,omitempty"`

@@ -11,7 +11,8 @@ var (
 		ID: "createWebhook", Method: "POST", Path: huntPath + "/webhooks", Access: permission.Organize,
 		Summary: "Send solves, finishes and inbox items to a URL",
 		Doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the " +
-			"freeze, and report no revoked solve. A webhook ends when the token that created it is revoked or expires.",
+			"freeze, and report no revoked solve. A webhook ends when the token that created it is revoked or " +
+			"expires.",
 		Errors:   []fsm.Kind{fsm.KeyReused},
 		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
 		Sample: `{"url": "https://example.org/hook", "events": ["clue.solved"]}`,

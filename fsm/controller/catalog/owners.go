@@ -1,8 +1,8 @@
 package catalog
 
 import (
-	"slices"
 	"iter"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"

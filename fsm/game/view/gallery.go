@@ -42,8 +42,8 @@ type Highlight struct {
 	File     partition.Blob `cbor:"4,keyasint,omitzero"` // of a photo
 }
 
-// ListAcceptedPhotos returns for each clue the latest photos and videos that a judge has accepted and that still
-// count. It leaves out hidden photos, and photos whose file is gone. It visits every item.
+// ListAcceptedPhotos returns for each clue the latest photos and videos that were sent as shared, that a judge has
+// accepted and that still count. It leaves out hidden photos, and photos whose file is gone. It visits every item.
 type ListAcceptedPhotos struct {
 	Clues   []fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	Cutoff  fsm.Time     `cbor:"2,keyasint,omitempty"` // hides those that were sent from then on; 0 for none

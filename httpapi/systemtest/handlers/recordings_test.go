@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
