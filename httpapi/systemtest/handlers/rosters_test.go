@@ -29,7 +29,7 @@ func TestRosterBecomesTeams(t *testing.T) {
 	s.must(t, nil, "POST", "/v1/hunts/race/teams:batch", apitest.Organizer, batch.String(),
 		"Content-Type", "application/x-ndjson")
 
-	team := s.must(t, nil, "GET", "/v1/hunts/race/teams/w21-ada-reed", apitest.Organizer, "").body
+	team := s.must(t, nil, "GET", "/v1/hunts/race/teams/"+string(list.Rows[1].Team.ID), apitest.Organizer, "").body
 	for _, want := range []string{`"name":"Ada Reed"`, `"division":"w21"`, `"starts_at":"2130-05-01T08:32:00`} {
 		if !strings.Contains(team, want) {
 			t.Errorf("got %s, want %s", team, want)
