@@ -105,7 +105,8 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 		}
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
-		for _, w := range c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, a.References) {
+		found, unsearched := c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, a.References)
+		for _, w := range append(found, unsearched...) {
 			out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
 		}
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)

@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/hunt/input"
-	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/rehearsal"
@@ -163,10 +162,11 @@ func rehearseHunt(c *call, r *draftRequest) (*rest.Rehearsal, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, w := range c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(out.Hunt), out.Hunt, out.Files) {
-		if w.Detail.Text == media.PositionWarning { // the save reports an unfinished search
-			out.Findings = append(out.Findings, rehearse.Finding(rehearsal.PositionFinding(w.Path)))
-		}
+
+	// An unfinished search is reported when the hunt is saved.
+	found, _ := c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(out.Hunt), out.Hunt, out.Files)
+	for _, w := range found {
+		out.Findings = append(out.Findings, rehearse.Finding(rehearsal.PositionFinding(w.Path)))
 	}
 	return &out.Rehearsal, nil
 }

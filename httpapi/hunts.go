@@ -100,7 +100,8 @@ func (c *call) presentStored(v *hunts.View) *rest.Hunt {
 
 func (c *call) warnOfPositions(v *hunts.View) {
 	v.WarnOfFiles(func(files []document.MediaRef) document.Problems {
-		return c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(v.ID), v.ID, files)
+		found, unsearched := c.game.Media.WarnOfPositions(c.Ctx, c.session.WhoIn(v.ID), v.ID, files)
+		return append(found, unsearched...)
 	})
 }
 

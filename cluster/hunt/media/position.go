@@ -24,8 +24,8 @@ const PositionWarning = "has a file that tells teams where it was made; unless t
 	"in the console or with cairn media upload, which remove its metadata, except from the pictures inside a PDF or " +
 	"a zip archive"
 
-// UnsearchedWarning is the detail of a warning about the first file that the search has not reached.
-const UnsearchedWarning = "has a file that was not yet checked for a position in its metadata, like any after it; " +
+// unsearchedWarning is the detail of a warning about the first file that the search has not reached.
+const unsearchedWarning = "has a file that was not yet checked for a position in its metadata, like any after it; " +
 	"save the hunt again to continue the check"
 
 // Limits of the search for positions.
@@ -46,13 +46,13 @@ func newPositionCache() positionCache {
 // WarnOfPositions returns a warning for each reference to an upload that says where it was made. Such a file was stored
 // byte for byte, by choice or by mistake. It is not changed, because it may be a puzzle, and its id is its hash.
 //
-// It adds one UnsearchedWarning if it reaches a limit. It returns nothing unless the hunt exists and the caller
-// organizes it.
+// If the search reaches a limit, unsearched has one warning of that. Both results are empty unless the hunt exists
+// and the caller organizes it.
 func (s *Service) WarnOfPositions(
 	ctx context.Context, who *access.Principal, id fsm.HuntID, refs []document.MediaRef,
-) (warnings document.Problems) {
+) (warnings, unsearched document.Problems) {
 	if len(refs) == 0 || !who.Can(permission.Organize, id, "") {
-		return nil
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
@@ -60,14 +60,13 @@ func (s *Service) WarnOfPositions(
 	// The token of a deleted hunt must learn nothing of a new one with the same id.
 	h, err := s.huntCache.Get(ctx, id)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	if ofOtherHunt := who.Hunt.Incarnation != 0 && who.Hunt != h.Ref(); ofOtherHunt {
-		return nil
+		return nil, nil
 	}
 
 	searched := 0
-	complete := true
 	for _, ref := range refs {
 		hash, _ := compiled.ParseMediaID(ref.ID)
 		key := huntFile{h.Incarnation, hash}
@@ -80,15 +79,14 @@ func (s *Service) WarnOfPositions(
 			}
 		}
 
-		if atLimit := searched == maxSearchedFiles || ctx.Err() != nil; atLimit && !known && complete {
-			complete = false
-			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: message.Plain(UnsearchedWarning)})
+		if atLimit := searched == maxSearchedFiles || ctx.Err() != nil; atLimit && !known && unsearched == nil {
+			unsearched = document.Problems{{Path: ref.Path, Detail: message.Plain(unsearchedWarning)}}
 		}
 		if found {
 			warnings = append(warnings, document.Problem{Path: ref.Path, Detail: message.Plain(PositionWarning)})
 		}
 	}
-	return warnings
+	return warnings, unsearched
 }
 
 // hasPosition searches a file of a hunt.
