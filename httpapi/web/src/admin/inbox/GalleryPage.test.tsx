@@ -4,7 +4,7 @@ import { field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/
 import type { Item } from './items';
 
 const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
-const PHOTO = { media: 'ab'.repeat(32), album: true };
+const PHOTO = { media: 'ab'.repeat(32), album: true, shared: true };
 
 function item(id: string, team: string, clue: string, fields: Partial<Item> = PHOTO): Item {
   return { id, kind: 'photo', state: 'open', team, team_name: team, clue, clue_title: clue, at: at(0), ...fields };

@@ -16,17 +16,20 @@ test.each([true, undefined])('a photo is sent for the album only if its screen s
   expect(backend.guesses.map((guess) => guess.album)).toEqual([album]);
 });
 
-test.each([{ slideshow: true }, { feed: true }, {}])('a photo is shared only if its screen said so: %o', async (privacy) => {
-  const shared = Object.values(privacy)[0];
-  await openApp('clues/cake', { hunt: { privacy }, clues: [clue('cake', { kinds: ['photo'] })] });
-  server.allow('GET /v1/hunts/{hunt}/teams/{team}/feed');
-  expect(screenText().includes('on the big screen and to other teams')).toBe(!!shared);
+test.each([{ slideshow: true }, { feed: true }, {}])(
+  'a photo is shared only if its screen said so: %o',
+  async (privacy) => {
+    const shared = Object.values(privacy)[0];
+    await openApp('clues/cake', { hunt: { privacy }, clues: [clue('cake', { kinds: ['photo'] })] });
+    server.allow('GET /v1/hunts/{hunt}/teams/{team}/feed');
+    expect(screenText().includes('on the big screen and to other teams')).toBe(!!shared);
 
-  backend.willJudge('pending');
-  await sendPhoto();
+    backend.willJudge('pending');
+    await sendPhoto();
 
-  expect(backend.guesses.map((guess) => guess.shared)).toEqual([shared]);
-});
+    expect(backend.guesses.map((guess) => guess.shared)).toEqual([shared]);
+  },
+);
 
 test('during play, an empty album says what will appear', async () => {
   server.on(ALBUM, { photos: [], clues: [], ended: false });
