@@ -229,7 +229,8 @@ var (
 	actID       = regexp.MustCompile(`"id":"\w{26}","at"`)
 	packID      = regexp.MustCompile(`("(?:id|pack)": ?"\d+\.\d+\.)[^"]+`)
 	packData    = regexp.MustCompile(`"data":"[^"]+"`)
-	secrets     = regexp.MustCompile(`(whsec_|/sandbox/|cairn_[a-z]_)[^"]+`) // random, or too long to read
+	listedID    = regexp.MustCompile(`"id":"t-\w{16}"(,"name":"Ada [^}]*"position":(\d))`) // of a team in a list
+	secrets     = regexp.MustCompile(`(whsec_|/sandbox/|cairn_[a-z]_)[^"]+`)               // random, or too long to read
 )
 
 // valueInResponse matches the values of samples that the server chooses. The latest of each is used.
@@ -378,6 +379,7 @@ func exampleOf(body string) json.RawMessage {
 	}
 	body = actID.ReplaceAllString(body, `"id":"01JEXAMPLE0000000000000000","at"`)
 	body = packID.ReplaceAllString(body, "${1}EXAMPLE")
+	body = listedID.ReplaceAllString(body, `"id":"t-example${2}"${1}`)
 	body = packData.ReplaceAllString(body, `"data":"RVhBTVBMRQ=="`)
 	return json.RawMessage(secrets.ReplaceAllString(body, "${1}EXAMPLE"))
 }
