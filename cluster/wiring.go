@@ -309,8 +309,8 @@ func (n *Node) warnings() []heartbeat.Warning {
 			Code: "hunt_quarantined",
 			Hunt: id,
 			Message: fmt.Sprintf("Hunt %s (%s in metrics) is quarantined, because it has met a bug in Cairn. Its data "+
-				"is kept, and none is erased. Pause the hunt, because its clocks run on. If this lasts, run a corrected "+
-				"version, or delete the hunt.", id, n.MetricLabel(string(id))),
+				"is kept, and none is erased. Pause the hunt, because its clocks run on. If this lasts, run a "+
+				"corrected version, or delete the hunt.", id, n.MetricLabel(string(id))),
 		})
 	}
 	for _, f := range n.blobs.Lost(maxLostWarnings) {
