@@ -28,6 +28,10 @@ const (
 	MaxEncoded = 2 * MaxPool * (9*MaxField + MaxDetail + 128)
 )
 
+// PoolLimit is the limit at which Log.Add drops records. Only the tests of memory lower it, because they cannot wait
+// for MaxPool records. They do so for all replicas, before the first replica starts.
+var PoolLimit = MaxPool
+
 // streamID identifies a stream; see MaxStream.
 type streamID struct {
 	role, token string
@@ -146,7 +150,7 @@ func (l *Log) Add(a Act, n uint64, now fsm.Time) {
 	switch {
 	case s.len > MaxStream:
 		l.dropOldest(s)
-	case p.records > MaxPool:
+	case p.records > PoolLimit:
 		l.dropOldest(p.loser(now))
 	}
 }

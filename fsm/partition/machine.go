@@ -352,7 +352,10 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 // maxDeleted limits the deleted hunts that are remembered in order to reject a delayed installation.
 const maxDeleted = 4096
 
-// nextDeletion returns the number of a new deletion, and forgets the oldest if there are maxDeleted.
+// DeletedLimit is maxDeleted, unless a test of memory has lowered it; see audit.PoolLimit.
+var DeletedLimit = maxDeleted
+
+// nextDeletion returns the number of a new deletion, and forgets the oldest if there are DeletedLimit.
 func (m *Machine) nextDeletion() uint64 {
 	var (
 		count  int
@@ -373,7 +376,7 @@ func (m *Machine) nextDeletion() uint64 {
 		return true
 	})
 
-	if count >= maxDeleted {
+	if count >= DeletedLimit {
 		m.hunts.Delete(oldest)
 	}
 	return last + 1
