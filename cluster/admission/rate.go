@@ -23,19 +23,13 @@ type RateLimiter struct {
 
 	mu sync.Mutex
 	// buckets is keyed by a hash, because a principal may be identified by its secret.
-	buckets *simplelru.LRU[uint64, *bucket]
-}
-
-// bucket is the state of one principal.
-type bucket struct {
-	requests *rate.Limiter
-	group    *bucket // or nil
+	buckets *simplelru.LRU[uint64, *rate.Limiter]
 }
 
 // NewRateLimiter returns a limiter that allows each principal quota requests per
 // window, all of which may arrive at once. Both arguments must be positive.
 func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
-	buckets, _ := simplelru.NewLRU[uint64, *bucket](MaxPrincipals, nil) // fails only for a size below 1
+	buckets, _ := simplelru.NewLRU[uint64, *rate.Limiter](MaxPrincipals, nil) // fails only for a size below 1
 	return &RateLimiter{
 		quota:   quota,
 		rate:    rate.Limit(float64(quota) / window.Seconds()),
@@ -64,14 +58,14 @@ type Decision struct {
 
 // Take charges one request to principal. A request that is not allowed costs nothing.
 func (l *RateLimiter) Take(principal string) Decision {
-	b := l.bucketOf(principal)
-	d := l.take(b)
-	if !d.Allowed || b.group == nil {
+	d := l.take(principal)
+	if !d.Allowed || l.groups == nil {
 		return d
 	}
 
 	// The member's limit comes first, so that its rejected requests take nothing from the other members.
-	shared := l.groups.take(b.group)
+	group, _, _ := strings.Cut(principal, "/")
+	shared := l.groups.take(group)
 	if !shared.Allowed {
 		l.Refund(principal)
 	}
@@ -81,35 +75,37 @@ func (l *RateLimiter) Take(principal string) Decision {
 	return d
 }
 
-func (l *RateLimiter) bucketOf(principal string) *bucket {
-	// The group is looked up with every use of a member, so it is not evicted before its members.
-	var group *bucket
-	if l.groups != nil {
-		name, _, _ := strings.Cut(principal, "/")
-		group = l.groups.bucketOf(name)
-	}
-
+func (l *RateLimiter) take(principal string) Decision {
 	key := maphash.String(l.seed, principal)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	b, ok := l.buckets.Get(key)
-	if !ok {
-		b = &bucket{requests: rate.NewLimiter(l.rate, l.quota), group: group}
-		l.buckets.Add(key, b)
-	}
-	return b
-}
-
-func (l *RateLimiter) take(b *bucket) Decision {
 	l.mu.Lock() // a bucket must see the times of its requests in order
 	defer l.mu.Unlock()
+
 	now := time.Now()
-	allowed := b.requests.AllowN(now, 1)
-	tokens := b.requests.TokensAt(now)
+	bucket, ok := l.buckets.Get(key)
+	if !ok {
+		l.evictRefilled(now)
+		bucket = rate.NewLimiter(l.rate, l.quota)
+		l.buckets.Add(key, bucket)
+	}
+
+	allowed := bucket.AllowN(now, 1)
+	tokens := bucket.TokensAt(now)
 	if !allowed {
 		return Decision{Reset: l.refillTime(1 - tokens)}
 	}
 	return Decision{Allowed: true, Remaining: int(tokens), Reset: l.refillTime(float64(l.quota) - tokens)}
+}
+
+// evictRefilled removes the least recently used buckets while they are full, because a full bucket equals a new one.
+// Memory thus follows the principals of the last window, and not all that the node has seen. The caller holds mu.
+func (l *RateLimiter) evictRefilled(now time.Time) {
+	for {
+		_, oldest, ok := l.buckets.GetOldest()
+		if !ok || oldest.TokensAt(now) < float64(l.quota) {
+			return
+		}
+		l.buckets.RemoveOldest()
+	}
 }
 
 // Refund reverses one allowed Take.
@@ -117,10 +113,10 @@ func (l *RateLimiter) Refund(principal string) {
 	key := maphash.String(l.seed, principal)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if b, ok := l.buckets.Peek(key); ok {
+	if bucket, ok := l.buckets.Peek(key); ok {
 		// Reservation.Cancel ignores a reservation whose time has passed, so charge a
 		// negative amount instead.
-		b.requests.AllowN(time.Now(), -1)
+		bucket.AllowN(time.Now(), -1)
 	}
 }
 

@@ -48,6 +48,25 @@ func TestRateLimiterEvictsIdlePrincipals(t *testing.T) {
 	}
 }
 
+func TestRateLimiterForgetsRefilledBuckets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// A new principal arrives every second, and its bucket is full again after ten seconds.
+		l := NewGroupLimiter(1, 1, 10*time.Second)
+		name := func(i int) string { return strconv.Itoa(i) + "/member" }
+		for i := range 100 {
+			time.Sleep(time.Second)
+			l.Take(name(i))
+		}
+
+		if members, groups := l.buckets.Len(), l.groups.buckets.Len(); members > 11 || groups > 11 {
+			t.Errorf("%d members and %d groups are tracked", members, groups)
+		}
+		if l.Take(name(91)).Allowed || l.Take("91/another").Allowed {
+			t.Error("a bucket was forgotten before it was full")
+		}
+	})
+}
+
 func TestReservationsShareAPool(t *testing.T) {
 	pool := NewPool(PoolConfig{Name: "bytes", Size: 4 * SmallBytes})
 	var first, second Account
