@@ -57,6 +57,7 @@ func (s *Service) Hooks() engine.Hooks {
 			s.notices.Maintain,
 			s.Offline.Maintain,
 			s.Prizes.Maintain,
+			s.evictObsolete,
 		},
 	}
 }

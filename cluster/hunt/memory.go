@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"time"
 
 	"cairn/cluster/hunt/compiled"
@@ -23,4 +24,20 @@ func sheds(pressure compiled.Pressure, kind partition.Kind) bool {
 	shedsTeam := pressure >= compiled.MemoryTight && kind == kindCreateTeam
 	shedsData := pressure >= compiled.MemoryFull && game.AddsData(kind)
 	return shedsTeam || shedsData
+}
+
+// evictInterval is the time between two searches of evictObsolete, which visit thousands of entries in full caches.
+const evictInterval = time.Minute
+
+// evictObsolete removes the entries of deleted hunts and replaced versions from the caches whose entries do not expire.
+// Those caches are bounded, but a node whose hunts come and go would otherwise grow for weeks, until they are full.
+func (s *Service) evictObsolete(context.Context) {
+	if time.Since(s.evicted) < evictInterval {
+		return
+	}
+	s.evicted = time.Now()
+
+	s.Cache.EvictObsolete()
+	s.aggregates.EvictObsolete()
+	s.values.EvictObsolete()
 }

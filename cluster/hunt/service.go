@@ -3,6 +3,7 @@ package hunt
 import (
 	"log/slog"
 	"net/netip"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -76,7 +77,10 @@ type Service struct {
 	periods    *leader.Periods
 	aggregates *aggregate.Server
 	snapshots  *standings.Snapshots
+	values     *standings.ValueCache
 	notices    *notices.Store
+
+	evicted time.Time // see evictObsolete
 }
 
 // New returns a service on an engine. It sends no requests, so it may run while
@@ -105,22 +109,22 @@ func New(e engine.Engine, conf Config) *Service {
 
 	s.aggregates = aggregate.NewServer(e, s.Cache, conf.Rejected)
 	s.snapshots = standings.NewSnapshots(e, s.Cache, s.aggregates, conf.Rejected)
-	values := standings.NewValueCache(e, s.snapshots)
-	s.Standings = standings.New(e, s.Cache, s.aggregates, s.snapshots, values)
+	s.values = standings.NewValueCache(e, s.snapshots)
+	s.Standings = standings.New(e, s.Cache, s.aggregates, s.snapshots, s.values)
 
 	s.Hunts = hunts.New(e, s.Cache, s.Editor, s.Workers, conf.Logger)
 	s.Prizes = prizes.New(e, s.Cache, s.Editor, s.aggregates, conf.Logger)
-	s.Teams = teams.New(e, s.Cache, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
-	s.Play = play.New(e, s.Cache, values, s.Teams, s.Prizes)
+	s.Teams = teams.New(e, s.Cache, s.Access, s.values, s.Hunts, s.aggregates, conf.Logger)
+	s.Play = play.New(e, s.Cache, s.values, s.Teams, s.Prizes)
 	s.notices = notices.NewStore(e, s.Cache.Memory())
 	s.Notices = notices.New(e, s.notices, s.Teams)
-	s.Live = live.NewHub(e, s.Cache, s.Access, values, s.Standings, s.Teams, s.Hunts, s.notices, conf.Logger)
+	s.Live = live.NewHub(e, s.Cache, s.Access, s.values, s.Standings, s.Teams, s.Hunts, s.notices, conf.Logger)
 
 	s.Media = media.New(e, s.Cache, s.Workers, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota,
 		conf.Rejected)
 	s.Pages = media.NewPages(e, s.Teams, s.Media)
 	s.Highlights = media.NewHighlights(e, s.Teams, s.notices, s.aggregates)
-	s.Offline = offline.New(e, s.Cache, values, s.Teams, s.aggregates)
+	s.Offline = offline.New(e, s.Cache, s.values, s.Teams, s.aggregates)
 
 	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
 	s.Privacy = organize.NewPrivacy(e, s.Cache, s.Editor, s.Access, s.Teams, conf.Logger)

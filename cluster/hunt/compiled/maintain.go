@@ -46,3 +46,11 @@ func (c *Cache) Maintain(context.Context) {
 		return !exists
 	})
 }
+
+// EvictObsolete evicts what is cached about documents that no hunt has any more.
+func (c *Cache) EvictObsolete() {
+	st := c.meta.State()
+	obsolete := func(hash [32]byte) bool { return !st.Referenced(hash) }
+	c.summaries.RemoveFunc(obsolete)
+	c.visibility.RemoveFunc(obsolete)
+}

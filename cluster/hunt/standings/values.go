@@ -138,6 +138,11 @@ func NewValueCache(e engine.Engine, snapshots *Snapshots) *ValueCache {
 	}
 }
 
+// EvictObsolete evicts the values of deleted hunts.
+func (c *ValueCache) EvictObsolete() {
+	c.known.RemoveFunc(func(key stateKey) bool { return !c.snapshots.huntCache.Exists(key.incarnation) })
+}
+
 func (c *ValueCache) remember(key stateKey, v knownValues) {
 	c.known.Put(key, v, func(old knownValues) bool { return old.began.After(v.began) })
 }

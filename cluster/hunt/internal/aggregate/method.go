@@ -41,6 +41,7 @@ type Server struct {
 	huntCache *compiled.Cache
 	rejected  func(reason string)
 	handlers  map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error)
+	shared    []*sharedRead
 }
 
 // NewServer returns a server without methods. For rejected, see admission.PoolConfig.

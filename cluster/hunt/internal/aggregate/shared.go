@@ -62,6 +62,7 @@ func NewShared[A comparable, V any](
 	s *Server, id ID, read func(context.Context, *compiled.Hunt, A) (*V, error),
 ) *Shared[A, V] {
 	r := newSharedRead(s)
+	s.shared = append(s.shared, r)
 	r.newValue = func() any { return new(V) }
 	r.run = func(ctx context.Context, h *compiled.Hunt, args any) (any, error) { return read(ctx, h, args.(A)) }
 
@@ -85,6 +86,17 @@ func newSharedRead(s *Server) *sharedRead {
 			s.huntCache.Memory().Scale(admission.AggregateBytes),
 			func(e encoded) int { return len(e.body) },
 		),
+	}
+}
+
+// EvictObsolete evicts the kept results of deleted hunts, and of the earlier versions of other hunts.
+func (s *Server) EvictObsolete() {
+	st := s.engine.Metadata().State()
+	for _, read := range s.shared {
+		read.kept.RemoveFunc(func(key sharedKey) bool {
+			entry, exists := st.HuntByIncarnation(key.incarnation)
+			return !exists || key.version < entry.Version
+		})
 	}
 }
 
