@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/backup"
 	"cairn/cluster/hunt"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/replica"
@@ -44,6 +45,10 @@ type Config struct {
 	UnloadEagerly bool
 	// FaultScale multiplies the durations of random faults. Default: 1.
 	FaultScale int
+	// LongLived is for a cluster whose memory is measured. Its disks cannot lose power and its nodes do not log,
+	// because the simulation would keep a record of every file and every line. The nodes take scheduled backups, and
+	// unload a small hunt after a minute without a request.
+	LongLived bool
 	// Accepted, if set, collects the commands that the replicas accept.
 	Accepted *CommandSet
 	// Handler, if set, returns the HTTP API of a node; see Cluster.HTTPClient. ctx ends with the node's process.
@@ -53,6 +58,8 @@ type Config struct {
 const (
 	// TrailingEntries is the cluster.Config.Trailing of a cluster with FrequentSnapshots.
 	TrailingEntries = 8
+	// longLivedTrailing is that of a LongLived cluster, whose logs should reach their full length within minutes.
+	longLivedTrailing = 32
 	// eagerUnload is the cluster.Config.UnloadAfter of a cluster with UnloadEagerly.
 	eagerUnload = 400 * time.Millisecond
 	// HealTime bounds the recovery of a cluster after its last fault.
@@ -200,12 +207,16 @@ func (c *Cluster) addMachines(total int) {
 // storeOptions returns the options of a node's data directory. It is the first call at the start of a process.
 func (c *Cluster) storeOptions(sn *simNode) store.Options {
 	sn.dead = new(atomic.Bool)
-	return store.Options{
+	options := store.Options{
 		FS:          watchedFS{sn.disk, sn.machine},
 		Segment:     64 << 10,
 		SnapshotsOf: replica.SnapshotsOf,
 		OnFatal:     c.onFatal(sn, "disk"),
 	}
+	if c.conf.LongLived {
+		options.FS, options.NoSync = nil, true
+	}
+	return options
 }
 
 // onFatal returns a handler that fails the test at a fatal error, unless the node's process has been killed.
@@ -228,6 +239,12 @@ func (c *Cluster) configure(sn *simNode, conf *cluster.Config) {
 	if c.conf.FrequentSnapshots {
 		conf.Trailing = TrailingEntries
 		conf.PurgeDelay = 4 * time.Second // restarts, splits and moves then cause purges during faults
+	}
+	if c.conf.LongLived {
+		conf.Trailing = longLivedTrailing
+		conf.UnloadAfter = time.Minute
+		destination := backup.Directory(filepath.Join(c.root, "backups"))
+		conf.Backups = backup.Schedule{To: destination, Every: time.Minute, Keep: 5}
 	}
 	if !c.conf.SpreadHunts {
 		conf.Attach = attachDefault
@@ -255,6 +272,9 @@ func (c *Cluster) configure(sn *simNode, conf *cluster.Config) {
 	}
 	if os.Getenv("CAIRN_SEED") == "" { // the run of a single seed prints its logs instead
 		conf.Logger = slog.New(slog.NewTextHandler(&c.logs, nil))
+	}
+	if c.conf.LongLived {
+		conf.Logger = slog.New(slog.DiscardHandler)
 	}
 	conf.Logger = slog.New(watchedLog{conf.Logger.Handler(), c, slices.Index(c.nodes, sn)})
 }

@@ -54,7 +54,7 @@ func (c *Cluster) HTTPClient() *http.Client {
 // writeTracker is an HTTP transport that reports each write to its cluster, so that faults can be aimed at writes.
 type writeTracker struct {
 	cluster *Cluster
-	next    http.RoundTripper
+	next    *http.Transport
 }
 
 func (t writeTracker) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -63,6 +63,9 @@ func (t writeTracker) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	return t.next.RoundTrip(req)
 }
+
+// CloseIdleConnections lets http.Client.CloseIdleConnections reach the transport.
+func (t writeTracker) CloseIdleConnections() { t.next.CloseIdleConnections() }
 
 // beginWrite marks the start of a client's write for awaitWrite, and returns the function that marks its end.
 func (c *Cluster) beginWrite() (end func()) {

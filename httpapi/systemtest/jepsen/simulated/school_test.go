@@ -91,6 +91,14 @@ type school struct {
 
 type object = map[string]any
 
+var defaultLimits = pipeline.Limits{
+	Team:     cli.DefaultTeamRate,
+	Staff:    cli.DefaultStaffRate,
+	Address:  cli.DefaultAddressRate,
+	Register: cli.DefaultRegisterRate,
+	Join:     cli.DefaultJoinRate,
+}
+
 func newSchool(t *testing.T) *school {
 	s := &school{t: t}
 	var mu sync.Mutex
@@ -102,13 +110,7 @@ func newSchool(t *testing.T) *school {
 			Cluster:  httpapi.Node{Node: n.Node, Service: n.Auth(), Hunts: game},
 			Logger:   n.Config.Logger,
 			Stopping: ctx,
-			Limits: pipeline.Limits{
-				Team:     cli.DefaultTeamRate,
-				Staff:    cli.DefaultStaffRate,
-				Address:  cli.DefaultAddressRate,
-				Register: cli.DefaultRegisterRate,
-				Join:     cli.DefaultJoinRate,
-			},
+			Limits:   defaultLimits,
 		})
 	}
 
