@@ -110,11 +110,26 @@ func (p *programs) program(t *testing.T, needs need) string {
 	return p.current
 }
 
-// unchanged builds the program as users get it, without frequent snapshots or planted bugs.
-func (p *programs) unchanged(t *testing.T) string {
+// smallLimits lowers the limits of what outlives a hunt, which the soak test would take days to reach. Beyond its first
+// minutes, these records can then add about a megabyte to a node.
+var smallLimits = clustertest.Change{
+	File: "smalllimits.go",
+	New: `package main
+
+import (
+	"cairn/fsm/audit"
+	"cairn/fsm/partition"
+)
+
+func init() { audit.PoolLimit, partition.DeletedLimit = 200, 400 }
+`,
+}
+
+// forSoak builds the program as users get it, without frequent snapshots or planted bugs, but with smallLimits.
+func (p *programs) forSoak(t *testing.T) string {
 	t.Helper()
-	to := filepath.Join(p.dir, "cairn-unchanged")
-	if err := build(t.Context(), root, to, nil); err != nil {
+	to := filepath.Join(p.dir, "cairn-soak")
+	if err := build(t.Context(), root, to, []clustertest.Change{smallLimits}); err != nil {
 		t.Fatal(err)
 	}
 	return to

@@ -65,7 +65,7 @@ const huntLoads = "hunts loaded"
 func (r *rig) measure() {
 	for delay.Sleep(r.ctx, measureEvery) {
 		for _, i := range r.wanted() {
-			sums := r.metrics(i)
+			sums := r.metrics(i, measureEvery/2)
 			if v, ok := sums["cairn_raft_leader_changes_total"]; ok {
 				r.elections.take(i, v)
 			}
@@ -76,9 +76,9 @@ func (r *rig) measure() {
 	}
 }
 
-// metrics returns the sum of each metric's samples on a node, or nil if it does not respond.
-func (r *rig) metrics(i int) map[string]float64 {
-	ctx, cancel := context.WithTimeout(r.ctx, measureEvery/2)
+// metrics returns the sum of each metric's samples on a node, or nil if it does not respond in time.
+func (r *rig) metrics(i int, timeout time.Duration) map[string]float64 {
+	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.clusterInfo.URLs[i]+"/metrics", nil)
 	if err != nil {

@@ -157,7 +157,7 @@ func newRig(t *testing.T, p *plan, dir string, log *jepsen.Log) *rig {
 	}
 	binary, flags := builds.program(t, r.has&p.needs), p.flags()
 	if p.soak {
-		binary, flags = builds.unchanged(t), append(flags, soakFlags(dir)...)
+		binary, flags = builds.forSoak(t), append(flags, soakFlags(dir)...)
 	}
 	for i := range most {
 		r.nodes = append(r.nodes, &member{want: i < nodes, out: i >= nodes})
