@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -80,7 +81,11 @@ func (h *hostileCreator) run(ctx context.Context) {
 		bounded, cancel := context.WithTimeout(ctx, attackWithin)
 		attacks[turn%len(attacks)](h, bounded, "/v1/hunts/"+created.ID)
 		cancel()
-		turn++
+
+		// A short run has only one turn for each attack, so an attack is repeated if a fault has stopped its writes.
+		if len(h.neverAccepted()) == 0 {
+			turn++
+		}
 	}
 }
 
@@ -90,12 +95,20 @@ func (h *hostileCreator) check(report reportFunc) {
 	for _, finding := range h.findings {
 		report("hostile", "%s", finding)
 	}
+	for _, route := range h.neverAccepted() {
+		report("minimums", "the hostile creator's %s was never accepted: %v", route, h.statuses[route])
+	}
+}
+
+// neverAccepted returns the routes of the writes that were sent, but have never succeeded.
+func (h *hostileCreator) neverAccepted() (routes []string) {
 	for route, by := range h.statuses {
 		accepted := by[http.StatusOK] + by[http.StatusCreated] + by[http.StatusNoContent]
 		if accepted == 0 && !strings.HasPrefix(route, http.MethodGet) {
-			report("minimums", "the hostile creator's %s was never accepted: %v", route, by)
+			routes = append(routes, route)
 		}
 	}
+	return routes
 }
 
 // reply has the fields of any response that the creator needs.
@@ -126,6 +139,9 @@ func (h *hostileCreator) send(ctx context.Context, route, body string) (r reply)
 		}
 	}
 
+	if errors.Is(ctx.Err(), context.Canceled) { // the end of the run has interrupted the request
+		return r
+	}
 	route = generatedID.ReplaceAllString(route, "ID")
 	if h.statuses[route] == nil {
 		h.statuses[route] = map[int]int{}
