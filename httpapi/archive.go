@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
 	"cairn/httpapi/internal/pipeline"
@@ -106,9 +107,8 @@ func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.Arc
 
 		out := rest.ArchiveImport{Created: created, Files: len(a.Media)}
 		found, unsearched := c.game.Media.WarnOfPositions(ctx, c.session.Who(), c.session.Ref().ID, a.References)
-		for _, w := range append(found, unsearched...) {
-			out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
-		}
+		addWarnings(&out, append(found, unsearched...))
+		addWarnings(&out, a.HuntWarnings(c.session.Hunt()))
 		return c.finishImport(ctx, a, out, p.Results && a.Schedule != nil)
 	})
 }
@@ -126,9 +126,7 @@ func (c *call) finishImport(
 ) (*rest.ArchiveImport, error) {
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
-	for _, w := range a.Warnings {
-		out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
-	}
+	addWarnings(&out, a.Warnings)
 
 	if results {
 		r, err := c.game.Archives.ImportResults(ctx, c.session, a)
@@ -139,14 +137,18 @@ func (c *call) finishImport(
 		out.Events = r.Events
 		out.Replayed = r.Replayed
 		out.Photos = r.Photos
-		for _, w := range r.Warnings {
-			out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
-		}
+		addWarnings(&out, r.Warnings(c.session.Hunt()))
 		c.Log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
 
 	c.existed = !out.Created
 	return &out, nil
+}
+
+func addWarnings(out *rest.ArchiveImport, warnings document.Problems) {
+	for _, w := range warnings {
+		out.Warnings = append(out.Warnings, show.NewFieldError(w.Path, w.Detail))
+	}
 }
 
 // withArchive receives a hunt's archive, and passes it to use.

@@ -163,8 +163,8 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
-	// Warnings name the settings whose files say where they were made, the prizes by rank of version 1 that were
-	// changed or dropped, and a retention period that starts again.
+	// Warnings name the settings whose files say where they were made, and what the archive did not carry over, such as
+	// join codes, voucher codes and the prizes by rank of version 1.
 	Warnings []FieldError `json:"warnings,omitempty"`
 }
 

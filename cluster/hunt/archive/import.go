@@ -9,7 +9,6 @@ import (
 	"io"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -17,21 +16,18 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
-	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/message"
 )
 
 // Restored counts what ImportResults has read.
 type Restored struct {
 	Teams, Events, Photos int
 	Replayed              int // events that the hunt had already
-	Warnings              document.Problems
 }
 
 // CreateHunt creates the hunt of an archive that was opened with Parts.Hunt, and uploads its files.
@@ -85,13 +81,6 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	}
 	if err := s.suspendPrizes(ctx, session); err != nil {
 		return nil, err
-	}
-
-	// If the period went on, an old archive would lose its photos at once. But players were promised a date.
-	playedEarlier := a.Schedule.Opened < s.meta.Now()-fsm.Time(24*time.Hour/time.Microsecond)
-	if session.Hunt().Document.Privacy.Retain.Period > 0 && out.Teams > 0 && playedEarlier {
-		out.Warnings = document.Problems{{Path: "privacy.retain", Detail: message.Plain(
-			"starts again with this import; to keep the date that players were given, erase their data on that date")}}
 	}
 
 	out.Photos = len(a.Photos)

@@ -25,7 +25,8 @@ type Parts struct {
 
 // Contents is what a worker has found in an archive.
 type Contents struct {
-	Version    int                 // of the format; only with a Schedule
+	Version    int                 // of the format
+	PrintedID  fsm.HuntID          // the id in the archive, if the hunt has codes for sheets; only with Parts.Hunt
 	Document   []byte              // as JSON; only with Parts.Hunt
 	References []document.MediaRef // of Document
 	Warnings   document.Problems   // about what differs from the earlier release that wrote the archive

@@ -62,6 +62,9 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 	a.doc.DeletedClues = append(a.doc.DeletedClues, a.removed...)
 
 	if in.Hunt {
+		if a.doc.HasCodes() {
+			a.PrintedID = a.doc.ID
+		}
 		a.doc.ID = cmp.Or(in.ID, a.doc.ID)
 		if err := a.cleanShown(ctx, in.FileLimit, in.TooLarge); err != nil {
 			return nil, err
@@ -186,11 +189,13 @@ func (a *reader) readManifest() error {
 		return invalid("%s: %v", manifestName, malformed)
 	case m.Format != format || m.Version < 1:
 		return invalid("%s is not the manifest of an exported hunt", manifestName)
-	case m.Results == nil:
-		return nil
 	}
 
 	a.Version = m.Version
+	if m.Results == nil {
+		return nil
+	}
+
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
 	for _, id := range slices.Sorted(maps.Keys(m.Results.RemovedClues)) {

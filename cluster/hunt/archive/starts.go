@@ -45,7 +45,7 @@ func (c *startCheck) observe(l *line) {
 
 func (c *startCheck) warnings() (all document.Problems) {
 	for _, team := range c.found[:min(len(c.found), maxStartWarnings)] {
-		all = append(all, document.Problem{Detail: message.New(
+		all = append(all, document.Problem{Path: "results", Detail: message.New(
 			"team %s has a solve from before its start, so it has no time and its rank may differ from the "+
 				"exported one; correct its start to give it a time", team)})
 	}

@@ -31,6 +31,11 @@ func (d *Document) codes() (all []string) {
 	return all
 }
 
+// HasCodes reports whether the document has a code for a printed sheet, apart from those that are yet to be generated.
+func (d *Document) HasCodes() bool {
+	return slices.ContainsFunc(d.codes(), func(code string) bool { return code != "" })
+}
+
 // HasOldCodes reports whether the document has a generated code of the older form, which lacks a checksum.
 func (d *Document) HasOldCodes() bool {
 	isOld := func(code string) bool { return answer.LooksGenerated(code) && !answer.IsGenerated(code) }
