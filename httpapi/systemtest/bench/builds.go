@@ -4,21 +4,16 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/clustertest"
 )
 
-const (
-	thisBuild = "this build"
-	// buildCache is the directory that keeps the programs of earlier commits. "make clean" removes it.
-	buildCache = "bin/baselines"
-)
+const thisBuild = "this build"
 
 // build is a cairn binary to measure.
 type build struct{ name, binary string }
@@ -55,53 +50,11 @@ func (o *builds) prepare(ctx context.Context) ([]build, error) {
 	return []build{baseline, current}, nil
 }
 
-// buildCommit compiles a commit of the repository in the working directory, unless buildCache has its program.
+// buildCommit compiles a commit of the repository in the working directory, unless its program has been kept.
 func buildCommit(ctx context.Context, commit string) (build, error) {
-	hash, err := output(ctx, "git", "rev-parse", "--verify", "--short=12", commit+"^{commit}")
-	if err != nil {
-		return build{}, err
-	}
-
-	// The version of Go is a part of the name, because another compiler would be mistaken for a change of Cairn.
-	binary, err := filepath.Abs(filepath.Join(buildCache, "cairn-"+hash+"-"+runtime.Version()))
-	if err != nil {
-		return build{}, err
-	}
-	result := build{hash, binary}
-	if _, err := os.Stat(binary); err == nil {
-		return result, nil
-	}
-
-	dir, err := os.MkdirTemp("", "cairn-baseline-")
-	if err != nil {
-		return build{}, err
-	}
-	defer os.RemoveAll(dir)
-
-	progress("Building %s, which takes minutes. It is kept in %s ...", hash, buildCache)
-	archive := filepath.Join(dir, "source.tar")
-	partial := binary + ".partial" // an interrupted build must not be found by the next run
-	for _, args := range [][]string{
-		{"git", "archive", "--output", archive, hash},
-		{"tar", "-xf", archive, "-C", dir},
-		{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", partial, "."},
-	} {
-		if _, err := output(ctx, args[0], args[1:]...); err != nil {
-			return build{}, err
-		}
-	}
-	return result, os.Rename(partial, binary)
-}
-
-// output runs a program, and returns what it prints. Its diagnostics go to stderr.
-func output(ctx context.Context, program string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("run %s: %w", program, err)
-	}
-	return strings.TrimSpace(string(out)), nil
+	progress("Building %.12s, which takes minutes the first time ...", commit)
+	hash, binary, err := clustertest.BuildCommit(ctx, ".", commit)
+	return build{hash, binary}, err
 }
 
 // optionsOf returns the options that start clusters of a build.

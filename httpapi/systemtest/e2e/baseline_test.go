@@ -18,6 +18,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/httpapi/cli/demo/local"
 )
 
@@ -38,7 +39,8 @@ func buildUpgrade(t *testing.T) upgradePrograms {
 	}
 
 	tree := t.TempDir()
-	return upgradePrograms{old: noError(clustertest.BuildBaseline(moduleRoot, tree))(t), newer: binary, oldTree: tree}
+	old := noError(clustertest.BuildBaseline(t.Context(), moduleRoot, tree))(t)
+	return upgradePrograms{old: old, newer: binary, oldTree: tree}
 }
 
 // baselineRun is an upgrade from the baseline.
@@ -99,11 +101,16 @@ func TestBaseline(t *testing.T) {
 	c.playScript(moduleRoot, "after")
 	b.guessAfterFinish("finalized")
 	b.wantSheetsWork(printed)
-	c.Kill(2)
-	if out, err := runBinary(t, b.old, "serve", "--data", c.Data(2)); err == nil || !strings.Contains(out, "too new") {
-		t.Errorf("the baseline opened a finalized directory: %v: %s", err, out)
+
+	// After a release, this tree stays at the level of the baseline until it adds a feature.
+	if !clustertest.CanUpgradeBaseline() || int(feature.Latest) > b.level {
+		c.Kill(2)
+		out, err := runBinary(t, b.old, "serve", "--data", c.Data(2))
+		if err == nil || !strings.Contains(out, "too new") {
+			t.Errorf("the baseline opened a finalized directory: %v: %s", err, out)
+		}
+		u.replace(b.newer, 2)
 	}
-	u.replace(b.newer, 2)
 	u.finish()
 }
 

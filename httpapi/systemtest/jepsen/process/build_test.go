@@ -58,7 +58,7 @@ func (p *programs) make(dir string) error {
 func (p *programs) makeUpgrade() (err error) {
 	if clustertest.CanUpgradeBaseline() {
 		p.newer, p.newerLevel = p.current, feature.Latest
-		p.old, err = clustertest.BuildBaseline(root, filepath.Join(p.dir, "old"))
+		p.old, err = clustertest.BuildBaseline(context.Background(), root, filepath.Join(p.dir, "old"))
 		return err
 	}
 
