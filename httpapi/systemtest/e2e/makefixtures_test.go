@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"image"
+	"image/jpeg"
 	"image/png"
 	"os"
 	"path/filepath"
@@ -169,17 +170,37 @@ func (f *fixture) keyFlag(t *testing.T) string {
 // webm is the least that passes for a video.
 const webm = "\x1a\x45\xdf\xa3\x80\x83\x81\x01\xa3\x85frame"
 
+// randomJPEG returns a photo that differs from all others.
+func randomJPEG(t *testing.T) string {
+	noise := image.NewGray(image.Rect(0, 0, 320, 240))
+	rand.Read(noise.Pix)
+	var photo bytes.Buffer
+	failOn(t, jpeg.Encode(&photo, noise, nil))
+	return photo.String()
+}
+
 var scriptLine = regexp.MustCompile(`^(\w+) ([HT]?)(\S*) ?(.*?)(?: ?> (\w+))?$`)
 
 // playScript runs the fixture.txtar of the module at root with a hunt's id, and returns the paths to record.
 func (c *cluster) playScript(root, id string) (reads []string) {
+	return c.playFile(root+"/httpapi/systemtest/e2e/testdata/fixture.txtar", id)
+}
+
+// playFile is playScript for any file of that format.
+func (c *cluster) playFile(path, id string) (reads []string) {
 	var photo bytes.Buffer
 	failOn(c.t, png.Encode(&photo, image.NewGray(image.Rect(0, 0, 1, 1))))
 	values := map[string]string{"ID": id, "PNG": photo.String(), "WEBM": webm}
-	for _, file := range noError(txtar.ParseFile(root + "/httpapi/systemtest/e2e/testdata/fixture.txtar"))(c.t).Files {
+	values["OLD_ARCHIVE"] = string(noError(os.ReadFile(fixturesDir + "/1.2.0-timed/edited.zip"))(c.t))
+	for _, file := range noError(txtar.ParseFile(path))(c.t).Files {
 		values[file.Name] = strings.ReplaceAll(string(file.Data), "$ID", id)
 	}
-	lookup := func(name string) string { return values[name] }
+	lookup := func(name string) string {
+		if name == "JPEG" {
+			return randomJPEG(c.t)
+		}
+		return values[name]
+	}
 	prefixes := map[string]string{"H": "/hunts/" + id, "T": "/hunts/" + id + "/teams/red"}
 	for line := range strings.Lines(values["script"]) {
 		m := scriptLine.FindStringSubmatch(strings.TrimSpace(line))
