@@ -233,7 +233,7 @@ func (m *move) compareTimeline(path string) {
 	got, want := events(m.newer), events(m.old)
 	for len(got) > len(want) {
 		kind := got[len(got)-1].(map[string]any)["type"].(string)
-		if !strings.HasPrefix(kind, "prize_") && kind != "erased" {
+		if !strings.HasPrefix(kind, "prize_") && kind != "expired" {
 			break
 		}
 		got = got[:len(got)-1]

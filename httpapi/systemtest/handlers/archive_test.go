@@ -103,6 +103,9 @@ func TestLongHistoryIsImported(t *testing.T) {
 	from.must(t, &old, "GET", teamsPath+"/red", apitest.Organizer, "")
 	to.must(t, &copied, "GET", "/v1/hunts/copy/teams/red", apitest.Organizer, "")
 	wantImport := rest.ArchiveImport{Hunt: "copy", Created: true, HasResults: true, Teams: 2, Events: 302}
+	wantImport.Warnings = []rest.FieldError{
+		{Path: "teams", Detail: "the teams have new join codes, so their old cards do not work; print new cards"},
+	}
 	if !reflect.DeepEqual(got, wantImport) {
 		t.Errorf("imported %+v, want %+v", got, wantImport)
 	}
