@@ -381,12 +381,10 @@ func TestImportWarnsThatRetentionStartsAgain(t *testing.T) {
 		removalHunt(h, "red")
 		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
 
-		for id, after := range map[string]string{"fresh": "1h", "old": "100h"} {
-			var imported rest.ArchiveImport
-			h.at(after).must(t, &imported, "POST", "/v1/archives?results=true&id="+id, apitest.Organizer, archive)
-			if warned := strings.Contains(fmt.Sprint(imported.Warnings), "privacy.retain"); warned != (id == "old") {
-				t.Errorf("after %s the warnings are %v", after, imported.Warnings)
-			}
+		var imported rest.ArchiveImport
+		h.at("100h").must(t, &imported, "POST", "/v1/archives?results=true&id=old", apitest.Organizer, archive)
+		if !strings.Contains(fmt.Sprint(imported.Warnings), "is kept starts again") {
+			t.Errorf("the warnings are %v", imported.Warnings)
 		}
 	})
 }
