@@ -238,6 +238,13 @@ func (m *move) compareTimeline(path string) {
 		}
 		got = got[:len(got)-1]
 	}
+
+	// An archive records an expiry only by its effects: the erased data, and the new token.
+	for _, event := range want {
+		if event := event.(map[string]any); event["type"] == "expired" {
+			event["type"] = "token_rotated"
+		}
+	}
 	if err := compareJSON(path, got, want, nil); err != nil {
 		m.t.Error(err)
 	}
