@@ -165,7 +165,8 @@ func codesLapsed(h *compiled.Hunt, now fsm.Time) bool {
 		if state == rules.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {
 			return false
 		}
-		over = max(over, doc.EndsAt)
+		// A pause after the end, as by a suspension or the trash, must not make the cards work again.
+		over = max(h.Created, h.Opened, doc.EndsAt)
 	}
 	return now.Std().Sub(over.Std()) > document.SuggestedRetain
 }

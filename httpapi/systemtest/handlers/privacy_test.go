@@ -367,6 +367,17 @@ func TestUploadOutlivesClockCorrection(t *testing.T) {
 	})
 }
 
+func TestPauseRevivesNoLapsedCard(t *testing.T) {
+	withAgingHunt(t, `"ends_at":"2000-01-02T00:00:00Z",`, func(h *agingHunt) {
+		h.wait(92 * day)
+		h.post(nil, "/state", apitest.Organizer, `{"state":"paused"}`)
+		h.post(nil, "/state", apitest.Organizer, `{"state":"open"}`)
+		if h.join("red") == 200 {
+			t.Error("the card works again")
+		}
+	})
+}
+
 func TestCardsLapseWithoutRetention(t *testing.T) {
 	withAgingHunt(t, "", func(h *agingHunt) {
 		h.post(nil, "/state", apitest.Organizer, `{"state":"closed"}`)
