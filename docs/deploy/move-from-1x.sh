@@ -106,11 +106,11 @@ import_owner() {
 		jq -r '[.name, .owner, .url] | @csv' <<<"$invitation" >>"$dir/invitations.csv"
 	fi
 
-	jq '{quota: .overrides, suspended: has("suspended_at")}' "$old" |
-		cairn api updateOwner -f owner="$owner" --input - >/dev/null
 	for hunt in $hunts; do
 		cairn api transferHunt -f hunt="$hunt" -f owner="$owner" >/dev/null
 	done
+	jq '{quota: .overrides, suspended: has("suspended_at")}' "$old" |
+		cairn api updateOwner -f owner="$owner" --input - >/dev/null
 }
 
 compare_results() { cairn hunt results "$1" | diff "$dir/hunts/$1/results.csv" -; }

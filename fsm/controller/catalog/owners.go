@@ -245,13 +245,13 @@ func (c *UpdateOwner) apply(t *Tx) Result {
 }
 
 // pauseForSuspension pauses an owner's open hunts when its suspension begins, so that the time counts on no team's
-// clock. When the suspension ends, it resumes the hunts that have been paused since it began. since is 0 at the start.
+// clock. When the suspension ends, it resumes the hunts that were paused during it. since is 0 at the start.
 func (t *Tx) pauseForSuspension(owner string, since, now fsm.Time) {
 	for _, h := range slices.Collect(t.HuntsOwnedBy(owner, "")) {
 		switch {
 		case since == 0 && h.State == "open":
 			t.transition(&h, "paused", now)
-		case since != 0 && h.State == "paused" && h.Transitioned == since && !h.InTrash():
+		case since != 0 && h.State == "paused" && h.Transitioned >= since && !h.InTrash():
 			t.transition(&h, "open", now)
 		default:
 			continue
@@ -294,7 +294,8 @@ func (c *DeleteOwner) apply(t *Tx) Result {
 
 // TransferHunt gives a hunt to an owner, or to the admin if Owner is empty. All runs of its series move with it,
 // because they share their printed links. Their tokens and webhooks are removed, because the previous owner may know
-// the secrets. The hunts' versions are incremented. It is a no-op if the hunt has that owner.
+// the secrets. The hunts' versions are incremented. It is a no-op if the hunt has that owner, and Conflict if a run is
+// open and the owner is suspended.
 type TransferHunt struct {
 	Hunt  fsm.HuntRef `cbor:"1,keyasint,omitempty"`
 	Owner string      `cbor:"2,keyasint,omitempty"`
@@ -312,6 +313,9 @@ func (c *TransferHunt) apply(t *Tx) Result {
 		return rejected(errNoOwner(c.Owner))
 	case old.Owner == c.Owner:
 		return huntResult(old, false)
+	case t.Suspended(c.Owner) && slices.ContainsFunc(t.Runs(old.ID), func(h Hunt) bool { return h.State == "open" }):
+		return reject(fsm.Conflict, "that organizer is suspended, so teams could not play while their time runs; "+
+			"lift the suspension, or pause the hunt first")
 	}
 
 	for _, h := range t.Runs(old.ID) {

@@ -37,6 +37,9 @@ func (c *RestoreHunt) apply(t *Tx) Result {
 	if _, taken := t.RequestedHunt(h.Owner, h.RequestedID); taken || h.Owner != c.Hunt.Owner {
 		h.RequestedID = ""
 	}
+	if t.Suspended(h.Owner) && h.State == "open" && h.Pauses.Begin(h.Restored).Valid() { // as in pauseForSuspension
+		t.transition(h, "paused", h.Restored)
+	}
 
 	old := sorted.Get(t.hunts, h.ID)
 	linked := slices.Concat(t.Runs(h.Series()), t.Runs(h.ID))

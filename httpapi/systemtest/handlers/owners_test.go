@@ -447,6 +447,17 @@ func TestSuspensionPausesOpenHunts(t *testing.T) {
 	}
 }
 
+func TestSuspendedOwnerGetsNoOpenHunt(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
+	hunt, toBo := s.ownHunt(t, ada.Secret, maze), `{"owner":"`+bo.Owner+`"}`
+	s.must(t, nil, "PATCH", "/v1/owners/"+bo.Owner, apitest.Admin, `{"suspended":true}`)
+
+	s.do(t, "POST", hunt+"/transfer", apitest.Admin, toBo).is(t, 409, "an open hunt")
+	s.must(t, nil, "POST", hunt+"/state", ada.Secret, `{"state":"paused"}`)
+	s.must(t, nil, "POST", hunt+"/transfer", apitest.Admin, toBo)
+}
+
 func TestTransfer(t *testing.T) {
 	s := newRealServer(t)
 	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
