@@ -57,6 +57,8 @@ type rosterRequest struct {
 	Options rosters.Options
 	Now     fsm.Time
 	Zone    string
+	Hunt    fsm.HuntID
+	Solo    bool           // each team is one person
 	Teams   []rest.NewTeam // that the hunt has
 }
 
@@ -87,6 +89,8 @@ func newRosterRequest(c *call, p rest.ReadRosterParams) (*rosterRequest, error) 
 		return nil, err
 	}
 	doc := session.Hunt().Document
+	request.Hunt = p.Hunt
+	request.Solo = doc.Solo
 	request.Options.Hunt = rosters.HuntOf(doc)
 	request.Zone = cmp.Or(p.TimeZone, doc.Zone().String())
 	request.Teams, err = registeredTeams(c, session)
@@ -137,7 +141,7 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 		)})
 	}
 	list := roster.Describe(r)
-	roster.Compare(list, request.Teams)
-	roster.RandomizeIDs(list)
+	roster.Compare(list, request.Hunt, request.Teams)
+	roster.HideIDs(list, request.Hunt, request.Teams, request.Solo)
 	return list, nil
 }

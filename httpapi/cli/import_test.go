@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -217,6 +219,18 @@ func TestImportIntoUploadsAttachments(t *testing.T) {
 
 	h.run(0, "hunt import --into q "+dir, `files from "" to "notes.md".*Uploaded 1 file`)
 	h.run(0, "hunt import --into q "+dir, "changes nothing")
+}
+
+func TestRosterFindsRenamedAndAddedTeams(t *testing.T) {
+	h := newImportedHunt(t, quizHeader+skyRow)
+	h.run(0, "team import q "+h.file("Name\nRude Name\n"), "created")
+	h.run(0, "team add q owls --name Owls", "")
+
+	// The hash must not change, or a list would not find its teams after an upgrade.
+	sum := sha256.Sum256([]byte("q/rude-name"))
+	h.run(0, fmt.Sprintf("api updateTeam -f hunt=q -f team=t-%x -f name=Walkers", sum[:8]), "")
+	h.run(0, "team import q "+h.file("Name\nRude Name\nOwls\nLate\n"),
+		`Walkers\t\S+\texists.*owls\tOwls\t\texists.*Late\t\S+\tcreated`)
 }
 
 func TestRosterAsksAboutAnotherClass(t *testing.T) {

@@ -3,6 +3,8 @@ package roster
 import (
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +34,7 @@ func Entry(t *rest.Team) rest.NewTeam {
 // Unless a list has ids, a row's id derives from its name and its division. A runner whose class or spelling is
 // corrected thus gets another id, and would be registered twice. But two classes may each have an Anna, so only the
 // organizer can decide. A team that another row accounts for is never suggested.
-func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
+func Compare(list *rest.TeamImport, hunt fsm.HuntID, teams []rest.NewTeam) {
 	paired := map[fsm.TeamID]bool{}
 	pair := func(m match) {
 		isOpen := func(row rest.TeamImportRow) bool {
@@ -54,6 +56,7 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 	}
 
 	byID := func(t *rest.NewTeam) []string { return []string{string(t.ID)} }
+	byDerivedID := func(t *rest.NewTeam) []string { return []string{string(t.ID), string(hashedID(hunt, t.ID))} }
 	byEntry := func(t *rest.NewTeam) []string { return []string{t.Division + "\n" + t.Name} }
 	byBoth := func(t *rest.NewTeam) []string { return []string{string(t.ID) + "\n" + t.Division + "\n" + t.Name} }
 	byWords := func(t *rest.NewTeam) []string { return []string{strings.Join(wordsOf(t.Name), " ")} }
@@ -62,7 +65,7 @@ func Compare(list *rest.TeamImport, teams []rest.NewTeam) {
 	pair(match{keys: byID, certain: true, ownID: true})
 	pair(match{keys: byBoth, certain: true})
 	pair(match{keys: byEntry, certain: true})
-	pair(match{keys: byID, certain: true})
+	pair(match{keys: byDerivedID, certain: true})
 	pair(match{keys: byWords})
 	pair(match{keys: nearSpellings})
 
@@ -75,16 +78,32 @@ func hasOwnID(list *rest.TeamImport, row *rest.TeamImportRow) bool {
 	return column >= 0 && row.Cells[column] != ""
 }
 
-// RandomizeIDs replaces the ids that derive from names, in the rows that Compare has not found. A name can be
-// erased, but an id such as ada-lovelace would stay in the audit log and in the nodes' logs, even after a deletion.
-func RandomizeIDs(list *rest.TeamImport) {
+// HideIDs replaces the ids that derive from names, in the rows that Compare has not found. A name can be erased, but an
+// id such as ada-lovelace would stay in the audit log and in the nodes' logs, even after a deletion.
+//
+// The new id is a hash, by which Compare finds the team after it was renamed. A hash can confirm a name that someone
+// has guessed, so the id is random if each team is one person.
+func HideIDs(list *rest.TeamImport, hunt fsm.HuntID, teams []rest.NewTeam, solo bool) {
+	taken := map[fsm.TeamID]bool{}
+	for i := range teams {
+		taken[teams[i].ID] = true
+	}
+
 	for i := range list.Rows {
 		row := &list.Rows[i]
 		isRegistered := row.Existing != nil && row.Existing.Certain
-		if row.Problem == "" && !isRegistered && !hasOwnID(list, row) {
-			row.Team.ID = fsm.TeamID("t-" + strings.ToLower(rand.Text()[:16]))
+		if row.Problem != "" || isRegistered || hasOwnID(list, row) {
+			continue
+		}
+		if row.Team.ID = hashedID(hunt, row.Team.ID); solo || taken[row.Team.ID] {
+			row.Team.ID = hashedID(hunt, fsm.TeamID(rand.Text()))
 		}
 	}
+}
+
+func hashedID(hunt fsm.HuntID, derived fsm.TeamID) fsm.TeamID {
+	sum := sha256.Sum256([]byte(string(hunt) + "/" + string(derived)))
+	return fsm.TeamID("t-" + hex.EncodeToString(sum[:8]))
 }
 
 // match is a way to find the team of a row.

@@ -39,7 +39,7 @@ func TestCompare(t *testing.T) {
 		}
 		list := Describe(r)
 
-		Compare(list, teams)
+		Compare(list, "h", teams)
 
 		var got []string
 		for _, row := range list.Rows {

@@ -250,7 +250,7 @@ func TestRetentionErasesNameOfOnePerson(t *testing.T) {
 }
 
 // An id outlives its team in the audit log, so it must not contain a name.
-func TestTeamsOfAListGetRandomIDs(t *testing.T) {
+func TestIDsOfAListContainNoName(t *testing.T) {
 	h := newTestHunt(t, personalClues, "red")
 
 	var list rest.TeamImport

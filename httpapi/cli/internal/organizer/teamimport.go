@@ -133,7 +133,7 @@ func runTeamImport(
 	if err := correctTeams(ctx, a, c, hunt, list.Rows, teams, flags.changed); err != nil {
 		return err
 	}
-	return importTeams(ctx, a, c, hunt, teams)
+	return importTeams(ctx, a, c, hunt, list.Rows, teams)
 }
 
 // readForHunt reads a list of entrants. Unless that has only names and ids, it may refer to the hunt, so it is read
@@ -163,8 +163,12 @@ func readForHunt(ctx context.Context, c *client.Client, id fsm.HuntID, file *tea
 	return file.read(ctx)
 }
 
-// importTeams registers teams, and prints their results in the file's order, even after an error.
-func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
+// importTeams registers teams, and prints their results in the file's order, even after an error. teams has the
+// team of each row.
+func importTeams(
+	ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID,
+	rows []rest.TeamImportRow, teams []rest.NewTeam,
+) error {
 	out := bufio.NewWriter(a.Stdout)
 	defer out.Flush()
 	columns := []string{"team", "name", "token", "status"}
@@ -184,6 +188,14 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 	results := make([]*rest.TeamLine, len(teams))
 	c.Attempts = importAttempts
 	failure := c.CreateTeams(ctx, hunt, teams, func(i int, line rest.TeamLine) error {
+		// A team that was not registered from a list, as after the import of an archive, is rejected as another team.
+		if known := rows[i].Existing; line.Error != nil && known != nil && known.Team.ID == teams[i].ID {
+			params := rest.TeamParams{Hunt: hunt, Team: teams[i].ID}
+			if team, err := client.Call(ctx, c, rest.GetTeam, params, nil); err == nil {
+				line = rest.TeamLine{Team: team, Status: "exists"}
+			}
+		}
+
 		results[i] = &line
 		done++
 		if line.Error != nil {

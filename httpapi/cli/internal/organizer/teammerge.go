@@ -34,8 +34,13 @@ func compareWithTeams(
 	for i := range teams {
 		teams[i] = roster.Entry(&page.Teams[i])
 	}
-	roster.Compare(list, teams)
-	roster.RandomizeIDs(list)
+
+	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
+	if err != nil {
+		return false, err
+	}
+	roster.Compare(list, hunt, teams)
+	roster.HideIDs(list, hunt, teams, h.Solo)
 
 	found := 0
 	for _, row := range list.Rows {

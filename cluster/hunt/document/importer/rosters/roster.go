@@ -608,7 +608,7 @@ const maxTeamSlug = 48
 // deriveTeamID returns an id that depends only on the name and the division, so that the rows of one team can be found.
 // A hash tells apart names that differ in what an id cannot contain.
 //
-// A new team gets a random id in its place. The teams in an archive of version 1.x have these ids.
+// A new team gets an id without its name instead. The teams in an archive of version 1.x have these ids.
 func deriveTeamID(name, division string) fsm.TeamID {
 	whole := strings.ToLower(norm.NFC.String(strings.TrimSpace(division + " " + name)))
 	readable := strings.Join(strings.Fields(strings.Map(func(c rune) rune {
