@@ -117,8 +117,8 @@ func (s *Service) TakeLast(ctx context.Context) {
 			err = cmp.Or(err, ctx.Err())
 			break
 		} else if noQuorum != nil {
-			s.conf.Log.Warn("no quorum is left for a last backup; keep the data directories, unless play had ended " +
-				"when another node logged that it has taken one")
+			s.conf.Log.Warn("no quorum is left for a last backup; keep the data directories, unless another node " +
+				"has logged since the end of play that all changes are backed up")
 			return
 		}
 

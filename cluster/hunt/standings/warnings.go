@@ -38,12 +38,14 @@ func AddWarnings(
 	}
 
 	effect := show.ResultsChange{Places: []show.PlaceChange{}}
-	rest := message.New("nothing was applied; confirm it to apply it")
 	if needed {
-		effect, rest = *rejection.Change, rejection.Err.Message()
+		effect = *rejection.Change
+	}
+	if effect.Unknown { // otherwise the places say the rest
+		warnings = append(warnings, rejection.Err.Message())
 	}
 	effect.Warning = true
-	return needsConfirmation(fsm.Errorf(fsm.Conflict, "%s", message.Join("%s; %s", append(warnings, rest))), &effect)
+	return needsConfirmation(fsm.Errorf(fsm.Conflict, "%s", message.Join("%s; %s", warnings)), &effect)
 }
 
 // warnOfErasure reports a change after which a team's personal data is due at once. The period counts from the hunt's
@@ -98,8 +100,8 @@ func warnOfPhones(
 			"and their guesses at a deleted clue would be rejected"))
 	}
 	if mayResume && report.afterSolutions > 0 {
-		warnings = append(warnings, message.New("late play arrived when its team could read solutions or free hints, "+
-			"and counts without your decision if that team can play on (teams: %d)", report.afterSolutions))
+		warnings = append(warnings, message.New("answers arrived while solutions or free hints were visible "+
+			"(teams: %d), and they count as soon as those teams can play on; review the late play first", report.afterSolutions))
 	}
 	return warnings, err
 }
