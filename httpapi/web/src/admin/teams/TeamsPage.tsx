@@ -247,7 +247,7 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
     teams.some((team) => team.starts_at) && {
       header: text.fields.start,
       optional: true,
-      cell: startOf,
+      cell: (team) => <span className="team-start-time">{startOf(team)}</span>,
     },
     {
       header: text.fields.code,
