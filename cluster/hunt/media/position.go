@@ -1,8 +1,9 @@
 package media
 
 import (
+	"archive/zip"
+	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"io"
 	"time"
@@ -33,7 +34,6 @@ const (
 	maxSearchedFiles = 1000 // that one call looks up; the next call goes on with the rest
 	searchTimeout    = 2 * time.Second
 	maxSearchResults = 16_384 // in a node's cache
-
 )
 
 // positionCache has the result of the search in each file, which never changes.
@@ -71,15 +71,18 @@ func (s *Service) WarnOfPositions(
 		hash, _ := compiled.ParseMediaID(ref.ID)
 		key := huntFile{h.Incarnation, hash}
 		found, known := s.positions.Get(key)
+		atLimit := false
 		if !known && searched < maxSearchedFiles && admission.Yield(ctx) == nil {
 			searched++
 			if found, err = s.hasPosition(ctx, h.Ref(), hash); err == nil {
 				s.positions.Put(key, found, func(bool) bool { return true })
 				known = true
 			}
+			atLimit = fsm.KindOf(err) == fsm.Overloaded
 		}
 
-		if atLimit := searched == maxSearchedFiles || ctx.Err() != nil; atLimit && !known && unsearched == nil {
+		atLimit = atLimit || searched == maxSearchedFiles || ctx.Err() != nil
+		if atLimit && !known && unsearched == nil {
 			unsearched = document.Problems{{Path: ref.Path, Detail: message.Plain(unsearchedWarning)}}
 		}
 		if found {
@@ -124,21 +127,41 @@ func archiveHasPosition(ctx context.Context, archive *io.SectionReader) (bool, e
 	}
 
 	for _, f := range z.File {
-		r, err := f.Open()
-		if err != nil {
+		if err := admission.Yield(ctx); err != nil {
 			return false, err
 		}
-		data, err := io.ReadAll(r) // Open has limited the sizes
-		r.Close()
-		if err := cmp.Or(err, admission.Yield(ctx)); err != nil {
-			return false, err
-		}
-
-		if found, _ := mediafile.HasPosition(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))); found {
-			return true, nil
+		if found, err := entryHasPosition(ctx, f); found || err != nil {
+			return found, err
 		}
 	}
 	return false, nil
+}
+
+// entryHasPosition searches one file of an archive, unless that is damaged or has an unknown compression. A small
+// archive can hold a large file, so the memory is reserved, and no wait for a turn prolongs its use.
+func entryHasPosition(ctx context.Context, f *zip.File) (bool, error) {
+	r, err := f.Open()
+	if err != nil {
+		return false, nil //nolint:nilerr // see above
+	}
+	defer r.Close()
+
+	content := bufio.NewReader(r)
+	start, _ := content.Peek(mediafile.SniffLen) // a shorter file is returned with an error
+	if !mediafile.CanHavePosition(mediafile.Type(start)) {
+		return false, nil
+	}
+
+	size := int(f.UncompressedSize64) // zipfs.Open has limited it
+	if err := admission.Reserve(ctx, size); err != nil {
+		return false, err
+	}
+	defer admission.Reserve(ctx, 0) //nolint:errcheck // releasing cannot fail
+
+	data := make([]byte, size)
+	n, _ := io.ReadFull(content, data) // the intact part is searched
+	found, _ := mediafile.HasPosition(io.NewSectionReader(bytes.NewReader(data), 0, int64(n)))
+	return found, nil
 }
 
 // seekingReader reads a stored file out of order. It is not safe for concurrent use.

@@ -168,6 +168,8 @@ func TestSearchForPositionsSaysWhereItStops(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","state":"draft"}`)
 		var download bytes.Buffer
 		z := zip.NewWriter(&download)
+		const bzip2 = 12
+		z.CreateRaw(&zip.FileHeader{Name: "unreadable", Method: bzip2})
 		w, _ := z.Create("a.mov")
 		w.Write([]byte(recordingFile(t, "place.mov")))
 		z.Close()
