@@ -136,9 +136,13 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 // latePlayNeeds reports whether t has undecided late play, and has yet to solve a clue that its solve of the given clue
 // has unlocked. A late scan names no clue, so any late action may be for that one.
+//
+// Once an organizer has dismissed an action, further ones do not count. A team could otherwise keep a false photo's
+// points by sending more late play after each decision.
 func latePlayNeeds(t *state.Team, clue uint32) bool {
-	isUndecided := func(seq uint32) bool { return t.LateDecision(seq) == state.LateUndecided }
-	if !slices.ContainsFunc(unjudgedActions(t, new(int)), isUndecided) {
+	actions := unjudgedActions(t, new(int))
+	isDismissed := func(seq uint32) bool { return t.LateDecision(seq) == state.LateDismissed }
+	if len(actions) == 0 || slices.ContainsFunc(actions, isDismissed) {
 		return false
 	}
 	solve := find[*solved](recordAt(t, t.Progress(clue).Accepted.Last()))

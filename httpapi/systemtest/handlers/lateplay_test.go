@@ -458,6 +458,25 @@ func TestPreviewNeedsOneCorrection(t *testing.T) {
 	})
 }
 
+func TestLatePlayCannotPreventARejection(t *testing.T) {
+	const fields = `"offline":"all","clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
+		{"id":"next","points":7,"unlock":"motto","answers":["x"]}]`
+	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("1m").guess("red", "motto", "Onward")
+		phone := h.disconnect("red", "a")
+		h.at("10m").setState("closed")
+		h.at("20m")
+		phone.guess("next", "junk", "@5m", `"late":true`)
+		h.decideLate("red", "dismiss", h.wantLate("red guess next after solutions"))
+		phone.guess("next", "more junk", "@6m", `"late":true`)
+
+		var inbox rest.Inbox
+		h.get(&inbox, "/inbox?kind=photo", apitest.Organizer)
+		h.wantStatus(200, h.try("POST", "/inbox/"+inbox.Inbox[0].ID+"/reject", `{}`), "")
+	})
+}
+
 func TestRejectionWaitsForLatePlay(t *testing.T) {
 	const fields = `"offline":"all","clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
 		{"id":"next","points":7,"unlock":"motto","answers":["x"]}]`
