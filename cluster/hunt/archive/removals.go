@@ -30,10 +30,10 @@ import (
 //
 // A record has no text that a user typed, so some acts cannot be repeated, such as an edit. The restore reports those.
 
-// removalActions are the actions of removals in the audit log.
+// removalActions are the actions in the audit log of removals that nothing undoes.
 var removalActions = []string{
 	"hunt.erase", "hunt.expire", "hunt.reset", "team.reset", "team.delete", "team.replace_join_code",
-	"team.rotate_token", "media.delete", "inbox.hide",
+	"team.rotate_token", "media.delete",
 }
 
 // unrestoredActions matches the acts that change nothing of what a restore brings back.
