@@ -103,13 +103,16 @@ import_owner() {
 	if [ -z "$owner" ]; then
 		invitation=$(jq '{name, ttl: "720h"}' "$old" | cairn api inviteOwner --input -)
 		owner=$(jq -r .owner <<<"$invitation")
-		jq -r '[.name, .owner, .url] | @csv' <<<"$invitation" >>"$dir/invitations.csv"
+		# A spreadsheet would run a name that begins like a formula.
+		jq -r '[(.name // "" | sub("^(?<sign>[-=+@])"; " \(.sign)")), .owner, .url] | @csv' <<<"$invitation" >>"$dir/invitations.csv"
 	fi
 
+	# An owner can have more hunts than its quota allows now, and a suspension pauses only the hunts that it has.
+	jq '{quota: {hunts: (.hunts | length)}}' "$old" | cairn api updateOwner -f owner="$owner" --input - >/dev/null
 	for hunt in $hunts; do
 		cairn api transferHunt -f hunt="$hunt" -f owner="$owner" >/dev/null
 	done
-	jq '{quota: .overrides, suspended: has("suspended_at")}' "$old" |
+	jq '{quota: (.overrides + {reset: true}), suspended: has("suspended_at")}' "$old" |
 		cairn api updateOwner -f owner="$owner" --input - >/dev/null
 }
 
