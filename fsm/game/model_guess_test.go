@@ -1,6 +1,7 @@
 package game
 
 import (
+	"maps"
 	"slices"
 
 	"cairn/fsm"
@@ -149,11 +150,7 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 		switch {
 		case !t.playable(one.Target) || !h.meets(h.rules.Clues[i].ClosesAt, h.claim(t, &one, at), at):
 		case !found && t.away(&h.rules.Clues[i]) == (one.Match == Arrived):
-			if one.Match != Arrived && h.repeatsVisit(t, c, i) {
-				unlocked = unlocked[:len(unlocked)-1]
-			} else {
-				advancing = append(advancing, &one)
-			}
+			advancing = append(advancing, &one)
 		case one.Match == Arrived:
 			revisiting = append(revisiting, &one)
 		}
@@ -161,26 +158,49 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 	return slices.Concat(advancing, revisiting, unlocked, []*Submit{c})[0]
 }
 
-// repeatsVisit reports whether a scan of a station at which the team has solved a clue was made well before the guesses
-// that led to clue i.
-func (h *modelHunt) repeatsVisit(t *modelTeam, c *Submit, i int) bool {
-	scanned := c.ClaimedAt + fsm.Time(clockTolerance.Microseconds())
-	isSolved := func(target Target) bool {
-		exists := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == target.Clue })
-		return exists && t.solved[target.Clue] != nil && !t.isVoid(t.solved[target.Clue])
+// withoutLaterVisits returns a scan of a station that the team has visited, without the clues that it got well after
+// the scan even if all claims are true.
+func (h *modelHunt) withoutLaterVisits(t *modelTeam, c *Submit) *Submit {
+	indexOf := func(target Target) int {
+		return slices.IndexFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == target.Clue })
 	}
-	if c.ClaimedAt <= 0 || scanned >= h.unlockedAt(t, i) || !slices.ContainsFunc(c.Targets(), isSolved) {
-		return false
+	isVisited := func(target Target) bool {
+		solve := t.solved[target.Clue]
+		return indexOf(target) >= 0 && ((solve != nil && !t.isVoid(solve)) || t.arrivals[target.Clue] != 0)
+	}
+	if c.Clue != "" || c.ClaimedAt <= 0 || !slices.ContainsFunc(c.Targets(), isVisited) {
+		return c
 	}
 
-	for n, unlocking := range slices.Backward(t.subs) {
-		if slices.Contains(unlocking.Unlocked, h.rules.Clues[i].ID) {
-			return !slices.ContainsFunc(t.subs[n:], func(s view.Submission) bool {
-				return s.Clue == unlocking.Clue && (s.At <= scanned || (s.ClaimedAt > 0 && s.ClaimedAt <= scanned))
-			})
+	claimed := *t
+	claimed.unlocks = modelUnlocks{}
+	claimed.solved, claimed.skips = maps.Clone(t.solved), maps.Clone(t.skips)
+	claimed.firstPhoto = maps.Clone(t.firstPhoto)
+	for _, s := range t.subs {
+		if s.ClaimedAt <= 0 || s.ClaimedAt >= s.At {
+			continue
 		}
+		at := max(s.ClaimedAt, h.start(t))
+		if solve := claimed.solved[s.Clue]; solve != nil {
+			claimed.solved[s.Clue] = new(*solve)
+			claimed.solved[s.Clue].At = min(solve.At, at)
+		}
+		if skip := claimed.skips[s.Clue]; skip != nil {
+			claimed.skips[s.Clue] = &modelSkip{min(skip.at, at)}
+		}
+		claimed.firstPhoto[s.Clue] = min(claimed.firstPhoto[s.Clue], at)
 	}
-	return false
+
+	scanned := max(c.ClaimedAt+fsm.Time(clockTolerance.Microseconds()), t.Created, h.opened, h.start(t))
+	kept := slices.DeleteFunc(c.Targets(), func(target Target) bool {
+		i := indexOf(target)
+		return i >= 0 && !isVisited(target) && h.open(t, i) &&
+			min(h.unlockedAt(t, i), h.unlockedAt(&claimed, i)) > scanned
+	})
+	scan := *c
+	scan.setFirstTarget(kept[0])
+	scan.Others = kept[1:]
+	return &scan
 }
 
 // codeRule is a clue without an id, whose strikes are the team's unknown codes.

@@ -380,6 +380,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if at == 0 {
 		at = now
 	}
+	c = h.withoutLaterVisits(t, c)
 	targets := c.Targets()
 	c = h.aimed(t, c, at)
 	clue := h.clueOf(t, c)

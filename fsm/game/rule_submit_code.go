@@ -16,7 +16,7 @@ import (
 // what the team has unlocked, so it lists them all as targets. This selects the first of those for which the code
 // is most useful, and makes that the first target of cmd, whose Match, Reply and Part then apply.
 //
-// withheld reports whether CountedFor or repeatsEarlierVisit has kept the code from a clue that needs it.
+// withheld reports whether CountedFor or dropLaterVisits has kept the code from a clue that needs it.
 func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.ClueID, withheld bool) {
 	if cmd.Clue != "" {
 		return cmd.Clue, false
@@ -30,6 +30,8 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		advances // it is the arrival or the answer that the team needs next
 	)
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	withheld = cmd.dropLaterVisits(h, &unlocks, now)
+
 	chosen := 0
 	best := locked
 	for n := 0; n <= len(cmd.Others) && best < advances; n++ {
@@ -62,8 +64,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		} else if open && isArrival {
 			use = revisits
 		}
-		tooEarly := use == advances && !isArrival && cmd.repeatsEarlierVisit(h, t, h.Numbers[i], unlockedAt)
-		if tooEarly || !cmd.mayCountFor(target.Clue) {
+		if !cmd.mayCountFor(target.Clue) {
 			withheld = withheld || use == advances
 		} else if use > best {
 			chosen = n
@@ -77,50 +78,83 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 	if chosen > 0 {
 		target := cmd.target(chosen)
 		cmd.Others[chosen-1] = cmd.target(0)
-		cmd.Target = target.Clue
-		cmd.Match = target.Match
-		cmd.Reply = target.Reply
-		cmd.Part = target.Part
+		cmd.setFirstTarget(target)
 	}
 	return cmd.Target, withheld
 }
 
-// maxVisitRecords is how many of a team's latest records repeatsEarlierVisit examines.
+func (cmd *Submit) setFirstTarget(target Target) {
+	cmd.Target = target.Clue
+	cmd.Match = target.Match
+	cmd.Reply = target.Reply
+	cmd.Part = target.Part
+}
+
+// dropLaterVisits removes the targets of a delayed scan that the team got only after it was made, if the team has
+// already visited the station. It reports whether there were any. For example, a route leads from the oak to the well
+// and back. Two teammates scan the oak, but one phone finds a signal only after the team has solved the well. Its scan
+// is not the return to the oak.
+func (cmd *Submit) dropLaterVisits(h *hunt, unlocks *state.Unlocks, now fsm.Time) bool {
+	if len(cmd.Others) == 0 || cmd.ClaimedAt <= 0 || cmd.CountedFor != "" {
+		return false
+	}
+
+	scanned := cmd.timeClaim().earliest() + state.Micros(clockTolerance)
+	isVisited := func(target Target) bool {
+		i, exists := h.Index[target.Clue]
+		if !exists {
+			return false
+		}
+		p := h.EffectiveProgress(unlocks.T, h.Numbers[i])
+		return p.Solved || p.Arrival != 0
+	}
+	isUnlockedSince := func(target Target) bool {
+		i, exists := h.Index[target.Clue]
+		return exists && !isVisited(target) && !unlocks.HadBy(i, scanned) && unlocks.At(i) <= now
+	}
+	targets := cmd.Targets()
+	if !slices.ContainsFunc(targets, isVisited) || !slices.ContainsFunc(targets, isUnlockedSince) {
+		return false
+	}
+
+	// The recorded times do not suffice. If one phone has queued all three scans, the well is solved on their arrival,
+	// which follows them all.
+	asClaimed := state.Unlocks{H: &h.Ruleset, T: h.withClaimedTimes(unlocks.T)}
+	kept := slices.DeleteFunc(targets, func(target Target) bool {
+		return isUnlockedSince(target) && !asClaimed.HadBy(h.Index[target.Clue], scanned)
+	})
+	cmd.setFirstTarget(kept[0]) // a visited target is always kept
+	cmd.Others = kept[1:]
+	return len(kept) < len(targets)
+}
+
+// maxVisitRecords is how many of a team's latest records withClaimedTimes examines.
 const maxVisitRecords = 100
 
-// repeatsEarlierVisit reports whether a queued scan belongs to a visit that the team has already recorded, and not to
-// the next clue of the station. For example, a route leads from the oak to the well and back. Two teammates scan the
-// oak, but one phone finds a signal only after the team has solved the well. Its scan is not the return to the oak.
-//
-// The time of the unlock cannot decide that: if one phone has queued all three scans, the well is solved on their
-// arrival, which follows them all. The scan is therefore compared with the earliest guess at the well, by its claim.
-func (cmd *Submit) repeatsEarlierVisit(h *hunt, t *state.Team, clue uint32, unlockedAt fsm.Time) bool {
-	scanned := cmd.timeClaim().earliest() + state.Micros(clockTolerance)
-	if len(cmd.Others) == 0 || cmd.ClaimedAt <= 0 || cmd.CountedFor != "" || scanned >= unlockedAt {
-		return false
-	}
-	isSolved := func(target Target) bool {
-		i, exists := h.Index[target.Clue]
-		return exists && h.EffectiveProgress(t, h.Numbers[i]).Solved
-	}
-	if !slices.ContainsFunc(cmd.Targets(), isSolved) {
-		return false
-	}
-
-	earliest := map[uint32]fsm.Time{} // of the guesses at each clue
+// withClaimedTimes returns a copy of t, only for evaluating unlocks, that got past each clue at the earliest time that
+// a recent action on that clue claims.
+func (h *hunt) withClaimedTimes(t *state.Team) *state.Team {
+	copied := *t
+	copied.Clues = t.Clues.Clone()
 	for seq := t.Journal.Len(); seq > max(0, t.Journal.Len()-maxVisitRecords); seq-- {
-		if !t.IsSubmission(uint32(seq)) {
+		h.scratch.steps += recordSteps
+		action, claims := findClaim(recordAt(t, uint32(seq)))
+		if !claims || action.clue == state.NoClue {
 			continue
 		}
-		h.scratch.steps += recordSteps
-		rec := recordAt(t, uint32(seq))
-		guess := find[*submitted](rec)
-		earliest[guess.clue] = min(cmp.Or(earliest[guess.clue], fsm.Never), cmp.Or(guess.claimedAt, rec.at), rec.at)
-		if solve := find[*solved](rec); solve != nil && slices.Contains(solve.unlocked, clue) {
-			return scanned < earliest[guess.clue]
+
+		at := max(action.claimedAt, h.Start(t)) // an earlier solve would be void
+		p := copied.Progress(action.clue)
+		if p.Solved {
+			p.SolvedAt, p.Offline = min(p.PlayedAt(), at), false
 		}
+		if p.Skipped || p.Spent != 0 {
+			p.SkippedAt, p.Skipped = min(p.DoneAt(t), at), true
+		}
+		p.PendingAt = min(p.PendingAt, at)
+		copied.Clues.Set(p)
 	}
-	return false
+	return &copied
 }
 
 func (cmd *Submit) mayCountFor(clue fsm.ClueID) bool { return cmp.Or(cmd.CountedFor, clue) == clue }
