@@ -97,7 +97,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record, now fsm.Time) *fsm.Error {
 	tags := h.tags(rec)
 	if t != nil && len(rec.events) > 0 {
-		if err := t.CheckWork(); err != nil {
+		if err := t.CheckRoom(kindOf(cmd).essential); err != nil {
 			return err
 		}
 	}

@@ -408,3 +408,30 @@ func TestRestoredLedgerHasNoAddresses(t *testing.T) {
 		t.Errorf("the winners are %+v", got)
 	}
 }
+
+func TestFullJournalRecordsItsPrize(t *testing.T) {
+	p := newPrizePartition(t, 1)
+	p.solve("red", "k")
+
+	// Rotations are the fastest way to a long journal. Ordinary commands then take what they can.
+	for range 63 {
+		var b batch
+		for range partition.MaxRecords/64 - 1 {
+			b.Add(epoch, &RotateToken{Envelope: to("red", "")})
+		}
+		must(p.Apply(b.Bytes()))
+	}
+	for i, full := 0, false; !full; i++ {
+		full = p.send(&PatchTeam{Envelope: to("red", ""), Meta: new(fmt.Sprintf(`{"a":%d}`, i))}).Err != nil
+	}
+
+	winner := view.Winner{Claimant: view.Claimant{Team: "red", Generation: 1}, Number: 1}
+	for _, winner.CollectedAt = range []fsm.Time{0, epoch} {
+		if err := p.record(1, winner); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := p.prize("red"); got.Number != 1 || !got.Collected {
+		t.Errorf("the prize is %+v", got)
+	}
+}

@@ -110,13 +110,16 @@ func (j *Journal) AppendReserved(kind Kind, key string, data []byte) *fsm.Error 
 	return j.appendWithin(MaxRecords, MaxJournal, kind, key, data)
 }
 
+// ErrJournalFull rejects a record for which a journal has no room.
+var ErrJournalFull = fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB",
+	MaxRecords, MaxJournal>>20)
+
 func (j *Journal) appendWithin(records, size int, kind Kind, key string, data []byte) *fsm.Error {
 	if len(key) > MaxKey {
 		return fsm.Errorf(fsm.TooLarge, "a key may have at most %d bytes", MaxKey)
 	}
 	if j.Len() >= records || len(j.log)+len(key)+len(data)+recordOverhead > size {
-		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB",
-			MaxRecords, MaxJournal>>20)
+		return ErrJournalFull
 	}
 	j.append(kind, key, data)
 	return nil

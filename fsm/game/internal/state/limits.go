@@ -3,6 +3,7 @@ package state
 import (
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
 )
 
 // What the quota charges for indexes and derived state.
@@ -60,8 +61,24 @@ func (t *Team) AddWork(units int) { t.work += int32(units) }
 
 func (t *Team) CheckWork() *fsm.Error {
 	if t.work >= MaxWork {
-		return fsm.Errorf(fsm.TooLarge,
-			"the team's history has too many corrections; an organizer must reset or delete it")
+		return errTooMuchWork
+	}
+	return nil
+}
+
+var errTooMuchWork = fsm.Errorf(fsm.TooLarge,
+	"the team's history has too many corrections; an organizer must reset or delete it")
+
+// CheckRoom is CheckWork for the record of a command. Only essential commands get the last 64th of the work and of the
+// journal, so that a team with a full history can still record its prizes, and have its tokens revoked.
+func (t *Team) CheckRoom(essential bool) *fsm.Error {
+	switch {
+	case essential:
+		return t.CheckWork()
+	case t.work >= MaxWork/64*63:
+		return errTooMuchWork
+	case t.Journal.Len() >= partition.MaxRecords/64*63, t.Journal.Size() >= partition.MaxJournal/64*63:
+		return partition.ErrJournalFull
 	}
 	return nil
 }
