@@ -16,7 +16,7 @@ import (
 // With these limits a RestoreTeam fits in a log entry.
 const (
 	partBytes        = 48 << 10  // of the records after which a JournalPart ends
-	historyBytes     = 160 << 10 // the oldest revisions beyond it are dropped, as beyond state.MaxRevisionBytes
+	historyBytes     = 160 << 10 // the oldest revisions beyond it are dropped
 	winnersPerRecord = 128
 )
 
@@ -60,16 +60,21 @@ func NewBackup(states []partition.Hunt) (*Backup, error) {
 		if len(merged.Dict) > rules.MaxClueIDs {
 			return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs)
 		}
-		b.addPartition(h, numbers)
 	}
 
 	// The history is sent in one command, so its oldest revisions are dropped until it fits.
-	for history := merged; ; history.Revisions = history.Revisions[1:] {
+	history := merged
+	for ; ; history.Revisions = history.Revisions[1:] {
 		b.History = wire.Marshal(storedState{Durable: wire.Marshal(&history)})
 		if len(b.History) <= historyBytes || len(history.Revisions) == 0 {
-			return b, nil
+			break
 		}
 	}
+
+	for _, s := range states {
+		b.addPartition(s.(*hunt), numbers, len(history.Revisions) < len(merged.Revisions))
+	}
+	return b, nil
 }
 
 func compareHistories(a, b partition.Hunt) int {
@@ -82,7 +87,7 @@ func compareHistories(a, b partition.Hunt) int {
 	)
 }
 
-func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
+func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32, dropsRevisions bool) {
 	b.Teams += h.Teams.Len()
 	b.PastVisits.Add(&h.PastVisits)
 
@@ -91,6 +96,9 @@ func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32) {
 		records := recordsOf(t.Journal)
 		for i := range records {
 			rec := mustDecode(records[i])
+			if past := h.Durable.Revisions; dropsRevisions && i == len(records)-1 && len(past) > 0 {
+				h.addPastUnlocks(t, rec, past[len(past)-1].Until) // no past gate opens later
+			}
 			for _, e := range rec.events {
 				e.fields(&renumber)
 			}

@@ -100,6 +100,9 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 		if err := t.CheckRoom(kindOf(cmd).essential); err != nil {
 			return err
 		}
+		if h.MayForgetPastScores(t) {
+			h.addPastUnlocks(t, rec, now)
+		}
 	}
 	if t != nil {
 		h.completeRecord(t, rec)

@@ -12,7 +12,7 @@ import (
 //
 //	work                           limit               enforced
 //	one team's unlocks             MaxUnlockSteps      when a hunt is saved
-//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions; see also state.Ruleset.CostFor
+//	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions, and by ForgetsPastScores
 //	scoring all teams again        the storage budget  by every command that stores something
 //	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
 const (
@@ -56,6 +56,9 @@ func (h *hunt) MaxSteps(c *partition.Command, j *partition.Journal) int {
 			steps += 3*unlocks + cloneSteps(t) + recordSteps*repairs + j.Len()/marksPerStep
 		} else if t.HasReleaseFrom(state.AtStart) {
 			steps += 2*unlocks + cloneSteps(t)
+		}
+		if h.MayForgetPastScores(t) { // see addPastUnlocks
+			steps += 2 * unlocks
 		}
 	}
 	if kind, err := commandByNumber(c.Kind); err != nil || kind.player {

@@ -195,17 +195,102 @@ func TestPastScoreConditionsAreLimited(t *testing.T) {
 	}
 	wantLastClue(busy, true)
 
-	// The busy team can go on, at a bounded cost.
+	// The busy team can go on, at a bounded cost, and keeps the clue.
 	for key := range 2_000 {
 		bonus(busy, key)
 	}
-	wantLastClue(busy, false)
+	wantLastClue(busy, true)
 
 	// Its history takes nothing from the other team, also in the next version.
 	if err := installNext(t, m, r); err != nil {
 		t.Fatal(err)
 	}
 	wantLastClue(quiet, true)
+
+	// The busy team would lose a clue whose condition on the score is replaced now, so that edit needs a confirmation.
+	r.Clues = append(r.Clues, rules.Clue{ID: "later", Unlock: rules.Cond{Op: rules.MinScore, K: 1_000}})
+	if err := installNext(t, m, r); err != nil {
+		t.Fatal(err)
+	}
+	for threshold, want := range map[int]bool{1_500: false, 3_000: true} {
+		r.Clues[11].Unlock.K = threshold
+		q := CompareResults{Version: m.hunt("h", 1).Version, Rules: r.Encode(), Only: busy}
+		if got := must(m.of("h", 1).CompareResults(q)).DropsUnlocks; got != want {
+			t.Errorf("with the threshold %d, DropsUnlocks is %v", threshold, got)
+		}
+	}
+}
+
+// withPastUnlock returns a machine whose team has clue-0 only through the first version, and the last of some costly
+// versions that have followed.
+func withPastUnlock(t *testing.T, edits fsm.Time) (m *machine, r *rules.Hunt) {
+	m = populated(t, 1, 0)
+	for salt := range edits {
+		r = wideRules(40_000, salt)
+		timer := rules.Cond{Op: rules.SinceStart, Delay: time.Hour}
+		for i := range r.Clues {
+			r.Clues[i].Unlock = rules.Cond{Op: rules.All, Of: []rules.Cond{r.Clues[i].Unlock, timer}}
+		}
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantPastUnlock(t, m)
+	return m, r
+}
+
+func wantPastUnlock(t *testing.T, m *machine) {
+	t.Helper()
+	h := m.hunt("h", 1)
+	team, _ := h.Teams.Get(benchTeam(0))
+	if h.UnlockedAt(team, h.Index["clue-0"]) > m.LogTime() {
+		t.Fatalf("with %d revisions, the team has lost its clue", len(h.Durable.Revisions))
+	}
+}
+
+func TestPauseDropsNoRevision(t *testing.T) {
+	m, r := withPastUnlock(t, 1)
+	for range 5 {
+		r.State, r.Pauses = rules.Paused, r.Pauses.Begin(m.LogTime()+1)
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+		r.State, r.Pauses = rules.Open, r.Pauses.End(m.LogTime()+1)
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	wantPastUnlock(t, restored(t, m))
+	if steps := m.hunt("h", 1).Gates.Cost.Steps(); steps > MaxUnlockSteps+MaxPastUnlockSteps {
+		t.Errorf("the unlocks take %d steps", steps)
+	}
+}
+
+// An archive has no past revisions, and the restore of one hunt has only those that fit in a command.
+func TestCopiesKeepPastUnlocks(t *testing.T) {
+	ref := fsm.HuntRef{ID: "h", Incarnation: 1}
+	m, r := withPastUnlock(t, 3)
+
+	t.Run("import", func(t *testing.T) {
+		imported := newMachine()
+		applyAt(t, imported, m.LogTime(), partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+		applyAt(t, imported, m.LogTime(), partition.InstallHunt("h", 1, 1, fsm.Layout{}, r.Encode()))
+		for _, cmd := range exportAll(t, m, ref, 10) {
+			if err := applyAt(t, imported, m.LogTime(), cmd).Err; err != nil {
+				t.Fatal(err)
+			}
+		}
+		wantPastUnlock(t, imported)
+	})
+
+	t.Run("restore", func(t *testing.T) {
+		back := restoreInto(t, m.LogTime(), ref, m.hunt("h", 1))
+		if len(back.hunt("h", 1).Durable.Revisions) == len(m.hunt("h", 1).Durable.Revisions) {
+			t.Fatal("the restore has dropped no revision")
+		}
+		wantPastUnlock(t, back)
+	})
 }
 
 // TestProgressQueriesAreLimited checks that no query evaluates the unlocks of many expensive teams at once.

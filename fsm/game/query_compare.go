@@ -111,6 +111,9 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 			changed = new(*actual)
 			changed.Clues = actual.Clues.Clone() // scoring writes the awards into it
 			after.RescoreTeam(changed, state.Standing{})
+			if after.ForgetsPastScores(actual) && locksClue(before, after, actual, now) {
+				out.DropsUnlocks = true
+			}
 		}
 
 		before.Teams.Set(id, actual)
@@ -130,6 +133,18 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 		out.Teams = compareTeams(before, after, r.valuer(), after.Valuer(q.Valuation, now))
 	}
 	return out, nil
+}
+
+// locksClue reports whether t has a clue under one version of a hunt that is locked under the next.
+func locksClue(before, after *hunt, t *state.Team, now fsm.Time) bool {
+	had := state.Unlocks{H: &before.Ruleset, T: t}
+	has := state.Unlocks{H: &after.Ruleset, T: t}
+	for i := range before.Rules.Clues {
+		if j, exists := after.Index[before.Rules.Clues[i].ID]; exists && had.At(i) <= now && now < has.At(j) {
+			return true
+		}
+	}
+	return false
 }
 
 // planOf returns the commands for a team, or nil.

@@ -47,7 +47,7 @@ func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
 		stored := t.Journal.At(i)
 		rec := mustDecode(stored)
 		if i == t.Journal.Len()-1 && len(h.Durable.Revisions) > 0 {
-			h.addPastReleases(t, rec, r.logTime())
+			h.addPastUnlocks(t, rec, r.logTime())
 		}
 
 		out := ExcerptRecord{Key: string(stored.Key), At: rec.at, Score: rec.score}

@@ -258,17 +258,26 @@ func (w *rewrite) editRecords(edit func(seq int, rec *record)) *fsm.Error {
 	return nil
 }
 
-// addPastReleases adds to the last record of an export the releases of unsolved clues that follow only from past gates.
-// An archive has only the last version of the hunt.
-func (h *hunt) addPastReleases(t *state.Team, last *record, now fsm.Time) {
+// addPastUnlocks adds to a record of t what follows only from past gates: the releases of unsolved clues, and the clues
+// that the installed rules alone would not give it. It is for a team that is about to do without past gates, as in an
+// archive, which has only the last version of the hunt.
+func (h *hunt) addPastUnlocks(t *state.Team, rec *record, now fsm.Time) {
 	actual := state.Unlocks{H: &h.Ruleset, T: t}
 	inCopy := state.Unlocks{H: &h.Ruleset, T: t, CurrentOnly: true}
-	for _, clue := range h.Numbers {
-		if t.Progress(clue).Solved || h.RecordedRelease(t, clue) != fsm.Never {
+	for i, clue := range h.Numbers {
+		if t.Progress(clue).Solved || rec.solves(clue) {
+			continue
+		}
+		if at := actual.At(i); at <= now && now < inCopy.At(i) {
+			e := rec.released()
+			e.kept = append(e.kept, state.Release{Clue: clue, At: at})
+		}
+
+		if h.RecordedRelease(t, clue) != fsm.Never {
 			continue
 		}
 		if at := actual.Evaluate(clue, now); at != fsm.Never && at != inCopy.Evaluate(clue, now) {
-			last.addRelease(state.Release{Clue: clue, At: at})
+			rec.addRelease(state.Release{Clue: clue, At: at})
 		}
 	}
 }
@@ -279,22 +288,33 @@ func (rec *record) solves(clue uint32) bool {
 }
 
 func (rec *record) addRelease(r state.Release) {
+	e := rec.released()
+	e.list = append(e.list, r)
+}
+
+// released returns the record's event of that type, which it adds if it is missing.
+func (rec *record) released() *released {
 	e := find[*released](rec)
 	if e == nil {
 		e = new(released)
 		rec.events = append(rec.events, e)
 	}
-	e.list = append(e.list, r)
+	return e
 }
 
-// released is the event that states when the team got some clues. It is the last of its record. It unlocks nothing.
-type released struct{ list []state.Release }
+// released is the event that states when the team got some clues. It is the last of its record.
+type released struct {
+	list []state.Release // they unlock nothing
+	kept []state.Release // they stay unlocked from that time, as if by an organizer; see addPastUnlocks
+}
 
 func (e *released) code(c *wire.Codec) {
-	wire.List(c, &e.list, anyLength, func(c *wire.Codec, r *state.Release) {
+	codeRelease := func(c *wire.Codec, r *state.Release) {
 		wire.Unsigned(c, &r.Clue)
 		wire.Signed(c, &r.At)
-	})
+	}
+	wire.List(c, &e.list, anyLength, codeRelease)
+	wire.AddedList(c, 1, &e.kept, anyLength, codeRelease)
 }
 
 func (e *released) fields(f *field.Walker) {
@@ -312,6 +332,7 @@ func (e *released) fields(f *field.Walker) {
 		return state.Release{Clue: f.Number(r.Clue), At: joinRelease(r.At, r.Locked)}
 	}
 	field.Elements(f, "clues", &e.list, show, store)
+	field.Elements(f, "kept", &e.kept, show, store)
 }
 
 // splitRelease returns a release as archives have it, which cannot write never as a time. joinRelease is its inverse.
@@ -338,6 +359,15 @@ func (e *released) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		}
 		t.CorrectRelease(r, at)
 	}
+
+	for _, r := range e.kept {
+		if err := h.CheckClues(r.Clue); err != nil {
+			return err
+		}
+		p := t.Progress(r.Clue)
+		p.Forced, p.ForcedAt = true, r.At
+		h.SetProgress(t, p)
+	}
 	return nil
 }
 
@@ -346,5 +376,8 @@ func (*released) describe(*hunt, *state.Team, *view.Entry) {}
 func (e *released) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
 	for i := range e.list {
 		retimeOptional(&e.list[i].At, move)
+	}
+	for i := range e.kept {
+		retimeOptional(&e.kept[i].At, move)
 	}
 }

@@ -4,6 +4,7 @@ package index
 
 import (
 	"iter"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -148,8 +149,24 @@ func (h *Hunt) ReplaceRules(
 	if pastFits != nil {
 		h.LimitRevisions(pastFits)
 	}
+
+	// A pause never asks for a confirmation, so it must drop no revision. If its own revision does not fit, it goes
+	// without. A timer that ended while the pause was on its way to this partition then ends just after the pause.
+	drops := len(h.Durable.Revisions) > 0 && h.Durable.DropsRevisionsOf(&before.Durable)
+	if drops && before.Rules != nil && onlyPauses(before.Rules, compiled) {
+		h.Durable.Revisions = before.Durable.Revisions
+		h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current)
+	}
+
 	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
 	return nil
+}
+
+// onlyPauses reports whether next differs from previous only by its state, and by pauses that have begun or ended.
+func onlyPauses(previous, next *rules.Hunt) bool {
+	paused := *previous
+	paused.State, paused.Pauses = next.State, next.Pauses
+	return next.Pauses.Continues(previous.Pauses) && reflect.DeepEqual(&paused, next)
 }
 
 // InstallGates makes the installed rules the current revision, and retains the gates

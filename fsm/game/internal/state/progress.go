@@ -33,7 +33,7 @@ type Progress struct {
 type rareProgress struct {
 	ForcedAt  fsm.Time
 	SkippedAt fsm.Time
-	Forced    bool // unlocked by an organizer
+	Forced    bool // unlocked by an organizer, or kept from past gates
 	Skipped   bool
 
 	Admissions uint16 // the AdjustArrive adjustments in effect

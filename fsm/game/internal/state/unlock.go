@@ -196,7 +196,7 @@ func (u *Unlocks) evaluate(node *condNode) fsm.Time {
 		}
 		return cond.At
 	case rules.MinScore:
-		if node.gate.revision.Until != fsm.Never && !u.H.keepsPastScores(u.T) {
+		if node.gate.revision.Until != fsm.Never && u.H.ForgetsPastScores(u.T) {
 			return fsm.Never
 		}
 		return u.scored(&node.gate.revision.Scoring, int64(cond.K))

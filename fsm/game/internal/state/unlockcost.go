@@ -43,30 +43,43 @@ func UnlockCostOf(r *rules.Hunt) UnlockCost {
 // CurrentCost returns the part of Cost that the installed rules cause.
 func (x *gateIndex) CurrentCost() UnlockCost { return x.Cost.minus(x.costs[len(x.costs)-1]) }
 
-// CostFor returns the part of Gates.Cost that applies to t. Gates that were replaced before it registered cost nothing,
-// except that Unlocks.settle visits the anchored conditions of all revisions.
-//
-// Each past revision with a condition on the score values the team's whole history again. After 100 such edits, a team
-// with 1,000 wrong answers reaches twice MaxPastUnlockSteps. Beyond that, those past conditions no longer hold for it.
-// It plays on under the current conditions and keeps its solves, and no other team loses a clue because of it.
+// CostFor returns the part of Gates.Cost that applies to t.
 func (h *Ruleset) CostFor(t *Team) UnlockCost {
-	cost := h.Gates.Cost
-	past := h.Durable.Revisions
-	skipped := h.Gates.costs[sort.Search(len(past), func(i int) bool { return past[i].Until >= t.Admitted(h) })]
-	if skipped.Anchored == 0 {
-		cost = cost.minus(skipped)
-	}
-
-	current := h.Gates.CurrentCost().Scorings
-	if (cost.Scorings-current)*t.ScoreHistorySteps() > 2*MaxPastUnlockSteps {
-		cost.Scorings = current
+	cost := h.costSinceAdmission(t)
+	if h.ForgetsPastScores(t) {
+		cost.Scorings = h.Gates.CurrentCost().Scorings
 	}
 	return cost
 }
 
-// keepsPastScores reports whether the conditions on the score of past revisions still hold for t; see CostFor.
-func (h *Ruleset) keepsPastScores(t *Team) bool {
-	return h.CostFor(t).Scorings > h.Gates.CurrentCost().Scorings
+// costSinceAdmission leaves out the gates that were replaced before t registered, unless they have anchored conditions:
+// Unlocks.settle visits those of all revisions.
+func (h *Ruleset) costSinceAdmission(t *Team) UnlockCost {
+	past := h.Durable.Revisions
+	skipped := h.Gates.costs[sort.Search(len(past), func(i int) bool { return past[i].Until >= t.Admitted(h) })]
+	if skipped.Anchored > 0 {
+		return h.Gates.Cost
+	}
+	return h.Gates.Cost.minus(skipped)
+}
+
+// pastScoreSteps returns what the past revisions with a condition on the score cost for t. Each values the team's whole
+// history again, so after 100 such edits, a team with 1,000 wrong answers reaches twice MaxPastUnlockSteps.
+func (h *Ruleset) pastScoreSteps(t *Team) int {
+	if h.Gates.Cost.Scorings == 0 {
+		return 0
+	}
+	return (h.costSinceAdmission(t).Scorings - h.Gates.CurrentCost().Scorings) * t.ScoreHistorySteps()
+}
+
+// ForgetsPastScores reports whether the past conditions on the score cost too much for t, and no longer hold for it.
+// Dropping their revisions instead would let one team take clues from all others.
+func (h *Ruleset) ForgetsPastScores(t *Team) bool { return h.pastScoreSteps(t) > 2*MaxPastUnlockSteps }
+
+// MayForgetPastScores reports whether t is at least halfway to ForgetsPastScores. Its records then state what it has
+// through past gates, so that its own play never locks a clue again.
+func (h *Ruleset) MayForgetPastScores(t *Team) bool {
+	return h.pastScoreSteps(t) > MaxPastUnlockSteps && !h.ForgetsPastScores(t)
 }
 
 // LimitRevisions drops the oldest past revisions until the cost of the others fits.
