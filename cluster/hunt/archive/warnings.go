@@ -22,6 +22,11 @@ func (a *Archive) HuntWarnings(h *compiled.Hunt) document.Problems {
 			"the printed sheets lead to %s, but the hunt's id is now %s; print them again, or have an admin import "+
 				"the archive under its own id", a.PrintedID, h.ID)})
 	}
+	if a.Schedule != nil && (a.Schedule.State == "open" || a.Schedule.State == "paused") {
+		all = append(all, document.Problem{Path: "clues", Detail: message.New(
+			"an archive of Cairn 1.x lacks earlier unlock conditions; if you have changed any during play, " +
+				"unlock the clues that teams had through them")})
+	}
 	return all
 }
 

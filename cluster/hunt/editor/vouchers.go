@@ -1,9 +1,12 @@
 package editor
 
 import (
+	"cmp"
 	"context"
 
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 )
@@ -48,6 +51,43 @@ func (e *Editor) SharesCodes(ctx context.Context, doc *document.Document) (bool,
 	runs, _ := st.OtherRunsWithPrizes(doc.ID)
 	taken, err := e.takenCodes(ctx, st, runs, doc.PrizeCodesAddedSince(nil))
 	return len(taken) > 0, err
+}
+
+// maxComparedHunts is the number of documents that HuntSharingCodes reads.
+const maxComparedHunts = 100
+
+// HuntSharingCodes returns a hunt of h's owner, outside its series, that has a voucher code which h has added since
+// before. before may be nil. The id is empty if there is no such hunt; the error then says whether some were not read.
+//
+// Hunts without an owner are compared with the newest other such hunts.
+func (e *Editor) HuntSharingCodes(
+	ctx context.Context, h *compiled.Hunt, before *document.Document,
+) (_ fsm.HuntID, unread error) {
+	added := h.Document.PrizeCodesAddedSince(before)
+	if len(added) == 0 {
+		return "", nil
+	}
+
+	st := e.meta.State()
+	hunts := st.HuntsBefore(0)
+	if h.Owner != "" {
+		hunts = st.HuntsOwnedBy(h.Owner, "")
+	}
+	compared := 0
+	for other := range hunts {
+		if !other.HasPrizes || other.Owner != h.Owner || other.Series() == h.Series() {
+			continue
+		}
+		taken, err := e.takenCodes(ctx, st, []catalog.Hunt{other}, added)
+		if len(taken) > 0 {
+			return other.ID, nil
+		}
+		unread = cmp.Or(unread, err)
+		if compared++; compared == maxComparedHunts {
+			break
+		}
+	}
+	return "", unread
 }
 
 // takenCodes returns those of the wanted codes that one of the runs has.

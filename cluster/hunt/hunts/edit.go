@@ -54,6 +54,7 @@ func (s *Service) Create(
 	view = s.fullView(session, result.Hunt)
 	view.advise(&result.Advice)
 	view.warn(warnBudget(result.Hunt))
+	view.warn(s.warnSharedCodes(ctx, session, nil, result.Hunt))
 	return view, created, nil
 }
 
@@ -98,10 +99,37 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	if !lost {
 		view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 		view.warn(s.warnMovedStart(ctx, session, current, h))
+		view.warn(s.warnSharedCodes(ctx, session, current.Document, h))
 	}
 	view.warn(lint.OldCodes(h.Document))
 	view.warn(warnBudget(h))
 	return view, nil
+}
+
+// warnSharedCodes returns a warning if h has got a voucher code that another hunt of its owner has, as when both were
+// created from one file. A caller who may not read those hunts gets no warning, because it could test guesses at codes.
+func (s *Service) warnSharedCodes(
+	ctx context.Context, session *access.Session, before *document.Document, h *compiled.Hunt,
+) document.Problems {
+	who := session.Who()
+	isOwner := who.IsCreator() && who.Owner == h.Owner
+	organizesAllHunts := who.Can(permission.Organize, "", "")
+	if !isOwner && !organizesAllHunts {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+
+	switch other, err := s.editor.HuntSharingCodes(ctx, h, before); {
+	case other != "":
+		const format = "hunt %s has some of these voucher codes too, so two teams could get the same code; " +
+			"give this hunt new codes"
+		return document.Problems{{Path: "prizes", Detail: message.New(format, other)}}
+	case err != nil:
+		const text = "the voucher codes could not be compared with those of other hunts; check that they are new"
+		return document.Problems{{Path: "prizes", Detail: message.New(text)}}
+	}
+	return nil
 }
 
 // SetState sets the hunt's state to draft, open, paused or closed. The reason

@@ -2,6 +2,7 @@ package handlers
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -281,4 +282,34 @@ func TestJoinCodeFindsItsHunt(t *testing.T) {
 
 	setState("secret", "closed")
 	want(code, 404)
+}
+
+func TestHuntsFromOneFileWarnOfTheirVouchers(t *testing.T) {
+	s := newRealServer(t)
+	ada, bo := s.creator(t, "Ada").Secret, s.creator(t, "Bo").Secret
+	file := func(id, code string) string { return `{"id":"` + id + `",` + withPrize(`"codes":["`+code+`"]`) + `}` }
+	wantWarning := func(a response, other string) {
+		t.Helper()
+		warns := strings.Contains(a.body, "voucher codes")
+		if a.status >= 300 || warns != (other != "") || (warns && !strings.Contains(a.body, "hunt "+other+" has")) {
+			t.Errorf("want a warning about %q: %d %s", other, a.status, a.body)
+		}
+	}
+
+	// Only the hunts of one owner are compared, or those without an owner.
+	spring := path.Base(s.ownHunt(t, ada, file("spring", "CODE-1")))
+	wantWarning(s.do(t, "POST", "/v1/hunts", ada, file("fall", "code-1")), spring)
+	wantWarning(s.do(t, "POST", "/v1/hunts", bo, file("fall", "CODE-1")), "")
+	wantWarning(s.do(t, "POST", "/v1/hunts", apitest.Admin, file("one", "CODE-1")), "")
+	wantWarning(s.do(t, "POST", "/v1/hunts", apitest.Admin, file("two", "CODE-1")), "one")
+
+	// An edit warns the owner, but a colleague must not learn the codes of her other hunts.
+	s.ownHunt(t, ada, file("winter", "CODE-2"))
+	hunt := s.ownHunt(t, ada, file("summer", "CODE-3"))
+	guest := s.accept(t, s.invite(t, hunt, ada, "organizer").Secret)
+	wantWarning(s.do(t, "PUT", hunt, guest, file(path.Base(hunt), "CODE-1"), "If-Match", "*"), "")
+	a := s.do(t, "PUT", hunt, ada, file(path.Base(hunt), "CODE-2"), "If-Match", "*")
+	if !strings.Contains(a.body, "hunt winter-") {
+		t.Errorf("the owner's edit has no warning: %s", a.body)
+	}
 }
