@@ -111,7 +111,7 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 			changed = new(*actual)
 			changed.Clues = actual.Clues.Clone() // scoring writes the awards into it
 			after.RescoreTeam(changed, state.Standing{})
-			if after.ForgetsPastScores(actual) && locksClue(before, after, actual, now) {
+			if after.ForgetsPastScores(actual) && delaysClue(before, after, actual, now) {
 				out.DropsUnlocks = true
 			}
 		}
@@ -135,12 +135,19 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 	return out, nil
 }
 
-// locksClue reports whether t has a clue under one version of a hunt that is locked under the next.
-func locksClue(before, after *hunt, t *state.Team, now fsm.Time) bool {
+// delaysClue reports whether t has a clue under one version of a hunt that is locked under the next. If the next is the
+// first in which t forgets past scores, a later unlock counts too, because that can raise a clue's falling points.
+func delaysClue(before, after *hunt, t *state.Team, now fsm.Time) bool {
 	had := state.Unlocks{H: &before.Ruleset, T: t}
 	has := state.Unlocks{H: &after.Ruleset, T: t}
+	beginsToForget := !before.ForgetsPastScores(t)
+
 	for i := range before.Rules.Clues {
-		if j, exists := after.Index[before.Rules.Clues[i].ID]; exists && had.At(i) <= now && now < has.At(j) {
+		j, exists := after.Index[before.Rules.Clues[i].ID]
+		if !exists || had.At(i) > now {
+			continue
+		}
+		if has.At(j) > now || (beginsToForget && has.At(j) > had.At(i) && after.Rules.Clues[j].TimeDecay != nil) {
 			return true
 		}
 	}
