@@ -368,7 +368,8 @@ func TestUploadOutlivesClockCorrection(t *testing.T) {
 }
 
 func TestPauseRevivesNoLapsedCard(t *testing.T) {
-	withAgingHunt(t, `"ends_at":"2000-01-02T00:00:00Z",`, func(h *agingHunt) {
+	endsAt := apitest.Start.Std().Add(day).Format(time.RFC3339)
+	withAgingHunt(t, `"ends_at":"`+endsAt+`",`, func(h *agingHunt) {
 		h.wait(92 * day)
 		h.post(nil, "/state", apitest.Organizer, `{"state":"paused"}`)
 		h.post(nil, "/state", apitest.Organizer, `{"state":"open"}`)
