@@ -221,6 +221,42 @@ func TestPastScoreConditionsAreLimited(t *testing.T) {
 	}
 }
 
+// A later unlock would raise a clue's falling points, so a team must not get one by making its history long.
+func TestLongHistoryDelaysNoUnlock(t *testing.T) {
+	m := populated(t, 1, 0)
+	bonus := func(key int) {
+		t.Helper()
+		cmd := &Adjust{Envelope: to(benchTeam(0), fmt.Sprint(key)), Kind: view.AdjustPoints, Value: 1, Reason: "bonus"}
+		if err := applyOne(t, m, cmd).Err; err != nil {
+			t.Fatalf("bonus %d: %v", key, err)
+		}
+	}
+	unlock := func() (at fsm.Time, forgets bool) {
+		h := m.hunt("h", 1)
+		team, _ := h.Teams.Get(benchTeam(0))
+		return h.UnlockedAt(team, 10), h.ForgetsPastScores(team)
+	}
+
+	// The condition stays the same, but each edit of points is a new revision of it.
+	bonus(-1)
+	r := tenClues()
+	r.Clues = append(r.Clues, rules.Clue{ID: "last", Unlock: rules.Cond{Op: rules.MinScore, K: 1}})
+	for range 100 {
+		r.Clues[0].Points++
+		if err := installNext(t, m, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	before, _ := unlock()
+
+	for key := range 2_000 {
+		bonus(key)
+	}
+	if after, forgets := unlock(); after > before || !forgets {
+		t.Errorf("the unlock has moved from %v to %v; the team forgets past scores: %v", before, after, forgets)
+	}
+}
+
 // withPastUnlock returns a machine whose team has clue-0 only through the first version, and the last of some costly
 // versions that have followed.
 func withPastUnlock(t *testing.T, edits fsm.Time) (m *machine, r *rules.Hunt) {

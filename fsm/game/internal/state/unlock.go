@@ -116,8 +116,11 @@ func (u *Unlocks) opensInForce(g *gateRef) fsm.Time {
 		}
 	}
 
+	// For a team that forgets past scores, the current gate stands in for the past ones. Its clue would otherwise be
+	// unlocked only by the last edit, and have its falling points back.
 	opens := u.opensFrom(g, max(u.start(g), u.T.Admitted(u.H)))
-	if !u.CurrentOnly {
+	standsIn := g.revision.Until == fsm.Never && u.H.ForgetsPastScores(u.T)
+	if !u.CurrentOnly && !standsIn {
 		opens = max(opens, g.since)
 	}
 	if opens > g.revision.Until {
