@@ -148,7 +148,7 @@ test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
 	@.ci/vulncheck.sh
 
-security: web-tools vulncheck ## run govulncheck and the attacks of docs/operate/security.md, and print the matrix of routes and roles
+security: web-tools vulncheck ## run govulncheck and the attacks of docs/internals/attacks.md, and print the matrix of routes and roles
 	@.ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time.

@@ -32,7 +32,7 @@ func TestNamedTestsExist(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, document := range []string{"docs/operate/security.md", "docs/operate/guarantees.md"} {
+	for _, document := range []string{"docs/internals/attacks.md", "docs/operate/guarantees.md"} {
 		named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, document), -1)
 		if len(named) == 0 {
 			t.Errorf("%s names no test", document)
