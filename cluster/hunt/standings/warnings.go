@@ -101,7 +101,8 @@ func warnOfPhones(
 	}
 	if mayResume && report.afterSolutions > 0 {
 		warnings = append(warnings, message.New("answers arrived while solutions or free hints were visible "+
-			"(teams: %d), and they count as soon as those teams can play on; review the late play first", report.afterSolutions))
+			"(teams: %d), and they count as soon as those teams can play on; review the late play first",
+			report.afterSolutions))
 	}
 	return warnings, err
 }

@@ -164,6 +164,7 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string, inTrash b
 			"    Wins per address are counted from zero.\n")
 	}
 	if r.SharesCodes {
-		p.Printf("  - ANOTHER RUN HAS SOME OF ITS VOUCHER CODES. Remove those from one run before you resume a prize.\n")
+		p.Printf("  - ANOTHER RUN HAS SOME OF ITS VOUCHER CODES. " +
+			"Remove those from one run before you resume a prize.\n")
 	}
 }

@@ -182,7 +182,8 @@ func confirmOmissions(a *command.App, hunt *rest.Hunt, file *document.Document) 
 		return nil
 	}
 
-	fmt.Fprintf(a.Stderr, "Hunt %s has what the file lacks: %s.\n", hunt.ID, term.Printable(strings.Join(lacking, ", ")))
+	fmt.Fprintf(a.Stderr, "Hunt %s has what the file lacks: %s.\n",
+		hunt.ID, term.Printable(strings.Join(lacking, ", ")))
 	if a.Ask("Remove that from the hunt?") {
 		return nil
 	}
