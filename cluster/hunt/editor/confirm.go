@@ -83,7 +83,7 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 	if !reflect.DeepEqual(scoringPart(*before), scoringPart(*after)) || !standings.SameValues(h.Document, edit.doc) {
 		err = standings.CheckChange(ctx, e.engine, h, standings.Change{Rules: after.Encode(), Document: edit.doc})
 	}
-	return standings.AddWarnings(ctx, e.engine, h.Ref(), before, after, err)
+	return standings.AddWarnings(ctx, e.engine, h, before, after, err)
 }
 
 // stopsOrResumes reports whether cmd only pauses, resumes or closes a hunt now. An organizer must be able to do that at

@@ -7,6 +7,8 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
+	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -19,7 +21,7 @@ import (
 
 // AddWarnings extends compared, a result of CheckChange, by the other consequences of replacing a hunt's rules.
 func AddWarnings(
-	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt, compared error,
+	ctx context.Context, e engine.Engine, h *compiled.Hunt, before, after *rules.Hunt, compared error,
 ) error {
 	rejection, needed := errors.AsType[*show.ResultsChangeError](compared)
 	if compared != nil && !needed {
@@ -28,8 +30,8 @@ func AddWarnings(
 
 	ctx, cancel := limitComparison(ctx)
 	defer cancel()
-	warnings := warnOfErasure(ctx, e, hunt, before, after)
-	ofPhones, err := warnOfPhones(ctx, e, hunt, before, after)
+	warnings := warnOfErasure(ctx, e, h.Ref(), before, after)
+	ofPhones, err := warnOfPhones(ctx, e, h, before, after)
 	if err != nil && !needed {
 		return afterFailedRead(err)
 	}
@@ -77,7 +79,7 @@ func warnOfErasure(
 
 // warnOfPhones reports a change that decides about play which the server has not judged yet.
 func warnOfPhones(
-	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt,
+	ctx context.Context, e engine.Engine, h *compiled.Hunt, before, after *rules.Hunt,
 ) (warnings []message.Message, _ error) {
 	kept := map[fsm.ClueID]bool{}
 	for i := range after.Clues {
@@ -89,17 +91,19 @@ func warnOfPhones(
 	running := after.State == rules.Open || after.State == rules.Paused
 	reschedules := after.State != before.State || after.EndsAt != before.EndsAt ||
 		after.Clock.Limit != before.Clock.Limit
-	mayResume := running && reschedules
-	if !deletesClue && !mayResume {
+	helps := func(c document.Clue) bool { return c.Solution != "" || len(c.Hints) > 0 }
+	revealsAnswers := h.Document.ShowAnswers || slices.ContainsFunc(h.Document.Clues, helps)
+	resumesWithHelp := running && reschedules && revealsAnswers
+	if !deletesClue && !resumesWithHelp {
 		return nil, nil
 	}
 
-	report, err := scanLatePlay(ctx, e, view.Scope{Hunt: hunt, Now: e.Metadata().Now()}, 0)
+	report, err := scanLatePlay(ctx, e, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}, 0)
 	if deletesClue && report.Silent+report.Undecided > 0 {
 		warnings = append(warnings, message.New("some phones have not reported or have late play, "+
 			"and their guesses at a deleted clue would be rejected"))
 	}
-	if mayResume && report.afterSolutions > 0 {
+	if resumesWithHelp && report.afterSolutions > 0 {
 		warnings = append(warnings, message.New("answers arrived while solutions or free hints were visible "+
 			"(teams: %d), and they count as soon as those teams can play on; review the late play first",
 			report.afterSolutions))
