@@ -67,6 +67,10 @@ func TestUpgradeFrom1x(t *testing.T) {
 		m.compareHunt("/v1/hunts/" + hunt)
 	}
 
+	if state := firstString(m.newer.mustSend("GET", "/v1/hunts/banned", ""), "state"); state != "paused" {
+		t.Errorf("the hunt of a suspended owner is %s", state)
+	}
+
 	wantLines(t, exported,
 		"yard-2: is a later run; its printed sheets will lead to yard",
 		"trail: not moved: colleagues (1)",
@@ -214,8 +218,10 @@ var changedInAll = []string{
 	"join_code", "ticket", "pack", "owner", "series", "run", "stopped_at",
 }
 
-// changedIn has further fields by hunt: its prizes were by rank, or an edit or a rejudge has unlocked its clues.
+// changedIn has further fields by hunt: its owner is suspended, its prizes were by rank, or an edit or a rejudge has
+// unlocked its clues.
 var changedIn = map[string][]string{
+	"banned":      {"state"},
 	"ctf":         {"prizes"},
 	"old-podium":  {"prizes"},
 	"old-class":   {"prizes", "one_prize_per_team"},
