@@ -178,6 +178,8 @@ summary() {
 	fi
 
 	if [ -e "$results/failed" ]; then
+		echo "==> Failures"
+		cat "$results"/json.* | grep '"Action":"fail"' | sed -E 's/.*"Package":"([^"]*)"(,"Test":"([^"]*)")?.*/    \1 \3/' || true
 		cat "$results/failed"
 		return 1
 	fi
