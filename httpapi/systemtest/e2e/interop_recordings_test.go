@@ -55,7 +55,7 @@ var recordings = []recording{
 	{name: "brand.m4v", ffmpeg: copyClip + " -brand M4VP" + locationTag},
 	{name: "phone.3gp", ffmpeg: copyClip + locationTag, download: true},
 	{name: "phone.3g2", ffmpeg: copyClip + locationTag, download: true},
-	{name: "gopro.mov", ffmpeg: "-i clip.mp4 -f data -i gpmf.bin -map 0 -map 1 -c copy -tag:d gpmd", unwarned: true},
+	{name: "gopro.mov", ffmpeg: "-i clip.mp4 -f data -i gpmf.bin -map 0 -map 1 -c copy -tag:d gpmd"},
 	{name: "drone.mp4", ffmpeg: "-i clip.mp4 -i flight.srt -c copy -c:s mov_text", unwarned: true},
 	{name: "tags.webm", ffmpeg: "-i clip.mp4" + locationTag},
 	{name: "cover.mkv", ffmpeg: copyClip + " -attach photo.jpg -metadata:s:t mimetype=image/jpeg", download: true},

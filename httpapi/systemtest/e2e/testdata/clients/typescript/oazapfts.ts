@@ -36,7 +36,7 @@ console.log('create:', created.document?.clues?.length);
 
 const owls = await ok(api.createTeam({ hunt, newTeam: { id: 'owls', name: 'Owls' } }, admin));
 const joined = await ok(api.joinTeam({ hunt, join: { code: owls.team.join_code! } }, { baseUrl }));
-console.log('join:', joined.team.id);
+console.log('join:', joined.team?.id);
 
 const team = as(joined.token);
 const guess = (idempotencyKey: string, newSubmission: api.NewSubmission) =>

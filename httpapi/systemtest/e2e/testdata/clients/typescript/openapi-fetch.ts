@@ -38,7 +38,7 @@ console.log('create:', created.document?.clues?.length);
 
 const owls = await ok(admin.POST('/v1/hunts/{hunt}/teams', { params, body: { id: 'owls', name: 'Owls' } }));
 const joined = await ok(connect().POST('/v1/hunts/{hunt}/join', { params, body: { code: owls.team.join_code! } }));
-console.log('join:', joined.team.id);
+console.log('join:', joined.team?.id);
 
 const team = connect(joined.token);
 const guess = (key: string, body: Schemas['NewSubmission']) =>

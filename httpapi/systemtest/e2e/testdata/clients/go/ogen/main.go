@@ -69,7 +69,7 @@ func main() {
 	owls := must(admin.CreateTeam(ctx, newTeam, api.CreateTeamParams{Hunt: hunt})).(*api.CreateTeamCreated)
 	join := &api.Join{Code: owls.Response.Team.JoinCode.Value}
 	joined := body[api.Joined](must(api.NewClient(url, token(""))).JoinTeam(ctx, join, api.JoinTeamParams{Hunt: hunt}))
-	fmt.Println("join:", joined.Team.ID)
+	fmt.Println("join:", joined.Team.Value.ID)
 
 	team := must(api.NewClient(url, token(joined.Token.Value)))
 	guess := func(key string, s api.NewSubmission) (api.SubmitGuessRes, error) {
