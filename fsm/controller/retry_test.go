@@ -58,6 +58,8 @@ func excusesRetry(c, later Command) bool {
 	switch c := c.(type) {
 	case *catalog.DeleteHunt:
 		return c.Incarnation == 0 // nodes always name the incarnation
+	case *catalog.PutHunt:
+		return c.Incarnation == 0 // likewise
 	case *catalog.RevokeSession:
 		// The secret of a real session is random, and is never used again.
 		switch later := later.(type) {
