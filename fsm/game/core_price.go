@@ -90,8 +90,10 @@ func (h *hunt) repriceAsPlayed(t *state.Team, e event, played fsm.Time) {
 	case *submitted:
 		e.price.IfSolved = e.price.IfSolved || terms.IfSolved
 	case *hintTaken:
-		// A hint that was free because it arrived after the end may now precede the end.
-		if i, exists := h.Index[h.ClueID(key.Clue)]; exists && !h.HintsAreFree(&h.Rules.Clues[i], played) {
+		// A hint that was free because it arrived after the end may now precede the end. It stays free if it follows
+		// the team's own deadline, after which a phone gets only the hints that cost nothing.
+		i, exists := h.Index[h.ClueID(key.Clue)]
+		if exists && !h.HintsAreFree(&h.Rules.Clues[i], played) && played < h.Deadline(t, "", played) {
 			e.whileClosed = false
 		}
 	}
