@@ -131,7 +131,12 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		Pauses: want.Pauses,
 		Opened: want.Opened,
 	}
-	if _, err = s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
+
+	// A hunt without teams has no results. Comparing them could only fail, and ask for a confirmation that the caller
+	// of an import cannot give.
+	act := session.Act()
+	act.Confirmed = true
+	if _, err = s.editor.Change(ctx, act, session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
 		archived := func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false }
 		_, err = s.hunts.SetFreeze(ctx, session, archived)
 	}
