@@ -30,7 +30,7 @@ const (
 	// confirm it (three) and transfer leadership.
 	jumpDelay = 15 * time.Second
 	// confirmations is how many consecutive comparisons must repeat a nonzero offset before it
-	// settles the clock. Members measure against the leader's clock at different times, so when
+	// is believed. Members measure against the leader's clock at different times, so when
 	// that one is set, a correct clock can appear wrong for two heartbeats.
 	confirmations = 3
 )
@@ -53,9 +53,11 @@ type Clock struct {
 	slept    time.Duration // the result of suspended at the last jump
 	alone    bool          // see SetAlone
 
+	reported time.Duration // the last argument of Correct
+	repeated int           // consecutive comparisons that have confirmed it
+
 	// Settling; see Settled.
 	compared bool      // a comparison has completed, or is known to be impossible
-	repeated int       // consecutive comparisons that confirmed offset, until compared is set
 	settling time.Time // when StartSettling was called
 }
 
@@ -168,22 +170,28 @@ func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(Next(
 func (c *Clock) Correct(offset time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	previous := c.offset
-	c.offset = offset
-	if c.compared {
+
+	c.repeated++
+	if (offset - c.reported).Abs() > MaxSkew {
+		c.repeated = 0
+	}
+	c.reported = offset
+	confirmed := offset == 0 || c.repeated >= confirmations
+	now, corrected := time.Now(), c.wall().Round(0).Add(-offset)
+
+	// No command has been stamped with an earlier reading, so the clock can step at once.
+	if !c.compared {
+		c.offset, c.compared = offset, confirmed
+		c.lastAt, c.last, c.jump = now, corrected, 0
 		return
 	}
 
-	// No command has been stamped with an earlier reading, so the clock can step at once.
-	c.lastAt = time.Now()
-	c.last = c.wall().Round(0).Add(-offset)
-	c.jump = 0
-
-	c.repeated++
-	if (offset - previous).Abs() > MaxSkew {
-		c.repeated = 0
+	// A false offset would stand if the controller were lost before the next comparison, and would apply after
+	// jumpDelay. An offset therefore needs confirmation, unless it only cancels a jump that this clock has seen too.
+	cancelsJump := corrected.Sub(c.last.Add(now.Sub(c.lastAt))).Abs() <= MaxSkew
+	if confirmed || cancelsJump {
+		c.offset = offset
 	}
-	c.compared = offset == 0 || c.repeated >= confirmations
 }
 
 // Settle accepts the wall clock as it is, when there are too few members for a comparison.

@@ -61,3 +61,35 @@ func TestSuspendIsNoJump(t *testing.T) {
 		})
 	}
 }
+
+// In each case the controller is lost after its last report, so no later comparison corrects a false one.
+func TestOffsetsNeedEvidence(t *testing.T) {
+	for name, tt := range map[string]struct {
+		jump, reported time.Duration
+		reports        int
+		want           time.Duration // how far the clock is ahead in the end
+	}{
+		"the leader's clock was set": {0, -time.Hour, confirmations, 0},
+		"this clock was set":         {time.Hour, time.Hour, 1, 0},
+		"all other clocks were set":  {0, -time.Hour, 1 + confirmations, time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var ahead time.Duration
+			c := New(func() time.Time { return time.Now().Add(ahead) }, 0)
+			c.Correct(0)
+
+			ahead = tt.jump
+			for range tt.reports {
+				time.Sleep(time.Second)
+				c.Now()
+				c.Correct(tt.reported)
+			}
+
+			c.Now()
+			time.Sleep(jumpDelay)
+			if got := time.Until(c.Now()); got != tt.want {
+				t.Errorf("%s: the clock is %v ahead, want %v", name, got, tt.want)
+			}
+		})
+	}
+}
