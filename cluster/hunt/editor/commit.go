@@ -63,18 +63,25 @@ func (e *Editor) store(
 	return e.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
 }
 
-// commitDocument is commit for a command that refers to a new document. A change that lacks its confirmation must
-// leave nothing behind, so the comparison precedes the fences and the file.
+// commitDocument is commit for a command that refers to a new document.
+//
+// Nobody should confirm a change that is then refused, so the prizes are checked before the results. A change that is
+// refused or lacks its confirmation must leave nothing behind, so both checks precede the fences and the file.
 func (e *Editor) commitDocument(
 	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command, sealed []byte, edit *prepared,
-) (none controller.Result, _ error) {
+) (none controller.Result, err error) {
+	var prizes []prizeEdit
+	if put, ok := cmd.(*catalog.PutHunt); ok {
+		if prizes, err = e.checkPrizes(ctx, put.IfVersion, edit.doc); err != nil {
+			return none, err
+		}
+	}
 	if err := e.checkResults(ctx, act, cmd, edit); err != nil {
 		return none, err
 	}
-	if put, ok := cmd.(*catalog.PutHunt); ok {
-		if err := e.fencePrizes(ctx, put.IfVersion, edit.doc); err != nil {
-			return none, err
-		}
+
+	if err := e.fencePrizes(ctx, prizes); err != nil {
+		return none, err
 	}
 	if err := e.engine.Documents().Stage(ctx, cmd, sealed); err != nil {
 		return none, err

@@ -182,6 +182,13 @@ func TestRejectedEditCanBeConfirmedAndRetried(t *testing.T) {
 	})
 }
 
+func TestEditThatTakesAPrizeAsksForNoConfirmation(t *testing.T) {
+	withSprint(t, func(t *testing.T, h *timedHunt) {
+		edited := strings.Replace(editedSprint(`"count":5`, `"count":1`), "100", "50", 1)
+		h.wantStatus(409, h.try("PUT", "", edited), "giveaway mug has been won")
+	})
+}
+
 func TestExemptChangesReadNoResults(t *testing.T) {
 	withSprint(t, func(t *testing.T, h *timedHunt) {
 		h.cluster.Fault = func(op string) error {
