@@ -116,6 +116,24 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 	})
 }
 
+// TestForwardingNodeCompilesHunt checks that a node which receives nothing but guesses begins to match them. It would
+// otherwise forward each team's guesses in a batch of their own.
+func TestForwardingNodeCompilesHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		h := s.create(1)
+		time.Sleep(20 * time.Second)
+
+		for i := range s.nodes {
+			if _, err := s.submit(i, h, team(0), "free", "x", fmt.Sprint("k", i)); err != nil {
+				t.Fatal(err)
+			}
+			s.until("the node has compiled the hunt", func() bool { return s.nodes[i].node.game().Cache.Cached(h) != nil })
+		}
+	})
+}
+
 // TestBusyTenantDoesNotDelayBatches checks that the guesses of a hunt which its leader cannot compile for lack of a
 // turn do not hold up a neighbor's guesses, and that they succeed in the end.
 func TestBusyTenantDoesNotDelayBatches(t *testing.T) {

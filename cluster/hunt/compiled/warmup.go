@@ -21,7 +21,7 @@ const (
 	maxWarmupWaits = 32
 )
 
-// warmups holds the compilations that commands are waiting for.
+// warmups holds the compilations that commands have started.
 type warmups struct {
 	mu      sync.Mutex
 	tenants map[string]*warmup // none is empty
@@ -52,8 +52,25 @@ func (c *Cache) LoadForCommand(ctx context.Context, ref fsm.HuntRef) (*Hunt, err
 	return c.loadWith(ctx, ref, c.awaitWarmup)
 }
 
+// CachedOrWarm is Cached, but also starts to compile a hunt that is not cached, for later calls. It does not block.
+func (c *Cache) CachedOrWarm(ctx context.Context, ref fsm.HuntRef) *Hunt {
+	if h := c.Cached(ref); h != nil {
+		return h
+	}
+
+	st := c.meta.State()
+	if entry, exists := st.HuntByIncarnation(ref.Incarnation); exists {
+		c.joinWarmup(ctx, st, entry)
+	}
+	return nil
+}
+
 func (c *Cache) awaitWarmup(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	w, p := c.joinWarmup(ctx, st, entry)
+	c.warmups.mu.Lock()
+	w.waits++
+	c.warmups.mu.Unlock()
+
 	isExcessive := func() bool {
 		c.warmups.mu.Lock()
 		defer c.warmups.mu.Unlock()
@@ -74,7 +91,7 @@ func (c *Cache) awaitWarmup(ctx context.Context, st *controller.State, entry cat
 	return nil, admission.Reject(errNoLease.Msg)
 }
 
-// joinWarmup counts a wait for a hunt, and starts to compile the hunt unless that is pending.
+// joinWarmup starts to compile a hunt, unless that is pending.
 func (c *Cache) joinWarmup(
 	ctx context.Context, st *controller.State, entry catalog.Hunt,
 ) (*warmup, *pendingHunt) {
@@ -87,7 +104,6 @@ func (c *Cache) joinWarmup(
 		w = &warmup{began: time.Now(), pending: map[huntVersion]*pendingHunt{}}
 		all.tenants[entry.Tenant()] = w
 	}
-	w.waits++
 
 	key := huntVersion{entry.Incarnation, entry.Version}
 	if p := w.pending[key]; p != nil {

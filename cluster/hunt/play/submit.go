@@ -108,10 +108,11 @@ func Propose(
 		}
 	}
 
-	// Matching here spares the leader, through which all of a partition's guesses pass. But compiling a hunt takes
-	// milliseconds, so a node that does not have it ready leaves the matching to the leader.
+	// Matching here spares the leader, through which all of a partition's guesses pass, and lets the guess be forwarded
+	// in one batch with those of other teams. But compiling a hunt takes milliseconds, so until this node has done
+	// that, it leaves the matching to the leader.
 	var reply message.Message
-	if h := hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
+	if h := hunts.CachedOrWarm(ctx, fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}); h != nil {
 		reply = hunts.Match(h, cmd)
 	}
 
