@@ -38,6 +38,8 @@ export interface Receipt {
   restoredAt: number;
   /** If the action must not overtake the solves of teammates: how many solves the team had before it. */
   solves?: number;
+  /** The action is a skip that preceded the team's arrival, so it must not wait for one when it is resent. */
+  withoutTask?: boolean;
   /** The server's proof of the time at which it first accepted the action, which then counts again after a restore. */
   stamp?: string;
 }

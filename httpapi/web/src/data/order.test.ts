@@ -13,6 +13,7 @@ import {
   MAX_ACCEPTED_BYTES,
   obsolete,
   type ServerState,
+  skipsWithoutTask,
 } from './restore';
 import { MAX_BACKOFF } from './task';
 import { advance, json, networkError, openTab, outboxOptions, problem, serve, settle, uniqueName } from './testing';
@@ -430,4 +431,17 @@ test('a lost scan keeps its clue, and a lost finish waits for the solves of team
     true,
     false,
   ]);
+});
+
+test('a lost skip waits for an arrival only if it had followed one', () => {
+  const state = (arrive?: object) => ({ clues: [{ id: 'oak', arrive }] }) as ServerState;
+  const [away, arrived] = [state({ by: 'station' }), state()];
+  const guess = { clue: 'oak', skip: true };
+  const resend = (server: ServerState) => {
+    const entry = { guess, receipt: { withoutTask: skipsWithoutTask(guess, server) } } as StoredEntry;
+    return { ...entry, ...asResent(entry) };
+  };
+
+  expect(awaitsClue(resend(away), away)).toBe(false);
+  expect([awaitsClue(resend(arrived), away), awaitsClue(resend(arrived), arrived)]).toEqual([true, false]);
 });

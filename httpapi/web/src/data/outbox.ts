@@ -26,6 +26,7 @@ import {
   restoredAt,
   restoreHeader,
   type ServerState,
+  skipsWithoutTask,
 } from './restore';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
@@ -179,7 +180,8 @@ export class Outbox {
     if (kept) {
       const solves = kept.guess.buy ? server.team?.solves : undefined;
       const stamp = (result as Acceptance | undefined)?.receipt;
-      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server), solves, stamp };
+      const withoutTask = skipsWithoutTask(kept.guess, server);
+      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server), solves, withoutTask, stamp };
       await this.table.add({ ...kept, claimedAt, receipt, status: 'accepted', hidden: true }, order);
     }
     return result;
@@ -435,7 +437,9 @@ export class Outbox {
 
     const solves = finishes ? result.solves - 1 : entry.receipt?.solves;
     const at = Date.parse(result?.at ?? '') || serverClock.now();
-    const receipt = { at, restoredAt: restoredAt(server), solves, stamp: entry.receipt?.stamp ?? acceptance.receipt };
+    const withoutTask = skipsWithoutTask(entry.guess, server);
+    const stamp = entry.receipt?.stamp ?? acceptance.receipt;
+    const receipt = { at, restoredAt: restoredAt(server), solves, withoutTask, stamp };
     await this.table.update(entry.key, {
       status: 'accepted',
       result,

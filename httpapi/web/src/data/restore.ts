@@ -6,7 +6,7 @@
  */
 
 import type { StoredEntry } from './entries';
-import type { Entry, GameState, TeamEvent } from './model';
+import type { Entry, GameState, Guess, TeamEvent } from './model';
 import { parseDuration } from './time';
 
 /** How many accepted actions are kept, for how many milliseconds, and how many bytes of their photos and videos. */
@@ -67,6 +67,11 @@ export function isRecorded({ status, guess, result }: StoredEntry, server: Serve
     .some((event) => event.type === type && event.clue === guess.clue && event.hint === guess.hint);
 }
 
+/** Reports whether an action skips a clue at which the team has not arrived. */
+export function skipsWithoutTask({ skip, clue }: Guess, { clues }: ServerState): boolean {
+  return !!skip && !clues.some(({ id, arrive }) => id === clue && !arrive);
+}
+
 /** Returns the changes that queue an accepted action again. */
 export function asResent({ status, guess, result, receipt, countedFor }: StoredEntry): Partial<StoredEntry> {
   const clue = guess.buy || status === 'rejected' ? undefined : (guess.clue ?? result?.clue);
@@ -78,7 +83,7 @@ export function asResent({ status, guess, result, receipt, countedFor }: StoredE
     delayed: true,
     hidden: false,
     reuploaded: false,
-    needs: { clue, task: result?.verdict !== 'arrived', solves: receipt?.solves },
+    needs: { clue, task: result?.verdict !== 'arrived' && !receipt?.withoutTask, solves: receipt?.solves },
     // A timer or a teammate may have unlocked another clue of the station since.
     countedFor: result && !guess.clue ? (result.clue ?? '-') : countedFor,
   };
