@@ -25,7 +25,7 @@ import (
 // one.
 //
 // "What reporting later can gain" in docs/organize/results.md lists the exceptions, which newWorldOfEqualTeams,
-// rewardsLosingPoints, canQueue and hasUnpaidCosts describe.
+// rewardsLosingPoints, canQueue, markOvertaken and hasUnpaidCosts describe.
 func TestReportingLater(t *testing.T) {
 	required := []string{
 		"arrival", "claimed", "a guess arrives in a grace period", "a late guess is accepted",
@@ -41,8 +41,10 @@ func TestReportingLater(t *testing.T) {
 		tr.count("arrival", !w.document.Clock.ClaimedTimes)
 
 		w.playAndReport(reporters)
+		unjudged := w.result()
 		w.judge(byClue) // a rejection that would lock the clues of late play fails, and is repeated below
-		for range 2 {   // a photo that missed a grace period is listed once a judge has accepted it
+		w.markOvertaken(reporters, unjudged)
+		for range 2 { // a photo that missed a grace period is listed once a judge has accepted it
 			w.acceptLatePlay()
 			w.judge(byClue)
 		}
@@ -67,6 +69,8 @@ type reporter struct {
 	delay   time.Duration
 	queue   []action
 	notYet  fsm.Time // before this time, the phone has no signal or must wait to retry
+
+	overtaken bool // see markOvertaken
 }
 
 // next returns when the phone sends the first action of its queue, or never.
@@ -251,6 +255,25 @@ func (w *world) report(r *reporter, a action) outcome {
 	return o
 }
 
+// markOvertaken marks the teams for which a judge has just accepted the finish, or a clue that their late play answers
+// too. That late play no longer counts, which is no better for the team than never reporting it.
+func (w *world) markOvertaken(reporters []*reporter, unjudged result) {
+	judged := w.result()
+	for _, late := range read[rest.LatePlay](w, "/late_play").Teams {
+		isAccepted := func(clue fsm.ClueID) bool {
+			return judged.Solves[late.Team][clue] != 0 && unjudged.Solves[late.Team][clue] == 0
+		}
+
+		overtaken := w.document.Clock.Enabled && isAccepted(w.document.FinishClue)
+		for _, action := range late.Actions {
+			answered := append(w.cluesWithCode(action.Answer), action.Clue)
+			overtaken = overtaken || (action.Type == "guess" && slices.ContainsFunc(answered, isAccepted))
+		}
+		i := slices.IndexFunc(reporters, func(r *reporter) bool { return r.team == late.Team })
+		reporters[i].overtaken = overtaken
+	}
+}
+
 // acceptLatePlay accepts everything that awaits a decision.
 func (w *world) acceptLatePlay() {
 	for _, team := range read[rest.LatePlay](w, "/late_play").Teams {
@@ -274,6 +297,10 @@ func (w *world) requireOrder(when string, reporters []*reporter) {
 	for i, later := range reporters {
 		if w.hasUnpaidCosts(later.team) {
 			w.count("excepted: nothing of a team's late play counts", true)
+			continue
+		}
+		if later.overtaken {
+			w.count("excepted: a judge's decision precedes a team's late play", true)
 			continue
 		}
 		for _, earlier := range reporters[:i] {
