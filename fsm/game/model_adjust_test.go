@@ -27,8 +27,9 @@ type modelSolve struct {
 	assumed     fsm.Time // see state.Progress.AssumedRelease
 
 	// Set by modelTeam.valued.
-	Ranked bool
-	Points int64
+	Ranked       bool
+	Points       int64
+	awaitedJudge bool
 }
 
 type modelStrike struct {

@@ -150,7 +150,8 @@ func (h *modelHunt) finishTime(solved map[fsm.ClueID]*modelSolve) fsm.Time {
 	finish := h.finish(solved)
 	at := finish.At
 	for _, s := range solved {
-		if s.afterFinish && s.Ranked == finish.Ranked {
+		beforeDecision := finish.awaitedJudge && h.rules.Clock.Enabled && s.by == 0
+		if (s.afterFinish || beforeDecision) && s.Ranked == finish.Ranked {
 			at = max(at, s.At)
 		}
 	}

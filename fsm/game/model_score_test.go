@@ -219,6 +219,7 @@ func (t *modelTeam) valued(a modelAccount, v modelVersion) modelAccount {
 	solved := map[fsm.ClueID]*modelSolve{}
 	for id, s := range a.solved {
 		solved[id] = t.valuedSolve(id, *s, v)
+		solved[id].awaitedJudge = s.by == 0 && t.firstPhoto[id] != 0
 	}
 	a.solved = solved
 	a.charges = t.priced(a.charges, solved, v)

@@ -17,9 +17,11 @@ func (h *hunt) convertReleases(t *state.Team, w *rewrite, now fsm.Time) *fsm.Err
 	wentOn := h.timesOfGoingOn(t, now)
 
 	return w.editRecords(func(seq int, rec *record) {
-		// In version 1.2, the solve of a clue that breaks no tie did not move the finish.
-		if e := find[*solved](rec); e != nil && h.FinishedPlay(t) && !h.BreaksTies(e.clue) {
-			e.keepsFinish = true
+		// In version 1.2, a solve did not move the finish if its clue breaks no tie, or if it was received while the
+		// finish awaited a judge.
+		if e := find[*solved](rec); e != nil && h.FinishedPlay(t) {
+			beforeJudge := h.JudgedFinish(t) && !e.afterFinish
+			e.keepsFinish = e.keepsFinish || !h.BreaksTies(e.clue) || beforeJudge
 		}
 		if e := find[*solved](rec); e != nil && e.releasedAt == state.AtStart {
 			e.releasedAt = unlocks.Evaluate(e.clue, now)

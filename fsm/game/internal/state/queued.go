@@ -275,6 +275,9 @@ func (pt *ProgressTable) playedAt(r *ProgressRow) fsm.Time {
 // CountsAsClaimed reports whether p is a solve whose counted time is a phone's claim.
 func (p *Progress) CountsAsClaimed() bool { return p.Offline && p.ClaimedAt == p.SolvedAt }
 
+// awaitedJudge reports whether p is a team's own solve of a clue for which it has waited for a judge.
+func (p *Progress) awaitedJudge() bool { return p.Solved && p.SolvedBy == 0 && p.PendingAt != 0 }
+
 // claimedSolves returns how many of t's solves count at a claimed time.
 func (t *Team) claimedSolves() (n uint32) {
 	if len(t.Queued()) == 0 {
@@ -289,7 +292,9 @@ func (t *Team) claimedSolves() (n uint32) {
 }
 
 // finishTime returns when a team with the given solves finished, or 0. So that no team can stop its clock and
-// go on scoring, the finish follows each solve that was received after it, and a claimed finish follows all solves.
+// go on scoring, the finish follows each solve that was received after it. A claimed finish follows all solves. One
+// that has awaited a judge follows the team's own, because the team could play on until the decision.
+//
 // The time is derived, so it also follows a freeze, a rejudge and a revocation of such a solve. A clue that breaks no
 // tie moves it too, because that clue earns points.
 func (h *Ruleset) finishTime(solves *ProgressTable) fsm.Time { return h.moveFinish(solves, true) }
@@ -307,13 +312,14 @@ func (h *Ruleset) FinishDeadline(t *Team) fsm.Time {
 func (h *Ruleset) moveFinish(solves *ProgressTable, withLatePlay bool) fsm.Time {
 	finish := solves.Get(h.finishClue)
 	at := finish.SolvedAt
-	if !finish.Solved || len(solves.overflow) == 0 { // only an overflow entry can be Offline or AfterFinish
+	if !finish.Solved || len(solves.overflow) == 0 { // only an overflow entry has the fields that are read below
 		return at
 	}
 
 	// Without a clock a team may play on after its finish, so neither an accepted claim nor a receipt moves it.
 	endsPlay := h.Rules.Clock.Enabled
 	followsAll := finish.CountsAsClaimed() && endsPlay
+	followsOwn := finish.awaitedJudge() && endsPlay
 
 	for i := range solves.Rows {
 		row := &solves.Rows[i]
@@ -323,7 +329,7 @@ func (h *Ruleset) moveFinish(solves *ProgressTable, withLatePlay bool) fsm.Time 
 
 		// Late play is accepted in the order of play, so it may arrive after a finish that is recorded later.
 		solve := solves.expand(row)
-		moves := followsAll || solve.AfterFinish
+		moves := followsAll || solve.AfterFinish || (followsOwn && solve.SolvedBy == 0)
 		if solve.AcceptedLate {
 			moves = withLatePlay && endsPlay
 		}
@@ -332,6 +338,12 @@ func (h *Ruleset) moveFinish(solves *ProgressTable, withLatePlay bool) fsm.Time 
 		}
 	}
 	return at
+}
+
+// JudgedFinish reports whether the finish of t has awaited a judge, and does not count at a claimed time.
+func (h *Ruleset) JudgedFinish(t *Team) bool {
+	finish := h.finish(t)
+	return finish.awaitedJudge() && !finish.CountsAsClaimed()
 }
 
 // finishReceived returns when the server learned of the finish of t, which has one. Unlike finishTime it does
