@@ -6,6 +6,7 @@ import (
 	"image"
 	"image/png"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -374,6 +375,45 @@ func TestRestoreKeepsDecisions(t *testing.T) {
 			h.must(t, nil, "POST", "/v1/archives?results=true&id=copy", apitest.Organizer, archive)
 		})
 	}
+}
+
+func TestRestoreRepeatsEveryHiding(t *testing.T) {
+	withTimedHunt(t, `"photos":{"at_once":true},`+selfie, func(t *testing.T, h *timedHunt) {
+		removalHunt(h, "red")
+		extract := h.extract(t, "h")
+		for i, action := range []string{"hide", "unhide", "hide"} {
+			h.at(fmt.Sprint(i+1, "m")).organize("POST", "/inbox/red.2/"+action, "")
+		}
+
+		removals := h.at("10m").deleteAndRestore(extract)
+		var item rest.InboxItem
+		h.get(&item, "/inbox/red.2", apitest.Organizer)
+		if !item.Hidden || len(removals.Undone) != 0 {
+			t.Errorf("the photo is %+v, and the restore reports %+v", item, removals)
+		}
+	})
+}
+
+func TestRestoredHuntOfSuspendedOwnerIsPaused(t *testing.T) {
+	s := newServer(t)
+	ada := s.creator(t, "Ada")
+	hunt := s.ownHunt(t, ada.Secret, maze)
+	extract := s.extract(t, fsm.HuntID(path.Base(hunt)))
+	s.must(t, nil, "DELETE", hunt, apitest.Admin, "")
+	wantState := func(want string) {
+		t.Helper()
+		var h rest.Hunt
+		if s.must(t, &h, "GET", hunt, apitest.Admin, ""); h.State != want {
+			t.Errorf("the hunt is %s, want %s", h.State, want)
+		}
+	}
+
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":true}`)
+	s.must(t, nil, "POST", restores, apitest.Admin, extract)
+	wantState("paused")
+
+	s.must(t, nil, "PATCH", "/v1/owners/"+ada.Owner, apitest.Admin, `{"suspended":false}`)
+	wantState("open")
 }
 
 func TestImportWarnsThatRetentionStartsAgain(t *testing.T) {
