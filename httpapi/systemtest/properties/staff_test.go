@@ -83,8 +83,9 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	corrected := read[struct{ Document object }](original, "").Document
 	corrected["ranking"] = original.document.Ranking
 	delete(corrected, "state")
+	markReworded(corrected)
 	var deleted []fsm.ClueID
-	arrivalsAlike := true
+	arrivalsAlike := !w.showedTaskBefore(original)
 	raised := w.pricesRaisedBy(original)
 	for _, c := range w.document.Clues {
 		if original.document.Clue(c.ID) == nil {
@@ -161,6 +162,34 @@ func (w *world) pricesRaisedBy(other *world) map[fsm.ClueID]bool {
 		}
 	}
 	return raised
+}
+
+// markReworded says of each choice of a document that it is the earlier choice with the same id. One with another text
+// would otherwise be a new choice, which no team has selected.
+func markReworded(hunt object) {
+	for _, clue := range hunt["clues"].([]any) {
+		choices, _ := clue.(object)["choices"].([]any)
+		for _, choice := range choices {
+			choice.(object)["reworded"] = true
+		}
+	}
+}
+
+// showedTaskBefore reports whether a team has arrived at a clue that it got later in the other world.
+func (w *world) showedTaskBefore(other *world) bool {
+	for _, team := range w.teamIDs() {
+		there := read[rest.Clues](other, teamPath(team)+"/clues").Clues
+		for _, clue := range read[rest.Clues](w, teamPath(team)+"/clues").Clues {
+			hasArrived := w.document.Clue(clue.ID).Arrive != nil && clue.HasTask() && clue.UnlockedAt != nil
+			isLater := func(c rest.Clue) bool {
+				return c.ID == clue.ID && c.UnlockedAt != nil && *c.UnlockedAt > *clue.UnlockedAt
+			}
+			if hasArrived && slices.ContainsFunc(there, isLater) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // arrivalAt describes what a team must do to get the task of a clue.
