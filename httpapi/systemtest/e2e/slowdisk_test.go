@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -53,10 +54,14 @@ func slowDisk(t *testing.T, leader bool) {
 	eventually(t, settleWithin, "it is slow and leads nothing", func() error {
 		return c.slowAndLeads(victim, true, false)
 	})
+	// It transfers each group on its own, and the controller may be the last.
+	eventually(t, settleWithin, "it does not lead the controller", func() error {
+		if c.controller(true) == victim {
+			return errors.New("it leads the controller")
+		}
+		return nil
+	})
 	t.Logf("with syncs of %v it leads nothing after %v", slowSync, time.Since(began).Round(100*time.Millisecond))
-	if c.controller(true) == victim {
-		t.Error("it leads the controller")
-	}
 	p.lap("while it led with a slow disk")
 	delay.Sleep(t.Context(), 5*time.Second)
 	p.lap("while it followed with a slow disk")
