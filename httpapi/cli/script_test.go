@@ -44,7 +44,7 @@ func printConfig(_ context.Context, cfg ServeConfig) error {
 	cfg.Stderr = nil
 	enc := json.NewEncoder(os.Stdout)
 	enc.SetIndent("", "  ")
-	return enc.Encode(cfg)
+	return enc.Encode(cfg) //nolint:staticcheck // only Backups.Outages has a function, and serve leaves it nil
 }
 
 // aloneOfThree is a fake RecoverController whose other two voters are unreachable.

@@ -129,7 +129,8 @@ func TestForwardingNodeCompilesHunt(t *testing.T) {
 			if _, err := s.submit(i, h, team(0), "free", "x", fmt.Sprint("k", i)); err != nil {
 				t.Fatal(err)
 			}
-			s.until("the node has compiled the hunt", func() bool { return s.nodes[i].node.game().Cache.Cached(h) != nil })
+			hunts := s.nodes[i].node.game().Cache
+			s.until("the node has compiled the hunt", func() bool { return hunts.Cached(h) != nil })
 		}
 	})
 }

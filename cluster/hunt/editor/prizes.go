@@ -60,8 +60,8 @@ func (e *Editor) checkPrizes(ctx context.Context, version uint64, next *document
 			continue
 		}
 
-		ledger, _, err := call.ReadTeam(ctx, e.engine, view.Scope{Hunt: h.Ref()}, rules.LedgerID(old.ID), engine.Default,
-			view.GetLedger{Prize: old.ID})
+		ledger, _, err := call.ReadTeam(ctx, e.engine, view.Scope{Hunt: h.Ref()}, rules.LedgerID(old.ID),
+			engine.Default, view.GetLedger{Prize: old.ID})
 		if err != nil {
 			return nil, err
 		}
@@ -84,11 +84,12 @@ func (e *Editor) fencePrizes(ctx context.Context, edits []prizeEdit) error {
 
 	// The ledger of a removed prize remains stored, but no later erasure would look for it. The winners' addresses are
 	// therefore erased now.
+	all := game.ForgetAddresses{Before: fsm.Never}
 	for _, edit := range edits {
 		if !edit.removed() {
 			continue
 		}
-		if err := e.ForgetAddresses(ctx, edit.hunt.Ref(), edit.old.ID, game.ForgetAddresses{Before: fsm.Never}); err != nil {
+		if err := e.ForgetAddresses(ctx, edit.hunt.Ref(), edit.old.ID, all); err != nil {
 			return err
 		}
 	}

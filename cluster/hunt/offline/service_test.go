@@ -186,10 +186,6 @@ func (c *cluster) upload(id fsm.HuntID, file []byte) {
 	must(c.nodes[0].Media.Upload(c.t.Context(), c.session(0, id), upload))
 }
 
-type memoryFile struct{ *bytes.Reader }
-
-func (memoryFile) Close() error { return nil }
-
 func link(file []byte) string { return fmt.Sprintf("[file](media:%x)", sha256.Sum256(file)) }
 
 func TestLateUploadReplacesThePack(t *testing.T) {
