@@ -90,8 +90,8 @@ func TestUpgradeFrom1x(t *testing.T) {
 	m.wantLosses(token)
 	m.playWithSheets(printed)
 	m.wantVouchers()
-	m.wantRunsUnlinked()
 	m.acceptOwners()
+	m.wantRunsUnlinked()
 	m.importAsCreator()
 	m.wantDifferenceReported(commands[1])
 }
@@ -385,6 +385,11 @@ func (m *move) wantRunsUnlinked() {
 	if _, found := m.newer.trySend(0, "POST", find, "{}"); strings.Contains(found, "yard-2") {
 		m.t.Errorf("the runs are still linked: %s", found)
 	}
+
+	// The owner has kept a quota that is below its number of hunts.
+	m.newer.wantResponse(0, "POST", "/v1/hunts/yard/runs", "{}", http.StatusConflict, "budget_exceeded")
+	owner := firstString(m.newer.mustSend("GET", "/v1/hunts/yard", ""), "owner")
+	m.newer.mustSend("PATCH", "/v1/owners/"+owner, `{"quota": {"hunts": 7}}`)
 
 	run := firstString(m.newer.mustSend("POST", "/v1/hunts/yard/runs", "{}"), "id")
 	m.newer.mustSend("POST", "/v1/hunts/"+run+"/state", `{"state": "open"}`)
