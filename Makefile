@@ -80,9 +80,10 @@ WASM_FLAGS = -buildvcs=false -ldflags '-s -w' -gcflags 'all=-l -dwarf=false'
 
 wasm: $(WASM)/engine.wasm
 
+# The file records CGO_ENABLED, so "make race" would otherwise change it, and the pages with it.
 $(WASM)/engine.wasm: FORCE
 	@[ -e bin/engine.wasm ] || echo "==> Compiling the rules for offline play to WebAssembly"
-	@GOOS=js GOARCH=wasm .ci/build.sh -trimpath $(WASM_FLAGS) -o bin/engine.wasm ./$(WEB)/engine
+	@CGO_ENABLED=0 GOOS=js GOARCH=wasm .ci/build.sh -trimpath $(WASM_FLAGS) -o bin/engine.wasm ./$(WEB)/engine
 	@mkdir -p $(WASM)
 	@cmp -s bin/engine.wasm $@ || install -m 644 "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/engine.wasm $(WASM)
 
