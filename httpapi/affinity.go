@@ -3,6 +3,8 @@ package httpapi
 import (
 	"net/http"
 	"net/url"
+	"sync"
+	"time"
 
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
@@ -13,16 +15,69 @@ import (
 // choose a node, whereas a load balancer can route by a cookie. Responses to a team therefore name its leader in
 // rest.NodeCookie; see "Straight to the leader" in docs/deploy/README.md.
 //
-// The cookie is only advice. No node reads it to decide anything, so a wrong value costs one hop. When a leader moves,
-// open sockets stay where they are, and each phone follows with its next request. A frozen node cannot withdraw its
-// advice, so the pages delete the cookie after a timeout, and it is not HttpOnly.
+// The cookie is only advice. No node reads it to decide anything, so a wrong value costs one hop. A frozen node cannot
+// withdraw its advice, so the pages delete the cookie after a timeout, and it is not HttpOnly.
+//
+// When a leader moves, the response to the next request corrects the cookie. But a phone with a socket need not make a
+// request for hours, and a handshake is routed by the cookie that it has already. A socket therefore gets the same
+// advice as a message. The node never closes a socket for this, because only the client knows whether it can open a
+// better one; see httpapi/web/src/data/move.ts.
 
 // nodeCookieAge is the cookie's Max-Age, in seconds. It outlasts the day of an event.
 const nodeCookieAge = "86400"
 
+const (
+	// leaderCheckInterval is the least time between two looks at the leader of a socket's team. It is shorter than
+	// keepAliveInterval, so that every keepalive makes one.
+	leaderCheckInterval = 10 * time.Second
+	// leaderSettleTime is how long a socket's checks must have found the same leader before it gets advice. Sockets
+	// then do not follow a leader that flaps, or one that stands in for a node during a quick restart.
+	leaderSettleTime = 20 * time.Second
+)
+
+// leaderWatch is what a socket has seen of its team's leader. It has no timer, because most sockets are idle: it is
+// consulted when the socket sends a message anyway, which is at least once in keepAliveInterval.
+type leaderWatch struct {
+	mu      sync.Mutex
+	checked time.Time // of the last check
+	name    string    // the leader at that check; empty if that was this node, or none
+	since   time.Time // of the first check in a row that found name
+}
+
+// leaderAdvice returns the value of rest.ServerMessage.Leader, or "" if no advice is due.
+func (s *socket) leaderAdvice() string {
+	who := s.request.Who
+	if !who.IsTeam() { // as with the cookie
+		return ""
+	}
+
+	w := &s.leader
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if now.Sub(w.checked) < leaderCheckInterval {
+		return ""
+	}
+	w.checked = now
+
+	name, local := s.api.Cluster.LeaderName(who.Hunt, who.Team)
+	if local {
+		name = ""
+	}
+	if name != w.name {
+		w.name = name
+		w.since = now
+	}
+	if now.Sub(w.since) < leaderSettleTime {
+		return ""
+	}
+	return url.QueryEscape(name)
+}
+
 // adviseNode sets the node cookie in the response to a team, unless the request has the right value already.
 func (c *call) adviseNode(hunt fsm.HuntRef, team fsm.TeamID) {
-	c.setNodeCookie(hunt.ID, url.QueryEscape(c.cluster.LeaderName(hunt, team)))
+	name, _ := c.cluster.LeaderName(hunt, team)
+	c.setNodeCookie(hunt.ID, url.QueryEscape(name))
 }
 
 // withdrawAdvice deletes the node cookie after an error that another node might not have, so that the load balancer

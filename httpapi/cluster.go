@@ -86,9 +86,9 @@ type Tokens interface {
 // Operator inspects and operates the cluster.
 type Operator interface {
 	Routing(ctx context.Context) (*rest.Routing, error)
-	// LeaderName returns the name of the node that presumably leads a team, or "" if no node is to be preferred. It
-	// does not block.
-	LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string
+	// LeaderName returns the name of the node that presumably leads a team, or "" if no node is to be preferred, and
+	// whether that is this node. It does not block.
+	LeaderName(hunt fsm.HuntRef, team fsm.TeamID) (name string, local bool)
 	// Cluster and Partitions need the controller's leader, unless c is Stale: then they fall
 	// back to this node's own view, and set Local.
 	Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)

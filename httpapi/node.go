@@ -76,7 +76,7 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 }
 
 // LeaderName implements Operator.
-func (n Node) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string {
+func (n Node) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) (name string, local bool) {
 	return n.Admin().LeaderName(hunt, team)
 }
 

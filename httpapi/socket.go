@@ -48,6 +48,7 @@ type socket struct {
 	ctx       context.Context // ends with the socket, and has the account of its stream
 	cancel    context.CancelCauseFunc
 	keepAlive *time.Timer
+	leader    leaderWatch
 
 	using   chan struct{} // capacity 1; held by the goroutine that uses the stream
 	closing atomic.Bool
@@ -164,7 +165,7 @@ func (s *socket) sendChanges() {
 func (s *socket) sendKeepAlive() {
 	err := s.conn.Recover(func() error { return s.stream.checkToken(s.ctx) })
 	if err == nil {
-		err = s.conn.Send(&rest.ServerMessage{})
+		err = s.conn.Send(&rest.ServerMessage{Leader: s.leaderAdvice()})
 	}
 	if err != nil {
 		s.end(err)
@@ -175,6 +176,9 @@ func (s *socket) sendKeepAlive() {
 
 // queue queues each rest.ServerMessage, which also serves as a keepalive. It must be called within useStream.
 func (s *socket) queue(ctx context.Context, messages ...any) error {
+	if leader := s.leaderAdvice(); leader != "" {
+		messages = append(messages, &rest.ServerMessage{Leader: leader})
+	}
 	if err := s.conn.Queue(ctx, messages...); err != nil {
 		return err
 	}

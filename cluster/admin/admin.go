@@ -128,16 +128,16 @@ func (s *Service) Routes() (version uint64, routes []Route) {
 	return st.TableVersion(), routes
 }
 
-// LeaderName returns the name of the node that presumably leads a team. It is empty in a cluster of one node, and while
-// that leader is down or being drained.
+// LeaderName returns the name of the node that presumably leads a team, and whether that is this node. The name is
+// empty in a cluster of one node, and while that leader is down or being drained.
 //
 // Unlike Routes, it ignores the router's hints. A node that no longer forwards to a partition keeps its last hint, and
 // would go on sending clients to a former leader. The table's preferred leader has a replica, and knows better.
-func (s *Service) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string {
+func (s *Service) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) (name string, local bool) {
 	st := s.meta.State()
 	row, _ := st.Partition(st.PartitionOf(st.Layout(hunt).Slot(fsm.SlotOf(hunt.ID, team))))
 	if len(row.Target) < 2 {
-		return ""
+		return "", false
 	}
 
 	leader := row.Preferred
@@ -145,9 +145,9 @@ func (s *Service) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) string {
 		leader = cmp.Or(r.Raft().Leader().Node, leader)
 	}
 	if m, known := st.Member(leader); known && m.State == table.Alive && m.AdminState == table.Serving {
-		return m.Name
+		return m.Name, leader == s.router.Self()
 	}
-	return ""
+	return "", false
 }
 
 // Snapshots returns the newest registered snapshot of each partition. The read is linearizable.

@@ -73,6 +73,9 @@ type ServerMessage struct {
 	Outdated    *OutdatedEvent      `json:"outdated,omitempty"`    // it is unavailable until the next changes
 	Result      *SubmitResult       `json:"result,omitempty"`      // the response to a submit
 	Error       *Problem            `json:"error,omitempty"`       // why the server now closes the socket
+	// Another node leads the team, and this value of the cookie cairn_node selects it. It is only advice: a new socket
+	// with that cookie saves each guess a hop, if a load balancer follows the cookie. It is repeated while it holds.
+	Leader string `json:"leader,omitempty"`
 }
 
 // ClientMessage is a text message from the client, with one of these fields.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
@@ -22,9 +23,8 @@ type Cluster struct {
 	*hunttest.Engine
 	// Failing is the detail of a failed readiness check. Empty means ready.
 	Failing string
-	// Leader is the result of LeaderName for every team.
-	Leader string
 
+	leader   atomic.Value // a string; see SetLeader
 	game     *hunt.Service
 	mu       sync.Mutex
 	tokens   map[string]catalog.Token // by secret

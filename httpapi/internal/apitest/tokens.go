@@ -300,8 +300,17 @@ const nodeID = "01J0000000000000000000000A"
 // SetHostReplaced implements httpapi.Operator.
 func (*Cluster) SetHostReplaced(bool) {}
 
+// LocalNode is the name by which SetLeader makes the node itself the leader.
+const LocalNode = "local"
+
+// SetLeader sets the name that LeaderName returns for every team. At first it is empty.
+func (c *Cluster) SetLeader(name string) { c.leader.Store(name) }
+
 // LeaderName implements httpapi.Operator.
-func (c *Cluster) LeaderName(fsm.HuntRef, fsm.TeamID) string { return c.Leader }
+func (c *Cluster) LeaderName(fsm.HuntRef, fsm.TeamID) (name string, local bool) {
+	name, _ = c.leader.Load().(string)
+	return name, name == LocalNode
+}
 
 // Routing implements httpapi.Operator.
 func (c *Cluster) Routing(ctx context.Context) (*rest.Routing, error) {

@@ -1,7 +1,10 @@
 package handlers
 
 import (
+	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -31,7 +34,7 @@ func TestNodeCookie(t *testing.T) {
 	} {
 		s := newServer(t)
 		red, _ := s.withMaze(t)
-		s.cluster.Leader = tt.leader
+		s.cluster.SetLeader(tt.leader)
 		if tt.failure != nil {
 			s.cluster.Intercept = func(*partition.Command) *partition.Result {
 				return &partition.Result{Err: tt.failure}
@@ -52,7 +55,7 @@ func TestNodeCookie(t *testing.T) {
 func TestNodeCookieIsOnlyForTheTeam(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
-	s.cluster.Leader = "n2"
+	s.cluster.SetLeader("n2")
 	for _, r := range []struct{ path, token string }{
 		{"/v1/hunts/maze/leaderboard", red},
 		{"/v1/hunts/maze/teams/blue", red},
@@ -66,5 +69,65 @@ func TestNodeCookieIsOnlyForTheTeam(t *testing.T) {
 
 	if cookies := s.join(t, "maze", s.joinCode(t, "maze", "red")).header.Values("Set-Cookie"); len(cookies) != 2 {
 		t.Errorf("joining sets %q, want the session and the node", cookies)
+	}
+}
+
+// advice returns the leaders that the phone's messages have named since the last take.
+func (f *phone) advice() (leaders []string) {
+	for _, m := range f.take() {
+		if m.Leader != "" {
+			leaders = append(leaders, m.Leader)
+		}
+	}
+	return leaders
+}
+
+func TestSocketIsAdvisedOfItsLeader(t *testing.T) {
+	const step = 5 * time.Second
+	for _, tt := range []struct {
+		name    string
+		leaders []string // in turn, each for 15 s
+		want    string   // the advice within 60 s
+	}{
+		{name: "another node leads", leaders: []string{"node 2"}, want: "node+2"},
+		{name: "this node leads", leaders: []string{apitest.LocalNode}},
+		{name: "no node is to be preferred", leaders: []string{""}},
+		{name: "the leader flaps", leaders: []string{"node 2", "node 3"}},
+		{name: "the leader comes and goes", leaders: []string{"node 2", apitest.LocalNode}},
+	} {
+		// A busy socket sends no keepalives.
+		for _, busy := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, busy=%t", tt.name, busy), func(t *testing.T) {
+				withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+					player := s.phone("maze", "red", red).connect()
+					staff := s.phone("maze", "red", apitest.Organizer).connect()
+
+					for i := range 12 {
+						s.cluster.SetLeader(tt.leaders[i/3%len(tt.leaders)])
+						time.Sleep(step)
+						if busy {
+							s.answer(t, "red", red, "gate", fmt.Sprint("wrong ", i))
+						}
+					}
+
+					// The advice is repeated, but not with every message.
+					got := player.advice()
+					repeated := len(got) >= 2 && len(got) <= 4 && slices.Equal(got, slices.Repeat([]string{tt.want}, len(got)))
+					if tt.want == "" && got != nil || tt.want != "" && !repeated {
+						t.Errorf("the team was advised of %q, want %q", got, tt.want)
+					}
+					if got := staff.advice(); got != nil {
+						t.Errorf("staff were advised of %q", got)
+					}
+
+					s.cluster.SetLeader(apitest.LocalNode)
+					time.Sleep(time.Minute)
+					if got := player.advice(); got != nil {
+						t.Errorf("at its leader, the team was advised of %q", got)
+					}
+					s.requireFresh(player, "after the advice")
+				})
+			})
+		}
 	}
 }
