@@ -46,11 +46,12 @@ tests:
       - {expr: ALERTS, eval_time: 5m}
       - {expr: ALERTS, eval_time: 10m}
       - {expr: ALERTS, eval_time: 30m}
-      - expr: cairn:submissions:rate5m
+      # promtool compares exactly, and Prometheus 3 computes this rate as 1.9999999999999998.
+      - expr: round(cairn:submissions:rate5m, 0.001)
         eval_time: 20m
         exp_samples:
-          - {labels: 'cairn:submissions:rate5m{job="cairn",verdict="correct"}', value: 2}
-          - {labels: 'cairn:submissions:rate5m{job="cairn",verdict="incorrect"}', value: 2}
+          - {labels: '{job="cairn",verdict="correct"}', value: 2}
+          - {labels: '{job="cairn",verdict="incorrect"}', value: 2}
       - expr: cairn:submission_failures:ratio5m
         eval_time: 20m
         exp_samples: [{labels: 'cairn:submission_failures:ratio5m{job="cairn"}', value: 0}]
