@@ -112,9 +112,12 @@ func TestSocketIsAdvisedOfItsLeader(t *testing.T) {
 
 					// The advice is repeated, but not with every message.
 					got := player.advice()
-					repeated := len(got) >= 2 && len(got) <= 4 && slices.Equal(got, slices.Repeat([]string{tt.want}, len(got)))
-					if tt.want == "" && got != nil || tt.want != "" && !repeated {
-						t.Errorf("the team was advised of %q, want %q", got, tt.want)
+					var want []string
+					if tt.want != "" {
+						want = slices.Repeat([]string{tt.want}, min(max(len(got), 2), 4))
+					}
+					if !slices.Equal(got, want) {
+						t.Errorf("the team was advised of %q, want %q", got, want)
 					}
 					if got := staff.advice(); got != nil {
 						t.Errorf("staff were advised of %q", got)

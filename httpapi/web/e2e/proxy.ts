@@ -12,6 +12,8 @@ export class Proxy {
   upstreams: string[] = [];
   /** The method and path of every request that reached a node, by User-Agent. A guess on a socket counts as its POST. */
   readonly log: { agent: string; request: string }[] = [];
+  /** By User-Agent, the cookies cairn_node of its last WebSocket handshake. This proxy does not follow them. */
+  readonly nodeCookies = new Map<string, string[]>();
   private readonly server = createServer((req, res) => void this.serve(req, res).catch(() => res.destroy()));
   private tls?: TlsServer;
   /** The User-Agent of each response and each socket that is open. */
@@ -83,6 +85,7 @@ export class Proxy {
     const agent = req.headers['user-agent'] ?? '';
     client.on('error', () => {}).on('close', () => this.sockets.delete(client));
     this.sockets.set(client, agent);
+    this.nodeCookies.set(agent, req.headers.cookie?.match(/cairn_node=[^;]*/g) ?? []);
     if (this.stalled.has(agent)) return;
     if (this.withoutSockets.has(agent)) return void client.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
 

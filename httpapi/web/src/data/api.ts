@@ -46,7 +46,16 @@ export function asApiError(error: unknown): ApiError {
  * still accepts connections, so nginx would send every retry to it. The node that responds next sets the cookie again.
  */
 export function forgetNode(): void {
-  if (globalThis.document) document.cookie = `cairn_node=; Path=${prefix}/v1/hunts/${huntId}; Max-Age=0`;
+  setNodeCookie('', 'Max-Age=0');
+}
+
+/** Sets that cookie to a value that a socket has advised, as a node's response would. */
+export function preferNode(value: string): void {
+  setNodeCookie(value, `Max-Age=86400; SameSite=Lax${baseUrl.startsWith('https:') ? '; Secure' : ''}`);
+}
+
+function setNodeCookie(value: string, attributes: string): void {
+  if (globalThis.document) document.cookie = `cairn_node=${value}; Path=${prefix}/v1/hunts/${huntId}; ${attributes}`;
 }
 
 /**

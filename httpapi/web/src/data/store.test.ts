@@ -1,5 +1,6 @@
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Changes, GameState, Schemas } from './model';
+import { MAX_MOVE_ATTEMPTS, MAX_MOVES, MOVE_SPREAD } from './move';
 import { isBehind, type Snapshot } from './snapshot';
 import { EFFECT_TIMEOUT, GameStore } from './store';
 import { CONNECT_TIMEOUT, RECONNECT_ATTEMPTS, RECONNECT_TIME, SILENCE_TIMEOUT, SOCKET_WAIT } from './sync';
@@ -9,6 +10,7 @@ import { advance, json, networkError, openTab, problem, serve, settle, uniqueNam
 class FakeSocket {
   readonly version: string | null;
   readonly sent: unknown[] = [];
+  readonly cookie = globalThis.document?.cookie;
   closed = false;
   onopen?: () => void;
   onclose?: () => void;
@@ -285,4 +287,123 @@ test("a tab does not store a state that is behind another tab's", () => {
   expect(isBehind(snapshot(4, 10, 30), snapshot(5, 15, 20))).toBe(true);
   expect(isBehind(snapshot(6, 10, 30), snapshot(5, 15, 20))).toBe(false);
   expect(isBehind(snapshot(4, 25, 30), snapshot(5, 15, 20))).toBe(false);
+});
+
+describe('the advice to move to the leader', () => {
+  /** The delay of each move. */
+  const DELAY = MOVE_SPREAD / 2;
+
+  beforeEach(() => {
+    vi.spyOn(Math, 'random').mockReturnValue(0.5);
+    vi.stubGlobal('document', Object.assign(new EventTarget(), { cookie: '' }));
+  });
+
+  const openSockets = () => server.sockets.filter(({ closed }) => !closed);
+
+  /** Repeats the advice for five minutes, as the nodes do behind a load balancer that ignores the cookie. */
+  async function keepAdvising(leader: string): Promise<number> {
+    const before = server.sockets.length;
+    for (let i = 0; i < 20; i++) {
+      openSockets()[0]!.push({ leader });
+      await advance(15_000);
+    }
+    return server.sockets.length - before;
+  }
+
+  /** Returns the socket in use, and the one whose handshake has just begun. */
+  async function beginMove(): Promise<[FakeSocket, FakeSocket]> {
+    const old = server.socket;
+    server.upgrades = 'hang';
+    old.push({ leader: 'n2' });
+    await advance(DELAY + 1);
+    expect(server.socket).not.toBe(old);
+    return [old, server.socket];
+  }
+
+  test('replaces the socket after a random delay, and the page stays live', async () => {
+    const store = await open();
+    const watch = { size: 2 };
+    store.watch(watch);
+    const shown: string[] = [];
+    store.sync.connection.subscribe(() => shown.push(store.sync.connection.get()));
+
+    server.socket.push({ leader: 'n2' });
+    await advance(DELAY - 1000);
+    server.socket.push({ leader: 'n2' });
+    expect(server.sockets).toHaveLength(1);
+    server.events = 2;
+    await advance(DELAY + 2000);
+
+    expect(server.sockets.map(({ closed }) => closed)).toEqual([true, false]);
+    expect(server.socket).toMatchObject({ version: 'red 1', sent: [{ watch }] });
+    expect(server.socket.cookie).toMatch(/^cairn_node=n2; Path=/);
+    expect([seqs(store), shown, server.requests]).toEqual([[1, 2], [], []]);
+
+    // The new socket is used and supervised like any other.
+    const guess = store.sync.submit('red', 'k', {})!;
+    server.socket.onclose!();
+    await expect(guess).rejects.toMatchObject({ code: 'offline' });
+    await advance(MAX_BACKOFF);
+    expect([server.sockets.length, store.sync.connection.get()]).toEqual([3, 'live']);
+  });
+
+  test('is given up if it persists, until the leader changes or a socket is lost', async () => {
+    const { sync } = await open();
+    expect(await keepAdvising('n2')).toBe(MAX_MOVES);
+
+    sync.restart(); // as when the page is shown again
+    await settle();
+    expect(await keepAdvising('n2')).toBe(0);
+    expect(await keepAdvising('n3')).toBe(MAX_MOVES);
+
+    server.socket.onclose!();
+    await advance(MAX_BACKOFF);
+    expect(await keepAdvising('n3')).toBe(MAX_MOVES);
+  });
+
+  test.each(['fail', 'hang'] as const)('leaves the working socket in use while handshakes %s', async (upgrades) => {
+    const { sync } = await open();
+    const working = server.socket;
+    server.upgrades = upgrades;
+    expect(await keepAdvising('n2')).toBe(MAX_MOVE_ATTEMPTS);
+    expect([openSockets(), sync.connection.get(), server.requests]).toEqual([[working], 'live', []]);
+  });
+
+  test('does not take the socket from a guess that awaits its result', async () => {
+    const { sync } = await open();
+    const [old, next] = await beginMove();
+    const guess = sync.submit('red', 'k', {});
+    next.push({ state: server.changes(next.version) });
+    old.push({ result: { key: 'k', submission: { verdict: 'correct' } } });
+    expect([await guess, openSockets(), next.sent]).toEqual([{ verdict: 'correct' }, [old], []]);
+  });
+
+  test.each([
+    ['has changed', { version: 'red 3', timeline: [{ seq: 2 }, { seq: 3 }] }, [1, 2, 3]],
+    ['is incomplete', { version: 'red 1', more: true }, [1]],
+  ])('does not apply the new changes to a copy that %s since the handshake', async (_, state, want) => {
+    const store = await open();
+    const [old, next] = await beginMove();
+    old.push({ state });
+    next.push({ state: { version: 'red 2', timeline: [entry(2)] } });
+    expect([seqs(store), openSockets()]).toEqual([want, [old]]);
+  });
+
+  test('does not move to a node that only reports an error', async () => {
+    const store = await open();
+    const [old, next] = await beginMove();
+    next.push({ error: { code: 'unavailable' } });
+    expect([store.error, openSockets()]).toEqual([undefined, [old]]);
+  });
+
+  test.each([0, DELAY + 1])('is dropped if the player leaves after %i ms', async (elapsed) => {
+    const store = await open();
+    server.upgrades = 'hang';
+    server.socket.push({ leader: 'n2' });
+    await advance(elapsed);
+    store.forget();
+    expect(openSockets()).toEqual([]);
+    await advance(DELAY + 1);
+    expect(openSockets()).toEqual([]);
+  });
 });

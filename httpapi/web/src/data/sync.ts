@@ -3,6 +3,7 @@
 import { api, ApiError, asApiError, baseUrl, body, forgetNode, reachable, REQUEST_TIMEOUT, withTimeout } from './api';
 import { isVisible, onEnvironmentChange, sleep } from './browser';
 import type { Changes, Connection, Schemas, Submission } from './model';
+import { Mover } from './move';
 import { Cell } from './observable';
 import { preferredLanguages } from './page';
 import { backoff } from './task';
@@ -34,8 +35,14 @@ export interface SyncListener {
   failed(error: ApiError): void;
 }
 
+/** Closes a socket without calling its handlers again. */
+function discard(socket: WebSocket): void {
+  socket.onopen = socket.onmessage = socket.onclose = null;
+  socket.close();
+}
+
 /**
- * Has at most one socket or poll at a time, so changes arrive in order. A hidden page has none, because phones end its
+ * Reads at most one socket or poll at a time, so changes arrive in order. A hidden page has none, because phones end its
  * connections without an error.
  */
 export class Sync {
@@ -54,6 +61,9 @@ export class Sync {
   private pause?: AbortController;
   /** The guesses that await their result, by key. */
   private readonly guesses = new Map<string, (result?: Schemas['SubmitResult']) => void>();
+  /** The version of the copy, unless further parts of some changes are due. */
+  private version?: string;
+  private readonly mover = new Mover();
 
   constructor(
     private readonly hunt: string,
@@ -140,6 +150,7 @@ export class Sync {
       const wait = backoff(failures + FIRST_FAILURE);
 
       if (worked) {
+        this.mover.reset();
         attempts = RECONNECT_ATTEMPTS;
         until = Date.now() + RECONNECT_TIME;
         this.reconnection ??= new AbortController();
@@ -166,19 +177,25 @@ export class Sync {
     return sleep(milliseconds, this.pause.signal);
   }
 
-  /** Reads one socket to its end, and reports whether it has delivered a message. The timeout is for its handshake. */
+  private openSocket(team: string, version = ''): WebSocket {
+    const query = new URLSearchParams({ version });
+    if (preferredLanguages[0]) query.set('lang', preferredLanguages.join());
+    return new WebSocket(`${baseUrl.replace('http', 'ws')}/v1/hunts/${this.hunt}/teams/${team}/socket?${query}`);
+  }
+
+  /**
+   * Reads one socket to its end, and reports whether it has delivered a message. The timeout is for its handshake.
+   * After a move to the team's leader, it continues with the new socket.
+   */
   private readSocket(team: string, timeout: number, ended: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
-      const query = new URLSearchParams({ version: this.listener.resume() ?? '' });
-      if (preferredLanguages[0]) query.set('lang', preferredLanguages.join());
-      const socket = new WebSocket(
-        `${baseUrl.replace('http', 'ws')}/v1/hunts/${this.hunt}/teams/${team}/socket?${query}`,
-      );
+      let socket = this.openSocket(team, this.listener.resume());
+      const closed = new AbortController();
       const end = () => {
         clearTimeout(timer);
         ended.removeEventListener('abort', end);
-        socket.onopen = socket.onmessage = socket.onclose = null;
-        socket.close();
+        closed.abort();
+        discard(socket);
         resolve(this.socket === socket);
         if (this.socket === socket) this.current.set(false);
         this.socket = undefined;
@@ -194,13 +211,65 @@ export class Sync {
         clearTimeout(timer);
         timer = setTimeout(timeOut, SILENCE_TIMEOUT);
       };
+
+      const read = ({ data }: MessageEvent) => {
+        expectMessage();
+        if (this.socket !== socket) this.adopt(socket);
+        const message: Schemas['ServerMessage'] = JSON.parse(data);
+        this.receive(message);
+        if (!message.leader) return;
+        void this.mover.advise(message.leader, closed.signal, () => this.move(team, closed.signal, replace));
+      };
+      const replace = (next: WebSocket, first: MessageEvent) => {
+        discard(socket);
+        socket = next;
+        socket.onclose = end;
+        socket.onmessage = read;
+        read(first);
+      };
+
       ended.addEventListener('abort', end);
       socket.onclose = end;
       socket.onopen = expectMessage;
-      socket.onmessage = ({ data }) => {
-        expectMessage();
-        if (!this.socket) this.adopt(socket);
-        this.receive(JSON.parse(data));
+      socket.onmessage = read;
+    });
+  }
+
+  /**
+   * Opens a second socket, and reports whether it has passed that to `replace`, with its first message. Until then the
+   * present socket stays in use, so a phone whose signal is too weak for a handshake loses nothing.
+   */
+  private async move(
+    team: string,
+    ended: AbortSignal,
+    replace: (socket: WebSocket, first: MessageEvent) => void,
+  ): Promise<boolean> {
+    const { version } = this;
+    if (!version) return false;
+
+    const socket = this.openSocket(team, version);
+    return new Promise((resolve) => {
+      const finish = (first?: MessageEvent) => {
+        clearTimeout(timer);
+        ended.removeEventListener('abort', abandon);
+        if (first) replace(socket, first);
+        else discard(socket);
+        resolve(!!first);
+      };
+      const abandon = () => finish();
+      const timer = setTimeout(() => {
+        forgetNode();
+        abandon();
+      }, CONNECT_TIMEOUT);
+
+      ended.addEventListener('abort', abandon);
+      socket.onclose = abandon;
+      socket.onmessage = (first) => {
+        // The new socket's changes apply only to the copy of its handshake, and a result arrives only on the socket of
+        // its guess. If the team has played in the meantime, a later attempt is simpler than reconciling the two.
+        const undisturbed = this.version === version && this.guesses.size === 0;
+        if (undisturbed && 'state' in JSON.parse(first.data)) finish(first);
+        else abandon();
       };
     });
   }
@@ -223,6 +292,7 @@ export class Sync {
   }
 
   private deliver(changes: Changes): void {
+    this.version = changes.more ? undefined : changes.version;
     this.listener.changes(changes);
     if (changes.more) return;
     this.current.set(true);
