@@ -183,7 +183,9 @@ type leaderGraph struct {
 }
 
 // movable reports whether a row's leadership may move.
-func (h *leaderGraph) movable(r *row) bool { return r.transferable() && (!h.freeOnly || r.free()) }
+func (h *leaderGraph) movable(r *row) bool {
+	return r.transferable() && !r.pinned && (!h.freeOnly || r.free())
+}
 
 // rows returns the rows whose leadership can move from node n to node m.
 func (h *leaderGraph) rows(n, m int) []int {

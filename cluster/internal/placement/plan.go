@@ -198,6 +198,7 @@ type row struct {
 	leader       int    // preferred node, or -1
 	fixed        bool   // lost or splitting, so it never changes
 	moving       bool   // see View.Moving
+	pinned       bool   // its leadership is not moved for balance; see pinHotRow
 	reason       string // why this plan changed its replicas; empty if it did not
 	movedForRate bool   // this plan moved its leadership by rate
 }
@@ -368,8 +369,20 @@ func (p *planner) penalizeBusy() {
 		if node.Busy {
 			p.leads[n] += int(math.Round(BusyPenalty * float64(len(p.rows)) / float64(len(p.nodes))))
 			p.leadRate[n] += BusyPenalty * sum / float64(len(p.nodes))
+			p.pinHotRow(n, sum/float64(len(p.nodes)))
 		}
 	}
+}
+
+// pinHotRow keeps the hottest leadership of a busy node from being moved for balance, if its rate alone is above that
+// of the mean node. A partition's clients follow its leader, so the next node would become busy too, and pass it on.
+// The node gives up its other leaderships instead.
+func (p *planner) pinHotRow(n int, meanRate float64) {
+	if len(p.rowsLed[n]) == 0 {
+		return
+	}
+	hottest := slices.MaxFunc(p.rowsLed[n], func(i, j int) int { return cmp.Compare(p.recent[i], p.recent[j]) })
+	p.rows[hottest].pinned = p.recent[hottest] > meanRate
 }
 
 // lists returns empty slices with capacity for count[i] elements and a few more, from one
