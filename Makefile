@@ -142,8 +142,8 @@ test-upgrade: web ## upgrade a cluster, roll back and finalize, with open pages 
 test-interop: web ## test with other S3 stores, identity providers, proxies and client generators (make deps ARGS=interop)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestInterop' $(ARGS) ./httpapi/systemtest/e2e
 
-test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
-	CAIRN_LONG=1 $(TEST) -count 1 -v -run 'TestProxies' ./httpapi/systemtest/e2e
+test-deploy: web-tools ## run docs/deploy under real proxies, systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
+	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestProxies' ./httpapi/systemtest/e2e
 	for check in systemd user-data compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
@@ -196,9 +196,9 @@ LONG = $(filter-out $(PROCESSES),$(sort $(patsubst %/,./%,$(dir $(shell git grep
 test-long: web-tools ## run the long form of every test that needs no processes
 	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(LONG)
 
-# The skipped tests are those of test-upgrade and test-interop.
+# The skipped tests are those of test-upgrade, test-interop and test-deploy.
 test-long-processes: build web-tools ## run the long form of the process and browser tests
-	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 -skip '^Test(Baseline|Upgrade|Fixtures|Interop)' $(PROCESSES)
+	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 -skip '^Test(Baseline|Upgrade|Fixtures|Interop|Proxies)' $(PROCESSES)
 	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
 
 seeds: ## run the Jepsen-style tests in virtual time, on random schedules of faults (TIME=10m or SEEDS=200, NEMESIS=power,clock QUIET=1 REPLICAS=5)

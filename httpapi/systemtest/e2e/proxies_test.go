@@ -63,11 +63,13 @@ func (p *proxy) startNginx(program string) {
 	p.run(exec.Command(program, "-e", "stderr", "-p", p.dir, "-c", config))
 }
 
-func (p *proxy) startHAProxy(program string) {
+func (p *proxy) startHAProxy(program string) { p.runHAProxy(program, deployFile(p.t, "haproxy.cfg")) }
+
+func (p *proxy) runHAProxy(program, file string) {
 	t := p.t
 	cert, key := certstest.New(t, time.Hour)
 	p.roots = writeTo(t, filepath.Join(p.dir, "both.pem"), append(cert, key...))
-	config := substitute(t, p.resolve(-1, deployFile(t, "haproxy.cfg")), "bind :80\n", "bind "+unusedAddr(t)+"\n",
+	config := substitute(t, p.resolve(-1, file), "bind :80\n", "bind "+unusedAddr(t)+"\n",
 		"bind :443", "bind "+p.public, "127.0.0.1:8081", p.admin, "/etc/haproxy/hunt.example.org.pem", p.roots,
 		"maxconn 50000", "maxconn 200") // more would exceed a user's limit on open files
 	p.run(exec.Command(program, "-db", "-f", writeTo(t, filepath.Join(p.dir, "haproxy.cfg"), []byte(config))))
@@ -77,14 +79,7 @@ func (p *proxy) startCaddy(program string) {
 	t := p.t
 	p.roots = filepath.Join(p.dir, "caddy/pki/authorities/local/root.crt")
 	port := func(addr string) string { return addr[strings.Index(addr, ":")+1:] }
-	// All nodes share one host here, so the ports differ, and each upstream is an argument.
-	upstreams := func(port string) string {
-		return "import nodes " + p.addr(0, port) + " " + p.addr(1, port) + " " + p.addr(2, port)
-	}
-	config := substitute(t, deployFile(t, "Caddyfile"),
-		"cairn-1.internal:{args[0]} cairn-2.internal:{args[0]} cairn-3.internal:{args[0]}", "{args[:]}",
-		"import nodes 8080", upstreams("8080"), "import nodes 8081", upstreams("8081"),
-		"http://:8081", "http://:"+port(p.admin),
+	config := substitute(t, p.resolve(-1, deployFile(t, "Caddyfile")), "http://:8081", "http://:"+port(p.admin),
 		"\n{\n", "\n{\n\tdefault_bind 127.0.0.1\n\thttp_port "+port(unusedAddr(t))+"\n")
 	cmd := exec.Command(program, "run", "--config", writeTo(t, filepath.Join(p.dir, "Caddyfile"), []byte(config)))
 	cmd.Env = []string{
@@ -145,10 +140,13 @@ func deployBehind(t *testing.T, name string, start func(*proxy, string)) *proxy 
 	return p
 }
 
+// shippedProxies starts each program with its file from docs/deploy.
+var shippedProxies = map[string]func(*proxy, string){
+	"nginx": (*proxy).startNginx, "haproxy": (*proxy).startHAProxy, "caddy": (*proxy).startCaddy,
+}
+
 func TestProxies(t *testing.T) {
-	for name, start := range map[string]func(*proxy, string){
-		"nginx": (*proxy).startNginx, "haproxy": (*proxy).startHAProxy, "caddy": (*proxy).startCaddy,
-	} {
+	for name, start := range shippedProxies {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
 			p := deployBehind(t, name, start)
@@ -157,15 +155,12 @@ func TestProxies(t *testing.T) {
 			p.checkArchives()
 			p.checkSocket()
 			checkLongPoll(t, p.client(deployToken, 0))
-			if name == "caddy" { // it cannot route by a cookie that it has not set
-				p.checkKilledNode()
-				return
-			}
 
 			phone := p.newPhone()
 			phone.checkSteering()
 			p.checkKilledNode()
 			phone.checkDeadLeader()
+			phone.checkReturnedNode()
 		})
 	}
 }

@@ -56,26 +56,33 @@ func (p *steeredPhone) guess() {
 	failOn(p.t, err)
 }
 
-var forwardsSeries = regexp.MustCompile(`(?m)^cairn_forwards_total\S* (\d+)$`)
+// metric returns the sum of a node's series of a metric whose values are whole numbers.
+func (d *deployment) metric(node int, name string) (sum int) {
+	req, _ := http.NewRequest("GET", "http://"+d.addr(node, "8081")+"/metrics", nil)
+	req.Header.Set("Authorization", "Bearer "+deployToken)
+	resp, err := d.http.Do(req)
+	failOn(d.t, err)
+	text, err := io.ReadAll(resp.Body)
+	resp.Body.Close()
+	failOn(d.t, err)
 
-// forwards returns how many requests the nodes have passed to another node.
-func (p *steeredPhone) forwards() (sum int) {
-	for i := range p.specs {
-		req, _ := http.NewRequest("GET", "http://"+p.addr(i, "8081")+"/metrics", nil)
-		req.Header.Set("Authorization", "Bearer "+deployToken)
-		resp, err := p.http.Do(req)
-		failOn(p.t, err)
-		text, err := io.ReadAll(resp.Body)
-		resp.Body.Close()
-		failOn(p.t, err)
-
-		for _, series := range forwardsSeries.FindAllSubmatch(text, -1) {
-			n, _ := strconv.Atoi(string(series[1]))
-			sum += n
-		}
+	for _, series := range regexp.MustCompile(`(?m)^`+name+`(?:\{.*\})? (\d+)$`).FindAllSubmatch(text, -1) {
+		n, _ := strconv.Atoi(string(series[1]))
+		sum += n
 	}
 	return sum
 }
+
+// total returns the sum of a metric over all nodes.
+func (d *deployment) total(name string) (sum int) {
+	for i := range d.specs {
+		sum += d.metric(i, name)
+	}
+	return sum
+}
+
+// forwards returns how many requests the nodes have passed to another node.
+func (d *deployment) forwards() int { return d.total("cairn_forwards_total") }
 
 // awaitNoForwards guesses until the guesses go straight to their leader. A leader may move in the meantime.
 func (p *steeredPhone) awaitNoForwards() {
@@ -133,4 +140,43 @@ func (p *steeredPhone) checkDeadLeader() {
 		}
 		return nil
 	})
+}
+
+// checkReturnedNode starts the killed node again, and checks that it gets its share of new sockets. They all stay open,
+// and nginx takes a node that it has skipped back only when a request to that node has ended.
+func (p *steeredPhone) checkReturnedNode() {
+	const sockets = 9
+	name := p.specs[killedNode].hosts[0]
+	open := func(cookie string, n int) {
+		for range n {
+			p.setCookie(cookie)
+			socket, err := p.team.OpenSocket(p.t.Context(), rest.StateParams{Hunt: "park", Team: "green"})
+			failOn(p.t, err)
+			p.t.Cleanup(socket.Close)
+		}
+	}
+	arriving := func(cookie string, n int) int {
+		before := p.metric(killedNode, "cairn_event_streams")
+		open(cookie, n)
+		return p.metric(killedNode, "cairn_event_streams") - before
+	}
+
+	// These handshakes show the proxy that the node is dead.
+	open(name, sockets)
+	open("", sockets)
+	p.start(killedNode)
+	p.settle()
+
+	// Without the cookie the node is due a third, less one for the position of the round robin.
+	for cookie, want := range map[string]int{name: sockets, "": sockets/3 - 1} {
+		eventually(p.t, settleWithin, "a socket reaches the node", func() error {
+			if arriving(cookie, 1) == 0 {
+				return fmt.Errorf("none with the cookie %q has", cookie)
+			}
+			return nil
+		})
+		if got := arriving(cookie, sockets); got < want {
+			p.t.Errorf("%d of %d sockets with the cookie %q reach the node, want %d", got, sockets, cookie, want)
+		}
+	}
 }
