@@ -41,14 +41,16 @@ func (c *Cluster) URLs() (urls []string) {
 // HTTPClient returns a client that reaches the Config.Handler of each running node, also during network faults. When a
 // process ends, its connections are reset, and new connections are refused until the node has started again.
 func (c *Cluster) HTTPClient() *http.Client {
-	dial := c.clients.dialer("client")
 	return &http.Client{Transport: writeTracker{c, &http.Transport{
-		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			return dial(ctx, strings.TrimSuffix(address, ":80"))
-		},
+		DialContext:         c.DialHTTP,
 		MaxIdleConnsPerHost: 16,
 		DisableCompression:  true,
 	}}}
+}
+
+// DialHTTP opens a connection as HTTPClient does, for clients that have their own transport.
+func (c *Cluster) DialHTTP(ctx context.Context, _, address string) (net.Conn, error) {
+	return c.clients.dialer("client")(ctx, strings.TrimSuffix(address, ":80"))
 }
 
 // writeTracker is an HTTP transport that reports each write to its cluster, so that faults can be aimed at writes.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/systemtest/bench/crowd"
 )
@@ -38,21 +38,26 @@ func batchLoop() closedLoop {
 	return closedLoop{"batches", run}
 }
 
-// socketLoop has a socket for each team. The result has no latencies.
+// socketLoop has one phone for each team, in a hunt of its own. The result has no latencies.
 func socketLoop() closedLoop {
+	// Before a team could solve the only clue, it would reach the limit of its guesses.
+	script := crowd.Script{Clues: 1, WrongGuesses: rules.MaxSubmissions}
+
 	run := func(ctx context.Context, b *testbed, conf load.Config, profiles string) (*load.Result, error) {
+		phones, err := b.arrive(ctx, script, capacityClients, 1, nil)
+		if err != nil {
+			return nil, err
+		}
+		defer phones.Close()
+		phones.PlayFlatOut(script, 0)
+		delay.Sleep(ctx, conf.Warmup)
+
 		r := &load.Result{Measured: true}
-		var judged atomic.Int64
-		err := crowd.ClosedLoop(ctx, conf.Addrs, conf.Hunts[0], &judged, func() (err error) {
-			delay.Sleep(ctx, conf.Warmup)
-			judged.Store(0)
-			began := time.Now()
-			r.CPU, err = b.cpuDuring(func() error { return b.profile(ctx, profiles, conf.For) })
-			r.Ops = judged.Load()
-			r.Elapsed = time.Since(began)
-			return err
-		})
-		return r, err
+		phase, began := phones.Begin(), time.Now()
+		r.CPU, err = b.cpuDuring(func() error { return b.profile(ctx, profiles, conf.For) })
+		r.Ops = int64(phase.Judged())
+		r.Elapsed = time.Since(began)
+		return r, errors.Join(err, phones.Finish())
 	}
 	return closedLoop{fmt.Sprint("sockets-", capacityClients), run}
 }

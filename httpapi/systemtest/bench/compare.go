@@ -47,16 +47,23 @@ type compareBench struct {
 	rounds   int
 	together bool
 	profiles string
+	limits   limits // of play and the day
+	playFor  time.Duration
+	clues    int
 	crowd    crowdBench // the settings of each run of the crowd
 }
 
 func compareCommand(o *options) *cobra.Command {
-	p := &compareBench{builds: builds{options: o}, crowd: defaultCrowd()}
+	p := &compareBench{builds: builds{options: o}, limits: defaultLimits(o), crowd: defaultCrowd()}
 	cmd := o.command("compare", "Measure this build against the last release, in turns", fmt.Sprintf(
 		`Each round measures both builds on new clusters of three nodes, and the next round swaps their order.
 
+play, day:    the capacity for these loads of "scale", whose nodes have a CPU quota. This needs Linux, and the
+              right to create cgroups
+solves:       the CPU time of a solve, while all four phones of the team are open. Teams solve the same 20 clues in
+              two rounds, in a hunt that has no others, and in a hunt of --clues. Half of the other clues are open
 submissions:  closed loops of 1, 64 and 512 clients over HTTP, and batches, as in "throughput"
-sockets:      a closed loop of 512 sockets
+sockets:      a closed loop of wrong guesses on 512 sockets
 crowd:        the phases of "crowd", without the idle one
 
 With --together, the builds share the machine during a closed loop. Their rates are then lower, but a change in the
@@ -77,9 +84,13 @@ baseline. The command fails if a figure is worse again, or if this build lacks a
 
 	f := cmd.Flags()
 	f.StringVar(&p.baseline, "baseline", clustertest.BaselineCommit, "compare with this `COMMIT`, or with this binary")
-	f.StringSliceVar(&p.only, "only", []string{"submissions", "sockets", "crowd"}, "measure these `PARTS`")
+	f.StringSliceVar(&p.only, "only", []string{realPlay, districtsDay, "solves", "submissions", "sockets", "crowd"},
+		"measure these `PARTS`")
 	f.IntVar(&p.rounds, "rounds", 4, "`N` rounds")
-	f.DurationVar(&p.duration, "for", 3*time.Second, "duration of each closed loop")
+	f.DurationVar(&p.duration, "for", 3*time.Second, "duration of each closed loop of submissions and sockets")
+	f.DurationVar(&p.playFor, "play-for", 10*time.Second, "duration of play and of the day")
+	f.Float64Var(&p.limits.share, "share", p.limits.share, "the `SHARE` of one core for each node in play and the day")
+	f.IntVar(&p.clues, "clues", 1000, "`N` clues in the larger hunt of solves")
 	f.BoolVar(&p.together, "together", false, "run the closed loops of both builds at the same time")
 	f.IntVar(&p.crowd.phones, "phones", p.crowd.phones, "`N` phones in the crowd, a multiple of 4")
 	f.DurationVar(&p.crowd.every, "every", p.crowd.every, "mean time between the guesses of a team of the crowd")
@@ -91,6 +102,9 @@ baseline. The command fails if a figure is worse again, or if this build lacks a
 
 // compareParts are the values of --only. Each measures one round.
 var compareParts = map[string]func(*compareBench, context.Context, round) error{
+	realPlay:      (*compareBench).comparePlay,
+	districtsDay:  (*compareBench).comparePlay,
+	"solves":      (*compareBench).compareSolves,
 	"submissions": (*compareBench).compareSubmissions,
 	"sockets":     (*compareBench).compareSockets,
 	"crowd":       (*compareBench).compareCrowds,
@@ -99,13 +113,15 @@ var compareParts = map[string]func(*compareBench, context.Context, round) error{
 func (p *compareBench) run(ctx context.Context) (*table, error) {
 	switch {
 	case len(p.only) == 0 || slices.ContainsFunc(p.only, func(name string) bool { return compareParts[name] == nil }):
-		return nil, errors.New("--only must name some of submissions, sockets and crowd")
-	case p.rounds < 1 || p.duration <= 0 || p.crowd.steady <= 0:
-		return nil, errors.New("--rounds, --for and --steady must be positive")
+		return nil, errors.New("--only must name some of play, day, solves, submissions, sockets and crowd")
+	case p.rounds < 1 || p.duration <= 0 || p.playFor <= 0 || p.crowd.steady <= 0:
+		return nil, errors.New("--rounds, --for, --play-for and --steady must be positive")
+	case p.clues <= solvedClues:
+		return nil, fmt.Errorf("--clues must be over %d", solvedClues)
 	case p.baseline == "":
 		return nil, errors.New("--baseline must name a commit or a binary")
 	}
-	if err := p.crowd.validate(); err != nil {
+	if err := errors.Join(p.crowd.validate(), p.limits.validate(replicas)); err != nil {
 		return nil, err
 	}
 
@@ -186,6 +202,103 @@ func (r round) record(f figure, values [2]float64) {
 	progress("%s %s: %s for the baseline, %s for this build", f.subject, f.name, formatCell(before), formatCell(after))
 }
 
+// measureBoth calls measure for each build in the round's order, or with --together for both at once.
+func (p *compareBench) measureBoth(r round, measure func(build int) error) error {
+	var measuring errgroup.Group
+	if !p.together {
+		measuring.SetLimit(1)
+	}
+	for _, i := range r.order {
+		measuring.Go(func() error {
+			if err := measure(i); err != nil {
+				return fmt.Errorf("%s: %w", r.builds[i].name, err)
+			}
+			return nil
+		})
+	}
+	return measuring.Wait()
+}
+
+// startBoth starts a cluster of each build. Call discard also after an error.
+//
+// The speed of a machine drifts, so the two measurements of a figure must be close in time. Both clusters therefore run
+// at once. The one that waits uses a few percent of a core.
+func (p *compareBench) startBoth(ctx context.Context, r round) (beds [2]*testbed, discard func(), _ error) {
+	var starting errgroup.Group
+	for i, of := range r.builds {
+		starting.Go(func() (err error) {
+			beds[i], err = p.optionsOf(of).start(ctx, replicas, "--debug", "127.0.0.1:0")
+			return err
+		})
+	}
+	err := starting.Wait()
+
+	return beds, func() {
+		for _, b := range beds {
+			if b != nil {
+				b.discard()
+			}
+		}
+	}, err
+}
+
+// comparePlay measures the capacity for the load of phones that the round's part names.
+func (p *compareBench) comparePlay(ctx context.Context, r round) (err error) {
+	var beds [2]*limitedBed
+	for _, i := range r.order {
+		limits := p.limits
+		limits.options = p.optionsOf(r.builds[i])
+		limits.profiles = r.profileDir(i, "")
+		if beds[i], err = limits.startLimited(ctx, replicas, max(replicas, p.partitions)); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, beds[i].stop()) }()
+	}
+
+	var rates, cpus [2]float64
+	err = p.measureBoth(r, func(i int) error {
+		s, err := beds[i].saturateWithPhones(ctx, r.part, p.playFor)
+		progress("%s has used %.0f %% of its quota.", r.builds[i].name, 100*s.quotaUsed)
+		rates[i], cpus[i] = s.perSecond, s.cpu
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	r.record(figure{subject: r.part, name: "guesses/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
+	r.record(figure{subject: r.part, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
+	return nil
+}
+
+// compareSolves measures how the CPU time of a solve grows with the clues of its hunt.
+func (p *compareBench) compareSolves(ctx context.Context, r round) error {
+	beds, discard, err := p.startBoth(ctx, r)
+	defer discard()
+	if err != nil {
+		return err
+	}
+
+	var cpus [2][2]float64 // by hunt and build
+	for hunt, clues := range []int{solvedClues, p.clues} {
+		err := p.measureBoth(r, func(i int) (err error) {
+			cpus[hunt][i], err = beds[i].cpuPerSolve(ctx, clues)
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("%d clues: %w", clues, err)
+		}
+		r.record(figure{subject: fmt.Sprint("clues-", clues), name: "cpu_us/solve", tolerance: speedTolerance}, cpus[hunt])
+	}
+
+	// A build that is faster only in the small hunt is not worse, so the growth is never rated.
+	small, large := cpus[0], cpus[1]
+	unrated := tolerance{eachRound: math.Inf(1)}
+	growth := figure{subject: fmt.Sprint("clues-", p.clues), name: fmt.Sprint("times_", solvedClues), tolerance: unrated}
+	r.record(growth, [2]float64{large[0] / small[0], large[1] / small[1]})
+	return nil
+}
+
 func (p *compareBench) compareSubmissions(ctx context.Context, r round) error {
 	// Batches are last, because they add the most state.
 	return p.compareLoops(ctx, r, defaultTeams,
@@ -193,59 +306,37 @@ func (p *compareBench) compareSubmissions(ctx context.Context, r round) error {
 }
 
 func (p *compareBench) compareSockets(ctx context.Context, r round) error {
-	return p.compareLoops(ctx, r, capacityClients, socketLoop())
+	return p.compareLoops(ctx, r, 1, socketLoop())
 }
 
 // compareLoops measures closed loops on a new hunt with the given number of teams.
-//
-// The speed of a machine drifts, so the two measurements of a loop must be close in time. Both clusters therefore run
-// at once. The one that waits uses a few percent of a core.
 func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loops ...closedLoop) error {
-	var beds [2]*testbed
-	var workloads [2]load.Config
-	var starting errgroup.Group
-	for i, of := range r.builds {
-		starting.Go(func() (err error) {
-			if beds[i], err = p.optionsOf(of).start(ctx, replicas, "--debug", "127.0.0.1:0"); err == nil {
-				workloads[i], err = beds[i].workload(ctx, 1, teams, p.duration)
-			}
-			return err
-		})
-	}
-	defer func() {
-		for _, b := range beds {
-			if b != nil {
-				b.discard()
-			}
-		}
-	}()
-	if err := starting.Wait(); err != nil {
+	beds, discard, err := p.startBoth(ctx, r)
+	defer discard()
+	if err != nil {
 		return err
+	}
+	var workloads [2]load.Config
+	for i, b := range beds {
+		if workloads[i], err = b.workload(ctx, 1, teams, p.duration); err != nil {
+			return err
+		}
 	}
 
 	for _, loop := range loops {
 		var rates, cpus, resident [2]float64
-		var measuring errgroup.Group
-		if !p.together {
-			measuring.SetLimit(1)
-		}
-		for _, i := range r.order {
-			measuring.Go(func() error {
-				result, err := loop.run(ctx, beds[i], workloads[i], r.profileDir(i, loop.name))
-				if err == nil {
-					err = checkLoop(result)
-				}
-				if err != nil {
-					return fmt.Errorf("%s of %s: %w", loop.name, r.builds[i].name, err)
-				}
-				rates[i] = result.PerSecond()
-				cpus[i] = result.CPUPerThousand().Seconds() * 1e3
-				resident[i] = beds[i].residentMB()
-				return nil
-			})
-		}
-		if err := measuring.Wait(); err != nil {
-			return err
+		err := p.measureBoth(r, func(i int) error {
+			result, err := loop.run(ctx, beds[i], workloads[i], r.profileDir(i, loop.name))
+			if err != nil {
+				return err
+			}
+			rates[i] = result.PerSecond()
+			cpus[i] = result.CPUPerThousand().Seconds() * 1e3
+			resident[i] = beds[i].residentMB()
+			return checkLoop(result)
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", loop.name, err)
 		}
 
 		r.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)

@@ -18,7 +18,8 @@ func (p *scale) draw() []byte {
 	picture.Legend(chart.Width-150, one, onePartition)
 
 	titles := map[string]string{
-		plainGuesses: "Guesses a second over HTTP",
+		realPlay:     "Real play, on sockets",
+		plainGuesses: "Wrong guesses over HTTP",
 		districtsDay: "A district's day, on sockets",
 	}
 	for _, name := range p.loads {

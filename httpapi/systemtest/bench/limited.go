@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
@@ -32,14 +33,17 @@ type limits struct {
 	*options
 	share    float64
 	clients  int
+	units    int
 	anyNode  bool
 	profiles string
 }
 
+func defaultLimits(o *options) limits { return limits{options: o, share: 0.06, clients: 32, units: 4} }
+
 func (o *limits) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Float64Var(&o.share, "share", 0.06, "the `SHARE` of one core that each node may use")
-	f.IntVar(&o.clients, "clients", 32, "`N` clients for each node in a closed loop of guesses")
+	f.Float64Var(&o.share, "share", o.share, "the `SHARE` of one core that each node may use")
+	f.IntVar(&o.clients, "clients", o.clients, "`N` clients or teams for each node in a closed loop")
 	f.BoolVar(&o.anyNode, "any-node", false, "spread requests over all nodes, and ignore which node Cairn names")
 	f.StringVar(&o.profiles, "profiles", "", "save the nodes' CPU profiles below `DIR`, which lowers the results")
 }
@@ -78,9 +82,9 @@ func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limi
 	progress("Using cgroups of version %d below %s.", q.parent.version, q.parent.dir)
 
 	// The nodes inherit these. A quota is for all threads together, and one thread spends none of it on finding work.
-	err = os.Setenv("GOMAXPROCS", "1")
+	defer setenv("GOMAXPROCS", "1")()
 	if memory, errStat := os.Stat("/dev/shm"); errStat == nil && memory.IsDir() && os.Getenv("TMPDIR") == "" {
-		err = errors.Join(err, os.Setenv("TMPDIR", "/dev/shm"))
+		defer setenv("TMPDIR", "/dev/shm")()
 	}
 	debug.SetGCPercent(crowdGCPercent)
 
@@ -89,10 +93,7 @@ func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limi
 		flags = append(flags, "--max-partitions", "1")
 	}
 	b := &limitedBed{limits: o, quotas: q}
-	if err == nil {
-		b.testbed, err = o.start(ctx, replicas, flags...)
-	}
-	if err != nil {
+	if b.testbed, err = o.start(ctx, replicas, flags...); err != nil {
 		return nil, errors.Join(err, q.close())
 	}
 
@@ -108,6 +109,16 @@ func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limi
 		b.balancer = &load.Balancer{URLs: b.URLsByName()}
 	}
 	return b, nil
+}
+
+// setenv sets an environment variable until restore is called. Neither can fail, because the name is valid.
+func setenv(name, value string) (restore func()) {
+	old, wasSet := os.LookupEnv(name)
+	_ = os.Setenv(name, value)
+	if wasSet {
+		return func() { _ = os.Setenv(name, old) }
+	}
+	return func() { _ = os.Unsetenv(name) }
 }
 
 func (b *limitedBed) stop() error {
@@ -153,19 +164,24 @@ type sample struct {
 	p50, p99  float64 // milliseconds
 	failed    float64 // requests that were rejected, repeated or without a response
 	quotaUsed float64 // the mean share of their quota that the nodes have used
+	cpu       float64 // microseconds of all nodes for each guess
 	audited   int     // acknowledged guesses
 	forwards  float64 // requests that one node has passed to another, for each of those
 }
 
-// observe waits for the warm-up of a load, calls begin, and measures the nodes for d.
-func (b *limitedBed) observe(ctx context.Context, name string, d time.Duration, begin func()) (used float64, _ error) {
-	delay.Sleep(ctx, limitedWarmup)
-	begin()
+// observe calls measure, which takes up to d, and returns the mean share of their quota that the nodes have used.
+func (b *limitedBed) observe(ctx context.Context, name string, d time.Duration, measure func()) (float64, error) {
+	var profiling errgroup.Group
+	if dir := b.profileDir(name); dir != "" {
+		profiling.Go(func() error { return b.profile(ctx, dir, d) })
+	}
+	cores, err := b.coresDuring(measure)
+	return mean(cores) / b.share, errors.Join(err, profiling.Wait(), ctx.Err())
+}
 
-	profiled := make(chan error, 1)
-	go func() { profiled <- b.profile(ctx, b.profileDir(name), d) }()
-	cores, err := b.cores(ctx, d)
-	return mean(cores) / b.share, errors.Join(err, <-profiled)
+// cpuPerGuess returns the microseconds of CPU time that all nodes together have used for each guess of a sample.
+func (b *limitedBed) cpuPerGuess(s sample) float64 {
+	return 1e6 * s.quotaUsed * b.share * float64(b.Nodes()) / s.perSecond
 }
 
 func (b *limitedBed) profileDir(name string) string {
@@ -189,7 +205,8 @@ func (b *limitedBed) saturateWithGuesses(ctx context.Context, d time.Duration) (
 	plan.OnStart = func() {
 		go func() {
 			var err error
-			s.quotaUsed, err = b.observe(ctx, "guesses", d, func() {})
+			delay.Sleep(ctx, limitedWarmup)
+			s.quotaUsed, err = b.observe(ctx, plainGuesses, d, func() { delay.Sleep(ctx, d) })
 			observed <- err
 		}()
 	}
@@ -208,6 +225,7 @@ func (b *limitedBed) saturateWithGuesses(ctx context.Context, d time.Duration) (
 		return s, err
 	}
 
+	s.cpu = b.cpuPerGuess(s)
 	s.audited, err = b.audit(ctx, ledger)
 	return s, err
 }

@@ -50,7 +50,7 @@ type overload struct {
 }
 
 func overloadCommand(o *options) *cobra.Command {
-	p := &overload{limits: limits{options: o}}
+	p := &overload{limits: defaultLimits(o)}
 	cmd := o.command("overload", "Offer a cluster more than it can serve, kill a node, and watch it recover",
 		fmt.Sprintf(`The nodes have a CPU quota, and the capacity is measured first, as in "scale". An open loop then
 offers %g of it, a multiple of it, the same after one node is killed, and %g again. The recovery

@@ -101,10 +101,11 @@ func newQuotas(n int) (*quotas, error) {
 
 func (q *quotas) create(n int) error {
 	for i := range n {
-		g := cgroup{filepath.Join(q.parent.dir, fmt.Sprintf("cairn-bench-%d-%d", os.Getpid(), i)), q.parent.version}
-		if err := os.Mkdir(g.dir, 0o755); err != nil {
+		dir, err := os.MkdirTemp(q.parent.dir, fmt.Sprintf("cairn-bench-%d-%d-", os.Getpid(), i))
+		if err != nil {
 			return err
 		}
+		g := cgroup{dir, q.parent.version}
 		q.groups = append(q.groups, g)
 
 		// In version 2, a group with processes can pass a controller only to threaded children. The parent has this

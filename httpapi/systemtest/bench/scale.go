@@ -6,13 +6,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"cairn/httpapi/cli/demo/load"
-	"cairn/httpapi/systemtest/bench/district"
 )
 
 // The values of the columns "cluster" and "load".
@@ -20,9 +16,12 @@ const (
 	partitioned  = "partitioned"
 	onePartition = "one partition"
 
-	plainGuesses = "guesses"
+	realPlay     = "play"
 	districtsDay = "day"
+	plainGuesses = "guesses"
 )
+
+var scaleLoads = []string{realPlay, districtsDay, plainGuesses}
 
 // usualSizes are the default sizes, as far as the machine has the cores for them.
 var usualSizes = []int{3, 9, 15, 21, 35, 50}
@@ -31,7 +30,6 @@ type scale struct {
 	limits
 	sizes        []int
 	loads        []string
-	units        int
 	rounds       int
 	duration     time.Duration
 	onePartition bool
@@ -42,20 +40,19 @@ type scale struct {
 }
 
 func scaleCommand(o *options) *cobra.Command {
-	p := &scale{limits: limits{options: o}}
+	p := &scale{limits: defaultLimits(o)}
 	cmd := o.command("scale", "Saturate clusters of growing size, whose nodes have a CPU quota",
 		`Gives each node the same share of a core, and drives the cluster to its limit in closed loops.
 Clients follow the cookie that names a team's leader, as a load balancer does. With one partition
 they use all nodes, which is faster there. It needs Linux, and the right to create cgroups.
 
-guesses:  wrong guesses over HTTP, in one large hunt
-day:      a school district's day on sockets, with teams that guess again as soon as they have a
-          verdict. A unit is a class of six teams with its hunt and console, and three teams of
-          the one large hunt: 36 phones
+`+playHelp+`guesses:  wrong guesses over HTTP, in one large hunt
 
+`+flatOutHelp+`
 Each round has new hunts, and ends with an audit of every acknowledged guess.
 
-  per_s, p50_ms, p99_ms   the medians of the rounds
+  per_s, p50_ms, p99_ms   guesses a second, and the time until a verdict; the medians of the rounds
+  cpu_us                  the CPU time of all nodes for each guess
   *_range                 their lowest and highest values
   times                   per_s as a multiple of that of the first size
   failed                  requests of a round that were rejected, repeated or without a response
@@ -65,8 +62,8 @@ Each round has new hunts, and ends with an audit of every acknowledged guess.
 	p.addFlags(cmd)
 	f := cmd.Flags()
 	f.IntSliceVar(&p.sizes, "nodes", nil, "ascending cluster sizes `N[,N...]` (default 3,9,15,21, and more with more cores)")
-	f.StringSliceVar(&p.loads, "only", []string{plainGuesses, districtsDay}, "measure these `LOADS`")
-	f.IntVar(&p.units, "units", 4, "`N` units of the day for each node")
+	f.StringSliceVar(&p.loads, "only", scaleLoads, "measure these `LOADS`")
+	f.IntVar(&p.units, "units", p.units, "`N` units of the day for each node")
 	f.IntVar(&p.rounds, "rounds", 3, "`N` rounds")
 	f.DurationVar(&p.duration, "for", 10*time.Second, "duration of each round, after its warm-up")
 	f.BoolVar(&p.onePartition, "one-partition", true, "also measure each size with only one partition")
@@ -80,12 +77,12 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 			return n > max(p.maxNodes(), replicas)
 		})
 	}
-	unknownLoad := func(name string) bool { return name != plainGuesses && name != districtsDay }
+	unknownLoad := func(name string) bool { return !slices.Contains(scaleLoads, name) }
 	switch {
 	case len(p.sizes) == 0 || !slices.IsSorted(p.sizes):
 		return nil, errors.New("--nodes must be ascending")
 	case slices.ContainsFunc(p.loads, unknownLoad):
-		return nil, errors.New("--only must name some of guesses and day")
+		return nil, errors.New("--only must name some of play, day and guesses")
 	case p.units < 1 || p.rounds < 1 || p.duration <= 0:
 		return nil, errors.New("--units, --rounds and --for must be positive")
 	}
@@ -96,11 +93,14 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 	}
 
 	p.smallest = map[string]float64{}
-	p.results = newTable("load", "cluster", "nodes", "per_s", "per_s_range", "times", "p50_ms", "p99_ms", "p99_range",
-		"failed", "quota_%", "forwards", "audited")
+	p.results = newTable("load", "cluster", "nodes", "per_s", "per_s_range", "times", "cpu_us", "p50_ms", "p99_ms",
+		"p99_range", "failed", "quota_%", "forwards", "audited")
 	err := p.measureSizes(ctx)
 	if len(p.results.rows) > 0 {
-		p.results.sortBy("load", "cluster")
+		p.results.sortBy("cluster")
+		slices.SortStableFunc(p.results.rows, func(a, b []any) int {
+			return slices.Index(p.loads, a[0].(string)) - slices.Index(p.loads, b[0].(string))
+		})
 		err = errors.Join(err, os.WriteFile(p.plot, p.draw(), 0o644))
 	}
 	return p.results, err
@@ -155,7 +155,7 @@ func (p *scale) measureRound(ctx context.Context, b *limitedBed, name string) (s
 	if name == plainGuesses {
 		s, err = b.saturateWithGuesses(ctx, p.duration)
 	} else {
-		s, err = b.saturateWithDay(ctx, p.units, p.duration)
+		s, err = b.saturateWithPhones(ctx, name, p.duration)
 	}
 	if err != nil {
 		return s, err
@@ -164,57 +164,6 @@ func (p *scale) measureRound(ctx context.Context, b *limitedBed, name string) (s
 	after, err := b.scrape(ctx)
 	s.forwards = (after[forwards] - before[forwards]) / float64(s.audited)
 	return s, err
-}
-
-// saturateWithDay measures a district's day whose teams do not pause, and audits it.
-func (b *limitedBed) saturateWithDay(ctx context.Context, units int, d time.Duration) (s sample, err error) {
-	var mu sync.Mutex
-	verdicts := load.NewTally().Latency
-	conf := district.Config{URLs: b.URLs(), AdminToken: b.AdminToken(), Units: units * b.Nodes(), Audit: true}
-	conf.OnVerdict = func(took time.Duration) {
-		mu.Lock()
-		defer mu.Unlock()
-		_ = verdicts.RecordValue(max(took.Microseconds(), 1)) // no verdict takes an hour
-	}
-	if b.balancer != nil {
-		conf.Nodes = b.balancer.URLs
-	}
-
-	// Play begins as Start returns, and the quota a moment later.
-	day, err := district.Start(ctx, conf)
-	if err != nil {
-		return s, err
-	}
-	defer day.Stop()
-
-	var report district.Report
-	err = b.limited(func() (err error) {
-		var began time.Time
-		s.quotaUsed, err = b.observe(ctx, districtsDay, d, func() {
-			mu.Lock()
-			defer mu.Unlock()
-			verdicts.Reset()
-			began = time.Now()
-		})
-
-		mu.Lock()
-		s.perSecond = float64(verdicts.TotalCount()) / time.Since(began).Seconds()
-		s.p50, s.p99 = percentileMS(verdicts, 50), percentileMS(verdicts, 99)
-		mu.Unlock()
-		report = day.Stop()
-		return err
-	})
-	if err != nil {
-		return s, err
-	}
-	s.failed = float64(failures(&load.Result{Errors: report.Failed}))
-	s.audited = int(report.Done["guess"])
-
-	findings, err := day.Audit(ctx)
-	if err == nil && len(findings) > 0 {
-		err = fmt.Errorf("the audit has %d findings, such as: %s", len(findings), findings[0])
-	}
-	return s, errors.Join(err, day.DeleteHunts(ctx))
 }
 
 func (p *scale) addRow(name, cluster string, nodes int, rounds []sample) {
@@ -237,6 +186,7 @@ func (p *scale) addRow(name, cluster string, nodes int, rounds []sample) {
 	}
 
 	p.results.add(name, cluster, nodes, median(rates), spread(rates), median(rates)/p.smallest[cluster+name],
+		median(column(func(s sample) float64 { return s.cpu })),
 		median(column(func(s sample) float64 { return s.p50 })), median(p99), spread(p99),
 		spread(column(func(s sample) float64 { return s.failed })),
 		100*median(column(func(s sample) float64 { return s.quotaUsed })),

@@ -20,6 +20,12 @@ import (
 
 // cores returns the cores that each node uses during the next d.
 func (b *testbed) cores(ctx context.Context, d time.Duration) ([]float64, error) {
+	used, err := b.coresDuring(func() { delay.Sleep(ctx, d) })
+	return used, errors.Join(err, ctx.Err())
+}
+
+// coresDuring returns the cores that each node uses while run runs.
+func (b *testbed) coresDuring(run func()) ([]float64, error) {
 	used := make([]float64, b.Nodes())
 	addCPU := func(sign float64) error {
 		for i := range used {
@@ -36,14 +42,14 @@ func (b *testbed) cores(ctx context.Context, d time.Duration) ([]float64, error)
 	if err := addCPU(-1); err != nil {
 		return nil, err
 	}
-	delay.Sleep(ctx, d)
+	run()
 	err := addCPU(1)
 
 	elapsed := time.Since(began).Seconds()
 	for i := range used {
 		used[i] /= elapsed
 	}
-	return used, errors.Join(err, ctx.Err())
+	return used, err
 }
 
 func mean(values []float64) (sum float64) {

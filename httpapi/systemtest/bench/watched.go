@@ -13,9 +13,9 @@ import (
 	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/load"
-	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/crowd"
 )
 
 const (
@@ -144,34 +144,40 @@ func (h *watchedHunt) measure(ctx context.Context, scoring string, d time.Durati
 		return 0, err
 	}
 
+	phones := crowd.New(ctx, h.URLs())
+	defer phones.Close()
+	phase := phones.Begin()
+	if err := h.watch(ctx, phones); err != nil {
+		return 0, err
+	}
+
 	playing, stop := context.WithCancel(ctx)
 	var players errgroup.Group
-	players.Go(func() error { return h.watch(playing, h.Teams[len(h.Teams)-1]) })
 	players.Go(func() error { return h.solve(playing, fsm.ClueID(scoring)) })
 
 	delay.Sleep(ctx, watchedWarmup)
 	cores, err := h.cores(ctx, d)
 	stop()
+	if failed := phase.Errors(); len(failed) > 0 {
+		err = errors.Join(err, fmt.Errorf("the phone had errors: %v", failed))
+	}
 	return mean(cores), errors.Join(err, players.Wait())
 }
 
-// watch shows the leaderboard on a team's phone until ctx ends.
-func (h *watchedHunt) watch(ctx context.Context, team play.Team) error {
-	phone, err := client.New(h.URLs(), team.Token)
+// watch shows the leaderboard on the phone of the last team.
+func (h *watchedHunt) watch(ctx context.Context, phones *crowd.Crowd) error {
+	params := rest.TeamParams{Hunt: h.ID, Team: h.Teams[len(h.Teams)-1].ID}
+	team, err := client.Call(ctx, h.client, rest.GetTeam, params, nil)
 	if err != nil {
 		return err
 	}
-	socket, err := phone.OpenSocket(ctx, rest.StateParams{Hunt: h.ID, Team: team.ID})
-	if err != nil {
-		return err
-	}
-	defer socket.Close()
 
-	err = socket.Send(ctx, rest.ClientMessage{Watch: &rest.Watch{Size: 25}})
-	for err == nil {
-		_, err = socket.Receive(ctx)
+	phone := phones.NewPhone(h.ID)
+	if err := phone.Join(team.JoinCode); err != nil {
+		return err
 	}
-	return unlessEnded(ctx, err)
+	phone.ShowLeaderboard()
+	return nil
 }
 
 // solve lets one team after another solve a clue until ctx ends.

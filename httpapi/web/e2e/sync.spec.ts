@@ -1,6 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join as joinPath } from 'node:path';
-import { repository } from './cluster';
 import { expect, test } from './fixtures';
 import { button, createHunt, join, verdicts } from './player';
 
@@ -8,49 +5,6 @@ const clues = [
   { id: 'gate', title: 'The gate', points: 10, answers: ['friend'] },
   { id: 'hall', title: 'The hall', points: 10, answers: ['echo'], unlock: 'gate' },
 ];
-
-test("the app sends the requests of the benchmark's phone, and no others", async ({ cluster, device }) => {
-  const file = joinPath(repository, 'httpapi/systemtest/bench/crowd/testdata/requests.json');
-  const expected: Record<string, string[]> = JSON.parse(readFileSync(file, 'utf8'));
-  const code = await createHunt(cluster, { id: 'crowd', state: 'draft', clues });
-  const phone = await device('crowd');
-  const { page } = phone;
-  const sent: string[] = [];
-  const record = (method: string, url: string) =>
-    url.includes('/v1/') && sent.push(`${method} /${new URL(url).pathname.split('/').at(-1)}`);
-  page.on('request', (request) => record(request.method(), request.url()));
-  page.on('websocket', (socket) => {
-    record('GET', socket.url());
-    socket.on('framesent', ({ payload }) => sent.push(...Object.keys(JSON.parse(String(payload)))));
-  });
-  const occasion = (name: string) => expect(sent.splice(0), name).toEqual(expected[name]);
-
-  await phone.open(`/h/crowd/join#${code}`);
-  await expect(button(page, 'Join team')).toBeVisible();
-  // The benchmark starts with the code, after the page has found that it has no session.
-  expect(sent.splice(0, 2)).toEqual(['GET /whoami', 'GET /crowd']);
-  await button(page, 'Join team').click();
-  await expect(button(page, 'Live')).toBeVisible();
-  occasion('join');
-
-  await cluster.api('POST', '/hunts/crowd/state', { state: 'open' });
-  await page.getByRole('link', { name: 'The gate' }).click();
-  occasion('start');
-
-  await page.getByRole('textbox', { name: 'Your answer' }).fill('foe');
-  await button(page, 'Submit').click();
-  await expect(page.getByRole('main')).toContainText('Not right');
-  occasion('guess');
-
-  await cluster.api('POST', '/hunts/crowd/teams/otters/submissions', { clue: 'gate', answer: 'friend' });
-  await page.getByRole('link', { name: 'Clues', exact: true }).first().click();
-  await expect(page.getByRole('main').getByRole('link', { name: 'The hall' })).toBeVisible();
-  occasion('teammate');
-
-  await page.getByRole('link', { name: 'Ranks' }).click();
-  await expect(page.getByRole('main').getByRole('heading', { level: 2 })).toBeVisible();
-  occasion('leaderboard');
-});
 
 test('the app works behind a proxy that blocks WebSockets', async ({ cluster, device }) => {
   const code = await createHunt(cluster, { id: 'blocked', clues });

@@ -1,16 +1,16 @@
-// Package crowd simulates phones that run the player app.
+// Package crowd simulates phones that run the player app, for all benchmarks and load tests.
 //
-// A phone sends what the app sends. The tests of both compare their requests with testdata/requests.json. It does
-// not load the app's files or media, and its screen is never locked. It decodes as little as it can, because it
+// A [Phone] sends what the app sends. The tests of both compare their requests with testdata/requests.json. It does
+// not load the app's files or the hunt's media, and its screen is never locked. It decodes as little as it can, because it
 // shares the machine with the nodes.
 //
-// Create the hunt from [Document], and call [Crowd.Arrive]. Open the hunt, and call [Crowd.AwaitClues] and then
-// [Crowd.Play]. [Crowd.Begin] divides the results into phases.
+// Create a hunt from [Document] or a [Script], and call [Crowd.Arrive]. The teams then play at a given rate with
+// [Crowd.Play], or as fast as they can with [Crowd.PlayFlatOut]. [Crowd.Begin] divides the results into phases. A test
+// with a plot of its own calls the methods of each [Crowd.NewPhone] instead.
 package crowd
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -24,22 +24,13 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
 const (
-	// Hunt is the id of the crowd's hunt.
-	Hunt fsm.HuntID = "crowd"
-	// TeamSize is the number of phones in a team.
+	// TeamSize is the default number of phones in a team.
 	TeamSize = 4
-	// SmallClues is the most clues in a hunt of CreateSmallHunt.
-	SmallClues = openClues
 
-	allClues, openClues = 40, 20
-	promptSize          = 300 // bytes
-	// A document of CreateSmallHunt has smallBytes, of which each clue takes clueOverhead besides its prompt.
-	smallBytes, clueOverhead = 7000, 135
 	// solveEvery is the mean number of guesses for each solve.
 	solveEvery = 4
 	// joinAtOnce bounds the phones that are joining.
@@ -49,103 +40,20 @@ const (
 	pollInterval = 20 * time.Millisecond
 )
 
-// Document returns the crowd's hunt as a draft. Half of its clues are open at the start, and each of those
-// unlocks another. A zero startsAt schedules no start.
-func Document(public bool, startsAt time.Time) ([]byte, error) {
-	settings := map[string]any{"id": Hunt, "public": public, "state": "draft"}
-	if !startsAt.IsZero() {
-		settings["starts_at"] = startsAt
-	}
-	return withClues(settings, allClues, promptSize)
-}
-
-// CreateSmallHunt creates an open, private hunt with n teams. Its document has 7 kB with any number of clues, and no
-// cooldown. A crowd needs SmallClues, and with [Crowd.Play] must not play for so long that a team solves them all.
-//
-// It returns the hunt's id, which for an owner is longer than the given id, also if the teams were not registered.
-func CreateSmallHunt(
-	ctx context.Context, c *client.Client, id fsm.HuntID, clues, n int,
-) (fsm.HuntID, []rest.Team, error) {
-	settings := map[string]any{"id": id, "public": false, "attempts": map[string]any{"cooldown": "none"}}
-	doc, err := withClues(settings, clues, smallBytes/clues-clueOverhead)
-	if err != nil {
-		return "", nil, err
-	}
-	hunt, err := client.Call(ctx, c, rest.CreateHunt, nil, doc)
-	if err != nil {
-		return "", nil, fmt.Errorf("create hunt %s: %w", id, err)
-	}
-
-	teams, err := Register(ctx, c, hunt.ID, n)
-	return hunt.ID, teams, err
-}
-
-// Register adds n teams to a hunt, with the ids t0, t1 and so on.
-func Register(ctx context.Context, c *client.Client, hunt fsm.HuntID, n int) ([]rest.Team, error) {
-	lines := make([]rest.NewTeam, n)
-	for i := range lines {
-		lines[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprint("t", i)), Name: fmt.Sprint("The team number ", i)}
-	}
-
-	teams := make([]rest.Team, n)
-	err := c.CreateTeams(ctx, hunt, lines, func(i int, line rest.TeamLine) error {
-		if line.Error != nil {
-			return fmt.Errorf("register a team: %w", client.ProblemError(line.Error))
-		}
-		teams[i] = *line.Team
-		return nil
-	})
-	return teams, err
-}
-
-// Guess returns a right or wrong guess at the clue with index i.
-func Guess(i int, right bool) (clue fsm.ClueID, answer string) {
-	if right {
-		return fsm.ClueID(clueID(i)), rightAnswer(i)
-	}
-	return fsm.ClueID(clueID(i)), "wrong"
-}
-
-// withClues adds n clues to the settings of a hunt, and encodes it.
-func withClues(doc map[string]any, n, promptBytes int) ([]byte, error) {
-	const letters = "    eeetttaaooiinnsshrdlu" // these words compress a little worse than prose
-	random := rand.New(rand.NewPCG(1, 1))
-
-	var clues []any
-	for i := range n {
-		prompt := make([]byte, promptBytes)
-		for j := range prompt {
-			prompt[j] = letters[random.IntN(len(letters))]
-		}
-
-		clue := map[string]any{
-			"id": clueID(i), "title": fmt.Sprint("Clue number ", i), "prompt": string(prompt), "points": 10 + i,
-			"answers": []string{rightAnswer(i)},
-			"hints":   []any{map[string]any{"id": "h", "text": "Look up.", "cost": 5}},
-		}
-		if i >= openClues {
-			clue["unlock"] = clueID(i - openClues)
-		}
-		clues = append(clues, clue)
-	}
-
-	doc["clues"] = clues
-	return json.Marshal(doc)
-}
-
-func clueID(i int) string      { return fmt.Sprint("c", i) }
-func rightAnswer(i int) string { return fmt.Sprint("right ", i) }
-
 // Crowd runs phones until it is closed. Its methods must not be called concurrently.
 type Crowd struct {
 	// Dial opens the phones' connections. The exported fields may be replaced until the first phone arrives.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	// Nodes has the base URLs of the nodes by name. If it is set, a phone that has joined goes to the node that
-	// rest.NodeCookie names, as behind a load balancer.
+	// TeamSize is the number of phones that arrive for each team.
+	TeamSize int
+	// Nodes has the base URLs of the nodes by name. If it is set, each request and each new socket goes to the node
+	// that the phone's rest.NodeCookie names, as behind a load balancer.
 	Nodes map[string]string
 	// OnVerdict, if set, is called concurrently with the time from when each guess was due until its verdict.
 	OnVerdict func(time.Duration)
+	// OnLastClue, if set, is called concurrently when a team of PlayFlatOut has no clue left, and stops.
+	OnLastClue func()
 
 	ctx     context.Context
 	cancel  func()
@@ -158,14 +66,17 @@ type Crowd struct {
 	phase           atomic.Pointer[Phase]
 
 	teams  []*team
-	phones []*phone
+	phones []*Phone
+
+	flatOut     errgroup.Group // the teams of PlayFlatOut
+	stopFlatOut atomic.Bool
+	patience    time.Duration // how long their phones may take to show the right state
 }
 
 type team struct {
 	hunt    fsm.HuntID
 	id      fsm.TeamID
-	code    string
-	phones  []*phone
+	phones  []*Phone
 	guesses sync.Map // from an answer to its *guess
 
 	// Only the goroutine that plays the team uses these.
@@ -173,9 +84,10 @@ type team struct {
 }
 
 type guess struct {
-	by     *phone
-	clue   int
+	by     *Phone
+	clue   fsm.ClueID
 	answer string
+	media  string // the id of an uploaded photo
 	due    time.Time
 	phase  *Phase
 
@@ -186,7 +98,7 @@ type guess struct {
 // connection besides its socket, and accepts any certificate. Otherwise the phones share connections for their
 // requests, as behind a reverse proxy.
 func New(ctx context.Context, urls []string) *Crowd {
-	c := &Crowd{Dial: new(net.Dialer).DialContext, urls: urls}
+	c := &Crowd{Dial: new(net.Dialer).DialContext, TeamSize: TeamSize, urls: urls, patience: waitLimit}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	c.proxy = c.proxyTransport()
 	c.sockets = &http.Client{Transport: c.socketTransport()}
@@ -197,6 +109,7 @@ func New(ctx context.Context, urls []string) *Crowd {
 // Close stops the phones and closes their connections.
 func (c *Crowd) Close() {
 	c.cancel()
+	_ = c.flatOut.Wait() // its teams were interrupted
 	c.running.Wait()
 	c.sockets.CloseIdleConnections()
 	for _, p := range c.phones {
@@ -211,7 +124,7 @@ func (c *Crowd) Begin() *Phase {
 	return p
 }
 
-// Arrive spreads TeamSize phones for each team over the nodes, and returns once all have their team's state.
+// Arrive spreads the phones of each team over the nodes, and returns once all have their team's state.
 func (c *Crowd) Arrive(teams []rest.Team) error {
 	return c.ArriveIn(map[fsm.HuntID][]rest.Team{Hunt: teams})
 }
@@ -222,11 +135,11 @@ func (c *Crowd) ArriveIn(hunts map[fsm.HuntID][]rest.Team) error {
 	joining.SetLimit(joinAtOnce)
 	for hunt, teams := range hunts {
 		for _, registered := range teams {
-			t := &team{hunt: hunt, id: registered.ID, code: registered.JoinCode}
+			t := &team{hunt: hunt, id: registered.ID}
 			c.teams = append(c.teams, t)
-			for range TeamSize {
+			for range c.TeamSize {
 				p := c.newPhone(t)
-				joining.Go(p.join)
+				joining.Go(func() error { return p.Join(registered.JoinCode) })
 			}
 		}
 	}
@@ -235,14 +148,14 @@ func (c *Crowd) ArriveIn(hunts map[fsm.HuntID][]rest.Team) error {
 
 // AwaitClues waits until all phones have clues, and returns how long after start each got them.
 func (c *Crowd) AwaitClues(start time.Time) Latencies {
-	return c.await(c.phones, start, func(p *phone) *time.Time { return p.cluesAt.Load() })
+	return c.await(c.phones, start, func(p *Phone) *time.Time { return p.cluesAt.Load() })
 }
 
 // AwaitSockets waits until the phones whose socket has ended since the given time have another, and returns
 // how long after that time each got it.
 func (c *Crowd) AwaitSockets(since time.Time) Latencies {
-	affected := slices.DeleteFunc(slices.Clone(c.phones), func(p *phone) bool { return p.connectedSince(since) })
-	return c.await(affected, since, func(p *phone) *time.Time { return p.liveAt.Load() })
+	affected := slices.DeleteFunc(slices.Clone(c.phones), func(p *Phone) bool { return p.connectedSince(since) })
+	return c.await(affected, since, func(p *Phone) *time.Time { return p.liveAt.Load() })
 }
 
 // AwaitIdle waits until the nodes have closed the HTTP/2 connections of all but n phones. It reports whether they did.
@@ -250,9 +163,9 @@ func (c *Crowd) AwaitIdle(n int) bool {
 	return until(c.ctx, 2*waitLimit, func() bool { return c.pageConnections.Load() <= int64(n) })
 }
 
-func (c *Crowd) await(phones []*phone, since time.Time, at func(*phone) *time.Time) Latencies {
+func (c *Crowd) await(phones []*Phone, since time.Time, at func(*Phone) *time.Time) Latencies {
 	until(c.ctx, waitLimit, func() bool {
-		return !slices.ContainsFunc(phones, func(p *phone) bool { return at(p) == nil })
+		return !slices.ContainsFunc(phones, func(p *Phone) bool { return at(p) == nil })
 	})
 	l := Latencies{Expected: len(phones)}
 	for _, p := range phones {
@@ -294,28 +207,11 @@ func (c *Crowd) PlayEvenly(interval time.Duration, watchers int) {
 	})
 }
 
-// PlayFlatOut is PlayEvenly in closed loops: each team guesses again as soon as it has its verdict.
-func (c *Crowd) PlayFlatOut(watchers int) {
-	for _, p := range c.phones[:watchers] {
-		c.startWatching(p)
-	}
-
-	for _, t := range c.teams {
-		c.running.Go(func() {
-			for turn := rand.N(solveEvery); c.ctx.Err() == nil; turn++ {
-				g := t.nextGuess(time.Now(), turn%solveEvery == 0 && t.solved+1 < openClues)
-				c.register(g)
-				g.by.submit(g)
-			}
-		})
-	}
-}
-
 // startWatching makes a phone show the leaderboard from a random time on, within historySpacing.
-func (c *Crowd) startWatching(p *phone) {
+func (c *Crowd) startWatching(p *Phone) {
 	c.running.Go(func() {
 		if delay.Sleep(c.ctx, rand.N(historySpacing)) {
-			p.showLeaderboard()
+			p.ShowLeaderboard()
 		}
 	})
 }
@@ -332,21 +228,23 @@ func (c *Crowd) playTeam(t *team, interval time.Duration) {
 
 // nextGuess returns a guess of a random phone of the team. A team solves the clues in their order.
 func (t *team) nextGuess(due time.Time, right bool) *guess {
-	g := &guess{by: t.phones[rand.N(TeamSize)], clue: t.solved, answer: fmt.Sprint("wrong ", t.guessed), due: due}
+	g := &guess{by: t.anyPhone(), clue: clueID(t.solved), answer: fmt.Sprint("wrong ", t.guessed), due: due}
 	t.guessed++
 	if right {
 		g.answer = rightAnswer(t.solved)
 		t.solved++
 	} else if t.solved+1 < openClues {
-		g.clue += 1 + rand.N(openClues-t.solved-1) // not the clue that a teammate may solve first
+		g.clue = clueID(t.solved + 1 + rand.N(openClues-t.solved-1)) // not the clue that a teammate may solve first
 	}
 	return g
 }
 
+func (t *team) anyPhone() *Phone { return t.phones[rand.N(len(t.phones))] }
+
 // send submits a guess in the background.
 func (c *Crowd) send(g *guess) {
 	c.register(g)
-	c.running.Go(func() { g.by.submit(g) })
+	c.running.Go(func() { _, _ = g.by.submit(g) }) // the phase has its errors
 }
 
 // register adds a guess to the current phase and to its team, before it is submitted.

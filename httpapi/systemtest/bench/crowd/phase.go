@@ -76,7 +76,7 @@ func (p *Phase) expect(g *guess) {
 	defer p.mu.Unlock()
 	p.guesses = append(p.guesses, g)
 	p.verdicts.Expected++
-	p.shown.Expected += TeamSize - 1
+	p.shown.Expected += len(g.by.team.phones) - 1
 }
 
 func (p *Phase) record(l *Latencies, due time.Time) {

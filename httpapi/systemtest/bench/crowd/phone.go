@@ -3,12 +3,12 @@ package crowd
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
-	mathrand "math/rand/v2"
+	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,12 +17,14 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"cairn/cluster/delay"
+	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
-// These values and the methods of phone follow the named files in httpapi/web/src/data.
+// These values and the methods of Phone follow the named files in httpapi/web/src.
 const (
 	requestTimeout = 15 * time.Second // api.ts
+	waited         = 2 * time.Second  // outbox.ts
 
 	minBackoff, maxBackoff = 500 * time.Millisecond, 15 * time.Second // task.ts
 
@@ -37,15 +39,19 @@ const (
 const userAgent = "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) " +
 	"Chrome/156.0.0.0 Mobile Safari/537.36"
 
-type phone struct {
+// Phone is one browser with the player app. Its methods repeat a request after a transient error, as the app does, and
+// count every error in the crowd's phase. They need a phone that has joined a team, except for Join and Register.
+type Phone struct {
 	crowd   *Crowd
 	team    *team
 	name    string
-	url     string // of its node
+	anyNode string // the base URL for requests that no cookie routes
 	page    *http.Transport
-	cookie  string
-	outbox  sync.Mutex // held while a guess is being sent
+	outbox  sync.Mutex // held while a move is being sent
 	watches atomic.Bool
+
+	jar     sync.Mutex
+	cookies map[string]string
 
 	socket          atomic.Pointer[socket]    // nil unless it has delivered a message
 	liveAt, cluesAt atomic.Pointer[time.Time] // since when it has had this socket, and any clue
@@ -55,27 +61,39 @@ type phone struct {
 	reconnecting atomic.Bool               // guesses wait for the next socket
 	hurry        chan struct{}             // ends the backoff of a reconnection
 
-	// Only follow uses these.
-	version string
-	lastSeq uint32   // of the timeline
-	top     []string // the teams of the graph
+	mu      sync.Mutex
+	state   state
+	changed chan struct{} // capacity 1; the state has changed
+
+	opened bool // it has loaded the page
 }
 
-func (c *Crowd) newPhone(t *team) *phone {
-	p := &phone{
-		crowd: c, team: t, name: fmt.Sprint("Player ", len(t.phones)), url: c.urls[len(c.phones)%len(c.urls)],
-		page: c.pageTransport(), topChanged: make(chan struct{}, 1), hurry: make(chan struct{}),
+// NewPhone returns a phone without teammates, which has yet to open the page of a hunt.
+func (c *Crowd) NewPhone(hunt fsm.HuntID) *Phone { return c.newPhone(&team{hunt: hunt}) }
+
+func (c *Crowd) newPhone(t *team) *Phone {
+	p := &Phone{
+		crowd:      c,
+		team:       t,
+		name:       fmt.Sprint("Player ", len(t.phones)),
+		anyNode:    c.urls[len(c.phones)%len(c.urls)],
+		page:       c.pageTransport(),
+		cookies:    map[string]string{},
+		topChanged: make(chan struct{}, 1),
+		hurry:      make(chan struct{}),
+		state:      newState(),
+		changed:    make(chan struct{}, 1),
 	}
 	c.phones = append(c.phones, p)
 	t.phones = append(t.phones, p)
 	return p
 }
 
-func (p *phone) huntPath() string { return "/v1/hunts/" + string(p.team.hunt) }
-func (p *phone) teamPath() string { return p.huntPath() + "/teams/" + string(p.team.id) }
+func (p *Phone) huntPath() string { return "/v1/hunts/" + string(p.team.hunt) }
+func (p *Phone) teamPath() string { return p.huntPath() + "/teams/" + string(p.team.id) }
 
 // connectedSince reports whether the phone has had its present socket since before t.
-func (p *phone) connectedSince(t time.Time) bool {
+func (p *Phone) connectedSince(t time.Time) bool {
 	at := p.liveAt.Load()
 	return at != nil && at.Before(t)
 }
@@ -98,11 +116,11 @@ func retryAfter(err error) time.Duration {
 
 func backoff(failures int) time.Duration {
 	limit := min(maxBackoff, minBackoff<<min(failures, 8))
-	return limit/2 + mathrand.N(limit/2)
+	return limit/2 + rand.N(limit/2)
 }
 
 // count adds an error to the phase, and returns it. One that is not a rejection counts as the given kind.
-func (p *phone) count(err error, kind string) error {
+func (p *Phone) count(err error, kind string) error {
 	if rejection, ok := errors.AsType[*problem](err); ok {
 		kind = rejection.Error()
 	}
@@ -124,41 +142,76 @@ func retry(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// header returns the headers that a browser sends with every request.
-func (p *phone) header() http.Header {
-	return http.Header{
-		"Cookie": {p.cookie}, "User-Agent": {userAgent}, "Accept-Language": {"en-US,en;q=0.9"},
+// route returns the base URL for the next request or socket, and the headers that a browser sends with each.
+func (p *Phone) route() (string, http.Header) {
+	p.jar.Lock()
+	defer p.jar.Unlock()
+	var cookies []string
+	for name, value := range p.cookies {
+		cookies = append(cookies, name+"="+value)
+	}
+
+	return cmp.Or(p.crowd.Nodes[p.cookies[rest.NodeCookie]], p.anyNode), http.Header{
+		"Cookie": {strings.Join(cookies, "; ")}, "User-Agent": {userAgent}, "Accept-Language": {"en-US,en;q=0.9"},
 		"Accept-Encoding": {"gzip"}, "Cache-Control": {"no-cache"}, "Pragma": {"no-cache"},
+	}
+}
+
+// saveCookies ignores their paths, because a phone plays only one hunt.
+func (p *Phone) saveCookies(resp *http.Response) {
+	p.jar.Lock()
+	defer p.jar.Unlock()
+	for _, cookie := range resp.Cookies() {
+		p.cookies[cookie.Name] = cookie.Value
+		if cookie.MaxAge < 0 {
+			delete(p.cookies, cookie.Name)
+		}
 	}
 }
 
 // request is a request of the page. It is a POST if it has a body.
 type request struct {
 	path, body, key string
-	timeout         time.Duration              // 0 means requestTimeout
-	read            func(*http.Response) error // gets a successful response; nil discards it
+	contentType     string        // of the body; empty means JSON
+	timeout         time.Duration // 0 means requestTimeout
+	response        any           // a successful response is decoded into it, unless it is nil
+	expected        []int         // the statuses of rejections that are no error for the app
 }
 
-func (p *phone) call(r request) error { return p.count(p.roundTrip(r), "no response") }
+// call makes one attempt.
+func (p *Phone) call(r request) error { return p.count(p.roundTrip(r), "no response") }
 
-func (p *phone) roundTrip(r request) error {
+// callAll sends requests one after another, and repeats each for up to waitLimit.
+func (p *Phone) callAll(requests ...request) error {
+	ctx, cancel := context.WithTimeout(p.crowd.ctx, waitLimit)
+	defer cancel()
+	for _, r := range requests {
+		if err := retry(ctx, func() error { return p.call(r) }); err != nil {
+			return fmt.Errorf("%s: %w", r.path, err)
+		}
+	}
+	return nil
+}
+
+func (p *Phone) roundTrip(r request) error {
 	ctx, cancel := context.WithTimeout(p.crowd.ctx, max(r.timeout, requestTimeout))
 	defer cancel()
 
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url+r.path, strings.NewReader(r.body))
+	node, header := p.route()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, node+r.path, strings.NewReader(r.body))
 	if err != nil {
 		return err
 	}
-	req.Header = p.header()
+	req.Header = header
 	req.Header.Set("Sec-Fetch-Site", "same-origin")
 	if r.body != "" {
 		req.Method = http.MethodPost
-		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("Content-Type", cmp.Or(r.contentType, "application/json"))
 	}
 	if r.key != "" {
 		req.Header.Set(rest.KeyHeader, r.key)
 	}
-	if r.read != nil {
+	if r.response != nil {
 		req.Header.Del("Accept-Encoding") // the transport then sends it, and decompresses the response
 	}
 
@@ -168,12 +221,14 @@ func (p *phone) roundTrip(r request) error {
 		return err
 	}
 	defer resp.Body.Close()
+	p.saveCookies(resp)
 
-	if resp.StatusCode != http.StatusOK {
+	switch {
+	case slices.Contains(r.expected, resp.StatusCode):
+	case resp.StatusCode >= http.StatusMultipleChoices:
 		return rejection(resp)
-	}
-	if r.read != nil {
-		err = r.read(resp)
+	case r.response != nil:
+		err = json.UnmarshalRead(resp.Body, r.response)
 	}
 	_, readErr := io.Copy(io.Discard, resp.Body)
 	return errors.Join(err, readErr)
@@ -183,98 +238,4 @@ func rejection(resp *http.Response) error {
 	p := &problem{Status: resp.StatusCode}
 	_ = json.UnmarshalRead(resp.Body, p) // the status suffices
 	return p
-}
-
-// join signs in, and returns once the phone has a socket (game.ts, store.ts).
-func (p *phone) join() error {
-	ctx, cancel := context.WithTimeout(p.crowd.ctx, waitLimit)
-	defer cancel()
-
-	// These are the requests of the player app's join screen.
-	saveCookie := func(resp *http.Response) error {
-		var cookies []string
-		for _, cookie := range resp.Cookies() {
-			cookies = append(cookies, cookie.Name+"="+cookie.Value)
-			if cookie.Name == rest.NodeCookie {
-				p.url = cmp.Or(p.crowd.Nodes[cookie.Value], p.url)
-			}
-		}
-		p.cookie = strings.Join(cookies, "; ")
-		return nil
-	}
-	join := p.huntPath() + "/join"
-	for _, r := range []request{
-		{path: join, body: fmt.Sprintf(`{"code":%q,"dry_run":true}`, p.team.code)},
-		{path: join, body: fmt.Sprintf(`{"code":%q,"player":%q}`, p.team.code, p.name), read: saveCookie},
-		{path: "/v1/whoami?hunt=" + string(p.team.hunt)},
-	} {
-		if err := retry(ctx, func() error { return p.call(r) }); err != nil {
-			return fmt.Errorf("join team %s: %w", p.team.id, err)
-		}
-	}
-
-	p.crowd.running.Go(p.follow)
-	if !until(ctx, waitLimit, func() bool { return p.socket.Load() != nil }) {
-		return fmt.Errorf("a phone of team %s got no socket", p.team.id)
-	}
-	return nil
-}
-
-// submit sends a guess until it has a verdict: on the socket or, without one, in a request (outbox.ts).
-func (p *phone) submit(g *guess) {
-	p.outbox.Lock()
-	defer p.outbox.Unlock()
-	key := rand.Text()
-	body := fmt.Sprintf(`{"clue":%q,"answer":%q,"player":%q,"claimed_at":%q}`,
-		clueID(g.clue), g.answer, p.name, g.due.Format(time.RFC3339))
-	err := retry(p.crowd.ctx, func() error {
-		p.awaitSocket()
-		if s := p.socket.Load(); s != nil {
-			return p.count(s.submit(p.crowd.ctx, key, body), "no response")
-		}
-		return p.call(request{path: p.teamPath() + "/submissions", body: body, key: key})
-	})
-	if err == nil {
-		g.judgedAt.Store(new(time.Now()))
-		g.phase.record(&g.phase.verdicts, g.due)
-		if p.crowd.OnVerdict != nil {
-			p.crowd.OnVerdict(time.Since(g.due))
-		}
-	}
-}
-
-// showLeaderboard watches the leaderboard, and reads its graph when the first rows change (standings.ts, query.ts).
-func (p *phone) showLeaderboard() {
-	ctx := p.crowd.ctx
-	p.watches.Store(true)
-	if s := p.socket.Load(); s != nil {
-		s.watch(ctx)
-	}
-
-	history := request{path: fmt.Sprintf("%s/leaderboard/history?top=%d&view=public", p.huntPath(), historyRows)}
-	for announced := false; ; {
-		err := p.call(history)
-		if !delay.Sleep(ctx, historySpacing) {
-			return
-		}
-
-		wait := historyInterval
-		if err != nil {
-			wait = retryAfter(err) + backoff(0)
-		} else if announced {
-			wait = time.Millisecond // nodes cache for a second, so that read may have missed the change
-		}
-		select {
-		case <-p.topChanged:
-			announced = true
-		case <-time.After(wait):
-			announced = false
-		case <-ctx.Done():
-			return
-		}
-
-		if ended := p.liveUntil.Load(); ended != nil && !delay.Sleep(ctx, time.Until(ended.Add(reconnectTime))) {
-			return
-		}
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/coder/websocket"
@@ -20,42 +19,39 @@ const maxMessage = 32 << 20
 
 var errSocketEnded = errors.New("the socket has ended")
 
-// message has the fields of a rest.ServerMessage that a phone needs.
+// message has the fields of a rest.ServerMessage that a phone needs. Like the app, it ignores all others.
 type message struct {
-	State       *changes `json:"state"`
-	Leaderboard *struct {
-		Teams []string `json:"teams"`
-		Rows  []struct {
-			Team string `json:"team"`
-		} `json:"rows"`
-	} `json:"leaderboard"`
-	Result *struct {
-		Problem *problem `json:"problem"`
-	} `json:"result"`
-	Error *problem `json:"error"`
+	State       *changes      `json:"state"`
+	Leaderboard *boardChanges `json:"leaderboard"`
+	Result      *result       `json:"result"`
+	Error       *problem      `json:"error"`
 }
 
-type changes struct {
-	Version  string     `json:"version"`
-	More     bool       `json:"more"`
-	Clues    []struct{} `json:"clues"`
-	Timeline []struct {
-		Seq    uint32 `json:"seq"`
-		Answer string `json:"answer"`
-	} `json:"timeline"`
+type result struct {
+	Submission Verdict  `json:"submission"`
+	Problem    *problem `json:"problem"`
 }
 
 // socket is one WebSocket. It has at most one guess in flight.
 type socket struct {
 	conn    *websocket.Conn
-	results chan *problem // nil for a verdict; closed when the socket ends
+	results chan *result // closed when the socket ends
 }
 
-// dialSocket opens a socket that offers compression, as browsers do.
-func dialSocket(ctx context.Context, via *http.Client, url string, header http.Header) (*socket, error) {
-	conn, resp, err := websocket.Dial(ctx, url, &websocket.DialOptions{
-		HTTPClient: via, HTTPHeader: header, CompressionMode: websocket.CompressionNoContextTakeover,
+// dial opens a socket that offers compression, as browsers do. The timeout is for its handshake.
+func (p *Phone) dial(version string, timeout time.Duration) (*socket, error) {
+	ctx, cancel := context.WithTimeout(p.crowd.ctx, timeout)
+	defer cancel()
+	node, header := p.route()
+	header.Set("Origin", node)
+
+	p.crowd.phase.Load().Requests.Add(1)
+	conn, resp, err := websocket.Dial(ctx, node+p.statePath("socket", version)+"&lang=en-US", &websocket.DialOptions{
+		HTTPClient: p.crowd.sockets, HTTPHeader: header, CompressionMode: websocket.CompressionNoContextTakeover,
 	})
+	if resp != nil {
+		p.saveCookies(resp)
+	}
 	if err != nil && resp != nil && resp.StatusCode != http.StatusSwitchingProtocols {
 		return nil, rejection(resp)
 	}
@@ -63,29 +59,37 @@ func dialSocket(ctx context.Context, via *http.Client, url string, header http.H
 		return nil, err
 	}
 	conn.SetReadLimit(maxMessage)
-	return &socket{conn: conn, results: make(chan *problem, 1)}, nil
+	return &socket{conn: conn, results: make(chan *result, 1)}, nil
 }
 
 func (s *socket) close() { _ = s.conn.CloseNow() } // it may be closed already
 
-func (s *socket) sendGuess(ctx context.Context, key, guess string) error {
-	return s.conn.Write(ctx, websocket.MessageText, fmt.Appendf(nil, `{"submit":{"key":%q,"guess":%s}}`, key, guess))
+// read returns the next message.
+func (s *socket) read(ctx context.Context) (m message, _ error) {
+	_, body, err := s.conn.Read(ctx)
+	if err == nil {
+		err = json.Unmarshal(body, &m)
+	}
+	return m, err
 }
 
-// submit sends a guess and waits for its result. If that does not arrive in time, it closes the socket.
-func (s *socket) submit(ctx context.Context, key, guess string) error {
+// submit sends a guess and waits for its verdict. If that does not arrive in time, it closes the socket.
+func (s *socket) submit(ctx context.Context, key, guess string, verdict *Verdict) error {
 	timeout := time.AfterFunc(requestTimeout, s.close)
 	defer timeout.Stop()
-	if err := s.sendGuess(ctx, key, guess); err != nil {
+	err := s.conn.Write(ctx, websocket.MessageText, fmt.Appendf(nil, `{"submit":{"key":%q,"guess":%s}}`, key, guess))
+	if err != nil {
 		return err
 	}
-	rejection, open := <-s.results
-	if !open {
+
+	r, open := <-s.results
+	switch {
+	case !open:
 		return errSocketEnded
+	case r.Problem != nil:
+		return r.Problem
 	}
-	if rejection != nil {
-		return rejection
-	}
+	*verdict = r.Submission
 	return nil
 }
 
@@ -96,7 +100,7 @@ func (s *socket) watch(ctx context.Context) {
 
 // follow keeps the phone's state current. It polls after a socket that has delivered nothing, except during a
 // reconnection (sync.ts).
-func (p *phone) follow() {
+func (p *Phone) follow() {
 	// What is left of a reconnection: its handshakes, and its time.
 	var attempts int
 	var end time.Time
@@ -131,7 +135,7 @@ func (p *phone) follow() {
 }
 
 // pause waits before the next handshake of a reconnection, unless a guess needs the socket.
-func (p *phone) pause(d time.Duration) {
+func (p *Phone) pause(d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-p.hurry:
@@ -140,7 +144,7 @@ func (p *phone) pause(d time.Duration) {
 }
 
 // awaitSocket returns once a guess should be sent (sync.ts).
-func (p *phone) awaitSocket() {
+func (p *Phone) awaitSocket() {
 	if !p.reconnecting.Load() {
 		return
 	}
@@ -153,14 +157,9 @@ func (p *phone) awaitSocket() {
 }
 
 // readSocket reads one socket, and returns why it has ended. The timeout is for its handshake.
-func (p *phone) readSocket(timeout time.Duration) error {
+func (p *Phone) readSocket(timeout time.Duration) error {
 	ctx := p.crowd.ctx
-	header := p.header()
-	header.Set("Origin", p.url)
-	p.crowd.phase.Load().Requests.Add(1)
-	handshake, cancel := context.WithTimeout(ctx, timeout)
-	s, err := dialSocket(handshake, p.crowd.sockets, p.url+p.statePath("socket"), header)
-	cancel()
+	s, err := p.dial(p.version(), timeout)
 	if err != nil {
 		return err
 	}
@@ -171,15 +170,11 @@ func (p *phone) readSocket(timeout time.Duration) error {
 	defer silence.Stop()
 
 	for {
-		_, body, err := s.conn.Read(ctx)
+		m, err := s.read(ctx)
 		if err != nil {
 			return err
 		}
 		silence.Reset(silenceTimeout)
-		var m message
-		if err := json.Unmarshal(body, &m); err != nil {
-			return err
-		}
 
 		// The first message shows that the socket works. A new socket watches nothing until it is asked to.
 		if p.socket.CompareAndSwap(nil, s) && p.watches.Load() {
@@ -192,63 +187,29 @@ func (p *phone) readSocket(timeout time.Duration) error {
 			p.liveAt.CompareAndSwap(nil, new(time.Now()))
 			p.reconnecting.Store(false)
 		case m.Leaderboard != nil:
-			p.applyLeaderboard(&m)
+			p.applyLeaderboard(m.Leaderboard)
 		case m.Result != nil:
-			s.results <- m.Result.Problem
+			s.results <- m.Result
 		case m.Error != nil:
 			return m.Error
 		}
 	}
 }
 
-func (p *phone) statePath(route string) string {
-	return p.teamPath() + "/" + route + "?version=" + url.QueryEscape(p.version)
+func (p *Phone) statePath(route, version string) string {
+	return p.teamPath() + "/" + route + "?version=" + url.QueryEscape(version)
 }
 
 // poll awaits changes until the given time has passed and the state is complete.
-func (p *phone) poll(end time.Time) {
+func (p *Phone) poll(end time.Time) {
 	for more := true; more || time.Now().Before(end); {
 		var c changes
-		decode := func(resp *http.Response) error { return json.UnmarshalRead(resp.Body, &c) }
-		if err := p.call(request{path: p.statePath("changes"), timeout: pollTimeout, read: decode}); err != nil {
+		err := p.call(request{path: p.statePath("changes", p.version()), timeout: pollTimeout, response: &c})
+		if err != nil {
 			delay.Sleep(p.crowd.ctx, time.Until(end)+retryAfter(err))
 			return
 		}
 		p.apply(&c)
 		more = c.More
-	}
-}
-
-func (p *phone) apply(c *changes) {
-	if c.Version != "" {
-		p.version = c.Version
-	}
-	if len(c.Clues) > 0 && !c.More {
-		p.cluesAt.CompareAndSwap(nil, new(time.Now()))
-	}
-	for _, event := range c.Timeline {
-		if event.Seq <= p.lastSeq {
-			continue
-		}
-		p.lastSeq = event.Seq
-		if value, ok := p.team.guesses.Load(event.Answer); ok && value.(*guess).by != p {
-			g := value.(*guess)
-			g.phase.record(&g.phase.shown, g.due)
-		}
-	}
-}
-
-// applyLeaderboard signals topChanged if a row of the graph has changed.
-func (p *phone) applyLeaderboard(m *message) {
-	before := p.top
-	if teams := m.Leaderboard.Teams; teams != nil {
-		p.top = teams[:min(len(teams), historyRows)]
-	}
-	changed := !slices.Equal(before, p.top)
-	for _, row := range m.Leaderboard.Rows {
-		changed = changed || slices.Contains(p.top, row.Team)
-	}
-	if changed && len(p.topChanged) == 0 { // there is no other sender
-		p.topChanged <- struct{}{}
 	}
 }

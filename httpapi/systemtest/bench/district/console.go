@@ -16,6 +16,9 @@ import (
 	"cairn/httpapi/rest"
 )
 
+// ConsoleEvent is the name in Report.Done of an event that tells a console of a team's move.
+const ConsoleEvent = "event of a console"
+
 // console is a tab that shows the grid of a hunt's live page. It follows the named files in httpapi/web/src.
 type console struct {
 	day     *Day
@@ -105,8 +108,11 @@ func (c *console) run(ctx context.Context) {
 }
 
 func (c *console) handle(event client.ServerEvent) error {
-	if event.Type == rest.EventReset {
+	switch event.Type {
+	case rest.EventReset:
 		c.refresh()
+	case rest.EventProgress:
+		c.day.count(context.Background(), ConsoleEvent, nil)
 	}
 
 	// The grid takes a wrong guess from its event.

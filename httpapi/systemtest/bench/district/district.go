@@ -46,18 +46,22 @@ const (
 // openAtOnce bounds the hunts that are being set up at the start of the day.
 const openAtOnce = 4
 
-// Config describes a day.
+// Config describes a day. It needs Units or Event.
 type Config struct {
 	URLs          []string // of all nodes, without TLS
 	AdminToken    string
 	Units         int           // the load of the whole cluster
 	GuessInterval time.Duration // of each team; at 20 s, a team solves about half of its clues; 0 is flat out
 
+	// Event, if set, is the number of teams that play crowd.RealPlay flat out. That is then the day's only hunt.
+	Event int
+
 	// Dial opens all connections. The default is the dialer of package net.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Nodes and OnVerdict are those of each crowd.Crowd.
-	Nodes     map[string]string
-	OnVerdict func(time.Duration)
+	// Nodes, OnVerdict and OnLastClue are those of each crowd.Crowd.
+	Nodes      map[string]string
+	OnVerdict  func(time.Duration)
+	OnLastClue func()
 	// Audit compares the guesses of each hunt with what its phones were told, at the end of its lesson.
 	Audit bool
 }
@@ -71,29 +75,31 @@ func (c Config) newClient(urls []string, token string) (*client.Client, error) {
 	return cl, err
 }
 
-// Report counts what has happened since Start was called.
+// Report counts what has happened since Open was called.
 type Report struct {
 	// Done counts the successful operations by name, such as "notice".
 	Done map[string]int64
 	// Failed counts the failed requests by reason, also if a retry has succeeded.
 	Failed map[string]int64
-	// Findings describes the guesses that the audits found lost or duplicated.
+	// Findings describes the guesses that the audits found lost or duplicated, and the errors of crowd.Crowd.Finish.
 	Findings []string
 }
 
-// Day is a running workload. Call Stop, and then optionally Audit and DeleteHunts.
+// Day is a running workload. Call Play and Stop, and then optionally Audit and DeleteHunts.
 type Day struct {
-	conf    Config
-	cancel  func()
-	running sync.WaitGroup
-	owners  []*owner // the first has the large hunt
+	conf     Config
+	ctx      context.Context // of the phones, which outlive the owners' work
+	work     context.Context
+	stopWork func()
+	running  sync.WaitGroup
+	owners   []*owner // the first has the large hunt
 
 	mu     sync.Mutex
 	report Report
 }
 
-// Start creates the hunts, and returns once all phones have joined and play has begun.
-func Start(ctx context.Context, conf Config) (*Day, error) {
+// Open creates the hunts, and returns once all phones have joined.
+func Open(ctx context.Context, conf Config) (*Day, error) {
 	if conf.Dial == nil {
 		conf.Dial = new(net.Dialer).DialContext
 	}
@@ -104,15 +110,19 @@ func Start(ctx context.Context, conf Config) (*Day, error) {
 	admin.Timeout = time.Minute // the creation of a token is not retried, and joining phones keep the nodes busy
 	defer admin.HTTP.CloseIdleConnections()
 
-	d := &Day{conf: conf, report: Report{Done: map[string]int64{}, Failed: map[string]int64{}}}
-	ctx, d.cancel = context.WithCancel(ctx)
+	d := &Day{conf: conf, ctx: ctx, report: Report{Done: map[string]int64{}, Failed: map[string]int64{}}}
+	d.work, d.stopWork = context.WithCancel(ctx)
 
 	// A hunt's first teams all live in its home partition. They hardly count among the thousands of teams that would
 	// fill a cluster, but would be most of the teams here, so they stay absent.
-	d.owners = []*owner{{day: d, urls: d.urlsFrom(len(conf.URLs) - 1), teams: conf.Units * unitLargeTeams}}
-	d.owners[0].absent = fsm.HomeTeams
+	large := &owner{day: d, urls: d.urlsFrom(len(conf.URLs) - 1), absent: fsm.HomeTeams}
+	large.script, large.teams = crowd.SmallHunt, conf.Units*unitLargeTeams
+	if conf.Event > 0 {
+		large.script, large.teams = crowd.RealPlay, conf.Event
+	}
+	d.owners = []*owner{large}
 	for i := range conf.Units {
-		d.owners = append(d.owners, &owner{day: d, urls: d.urlsFrom(i), teams: classTeams})
+		d.owners = append(d.owners, &owner{day: d, urls: d.urlsFrom(i), script: crowd.SmallHunt, teams: classTeams})
 	}
 
 	var opening errgroup.Group
@@ -129,11 +139,14 @@ func Start(ctx context.Context, conf Config) (*Day, error) {
 		d.Stop()
 		return nil, err
 	}
-
-	for i, o := range d.owners {
-		d.running.Go(func() { o.run(ctx, float64(i)/float64(len(d.owners))) })
-	}
 	return d, nil
+}
+
+// Play begins the day, and returns at once.
+func (d *Day) Play() {
+	for i, o := range d.owners {
+		d.running.Go(func() { o.run(d.work, float64(i)/float64(len(d.owners))) })
+	}
 }
 
 // urlsFrom returns the URLs of all nodes, beginning with the node that has the given turn.
@@ -144,22 +157,18 @@ func (d *Day) urlsFrom(turn int) []string {
 
 // Stop ends play and closes the phones and the consoles. It may be called again.
 func (d *Day) Stop() Report {
-	// Phones count their own disconnection as a failure, so they are counted first.
-	for _, o := range d.owners {
-		o.countPhones()
-	}
-	d.mu.Lock()
-	report := Report{Done: maps.Clone(d.report.Done), Failed: maps.Clone(d.report.Failed), Findings: d.report.Findings}
-	d.mu.Unlock()
-
-	d.cancel()
+	d.stopWork()
 	d.running.Wait()
+
+	var stopping sync.WaitGroup
 	for _, o := range d.owners {
-		if o.phones != nil {
-			o.phones.Close()
-		}
+		stopping.Go(o.stopPhones)
 	}
-	return report
+	stopping.Wait()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return Report{Done: maps.Clone(d.report.Done), Failed: maps.Clone(d.report.Failed), Findings: d.report.Findings}
 }
 
 // Audit returns the guesses that are lost or duplicated in the hunts that were in play when the day was stopped.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/delay"
@@ -20,13 +19,15 @@ import (
 type owner struct {
 	day           *Day
 	urls          []string // the console uses the first node, and the phones use all nodes in turn
-	teams, absent int      // of each hunt; absent teams are registered first, and have no phones
+	script        crowd.Script
+	teams, absent int // of each hunt; absent teams are registered first, and have no phones
 
 	client  *client.Client
-	created int                         // hunts so far
-	hunt    fsm.HuntID                  // empty between two hunts
-	phones  *crowd.Crowd                // nil between two hunts
-	phase   atomic.Pointer[crowd.Phase] // of the phones; nil once it has been counted
+	created int          // hunts so far
+	hunt    fsm.HuntID   // empty between two hunts
+	phones  *crowd.Crowd // nil between two hunts
+	phase   *crowd.Phase // of the phones; nil once they have been stopped
+	flatOut bool         // the phones play in closed loops
 }
 
 func (o *owner) signUp(ctx context.Context, admin *client.Client, name string) error {
@@ -45,17 +46,18 @@ func (o *owner) signUp(ctx context.Context, admin *client.Client, name string) e
 func (o *owner) openHunt(ctx context.Context) error {
 	o.created++
 	id := fsm.HuntID(fmt.Sprint("lesson-", o.created))
-	hunt, teams, err := crowd.CreateSmallHunt(ctx, o.client, id, crowd.SmallClues, o.absent+o.teams)
+	hunt, teams, err := o.script.CreateHunt(ctx, o.client, id, o.absent+o.teams)
 	o.hunt = hunt
 	if err != nil {
 		return err
 	}
 
-	o.phones = crowd.New(ctx, o.urls)
+	o.phones = crowd.New(o.day.ctx, o.urls)
 	o.phones.Dial = o.day.conf.Dial
 	o.phones.Nodes = o.day.conf.Nodes
 	o.phones.OnVerdict = o.day.conf.OnVerdict
-	o.phase.Store(o.phones.Begin())
+	o.phones.OnLastClue = o.day.conf.OnLastClue
+	o.phase = o.phones.Begin()
 
 	// Hundreds of joins at once would saturate a shared machine, and the cluster would take leaders from slow nodes.
 	for _, team := range teams[o.absent:] {
@@ -75,7 +77,8 @@ func (o *owner) run(ctx context.Context, ahead float64) {
 		if o.day.conf.Audit && o.phones != nil {
 			o.day.count(ctx, "audit", o.audit(ctx))
 		}
-		o.closePhones()
+		o.stopPhones()
+		o.phones = nil
 		o.day.count(ctx, "deletion", o.deleteHunt(ctx))
 
 		err := o.openHunt(ctx)
@@ -104,7 +107,8 @@ func (o *owner) play(ctx context.Context, d time.Duration, ahead float64) {
 	if interval := o.day.conf.GuessInterval; interval > 0 {
 		o.phones.PlayEvenly(interval, watchers)
 	} else {
-		o.phones.PlayFlatOut(watchers)
+		o.flatOut = true
+		o.phones.PlayFlatOut(o.script, watchers)
 	}
 
 	tab := newConsole(o.day, o.client, o.hunt)
@@ -170,25 +174,27 @@ func (o *owner) deleteHunt(ctx context.Context) error {
 	return err
 }
 
-// countPhones adds the guesses and the failures of the current phones to the day's report, once.
-func (o *owner) countPhones() {
-	o.day.mu.Lock()
-	defer o.day.mu.Unlock()
-	phase := o.phase.Swap(nil)
-	if phase == nil {
+// stopPhones closes the current phones, and adds their guesses, failures and findings to the day's report, once.
+func (o *owner) stopPhones() {
+	if o.phase == nil {
 		return
 	}
+	defer o.phones.Close() // phones count their own disconnection as a failure, so they are counted first
 
-	o.day.report.Done["guess"] += int64(phase.Judged())
-	for reason, n := range phase.Errors() {
-		o.day.report.Failed["phone: "+reason] += n
+	var finding error
+	if o.flatOut {
+		finding = o.phones.Finish()
 	}
-}
 
-func (o *owner) closePhones() {
-	o.countPhones()
-	if o.phones != nil {
-		o.phones.Close()
-		o.phones = nil
+	o.day.mu.Lock()
+	defer o.day.mu.Unlock()
+	report := &o.day.report
+	if finding != nil {
+		report.Findings = append(report.Findings, finding.Error())
 	}
+	report.Done["guess"] += int64(o.phase.Judged())
+	for reason, n := range o.phase.Errors() {
+		report.Failed["phone: "+reason] += n
+	}
+	o.phase, o.flatOut = nil, false
 }

@@ -58,13 +58,15 @@ type soak struct {
 
 func (r *rig) startSoak(p *plan) *soak {
 	r.longLived = soakLongLived
-	day, err := district.Start(r.ctx, district.Config{
+	day, err := district.Open(r.ctx, district.Config{
 		URLs: r.clusterInfo.URLs, AdminToken: r.clusterInfo.Admin, Units: nodes, GuessInterval: 20 * time.Second,
 		Dial: r.http.Transport.(*http.Transport).DialContext, Audit: true,
 	})
 	if err != nil {
 		r.t.Fatal(err)
 	}
+
+	day.Play()
 
 	s := &soak{rig: r, day: day, usage: &usage{rig: r}}
 	r.t.Cleanup(func() { s.stop() })

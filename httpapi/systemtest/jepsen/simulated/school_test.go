@@ -8,8 +8,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"image"
-	"image/png"
+	"image/jpeg"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"runtime"
@@ -28,15 +29,17 @@ import (
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/cli"
-	"cairn/httpapi/client"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/crowd"
 )
 
 const (
 	pupils    = 600
 	classSize = 30
-	// playingPupils play on sockets and send a photo. The other pupils only register.
+	// One in mistypeEvery pupils first gets the registration code wrong.
+	mistypeEvery = 8
+	// playingPupils answer the questions and send a photo. The other pupils only register, and keep the page open.
 	playingPupils = 3 * classSize
 	// lessonQuestions is the size of the quiz that the pupils play, and draftQuestions of the quiz in the editor.
 	lessonQuestions = 5
@@ -50,7 +53,7 @@ const (
 
 // TestSchoolsBusiestHour requires that one owner with the default limits and quota gets no rejection, while a whole
 // school uses one node of three from one address. The work of the hour arrives within half a minute, which is harder
-// on every rate limit. No client retries.
+// on every rate limit. The pupils' phones send what the app sends.
 //
 // It also requires that no code waits while it holds a turn; see watchTurns.
 func TestSchoolsBusiestHour(t *testing.T) {
@@ -58,16 +61,27 @@ func TestSchoolsBusiestHour(t *testing.T) {
 		s := newSchool(t)
 		defer s.cluster.Close()
 
+		phones := crowd.New(t.Context(), []string{s.url})
+		defer phones.Close()
+		phones.Dial = s.cluster.DialHTTP
+		lesson := phones.Begin()
+
 		var users sync.WaitGroup
 		stopWatching := s.watchTurns()
 		users.Go(s.editDraft)
 		users.Go(s.printCards)
 		users.Go(s.readReports)
 		for i := range pupils {
-			users.Go(func() { s.attend(i) })
+			phone := phones.NewPhone(s.hunt)
+			users.Go(func() { s.attend(i, phone) })
 		}
 		users.Wait()
 
+		// A phone repeats a request that was rejected, so only its count of errors shows that.
+		want := map[string]int64{"404 not_found": pupils / mistypeEvery}
+		if got := lesson.Errors(); !maps.Equal(got, want) {
+			t.Errorf("the phones got the errors %v, want only those of the mistyped codes: %v", got, want)
+		}
 		s.checkResults()
 		stopWatching()
 	})
@@ -212,81 +226,43 @@ func (s *school) send(token, request string, body, out any) (ok bool) {
 }
 
 // attend is the lesson of one pupil. A whole class registers at once, and a class follows each second.
-func (s *school) attend(pupil int) {
+func (s *school) attend(pupil int, phone *crowd.Phone) {
 	time.Sleep(time.Duration(pupil/classSize) * time.Second)
-	register := "POST " + s.path + "/teams"
 	name := fmt.Sprint("Pupil ", pupil)
 
-	// One pupil in eight mistypes the code, each in another way.
-	if pupil%8 == 0 {
-		typo := object{"name": name, "registration_code": fmt.Sprint(schoolCode, pupil)}
-		if status, response := s.try("", register, typo); status != http.StatusForbidden {
-			s.fail("a mistyped code: %d %s", status, response)
+	// Each pupil who mistypes the code does so in another way.
+	if pupil%mistypeEvery == 0 {
+		if phone.Register(name, fmt.Sprint(schoolCode, pupil)) == nil {
+			s.fail("%s has registered with a mistyped code", name)
 		}
 		time.Sleep(3 * time.Second)
 	}
 
-	var created rest.TeamCreated
-	registered := s.send("", register, object{"name": name, "registration_code": schoolCode}, &created)
-	if registered && pupil < playingPupils {
-		if err := s.play(pupil, created.Team.ID, created.Token); err != nil {
-			s.fail("%s: %v", name, err)
-		}
+	err := phone.Register(name, schoolCode)
+	if err == nil && pupil < playingPupils {
+		err = play(pupil, phone)
+	}
+	if err != nil {
+		s.fail("%s: %v", name, err)
 	}
 }
 
-// play answers each question on a socket that also shows the leaderboard, and then sends a photo.
-func (s *school) play(pupil int, team fsm.TeamID, token string) error {
-	ctx := s.t.Context()
-	phone := &client.Client{Addrs: []string{s.url}, Token: token, HTTP: s.http}
-	socket, err := phone.OpenSocket(ctx, rest.StateParams{Hunt: s.hunt, Team: team})
-	if err != nil {
-		return err
-	}
-	defer socket.Close()
-	if err := socket.Send(ctx, rest.ClientMessage{Watch: &rest.Watch{Size: 10}}); err != nil {
-		return err
-	}
-
+// play answers each question while the phone shows the leaderboard, and then sends a photo.
+func play(pupil int, phone *crowd.Phone) error {
+	phone.ShowLeaderboard()
 	for i := range lessonQuestions {
 		time.Sleep(2 * time.Second)
-		if err := guessOn(ctx, socket, object{"clue": fmt.Sprint("q", i), "answer": "a"}); err != nil {
+		if _, err := phone.Guess(fsm.ClueID(fmt.Sprint("q", i)), "a"); err != nil {
 			return err
 		}
 	}
 
 	var photo bytes.Buffer
-	if err := png.Encode(&photo, image.NewGray(image.Rect(0, 0, 100+pupil, 100))); err != nil {
+	if err := jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 100+pupil, 100)), nil); err != nil {
 		return err
 	}
-	var upload rest.Media
-	if !s.send(token, "POST "+s.path+"/media", photo.Bytes(), &upload) {
-		return nil
-	}
-	return guessOn(ctx, socket, object{"clue": "photo", "media": upload.ID})
-}
-
-// guessOn submits the only guess at a clue, and waits for its result.
-func guessOn(ctx context.Context, socket *client.Socket, guess object) error {
-	body, _ := json.Marshal(guess) // it has only strings
-	submit := &rest.Submit{Key: fmt.Sprint(guess["clue"]), Guess: body}
-	if err := socket.Send(ctx, rest.ClientMessage{Submit: submit}); err != nil {
-		return err
-	}
-
-	for {
-		m, err := socket.Receive(ctx)
-		switch {
-		case err != nil:
-			return err
-		case m.Error != nil:
-			return client.ProblemError(m.Error)
-		case m.Result != nil && m.Result.Problem != nil:
-			return client.ProblemError(m.Result.Problem)
-		case m.Result != nil:
-			return nil
-		}
-	}
+	_, err := phone.SendPhoto("photo", photo.Bytes())
+	return err
 }
 
 // editDraft sends what the editor sends after each pause in typing, and saves the draft as it goes.
