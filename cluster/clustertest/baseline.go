@@ -9,20 +9,18 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"cairn/fsm/feature"
 )
 
-// BaselineCommit is the commit of the baseline, which is the last release. The benchmarks compare with the baseline's
-// program, and the upgrade tests start from it if CanUpgradeBaseline.
-const BaselineCommit = lastCommitOf1x
+// The baseline is the last release. The benchmarks compare with its program, and the upgrade tests start from it.
+const (
+	BaselineCommit               = "c04ca5d10fb234a809bead3c304d6b5d9821e8dd" // version 2.0.0
+	BaselineLevel  feature.Level = 5
+)
 
 // lastCommitOf1x is version 1.2.0.
 const lastCommitOf1x = "6c44ea109f348e14f92c3cff994679ea71c60c0e"
-
-func selectedBaseline() string { return cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit) }
-
-// CanUpgradeBaseline reports whether a cluster of the baseline can be upgraded to this tree, which a cluster of 1.x
-// cannot. If not, the tests upgrade from this tree to NextRelease instead.
-func CanUpgradeBaseline() bool { return selectedBaseline() != lastCommitOf1x }
 
 // programCache is the directory that keeps the programs of earlier commits, until "make clean".
 const programCache = "bin/baselines"
@@ -31,22 +29,21 @@ const programCache = "bin/baselines"
 // returns the path of its program. The program has the web pages, so building it needs Node.js and takes minutes. It
 // is therefore kept in programCache.
 //
-// CAIRN_OLD_COMMIT selects another commit. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
+// CAIRN_OLD_COMMIT selects another commit of 2.x. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
 // the commit, such as that of a published release, and saves the build.
 func BuildBaseline(ctx context.Context, root, dir string) (string, error) {
-	hash, err := extract(ctx, root, selectedBaseline(), dir)
+	hash, err := extract(ctx, root, cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit), dir)
 	if given := os.Getenv("CAIRN_OLD_PROGRAM"); err != nil || given != "" {
 		return given, err
 	}
 	return compile(ctx, root, dir, "cairn-"+hash, []string{"make", "-C", dir, "web"})
 }
 
-// Build1x is BuildBaseline for version 1.2.0, without the web pages. CAIRN_OLD_PROGRAM applies only while that version
-// is the baseline.
+// Build1x is BuildBaseline for version 1.2.0, without the web pages. It ignores both variables.
 func Build1x(ctx context.Context, root, dir string) (string, error) {
 	hash, err := extract(ctx, root, lastCommitOf1x, dir)
-	if given := os.Getenv("CAIRN_OLD_PROGRAM"); err != nil || (given != "" && !CanUpgradeBaseline()) {
-		return given, err
+	if err != nil {
+		return "", err
 	}
 	return compile(ctx, root, dir, nameWithoutPages(hash))
 }

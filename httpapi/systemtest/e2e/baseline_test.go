@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/feature"
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/crowd"
 )
 
 // upgradePrograms are the two versions of an upgrade.
@@ -28,14 +32,10 @@ type upgradePrograms struct {
 	oldTree    string // the sources of old
 }
 
-// buildUpgrade returns the baseline and this tree. While the baseline cannot be upgraded, this tree takes its place,
-// and is upgraded to the next release.
+// buildUpgrade returns the baseline and this tree.
 func buildUpgrade(t *testing.T) upgradePrograms {
 	if !longForm {
 		t.Skip("builds another version; runs in make test-upgrade")
-	}
-	if !clustertest.CanUpgradeBaseline() {
-		return upgradePrograms{old: binary, newer: noError(nextBinary())(t), oldTree: moduleRoot}
 	}
 
 	tree := t.TempDir()
@@ -54,7 +54,7 @@ type baselineRun struct {
 // TestBaseline checks the upgrade contract of docs/operate/operations.md against the baseline's program.
 // The Jepsen-style tests take the same steps with NEMESIS=upgrade.
 func TestBaseline(t *testing.T) {
-	flags := append(exactly(3), "--spread-hunts", "--staff-rate=0", "--address-rate=0")
+	flags := append(exactly(3), "--spread-hunts", "--team-rate=0", "--staff-rate=0", "--address-rate=0")
 	b := startBaseline(t, flags)
 	c := b.cluster
 	reads := c.playScript(b.oldTree, "before")
@@ -74,6 +74,7 @@ func TestBaseline(t *testing.T) {
 	b.mustSend("POST", "/v1/hunts", b.files["forgiving"])
 	b.compareVerdicts("forgiving", nil)
 	b.guessAfterFinish("mixed")
+	b.playOnPhones("one-new-node")
 	b.wantPagesServed()
 	erased.restore("among-old")
 	u.verify()
@@ -87,6 +88,7 @@ func TestBaseline(t *testing.T) {
 
 	u.replace(b.old, 0)
 	reads = c.playScript(b.oldTree, "down")
+	b.playOnPhones("one-old-node")
 	u.replace(b.old, 1, 2)
 	before.compare(c, everyPath)
 	erased.check("among-old")
@@ -103,7 +105,7 @@ func TestBaseline(t *testing.T) {
 	b.wantSheetsWork(printed)
 
 	// After a release, this tree stays at the level of the baseline until it adds a feature.
-	if !clustertest.CanUpgradeBaseline() || int(feature.Latest) > b.level {
+	if int(feature.Latest) > b.level {
 		c.Kill(2)
 		out, err := runBinary(t, b.old, "serve", "--data", c.Data(2))
 		if err == nil || !strings.Contains(out, "too new") {
@@ -119,10 +121,34 @@ func startBaseline(t *testing.T, flags []string) *baselineRun {
 	b := &baselineRun{upgradePrograms: buildUpgrade(t), files: map[string]string{}}
 	b.cluster = launchWith(t, local.Config{Binary: b.old, Dir: t.TempDir(), Nodes: 3, Flags: flags})
 	b.level = int(b.object(0, "GET", "/v1/cluster", "")["feature_level"].(float64))
+	if os.Getenv("CAIRN_OLD_COMMIT") == "" && b.level != int(clustertest.BaselineLevel) {
+		t.Fatalf("set clustertest.BaselineLevel to %d", b.level)
+	}
 	for _, file := range noError(txtar.ParseFile("testdata/baseline.txtar"))(t).Files {
 		b.files[file.Name] = strings.TrimSpace(string(file.Data))
 	}
 	return b
+}
+
+// playOnPhones plays a hunt whose teams have phones on every node, and leaders on every node too. So each version
+// must keep its phones' state current from what the other version's leaders report.
+func (b *baselineRun) playOnPhones(id fsm.HuntID) {
+	b.t.Helper()
+	const playingTeams = 24
+	script := crowd.RealPlay
+	script.Clues = 2 * crowd.RoundSize
+
+	admin := noError(client.New(b.URLs(), b.AdminToken()))(b.t)
+	defer admin.HTTP.CloseIdleConnections()
+	_, teams, err := script.CreateHunt(b.t.Context(), admin, id, fsm.HomeTeams+playingTeams)
+	failOn(b.t, err)
+
+	phones := crowd.New(b.t.Context(), b.URLs())
+	defer phones.Close()
+	failOn(b.t, phones.ArriveIn(map[fsm.HuntID][]rest.Team{id: teams[fsm.HomeTeams:]}))
+	phones.PlayFlatOut(script, playingTeams/2)
+	failOn(b.t, phones.AwaitLastClues())
+	failOn(b.t, phones.Finish())
 }
 
 // record returns a node's responses that are JSON.

@@ -12,15 +12,11 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/clustertest"
 	"cairn/fsm"
 )
 
 // TestBaselinePages runs upgrade.spec.ts, in which browsers stay open through an upgrade and a rollback.
 func TestBaselinePages(t *testing.T) {
-	if !clustertest.CanUpgradeBaseline() {
-		t.Skip("needs two builds of the pages, and there is no 2.x release yet")
-	}
 	old := buildUpgrade(t).old
 
 	cmd := exec.CommandContext(t.Context(), "npm", "--silent", "run", "e2e", "--", "upgrade.spec.ts")

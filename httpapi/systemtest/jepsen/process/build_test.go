@@ -54,15 +54,15 @@ func (p *programs) make(dir string) error {
 	return p.makeUpgrade()
 }
 
-// makeUpgrade provides the last release and this tree, or else this tree and the next release.
+// makeUpgrade provides the last release and this tree. If both are at one feature level, finalizing would do nothing,
+// so this tree then gets the next level.
 func (p *programs) makeUpgrade() (err error) {
-	if clustertest.CanUpgradeBaseline() {
+	p.old, err = clustertest.BuildBaseline(context.Background(), root, filepath.Join(p.dir, "old"))
+	if err != nil || feature.Latest > clustertest.BaselineLevel {
 		p.newer, p.newerLevel = p.current, feature.Latest
-		p.old, err = clustertest.BuildBaseline(context.Background(), root, filepath.Join(p.dir, "old"))
 		return err
 	}
 
-	p.old = p.current
 	p.newer, p.newerLevel = filepath.Join(p.dir, "cairn-next"), feature.Latest+1
 	return build(context.Background(), root, p.newer, slices.Concat(p.always, clustertest.NextRelease()))
 }
