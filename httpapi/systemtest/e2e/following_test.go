@@ -81,7 +81,7 @@ func TestProxiesThatIgnoreTheCookie(t *testing.T) {
 	})
 
 	forwards, guesses := p.sampleForwards()
-	t.Logf("%d sockets were closed; then %d forwards for %d guesses, sockets %v", closed, forwards, guesses, p.sockets())
+	t.Logf("after %d moves: %d forwards for %d guesses, sockets %v", closed, forwards, guesses, p.sockets())
 	if forwards == 0 {
 		t.Error("all pages are at their leader, so this test shows nothing")
 	}
