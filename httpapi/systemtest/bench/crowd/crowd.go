@@ -64,6 +64,7 @@ type Crowd struct {
 	sockets         *http.Client
 	pageConnections atomic.Int64
 	phase           atomic.Pointer[Phase]
+	moveSpread      time.Duration // the longest wait before a phone follows its leader
 
 	teams  []*team
 	phones []*Phone
@@ -99,6 +100,7 @@ type guess struct {
 // requests, as behind a reverse proxy.
 func New(ctx context.Context, urls []string) *Crowd {
 	c := &Crowd{Dial: new(net.Dialer).DialContext, TeamSize: TeamSize, urls: urls, patience: waitLimit}
+	c.moveSpread = moveSpread
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	c.proxy = c.proxyTransport()
 	c.sockets = &http.Client{Transport: c.socketTransport()}

@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -329,7 +330,7 @@ func TestPlayFlatOut(t *testing.T) {
 		want     string
 	}{
 		{name: "nothing is missing"},
-		{name: "a message has an unknown field", old: `{"state":{`, new: `{"leader":"n2","state":{`, all: true},
+		{name: "a message has an unknown field", old: `{"state":{`, new: `{"novel":"n2","state":{`, all: true},
 		{name: "a wrong verdict", old: `"verdict":"correct"`, new: `"verdict":"nudge"`, all: true, want: "got {Verdict:nudge"},
 		{name: "no state", old: `{"state":{`, new: `{"other":{`, want: "a phone shows"},
 		{name: "no text of a hint", old: `"Look up."`, new: `""`, want: "a phone shows"},
@@ -363,6 +364,56 @@ func TestPlayFlatOut(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestPhonesFollowTheirLeader advises the phones of a team that plays, and then those of one that rests. No node is
+// the right one, so they must give up.
+func TestPhonesFollowTheirLeader(t *testing.T) {
+	script := Script{Clues: 2 * RoundSize, WrongGuesses: 1}
+	r := newRecorder(t)
+	hunt, teams, err := script.CreateHunt(t.Context(), r.admin, Hunt, 1)
+	r.check(nil, err)
+	c := New(t.Context(), []string{r.url})
+	defer c.Close()
+	c.moveSpread = time.Millisecond
+	r.check(nil, c.ArriveIn(map[fsm.HuntID][]rest.Team{hunt: teams}))
+
+	advise := func(leader string) {
+		for _, p := range c.phones {
+			_ = p.handle(c.ctx, p.socket.Load(), &message{Leader: leader}) // that socket may just have been replaced
+		}
+	}
+
+	// Each verdict names a new leader, so moves race with guesses throughout. The script audits every step.
+	var verdicts atomic.Int64
+	c.OnVerdict = func(time.Duration) { advise(fmt.Sprint("n", verdicts.Add(1))) }
+	c.PlayFlatOut(script, 1)
+	r.check(nil, cmp.Or(c.AwaitLastClues(), c.Finish()))
+
+	// At rest each attempt succeeds.
+	idle := func() bool {
+		return !slices.ContainsFunc(c.phones, func(p *Phone) bool {
+			p.mover.mu.Lock()
+			defer p.mover.mu.Unlock()
+			return p.mover.pending
+		})
+	}
+	r.await("the last moves", idle)
+	before := r.socketCount()
+	for range maxMoveAttempts {
+		advise("last")
+		r.await("the moves", idle)
+	}
+	if got := r.socketCount() - before; got != maxMoves*TeamSize {
+		t.Errorf("the same advice has caused %d handshakes, want %d", got, maxMoves*TeamSize)
+	}
+	r.check(nil, c.Finish())
+}
+
+func (r *recorder) socketCount() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.sockets
 }
 
 func TestLatencies(t *testing.T) {

@@ -32,6 +32,8 @@ const (
 	firstFailure, reconnectAttempts             = 2, 3
 	reconnectTime, socketWait                   = 20 * time.Second, 4 * time.Second
 
+	moveSpread, maxMoves, maxMoveAttempts = 30 * time.Second, 2, 5 // move.ts
+
 	historySpacing, historyInterval = 5 * time.Second, time.Minute // standings.ts
 	historyRows, watchedRows        = 10, 25
 )
@@ -60,6 +62,7 @@ type Phone struct {
 	liveUntil    atomic.Pointer[time.Time] // when its last socket ended
 	reconnecting atomic.Bool               // guesses wait for the next socket
 	hurry        chan struct{}             // ends the backoff of a reconnection
+	mover        mover
 
 	mu      sync.Mutex
 	state   state

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync"
 	"time"
 
 	"github.com/coder/websocket"
@@ -25,6 +26,7 @@ type message struct {
 	Leaderboard *boardChanges `json:"leaderboard"`
 	Result      *result       `json:"result"`
 	Error       *problem      `json:"error"`
+	Leader      string        `json:"leader"`
 }
 
 type result struct {
@@ -36,6 +38,11 @@ type result struct {
 type socket struct {
 	conn    *websocket.Conn
 	results chan *result // closed when the socket ends
+	unread  *message     // the first message, if it was read before the socket replaced another
+
+	handling sync.Mutex // held while a message is applied; it guards the fields below
+	next     *socket    // the socket that has replaced this one
+	ended    bool       // it can no longer be replaced
 }
 
 // dial opens a socket that offers compression, as browsers do. The timeout is for its handshake.
@@ -66,6 +73,11 @@ func (s *socket) close() { _ = s.conn.CloseNow() } // it may be closed already
 
 // read returns the next message.
 func (s *socket) read(ctx context.Context) (m message, _ error) {
+	if s.unread != nil {
+		m, s.unread = *s.unread, nil
+		return m, nil
+	}
+
 	_, body, err := s.conn.Read(ctx)
 	if err == nil {
 		err = json.Unmarshal(body, &m)
@@ -119,6 +131,7 @@ func (p *Phone) follow() {
 
 		switch {
 		case worked:
+			p.mover.reset()
 			failures++
 			attempts = reconnectAttempts
 			end = time.Now().Add(reconnectTime)
@@ -156,44 +169,71 @@ func (p *Phone) awaitSocket() {
 	p.reconnecting.Store(false)
 }
 
-// readSocket reads one socket, and returns why it has ended. The timeout is for its handshake.
+// readSocket reads one socket and those that replace it, and returns why the last has ended. The timeout is for the
+// handshake of the first.
 func (p *Phone) readSocket(timeout time.Duration) error {
-	ctx := p.crowd.ctx
 	s, err := p.dial(p.version(), timeout)
-	if err != nil {
-		return err
+	for s != nil {
+		err = p.readMessages(s)
+
+		s.handling.Lock()
+		s.ended = true
+		s.handling.Unlock()
+		s = s.next
 	}
+	return err
+}
+
+func (p *Phone) readMessages(s *socket) error {
+	ctx, cancel := context.WithCancel(p.crowd.ctx)
+	defer cancel()
 	defer close(s.results)
 	defer s.close()
 
 	silence := time.AfterFunc(silenceTimeout, s.close)
 	defer silence.Stop()
 
-	for {
-		m, err := s.read(ctx)
+	for first := true; ; first = false {
+		m, err := s.read(p.crowd.ctx)
 		if err != nil {
 			return err
 		}
 		silence.Reset(silenceTimeout)
 
 		// The first message shows that the socket works. A new socket watches nothing until it is asked to.
-		if p.socket.CompareAndSwap(nil, s) && p.watches.Load() {
-			s.watch(ctx)
+		if first {
+			p.socket.CompareAndSwap(nil, s) // unless handOver has stored it
+			if p.watches.Load() {
+				s.watch(ctx)
+			}
 		}
-
-		switch {
-		case m.State != nil:
-			p.apply(m.State)
-			p.liveAt.CompareAndSwap(nil, new(time.Now()))
-			p.reconnecting.Store(false)
-		case m.Leaderboard != nil:
-			p.applyLeaderboard(m.Leaderboard)
-		case m.Result != nil:
-			s.results <- m.Result
-		case m.Error != nil:
-			return m.Error
+		if err := p.handle(ctx, s, &m); err != nil {
+			return err
 		}
 	}
+}
+
+func (p *Phone) handle(ctx context.Context, s *socket, m *message) error {
+	s.handling.Lock()
+	defer s.handling.Unlock()
+
+	switch {
+	case s.next != nil:
+		return errSocketEnded
+	case m.State != nil:
+		p.apply(m.State)
+		p.liveAt.CompareAndSwap(nil, new(time.Now()))
+		p.reconnecting.Store(false)
+	case m.Leaderboard != nil:
+		p.applyLeaderboard(m.Leaderboard)
+	case m.Result != nil:
+		s.results <- m.Result
+	case m.Leader != "":
+		p.followLeader(ctx, s, m.Leader)
+	case m.Error != nil:
+		return m.Error
+	}
+	return nil
 }
 
 func (p *Phone) statePath(route, version string) string {
