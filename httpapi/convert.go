@@ -25,6 +25,9 @@ func appendJSON(b []byte, v any) []byte {
 	if err != nil {
 		panic(err) // the types of package rest always encode
 	}
+	if b == nil {
+		return out
+	}
 	return append(b, out...)
 }
 

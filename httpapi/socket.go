@@ -186,11 +186,16 @@ func (s *socket) queue(ctx context.Context, messages ...any) error {
 	return nil
 }
 
-func (s *socket) State(c *live.Changes) error { return s.queueState(s.ctx, c, nil) }
+// State queues the changes. Unless they are shared with teammates, it queues the clues and the notices in parts, and
+// everything else with the last part.
+func (s *socket) State(ctx context.Context, c *live.Changes) error {
+	shared := c.Message(func() []byte {
+		return appendJSON(nil, &rest.ServerMessage{State: s.api.restChanges(c, c.Clues, nil)})
+	})
+	if shared != nil {
+		return s.queue(ctx, pipeline.Encoded(shared))
+	}
 
-// queueState queues the clues and the notices in parts, and everything else with the last. Unless result is nil, it
-// precedes that part.
-func (s *socket) queueState(ctx context.Context, c *live.Changes, result *rest.ServerMessage) error {
 	clues := c.Clues
 	for n := firstPart(clues); n < len(clues); n = firstPart(clues) {
 		if err := s.queuePart(ctx, &rest.Changes{Clues: clues[:n]}); err != nil {
@@ -213,11 +218,7 @@ func (s *socket) queueState(ctx context.Context, c *live.Changes, result *rest.S
 		size += otherFields + len(n.Text)
 	}
 
-	last := &rest.ServerMessage{State: s.api.restChanges(c, clues, notices)}
-	if result != nil {
-		return s.queue(ctx, result, last)
-	}
-	return s.queue(ctx, last)
+	return s.queue(ctx, &rest.ServerMessage{State: s.api.restChanges(c, clues, notices)})
 }
 
 func (s *socket) queuePart(ctx context.Context, c *rest.Changes) error {
@@ -273,7 +274,7 @@ func (s *socket) handle(message []byte) error {
 	return nil
 }
 
-// submit serves a guess. If its result says all that it has changed, it sends those changes in the same write.
+// submit serves a guess. If the guess has a delta, it sends the changes of the state in the same write as the result.
 //
 // A result alone does not postpone the keepalive. Otherwise rejected guesses would keep a socket from ever checking its
 // token again.
@@ -287,21 +288,18 @@ func (s *socket) submit(in *rest.Submit) error {
 	select {
 	case s.using <- struct{}{}:
 	default:
-		return cmp.Or(s.serveGuess(in, s.queueResult), s.conn.Flush())
+		return cmp.Or(s.serveGuess(in, false), s.conn.Flush())
 	}
 
 	return s.useStream(func() error {
 		s.stream.BeginGuess()
 		defer s.stream.EndGuess()
-		return s.serveGuess(in, s.queueResultAndChanges)
+		return s.serveGuess(in, true)
 	})
 }
 
-// serveGuess judges a guess. It passes the result of one that was recorded to respond, in the same turn, and sends any
-// other result itself.
-func (s *socket) serveGuess(
-	in *rest.Submit, respond func(context.Context, *view.Submission, *rest.ServerMessage) error,
-) (err error) {
+// serveGuess judges a guess, and queues or sends its result. If the caller holds the stream, the changes follow.
+func (s *socket) serveGuess(in *rest.Submit, holdsStream bool) (err error) {
 	result := &rest.SubmitResult{Key: in.Key}
 	message := &rest.ServerMessage{Result: result}
 	failure := s.conn.Serve(s.api.guesses, func(ctx context.Context) error {
@@ -312,7 +310,12 @@ func (s *socket) serveGuess(
 
 		result.Submission = new(show.SubmissionOf(recorded))
 		result.Submission.Receipt = receipt
-		err = respond(ctx, recorded, message)
+		err = s.conn.Queue(ctx, message)
+
+		s.stream.Publish(recorded)
+		if err == nil && holdsStream {
+			err = s.stream.Advance(ctx, s)
+		}
 		return nil
 	})
 
@@ -321,19 +324,6 @@ func (s *socket) serveGuess(
 		return s.conn.Send(message)
 	}
 	return err
-}
-
-func (s *socket) queueResult(ctx context.Context, _ *view.Submission, result *rest.ServerMessage) error {
-	return s.conn.Queue(ctx, result)
-}
-
-// queueResultAndChanges must be called within useStream.
-func (s *socket) queueResultAndChanges(ctx context.Context, guess *view.Submission, result *rest.ServerMessage) error {
-	changes, err := s.stream.Advance(s.ctx, guess)
-	if changes == nil || err != nil {
-		return cmp.Or(s.conn.Queue(ctx, result), err)
-	}
-	return s.queueState(ctx, changes, result)
 }
 
 // judge submits a guess as submitGuess does.

@@ -89,7 +89,7 @@ func nextChanges(c *call, version string) (*rest.Changes, error) {
 	ctx, cancel := c.Hold(pollTimeout)
 	defer cancel()
 
-	var sink lastChanges
+	sink := firstChanges{since: version}
 	for err == nil && (sink.Changes == nil || sink.Version == version) {
 		_ = admission.Reserve(ctx, 0) // the last poll has found nothing to send; releasing cannot fail
 		if admission.Await(ctx, stream.Ready()) {
@@ -112,16 +112,22 @@ func nextChanges(c *call, version string) (*rest.Changes, error) {
 	return c.api.restChanges(sink.Changes, sink.Clues, notices), nil
 }
 
-// lastChanges is the live.StateSink of a stream that watches no leaderboard.
-type lastChanges struct{ *live.Changes }
+// firstChanges is the live.StateSink of a stream that watches no leaderboard. It keeps the first changes that lead to
+// another version than since. The client gets any later ones with its next request.
+type firstChanges struct {
+	*live.Changes
+	since string
+}
 
-func (l *lastChanges) State(c *live.Changes) error {
-	l.Changes = c
+func (f *firstChanges) State(_ context.Context, c *live.Changes) error {
+	if f.Changes == nil || f.Version == f.since {
+		f.Changes = c
+	}
 	return nil
 }
 
-func (*lastChanges) Board(*live.BoardChanges) error { return nil }
-func (*lastChanges) Outdated(fsm.Time) error        { return nil }
+func (*firstChanges) Board(*live.BoardChanges) error { return nil }
+func (*firstChanges) Outdated(fsm.Time) error        { return nil }
 
 // restChanges converts c, with only the given ones of its clues and notices.
 func (a *api) restChanges(c *live.Changes, clues []rest.Clue, notices []rest.Notice) *rest.Changes {

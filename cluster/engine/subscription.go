@@ -28,7 +28,7 @@ type Subscription interface {
 }
 
 // Changes is a report of one partition. It names committed changes; their data is in the teams' journals,
-// unless the game has published a result with them.
+// unless the game has published a delta with them.
 type Changes struct {
 	// List continues the previous report, in commit order.
 	List []partition.Change

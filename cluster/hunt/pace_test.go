@@ -24,7 +24,7 @@ type streamSteps struct {
 
 func (s *streamSteps) Pace(context.Context) { s.steps = append(s.steps, "pace") }
 
-func (s *streamSteps) State(*live.Changes) error {
+func (s *streamSteps) State(context.Context, *live.Changes) error {
 	s.steps = append(s.steps, "state")
 	return nil
 }

@@ -35,8 +35,7 @@ func Decode(c *partition.Command) (Command, error) {
 // rejection is in the result; an error stops the replica.
 func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
 	t, _ := tx.Derived().(*state.Team)
-	hasEffect := false
-	res, fatal := h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
+	return h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
 		err := h.checkRetired(t, cmd)
 		if err != nil {
 			return nil, err
@@ -60,6 +59,12 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 
+		var before state.Totals
+		if t != nil {
+			before = t.Totals
+		}
+		records := tx.Journal().Len()
+
 		switch teamless, isTeamless := cmd.(teamlessCommand); {
 		case rec.rewrite != nil:
 			err = h.commitRewrite(tx, c, rec)
@@ -81,16 +86,16 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 
 		t, _ = tx.Derived().(*state.Team) // the command may have created, replaced or deleted it
 		result := cmd.result(h, t, rec)
-		guess, isGuess := result.(*view.Submission)
-		hasEffect = isGuess && guess.Effect.Seq != 0
+
+		// Records about prizes may follow that of a guess. The team is then read again.
+		if t != nil && rec.rewrite == nil && tx.Journal().Len() == records+1 {
+			delta := tx.Publish(func() []byte { return encodeDelta(h.deltaOf(t, rec, &before, now)) })
+			if guess, isGuess := result.(*view.Submission); isGuess && len(delta) <= maxDeltaInResult {
+				guess.Delta = string(delta)
+			}
+		}
 		return result, nil
 	})
-
-	// The nodes of the team's phones then need not read the team.
-	if hasEffect {
-		tx.Publish(res.Body)
-	}
-	return res, fatal
 }
 
 // commit appends the events that cmd has decided on. t is nil for a new team.

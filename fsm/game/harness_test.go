@@ -107,7 +107,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 		switch op := decode(&cmds[i].Command); op.(type) {
 		case *Submit:
 			if o.Submission, err = DecodeResult[view.Submission](res.Body); err == nil {
-				o.Submission.Effect = view.Effect{} // no model has it; see TestEffects
+				o.Submission.Delta = "" // no model has it; see TestDeltas
 			}
 		case *TakeHint:
 			o.Hint, err = DecodeResult[view.HintResult](res.Body)

@@ -58,8 +58,8 @@ func TestModel(t *testing.T) {
 // TestEntriesAreStable checks what lets a phone receive its timeline in parts: a record changes no earlier entry
 // unless it has the type "updated". The last entry has the team's score, and so has the response.
 //
-// If points fall with time, a record can also change the points of earlier entries, and streams read them again. A
-// guess whose result is published must not, because no read follows it.
+// If points fall with time, a record can also change the points of earlier entries, and streams read them again.
+// TestDeltas checks that a record with a delta does not.
 func TestEntriesAreStable(t *testing.T) {
 	for seed := range uint64(15) {
 		h := newHistory(seed)
@@ -75,8 +75,7 @@ func TestEntriesAreStable(t *testing.T) {
 			}
 			last := after[len(after)-1]
 			updated := slices.ContainsFunc(after[len(before):], func(e view.Entry) bool { return e.Type == "updated" })
-			published := got.Submission != nil && got.Submission.Effect.Seq != 0
-			if NewReader(h.Machine, h.ref).hunt.HasTimeDecay && !published {
+			if NewReader(h.Machine, h.ref).hunt.HasTimeDecay {
 				for i := range before {
 					e := &before[i]
 					e.Points, e.LatePoints, e.Score = after[i].Points, after[i].LatePoints, after[i].Score
@@ -92,65 +91,6 @@ func TestEntriesAreStable(t *testing.T) {
 			}
 		}
 	}
-}
-
-// TestEffects checks what spares phones a read: applying a published result gives the team and the entry that a
-// read returns, also with the values of dynamic clues.
-func TestEffects(t *testing.T) {
-	seen := map[string]int{}
-	for seed := range uint64(100) {
-		h := newHistory(seed)
-		for range 500 {
-			now, op := h.nextOfAnyKind()
-			id := op.Header().Team
-			if _, isGuess := op.(*Submit); !isGuess {
-				applyAt(t, h.machine, now, op)
-				continue
-			}
-
-			// A stream reads the team again after each change by time.
-			applyAt(t, h.machine, now, &Tick{Envelope: *op.Header()})
-			reader := h.reader
-			if h.gen.one(2) {
-				reader = reader.Under(&view.Valuation{Clues: []view.ClueValue{{ID: h.gen.clue(), Value: 77}}})
-			}
-			team, _ := reader.Team(h.ref.ID, h.ref.Incarnation, id)
-			applyAt(t, h.machine, now, op)
-			changes := h.Changes()
-			if len(changes) == 0 || changes[len(changes)-1].Result == nil {
-				continue
-			}
-
-			guess := must(DecodeResult[view.Submission](changes[len(changes)-1].Result))
-			entry := team.Apply(guess)
-			want := must(reader.Team(h.ref.ID, h.ref.Incarnation, id))
-			tail := must(reader.Tail(h.ref.ID, h.ref.Incarnation, id, guess.Effect.Seq-1, 2))
-			team.Listed, team.Rank, team.ChangedAt = want.Listed, want.Rank, want.ChangedAt
-			if !reflect.DeepEqual(team, want) {
-				t.Fatalf("seed %d: after %+v, the team is\n%+v, want\n%+v", seed, guess, team, want)
-			}
-			if !slices.Equal(tail.Entries, []view.Entry{entry}) || tail.Epoch != guess.Effect.Epoch {
-				t.Fatalf("seed %d: the entry of %+v is\n%+v, want\n%+v", seed, guess, entry, tail)
-			}
-
-			seen[guess.Verdict.String()]++
-			for kind, is := range map[string]bool{
-				"priced":          entry.Points != 0,
-				"penalized":       entry.Penalty != 0,
-				"with a cooldown": guess.NextAttemptAt != 0,
-			} {
-				if is {
-					seen[kind]++
-				}
-			}
-		}
-	}
-	for _, kind := range []string{"incorrect", "duplicate", "nudge", "priced", "penalized", "with a cooldown"} {
-		if seen[kind] == 0 {
-			t.Errorf("no guess was %s: %v", kind, seen)
-		}
-	}
-	t.Log(seen)
 }
 
 // same compares two results; for rejections, only their kinds.

@@ -55,80 +55,94 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	return v
 }
 
-// listClues sets the Clues, Keys, Route, NextChange and Complete of a team's view. The log time decides
+// clueList visits the clues of one team, and collects what they mean for the team as a whole. The log time decides
 // which clues are unlocked, and now how they are shown.
-func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
-	h := u.H
-	shown.Keys = h.ViewKeys(u.T)
+type clueList struct {
+	unlocks      state.Unlocks
+	team         *view.Team // gets the offers and NextChange
+	logTime, now fsm.Time
+	withheld     map[uint32]view.Fraction
 
-	// Unlocks by time need no command, so the view says when it will next change by itself; see Tick.
-	next := fsm.Never
-	expect := func(at fsm.Time) {
-		if at > logTime {
-			next = min(next, at)
+	remaining bool // a clue that was visited is left to unlock or to answer
+}
+
+// newClueList sets the Keys of shown. That may be nil, if only show is called.
+func newClueList(h *state.Ruleset, t *state.Team, shown *view.Team, logTime, now fsm.Time) *clueList {
+	if shown != nil {
+		shown.Keys = h.ViewKeys(t)
+	}
+	return &clueList{unlocks: state.Unlocks{H: h, T: t}, team: shown, logTime: logTime, now: now, withheld: t.Withheld()}
+}
+
+// expect notes a time at which the view changes by itself. Unlocks by time need no command; see Tick.
+func (l *clueList) expect(at fsm.Time) {
+	if at > l.logTime && at < cmp.Or(l.team.NextChange, fsm.Never) {
+		l.team.NextChange = at
+	}
+}
+
+// show returns clue i of the rules, which the team has unlocked at the given time.
+func (l *clueList) show(i int, unlockedAt fsm.Time) view.UnlockedClue {
+	h := l.unlocks.H
+	clue := viewClue(h, l.unlocks.T, i, unlockedAt, l.now)
+	l.unlocks.ViewDecay(&clue, h.Numbers[i], l.now)
+	clue.Withheld = l.withheld[h.Numbers[i]]
+	return clue
+}
+
+// visit notes clue i of the rules, given the result of Unlocks.At, and returns the clue if it is unlocked.
+func (l *clueList) visit(i int, at fsm.Time) (clue view.UnlockedClue, unlocked bool) {
+	h := l.unlocks.H
+	l.expect(at)
+
+	if at > l.logTime { // the clue is locked, but may be for sale
+		offer := l.unlocks.Offer(i)
+		switch closes := h.Rules.Clues[i].ClosesAt; {
+		case offer.From > l.logTime:
+			l.expect(offer.From)
+			l.remaining = l.remaining || h.DivisionHas(l.unlocks.T, uint16(h.Numbers[i]))
+		case !h.Missed(closes, 0, l.now):
+			l.expect(closes)
+			l.team.Keys.Offers = append(l.team.Keys.Offers, offer)
+			l.remaining = l.remaining || int64(offer.Cost) <= l.team.Keys.Balance
+		}
+		return clue, false
+	}
+
+	clue = l.show(i, at)
+	playable := !clue.Done() && !clue.Closed
+	l.remaining = l.remaining || playable
+	if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
+		l.expect(clue.ClosesAt)
+		l.expect(h.LastAnswer(&h.Rules.Clues[i]))
+	}
+	return clue, true
+}
+
+// listClues sets the Clues, Keys, Route, NextChange and Complete of a team's view.
+func listClues(h *state.Ruleset, t *state.Team, shown *view.Team, logTime, now fsm.Time) {
+	l := newClueList(h, t, shown, logTime, now)
+	var played, finishSpent bool
+	for _, i := range h.ClueOrder(t) {
+		if h.IsOnRoute(i) && h.DivisionHas(t, uint16(h.Numbers[i])) {
+			shown.Route = append(shown.Route, h.Rules.Clues[i].ID)
+		}
+		if clue, unlocked := l.visit(i, l.unlocks.At(i)); unlocked {
+			shown.Clues = append(shown.Clues, clue)
+			played = played || clue.Done()
+			isSpentFinish := clue.Spent && clue.ID == h.Rules.FinishClue
+			finishSpent = finishSpent || isSpentFinish
 		}
 	}
 
-	withheld := u.T.Withheld()
-	var played, remaining, finishSpent bool
-	orders := map[string][]state.Stop{} // what remains of each route
-	for i := range h.Gates.Current.Routes {
-		r := &h.Gates.Current.Routes[i]
-		orders[r.Round] = r.Order(h, u.T)
-	}
-
-	for i, g := range h.Gates.Current.Gates {
-		if order := orders[g.Round]; len(order) > 0 { // a route's clues fill its positions in the team's order
-			id := h.ClueID(uint32(order[0].Clue))
-			i = h.Index[id]
-			orders[g.Round] = order[1:]
-			if h.DivisionHas(u.T, order[0].Clue) {
-				shown.Route = append(shown.Route, id)
-			}
-		}
-
-		at := u.At(i)
-		expect(at)
-		if at > logTime { // the clue is locked, but may be for sale
-			offer := u.Offer(i)
-			switch closes := h.Rules.Clues[i].ClosesAt; {
-			case offer.From > logTime:
-				expect(offer.From)
-				remaining = remaining || h.DivisionHas(u.T, uint16(h.Numbers[i]))
-			case !h.Missed(closes, 0, now):
-				expect(closes)
-				shown.Keys.Offers = append(shown.Keys.Offers, offer)
-				remaining = remaining || int64(offer.Cost) <= shown.Keys.Balance
-			}
-			continue
-		}
-
-		clue := viewClue(h, u.T, i, at, now)
-		u.ViewDecay(&clue, h.Numbers[i], now)
-		clue.Withheld = withheld[h.Numbers[i]]
-		shown.Clues = append(shown.Clues, clue)
-		played = played || clue.Done()
-		playable := !clue.Done() && !clue.Closed
-		remaining = remaining || playable
-		isSpentFinish := clue.Spent && clue.ID == h.Rules.FinishClue
-		finishSpent = finishSpent || isSpentFinish
-		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
-			expect(clue.ClosesAt)
-			expect(h.LastAnswer(&h.Rules.Clues[i]))
-		}
-	}
-
-	nothingLeft := h.Rules.FinishClue == "" && played && !remaining
+	nothingLeft := h.Rules.FinishClue == "" && played && !l.remaining
 	shown.Complete = shown.Clock.Finished || finishSpent || nothingLeft
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
-		expect(h.Scoring.GraceEnds)
+		l.expect(h.Scoring.GraceEnds)
 	}
-	graceEnd := h.FinishGraceEnd(u.T)
+	graceEnd := h.FinishGraceEnd(t)
 	shown.InFinishGrace = logTime < graceEnd
-	expect(graceEnd)
-	if next != fsm.Never {
-		shown.NextChange = next
-	}
+	l.expect(graceEnd)
 }
 
 // maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
@@ -173,7 +187,7 @@ func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *v
 	shown := h.ViewAt(t, now)
 	v.ApplyTo(shown, t)
 	shown.Prizes = h.ViewPrizes(t, "")
-	listClues(&state.Unlocks{H: &h.Ruleset, T: t}, shown, logTime, now)
+	listClues(&h.Ruleset, t, shown, logTime, now)
 	return shown
 }
 

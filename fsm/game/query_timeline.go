@@ -51,16 +51,22 @@ func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32) iter.Seq[
 		var entry view.Entry
 		for i := after; i < uint32(t.Journal.Len()); i++ {
 			rec := mustDecode(t.Journal.At(int(i)))
-			entry = view.Entry{Seq: i + 1, At: rec.at}
-			for _, e := range rec.events {
-				e.describe(h, t, &entry)
-			}
+			entry = entryOf(h, t, rec, i+1)
 			l.applyToEntry(rec, &entry)
 			if !yield(&entry) {
 				return
 			}
 		}
 	}
+}
+
+// entryOf returns the entry of t's record at a journal position, without its effect on the score.
+func entryOf(h *hunt, t *state.Team, rec *record, seq uint32) view.Entry {
+	entry := view.Entry{Seq: seq, At: rec.at}
+	for _, e := range rec.events {
+		e.describe(h, t, &entry)
+	}
+	return entry
 }
 
 func (r Reader) ListTails(q view.ListTails) (tails []view.Tail, _ error) {

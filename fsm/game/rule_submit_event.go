@@ -84,6 +84,9 @@ func (e *submitted) advances() bool {
 	return e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial
 }
 
+// usesLastAttempt reports whether the clue has no attempt left after the guess.
+func (e *submitted) usesLastAttempt() bool { return e.limit > 0 && e.attempts >= e.limit }
+
 // replacesVoidSolve is false for a wrong answer, so that the solve still returns if the start is moved back.
 func (e *submitted) replacesVoidSolve() bool { return e.reopened && e.advances() }
 

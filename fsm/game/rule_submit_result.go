@@ -28,46 +28,7 @@ func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	if solves || countsUntilJudged {
 		s.Prizes = h.ViewPrizes(t, s.Clue)
 	}
-	if !rec.replayed {
-		s.Effect = h.effect(t, cmd.Key, rec)
-	}
 	return s
-}
-
-// effect returns the view.Effect of a guess that t has just recorded, or zero if the guess may have changed more than
-// view.Team.Apply repeats.
-func (h *hunt) effect(t *state.Team, key string, rec *record) view.Effect {
-	e := find[*submitted](rec)
-	progresses := len(rec.events) > 1 || e.verdict == view.VerdictPartial || e.verdict == view.VerdictPending
-	usesLastAttempt := e.limit > 0 && e.attempts >= e.limit
-	late := t.LastEvent > h.LateAfter(t) || e.afterFinish
-	if progresses || usesLastAttempt || late || e.isForStaff() {
-		return view.Effect{}
-	}
-
-	// Records about prizes may follow that of the guess.
-	seq := t.Journal.Len()
-	if string(t.Journal.At(seq-1).Key) != key {
-		return view.Effect{}
-	}
-
-	effect := view.Effect{Seq: uint32(seq), Epoch: t.Epoch}
-	if e.clue == state.NoClue {
-		return effect
-	}
-	p := h.EffectiveProgress(t, e.clue)
-	if e.isPriced(&h.Scoring) {
-		// A price also changes the elapsed time of a team that has finished. At a solved clue, it belongs to the past.
-		if p.Solved || h.SolvedFinish(t) {
-			return view.Effect{}
-		}
-		effect.Penalty = state.Duration(h.Scoring.Due(t, new(e.charge(effect.Seq, rec.at)), &t.Clues).Penalty)
-	}
-	if p.Strikes > 0 {
-		rule := &h.Rules.Clues[h.Index[h.ClueID(e.clue)]]
-		effect.NextAttemptAt = state.NextAttempt(rule, t, p, h.Rules.Pauses.End(t.LastEvent))
-	}
-	return effect
 }
 
 // submission returns the response to a guess. It reads only the record, so a retry gets the same one.
@@ -147,12 +108,6 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Bool(c, &s.InGrace)
 	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
 	codeTeamPrizes(c, &s.Prizes)
-	wire.Added(c, 82, &s.Effect, codeEffect)
-}
-
-func codeEffect(c *wire.Codec, e *view.Effect) {
-	wire.Unsigned(c, &e.Seq)
-	wire.Unsigned(c, &e.Epoch)
-	wire.Signed(c, &e.Penalty)
-	wire.Signed(c, &e.NextAttemptAt)
+	// Version 2.0.0 sends a field 82, which is therefore taken. A reader stops at it, and that version has no field 83.
+	wire.Added(c, 83, &s.Delta, wire.String)
 }

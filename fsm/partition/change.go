@@ -16,8 +16,8 @@ type Change struct {
 	Notices bool `cbor:"6,keyasint,omitempty"` // the hunt's notices have changed
 	Edited  bool `cbor:"7,keyasint,omitempty"` // the hunt has a new version, whose low 32 bits are in Seq
 
-	// Result is the command's Result.Body if the game has published it, and otherwise nil; see Tx.Publish.
-	Result []byte `cbor:"5,keyasint,omitempty"`
+	// Delta describes the change in the game's terms, and may be nil; see Tx.Publish. Key 5 was used by version 2.0.0.
+	Delta []byte `cbor:"8,keyasint,omitempty"`
 }
 
 // OfHome reports whether the change concerns the hunt itself. Only the hunt's home partition reports such changes.
@@ -31,8 +31,17 @@ func (c *Change) Slot(l fsm.Layout) fsm.Slot {
 	return l.Slot(fsm.SlotOf(c.Hunt.ID, c.Team))
 }
 
-// MaxPublished is the size of the largest Change.Result in bytes. It bounds the memory of a subscriber's backlog.
-const MaxPublished = 256
+// MaxDelta is the size of the largest Change.Delta in bytes.
+const MaxDelta = 16 << 10
+
+// Subscribers are those that wait for a machine's changes. They are not replicated, and only a leader has any.
+type Subscribers interface {
+	// WantDelta reports whether a change of a team would reach a subscriber that uses deltas.
+	WantDelta(hunt fsm.Incarnation, team fsm.TeamID) bool
+}
+
+// SetSubscribers selects the changes that get a delta. That affects no state. Like Apply, it needs exclusive access.
+func (m *Machine) SetSubscribers(s Subscribers) { m.subscribers = s }
 
 // Changes returns the changes of the last Apply, in order. The slice is valid
 // until the next Apply. Each Hunt.ID shares memory with a copy of the whole entry.

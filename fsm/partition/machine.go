@@ -47,7 +47,8 @@ type Machine struct {
 	spreads   int      // see Spreads
 	acts      actRun   // of the current entry
 
-	quarantineChanges int // see QuarantineChanges
+	quarantineChanges int         // see QuarantineChanges
+	subscribers       Subscribers // may be nil
 
 	// These are reused to save allocations.
 	cmds []Timed // of the current entry

@@ -144,10 +144,21 @@ func (tx *Tx) Notify(tags Tags) {
 	tx.m.changes = append(tx.m.changes, Change{Hunt: tx.cmd.Ref(), Team: j.team, Seq: uint32(j.Len()), Tags: tags})
 }
 
-// Publish adds the command's result to the Change that it has reported last, so that subscribers need no query to
-// learn what has happened. It ignores a result of more than MaxPublished bytes.
-func (tx *Tx) Publish(result []byte) {
-	if len(result) <= MaxPublished {
-		tx.m.changes[tx.last].Result = result
+// Publish adds a delta to the Change that the command has reported last, so that subscribers need no query to learn
+// what has happened. It returns the delta, or nil if no subscriber wants one or it has more than MaxDelta bytes.
+//
+// Only some replicas call build, which must therefore change nothing. For the same reason, its panic is reported, but
+// does not quarantine the hunt.
+func (tx *Tx) Publish(build func() []byte) (delta []byte) {
+	m := tx.m
+	if m.subscribers == nil || !m.subscribers.WantDelta(tx.cmd.Incarnation, tx.cmd.Team) {
+		return nil
 	}
+
+	m.conf.panics(tx.cmd.Hunt, func() { delta = build() })
+	if len(delta) > MaxDelta {
+		return nil
+	}
+	m.changes[tx.last].Delta = delta
+	return delta
 }

@@ -75,7 +75,7 @@ type Engine struct {
 	lagging   *controller.State // see Lag
 	calls     map[string]int
 
-	subscribers []*subscriber
+	subscribers subscribers
 	changed     chan struct{} // see await
 }
 
@@ -306,6 +306,7 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	if !b.Add(e.now, cmd) {
 		return partition.Result{Err: fsm.Errorf(fsm.TooLarge, "the command is too large")}
 	}
+	e.partition.SetSubscribers(e.subscribers)
 	results, err := e.partition.Apply(b.Bytes())
 	if err != nil {
 		panic(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
@@ -19,6 +20,20 @@ type subscriber struct {
 	pending   []partition.Change
 	err       error
 	reporting bool
+}
+
+// subscribers implements partition.Subscribers.
+type subscribers []*subscriber
+
+func (list subscribers) WantDelta(hunt fsm.Incarnation, team fsm.TeamID) bool {
+	for _, s := range list {
+		for t := range s.topics {
+			if s.only == 0 && t.Hunt.Incarnation == hunt && !t.Home && (t.Team == "" || t.Team == team) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Subscribe implements engine.Engine. Calls and Fault name the reads of a subscriber "Feed".

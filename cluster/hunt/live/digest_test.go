@@ -44,7 +44,7 @@ func TestEveryShownFieldIsDigested(t *testing.T) {
 	digest := func() digests {
 		s := &state{hunt: new(compiled.Hunt), clues: make([]shownClue, len(shown.Clues)), dynamic: true}
 		for i := range shown.Clues {
-			s.setClue(i, nil, &shown.Clues[i], new(hasher))
+			s.clues[i] = s.newClue(nil, &shown.Clues[i], new(hasher))
 		}
 		return digestsOf(s, new(hunts.View), &shown, new(hasher))
 	}
@@ -57,4 +57,36 @@ func TestEveryShownFieldIsDigested(t *testing.T) {
 		}
 		last = next
 	})
+}
+
+// A patch shows a team with only a few of its clues. That is wrong for any part of the state that depends on all
+// clues, as the rounds do. Decide for a new part whether makePatch must send it, and then add it here.
+func TestPatchesCoverEveryPart(t *testing.T) {
+	known := []string{
+		"Team", "Clues", "Sections", "Rounds", "Offers", // patchTeam and patchClues send these
+		"Story", "Intro", "Ending", // these change only with the stage of play; see state.accepts
+		"NextChange",
+	}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[show.State]()) {
+		if !slices.Contains(known, field.Name) {
+			t.Errorf("no patch sends show.State.%s", field.Name)
+		}
+	}
+}
+
+// TestCloneKeepsEveryChange fails for a new field of Changes that the copy for one stream would lose.
+func TestCloneKeepsEveryChange(t *testing.T) {
+	notInPatches := []string{"More", "Hunt", "Story", "Values"}
+	setByStream := []string{"Version", "NoticeIDs", "Notices"}
+	for field := range reflect.TypeFor[Changes]().Fields() {
+		if !field.IsExported() || slices.Contains(slices.Concat(notInPatches, setByStream), field.Name) {
+			continue
+		}
+
+		c := new(Changes)
+		eachChange(reflect.ValueOf(c).Elem().FieldByIndex(field.Index), "", func(string) {})
+		if reflect.ValueOf(c.clone()).Elem().FieldByIndex(field.Index).IsZero() {
+			t.Errorf("clone loses %s", field.Name)
+		}
+	}
 }

@@ -20,9 +20,9 @@ const maxTailReads = 16
 
 // dispatch passes one partition's changes to the streams that they concern.
 //
-// Except for a guess with its result, a change only names a team and a position in its timeline. So dispatch
-// first plans which entries the streams need, and then reads them, with one query for up to view.MaxTails teams of a
-// hunt, however many streams they have.
+// A change with a delta goes to the mailboxes at once. Any other change only names a team and a position in its
+// timeline. A StateStream then reads its team. For the other streams, dispatch plans which entries they need, and then
+// reads those, with one query for up to view.MaxTails teams of a hunt, however many streams they have.
 func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 	var reads engine.Group
 	reads.SetLimit(maxTailReads)
@@ -48,12 +48,40 @@ func (h *Hub) dispatch(ctx context.Context, c engine.Changes) error {
 }
 
 func (h *Hub) plan(c engine.Changes) map[*watchedHunt][]view.TailRange {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	if len(c.Gaps) > 0 {
 		return h.planResync(c)
 	}
-	return h.planChanges(c)
+
+	p := &readPlan{ranges: map[*watchedHunt][]view.TailRange{}, index: map[huntTeam]int{}}
+	for i := range c.List {
+		if change := &c.List[i]; !change.OfHome() {
+			h.planChange(p, change)
+		}
+	}
+	return p.ranges
+}
+
+// readPlan collects the ranges of timelines that one batch of changes needs.
+type readPlan struct {
+	ranges map[*watchedHunt][]view.TailRange
+	index  map[huntTeam]int // of a team's last range, while further entries extend it
+}
+
+type huntTeam struct {
+	hunt *watchedHunt
+	team fsm.TeamID
+}
+
+// add includes the entry of a change. Changes are in commit order, so one range covers all of a team's.
+func (p *readPlan) add(key huntTeam, seq uint32) {
+	i, planned := p.index[key]
+	if !planned {
+		i = len(p.ranges[key.hunt])
+		p.index[key] = i
+		p.ranges[key.hunt] = append(p.ranges[key.hunt], view.TailRange{Team: key.team, After: seq - 1})
+	}
+	entries := &p.ranges[key.hunt][i]
+	entries.Limit = int(seq - entries.After)
 }
 
 // deliverOrEnd is deliver, except that a lasting failure of one hunt ends the streams of that hunt. As an error of
@@ -74,143 +102,130 @@ func (h *Hub) deliverOrEnd(ctx context.Context, w *watchedHunt, requests []view.
 	return nil
 }
 
-// planChanges returns the ranges of the timelines that streams need. Changes that need no read go to the mailboxes
-// at once. It requires h.mu.
-func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
-	type key struct {
-		hunt *watchedHunt
-		team fsm.TeamID
+// planChange passes a team's change to the mailboxes, or adds its entry to the plan if a Stream needs that to be read.
+func (h *Hub) planChange(plan *readPlan, change *partition.Change) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	w := h.hunts[change.Hunt]
+	if w == nil {
+		return
 	}
-	requests := map[*watchedHunt][]view.TailRange{}
-	index := map[key]int{} // of a team's range in requests
 
-	for _, change := range c.List {
-		w := h.hunts[change.Hunt]
-		if w == nil || change.OfHome() {
-			continue
+	// A prize's ledger is stored like a team. Judges follow it too, because they hand prizes over.
+	if rules.IsLedgerID(change.Team) {
+		for s := range w.judges {
+			s.mailbox.addProgress(Progress{})
 		}
-
-		// A prize's ledger is stored like a team. Judges follow it too, because they hand prizes over.
-		if rules.IsLedgerID(change.Team) {
-			for s := range w.judges {
-				s.mailbox.addProgress(Progress{})
-			}
-			continue
-		}
-
-		if change.Tags&game.TagInbox != 0 {
-			for s := range w.judges {
-				s.mailbox.addInbox(change.Team)
-			}
-			if change.Tags == game.TagInbox { // a judge has claimed an item, which adds no entry
-				continue
-			}
-		}
-
-		team := w.teams[change.Team]     // nil unless the team has a stream on this node
-		if change.Tags == game.TagPage { // the state of an interactive clue, which adds no entry
-			team.invalidateStates()
-			continue
-		}
-		if change.Tags&game.TagProgress != 0 && team != nil {
-			team.clues.invalidate()
-		}
-
-		// The team's journal was replaced, so any entry that was sent may now be wrong or gone. A tail without
-		// entries makes the team's streams check their timelines. Later changes of the team start a new range.
-		if change.Tags&game.TagRewritten != 0 {
-			for s := range w.judges {
-				s.mailbox.omit()
-			}
-			if team != nil {
-				requests[w] = append(requests[w], view.TailRange{Team: change.Team})
-			}
-			delete(index, key{w, change.Team})
-			continue
-		}
-
-		// Most teams have no stream on this node, and most hunts no organizer.
-		var guess *view.Submission
-		withTeam := team != nil && team.stateStreams.Load() > 0
-		if withTeam || len(w.organizers) > 0 {
-			guess = guessOf(&change)
-		}
-		w.reportProgress(change.Team, guess)
-
-		// A state stream can apply the result of a guess, unless it waits for a read that may include the guess.
-		i, ok := index[key{w, change.Team}]
-		if withTeam && !(ok && requests[w][i].WithTeam) && guess != nil {
-			team.addGuess(guess)
-			withTeam = false
-		}
-
-		forOrganizers := len(w.organizers) > 0 && change.Tags&game.TagSubmission != 0
-		forEventStreams := team != nil && len(team.streams) > int(team.stateStreams.Load())
-		if !withTeam && !forOrganizers && !forEventStreams {
-			continue
-		}
-
-		// Changes are in commit order, so one range covers all of a team's.
-		if !ok {
-			i = len(requests[w])
-			index[key{w, change.Team}] = i
-			requests[w] = append(requests[w], view.TailRange{Team: change.Team, After: change.Seq - 1})
-		}
-		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
-		requests[w][i].WithTeam = withTeam
+		return
 	}
-	return requests
+
+	if change.Tags&game.TagInbox != 0 {
+		for s := range w.judges {
+			s.mailbox.addInbox(change.Team)
+		}
+		if change.Tags == game.TagInbox { // a judge has claimed an item, which adds no entry
+			return
+		}
+	}
+
+	key := huntTeam{w, change.Team}
+	team := w.teams[change.Team]     // nil unless the team has a stream on this node
+	if change.Tags == game.TagPage { // the state of an interactive clue, which adds no entry
+		team.invalidateStates()
+		return
+	}
+	if change.Tags&game.TagProgress != 0 && team != nil {
+		team.clues.invalidate()
+	}
+
+	// The team's journal was replaced, so any entry that was sent may now be wrong or gone. A tail without
+	// entries makes the team's streams check their timelines. Later changes of the team start a new range.
+	if change.Tags&game.TagRewritten != 0 {
+		for s := range w.judges {
+			s.mailbox.omit()
+		}
+		if team.invalidateStates(); team.hasEventStreams() {
+			plan.ranges[w] = append(plan.ranges[w], view.TailRange{Team: change.Team})
+		}
+		delete(plan.index, key)
+		return
+	}
+
+	if team != nil {
+		shared := newDelta(change.Delta)
+		for _, m := range team.stateMailboxes() {
+			m.addEntry(change.Seq, shared)
+		}
+	}
+	if len(w.organizers) > 0 || team.hasEventStreams() {
+		h.planEntry(plan, key, change)
+	}
 }
 
-// guessOf returns the result of a change if that is a guess with a view.Effect, and otherwise nil.
-func guessOf(change *partition.Change) *view.Submission {
-	if change.Result == nil {
-		return nil
-	}
-	guess, err := game.DecodeResult[view.Submission](change.Result)
-	if err != nil || guess.Effect.Seq == 0 { // a later release may publish other results
-		return nil
-	}
-	return guess
-}
+// planEntry passes a new entry to the organizers' streams and to the team's event streams. It requires h.mu.
+func (h *Hub) planEntry(plan *readPlan, key huntTeam, change *partition.Change) {
+	w, team := key.hunt, key.hunt.teams[key.team]
+	d, err := game.DecodeDelta(change.Delta)
+	hasDelta := err == nil
 
-// reportProgress passes a team's change to the organizers' streams. guess may be nil. It requires Hub.mu.
-func (w *watchedHunt) reportProgress(team fsm.TeamID, guess *view.Submission) {
-	p := Progress{Team: team}
-	if guess != nil {
-		p.Clue = guess.Clue
-		p.Attempts = guess.Attempts
+	progress := Progress{Team: key.team}
+	if hasDelta && !d.Advanced && len(d.Clues) == 1 {
+		progress.Clue = d.Clues[0].ID
+		progress.Attempts = d.Clues[0].Attempts
 	}
 	for s := range w.organizers {
-		s.mailbox.addProgress(p)
+		s.mailbox.addProgress(progress)
 	}
+	if change.Tags&game.TagSubmission == 0 && !team.hasEventStreams() {
+		return
+	}
+
+	// The scores in a delta lack the values of dynamic clues. And its entry must not overtake an earlier one of the
+	// team that has yet to be read.
+	hunt := h.huntCache.Cached(w.ref)
+	hasScores := hasDelta && hunt != nil && hunt.Version == d.Version && !hunt.Summary.Dynamic
+	if _, isWaiting := plan.index[key]; isWaiting || !hasScores {
+		plan.add(key, change.Seq)
+		return
+	}
+
+	tail := &view.Tail{Epoch: d.Epoch, Len: d.Entry.Seq, Entries: []view.Entry{d.Entry}}
+	w.deliverTail(key.team, tail, tail, false)
 }
 
-// addGuess passes a guess to the team's state streams. It requires Hub.mu.
-func (t *watchedTeam) addGuess(guess *view.Submission) {
-	for s := range t.streams {
-		if s.mailbox.wantsTeam {
-			s.mailbox.addGuess(guess)
+// deliverTail leaves a team's tail in the mailboxes of event streams: public in those of the team, and live in those of
+// organizers. It requires Hub.mu.
+func (w *watchedHunt) deliverTail(id fsm.TeamID, public, live *view.Tail, exact bool) {
+	if team := w.teams[id]; team != nil {
+		for s := range team.events {
+			s.mailbox.addTail(public, exact)
 		}
 	}
+	for s := range w.organizers {
+		s.mailbox.addSubmissions(id, live.Entries)
+	}
 }
 
-// invalidateStates makes the state streams of t, which may be nil, read the team again. It requires Hub.mu.
+// hasEventStreams reports whether t, which may be nil, has a Stream. It requires Hub.mu.
+func (t *watchedTeam) hasEventStreams() bool { return t != nil && len(t.events) > 0 }
+
+// invalidateStates makes the state streams of t, which may be nil, read the team again.
 func (t *watchedTeam) invalidateStates() {
 	if t == nil {
 		return
 	}
-	for s := range t.streams {
-		if s.mailbox.wantsTeam {
-			s.mailbox.update(func(d *delivery) { d.verify = true })
-		}
+	for _, m := range t.stateMailboxes() {
+		m.invalidate()
 	}
 }
 
 // planResync handles gaps or an error, after which anything in their topics may
 // have changed. It asks for the length of each watched timeline, so that only the
-// streams that are behind read theirs. It requires h.mu.
+// event streams that are behind read theirs. State streams always read.
 func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
 	requests := map[*watchedHunt][]view.TailRange{}
 	for _, topic := range c.Gaps {
 		w := h.hunts[topic.Hunt]
@@ -226,10 +241,15 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
 		case team == nil:
 		case c.Err == nil:
 			team.clues.invalidate()
-			requests[w] = append(requests[w], view.TailRange{Team: topic.Team})
+			if team.invalidateStates(); team.hasEventStreams() {
+				requests[w] = append(requests[w], view.TailRange{Team: topic.Team})
+			}
 		default: // the partition is unreachable from this node, and the client may resume on another
-			for s := range team.streams {
+			for s := range team.events {
 				s.mailbox.fail(c.Err)
+			}
+			for _, m := range team.stateMailboxes() {
+				m.fail(c.Err)
 			}
 		}
 	}
@@ -238,8 +258,7 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
 
 // deliver reads the tails and leaves them in the streams' mailboxes.
 func (h *Hub) deliver(ctx context.Context, w *watchedHunt, requests []view.TailRange, c engine.Changes) error {
-	now := h.meta.Now()
-	tails, live, err := h.readTails(ctx, w, requests, now, c.Read)
+	public, live, err := h.readTails(ctx, w, requests, h.meta.Now(), c.Read)
 	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
 		return nil
 	} else if err != nil {
@@ -250,20 +269,8 @@ func (h *Hub) deliver(ctx context.Context, w *watchedHunt, requests []view.TailR
 	defer h.mu.Unlock()
 
 	afterGap := len(c.Gaps) > 0 // then c.Read includes every acknowledged write
-	for i := range tails {
-		tail := &tails[i]
-		id := requests[i].Team
-		if team := w.teams[id]; team != nil {
-			onlyGuesses := requests[i].Limit > 0 && !requests[i].WithTeam // which the state streams have got
-			for s := range team.streams {
-				if !onlyGuesses || !s.mailbox.wantsTeam {
-					s.mailbox.addTail(tail, now, afterGap)
-				}
-			}
-		}
-		for s := range w.organizers {
-			s.mailbox.addSubmissions(id, live[i].Entries)
-		}
+	for i := range public {
+		w.deliverTail(requests[i].Team, &public[i], &live[i], afterGap)
 	}
 	return nil
 }

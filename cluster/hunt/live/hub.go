@@ -3,6 +3,7 @@ package live
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -152,10 +153,43 @@ type watchedHunt struct {
 
 // watchedTeam is a team with open streams.
 type watchedTeam struct {
-	streams      streamSet    // guarded by Hub.mu
-	stateStreams atomic.Int32 // how many of them are a StateStream
-	clues        unlockedClues
-	reads        sharedReads
+	events streamSet                  // the subscribers of each Stream; guarded by Hub.mu
+	states atomic.Pointer[[]*mailbox] // those of each StateStream; replaced under Hub.mu, and never nil
+
+	clues    unlockedClues
+	reads    sharedReads
+	patching admission.Mutex // held while a stream applies a delta, so that its teammates can use the result
+}
+
+func newWatchedTeam() *watchedTeam {
+	t := &watchedTeam{
+		events:   streamSet{},
+		clues:    unlockedClues{lock: admission.NewMutex()},
+		reads:    sharedReads{lock: admission.NewMutex()},
+		patching: admission.NewMutex(),
+	}
+	t.states.Store(new([]*mailbox))
+	return t
+}
+
+// stateMailboxes returns the mailboxes of the team's state streams. The result must not be modified.
+func (t *watchedTeam) stateMailboxes() []*mailbox { return *t.states.Load() }
+
+// add requires Hub.mu.
+func (t *watchedTeam) add(s *subscriber) {
+	if s.mailbox.ofState {
+		t.states.Store(new(append(slices.Clip(t.stateMailboxes()), &s.mailbox)))
+	} else {
+		t.events[s] = struct{}{}
+	}
+}
+
+// remove reports whether s was the team's last stream. It requires Hub.mu.
+func (t *watchedTeam) remove(s *subscriber) (wasLast bool) {
+	delete(t.events, s)
+	others := slices.DeleteFunc(slices.Clone(t.stateMailboxes()), func(m *mailbox) bool { return m == &s.mailbox })
+	t.states.Store(&others)
+	return len(t.events)+len(others) == 0
 }
 
 // join registers a stream, and starts to follow the sources that it is the first to need.
@@ -214,18 +248,11 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 
 	if id := s.session.OwnTeam(); id != "" {
 		if w.teams[id] == nil {
-			w.teams[id] = &watchedTeam{
-				streams: streamSet{},
-				clues:   unlockedClues{lock: admission.NewMutex()},
-				reads:   sharedReads{lock: admission.NewMutex()},
-			}
+			w.teams[id] = newWatchedTeam()
 			h.sub.Add(engine.Topic{Hunt: w.ref, Team: id})
 		}
 		s.team = w.teams[id]
-		s.team.streams[s] = struct{}{}
-		if s.mailbox.wantsTeam {
-			s.team.stateStreams.Add(1)
-		}
+		s.team.add(s)
 	}
 	h.subscribeHome(w)
 }
@@ -264,15 +291,9 @@ func (h *Hub) leave(s *subscriber) {
 		h.sub.Remove(engine.Topic{Hunt: w.ref})
 	}
 
-	if s.team != nil {
-		delete(s.team.streams, s)
-		if s.mailbox.wantsTeam {
-			s.team.stateStreams.Add(-1)
-		}
-		if len(s.team.streams) == 0 {
-			delete(w.teams, s.session.OwnTeam())
-			h.sub.Remove(engine.Topic{Hunt: w.ref, Team: s.session.OwnTeam()})
-		}
+	if s.team != nil && s.team.remove(s) {
+		delete(w.teams, s.session.OwnTeam())
+		h.sub.Remove(engine.Topic{Hunt: w.ref, Team: s.session.OwnTeam()})
 	}
 
 	if len(w.all) > 0 {

@@ -1,13 +1,13 @@
 package live
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
 // Limits of the entries that wait for one stream. Beyond them, a team's stream
@@ -17,6 +17,14 @@ const (
 	maxStaffBacklog = 8192
 )
 
+// The deltas that wait for a StateStream are limited by maxTeamBacklog, and by maxDeltaBacklog bytes. Only the first
+// maxSharedDeltas of them are shared with teammates, so that a client that does not read cannot make the node keep
+// its teammates' patches.
+const (
+	maxDeltaBacklog = 2 * partition.MaxDelta
+	maxSharedDeltas = 4
+)
+
 // maxProgressBacklog limits the changes of teams that wait for an organizer. Further ones are reported as one.
 const maxProgressBacklog = 256
 
@@ -24,35 +32,40 @@ const maxProgressBacklog = 256
 type mailbox struct {
 	ready      chan struct{} // capacity 1
 	generation uint32        // of a team's token; 0 matches any
-	wantsTeam  bool          // it belongs to a StateStream, which needs the team along with its entries
+	ofState    bool          // it belongs to a StateStream
 
 	onReady atomic.Pointer[func()] // see StateStream.OnReady
 
-	mu      sync.Mutex
-	pending delivery
-	// The timeline that the client of a StateStream has; see view.Tail.
-	epoch, length uint32
-	guessing      bool // see StateStream.BeginGuess
+	mu       sync.Mutex
+	pending  delivery
+	client   position // of the timeline that the client of a StateStream has, or zero
+	guessing bool     // see StateStream.BeginGuess
 }
+
+// position is the length of one of a team's timelines; see view.Tail.
+type position struct{ epoch, length uint32 }
+
+func (p position) includes(other position) bool {
+	return p.epoch == other.epoch && p.length >= other.length
+}
+func (p position) next() position { return position{p.epoch, p.length + 1} }
 
 // delivery is the content of a mailbox: everything that the hub has left since the stream last took it.
 type delivery struct {
 	// entries are those of the stream's own team or, for an organizer, the submissions of all teams.
 	entries []teamEntry
 
-	// guesses are those of a StateStream's team that have a view.Effect. No tail need have their entries.
-	guesses []*view.Submission
+	// deltas are those of a StateStream's team, in order. Some may be missing.
+	deltas     []*delta
+	deltaBytes int
 
 	// progress has the changes of all teams, for an organizer, and those of the prizes, for a judge too.
 	progress []Progress
 
-	// These describe the last tail of the stream's own team.
-	hasTail bool       // a tail has arrived; otherwise the next five fields are zero
-	length  uint32     // the team's timeline has at least this many entries
-	epoch   uint32     // of the timeline that length and entries refer to; see view.Tail
-	exact   bool       // length comes from a linearizable read
-	team    *view.Team // the team after the tail's last entry, or nil; it has more than the caller may see
-	teamAt  fsm.Time   // team includes the changes by time up to this
+	// These describe the timeline of the stream's own team. A StateStream gets only the length.
+	length uint32 // it has at least this many entries; 0 if nothing has arrived
+	epoch  uint32 // of the timeline that length and entries refer to; see view.Tail
+	exact  bool   // length comes from a linearizable read
 
 	verify  bool         // the team or its past entries may have changed without a new entry
 	inbox   []fsm.TeamID // the teams whose inbox items have changed
@@ -106,77 +119,101 @@ func (m *mailbox) fail(err error) { m.update(func(d *delivery) { d.err = err }) 
 // omit records that a stream of staff has missed events.
 func (m *mailbox) omit() { m.update(func(d *delivery) { d.omitted = true }) }
 
-// isSettled reports whether the hub has left nothing that could concern the team's past.
-func (m *mailbox) isSettled() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return !m.pending.verify && m.pending.err == nil
-}
+// invalidate makes the stream read its team again.
+func (m *mailbox) invalidate() { m.update(func(d *delivery) { d.verify = true }) }
 
 // setPosition records which timeline the client has.
-func (m *mailbox) setPosition(epoch, length uint32) {
+func (m *mailbox) setPosition(p position) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.epoch = epoch
-	m.length = length
+	m.client = p
 }
 
-// addGuess accepts a guess of the stream's own team. The client that has made it usually has it already.
-func (m *mailbox) addGuess(guess *view.Submission) {
+// newest returns the client's position after the waiting deltas. It requires m.mu.
+func (m *mailbox) newest() position {
+	if n := len(m.pending.deltas); n > 0 {
+		return m.pending.deltas[n-1].position
+	}
+	return m.client
+}
+
+// addEntry records that the subscription has reported an entry of a StateStream's team, with its delta or with nil.
+// After Publish, the stream usually has that delta already.
+func (m *mailbox) addEntry(seq uint32, d *delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if d != nil && m.newest().includes(d.position) {
+		return
+	}
 
-	switch {
-	case m.clientHas(guess):
-	case len(m.pending.guesses) == maxTeamBacklog:
-		m.pending.verify = true
+	m.pending.length = max(m.pending.length, seq)
+	if d == nil || !m.addDelta(d) {
 		m.wake()
-	default:
-		m.pending.guesses = append(m.pending.guesses, guess)
-		if !m.guessing {
-			m.wake()
-		}
 	}
 }
 
-// clientHas requires m.mu.
-func (m *mailbox) clientHas(guess *view.Submission) bool {
-	return guess.Effect.Epoch == m.epoch && guess.Effect.Seq <= m.length
+// offer accepts a delta that may have overtaken the subscription, but only if it is the next. Otherwise a teammate has
+// played through another node, and the subscription is about to report both deltas.
+func (m *mailbox) offer(d *delta) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.newest().next() == d.position {
+		m.addDelta(d)
+	}
 }
 
-func (m *mailbox) holdGuesses() {
+// addDelta returns false if the mailbox is full. It requires m.mu.
+func (m *mailbox) addDelta(d *delta) bool {
+	waiting := &m.pending
+	if len(waiting.deltas) == maxTeamBacklog || waiting.deltaBytes+len(d.encoded) > maxDeltaBacklog {
+		return false
+	}
+
+	if len(waiting.deltas) >= maxSharedDeltas {
+		d = &delta{position: d.position, encoded: d.encoded}
+	}
+	waiting.deltas = append(waiting.deltas, d)
+	waiting.deltaBytes += len(d.encoded)
+	if !m.guessing {
+		m.wake()
+	}
+	return true
+}
+
+// takeDeltas removes the deltas, unless the hub has left something that could concern the team's past.
+func (m *mailbox) takeDeltas() (deltas []*delta) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if waiting := &m.pending; !waiting.verify && waiting.err == nil {
+		deltas, waiting.deltas = waiting.deltas, nil
+		waiting.deltaBytes = 0
+	}
+	return deltas
+}
+
+func (m *mailbox) holdDeltas() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.guessing = true
 }
 
-func (m *mailbox) releaseGuesses() {
+func (m *mailbox) releaseDeltas() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.guessing = false
-	if m.pending.guesses = slices.DeleteFunc(m.pending.guesses, m.clientHas); len(m.pending.guesses) > 0 {
+	if len(m.pending.deltas) > 0 {
 		m.wake()
 	}
 }
 
-// addTail accepts a tail of the stream's own team, which was read at a time. A tail without entries follows a gap or
-// a rewrite of the journal. It is exact if its read included every acknowledged write.
-func (m *mailbox) addTail(t *view.Tail, at fsm.Time, exact bool) {
+// addTail accepts a tail of a Stream's own team. A tail without entries follows a gap or a rewrite of the journal. It
+// is exact if its read included every acknowledged write.
+func (m *mailbox) addTail(t *view.Tail, exact bool) {
 	m.update(func(d *delivery) {
 		// A tail that is not exact may be older than the stream's token, so only a later generation proves that the
 		// token was revoked.
 		if m.generation != 0 && t.Generation > m.generation {
 			d.err = teams.ErrRevoked
-		}
-
-		d.hasTail = true
-		d.verify = d.verify || len(t.Entries) == 0
-
-		// The tail has the team as it is at the end of the timeline, which suits the entries only if they reach it.
-		d.team = nil
-		if n := len(t.Entries); n > 0 && t.Entries[n-1].Seq == t.Len {
-			d.team = t.Team
-			d.teamAt = at
 		}
 
 		// A reset of the team starts a new timeline, to which the waiting entries do not belong.

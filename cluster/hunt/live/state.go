@@ -2,6 +2,8 @@ package live
 
 import (
 	"iter"
+	"slices"
+	"sync"
 
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document/content"
@@ -37,6 +39,32 @@ type Changes struct {
 	Notices   iter.Seq[*notices.Notice]
 	// Timeline replaces the entries from its first one on.
 	Timeline []view.Entry
+
+	isShared bool // the changes are small, have no notices, and may go to several streams
+	encode   sync.Once
+	message  []byte
+}
+
+// Message returns the result of encode, which it calls once for all streams that send these changes. It returns nil
+// instead if the changes are not shared, as when they are too large for one message.
+func (c *Changes) Message(encode func() []byte) []byte {
+	if c.isShared {
+		c.encode.Do(func() { c.message = encode() })
+	}
+	return c.message
+}
+
+// clone returns a copy of a patch's changes that is not shared. c may be nil.
+func (c *Changes) clone() *Changes {
+	if c == nil {
+		return newChanges(nil)
+	}
+	own := newChanges(c.Timeline)
+	own.Team = c.Team
+	own.Sections = c.Sections
+	own.ClueIDs = c.ClueIDs
+	own.Clues = c.Clues
+	return own
 }
 
 // newChanges returns changes that only continue or replace the timeline.
@@ -49,16 +77,23 @@ func newChanges(timeline []view.Entry) *Changes {
 type state struct {
 	// With the progress of a clue, these are the input of show.Show, from which that clue can be shown again.
 	hunt   *compiled.Hunt
-	team   view.Team // without clues and offers
+	team   *view.Team // without clues; the team's other streams may share it, so it is replaced and not modified
 	values *standings.Values
 
 	clues   []shownClue
+	rounds  show.RoundCounts
 	notices []shownNotice // by id
 	dynamic bool          // the solves of other teams change the values of clues
 	seed    uint64
 
-	at         fsm.Time // the team includes the changes by time up to this
-	nextChange fsm.Time // when its partition may change the team without an event, or fsm.Never
+	// The team includes the changes by time up to at. Without an event, it is the same from lastChange until just
+	// before nextChange, which may be fsm.Never.
+	at, lastChange, nextChange fsm.Time
+
+	// These summarize the clues, so that an update need not visit them all.
+	lastUnlock  fsm.Time
+	cooldownEnd fsm.Time // no cooldown that is shown ends earlier; fsm.Never if there is none
+	clueBytes   int
 }
 
 // shownNotice identifies a notice that the client has. After an unsafe recovery, only the time distinguishes it from a
@@ -77,15 +112,33 @@ type shownClue struct {
 	cooldownEnd fsm.Time // as shown, or fsm.Never
 	group       uint8    // see version
 	hasTask     bool
+	done        bool // see show.Clue.Done
+}
+
+// clueEdit replaces the clue at an index of a state, or inserts a new one there.
+type clueEdit struct {
+	index int
+	isNew bool
+	clue  shownClue
 }
 
 // newState returns the state of r, which the team sees as shown with the texts of hunt. It has no notices yet.
 func newState(r *teamRead, hunt *compiled.Hunt, overview *hunts.View, shown *show.State, h *hasher) *state {
-	s := &state{hunt: hunt, team: *r.tail.Team, values: r.values, dynamic: overview.Dynamic, seed: h.seed, at: r.at}
-	s.team.Clues = nil
-	s.team.Route = nil
-	if keys := s.team.Keys; keys != nil {
-		s.team.Keys = &view.Keys{Balance: keys.Balance}
+	team := *r.tail.Team
+	team.Clues = nil
+	team.Route = nil
+	if team.Keys != nil {
+		team.Keys = &view.Keys{Balance: team.Keys.Balance}
+	}
+	s := &state{
+		hunt:        hunt,
+		team:        &team,
+		values:      r.values,
+		rounds:      show.CountRounds(shown.Clues),
+		dynamic:     overview.Dynamic,
+		seed:        h.seed,
+		at:          r.at,
+		cooldownEnd: fsm.Never,
 	}
 
 	// Show keeps the order of the team's clues, and may leave some out.
@@ -95,18 +148,19 @@ func newState(r *teamRead, hunt *compiled.Hunt, overview *hunts.View, shown *sho
 		for progress[0].ID != shown.Clues[i].ID {
 			progress = progress[1:]
 		}
-		s.setClue(i, &progress[0], &shown.Clues[i], h)
+		s.clues[i] = s.newClue(&progress[0], &shown.Clues[i], h)
+		s.summarize(&s.clues[i])
 	}
 	assignGroups(s.clues)
 
-	s.nextChange = s.findNextChange(overview, shown)
+	s.findChanges(overview, shown)
 	return s
 }
 
-// setClue records how the clue at an index is shown.
-func (s *state) setClue(i int, progress *view.UnlockedClue, shown *show.Clue, h *hasher) {
-	c := &s.clues[i]
+// newClue records how a clue is shown. The result has no group yet.
+func (s *state) newClue(progress *view.UnlockedClue, shown *show.Clue, h *hasher) (c shownClue) {
 	c.progress = progress
+	c.done = shown.Done()
 	c.value = show.ClueValue{ID: shown.ID, Value: shown.Value, Solved: shown.Solved}
 	c.hasTask = shown.HasTask()
 	c.cooldownEnd = fsm.Never
@@ -122,7 +176,79 @@ func (s *state) setClue(i int, progress *view.UnlockedClue, shown *show.Clue, h 
 	c.digest = h.sum(shown)
 	shown.Value = c.value.Value
 	shown.Solved = c.value.Solved
+	return c
 }
+
+// summarize includes a new or changed clue in the summaries of s.
+func (s *state) summarize(c *shownClue) {
+	s.lastUnlock = max(s.lastUnlock, c.progress.UnlockedAt)
+	s.cooldownEnd = min(s.cooldownEnd, c.cooldownEnd)
+	s.clueBytes += c.size()
+}
+
+// apply repeats a patch that a stream with the same copy has made.
+func (s *state) apply(p *patch) {
+	for _, edit := range p.clues {
+		s.put(edit)
+	}
+	if p.team != nil {
+		s.setTeam(p)
+	}
+}
+
+// setTeam applies the part of a patch that is not about single clues.
+func (s *state) setTeam(p *patch) {
+	s.team = p.team
+	s.rounds = p.rounds
+	if next := p.team.NextChange; next != 0 {
+		s.nextChange = min(s.nextChange, next)
+	}
+}
+
+// put applies an edit. It reports whether other clues may have moved to another group; see assignGroups.
+func (s *state) put(edit clueEdit) (regrouped bool) {
+	c := edit.clue
+	if edit.isNew {
+		// A new clue is usually the last in the order of unlocking, in which the team's order breaks ties.
+		unlockedAt := c.progress.UnlockedAt
+		isTied := func(later shownClue) bool { return later.progress.UnlockedAt == unlockedAt }
+		regrouped = unlockedAt < s.lastUnlock ||
+			(unlockedAt == s.lastUnlock && slices.ContainsFunc(s.clues[edit.index:], isTied))
+		c.group = uint8(len(s.clues) % maxGroups)
+		s.clues = slices.Insert(s.clues, edit.index, c)
+	} else {
+		was := s.clues[edit.index]
+		regrouped = c.progress.UnlockedAt != was.progress.UnlockedAt
+		c.group = was.group
+		s.clueBytes -= was.size()
+		s.clues[edit.index] = c
+	}
+
+	s.summarize(&c)
+	if regrouped {
+		assignGroups(s.clues)
+	}
+	return regrouped
+}
+
+func (s *state) clueIDs() []fsm.ClueID {
+	return show.List(s.clues, func(c *shownClue) fsm.ClueID { return c.value.ID })
+}
+
+func (s *state) clueValues() []show.ClueValue {
+	return show.List(s.clues, func(c *shownClue) show.ClueValue { return c.value })
+}
+
+// dynamicValues returns the values of clues if the client sees any, and otherwise nil.
+func (s *state) dynamicValues() *standings.Values {
+	if !s.dynamic {
+		return nil
+	}
+	return s.values
+}
+
+// isCurrentAt reports whether the passage of time alone would have left s as it is at a time.
+func (s *state) isCurrentAt(at fsm.Time) bool { return s.lastChange <= at && at < s.nextChange }
 
 // indexOf returns the index of a clue, or -1 if the client does not have it.
 func (s *state) indexOf(id fsm.ClueID) int {
@@ -142,49 +268,61 @@ func (s *state) lastNotice() int {
 	return s.notices[len(s.notices)-1].id
 }
 
-// nextCooldownEnd returns when the first of the cooldowns that are shown ends, or fsm.Never.
-func (s *state) nextCooldownEnd() fsm.Time {
-	next := fsm.Never
-	for i := range s.clues {
-		next = min(next, s.clues[i].cooldownEnd)
+// takeCooledDown returns the clues whose cooldowns have ended, which the caller must show again. A pause postpones all.
+func (s *state) takeCooledDown(now fsm.Time) (cooled []view.DeltaClue) {
+	if now < s.cooldownEnd || s.hunt.Pauses.Paused() {
+		return nil
 	}
-	return next
+
+	s.cooldownEnd = fsm.Never
+	for i := range s.clues {
+		if c := &s.clues[i]; c.cooldownEnd <= now {
+			cooled = append(cooled, view.DeltaClue{UnlockedClue: *c.progress})
+		} else {
+			s.cooldownEnd = min(s.cooldownEnd, c.cooldownEnd)
+		}
+	}
+	return cooled
 }
 
-// findNextChange returns the first moment at which the passage of time alone may change the team or the hunt.
-func (s *state) findNextChange(overview *hunts.View, shown *show.State) fsm.Time {
+// findChanges sets the moments before and after s.at at which the passage of time alone may change the team or the hunt.
+func (s *state) findChanges(overview *hunts.View, shown *show.State) {
 	next := s.hunt.FreezeInterval().Next(s.at)
 	if shown.NextChange != 0 { // it is in the past if the partition's log time could not be advanced
 		next = min(next, shown.NextChange)
 	}
 
-	t := &s.team
+	t := s.team
 	times := []fsm.Time{overview.StartsAt, overview.EndsAt, t.StartsAt, t.Clock.Start, t.Clock.Deadline}
 	if overview.EndsAt != 0 { // hints become available once the grace period is over
 		times = append(times, s.hunt.Pauses.Add(overview.EndsAt, s.hunt.Document.Grace()))
 	}
 	// The end of a cooldown needs no read, unless a pause postpones it.
 	if s.hunt.Pauses.Paused() {
-		times = append(times, s.nextCooldownEnd())
+		times = append(times, s.cooldownEnd)
 	}
 
 	for _, at := range times {
 		if at > s.at {
 			next = min(next, at)
+		} else {
+			s.lastChange = max(s.lastChange, at)
 		}
 	}
-	return next
+	s.nextChange = next
 }
 
 // size estimates the bytes of s, without its hunt and its values, which are shared; see versions.
-func (s *state) size() (bytes int) {
+func (s *state) size() int {
+	const perOffer, perRound = 48, 48
+	return s.clueBytes + perOffer*len(s.team.Offers()) + perRound*len(s.rounds)
+}
+
+func (c *shownClue) size() int {
 	const perClue, perHint, perGuess = 288, 112, 128
-	for i := range s.clues {
-		c := s.clues[i].progress
-		bytes += perClue + perHint*len(c.Hints)
-		for _, g := range c.Accepted {
-			bytes += perGuess + len(g.Answer) + len(g.Player)
-		}
+	bytes := perClue + perHint*len(c.progress.Hints)
+	for _, g := range c.progress.Accepted {
+		bytes += perGuess + len(g.Answer) + len(g.Player)
 	}
 	return bytes
 }
@@ -204,7 +342,7 @@ func (s *state) diff(c *Changes, old *state, had, has digests, overview *hunts.V
 	}
 	c.Sections = shown.Sections.Select(func(i int) bool { return differs(firstSection + i) })
 	if reordered := differs(partOrder); reordered {
-		c.ClueIDs = show.List(shown.Clues, func(c *show.Clue) fsm.ClueID { return c.ID })
+		c.ClueIDs = s.clueIDs()
 	}
 
 	// Of a copy that another stream has sent, only the digests of its groups of clues and of all values are known.

@@ -38,7 +38,8 @@ const (
 // StateSink receives the output of a StateStream. An error ends the stream.
 type StateSink interface {
 	// State reports the changes since the last call. The first call without More completes the client's copy.
-	State(*Changes) error
+	// The context is that of Poll or Advance.
+	State(context.Context, *Changes) error
 	// Board reports the changes of the leaderboard that is watched.
 	Board(*BoardChanges) error
 	// Outdated reports that it has been unavailable since a time. Board follows once it is not.
@@ -50,20 +51,20 @@ type StateSink interface {
 //
 // The copy has two parts. The timeline normally only grows, so the stream remembers its length and a digest, and
 // sends the entries that follow. Everything else (the team, its clues, the hunt, the notices) is shown anew after
-// a change, and compared with the digests of what was last sent. The most frequent changes concern one clue, and only
-// that is shown; see update.go.
+// a read, and compared with the digests of what was last sent. The team's own play needs no read, and only the clues
+// that it has changed are shown; see update.go.
 //
 // Invariants:
 //
 //  1. Each state is one that a default read could have returned: the team and its timeline come from one
-//     query and the guesses that followed it, under the version of the hunt whose texts are shown. The exception
-//     is that Advance may overtake the new state of an interactive page, which has no entry in the timeline.
+//     query and the deltas that followed it, under the version of the hunt whose texts are shown. The exception
+//     is that Publish may overtake the new state of an interactive page, which has no entry in the timeline.
 //     Notices come from the hunt's home partition, and may lag.
 //  2. No state is older than one before it, on any node. It comes from a linearizable read, or else it
 //     comes with entries that extend the timeline. A node whose catalog is behind the client's copy catches up
 //     first. There are two exceptions: a restore from a backup, and the values of dynamic clues while one of the
 //     hunt's partitions is unavailable.
-//  3. Whatever may have changed the state causes a read, unless the hub has pushed its effect.
+//  3. Whatever may have changed the state causes a read, unless it has a delta.
 type StateStream struct {
 	subscriber
 	board boardWatch
@@ -122,7 +123,7 @@ func (h *Hub) OpenState(ctx context.Context, session *access.Session, known stri
 	if session.IsStaff() {
 		session = session.AsPlayer(session.Team(), "")
 	}
-	s.mailbox.wantsTeam = true
+	s.mailbox.ofState = true
 	h.join(ctx, &s.subscriber, session)
 	s.timer = time.AfterFunc(0, s.mailbox.wake) // causes the first Poll
 	if err := s.updateReservations(); err != nil {
@@ -216,36 +217,30 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	return s.pollBoard(sink)
 }
 
-// pollState sends the team's next state, if there is one. It takes that from the cheapest source that is sure to be
-// complete: the last state with the guesses that the hub has pushed, the entries and the team that the hub has read,
-// or else a read of the partition.
+// pollState sends the team's next states, if there are any. It takes them from the last state and the deltas that have
+// arrived since, if those are sure to be all that has changed, and otherwise from a read of the partition.
 func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink) error {
 	// isOutdated comes first, because it must note new standings even if a read is due anyway.
 	s.needsRead = s.isOutdated() || s.needsRead || d.verify
 
 	if !s.needsRead {
-		entries, complete := s.continuation(d)
-		guesses := slices.DeleteFunc(d.guesses, func(guess *view.Submission) bool {
-			return guess.Effect.Epoch == s.epoch && guess.Effect.Seq <= s.sent.length+uint32(len(entries))
-		})
-
-		switch {
-		case !complete, len(entries) > 0 && len(guesses) > 0, !s.follow(guesses):
-			s.needsRead = true
-		case len(entries) > 0:
-			return s.send(ctx, s.pushedAsRead(d, entries), sink)
-		default:
-			if c, err := s.update(ctx, guesses); err != nil {
-				return err
-			} else if c != nil {
-				return sink.State(c)
-			}
+		if err := s.sendDeltas(ctx, d.deltas, sink); err != nil {
+			return err
+		}
+		s.needsRead = s.needsRead || s.sent.length < d.length // an entry has no delta, or the mailbox was full
+	}
+	if !s.needsRead {
+		if err := s.sendTimedChanges(ctx, sink); err != nil {
+			return err
 		}
 	}
 	if !s.needsRead || time.Now().Before(s.retryAt) {
 		return nil
 	}
 
+	// After an unsafe recovery, the read may return a shorter timeline than the client has. Until its result is known,
+	// the mailbox must therefore keep every change.
+	s.mailbox.setPosition(position{})
 	r, err := s.read(ctx)
 	if call.Unconfirmed(err) && ctx.Err() == nil {
 		// The partition is overloaded or has no leader. Ending the stream would add a reconnection to the load, so
@@ -261,16 +256,6 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 	s.readAt = r.began
 	s.retryAt = time.Time{}
 	return s.send(ctx, r, sink)
-}
-
-// pushedAsRead returns the team and the entries that the hub has pushed, in the form that send takes.
-func (s *StateStream) pushedAsRead(d *delivery, entries []view.Entry) *teamRead {
-	tail := &view.Tail{
-		Team:    s.hub.teams.Complete(s.session, d.team),
-		Entries: entries,
-		Digest:  s.sent.digest.Append(entries),
-	}
-	return &teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}
 }
 
 func (s *StateStream) hasNewNotices() bool {
@@ -304,38 +289,6 @@ func (s *StateStream) valuesDue() time.Time {
 		return time.Now().Add(maxSleep)
 	}
 	return s.readAt.Add(valuesInterval)
-}
-
-// continuation returns the pushed entries that extend the client's timeline. If complete is true, they are all that
-// has changed and, unless there are none, d.team is the team after them. Otherwise the stream must read.
-func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete bool) {
-	switch {
-	case !d.hasTail || (d.epoch == s.epoch && d.length <= s.sent.length):
-		// Nothing was pushed, or the stream's own read has already returned it.
-		return nil, true
-	case d.team == nil || d.epoch != s.epoch || d.teamAt < s.state.at:
-		// The push lacks the team, belongs to another timeline, or would undo a change by time that was sent.
-		return nil, false
-	case d.team.Version != s.state.hunt.Version || s.state.dynamic:
-		// The hub has read under another version of the hunt, or perhaps with other values of clues.
-		return nil, false
-	case s.state.hunt.Summary.HasTimeDecay:
-		// An entry can move the unlock of a solved clue, and so change the points of an earlier entry.
-		return nil, false
-	}
-
-	// The client may have the first entries already, and later ones may be missing if the mailbox was full.
-	length := s.sent.length
-	for _, e := range d.entries {
-		if e.entry.Type == view.EntryUpdated { // another start, limit or division changes past entries
-			return nil, false
-		}
-		if e.entry.Seq == length+1 {
-			entries = append(entries, *e.entry)
-			length++
-		}
-	}
-	return entries, length == d.length
 }
 
 // read returns the team and the next page of its timeline. If the client's entries no longer have the digest with
@@ -376,10 +329,9 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 	before := s.sent
 	c := newChanges(r.tail.Entries)
 	s.sent.incarnation = r.hunt.Incarnation
-	if fromPartition := r.tail.Len > 0; fromPartition { // that of pushedAsRead has neither a length nor an epoch
-		s.epoch = r.tail.Epoch
-	}
-	s.advanceTimeline(r.tail.Entries, r.tail.Digest)
+	s.epoch = r.tail.Epoch
+	s.sent.extend(r.tail.Entries, r.tail.Digest)
+	s.mailbox.setPosition(position{s.epoch, s.sent.length})
 
 	// A long timeline is read in pages. Until the last one, r's team is ahead of the entries that the client has,
 	// so only entries are sent, and needsRead makes the next Poll read on. After the last page, no read is due.
@@ -390,7 +342,7 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 		if err := admission.Reserve(ctx, entrySize*len(c.Timeline)); err != nil {
 			return err
 		}
-		return sink.State(c)
+		return sink.State(ctx, c)
 	}
 
 	// The timeline is complete, so show everything else.
@@ -411,22 +363,17 @@ func (s *StateStream) send(ctx context.Context, r *teamRead, sink StateSink) err
 	if err := admission.Reserve(ctx, size); err != nil {
 		return err
 	}
-	return sink.State(c)
-}
-
-// advanceTimeline records that the client is about to get entries, after which its timeline has a digest.
-func (s *StateStream) advanceTimeline(entries []view.Entry, digest view.Digest) {
-	s.sent.digest = digest
-	if n := len(entries); n > 0 {
-		s.sent.length = entries[n-1].Seq
-	}
-	s.mailbox.setPosition(s.epoch, s.sent.length)
+	return sink.State(ctx, c)
 }
 
 // replaceState shows the team of r, adds to c how that differs from the client's copy, and makes it the stream's state.
 func (s *StateStream) replaceState(ctx context.Context, c *Changes, r *teamRead) error {
-	hunt := s.session.Hunt() // r may have been read for a phone with another language
-	shown, err := s.hub.teams.ShowClues(ctx, s.session, hunt, r.tail.Team, r.values)
+	// r may have been read for a teammate with another language, and then has that language in the titles of prizes.
+	hunt, team := s.session.Hunt(), r.tail.Team
+	if hunt != r.hunt {
+		team = s.hub.teams.Complete(s.session, team)
+	}
+	shown, err := s.hub.teams.ShowClues(ctx, s.session, hunt, team, r.values)
 	if err != nil {
 		return err
 	}
@@ -460,7 +407,7 @@ func (s *StateStream) replaceState(ctx context.Context, c *Changes, r *teamRead)
 
 // throttle postpones the next Poll after a comparison of that many clues or rows; see pausePerItem.
 func (s *StateStream) throttle(items int) {
-	wait := pausePerItem * time.Duration(fixedItems+items) * time.Duration(s.team.stateStreams.Load())
+	wait := pausePerItem * time.Duration(fixedItems+items) * time.Duration(len(s.team.stateMailboxes()))
 	s.resumeAt = time.Now().Add(max(0, time.Until(s.resumeAt)) + wait)
 }
 
@@ -558,7 +505,7 @@ func (s *StateStream) schedule() {
 	}
 
 	wait := time.Until(s.valuesDue())
-	if next := min(s.state.nextChange, s.state.nextCooldownEnd()); next != fsm.Never {
+	if next := min(s.state.nextChange, s.state.cooldownEnd); next != fsm.Never {
 		wait = min(wait, next.Std().Sub(s.hub.meta.Now().Std()))
 	}
 	s.timer.Reset(max(wait, minTimerWait-time.Since(s.readAt)))

@@ -56,7 +56,7 @@ type Sink interface {
 // Progress is a change of a team. Its fields are those of rest.ProgressEvent.
 type Progress struct {
 	Team     fsm.TeamID // empty for several teams, or for a prize
-	Clue     fsm.ClueID // of a guess with a view.Effect
+	Clue     fsm.ClueID // of a guess that has not advanced; see view.Delta
 	Attempts uint32
 }
 

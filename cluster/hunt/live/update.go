@@ -5,133 +5,310 @@ import (
 	"slices"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
-// This file makes the changes that need neither a read of the team nor a look at all of its clues: those of a guess
-// with a view.Effect, of the end of a cooldown, and of a new notice.
+// This file makes the changes that need neither a read of the team nor a look at all of its clues: those of a
+// view.Delta, of the end of a cooldown, and of a new notice.
 
-// BeginGuess announces a guess of the stream's own client. The hub may report that guess before Advance has it, and
-// the Poll that followed would find nothing to send. Until EndGuess, a reported guess therefore does not signal Ready.
-func (s *StateStream) BeginGuess() { s.mailbox.holdGuesses() }
+// maxPatches limits the patches that a delta keeps for teammates. A team needs one for each of its languages.
+const maxPatches = 4
 
-// EndGuess signals Ready if the hub has reported a guess since BeginGuess that the client lacks.
-func (s *StateStream) EndGuess() { s.mailbox.releaseGuesses() }
+// delta is an encoded view.Delta in the mailboxes of a team's state streams.
+type delta struct {
+	position
+	encoded []byte
+	patches []*patch // that streams have made of it; guarded by watchedTeam.patching
+}
 
-// Advance returns the changes of a guess that the stream's own client has made, so that they can be sent along with
-// its result. It never waits. It returns nil if the guess has changed more than its result says, or if the client has
-// yet to get earlier changes; Poll then sends them later. It must not be called concurrently with Poll.
+// newDelta returns nil if encoded is empty.
+func newDelta(encoded []byte) *delta {
+	if len(encoded) == 0 {
+		return nil
+	}
+	d := &delta{encoded: encoded}
+	d.epoch, d.length = game.DeltaPosition(encoded)
+	return d
+}
+
+// patch is an update of a few clues, as a client sees it. It is immutable.
 //
-// As with Poll, the account of ctx holds the changes, and any error, also in sending them, ends the stream.
-func (s *StateStream) Advance(ctx context.Context, guess *view.Submission) (*Changes, error) {
-	guesses := []*view.Submission{guess}
-	if s.state == nil || s.needsRead || !s.mailbox.isSettled() || !s.follow(guesses) {
-		return nil, nil
+// Teammates usually have the same copy of the state. The first of their streams shows a delta, computes the digests and
+// encodes the message. The others then only apply its patch, and send the same bytes.
+type patch struct {
+	// What a stream must have for the patch to fit.
+	hunt   *compiled.Hunt    // in the stream's language
+	values *standings.Values // only in a dynamic hunt
+	before version
+	at     fsm.Time // of the delta
+
+	// What the stream has afterwards.
+	team   *view.Team // nil if it has not changed
+	rounds show.RoundCounts
+	clues  []clueEdit
+	after  version
+
+	changes *Changes // nil if the client would see no difference
+	size    int      // bytes that the changes hold
+	items   int      // the work of the patch; see pausePerItem
+}
+
+// BeginGuess announces a guess of the stream's own client. Until EndGuess, a delta does not signal Ready, because
+// Advance is about to send it.
+func (s *StateStream) BeginGuess() { s.mailbox.holdDeltas() }
+
+// EndGuess signals Ready if the client still lacks a delta that has arrived since BeginGuess.
+func (s *StateStream) EndGuess() { s.mailbox.releaseDeltas() }
+
+// Publish passes the delta of a guess that the stream's own client has made to the team's streams on this node, which
+// then need not wait for the subscription to report it. Any goroutine may call it.
+func (s *StateStream) Publish(guess *view.Submission) {
+	if d := newDelta([]byte(guess.Delta)); d != nil {
+		for _, m := range s.team.stateMailboxes() {
+			m.offer(d)
+		}
+	}
+}
+
+// Advance is the part of Poll that never reads the team: it sends the changes of the deltas that have arrived. After
+// Publish, the changes of a guess can thus share a write with its result. It must not be called concurrently with Poll.
+//
+// As with Poll, the account of ctx holds the changes, and any error ends the stream.
+func (s *StateStream) Advance(ctx context.Context, sink StateSink) error {
+	if s.state == nil || s.needsRead || s.state.nextChange <= s.hub.meta.Now() {
+		return nil
 	}
 
-	c, err := s.update(ctx, guesses)
+	err := s.sendDeltas(ctx, s.mailbox.takeDeltas(), sink)
 	if err == nil && !s.postponed { // otherwise the timer is in use, and that Poll will schedule the next
 		s.schedule()
 	}
-	return c, err
+	return err
 }
 
-// follow reports whether the client's copy is the team just before the guesses, as view.Team.Apply requires.
-func (s *StateStream) follow(guesses []*view.Submission) bool {
-	for i, guess := range guesses {
-		isNext := guess.Effect.Epoch == s.epoch && guess.Effect.Seq == s.sent.length+uint32(i)+1
-		sameRules := guess.Version == s.state.hunt.Version && !s.state.hunt.Pauses.Paused()
-		isShown := guess.Clue == "" || s.state.indexOf(guess.Clue) >= 0
-		if !isNext || !sameRules || !isShown || guess.At >= s.state.nextChange {
-			return false
+// sendDeltas sends the changes of each delta that the client lacks. It sets s.needsRead if one does not fit the
+// client's copy.
+func (s *StateStream) sendDeltas(ctx context.Context, deltas []*delta, sink StateSink) error {
+	for _, d := range deltas {
+		has := position{s.epoch, s.sent.length}
+		if has.includes(d.position) { // the stream's own read has returned it
+			continue
 		}
-	}
-	return true
-}
 
-// update returns the changes by the guesses, which must follow the client's copy, by the cooldowns that have ended, and
-// by new notices. It updates s.sent to match. It returns nil if there are none, or if it has set s.needsRead.
-func (s *StateStream) update(ctx context.Context, guesses []*view.Submission) (*Changes, error) {
-	touched := s.state.touchedBy(guesses, s.hub.meta.Now())
-	if len(guesses)+len(touched) == 0 && !s.hasNewNotices() {
-		return nil, nil
-	}
-
-	// Apply the guesses to a copy of the team that has only the clues that may have changed.
-	team := s.state.team
-	team.Clues = show.List(touched, func(i *int) view.UnlockedClue { return *s.state.clues[*i].progress })
-	c := newChanges(nil)
-	for _, guess := range guesses {
-		c.Timeline = append(c.Timeline, team.Apply(guess))
-	}
-
-	h := &hasher{seed: s.state.seed}
-	if len(touched) > 0 {
-		shown, err := s.hub.teams.ShowClues(ctx, s.session, s.state.hunt, &team, s.state.values)
-		if err != nil {
-			return nil, err
+		var p *patch
+		var err error
+		if d.position == has.next() {
+			p, err = s.applyDelta(ctx, d)
 		}
-		// Whether a closed hunt shows its clues depends on whether the team has played any.
-		if len(shown.Clues) != len(touched) {
+		if p == nil {
 			s.needsRead = true
-			return nil, nil
+			return err
 		}
-		s.replaceClues(c, touched, &team, shown, h)
-	}
-	size := teams.ShownSize(s.state.hunt, &team)
-	team.Clues = nil
-	s.state.team = team
-	s.advanceTimeline(c.Timeline, s.sent.digest.Append(c.Timeline))
-
-	if s.hasNewNotices() {
-		digest, err := s.diffNotices(ctx, c, s.state.notices, h)
-		if err != nil {
-			return nil, err
+		if err := s.sendPatch(ctx, p, sink); err != nil {
+			return err
 		}
-		s.sent.parts[partNotices] = digest
 	}
+	return nil
+}
 
-	s.throttle(len(touched) + h.bytes/bytesPerItem)
-	if c.Timeline == nil && c.Clues == nil && c.NoticeIDs == nil {
+// applyDelta moves the stream's state past the next entry of the timeline, by a teammate's patch or by its own. It
+// returns nil if the team must be read instead.
+func (s *StateStream) applyDelta(ctx context.Context, d *delta) (*patch, error) {
+	if !s.team.patching.Lock(ctx) {
 		return nil, nil
 	}
-	c.Version = s.sent.String()
-	return c, admission.Reserve(ctx, size+entrySize*len(c.Timeline))
-}
+	defer s.team.patching.Unlock()
 
-// touchedBy returns the indexes of the clues that a guess names, or whose cooldown has ended.
-func (s *state) touchedBy(guesses []*view.Submission, now fsm.Time) (indexes []int) {
-	for i := range s.clues {
-		c := &s.clues[i]
-		names := func(guess *view.Submission) bool { return guess.Clue == c.value.ID }
-		cooledDown := c.cooldownEnd <= now && !s.hunt.Pauses.Paused()
-		if cooledDown || slices.ContainsFunc(guesses, names) {
-			indexes = append(indexes, i)
-		}
-	}
-	return indexes
-}
-
-// replaceClues adds to c what differs in shown, which has the clues of team, at these indexes of the client's copy.
-func (s *StateStream) replaceClues(c *Changes, indexes []int, team *view.Team, shown *show.State, h *hasher) {
-	changed := shown.Clues[:0]
-	for n, i := range indexes {
-		clue := &s.state.clues[i]
-		had := clue.digest
-		s.sent.parts.toggle(clue)
-		s.state.setClue(i, &team.Clues[n], &shown.Clues[n], h)
-		s.sent.parts.toggle(clue)
-		if clue.digest != had {
-			changed = append(changed, shown.Clues[n])
-			c.Clues = changed
+	for _, p := range d.patches {
+		sameCopy := p.hunt == s.state.hunt && p.values == s.state.dynamicValues() && p.before.equal(&s.sent)
+		if sameCopy && s.state.isCurrentAt(p.at) {
+			s.state.apply(p)
+			return p, nil
 		}
 	}
 
-	if digest := uint32(h.sum(&shown.Team)); digest != s.sent.parts[partTeam] {
-		s.sent.parts[partTeam] = digest
+	decoded, err := game.DecodeDelta(d.encoded)
+	if err != nil || !s.state.accepts(decoded) {
+		return nil, nil //nolint:nilerr // a read replaces any delta
+	}
+
+	// The scores of a delta lack the values of dynamic clues. Those have not changed, so only the difference is used.
+	decoded.Entry.Score = s.state.team.Score + decoded.Entry.Points
+	if decoded.Team != nil {
+		decoded.Team.Score = decoded.Entry.Score
+		decoded.Team = s.hub.teams.Complete(s.session, decoded.Team)
+	}
+
+	p, err := s.makePatch(ctx, decoded, []view.Entry{decoded.Entry})
+	if p != nil && len(d.patches) < maxPatches {
+		d.patches = append(d.patches, p)
+	}
+	return p, err
+}
+
+// accepts reports whether d is all that has changed of what the client sees, provided that its entry is the next.
+func (s *state) accepts(d *view.Delta) bool {
+	// Before the start and after the closing, whether a team sees its clues depends on more than the clues themselves.
+	// During a pause, the times in all of them move with the clock.
+	isPlaying := len(s.clues) > 0 && !teams.Closed(s.hunt, s.team) && !s.hunt.Pauses.Paused()
+	if !isPlaying || d.Version != s.hunt.Version || !s.isCurrentAt(d.Now) {
+		return false
+	}
+	if d.Team == nil {
+		return true
+	}
+
+	// The clock and the completion decide which solutions are shown. A solve changes the values of a dynamic hunt.
+	sameStage := *d.Team.Clock == *s.team.Clock && d.Team.Complete == s.team.Complete
+	revalued := s.dynamic && d.Team.Solves != s.team.Solves
+	return sameStage && !revalued
+}
+
+// sendTimedChanges sends the clues whose cooldowns have ended, and new notices.
+func (s *StateStream) sendTimedChanges(ctx context.Context, sink StateSink) error {
+	cooled := s.state.takeCooledDown(s.hub.meta.Now())
+	if len(cooled) == 0 && !s.hasNewNotices() {
+		return nil
+	}
+
+	p, err := s.makePatch(ctx, &view.Delta{Clues: cooled}, nil)
+	if p == nil {
+		s.needsRead = true
+		return err
+	}
+	return s.sendPatch(ctx, p, sink)
+}
+
+// makePatch shows the clues and the team of d, and applies them to the stream's state. entries continue the timeline.
+// It returns nil, and leaves the state as it was, if the team must be read instead.
+func (s *StateStream) makePatch(ctx context.Context, d *view.Delta, entries []view.Entry) (*patch, error) {
+	st := s.state
+	p := &patch{hunt: st.hunt, values: st.dynamicValues(), before: s.sent, at: d.Now, team: d.Team, rounds: st.rounds}
+
+	// Show gets a team that has only the clues of the delta.
+	team := *st.team
+	if d.Team != nil {
+		team = *d.Team
+	}
+	team.Clues = show.List(d.Clues, func(c *view.DeltaClue) view.UnlockedClue { return c.UnlockedClue })
+	shown, err := s.hub.teams.ShowClues(ctx, s.session, st.hunt, &team, st.values)
+	if err != nil || len(shown.Clues) != len(d.Clues) {
+		return nil, err
+	}
+
+	c := newChanges(entries)
+	h := &hasher{seed: st.seed}
+	p.after = s.sent
+	p.after.parts = slices.Clone(s.sent.parts)
+	p.after.extend(entries, s.sent.digest.Append(entries))
+
+	st.patchClues(p, c, d.Clues, shown, h)
+	if d.Team != nil {
+		st.patchTeam(p, c, shown, h)
+	}
+
+	p.items = len(d.Clues) + h.bytes/bytesPerItem
+	if !p.after.equal(&p.before) {
+		c.Version = p.after.String()
+		c.isShared = h.bytes <= admission.SmallBytes
+		p.changes = c
+		p.size = teams.ShownSize(st.hunt, &team) + entrySize*len(entries)
+	}
+	return p, nil
+}
+
+// patchClues applies the changed clues of a delta, which the client sees as in shown, and adds them to p and c.
+func (s *state) patchClues(p *patch, c *Changes, changed []view.DeltaClue, shown *show.State, h *hasher) {
+	var added, revalued bool
+	differing := shown.Clues[:0]
+	for n := range changed {
+		edit := clueEdit{index: s.indexOf(changed[n].ID)}
+		edit.clue = s.newClue(&changed[n].UnlockedClue, &shown.Clues[n], h)
+
+		var was shownClue
+		if edit.isNew = edit.index < 0; edit.isNew {
+			edit.index = s.indexOf(changed[n].Follows) + 1
+		} else {
+			was = s.clues[edit.index]
+			p.after.parts.toggle(&was)
+		}
+		if edit.isNew || was.done != edit.clue.done {
+			p.rounds = p.rounds.With(&shown.Clues[n], was.done)
+		}
+		if edit.isNew || was.digest != edit.clue.digest || was.value != edit.clue.value {
+			differing = append(differing, shown.Clues[n])
+			c.Clues = differing
+		}
+		added = added || edit.isNew
+		revalued = revalued || was.value != edit.clue.value
+
+		p.clues = append(p.clues, edit)
+		if regrouped := s.put(edit); regrouped {
+			p.after.parts.setGroups(s.clues)
+		} else {
+			p.after.parts.toggle(&s.clues[edit.index])
+		}
+	}
+
+	if added {
+		c.ClueIDs = s.clueIDs()
+		p.after.parts.set(partOrder, c.ClueIDs, h)
+	}
+	if revalued && s.dynamic {
+		p.after.parts.set(partValues, s.clueValues(), h)
+	}
+}
+
+// patchTeam applies the team of p, which the client sees as in shown, and adds what differs to p and c.
+func (s *state) patchTeam(p *patch, c *Changes, shown *show.State, h *hasher) {
+	s.setTeam(p)
+
+	// Show has counted only the clues of the delta. No other section may depend on the team's clues; see
+	// TestPatchesCoverEveryPart.
+	shown.Rounds = p.rounds.Show(s.hunt.Document.Content().Rounds)
+
+	had, has := p.before.parts, p.after.parts
+	has.setTeam(shown, h)
+	if had[partTeam] != has[partTeam] {
 		c.Team = &shown.Team
 	}
+	c.Sections = shown.Sections.Select(func(i int) bool { return had[firstSection+i] != has[firstSection+i] })
+}
+
+// sendPatch sends the changes of a patch that has been applied to the stream's state, along with those of the notices.
+func (s *StateStream) sendPatch(ctx context.Context, p *patch, sink StateSink) error {
+	s.sent = p.after
+	s.mailbox.setPosition(position{s.epoch, s.sent.length})
+	s.throttle(p.items)
+	c := p.changes
+
+	// A notice can be addressed to the teams that have a clue. Notices are the stream's own, so if they have changed,
+	// it sends a copy of the changes.
+	if mayShowNotice := p.team != nil && len(s.addressed) > 0; mayShowNotice || s.hasNewNotices() {
+		own := c.clone()
+		digest, err := s.diffNotices(ctx, own, s.state.notices, &hasher{seed: s.state.seed})
+		if err != nil {
+			return err
+		}
+		if digest != s.sent.parts[partNotices] {
+			s.sent.parts = slices.Clone(s.sent.parts)
+			s.sent.parts[partNotices] = digest
+			own.Version = s.sent.String()
+			c = own
+		}
+	}
+
+	if c == nil {
+		return nil
+	}
+	if err := admission.Reserve(ctx, p.size); err != nil {
+		return err
+	}
+	return sink.State(ctx, c)
 }

@@ -27,7 +27,7 @@ type version struct {
 	lastNotice  int         // the highest id of a visible notice
 	length      uint32      // of the timeline
 	digest      view.Digest // of the timeline
-	parts       digests     // of everything else; empty if the client has none of that
+	parts       digests     // of everything else, or empty; streams share it, so it is replaced and not modified
 }
 
 // digests has the digests of a state's parts, at the indexes below.
@@ -64,29 +64,53 @@ func assignGroups(clues []shownClue) {
 
 // digestsOf returns the digests of s, whose content is overview and shown, except for partNotices.
 func digestsOf(s *state, overview *hunts.View, shown *show.State, h *hasher) digests {
-	d := make(digests, firstGroup+min(len(s.clues), maxGroups))
-	set := func(part int, content any) { d[part] = uint32(h.sum(content)) }
-
-	set(partHunt, []any{s.hunt.Version, overview.Frozen, overview.Stable}) // see hunts.View.Stable
-	set(partTeam, &shown.Team)
-	set(partStory, &shown.Story)
-	set(partOrder, show.List(s.clues, func(c *shownClue) fsm.ClueID { return c.value.ID }))
+	d := make(digests, firstGroup, firstGroup+min(len(s.clues), maxGroups))
+	d.set(partHunt, []any{s.hunt.Version, overview.Frozen, overview.Stable}, h) // see hunts.View.Stable
+	d.set(partStory, &shown.Story, h)
+	d.set(partOrder, s.clueIDs(), h)
 	if s.dynamic {
-		set(partValues, show.List(s.clues, func(c *shownClue) show.ClueValue { return c.value }))
+		d.set(partValues, s.clueValues(), h)
 	}
-
-	sections := reflect.ValueOf(&shown.Sections).Elem()
-	for i := range sections.NumField() {
-		set(firstSection+i, sections.Field(i).Interface())
-	}
-	for i := range s.clues {
-		d.toggle(&s.clues[i])
-	}
+	d.setTeam(shown, h)
+	d.setGroups(s.clues)
 	return d
 }
 
+func (d digests) set(part int, content any, h *hasher) { d[part] = uint32(h.sum(content)) }
+
+// setTeam sets the digests of the team and of its sections.
+func (d digests) setTeam(shown *show.State, h *hasher) {
+	d.set(partTeam, &shown.Team, h)
+	sections := reflect.ValueOf(&shown.Sections).Elem()
+	for i := range sections.NumField() {
+		d.set(firstSection+i, sections.Field(i).Interface(), h)
+	}
+}
+
+// setGroups sets the digests of all groups of clues.
+func (d *digests) setGroups(clues []shownClue) {
+	*d = (*d)[:firstGroup]
+	for i := range clues {
+		d.toggle(&clues[i])
+	}
+}
+
 // toggle adds a clue to the digest of its group, or removes it again.
-func (d digests) toggle(c *shownClue) { d[firstGroup+int(c.group)] ^= uint32(c.digest) }
+func (d *digests) toggle(c *shownClue) {
+	part := firstGroup + int(c.group)
+	for len(*d) <= part {
+		*d = append(*d, 0)
+	}
+	(*d)[part] ^= uint32(c.digest)
+}
+
+// extend records that the client gets entries, after which its timeline has a digest.
+func (v *version) extend(entries []view.Entry, digest view.Digest) {
+	v.digest = digest
+	if n := len(entries); n > 0 {
+		v.length = entries[n-1].Seq
+	}
+}
 
 // hasNotices reports whether the client's notices are exactly these.
 func (v *version) hasNotices(list []shownNotice, h *hasher) bool {
@@ -95,7 +119,8 @@ func (v *version) hasNotices(list []shownNotice, h *hasher) bool {
 
 // equal reports whether both are versions of the same state.
 func (v *version) equal(other *version) bool {
-	return v.length == other.length && v.digest == other.digest && slices.Equal(v.parts, other.parts)
+	sameTimeline := v.length == other.length && v.digest == other.digest
+	return sameTimeline && v.lastNotice == other.lastNotice && slices.Equal(v.parts, other.parts)
 }
 
 func (v *version) String() string {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -369,21 +370,49 @@ func location(l *content.Location) *Location {
 	return out
 }
 
-// rounds returns those of a hunt's rounds in which the team has a clue.
-func rounds(all []content.Round, clues []Clue) (out []Round) {
-	done := map[string]int{} // has an entry for the round of each clue
+// Done reports whether the clue counts toward its round. Unlock conditions count solved, skipped and spent clues.
+func (c *Clue) Done() bool { return c.State == "solved" || c.State == "skipped" || c.Spent }
+
+// RoundCounts has the number of a team's clues that are done, for each round in which the team has a clue.
+type RoundCounts map[string]int
+
+// CountRounds returns nil if no clue has a round.
+func CountRounds(clues []Clue) (counts RoundCounts) {
 	for i := range clues {
-		c := &clues[i]
-		n := done[c.Round]
-		if c.State == "solved" || c.State == "skipped" || c.Spent { // unlock conditions count all three
-			n++
-		}
-		done[c.Round] = n
+		counts = counts.add(&clues[i], false)
+	}
+	return counts
+}
+
+// With returns a copy of the counts in which a clue is new or has changed. wasDone is false for a new clue.
+func (counts RoundCounts) With(c *Clue, wasDone bool) RoundCounts {
+	return maps.Clone(counts).add(c, wasDone)
+}
+
+func (counts RoundCounts) add(c *Clue, wasDone bool) RoundCounts {
+	if c.Round == "" {
+		return counts
+	}
+	if counts == nil {
+		counts = RoundCounts{}
 	}
 
+	n := counts[c.Round]
+	if wasDone {
+		n--
+	}
+	if c.Done() {
+		n++
+	}
+	counts[c.Round] = n
+	return counts
+}
+
+// Show returns those of a hunt's rounds in which the team has a clue.
+func (counts RoundCounts) Show(all []content.Round) (out []Round) {
 	for i := range all {
 		r := &all[i]
-		if n, entered := done[r.ID]; entered {
+		if n, entered := counts[r.ID]; entered {
 			out = append(out, Round{
 				ID:          r.ID,
 				Title:       r.Title,

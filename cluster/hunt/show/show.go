@@ -126,7 +126,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 			s.Clues = append(s.Clues, clue(&texts, t.ID, progress, h.showsSolution(t, progress, complete), now))
 		}
 	}
-	s.Rounds = rounds(h.Texts.Rounds, s.Clues)
+	s.Rounds = CountRounds(s.Clues).Show(h.Texts.Rounds)
 	for _, offer := range offers {
 		if title, teaser, known := h.Teaser(offer.Clue); known {
 			s.Offers = append(s.Offers, Offer{ID: offer.Clue, Title: title, Teaser: teaser, KeyCost: offer.Cost})

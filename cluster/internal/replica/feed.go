@@ -23,6 +23,9 @@ const (
 	maxBacklog = 1 << 16
 	// maxFeedBatch bounds the changes in one response, and the topics in one request.
 	maxFeedBatch = 4096
+	// maxDeltaBytes bounds the deltas that wait for one session, and so those in one response. Further changes
+	// are reported without their deltas.
+	maxDeltaBytes = 2 << 20
 	// feedWait is how long a leader holds a poll, so an idle session costs two messages in this time.
 	feedWait = 30 * time.Second
 	// sessionTimeout is how long a session lasts without a poll.
@@ -53,6 +56,7 @@ type feedSession struct {
 	only    partition.Tags
 	topics  map[interest]bool
 	backlog []partition.Change
+	deltas  int           // bytes in the backlog
 	ready   chan struct{} // capacity 1; signaled for a change, and at the end
 	expiry  *time.Timer
 }
@@ -62,6 +66,23 @@ func signal(c chan<- struct{}) {
 	case c <- struct{}{}:
 	default:
 	}
+}
+
+// wantsDeltas is false for a subscriber that selects changes by their tags, and only needs to know that they happened.
+func (s *feedSession) wantsDeltas() bool { return s.only == 0 }
+
+// WantDelta implements partition.Subscribers.
+func (f *feed) WantDelta(hunt fsm.Incarnation, team fsm.TeamID) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, topic := range [...]interest{{Hunt: hunt, Team: team}, {Hunt: hunt}} {
+		for s := range f.topics[topic] {
+			if s.wantsDeltas() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // add takes constant time for a change that no session wants.
@@ -109,6 +130,10 @@ func (f *feed) enqueue(s *feedSession, c partition.Change) {
 	}
 	c.Hunt.ID = f.hunt
 
+	if !s.wantsDeltas() || s.deltas+len(c.Delta) > maxDeltaBytes {
+		c.Delta = nil
+	}
+	s.deltas += len(c.Delta)
 	s.backlog = append(s.backlog, c)
 	signal(s.ready)
 }
@@ -186,6 +211,9 @@ func (f *feed) take(id uint64) (changes []partition.Change, ready <-chan struct{
 	n := min(len(s.backlog), maxFeedBatch)
 	changes = s.backlog[:n:n]
 	s.backlog = s.backlog[n:]
+	for i := range changes {
+		s.deltas -= len(changes[i].Delta)
+	}
 	if len(s.backlog) == 0 {
 		s.backlog = nil
 	}
@@ -269,8 +297,8 @@ func (r *pollResponse) Validate() error {
 		if len(c.Hunt.ID) > fsm.MaxID || len(c.Team) > fsm.MaxID {
 			return errors.New("an id is too long")
 		}
-		if len(c.Result) > partition.MaxPublished {
-			return errors.New("a result is too long")
+		if len(c.Delta) > partition.MaxDelta {
+			return errors.New("a delta is too long")
 		}
 	}
 	return nil

@@ -89,6 +89,32 @@ func TestFeedBacklog(t *testing.T) {
 	})
 }
 
+// A leader builds deltas only for the subscribers that use them, and a subscriber that lags gets changes without them.
+func TestFeedBoundsDeltas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var f feed
+		standings := subscribe(t, &f, 1, interest{Hunt: 1})
+		phones := subscribe(t, &f, 0, interest{Hunt: 1, Team: "a"})
+		if !f.WantDelta(1, "a") || f.WantDelta(1, "b") || f.WantDelta(2, "a") {
+			t.Error("only the team with a stream needs deltas")
+		}
+
+		const fitting = maxDeltaBytes / partition.MaxDelta
+		large := change(1, "a", 1)
+		large.Delta = make([]byte, partition.MaxDelta)
+		for range 2 { // a poll makes room again
+			f.add(slices.Repeat([]partition.Change{large}, 2*fitting))
+			for id, want := range map[uint64]int{standings: 0, phones: fitting} {
+				changes, err := f.poll(t.Context(), id)
+				withDelta := slices.IndexFunc(changes, func(c partition.Change) bool { return c.Delta == nil })
+				if err != nil || len(changes) != 2*fitting || withDelta != want {
+					t.Errorf("%d changes, the first %d with a delta: %v", len(changes), withDelta, err)
+				}
+			}
+		}
+	})
+}
+
 func FuzzPollResponse(f *testing.F) {
 	f.Add(wire.Marshal(pollResponse{[]partition.Change{change(2, "t", 1)}}))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -58,6 +58,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	slots := p.m.Info().Range
 	spreads := p.m.Spreads()
 	quarantineChanges := p.m.QuarantineChanges()
+	p.m.SetSubscribers(&p.feed)
 	results, err := p.m.Apply(entry)
 
 	p.index = index

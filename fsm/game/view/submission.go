@@ -39,7 +39,10 @@ type Submission struct {
 	PlayedAt fsm.Time `cbor:"26,keyasint,omitempty"` // the bounded claim, if the guess counts at that time
 
 	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // of a solved clue, as they are now; only in a command's result
-	Effect Effect      `cbor:"-"`                     // only in a command's result, and not in that of a retry
+
+	// Delta is the guess's partition.Change.Delta, so that the phone that has guessed can get its changes along with
+	// the verdict. It is only in a command's result, and not in that of a retry.
+	Delta string `cbor:"-"`
 }
 
 // The replies to a team's first near miss at a clue, whose verdict is VerdictNudge. They are stored, so they must not

@@ -225,7 +225,14 @@ func (s *Socket) Flush() error {
 	return s.out.flush()
 }
 
+// Encoded is a message that is JSON already.
+type Encoded []byte
+
 func (s *Socket) write(v any) error {
+	if message, ok := v.(Encoded); ok {
+		return s.writeEncoded(message)
+	}
+
 	// As in Call.writeSubmission, a verdict needs neither reflection nor measuring.
 	if m, ok := v.(*rest.ServerMessage); ok && m.Result != nil && m.Result.Submission != nil {
 		var scratch [512]byte // holds most verdicts

@@ -26,8 +26,8 @@ type guessCost struct{ allocations, bytes float64 }
 var guessCosts = map[string]guessCost{
 	"request":                {103, 10_200},
 	"batch":                  {59, 6_300},
-	"socket":                 {109, 11_000},
-	"socket with a teammate": {155, 16_000},
+	"socket":                 {130, 13_800}, // the leader builds a delta, which also serves teammates and consoles
+	"socket with a teammate": {138, 14_200},
 }
 
 // headroom is the share by which a cost may differ from guessCosts.
@@ -50,6 +50,74 @@ func TestGuessAllocations(t *testing.T) {
 			}, func(cfg *httpapi.Config) { cfg.Limits.Team, cfg.Limits.Staff = 1_000_000, 1_000_000 })
 		})
 	}
+}
+
+// TestSolveAllocations checks that a solve costs what it changes, and that teammates share that cost. Allocated bytes
+// stand in for CPU time, which "make bench ARGS=compare" measures.
+func TestSolveAllocations(t *testing.T) {
+	small, large, shared := measureSolves(t, 30, 1), measureSolves(t, 1000, 1), measureSolves(t, 30, 4)
+	if large > 1.2*small || shared > 1.4*small {
+		t.Errorf("a solve allocates %.0f bytes, but %.0f among 1,000 clues, and %.0f with four phones", small, large, shared)
+	}
+}
+
+// measureSolves returns the bytes that one solve allocates, in a hunt whose clues are all open.
+func measureSolves(t *testing.T, clues, phones int) (bytes float64) {
+	const rounds = 12
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, manyClues(clues, "", `,"prompt":"Where the river bends."`))
+		token := s.team(t, "many", "red")
+		var conn net.Conn
+		var verdicts atomic.Int64
+		for range phones {
+			conn = s.connectRaw(`"verdict":"correct"`, &verdicts)
+			fmt.Fprint(conn, handshake("many", token))
+			settle()
+		}
+
+		var messages [][]byte
+		for i := range 2 * rounds {
+			messages = append(messages, textFrame(fmt.Sprintf(`{"submit":{"key":"%d","guess":{"clue":"c%[1]d","answer":"x"}}}`, i)))
+		}
+		bytes = costOfSecondHalf(conn, messages).bytes / rounds
+		if want := 2 * rounds * (1 + phones); verdicts.Load() != int64(want) { // in the result, and in each timeline
+			t.Fatalf("the phones got %d verdicts, want %d", verdicts.Load(), want)
+		}
+	}, func(cfg *httpapi.Config) { cfg.Limits.Team = 1_000_000 })
+	return bytes
+}
+
+// connectRaw returns a connection whose responses are discarded, after the occurrences of a text have been counted.
+func (p *pipeServer) connectRaw(text string, count *atomic.Int64) net.Conn {
+	near, far := net.Pipe()
+	p.t.Cleanup(func() { near.Close() })
+	p.conns <- far
+	go func() {
+		for b, wanted := make([]byte, 64<<10), []byte(text); ; {
+			n, err := near.Read(b)
+			if err != nil {
+				return
+			}
+			count.Add(int64(bytes.Count(b[:n], wanted)))
+		}
+	}()
+	return near
+}
+
+// costOfSecondHalf sends the messages one by one, and returns the total cost of the second half. A collection would
+// empty the pools, which the first half fills.
+func costOfSecondHalf(conn net.Conn, messages [][]byte) guessCost {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	var before, after runtime.MemStats
+	for i, m := range messages {
+		if i == len(messages)/2 {
+			runtime.ReadMemStats(&before)
+		}
+		conn.Write(m)
+		settle()
+	}
+	runtime.ReadMemStats(&after)
+	return guessCost{float64(after.Mallocs - before.Mallocs), float64(after.TotalAlloc - before.TotalAlloc)}
 }
 
 // measureGuesses returns the mean cost of some guesses. Its clients allocate nothing meanwhile.
@@ -84,21 +152,9 @@ func measureGuesses(s *pipeServer, transport string) guessCost {
 		messages[i] = message()
 	}
 
-	// connect returns a connection whose responses are counted and discarded.
 	var verdicts atomic.Int64
 	connect := func(isSocket bool) net.Conn {
-		near, far := net.Pipe()
-		s.t.Cleanup(func() { near.Close() })
-		s.conns <- far
-		go func() {
-			for b := make([]byte, 64<<10); ; {
-				n, err := near.Read(b)
-				if err != nil {
-					return
-				}
-				verdicts.Add(int64(bytes.Count(b[:n], []byte(`"verdict":"incorrect"`))))
-			}
-		}()
+		near := s.connectRaw(`"verdict":"incorrect"`, &verdicts)
 		if isSocket {
 			fmt.Fprint(near, handshake("many", token))
 		}
@@ -110,18 +166,7 @@ func measureGuesses(s *pipeServer, transport string) guessCost {
 		connect(true)
 	}
 
-	// A collection would empty the pools. The first half of the messages fills them.
-	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	var before, after runtime.MemStats
-	for i, m := range messages {
-		if i == rounds {
-			runtime.ReadMemStats(&before)
-		}
-		conn.Write(m)
-		settle()
-	}
-	runtime.ReadMemStats(&after)
-
+	total := costOfSecondHalf(conn, messages)
 	n := rounds
 	if transport == "batch" {
 		n *= linesPerBatch
@@ -129,7 +174,5 @@ func measureGuesses(s *pipeServer, transport string) guessCost {
 	if verdicts.Load() < int64(n*19/10) { // the search misses a verdict that is split between two reads
 		s.t.Fatalf("only %d guesses were judged", verdicts.Load())
 	}
-	return guessCost{
-		float64(after.Mallocs-before.Mallocs) / float64(n), float64(after.TotalAlloc-before.TotalAlloc) / float64(n),
-	}
+	return guessCost{total.allocations / float64(n), total.bytes / float64(n)}
 }

@@ -164,7 +164,8 @@ func TestEventsAcrossGaps(t *testing.T) {
 		for i, failure := range []error{nil, errors.New("the leader failed")} {
 			release, reads := make(chan error), s.cluster.Calls("Read")
 			gate.Store(&release)
-			s.answer(t, "red", red, "gate", fmt.Sprint("first ", i))
+			adjustment := `{"kind":"points","value":1,"reason":"It has no delta, so the hub reads it."}`
+			s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, adjustment)
 			synctest.Wait()
 			s.answer(t, "red", red, "gate", fmt.Sprint("lost ", i))
 			s.cluster.Interrupt(nil)
@@ -174,7 +175,7 @@ func TestEventsAcrossGaps(t *testing.T) {
 				t.Errorf("%d reads, want one for the stream that is behind", n)
 			}
 		}
-		behind.expect("hunt open", "team 2 incorrect", "team 3 incorrect", "team 4 incorrect", "team 5 incorrect")
+		behind.expect("hunt open", "team 2", "team 3 incorrect", "team 4", "team 5 incorrect")
 		idle.expect("hunt open")
 		if last := organizer.events[len(organizer.events)-1]; last != "reset" {
 			t.Errorf("the organizer missed submissions without a reset: %q", organizer.events)

@@ -184,6 +184,54 @@ func TestWrongGuessCostsWhatChanged(t *testing.T) {
 	}
 }
 
+// inRounds returns a hunt of n clues in rounds of ten. A round opens after six clues of the one before it.
+func inRounds(n int) string {
+	rounds, clues := []string{`{"id":"r0"}`}, []string(nil)
+	for r := 1; r < n/10; r++ {
+		rounds = append(rounds, fmt.Sprintf(`{"id":"r%d","unlock":{"at_least":6,"round":"r%d"}}`, r, r-1))
+	}
+	for i := range n {
+		clues = append(clues, fmt.Sprintf(`{"id":"c%d","round":"r%d","points":10,"answers":["x"],"skip":{"cost":1},
+			"prompt":"Where the river bends.","hints":[{"id":"h","text":"Look down.","cost":2}]}`, i, i/10))
+	}
+	return fmt.Sprintf(`{"id":"many","rounds":[%s],"clues":[%s]}`, strings.Join(rounds, ","), strings.Join(clues, ","))
+}
+
+// A hint, a skip, a solve and the round that it opens reach all phones and a console without a query.
+func TestPlayCostsWhatChanged(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		const red = "/v1/hunts/maze/teams/red"
+		s.organize("PUT", "", strings.Replace(inRounds(400), `"many"`, `"maze"`, 1))
+		var joined rest.TeamCreated
+		s.must(t, &joined, "POST", red+"/token", apitest.Organizer, "")
+		token := joined.Token
+		ann, bob := s.phone("maze", "red", token).connect(), s.phone("maze", "red", token).connect()
+		console := s.subscribe(apitest.OfMaze, "")
+		for i := range 4 {
+			s.answer(t, "red", token, fmt.Sprint("c", i), "x")
+		}
+		ann.take()
+		bob.take()
+		console.events = nil
+
+		queries := s.cluster.Calls("Read") + s.cluster.Calls("Feed")
+		s.must(t, nil, "POST", red+"/hints", token, `{"clue":"c4","hint":"h"}`)
+		bob.expect("state team 1 clues 1 entries;")
+		s.must(t, nil, "POST", red+"/skips", token, `{"clue":"c4"}`)
+		bob.expect("state team 1 clues 1 entries;")
+		ann.send(guessMessage("k", `{"clue":"c5","answer":"x"}`))
+		bob.expect("state team 11 clues 1 entries;")
+		console.expect("submission red 9 correct")
+
+		const tokenChecks = 2 // of the requests for the hint and the skip
+		if n := s.cluster.Calls("Read") + s.cluster.Calls("Feed") - queries - tokenChecks; n != 0 {
+			t.Errorf("delivery took %d queries", n)
+		}
+		s.requireFresh(ann, "on the phone that guessed")
+		s.requireFresh(bob, "on a teammate's phone")
+	})
+}
+
 // A version has 32 groups of clues, so one of 64 clues returns with one other.
 func TestReturningPhoneGetsWhatItMissed(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
@@ -219,9 +267,11 @@ func TestResultAndChangesShareAWrite(t *testing.T) {
 		for !strings.Contains(read(), `{"state"`) {
 			continue
 		}
-		near.Write(textFrame(`{"submit":{"key":"k","guess":{"clue":"gate","answer":"x"}}}`))
-		if got := read(); !strings.Contains(got, `{"result"`) || !strings.Contains(got, `{"state"`) {
-			t.Errorf("the first write is %q", got)
+		for _, answer := range []string{"enemy", "friend"} {
+			near.Write(textFrame(fmt.Sprintf(`{"submit":{"key":%q,"guess":{"clue":"gate","answer":%[1]q}}}`, answer)))
+			if got := read(); !strings.Contains(got, `{"result"`) || !strings.Contains(got, `{"state"`) {
+				t.Errorf("the first write after %q is %q", answer, got)
+			}
 		}
 	})
 }

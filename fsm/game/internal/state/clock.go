@@ -122,6 +122,12 @@ func (h *Ruleset) FinishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h
 // SolvedFinish reports whether t has solved the finish clue, ranked or not.
 func (h *Ruleset) SolvedFinish(t *Team) bool { return h.finish(t).Solved }
 
+// FinishIsDone reports whether t has solved the finish clue, or has gone on after spending its attempts there.
+func (h *Ruleset) FinishIsDone(t *Team) bool {
+	finish := t.Progress(h.finishClue)
+	return finish.Solved || finish.Spent != 0
+}
+
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
 // its time penalties. It is 0 if the team has not finished, or has no time.
 func (h *Ruleset) elapsed(t *Team) fsm.Time {

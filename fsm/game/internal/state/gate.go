@@ -266,6 +266,9 @@ type gateIndex struct {
 	// watchers. Both list positions in the rules, in order.
 	dependents [][]uint16
 	watchers   []uint16
+	priced     []uint16 // the clues that can be bought, likewise
+
+	UsesScore bool // a past or current gate has a MinScore condition
 }
 
 // gateRef is a gate with what its evaluation needs.
@@ -325,8 +328,12 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 				*list = append(*list, uint16(i))
 			}
 		}
+		if current.Gates[i].Priced {
+			appendOnce(&x.priced)
+		}
 		for _, g := range x.history[current.Gates[i].Clue] {
 			g.Cond.Visit(func(c *rules.Cond) {
+				x.UsesScore = x.UsesScore || c.Op == rules.MinScore
 				if g.route != nil || c.Op == rules.MinScore || c.Op == rules.MinSolves || c.Op == rules.SinceUnlock {
 					appendOnce(&x.watchers)
 				} else if c.Op.NamesClue() {

@@ -117,6 +117,43 @@ func (r *route) Order(h *Ruleset, t *Team) []Stop {
 	return order
 }
 
+// ClueOrder returns the positions of all clues in the rules, in t's order: the clues of a route fill that route's
+// positions in the order in which t visits them. The result must not be modified.
+func (h *Ruleset) ClueOrder(t *Team) []int {
+	current := h.Gates.Current
+	if len(current.Routes) == 0 {
+		return rulesOrder[:len(current.Gates)]
+	}
+
+	stops := map[string][]Stop{} // what remains of each route
+	for i := range current.Routes {
+		r := &current.Routes[i]
+		stops[r.Round] = r.Order(h, t)
+	}
+	order := slices.Clone(rulesOrder[:len(current.Gates)])
+	for i := range current.Gates {
+		if round := current.Gates[i].Round; len(stops[round]) > 0 {
+			order[i] = h.Index[h.ClueID(uint32(stops[round][0].Clue))]
+			stops[round] = stops[round][1:]
+		}
+	}
+	return order
+}
+
+// rulesOrder is 0, 1, 2 and so on. It is never modified.
+var rulesOrder = func() (order [rules.MaxClues]int) {
+	for i := range order {
+		order[i] = i
+	}
+	return order
+}()
+
+// IsOnRoute reports whether clue i of the rules is a stop of a route.
+func (h *Ruleset) IsOnRoute(i int) bool {
+	gates := h.Gates.history[h.Numbers[i]]
+	return gates[len(gates)-1].route != nil
+}
+
 // atRegistration returns the first spread version of r that applied to t.
 func (r *route) atRegistration(h *Ruleset, t *Team) *route {
 	for _, past := range h.Gates.spreadRoutes[r.Round] {

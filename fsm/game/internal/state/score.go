@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"cairn/fsm"
 )
@@ -101,6 +102,9 @@ type Totals struct {
 	solveTime   fsm.Time // microseconds from its start to each; 0 unless that ranks
 	releaseTime fsm.Time // likewise from each clue's release
 }
+
+// Penalty returns the sum of the time penalties.
+func (sum *Totals) Penalty() time.Duration { return Duration(sum.penalty) }
 
 // AddSolve adds a solve of t to sum.
 func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {

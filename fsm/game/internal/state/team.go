@@ -237,7 +237,7 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 		LastSolve:  t.lastSolve,
 		FinishedAt: h.finishedAt(t),
 		Elapsed:    Duration(h.elapsed(t)),
-		Penalty:    Duration(t.penalty),
+		Penalty:    t.Penalty(),
 		ChangedAt:  t.ChangedAt,
 	}
 }

@@ -376,6 +376,25 @@ func (u *Unlocks) UnlockedBy(p Progress, now fsm.Time) (numbers []uint32) {
 	return numbers
 }
 
+// Affected reports, for each clue of the rules, whether play at some clues can change it, unlock it or offer it for
+// sale. played are positions in the rules.
+func (h *Ruleset) Affected(played []int) []bool {
+	affected := make([]bool, len(h.Numbers))
+	mark := func(positions []uint16) {
+		for _, i := range positions {
+			affected[i] = true
+		}
+	}
+
+	mark(h.Gates.watchers)
+	mark(h.Gates.priced)
+	for _, i := range played {
+		affected[i] = true
+		mark(h.Gates.dependents[h.Numbers[i]])
+	}
+	return affected
+}
+
 // anyOpen reports whether one of the gates has unlocked its clue by now.
 func (u *Unlocks) anyOpen(gates []*gateRef, now fsm.Time) bool {
 	return slices.ContainsFunc(gates, func(g *gateRef) bool {
