@@ -120,6 +120,8 @@ type world struct {
 	teams    map[fsm.TeamID]rest.TeamCreated
 	outcomes map[fsm.Time]outcome // by the time of the action
 	keys     int
+
+	runsTimers bool // time passes in full, because sockets wait for changes by time
 }
 
 // newWorld creates and opens a hunt. All worlds of a trial generate the same codes, secrets and routes.
@@ -153,6 +155,12 @@ func (w *world) readDocument() {
 }
 
 func (w *world) setTime(now fsm.Time) {
+	const step = fsm.Time(time.Second / time.Microsecond)
+	for ; w.runsTimers && w.now+step < now; w.cluster.Tick() {
+		settle(time.Second)
+		w.now += step
+	}
+
 	// The server's caches and long polls follow the bubble's time. No cache entry or poll lasts longer than 25 s.
 	time.Sleep(min(time.Duration(now-w.now)*time.Microsecond, 25*time.Second))
 	synctest.Wait()
