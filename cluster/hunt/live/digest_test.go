@@ -1,6 +1,7 @@
 package live
 
 import (
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // eachChange calls changed after each change of a value that v can reach. It fills lists and pointers on its way.
@@ -87,6 +90,24 @@ func TestCloneKeepsEveryChange(t *testing.T) {
 		eachChange(reflect.ValueOf(c).Elem().FieldByIndex(field.Index), "", func(string) {})
 		if reflect.ValueOf(c.clone()).Elem().FieldByIndex(field.Index).IsZero() {
 			t.Errorf("clone loses %s", field.Name)
+		}
+	}
+}
+
+// A stream that has applied patches must group its clues as a new stream does. Otherwise a phone that reconnects would
+// present digests that no other stream has. Clues are unlocked at the same time, or in the past by offline play.
+func TestEditsKeepTheGroups(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 0))
+	s := new(state)
+	for now := range fsm.Time(300) {
+		edit := clueEdit{index: rng.IntN(len(s.clues) + 1)}
+		edit.isNew = edit.index == len(s.clues) || rng.IntN(2) == 0
+		edit.clue.progress = &view.UnlockedClue{UnlockedAt: now/3 - fsm.Time(rng.IntN(8)/7)}
+		s.put(edit)
+
+		want := slices.Clone(s.clues)
+		if assignGroups(want); !slices.Equal(s.clues, want) {
+			t.Fatalf("after %d edits, the groups differ from those of a new stream", now+1)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
@@ -702,4 +703,67 @@ func TestCopyFollowsPointsThatFallWithTime(t *testing.T) {
 			fmt.Sprintf(`{"kind":"unlock","clue":"b","at":"%v","reason":"Had it on paper"}`, began))
 		requireClue("after the backdated unlock", 3, false)
 	})
+}
+
+// A delta has the base points of a solve, which differ from its value in a dynamic hunt.
+func TestSolveInADynamicHuntHasItsValueAtOnce(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		s.useBubbleTime()
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer,
+			manyClues(2, "", `,"scoring":{"curve":"linear","minimum":1,"decay":30}`))
+		for _, rival := range []string{"blue", "green"} {
+			token := s.team(t, "many", rival)
+			s.must(t, nil, "POST", "/v1/hunts/many/teams/"+rival+"/submissions", token, `{"clue":"c0","answer":"x"}`)
+		}
+		f := s.phone("many", "red", s.team(t, "many", "red")).connect()
+		s.elapse(25 * time.Second) // until the values have settled
+
+		f.send(guessMessage("k", `{"clue":"c0","answer":"x"}`))
+		s.requireFresh(f, "after the solve")
+		for _, m := range f.take() {
+			if m.State != nil && m.State.Team != nil && m.State.Team.Score >= 100 {
+				t.Errorf("the third solve of a clue of 100 points has earned %d", m.State.Team.Score)
+			}
+		}
+	})
+}
+
+// Phones that need a read at the same moment share it, although a prize's title in it has only one language.
+func TestSharedReadKeepsEachLanguage(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		s.organize("PUT", "", `{"id":"maze","languages":["en","de"],"clues":[{"id":"gate","answers":["friend"]}],
+			"prizes":[{"id":"mug","count":2,"title":{"en":"A mug","de":"Eine Tasse"}}]}`)
+		phones := map[string]*phone{"A mug": s.phone("maze", "red", red), "Eine Tasse": s.phone("maze", "red", red)}
+		phones["Eine Tasse"].client.HTTP = &http.Client{Transport: inGerman{s.client.Transport}}
+		for _, f := range phones {
+			f.connect()
+		}
+		for range 3 { // so that some phones wait for the read of another
+			s.phone("maze", "red", red).connect()
+		}
+
+		s.cluster.Fault = func(op string) error {
+			if op == "Read" {
+				time.Sleep(time.Millisecond)
+			}
+			return nil
+		}
+		s.organize("POST", "/prizes/mug/awards", `{"team":"red"}`)
+		for range 10 {
+			s.cluster.Interrupt(nil)
+			settle()
+			for title, f := range phones {
+				if prizes := f.state.Team.Prizes; len(prizes) != 1 || prizes[0].Title != title {
+					t.Fatalf("a phone has %s, want the title %q", asJSON(prizes), title)
+				}
+			}
+		}
+	})
+}
+
+type inGerman struct{ http.RoundTripper }
+
+func (g inGerman) RoundTrip(r *http.Request) (*http.Response, error) {
+	r.Header.Set("Accept-Language", "de")
+	return g.RoundTripper.RoundTrip(r)
 }

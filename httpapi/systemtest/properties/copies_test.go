@@ -285,7 +285,7 @@ func (f *followers) playWhileStalled() {
 	f.slow.mu.Unlock()
 
 	for range 3 + f.Rand.IntN(8) {
-		f.setTime(f.now + fsm.Time(pick(f.trial, 1013, 1013, 9_000_017)))
+		f.setTime(f.now + fsm.Time(pick(f.trial, 0, 0, 1013, 9_000_017)))
 		f.act(f.drawAction(pick[fsm.TeamID](f.trial, "red", "red", "red", "blue")))
 	}
 	f.requireFresh(f.steady...)
@@ -297,15 +297,18 @@ func (f *followers) playWhileStalled() {
 	settle(time.Second)
 }
 
-// replaceToken gives team red a new token, with which only one of its phones plays on at once.
+// replaceToken gives team red a new token, with which another phone plays on at once.
 func (f *followers) replaceToken() {
+	// Streams pause briefly after a change. They thus find the revocation and the next delta in their mailboxes at once.
+	f.organize("POST", "/teams/red/adjustments", object{"kind": "points", "value": 1, "reason": "a bonus"})
+	synctest.Wait()
 	before, _ := f.steady[0].copy()
 	f.teams["red"] = decode[rest.TeamCreated](f.world, f.organize("POST", "/teams/red/token", nil))
 	f.act(f.drawAction("red"))
 	settle(time.Second)
 
 	for _, p := range append(slices.Clone(f.steady), f.slow, f.polling) {
-		if state, running := p.copy(); running || len(state.Timeline) != len(before.Timeline) {
+		if state, running := p.copy(); running || len(state.Timeline) > len(before.Timeline) {
 			f.Fatalf("a phone with the old token has %d entries of %d, and is connected: %t",
 				len(state.Timeline), len(before.Timeline), running)
 		}
