@@ -135,7 +135,7 @@ test-engines: build web-tools ## run the main browser tests in Firefox and WebKi
 mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack; MUTANT=seeded tries random seeds)
 	MUTANT=$(or $(MUTANT),every) $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
 
-test-upgrade: web ## upgrade a cluster, roll back and finalize, with open pages and under faults (needs a full clone)
+test-upgrade: web-tools ## upgrade a cluster, roll back and finalize, with open pages and under faults (needs a full clone)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^Test(Baseline|Upgrade|Fixtures)' ./httpapi/systemtest/e2e
 	$(MAKE) jepsen NEMESIS=upgrade
 
