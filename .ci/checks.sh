@@ -31,6 +31,7 @@ speed           make bench ARGS=compare
 extended='
 interop         make test-interop
 deploy          make test-deploy
+overload        make bench ARGS=overload
 faults          make jepsen TIME=30s
 long            make test-long
 long-processes  make test-long-processes

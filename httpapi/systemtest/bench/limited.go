@@ -89,8 +89,8 @@ func (o *limits) startLimited(ctx context.Context, nodes, partitions int) (*limi
 	debug.SetGCPercent(crowdGCPercent)
 
 	flags := []string{"--partitions", strconv.Itoa(partitions), "--debug", "127.0.0.1:0"}
-	if partitions == 1 {
-		flags = append(flags, "--max-partitions", "1")
+	if partitions < nodes { // the cluster would split them until each node has one
+		flags = append(flags, "--max-partitions", strconv.Itoa(partitions))
 	}
 	b := &limitedBed{limits: o, quotas: q}
 	if b.testbed, err = o.start(ctx, replicas, flags...); err != nil {

@@ -1,15 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/client"
@@ -29,21 +33,28 @@ const (
 	maxGrowth = 3
 )
 
-// The phases of an overload, in their order.
+// The first phases of an overload, in their order. The repair takes as many phases as it needs, and the next phase
+// shows whether the cluster has recovered.
 const (
 	phaseWarmup = iota
 	phaseBefore
 	phaseOverload
 	phaseKilled
-	phaseRecovery
-	phaseAfter
+	phaseRepair
 )
 
-var phaseNames = []string{"warm-up", "before", "overload", "overload, one node killed", "recovery", "after"}
+// phaseName names a phase of a run whose last phase is after.
+func phaseName(phase, after int) string {
+	if phase == after {
+		return "after"
+	}
+	return []string{"warm-up", "before", "overload", "overload, one node killed", "repair"}[min(phase, phaseRepair)]
+}
 
 type overload struct {
 	limits
 	nodes     int
+	capacity  float64
 	times     float64
 	duration  time.Duration
 	impatient bool
@@ -53,19 +64,24 @@ func overloadCommand(o *options) *cobra.Command {
 	p := &overload{limits: defaultLimits(o)}
 	cmd := o.command("overload", "Offer a cluster more than it can serve, kill a node, and watch it recover",
 		fmt.Sprintf(`The nodes have a CPU quota, and the capacity is measured first, as in "scale". An open loop then
-offers %g of it, a multiple of it, the same after one node is killed, and %g again. The recovery
-takes three times as long as the other phases, because the dead node's replicas are moved in it.
+offers %g of it, a multiple of it, the same after one node is killed, and %g again. That goes on until the
+dead node's replicas have been replaced and no leader has moved for %v, and then for one more phase.
+By default there is one partition fewer than nodes, so that the survivors can share the load evenly.
+
+The column s is the end of a phase, in seconds from the kill. The times of the repair precede the table.
 
 Latencies are those of accepted guesses, from sending. Lag is how long after their scheduled time
 requests were sent. deferred/s counts those that clients did not send because of Retry-After. RSS is
 the peak of the largest node.
 
 The command fails if an acknowledged guess is lost or counted twice, if a living node is marked as down,
-if a node's memory grows more than %d times, or if afterwards a guess fails or the p99 is over %g times
-what it was before.`, normalLoad, normalLoad, maxGrowth, latencyTolerance.eachRound), p.run)
+if a node's memory grows more than %d times, if the repair takes over %v, or if afterwards a guess fails
+or the p99 is over %g times what it was before.`,
+			normalLoad, normalLoad, stableFor, maxGrowth, maxRepair, latencyTolerance.eachRound), p.run)
 	p.addFlags(cmd)
 	f := cmd.Flags()
 	f.IntVar(&p.nodes, "nodes", 21, "`N` nodes")
+	f.Float64Var(&p.capacity, "capacity", 0, "assume this `RATE` instead of measuring it, to give two builds the same load")
 	f.Float64Var(&p.times, "times", 3, "the offered load, as a multiple `X` of the capacity")
 	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each phase")
 	f.BoolVar(&p.impatient, "impatient", false, "make clients ignore Retry-After")
@@ -73,23 +89,32 @@ what it was before.`, normalLoad, normalLoad, maxGrowth, latencyTolerance.eachRo
 }
 
 func (p *overload) run(ctx context.Context) (_ *table, err error) {
-	if p.times <= 0 || p.duration <= 0 {
-		return nil, errors.New("--times and --for must be positive")
+	if p.times <= 0 || p.duration <= 0 || p.capacity < 0 {
+		return nil, errors.New("--times, --for and --capacity must be positive")
+	}
+	if p.nodes <= replicas {
+		return nil, fmt.Errorf("--nodes must be over %d, or no node could take the replicas of the killed one", replicas)
 	}
 	if err := p.validate(p.nodes); err != nil {
 		return nil, err
 	}
-	b, err := p.startLimited(ctx, p.nodes, max(p.nodes, p.partitions))
+
+	// With a partition for each node, one survivor would lead two of them for good. It would have twice the load that any
+	// node had before, and decide the p99 however well the cluster has recovered.
+	b, err := p.startLimited(ctx, p.nodes, cmp.Or(p.partitions, p.nodes-1))
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, b.stop()) }()
 
-	saturated, err := b.saturateWithGuesses(ctx, p.duration)
-	if err != nil {
-		return nil, err
+	capacity := p.capacity
+	if capacity == 0 {
+		saturated, err := b.saturateWithGuesses(ctx, p.duration)
+		if err != nil {
+			return nil, err
+		}
+		capacity = saturated.perSecond
 	}
-	capacity := saturated.perSecond
 	progress("Capacity: %.0f guesses a second.", capacity)
 
 	ledger := load.NewLedger()
@@ -97,17 +122,24 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 	if err != nil {
 		return nil, err
 	}
-	report, peakRSS, err := p.offer(ctx, b, plan)
+	repair, err := b.newRepair(ctx)
+	if err != nil {
+		return nil, err
+	}
+	report, peakRSS, err := p.offer(ctx, b, plan, repair)
 	if err != nil {
 		return nil, err
 	}
 
-	t := newTable("phase", "offered/s", "accepted/s", "of_capacity", "rejected/s", "deferred/s", "retried", "errors",
-		"p50_ms", "p99_ms", "lag_p99_ms", "rss_mib")
-	for i := phaseBefore; i < len(plan.Phases); i++ {
+	t := newTable("phase", "s", "offered/s", "accepted/s", "of_capacity", "rejected/s", "deferred/s", "retried",
+		"errors", "p50_ms", "p99_ms", "lag_p99_ms", "rss_mib")
+	after := len(report.Phases) - 1
+	for i := phaseBefore; i <= after; i++ {
 		tally := report.Phases[i]
 		perSecond := func(n int64) float64 { return float64(n) / plan.Phases[i].For.Seconds() }
-		t.add(phaseNames[i], plan.Phases[i].Rate, perSecond(tally.Accepted), perSecond(tally.Accepted)/capacity,
+		end := time.Duration(i+1-phaseKilled) * p.duration
+		t.add(phaseName(i, after), int(end.Seconds()), plan.Phases[i].Rate,
+			perSecond(tally.Accepted), perSecond(tally.Accepted)/capacity,
 			perSecond(tally.Rejected), perSecond(tally.Deferred), tally.Retried,
 			failures(&load.Result{Errors: tally.Errors}),
 			percentileMS(tally.Response, 50), percentileMS(tally.Response, 99), percentileMS(tally.Lag, 99), peakRSS[i])
@@ -117,11 +149,8 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 	if errAudit == nil {
 		progress("Each of %d acknowledged guesses is stored once.", audited)
 	}
-	return t, errors.Join(errAudit, b.checkDowns(ctx, b.Name(victim)), checkRecovery(report, peakRSS))
+	return t, errors.Join(errAudit, repair.report(), b.checkDowns(ctx, b.Name(repair.victim)), checkRecovery(report, peakRSS))
 }
-
-// victim is the index of the node that is killed. As the first node, it usually also leads the controller.
-const victim = 0
 
 // plan returns the open loop. Its clients have already learned of their leaders.
 func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l *load.Ledger) (load.Plan, error) {
@@ -143,44 +172,66 @@ func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l 
 		phaseBefore:   {For: p.duration, Rate: normal},
 		phaseOverload: {For: p.duration, Rate: excessive},
 		phaseKilled:   {For: p.duration, Rate: excessive},
-		phaseRecovery: {For: 3 * p.duration, Rate: normal},
-		phaseAfter:    {For: p.duration, Rate: normal},
+	}
+
+	// The run is stopped after the phases that it needs.
+	const afterAndSpare = 2
+	for range int(maxRepair/p.duration) + 1 + afterAndSpare {
+		plan.Phases = append(plan.Phases, load.Phase{For: p.duration, Rate: normal})
 	}
 	return plan, nil
 }
 
-// offer runs the plan, and returns the peak memory of each phase in MiB.
+// offer runs the plan until one phase has followed the repair. It returns the report of the phases until then, and the
+// peak memory of each in MiB.
 func (p *overload) offer(
-	ctx context.Context, b *limitedBed, plan load.Plan,
+	ctx context.Context, b *limitedBed, plan load.Plan, repair *repair,
 ) (r *load.Report, peakRSS []float64, _ error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var watching sync.WaitGroup
 
-	// The quota begins once the clients have connected.
-	followed := make(chan error, 1)
 	followPhases := func() error {
-		for i, phase := range plan.Phases {
-			progress("%s: %.0f guesses a second ...", phaseNames[i], phase.Rate)
+		defer stop()
+		end := time.Now()
+		for i, after := 0, -1; after < 0; i++ {
 			if i == phaseKilled {
-				go b.Kill(victim)
+				go b.Kill(repair.victim)
+				watching.Go(func() { repair.watch(running) })
 			}
-			stop := watchRSS(ctx, b.PIDs())
-			err := b.profile(ctx, b.profileDir(fmt.Sprint("phase", i)), phase.For)
-			peakRSS = append(peakRSS, stop())
-			if err != nil && i < phaseKilled {
+			if i >= phaseRepair && (repair.isOver() || time.Duration(i-phaseKilled)*p.duration >= maxRepair) {
+				after = i
+			}
+
+			phase := plan.Phases[i]
+			progress("%s: %.0f guesses a second ...", phaseName(i, after), phase.Rate)
+			end = end.Add(phase.For)
+			stopRSS := watchRSS(running, b.PIDs())
+			err := b.profile(running, b.profileDir(fmt.Sprint("phase", i)), time.Until(end))
+			peakRSS = append(peakRSS, stopRSS())
+			if err != nil && (i < phaseKilled || running.Err() != nil) { // the killed node has no profile
 				return err
 			}
 		}
+
+		// A client may still have to send a guess that was due in the last phase.
+		delay.Sleep(running, min(clientPeriod, p.duration))
 		return nil
 	}
-	plan.OnStart = func() { go func() { followed <- b.limited(followPhases) }() }
 
-	r, err := load.Run(ctx, plan)
-	if err != nil {
-		return nil, nil, err
+	// The quota begins once the clients have connected.
+	var following errgroup.Group
+	plan.OnStart = func() { following.Go(func() error { return b.limited(followPhases) }) }
+	r, errRun := load.Run(running, plan)
+	stop()
+	errFollow := following.Wait()
+	watching.Wait()
+
+	if r == nil { // otherwise the error only says that the run was stopped
+		return nil, nil, errRun
 	}
-	err = <-followed
-	return r, peakRSS, err
+	r.Phases = r.Phases[:len(peakRSS)]
+	return r, peakRSS, errFollow
 }
 
 // checkDowns returns an error if the cluster has marked any node as down but the killed one.
@@ -215,7 +266,7 @@ func checkRecovery(r *load.Report, peakRSS []float64) (err error) {
 		err = fmt.Errorf("a node's memory has grown from %.0f to %.0f MiB", peakRSS[phaseBefore], peak)
 	}
 
-	before, after := r.Phases[phaseBefore], r.Phases[phaseAfter]
+	before, after := r.Phases[phaseBefore], r.Phases[len(r.Phases)-1]
 	was, is := percentileMS(before.Response, 99), percentileMS(after.Response, 99)
 	if failed := after.Rejected + after.Failed(); failed > 0 || is > latencyTolerance.eachRound*was {
 		err = errors.Join(err, fmt.Errorf("the cluster has not recovered: the p99 was %.0f ms and is %.0f ms, "+
