@@ -314,7 +314,7 @@ func (s *socket) serveGuess(in *rest.Submit, holdsStream bool) (err error) {
 
 		s.stream.Publish(recorded)
 		if err == nil && holdsStream {
-			err = s.stream.Advance(ctx, s)
+			err = s.stream.advance(ctx, s)
 		}
 		return nil
 	})

@@ -64,6 +64,13 @@ func (s *stateStream) poll(ctx context.Context, sink live.StateSink) error {
 	return s.reserve(s.Size())
 }
 
+func (s *stateStream) advance(ctx context.Context, sink live.StateSink) error {
+	if err := s.Advance(ctx, sink); err != nil {
+		return err
+	}
+	return s.reserve(s.Size())
+}
+
 // awaitChanges serves a long poll, which replaces the socket where a proxy does not pass one.
 func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 	changes, err := nextChanges(c, p.Version)

@@ -14,6 +14,7 @@ import (
 //	one team's unlocks             MaxUnlockSteps      when a hunt is saved
 //	the same under earlier rules   MaxPastUnlockSteps  by dropping the oldest revisions, and by ForgetsPastScores
 //	scoring all teams again        the storage budget  by every command that stores something
+//	a delta, on the leader         maxDeltaSteps       by building none; see query_delta.go
 //	many commands in one entry     hunt.MaxSteps       by the leader, which spreads them over several entries
 const (
 	MaxUnlockSteps     = 50_000

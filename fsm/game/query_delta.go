@@ -17,6 +17,18 @@ import (
 // message between nodes, so a larger delta reaches its phones only through their subscription.
 const maxDeltaInResult = 2 << 10
 
+// The leader builds a delta while all hunts of its partition wait, and outside the estimate of hunt.MaxSteps. Besides
+// evaluating unlocks, which the command does as often, a delta may therefore take only maxDeltaSteps, about 50 us. Play
+// that needs more has no delta, and its team's owner pays for a read instead. For example, a solve can unlock 50 clues
+// with two hints each.
+const (
+	maxDeltaSteps = 1000
+
+	shownClueSteps = 10
+	shownHintSteps = 4
+	offerSteps     = 8
+)
+
 // playedClues returns the positions in the rules of the clues that rec names. There can be several, because one scan
 // can solve a clue and arrive at others.
 //
@@ -47,7 +59,7 @@ func (h *hunt) playedClues(rec *record) (positions []int, ok bool) {
 			positions = append(positions, i)
 		}
 	}
-	return positions, len(positions) <= view.MaxDeltaClues
+	return positions, len(positions) <= maxDeltaSteps/shownClueSteps
 }
 
 // deltaOf returns the delta of rec, which is the last record of t, or nil if it has none. before has t's totals before
@@ -69,93 +81,125 @@ func (h *hunt) deltaOf(t *state.Team, rec *record, before *state.Totals, now fsm
 	guess := find[*submitted](rec)
 	d.Advanced = guess == nil || len(rec.events) > 1 || guess.advances() || guess.usesLastAttempt()
 	if !d.Advanced && !guess.isPriced(&h.Scoring) {
-		clues := newClueList(&h.Ruleset, t, nil, now, now)
-		for _, i := range own {
-			if at := clues.unlocks.At(i); at <= now { // a code can be scanned before its clue is unlocked
-				d.Clues = append(d.Clues, view.DeltaClue{UnlockedClue: clues.show(i, at)})
-			}
-		}
-		return d
+		b := deltaBuilder{newClueList(&h.Ruleset, t, nil, now, now), d, own, maxDeltaSteps}
+		return b.result(b.addOwn())
 	}
 
 	// The finish decides which of all solves are ranked. And points that are gained or paid in the past can move every
 	// later unlock by score, in either direction.
-	played := t.PlayTime(d.Entry.Seq)
-	movesScoreUnlocks := played < now && h.Gates.UsesScore
-	if h.FinishIsDone(t) || movesScoreUnlocks {
+	playedAt := t.PlayTime(d.Entry.Seq)
+	movesScoreUnlocks := playedAt < now && h.Gates.UsesScore
+	stepsLeft := maxDeltaSteps - offerSteps*len(h.Gates.Priced)
+	if h.FinishIsDone(t) || movesScoreUnlocks || stepsLeft < 0 {
 		return nil
 	}
 
 	d.Team = h.ViewAt(t, now)
 	d.Team.Prizes = h.ViewPrizes(t, "")
-	clues := newClueList(&h.Ruleset, t, d.Team, now, now)
-	if !clues.addChanged(d, own, played) {
-		return nil
-	}
+	b := deltaBuilder{newClueList(&h.Ruleset, t, d.Team, now, now), d, own, stepsLeft}
 
 	// In a hunt without a finish, the team may now be complete, which shows the solutions of its other clues.
-	if h.Rules.FinishClue == "" && !clues.findRemaining(own) {
-		return nil
-	}
-	return d
+	return b.result(b.addChanged(playedAt) && (h.Rules.FinishClue != "" || b.findRemaining()))
 }
 
-// addChanged adds to d the clues that were played, whose positions in the rules are own, and the clues that have been
-// unlocked since the time of play. It returns false if there are more than view.MaxDeltaClues.
-func (l *clueList) addChanged(d *view.Delta, own []int, played fsm.Time) bool {
-	affected := l.unlocks.H.Affected(own)
-	order := l.unlocks.H.ClueOrder(l.unlocks.T)
+// deltaBuilder adds the clues to a delta. Its methods return false if the play can have no delta.
+type deltaBuilder struct {
+	*clueList
+	delta     *view.Delta
+	own       []int // the positions in the rules of the clues that were played
+	stepsLeft int   // of maxDeltaSteps
+}
+
+func (b *deltaBuilder) result(complete bool) *view.Delta {
+	if !complete {
+		return nil
+	}
+	return b.delta
+}
+
+// afford takes the steps of showing clue i of the rules, if the team has unlocked it at the given time.
+func (b *deltaBuilder) afford(i int, unlockedAt fsm.Time) bool {
+	if h := b.unlocks.H; unlockedAt <= b.logTime {
+		accepted := b.unlocks.T.Progress(h.Numbers[i]).Accepted.Len()
+		b.stepsLeft -= shownClueSteps + shownHintSteps*len(h.Rules.Clues[i].Hints) + recordSteps*accepted
+	}
+	return b.stepsLeft >= 0
+}
+
+// addOwn adds only the clues that were played.
+func (b *deltaBuilder) addOwn() bool {
+	for _, i := range b.own {
+		at := b.unlocks.At(i)
+		if !b.afford(i, at) {
+			return false
+		}
+		if at <= b.logTime { // a code can be scanned before its clue is unlocked
+			b.delta.Clues = append(b.delta.Clues, view.DeltaClue{UnlockedClue: b.show(i, at)})
+		}
+	}
+	return true
+}
+
+// addChanged adds the clues that were played, the clues that have been unlocked since then, and all offers.
+func (b *deltaBuilder) addChanged(playedAt fsm.Time) bool {
+	affected := b.unlocks.H.Affected(b.own)
+	order := b.unlocks.H.ClueOrder(b.unlocks.T)
 	for position, i := range order {
 		if !affected[i] {
 			continue
 		}
 
-		at := l.unlocks.At(i)
-		if at < played && !slices.Contains(own, i) {
+		at := b.unlocks.At(i)
+		mayBeNew := at >= playedAt
+		if !mayBeNew && !slices.Contains(b.own, i) {
 			continue
 		}
-		clue, unlocked := l.visit(i, at)
-		if !unlocked {
-			continue
-		}
-
-		if len(d.Clues) == view.MaxDeltaClues {
+		if !b.afford(i, at) {
 			return false
 		}
-		changed := view.DeltaClue{UnlockedClue: clue}
-		if mayBeNew := at >= played; mayBeNew {
-			changed.Follows = l.lastUnlocked(order[:position])
+
+		if clue, unlocked := b.visit(i, at); unlocked {
+			changed := view.DeltaClue{UnlockedClue: clue}
+			if mayBeNew {
+				changed.Follows = b.lastUnlocked(order[:position])
+			}
+			b.delta.Clues = append(b.delta.Clues, changed)
 		}
-		d.Clues = append(d.Clues, changed)
 	}
 	return true
 }
 
 // lastUnlocked returns the last of some clues that the team has unlocked, or "".
-func (l *clueList) lastUnlocked(order []int) fsm.ClueID {
+func (b *deltaBuilder) lastUnlocked(order []int) fsm.ClueID {
 	for _, i := range slices.Backward(order) {
-		if l.unlocks.At(i) <= l.logTime {
-			return l.unlocks.H.Rules.Clues[i].ID
+		if b.unlocks.At(i) <= b.logTime {
+			return b.unlocks.H.Rules.Clues[i].ID
 		}
 	}
 	return ""
 }
 
-// findRemaining reports whether the team has a clue left to unlock or to answer. Teams mostly play in the order of the
-// rules, so the search begins after the clues that were just played, and usually ends there.
-func (l *clueList) findRemaining(played []int) bool {
-	last := 0
-	if len(played) > 0 {
-		last = played[0]
+// findRemaining looks for a clue that the team has left to unlock or to answer, unless addChanged has visited such a
+// clue. Teams mostly play in the order of the rules, so the search begins after the clue that was played, and usually
+// ends there.
+func (b *deltaBuilder) findRemaining() bool {
+	h, t := b.unlocks.H, b.unlocks.T
+	first := 0
+	if len(b.own) > 0 {
+		first = b.own[0] + 1
 	}
 
-	h, t := l.unlocks.H, l.unlocks.T
-	search := *l
-	search.team = &view.Team{Keys: h.ViewKeys(t)} // the delta has its offers already
-	for n := 1; n <= len(h.Numbers) && !search.remaining; n++ {
-		if i := (last + n) % len(h.Numbers); !t.Progress(h.Numbers[i]).Solved {
-			search.visit(i, search.unlocks.At(i))
+	b.team = &view.Team{Keys: h.ViewKeys(t)} // the delta has its offers already
+	for n := 0; n < len(h.Numbers) && !b.remaining; n++ {
+		i := (first + n) % len(h.Numbers)
+		if t.Progress(h.Numbers[i]).Solved {
+			continue
 		}
+		at := b.unlocks.At(i)
+		if !b.afford(i, at) {
+			return false
+		}
+		b.visit(i, at)
 	}
-	return search.remaining
+	return b.remaining
 }

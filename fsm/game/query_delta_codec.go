@@ -47,7 +47,7 @@ func codeDelta(c *wire.Codec, d *view.Delta) {
 	wire.Signed(c, &d.Now)
 	wire.Bool(c, &d.Advanced)
 	c.Frame(func() { codeEntry(c, &d.Entry) })
-	wire.List(c, &d.Clues, view.MaxDeltaClues, func(c *wire.Codec, clue *view.DeltaClue) {
+	wire.List(c, &d.Clues, rules.MaxClues, func(c *wire.Codec, clue *view.DeltaClue) {
 		wire.String(c, &clue.Follows)
 		c.Frame(func() { codeUnlockedClue(c, &clue.UnlockedClue) })
 	})

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"reflect"
 	"slices"
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -196,4 +198,49 @@ func FuzzDecodeDelta(f *testing.F) {
 			t.Errorf("%x was accepted, but is not the encoding of %+v", data, d)
 		}
 	})
+}
+
+// A delta is built while the partition's other hunts wait, so no hunt may make that expensive. Allocations stand in for
+// the work, because each shown clue, hint and offer has some.
+func TestDeltaWorkIsBounded(t *testing.T) {
+	hints := make([]rules.Hint, 100)
+	for i := range hints {
+		hints[i].ID = fmt.Sprint("h", i)
+	}
+
+	for name, edit := range map[string]func(*rules.Clue){
+		"the hint's search for an open clue passes closed clues": func(c *rules.Clue) { c.ClosesAt, c.Hints = 1, hints },
+		"all other clues are for sale":                           func(c *rules.Clue) { c.KeyCost = 1 },
+	} {
+		r := &rules.Hunt{State: rules.Open, Clues: make([]rules.Clue, 300)}
+		for i := range r.Clues {
+			r.Clues[i].ID = fsm.ClueID(fmt.Sprint("c", i))
+			if i > 0 && i < len(r.Clues)-1 {
+				edit(&r.Clues[i])
+			}
+		}
+		r.Clues[0].ClosesAt, r.Clues[0].Hints = 1, hints[:1] // the hint of a closed clue is free
+
+		m := newMachine()
+		red := partition.Envelope{Hunt: "h", Incarnation: 1, Team: "red", Key: "k"}
+		for _, op := range []operation{
+			partition.Init(0, fsm.Range{Last: math.MaxUint16}, 1),
+			partition.InstallHunt("h", 1, 1, fsm.Layout{}, r.Encode()),
+			&CreateTeam{Envelope: red, Name: "Red"},
+			&TakeHint{Envelope: red, Clue: "c0", Hint: "h0"},
+		} {
+			if err := applyAt(t, m, 1e15, op).Err; err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		h := m.Hunt("h", 1).(*hunt)
+		team, _ := h.Teams.Get("red")
+		rec := recordAt(team, 2)
+		var d *view.Delta
+		allocations := testing.AllocsPerRun(1, func() { d = h.deltaOf(team, rec, &team.Totals, 1e15) })
+		if d != nil || allocations > 50 {
+			t.Errorf("%s: %.0f allocations, and the delta %+v", name, allocations, d)
+		}
+	}
 }

@@ -37,5 +37,6 @@
 //
 // # Locks
 //
-// Hub.mu is taken before mailbox.mu. Neither is held during a read of a partition or a call of a sink.
+// Hub.mu is taken before mailbox.mu. Neither is held during a read of a partition or a call of a sink. A stream holds
+// watchedTeam.patching while it makes or applies a patch, and takes neither of the others meanwhile.
 package live

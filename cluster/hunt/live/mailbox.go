@@ -38,7 +38,7 @@ type mailbox struct {
 
 	mu       sync.Mutex
 	pending  delivery
-	client   position // of the timeline that the client of a StateStream has, or zero
+	client   position // of the client of a StateStream, once it has the deltas that were taken; zero during a read
 	guessing bool     // see StateStream.BeginGuess
 }
 
@@ -62,7 +62,7 @@ type delivery struct {
 	// progress has the changes of all teams, for an organizer, and those of the prizes, for a judge too.
 	progress []Progress
 
-	// These describe the timeline of the stream's own team. A StateStream gets only the length.
+	// These describe the timeline of the stream's own team. Of these three, a StateStream uses only length.
 	length uint32 // it has at least this many entries; 0 if nothing has arrived
 	epoch  uint32 // of the timeline that length and entries refer to; see view.Tail
 	exact  bool   // length comes from a linearizable read
@@ -101,6 +101,7 @@ func (m *mailbox) update(f func(*delivery)) {
 func (m *mailbox) take() delivery {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.client = m.newest()
 	d := m.pending
 	m.pending = delivery{err: d.err}
 	return d
@@ -122,7 +123,7 @@ func (m *mailbox) omit() { m.update(func(d *delivery) { d.omitted = true }) }
 // invalidate makes the stream read its team again.
 func (m *mailbox) invalidate() { m.update(func(d *delivery) { d.verify = true }) }
 
-// setPosition records which timeline the client has.
+// setPosition records which timeline the client has after a read.
 func (m *mailbox) setPosition(p position) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -131,7 +132,7 @@ func (m *mailbox) setPosition(p position) {
 
 // newest returns the client's position after the waiting deltas. It requires m.mu.
 func (m *mailbox) newest() position {
-	if n := len(m.pending.deltas); n > 0 {
+	if n := len(m.pending.deltas); n > 0 && !m.client.includes(m.pending.deltas[n-1].position) {
 		return m.pending.deltas[n-1].position
 	}
 	return m.client
@@ -185,23 +186,19 @@ func (m *mailbox) takeDeltas() (deltas []*delta) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if waiting := &m.pending; !waiting.verify && waiting.err == nil {
+		m.client = m.newest()
 		deltas, waiting.deltas = waiting.deltas, nil
 		waiting.deltaBytes = 0
 	}
 	return deltas
 }
 
-func (m *mailbox) holdDeltas() {
+// setGuessing sets whether new deltas wait for Advance, instead of signaling Ready; see StateStream.BeginGuess.
+func (m *mailbox) setGuessing(guessing bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.guessing = true
-}
-
-func (m *mailbox) releaseDeltas() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.guessing = false
-	if len(m.pending.deltas) > 0 {
+	m.guessing = guessing
+	if !guessing && len(m.pending.deltas) > 0 {
 		m.wake()
 	}
 }

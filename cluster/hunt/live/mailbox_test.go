@@ -17,15 +17,14 @@ func TestOnlyDeltasThatTheClientLacksSignalReady(t *testing.T) {
 		"its own and teammate's": {[]uint32{1, 2}, true},
 	} {
 		m := &mailbox{ready: make(chan struct{}, 1)}
-		m.holdDeltas()
+		m.setGuessing(true)
 		m.offer(deltaAt(1))
 		m.takeDeltas()
-		m.setPosition(position{length: 1})
 
 		for _, seq := range tc.reported {
 			m.addEntry(seq, deltaAt(seq))
 		}
-		m.releaseDeltas()
+		m.setGuessing(false)
 
 		if ready := len(m.ready) > 0; ready != tc.wantReady {
 			t.Errorf("%s: ready is %v", name, ready)

@@ -186,7 +186,7 @@ func (s *state) summarize(c *shownClue) {
 	s.clueBytes += c.size()
 }
 
-// apply repeats a patch that a stream with the same copy has made.
+// apply changes s as makePatch has changed the state of a teammate with the same copy.
 func (s *state) apply(p *patch) {
 	for _, edit := range p.clues {
 		s.put(edit)

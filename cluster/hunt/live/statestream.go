@@ -182,7 +182,7 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 	}
 
 	// The stream is throttled after costly comparisons. Changes collect in the mailbox meanwhile, and are then sent
-	// together. Only an error, such as a revoked token, does not wait.
+	// together. Only an error, such as the loss of the partition, does not wait.
 	wait := time.Until(s.resumeAt)
 	s.postponed = wait > 0
 	if s.postponed {
@@ -226,6 +226,9 @@ func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink
 	if !s.needsRead {
 		if err := s.sendDeltas(ctx, d.deltas, sink); err != nil {
 			return err
+		}
+		if len(d.deltas) > 0 {
+			s.throttle(len(d.deltas))
 		}
 		s.needsRead = s.needsRead || s.sent.length < d.length // an entry has no delta, or the mailbox was full
 	}

@@ -56,15 +56,14 @@ type patch struct {
 
 	changes *Changes // nil if the client would see no difference
 	size    int      // bytes that the changes hold
-	items   int      // the work of the patch; see pausePerItem
 }
 
 // BeginGuess announces a guess of the stream's own client. Until EndGuess, a delta does not signal Ready, because
 // Advance is about to send it.
-func (s *StateStream) BeginGuess() { s.mailbox.holdDeltas() }
+func (s *StateStream) BeginGuess() { s.mailbox.setGuessing(true) }
 
 // EndGuess signals Ready if the client still lacks a delta that has arrived since BeginGuess.
-func (s *StateStream) EndGuess() { s.mailbox.releaseDeltas() }
+func (s *StateStream) EndGuess() { s.mailbox.setGuessing(false) }
 
 // Publish passes the delta of a guess that the stream's own client has made to the team's streams on this node, which
 // then need not wait for the subscription to report it. Any goroutine may call it.
@@ -177,6 +176,7 @@ func (s *StateStream) sendTimedChanges(ctx context.Context, sink StateSink) erro
 		return nil
 	}
 
+	s.throttle(len(cooled))
 	p, err := s.makePatch(ctx, &view.Delta{Clues: cooled}, nil)
 	if p == nil {
 		s.needsRead = true
@@ -213,7 +213,6 @@ func (s *StateStream) makePatch(ctx context.Context, d *view.Delta, entries []vi
 		st.patchTeam(p, c, shown, h)
 	}
 
-	p.items = len(d.Clues) + h.bytes/bytesPerItem
 	if !p.after.equal(&p.before) {
 		c.Version = p.after.String()
 		c.isShared = h.bytes <= admission.SmallBytes
@@ -223,7 +222,8 @@ func (s *StateStream) makePatch(ctx context.Context, d *view.Delta, entries []vi
 	return p, nil
 }
 
-// patchClues applies the changed clues of a delta, which the client sees as in shown, and adds them to p and c.
+// patchClues applies the changed clues of a delta to s, one by one, and adds them to p and c. The client sees them as in
+// shown. The index of each edit is that after the earlier edits, so a teammate must apply them in the same order.
 func (s *state) patchClues(p *patch, c *Changes, changed []view.DeltaClue, shown *show.State, h *hasher) {
 	var added, revalued bool
 	differing := shown.Clues[:0]
@@ -284,8 +284,6 @@ func (s *state) patchTeam(p *patch, c *Changes, shown *show.State, h *hasher) {
 // sendPatch sends the changes of a patch that has been applied to the stream's state, along with those of the notices.
 func (s *StateStream) sendPatch(ctx context.Context, p *patch, sink StateSink) error {
 	s.sent = p.after
-	s.mailbox.setPosition(position{s.epoch, s.sent.length})
-	s.throttle(p.items)
 	c := p.changes
 
 	// A notice can be addressed to the teams that have a clue. Notices are the stream's own, so if they have changed,

@@ -36,8 +36,9 @@
 // Measured load therefore decides which partitions a node holds, but not how many. Disk use,
 // memory use and the recovery work after a failure stay balanced under any load. A leader counts
 // both as a replica and as a leadership. A node that package health reports as busy gets slightly
-// fewer leaderships, if there are several per node, but keeps a partition that would make any node
-// busy. Ranges differ in width, so in an idle cluster the number of slots stands in for the rate.
+// fewer leaderships, if there are several per node, but keeps a partition whose rate alone is above
+// that of the mean node. Ranges differ in width, so in an idle cluster the number of slots stands in
+// for the rate.
 //
 // # Convergence
 //

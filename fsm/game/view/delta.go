@@ -2,9 +2,6 @@ package view
 
 import "cairn/fsm"
 
-// MaxDeltaClues limits Delta.Clues. Play that unlocks more clues at once has no delta.
-const MaxDeltaClues = 64
-
 // Delta is what one guess, hint, skip or purchase has changed of its team. A node that has the team as it was before
 // can bring that copy up to date without a query, and without looking at the team's other clues.
 //

@@ -419,20 +419,8 @@ func TestGuessKeepsAPostponedWatch(t *testing.T) {
 		f := s.phone("maze", "red", red).connect()
 		f.take()
 
-		// The hub is kept busy with another team. It then reports the guesses late, as on a follower's node.
-		proceed := make(chan struct{})
-		defer close(proceed)
-		s.cluster.Fault = func(op string) error {
-			if op == "Feed" {
-				<-proceed
-			}
-			return nil
-		}
-		s.answer(t, "blue", blue, "gate", "friend")
-		settle()
-
 		for _, m := range []rest.ClientMessage{
-			guessMessage("k1", `{"clue":"gate","answer":"x"}`),
+			{Watch: &rest.Watch{Size: 1}},
 			{Watch: &rest.Watch{Size: 2}},
 			guessMessage("k2", `{"clue":"door","answer":"x"}`),
 		} {
@@ -441,7 +429,7 @@ func TestGuessKeepsAPostponedWatch(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		f.expect("state 1 clues 1 entries; state 1 clues 1 entries; board 2 rows, rank 0;")
+		f.expect("board 1 rows, rank 0; state 1 clues 1 entries; board 2 rows, rank 0;")
 	})
 }
 

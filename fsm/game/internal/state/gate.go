@@ -266,9 +266,9 @@ type gateIndex struct {
 	// watchers. Both list positions in the rules, in order.
 	dependents [][]uint16
 	watchers   []uint16
-	priced     []uint16 // the clues that can be bought, likewise
 
-	UsesScore bool // a past or current gate has a MinScore condition
+	Priced    []uint16 // the clues that can be bought, likewise
+	UsesScore bool     // a past or current gate has a MinScore condition
 }
 
 // gateRef is a gate with what its evaluation needs.
@@ -329,7 +329,7 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 			}
 		}
 		if current.Gates[i].Priced {
-			appendOnce(&x.priced)
+			appendOnce(&x.Priced)
 		}
 		for _, g := range x.history[current.Gates[i].Clue] {
 			g.Cond.Visit(func(c *rules.Cond) {

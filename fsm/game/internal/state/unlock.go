@@ -387,7 +387,7 @@ func (h *Ruleset) Affected(played []int) []bool {
 	}
 
 	mark(h.Gates.watchers)
-	mark(h.Gates.priced)
+	mark(h.Gates.Priced)
 	for _, i := range played {
 		affected[i] = true
 		mark(h.Gates.dependents[h.Numbers[i]])
