@@ -29,8 +29,8 @@ const programCache = "bin/baselines"
 // returns the path of its program. The program has the web pages, so building it needs Node.js and takes minutes. It
 // is therefore kept in programCache.
 //
-// CAIRN_OLD_COMMIT selects another commit of 2.x. CAIRN_OLD_PROGRAM is the absolute path of a program that was built from
-// the commit, such as that of a published release, and saves the build.
+// CAIRN_OLD_COMMIT selects another commit of 2.x. CAIRN_OLD_PROGRAM is the absolute path of a program that was built
+// from the commit, such as that of a published release, and saves the build.
 func BuildBaseline(ctx context.Context, root, dir string) (string, error) {
 	hash, err := extract(ctx, root, cmp.Or(os.Getenv("CAIRN_OLD_COMMIT"), BaselineCommit), dir)
 	if given := os.Getenv("CAIRN_OLD_PROGRAM"); err != nil || given != "" {

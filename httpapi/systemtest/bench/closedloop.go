@@ -40,8 +40,8 @@ func batchLoop() closedLoop {
 
 // socketLoop has one phone for each team, in a hunt of its own. The result has no latencies.
 func socketLoop() closedLoop {
-	// Before a team could solve the only clue, it would reach the limit of its guesses.
-	script := crowd.Script{Clues: 1, WrongGuesses: rules.MaxSubmissions}
+	// Before a team could solve its first clue, it would reach the limit of its guesses.
+	script := crowd.Script{Clues: crowd.SmallClues, WrongGuesses: rules.MaxSubmissions}
 
 	run := func(ctx context.Context, b *testbed, conf load.Config, profiles string) (*load.Result, error) {
 		phones, err := b.arrive(ctx, script, capacityClients, 1, nil)

@@ -288,13 +288,14 @@ func (p *compareBench) compareSolves(ctx context.Context, r round) error {
 		if err != nil {
 			return fmt.Errorf("%d clues: %w", clues, err)
 		}
-		r.record(figure{subject: fmt.Sprint("clues-", clues), name: "cpu_us/solve", tolerance: speedTolerance}, cpus[hunt])
+		subject := fmt.Sprint("clues-", clues)
+		r.record(figure{subject: subject, name: "cpu_us/solve", tolerance: speedTolerance}, cpus[hunt])
 	}
 
 	// A build that is faster only in the small hunt is not worse, so the growth is never rated.
 	small, large := cpus[0], cpus[1]
-	unrated := tolerance{eachRound: math.Inf(1)}
-	growth := figure{subject: fmt.Sprint("clues-", p.clues), name: fmt.Sprint("times_", solvedClues), tolerance: unrated}
+	growth := figure{subject: fmt.Sprint("clues-", p.clues), name: fmt.Sprint("times_", solvedClues)}
+	growth.tolerance.eachRound = math.Inf(1)
 	r.record(growth, [2]float64{large[0] / small[0], large[1] / small[1]})
 	return nil
 }

@@ -93,14 +93,14 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 		return nil, errors.New("--times, --for and --capacity must be positive")
 	}
 	if p.nodes <= replicas {
-		return nil, fmt.Errorf("--nodes must be over %d, or no node could take the replicas of the killed one", replicas)
+		return nil, fmt.Errorf("--nodes must be over %d, so that a node can take the dead node's replicas", replicas)
 	}
 	if err := p.validate(p.nodes); err != nil {
 		return nil, err
 	}
 
-	// With a partition for each node, one survivor would lead two of them for good. It would have twice the load that any
-	// node had before, and decide the p99 however well the cluster has recovered.
+	// With a partition for each node, one survivor would lead two of them for good. It would have twice the load that
+	// any node had before, and decide the p99 however well the cluster has recovered.
 	b, err := p.startLimited(ctx, p.nodes, cmp.Or(p.partitions, p.nodes-1))
 	if err != nil {
 		return nil, err
@@ -149,7 +149,8 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 	if errAudit == nil {
 		progress("Each of %d acknowledged guesses is stored once.", audited)
 	}
-	return t, errors.Join(errAudit, repair.report(), b.checkDowns(ctx, b.Name(repair.victim)), checkRecovery(report, peakRSS))
+	errDowns := b.checkDowns(ctx, b.Name(repair.victim))
+	return t, errors.Join(errAudit, repair.report(), errDowns, checkRecovery(report, peakRSS))
 }
 
 // plan returns the open loop. Its clients have already learned of their leaders.

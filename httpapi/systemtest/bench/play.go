@@ -122,8 +122,8 @@ func endDay(ctx context.Context, day *district.Day, s *sample) error {
 	return errors.Join(err, day.DeleteHunts(ctx))
 }
 
-// arrive creates the hunt of a script, and returns the phones of its teams, which must be closed. They ignore the cookie
-// that names their leader, unless nodes has the URLs of the nodes by name.
+// arrive creates the hunt of a script, and returns the phones of its teams, which must be closed. They ignore the
+// cookie that names their leader, unless nodes has the URLs of the nodes by name.
 func (b *testbed) arrive(
 	ctx context.Context, script crowd.Script, teams, teamSize int, nodes map[string]string,
 ) (*crowd.Crowd, error) {

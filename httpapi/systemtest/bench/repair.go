@@ -76,7 +76,7 @@ func (r *repair) observe(partitions []rest.Partition, now time.Duration) {
 	var leaders []fsm.NodeID
 	reassigned, replicated, preferred := false, true, true
 	for _, p := range partitions {
-		hasDead := slices.ContainsFunc(p.Replicas, func(replica rest.ReplicaInfo) bool { return replica.Node == r.dead })
+		hasDead := slices.ContainsFunc(p.Replicas, func(info rest.ReplicaInfo) bool { return info.Node == r.dead })
 		reassigned = reassigned || (hasDead && !slices.Contains(p.Target, r.dead))
 		replicated = replicated && !hasDead && p.State == "ok" && local.CaughtUpVoters(p) == replicas
 		preferred = preferred && p.Leader == p.Preferred
@@ -113,8 +113,9 @@ func (r *repair) isOver() bool {
 func (r *repair) report() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	progress("The repair began %.0f s after the kill. All replicas were back after %.0f s, and the leaders had settled "+
-		"after %.0f s.", r.reassigned.Seconds(), r.replicated.Seconds(), r.settled.Seconds())
+	progress("The repair began %.0f s after the kill. All replicas were back after %.0f s, "+
+		"and the leaders had settled after %.0f s.",
+		r.reassigned.Seconds(), r.replicated.Seconds(), r.settled.Seconds())
 	if !r.over || r.settled+stableFor > maxRepair {
 		return fmt.Errorf("the repair was not over %v after the kill; a time of 0 s means never", maxRepair)
 	}

@@ -15,7 +15,8 @@ func TestRepair(t *testing.T) {
 	partition := func(replicas, target string, preferred fsm.NodeID) []rest.Partition {
 		p := rest.Partition{State: "ok", Leader: fsm.NodeID(replicas[:1]), Preferred: preferred}
 		for i := range replicas {
-			p.Replicas = append(p.Replicas, rest.ReplicaInfo{Node: fsm.NodeID(replicas[i]), Role: "voter", CaughtUp: true})
+			replica := rest.ReplicaInfo{Node: fsm.NodeID(replicas[i]), Role: "voter", CaughtUp: true}
+			p.Replicas = append(p.Replicas, replica)
 			p.Target = append(p.Target, fsm.NodeID(target[i]))
 		}
 		return []rest.Partition{p}

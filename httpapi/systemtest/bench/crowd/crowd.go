@@ -1,8 +1,8 @@
 // Package crowd simulates phones that run the player app, for all benchmarks and load tests.
 //
 // A [Phone] sends what the app sends. The tests of both compare their requests with testdata/requests.json. It does
-// not load the app's files or the hunt's media, and its screen is never locked. It decodes as little as it can, because it
-// shares the machine with the nodes.
+// not load the app's files or the hunt's media, and its screen is never locked. It decodes as little as it can,
+// because it shares the machine with the nodes.
 //
 // Create a hunt from [Document] or a [Script], and call [Crowd.Arrive]. The teams then play at a given rate with
 // [Crowd.Play], or as fast as they can with [Crowd.PlayFlatOut]. [Crowd.Begin] divides the results into phases. A test

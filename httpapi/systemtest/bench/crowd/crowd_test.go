@@ -325,8 +325,8 @@ func TestPlayFlatOut(t *testing.T) {
 	script := Script{Clues: 2 * RoundSize, Rounds: true, Extra: 3, WrongGuesses: 1, HintEvery: 3, SkipEvery: 7}
 	for _, test := range []struct {
 		name     string
-		old, new string // in the messages after the phones' arrival; only the first socket is affected, unless all is set
-		all      bool
+		old, new string // in the messages after the phones' arrival
+		all      bool   // of the phones, and not only the first
 		want     string
 	}{
 		{name: "nothing is missing"},
@@ -353,11 +353,17 @@ func TestPlayFlatOut(t *testing.T) {
 				return message
 			}
 			r.mu.Unlock()
-			if test.want != "" {
-				c.patience = 2 * time.Second
+
+			// Only a wait that is bound to fail is cut short, so a slow machine cannot change the outcome.
+			if test.want == "a phone shows" {
+				c.patience = time.Second
 			}
 			c.PlayFlatOut(script, 1)
-			err = cmp.Or(c.AwaitLastClues(), c.Finish())
+			err = c.AwaitLastClues()
+			if test.want != "" {
+				c.patience = 0
+			}
+			err = cmp.Or(err, c.Finish())
 
 			if (err == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(err), test.want) {
 				t.Errorf("got the error %v, want %q", err, test.want)

@@ -41,7 +41,7 @@ func (c *Crowd) PlayFlatOut(s Script, watchers int) {
 	}
 }
 
-// AwaitLastClues waits until every team of PlayFlatOut has played all clues or has failed, and returns the first failure.
+// AwaitLastClues waits until every team of PlayFlatOut has played all clues or has failed. It returns the first error.
 func (c *Crowd) AwaitLastClues() error { return c.flatOut.Wait() }
 
 // Finish ends PlayFlatOut. It returns an error if a move had another outcome than the script implies, if a phone has

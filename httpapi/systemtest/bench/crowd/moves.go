@@ -119,7 +119,8 @@ func (p *Phone) SendPhoto(clue fsm.ClueID, jpeg []byte) (Verdict, error) {
 	}
 	query := url.Values{"team": {string(p.team.id)}, "claimed_at": {g.due.UTC().Format(time.RFC3339)}}
 	path := p.huntPath() + "/media?" + query.Encode()
-	if err := p.callAll(request{path: path, body: string(jpeg), contentType: "image/jpeg", response: &upload}); err != nil {
+	err := p.callAll(request{path: path, body: string(jpeg), contentType: "image/jpeg", response: &upload})
+	if err != nil {
 		return Verdict{}, err
 	}
 
