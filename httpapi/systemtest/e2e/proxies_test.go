@@ -151,6 +151,7 @@ func TestProxies(t *testing.T) {
 			parallel(t)
 			p := deployBehind(t, name, start)
 			p.checkAddresses()
+			p.checkPagesStayOnOneNode()
 			p.checkUploads(form(16<<20, 512<<20))
 			p.checkArchives()
 			p.checkSocket()
@@ -195,6 +196,28 @@ func (p *proxy) checkAddresses() {
 	if got := guess(p.from("127.0.0.3"), 0); got != wrong || got == http.StatusTooManyRequests {
 		p.t.Errorf("another client gets status %d, want %d", got, wrong)
 	}
+}
+
+// checkPagesStayOnOneNode checks what lets a page load during an upgrade, when each node has only its own scripts.
+func (p *proxy) checkPagesStayOnOneNode() {
+	const requests, notFound = 9, `cairn_http_request_duration_seconds_count\{code="404".*\}`
+	served := make([]int, len(p.specs))
+	for i := range served {
+		served[i] = -p.metric(i, notFound)
+	}
+
+	for range requests { // each on a new connection
+		_ = getOK(p.from("127.0.0.4"), p.url()+"/assets/of-another-version.js")
+	}
+
+	eventually(p.t, settleWithin, "one node has served all of a browser's scripts", func() error {
+		for i := range served {
+			if served[i]+p.metric(i, notFound) == requests {
+				return nil
+			}
+		}
+		return errors.New("none has")
+	})
 }
 
 func (p *proxy) checkUploads(size int) {
