@@ -24,6 +24,9 @@ import (
 const (
 	firstGoldenVersion = 1
 	goldenVersion      = 1
+	// answersVersion is goldenVersion for the results of commands and queries, which are not stored. In version 2, the
+	// result of a wrong guess no longer has the optional field 82.
+	answersVersion = 2
 	// goldenLevel is the feature level at which the files were written. Every later release must write the same
 	// bytes at that level.
 	goldenLevel = feature.Oldest
@@ -34,7 +37,11 @@ const (
 func golden(t *testing.T, version int, name string, now []byte) []byte {
 	t.Helper()
 	path := filepath.Join("../../testdata/golden/game", fmt.Sprintf("v%d", version), name+".hex")
-	if *update && version == goldenVersion {
+	current := goldenVersion
+	if name == "answers" {
+		current = answersVersion
+	}
+	if *update && version == current {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -363,16 +370,8 @@ func TestGolden(t *testing.T) {
 			t.Errorf("v%d: rules are %+v, %v", version, got, err)
 		}
 		b, m := goldenBatch(compiled), newMachine()
-		var w wire.Writer
-		for _, res := range apply(t, m, b) {
-			partition.AppendResult(&w, &res)
-		}
-		for _, v := range goldenValues(t, m) {
-			w.Bytes(wire.Marshal(v))
-		}
-		for name, now := range map[string][]byte{
-			"entry": b.Bytes(), "snapshot": snapshot(t, m.Freeze()), "answers": w.B,
-		} {
+		apply(t, m, b)
+		for name, now := range map[string][]byte{"entry": b.Bytes(), "snapshot": snapshot(t, m.Freeze())} {
 			if want := golden(t, version, name, now); version == goldenVersion && !bytes.Equal(now, want) {
 				t.Errorf("%s is encoded as %x", name, now)
 			}
@@ -389,6 +388,41 @@ func TestGolden(t *testing.T) {
 		image := golden(t, version, "snapshot", snapshot(t, m.Freeze()))
 		if back, err := restore(bytes.NewReader(image)); err != nil || back.Hash() != m.Hash() {
 			t.Errorf("v%d: the snapshot restores to a different state (%v)", version, err)
+		}
+	}
+}
+
+// TestGoldenAnswers checks that this release sends exactly the results of its own version, and reads the results of
+// commands from every earlier version alike.
+func TestGoldenAnswers(t *testing.T) {
+	compiled := golden(t, goldenVersion, "rules", goldenRules().Encode())
+	m := newMachine()
+	results := apply(t, m, goldenBatch(compiled))
+	var w wire.Writer
+	for _, res := range results {
+		partition.AppendResult(&w, &res)
+	}
+	commandBytes := len(w.B)
+	for _, v := range goldenValues(t, m) {
+		w.Bytes(wire.Marshal(v))
+	}
+	if !bytes.Equal(w.B, golden(t, answersVersion, "answers", w.B)) {
+		t.Errorf("the answers are encoded as %x", w.B)
+	}
+
+	for version := firstGoldenVersion; version < answersVersion; version++ {
+		r := wire.Reader{B: golden(t, version, "answers", nil)}
+		for i, cmd := range goldenCommands(compiled) {
+			old := partition.ReadResult(&r)
+			if _, isGuess := cmd.Command.(*Submit); isGuess && old.Err == nil {
+				old.Body = EncodeResult(must(DecodeResult[view.Submission](old.Body)))
+			}
+			if !reflect.DeepEqual(old, results[i]) {
+				t.Errorf("v%d: result %d is %+v, want %+v", version, i, old, results[i])
+			}
+		}
+		if !bytes.Equal(r.B, w.B[commandBytes:]) {
+			t.Errorf("v%d: the results of queries differ", version)
 		}
 	}
 }

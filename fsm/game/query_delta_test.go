@@ -209,8 +209,8 @@ func TestDeltaWorkIsBounded(t *testing.T) {
 	}
 
 	for name, edit := range map[string]func(*rules.Clue){
-		"the hint's search for an open clue passes closed clues": func(c *rules.Clue) { c.ClosesAt, c.Hints = 1, hints },
-		"all other clues are for sale":                           func(c *rules.Clue) { c.KeyCost = 1 },
+		"closed clues precede the next open clue": func(c *rules.Clue) { c.ClosesAt, c.Hints = 1, hints },
+		"all other clues are for sale":            func(c *rules.Clue) { c.KeyCost = 1 },
 	} {
 		r := &rules.Hunt{State: rules.Open, Clues: make([]rules.Clue, 300)}
 		for i := range r.Clues {

@@ -71,7 +71,8 @@ func newClueList(h *state.Ruleset, t *state.Team, shown *view.Team, logTime, now
 	if shown != nil {
 		shown.Keys = h.ViewKeys(t)
 	}
-	return &clueList{unlocks: state.Unlocks{H: h, T: t}, team: shown, logTime: logTime, now: now, withheld: t.Withheld()}
+	unlocks := state.Unlocks{H: h, T: t}
+	return &clueList{unlocks: unlocks, team: shown, logTime: logTime, now: now, withheld: t.Withheld()}
 }
 
 // expect notes a time at which the view changes by itself. Unlocks by time need no command; see Tick.

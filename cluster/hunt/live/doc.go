@@ -25,8 +25,8 @@
 // # Missed changes
 //
 // A team's timeline is the list of its events as the team sees them, numbered from 1. A tail is a range of that list.
-// When a team plays, its partition reports a delta, which says what has changed. The hub pushes that to the mailboxes of
-// state streams, and its entry to those of event streams. After any other change, the hub reads the new tail for
+// When a team plays, its partition reports a delta, which says what has changed. The hub pushes that to the mailboxes
+// of state streams, and its entry to those of event streams. After any other change, the hub reads the new tail for
 // the event streams, and the state streams read their team.
 //
 // A push is only an optimization: the partitions and the catalog are the source of truth. If a mailbox overflows,

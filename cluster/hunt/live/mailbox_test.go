@@ -50,7 +50,7 @@ func TestDeltasStayInOrder(t *testing.T) {
 	}
 }
 
-// A client that does not read keeps a bounded number of deltas, few patches of its teammates, and the timeline's length.
+// A stalled client keeps a limited number of deltas, few patches of its teammates, and the timeline's length.
 func TestMailboxOfAStalledClient(t *testing.T) {
 	m := &mailbox{ready: make(chan struct{}, 1)}
 	var reported []*delta

@@ -285,7 +285,7 @@ func (s *state) takeCooledDown(now fsm.Time) (cooled []view.DeltaClue) {
 	return cooled
 }
 
-// findChanges sets the moments before and after s.at at which the passage of time alone may change the team or the hunt.
+// findChanges sets the moments before and after s.at at which time alone may change the team or the hunt.
 func (s *state) findChanges(overview *hunts.View, shown *show.State) {
 	next := s.hunt.FreezeInterval().Next(s.at)
 	if shown.NextChange != 0 { // it is in the past if the partition's log time could not be advanced

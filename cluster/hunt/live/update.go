@@ -222,8 +222,8 @@ func (s *StateStream) makePatch(ctx context.Context, d *view.Delta, entries []vi
 	return p, nil
 }
 
-// patchClues applies the changed clues of a delta to s, one by one, and adds them to p and c. The client sees them as in
-// shown. The index of each edit is that after the earlier edits, so a teammate must apply them in the same order.
+// patchClues applies the changed clues of a delta to s, one by one, and adds them to p and c. The client sees them as
+// in shown. The index of each edit is that after the earlier edits, so a teammate must apply them in the same order.
 func (s *state) patchClues(p *patch, c *Changes, changed []view.DeltaClue, shown *show.State, h *hasher) {
 	var added, revalued bool
 	differing := shown.Clues[:0]

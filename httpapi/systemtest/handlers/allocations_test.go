@@ -57,7 +57,8 @@ func TestGuessAllocations(t *testing.T) {
 func TestSolveAllocations(t *testing.T) {
 	small, large, shared := measureSolves(t, 30, 1), measureSolves(t, 1000, 1), measureSolves(t, 30, 4)
 	if large > 1.2*small || shared > 1.4*small {
-		t.Errorf("a solve allocates %.0f bytes, but %.0f among 1,000 clues, and %.0f with four phones", small, large, shared)
+		t.Errorf("a solve allocates %.0f bytes, but %.0f among 1,000 clues, and %.0f with four phones",
+			small, large, shared)
 	}
 }
 

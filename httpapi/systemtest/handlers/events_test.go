@@ -148,6 +148,9 @@ func TestEventsResume(t *testing.T) {
 	})
 }
 
+// withoutDelta is an adjustment. The hub reads its entry, so a test can hold up the hub in that read.
+const withoutDelta = `{"kind":"points","value":1,"reason":"r"}`
+
 // TestEventsAcrossGaps loses changes between the engine and the service.
 func TestEventsAcrossGaps(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
@@ -164,8 +167,7 @@ func TestEventsAcrossGaps(t *testing.T) {
 		for i, failure := range []error{nil, errors.New("the leader failed")} {
 			release, reads := make(chan error), s.cluster.Calls("Read")
 			gate.Store(&release)
-			adjustment := `{"kind":"points","value":1,"reason":"It has no delta, so the hub reads it."}`
-			s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, adjustment)
+			s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, withoutDelta)
 			synctest.Wait()
 			s.answer(t, "red", red, "gate", fmt.Sprint("lost ", i))
 			s.cluster.Interrupt(nil)
@@ -380,13 +382,13 @@ func TestShedCatchUpIsRetried(t *testing.T) {
 		}
 		behind := s.subscribe(red, "")
 		shedding.Store(true)
-		s.answer(t, "red", red, "gate", "first")
+		s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, withoutDelta)
 		synctest.Wait()
 		s.answer(t, "red", red, "gate", "lost")
 		s.cluster.Interrupt(nil)
 		close(release)
 		time.Sleep(5 * time.Second)
-		behind.expect("hunt open", "team 2 incorrect")
+		behind.expect("hunt open", "team 2")
 		shedding.Store(false)
 		time.Sleep(2 * time.Second)
 		behind.expect("team 3 incorrect")

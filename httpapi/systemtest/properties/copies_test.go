@@ -299,7 +299,7 @@ func (f *followers) playWhileStalled() {
 
 // replaceToken gives team red a new token, with which another phone plays on at once.
 func (f *followers) replaceToken() {
-	// Streams pause briefly after a change. They thus find the revocation and the next delta in their mailboxes at once.
+	// Streams pause briefly after a change. They thus find the revocation and the next delta together.
 	f.organize("POST", "/teams/red/adjustments", object{"kind": "points", "value": 1, "reason": "a bonus"})
 	synctest.Wait()
 	before, _ := f.steady[0].copy()
