@@ -198,8 +198,9 @@ test('until an upgrade is finalized, the console makes hunts that the baseline r
   await page.waitForURL(/\/build/);
   expect((await created()).clues).toHaveLength(1);
 
-  // The editor must have loaded its files before the nodes stop.
+  // The editor loads parts of itself late, such as its preview, and would report them as missing once the nodes stop.
   await expect(page.getByRole('main')).toContainText('What has keys?');
+  await page.goto('about:blank');
 
   // The baseline can read the hunts that were made.
   await cluster.replace(baseline, 0, 1, 2);
