@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"maps"
 	"net/http"
 	"net/url"
 	"sync"
@@ -15,7 +16,7 @@ import (
 // choose a node, whereas a load balancer can route by a cookie. Responses to a team therefore name its leader in
 // rest.NodeCookie; see "Straight to the leader" in docs/deploy/README.md.
 //
-// The cookie is only advice. No node reads it to decide anything, so a wrong value costs one hop. A frozen node cannot
+// The cookie is only advice. No node reads it to route a request, so a wrong value costs one hop. A frozen node cannot
 // withdraw its advice, so the pages delete the cookie after a timeout, and it is not HttpOnly.
 //
 // When a leader moves, the response to the next request corrects the cookie. But a phone with a socket need not make a
@@ -33,7 +34,51 @@ const (
 	// leaderSettleTime is how long a socket's checks must have found the same leader before it gets advice. Sockets
 	// then do not follow a leader that flaps, or one that stands in for a node during a quick restart.
 	leaderSettleTime = 20 * time.Second
+	// misroutePause is how long a hunt's sockets get no advice after a misroute; see misroutes.
+	misroutePause = time.Minute
 )
+
+// misroutes records the hunts for which a handshake has reached this node although its cookie named the right leader.
+// Either the load balancer ignores the cookie, or it has yet to notice that the leader is back from a restart. In both
+// cases, a page that moved would only pay for another handshake. The record is kept for each hunt, because a team can
+// forge its cookie. The zero value is ready.
+type misroutes struct {
+	mu     sync.Mutex
+	last   map[fsm.Incarnation]time.Time
+	pruned time.Time
+}
+
+func (m *misroutes) add(hunt fsm.Incarnation) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := time.Now()
+	if m.last == nil {
+		m.last = map[fsm.Incarnation]time.Time{}
+	}
+	if now.Sub(m.pruned) >= misroutePause {
+		m.pruned = now
+		maps.DeleteFunc(m.last, func(_ fsm.Incarnation, at time.Time) bool { return now.Sub(at) >= misroutePause })
+	}
+	m.last[hunt] = now
+}
+
+func (m *misroutes) isRecent(hunt fsm.Incarnation) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(m.last[hunt]) < misroutePause
+}
+
+// checkRoute records a misroute if the call is one. It is for the handshake of a socket.
+func (c *call) checkRoute() {
+	cookie, err := c.R.Cookie(rest.NodeCookie)
+	if err != nil || !c.Principal.IsTeam() {
+		return
+	}
+	name, local := c.cluster.LeaderName(c.Principal.Hunt, c.Principal.Team)
+	if !local && cookie.Value == url.QueryEscape(name) {
+		c.api.misroutes.add(c.Principal.Hunt.Incarnation)
+	}
+}
 
 // leaderWatch is what a socket has seen of its team's leader. It has no timer, because most sockets are idle: it is
 // consulted when the socket sends a message anyway, which is at least once in keepAliveInterval.
@@ -68,7 +113,7 @@ func (s *socket) leaderAdvice() string {
 		w.name = name
 		w.since = now
 	}
-	if now.Sub(w.since) < leaderSettleTime {
+	if name == "" || now.Sub(w.since) < leaderSettleTime || s.api.misroutes.isRecent(who.Hunt.Incarnation) {
 		return ""
 	}
 	return url.QueryEscape(name)

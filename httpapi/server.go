@@ -142,6 +142,7 @@ type api struct {
 	site      *site.Site
 	tunnels   site.Tunnels
 	hostCheck *site.HostCheck
+	misroutes misroutes
 	geocoder  *geocoder.Client
 	sso       *sso.Client
 	document  func() []byte                  // the result of openAPI, which is computed on first use

@@ -68,6 +68,7 @@ func openSocket(c *call, p rest.StateParams, _ rest.None) error {
 	if err != nil {
 		return err
 	}
+	c.checkRoute()
 	s := &socket{
 		api:    c.api,
 		stream: stream,

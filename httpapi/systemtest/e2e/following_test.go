@@ -56,7 +56,7 @@ func TestProxiesWithPages(t *testing.T) {
 	}
 }
 
-// TestProxiesThatIgnoreTheCookie checks that pages give up when no new socket reaches their leader.
+// TestProxiesThatIgnoreTheCookie checks that pages do not keep moving when no new socket reaches their leader.
 func TestProxiesThatIgnoreTheCookie(t *testing.T) {
 	onlyLongForm(t, whyLong)
 
@@ -67,18 +67,19 @@ func TestProxiesThatIgnoreTheCookie(t *testing.T) {
 	})
 	finish := p.startPages()
 
-	// A page that still tried would do so in this time: advice comes at least every 25 s, and a move 30 s later.
-	const quiet = 75 * time.Second
-	closed, since := 0, time.Now()
-	eventually(t, followWithin, "the pages keep their sockets", func() error {
-		if n := p.total("cairn_event_streams_closed_total"); n != closed {
-			closed, since = n, time.Now()
+	// A move that misses its leader pauses the advice for a minute. Without any limit, each page would move about twice
+	// a minute.
+	const watchFor = 4 * time.Minute
+	open := 0
+	for _, n := range p.sockets() {
+		open += n
+	}
+	closed := 0
+	for began := time.Now(); time.Since(began) < watchFor; time.Sleep(5 * time.Second) {
+		if closed = p.total("cairn_event_streams_closed_total"); closed > 2*open {
+			t.Fatalf("%d pages have moved %d times", open, closed)
 		}
-		if closed == 0 || time.Since(since) < quiet {
-			return fmt.Errorf("%d were closed, the last %v ago", closed, time.Since(since))
-		}
-		return nil
-	})
+	}
 
 	forwards, guesses := p.sampleForwards()
 	t.Logf("after %d moves: %d forwards for %d guesses, sockets %v", closed, forwards, guesses, p.sockets())

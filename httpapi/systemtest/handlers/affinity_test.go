@@ -134,3 +134,28 @@ func TestSocketIsAdvisedOfItsLeader(t *testing.T) {
 		}
 	}
 }
+
+// A handshake that misses its leader despite the right cookie shows that moving would not help at the moment.
+func TestNoAdviceAfterAMisroute(t *testing.T) {
+	for cookie, wantPause := range map[string]bool{"node+2": true, "node+3": false} {
+		withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
+			s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
+			s.cluster.SetLeader("node 2")
+			player := s.phone("maze", "red", red).connect()
+			ofOtherHunt := s.phone("lake", "red", s.team(t, "lake", "red")).connect()
+
+			for range 4 {
+				s.do(t, "GET", teamsPath+"/blue/socket", blue, "", "Cookie", "cairn_node="+cookie)
+				time.Sleep(50 * time.Second)
+			}
+			if paused := player.advice() == nil; paused != wantPause || ofOtherHunt.advice() == nil {
+				t.Errorf("with the cookie %s, the advice is paused: %t", cookie, paused)
+			}
+
+			time.Sleep(30 * time.Second)
+			if player.advice() == nil {
+				t.Errorf("with the cookie %s, the advice has not resumed", cookie)
+			}
+		})
+	}
+}
