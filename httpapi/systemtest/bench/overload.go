@@ -33,8 +33,12 @@ const (
 	maxGrowth = 3
 )
 
-// The first phases of an overload, in their order. The repair takes as many phases as it needs, and the next phase
-// shows whether the cluster has recovered.
+// afterPhases is the number of phases that follow the repair. One phase can have twice the p99 of its neighbors,
+// when a node with a small quota pauses, so the latency afterwards is the median of these phases.
+const afterPhases = 3
+
+// The first phases of an overload, in their order. The repair takes as many phases as it needs, and the afterPhases
+// show whether the cluster has recovered.
 const (
 	phaseWarmup = iota
 	phaseBefore
@@ -43,9 +47,9 @@ const (
 	phaseRepair
 )
 
-// phaseName names a phase of a run whose last phase is after.
+// phaseName names a phase. after is the first phase that follows the repair, or -1 while that is unknown.
 func phaseName(phase, after int) string {
-	if phase == after {
+	if after >= 0 && phase >= after {
 		return "after"
 	}
 	return []string{"warm-up", "before", "overload", "overload, one node killed", "repair"}[min(phase, phaseRepair)]
@@ -65,7 +69,7 @@ func overloadCommand(o *options) *cobra.Command {
 	cmd := o.command("overload", "Offer a cluster more than it can serve, kill a node, and watch it recover",
 		fmt.Sprintf(`The nodes have a CPU quota, and the capacity is measured first, as in "scale". An open loop then
 offers %g of it, a multiple of it, the same after one node is killed, and %g again. That goes on until the
-dead node's replicas have been replaced and no leader has moved for %v, and then for one more phase.
+dead node's replicas have been replaced and no leader has moved for %v, and then for three more phases.
 By default there is one partition fewer than nodes, so that the survivors can share the load evenly.
 
 The column s is the end of a phase, in seconds from the kill. The times of the repair precede the table.
@@ -76,7 +80,7 @@ the peak of the largest node.
 
 The command fails if an acknowledged guess is lost or counted twice, if a living node is marked as down,
 if a node's memory grows more than %d times, if the repair takes over %v, or if afterwards a guess fails
-or the p99 is over %g times what it was before.`,
+or the median of the p99 of those phases is over %g times what it was before.`,
 			normalLoad, normalLoad, stableFor, maxGrowth, maxRepair, latencyTolerance.eachRound), p.run)
 	p.addFlags(cmd)
 	f := cmd.Flags()
@@ -133,8 +137,8 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 
 	t := newTable("phase", "s", "offered/s", "accepted/s", "of_capacity", "rejected/s", "deferred/s", "retried",
 		"errors", "p50_ms", "p99_ms", "lag_p99_ms", "rss_mib")
-	after := len(report.Phases) - 1
-	for i := phaseBefore; i <= after; i++ {
+	after := len(report.Phases) - afterPhases
+	for i := phaseBefore; i < len(report.Phases); i++ {
 		tally := report.Phases[i]
 		perSecond := func(n int64) float64 { return float64(n) / plan.Phases[i].For.Seconds() }
 		end := time.Duration(i+1-phaseKilled) * p.duration
@@ -176,15 +180,15 @@ func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l 
 	}
 
 	// The run is stopped after the phases that it needs.
-	const afterAndSpare = 2
+	const afterAndSpare = afterPhases + 1
 	for range int(maxRepair/p.duration) + 1 + afterAndSpare {
 		plan.Phases = append(plan.Phases, load.Phase{For: p.duration, Rate: normal})
 	}
 	return plan, nil
 }
 
-// offer runs the plan until one phase has followed the repair. It returns the report of the phases until then, and the
-// peak memory of each in MiB.
+// offer runs the plan until afterPhases have followed the repair. It returns the report of the phases until then, and
+// the peak memory of each in MiB.
 func (p *overload) offer(
 	ctx context.Context, b *limitedBed, plan load.Plan, repair *repair,
 ) (r *load.Report, peakRSS []float64, _ error) {
@@ -195,12 +199,13 @@ func (p *overload) offer(
 	followPhases := func() error {
 		defer stop()
 		end := time.Now()
-		for i, after := 0, -1; after < 0; i++ {
+		for i, after := 0, -1; after < 0 || i < after+afterPhases; i++ {
 			if i == phaseKilled {
 				go b.Kill(repair.victim)
 				watching.Go(func() { repair.watch(running) })
 			}
-			if i >= phaseRepair && (repair.isOver() || time.Duration(i-phaseKilled)*p.duration >= maxRepair) {
+			isOver := repair.isOver() || time.Duration(i-phaseKilled)*p.duration >= maxRepair
+			if after < 0 && i >= phaseRepair && isOver {
 				after = i
 			}
 
@@ -267,9 +272,15 @@ func checkRecovery(r *load.Report, peakRSS []float64) (err error) {
 		err = fmt.Errorf("a node's memory has grown from %.0f to %.0f MiB", peakRSS[phaseBefore], peak)
 	}
 
-	before, after := r.Phases[phaseBefore], r.Phases[len(r.Phases)-1]
-	was, is := percentileMS(before.Response, 99), percentileMS(after.Response, 99)
-	if failed := after.Rejected + after.Failed(); failed > 0 || is > latencyTolerance.eachRound*was {
+	var failed int64
+	var p99s []float64
+	for _, after := range r.Phases[len(r.Phases)-afterPhases:] {
+		failed += after.Rejected + after.Failed()
+		p99s = append(p99s, percentileMS(after.Response, 99))
+	}
+	slices.Sort(p99s)
+	was, is := percentileMS(r.Phases[phaseBefore].Response, 99), p99s[afterPhases/2]
+	if failed > 0 || is > latencyTolerance.eachRound*was {
 		err = errors.Join(err, fmt.Errorf("the cluster has not recovered: the p99 was %.0f ms and is %.0f ms, "+
 			"and %d guesses failed", was, is, failed))
 	}
