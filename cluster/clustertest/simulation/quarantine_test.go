@@ -232,6 +232,13 @@ func TestQuarantinedLeaderNeverBacksOff(t *testing.T) {
 			if err := s.caughtUpLeader(0).Raft().TransferTo(faulty.Raft().Replica()); err != nil {
 				t.Fatal(err)
 			}
+
+			// The requests that reach that node wait until it has handed the partition on.
+			s.until("the faulty node leads", faulty.Leads)
+			if _, _, err := s.live(preferred).Team(t.Context(), s.victim, team(0), Default); err != nil {
+				t.Fatalf("a read: %v", err)
+			}
+			s.requirePlayable(s.victim)
 			time.Sleep(8 * time.Second)
 			s.requirePlayable(s.victim)
 		}

@@ -163,7 +163,7 @@ func (r *Replica) start(
 	busy := map[string]bool{}                    // by tenant; see prepare
 	for _, p := range ps {
 		if r.machine.quarantine.refuses(p.cmd) {
-			failAll([]*proposal{p}, partition.ErrQuarantined)
+			failAll([]*proposal{p}, r.errQuarantined())
 			failed = append(failed, p)
 			continue
 		}

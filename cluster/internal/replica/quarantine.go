@@ -38,12 +38,17 @@ type quarantineState struct {
 	// replica, may have erased data that this replica's snapshot and log still hold.
 	needsPurge atomic.Bool
 
+	// finalIn is the term in which this replica, as the leader, has last found no voter with fewer quarantines, or 0.
+	// The reconciler sets it.
+	finalIn atomic.Uint64
+
 	tail *logTail // nil unless a rebuild is running; guarded by Machine.mu
 }
 
 // update is called for a new machine, and after a quarantine has begun or ended.
 func (q *quarantineState) update(m *partition.Machine) {
 	q.current.Store(new(m.Quarantines()))
+	q.finalIn.Store(0)
 	affected := m.QuarantineChanges() > 0
 	q.affected.Store(affected)
 	q.needsPurge.Store(affected)
@@ -60,6 +65,15 @@ func (q *quarantineState) hunts() []partition.Quarantine {
 func (q *quarantineState) refuses(cmd *partition.Command) bool {
 	return cmd.Kind != partition.KindDeleteHunt &&
 		slices.ContainsFunc(q.hunts(), func(h partition.Quarantine) bool { return h.Hunt == cmd.Ref() })
+}
+
+// errQuarantined returns the error for a request of a hunt that r, the leader, has quarantined. Senders do not retry
+// partition.ErrQuarantined, so they get it only once it is known that no other voter can take over.
+func (r *Replica) errQuarantined() *fsm.Error {
+	if r.machine.quarantine.finalIn.Load() == r.group.Term() {
+		return partition.ErrQuarantined
+	}
+	return fsm.Errorf(fsm.Unavailable, "the hunt is moving to another node; the request was not applied")
 }
 
 type quarantinesRequest struct {
@@ -132,16 +146,26 @@ func (s *Set) bestLeader(ctx context.Context, r *Replica, preferred fsm.NodeID) 
 	}
 
 	best, fewest := s.self, own
+	finalIn := r.group.Term()
 	for _, m := range view.Members {
 		node := m.Replica.Node
-		if node == s.self || !m.Voter || !m.Stable {
+		if node == s.self || !m.Voter || !m.Alive {
 			continue
 		}
 		theirs, err := s.quarantinesOn(ctx, node, r, r.group.Applied())
-		if err == nil && (len(theirs) < fewest || (len(theirs) == fewest && node == preferred)) {
+		if err != nil {
+			continue
+		}
+
+		// No follower of a new leader is stable yet, but it soon will be.
+		if len(theirs) < own {
+			finalIn = 0
+		}
+		if m.Stable && (len(theirs) < fewest || (len(theirs) == fewest && node == preferred)) {
 			best, fewest = node, len(theirs)
 		}
 	}
+	r.machine.quarantine.finalIn.Store(finalIn)
 	return best
 }
 

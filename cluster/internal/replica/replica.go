@@ -88,7 +88,7 @@ func (r *Replica) Propose(ctx context.Context, cmd *partition.Command) (partitio
 
 func (r *Replica) proposeOnce(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	if r.machine.quarantine.refuses(cmd) {
-		return partition.Result{}, partition.ErrQuarantined
+		return partition.Result{}, r.errQuarantined()
 	}
 
 	own := *cmd // the caller may propose it to other replicas

@@ -140,6 +140,9 @@ func (s *Set) serveQuery(
 			return resp, err
 		}
 	}
+	if errors.Is(err, partition.ErrQuarantined) && r.Leads() {
+		err = r.errQuarantined()
+	}
 	resp.Index = r.group.Applied()
 	return resp, err
 }
