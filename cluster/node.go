@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -301,7 +302,10 @@ func (n *Node) purgeLog(ctx context.Context) {
 	}
 
 	early := time.After(n.conf.PurgeDelay / 3) // after the early purges of the groups
-	regular := time.After(n.conf.PurgeDelay)   // not aligned, so that the nodes do not all write at once
+
+	// A purge copies the whole live log. Nodes that were started together must not do that at the same time, because a
+	// commit would then find no fast majority.
+	regular := time.After(rand.N(n.conf.PurgeDelay))
 	for {
 		select {
 		case <-ctx.Done():
