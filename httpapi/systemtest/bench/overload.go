@@ -33,26 +33,36 @@ const (
 	maxGrowth = 3
 )
 
-// afterPhases is the number of phases that follow the repair. One phase can have twice the p99 of its neighbors,
-// when a node with a small quota pauses, so the latency afterwards is the median of these phases.
-const afterPhases = 3
+// comparedPhases is the number of phases before the overload, and of those after the repair. On a node with a small
+// quota a garbage collection takes half a second, so one phase can have twice the p99 of the next. Medians are therefore
+// compared.
+const comparedPhases = 3
 
-// The first phases of an overload, in their order. The repair takes as many phases as it needs, and the afterPhases
+// The first phases of an overload, in their order. The repair takes as many phases as it needs, and comparedPhases more
 // show whether the cluster has recovered.
 const (
-	phaseWarmup = iota
-	phaseBefore
-	phaseOverload
-	phaseKilled
-	phaseRepair
+	phaseWarmup   = 0
+	phaseBefore   = 1
+	phaseOverload = phaseBefore + comparedPhases
+	phaseKilled   = phaseOverload + 1
+	phaseRepair   = phaseKilled + 1
 )
 
 // phaseName names a phase. after is the first phase that follows the repair, or -1 while that is unknown.
 func phaseName(phase, after int) string {
-	if after >= 0 && phase >= after {
-		return "after"
+	switch {
+	case phase == phaseWarmup:
+		return "warm-up"
+	case phase < phaseOverload:
+		return "before"
+	case phase == phaseOverload:
+		return "overload"
+	case phase == phaseKilled:
+		return "overload, one node killed"
+	case after < 0 || phase < after:
+		return "repair"
 	}
-	return []string{"warm-up", "before", "overload", "overload, one node killed", "repair"}[min(phase, phaseRepair)]
+	return "after"
 }
 
 type overload struct {
@@ -80,7 +90,7 @@ the peak of the largest node.
 
 The command fails if an acknowledged guess is lost or counted twice, if a living node is marked as down,
 if a node's memory grows more than %d times, if the repair takes over %v, or if afterwards a guess fails
-or the median of the p99 of those phases is over %g times what it was before.`,
+or the median of the p99 of those phases is over %g times that of the three phases before the overload.`,
 			normalLoad, normalLoad, stableFor, maxGrowth, maxRepair, latencyTolerance.eachRound), p.run)
 	p.addFlags(cmd)
 	f := cmd.Flags()
@@ -137,7 +147,7 @@ func (p *overload) run(ctx context.Context) (_ *table, err error) {
 
 	t := newTable("phase", "s", "offered/s", "accepted/s", "of_capacity", "rejected/s", "deferred/s", "retried",
 		"errors", "p50_ms", "p99_ms", "lag_p99_ms", "rss_mib")
-	after := len(report.Phases) - afterPhases
+	after := len(report.Phases) - comparedPhases
 	for i := phaseBefore; i < len(report.Phases); i++ {
 		tally := report.Phases[i]
 		perSecond := func(n int64) float64 { return float64(n) / plan.Phases[i].For.Seconds() }
@@ -172,22 +182,17 @@ func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l 
 	plan.Run = b.newID()
 	plan.Polite = !p.impatient
 	plan.Probe = true // thousands of new connections would be a load of their own
-	plan.Phases = []load.Phase{
-		phaseWarmup:   {For: limitedWarmup, Rate: normal},
-		phaseBefore:   {For: p.duration, Rate: normal},
-		phaseOverload: {For: p.duration, Rate: excessive},
-		phaseKilled:   {For: p.duration, Rate: excessive},
-	}
 
 	// The run is stopped after the phases that it needs.
-	const afterAndSpare = afterPhases + 1
-	for range int(maxRepair/p.duration) + 1 + afterAndSpare {
-		plan.Phases = append(plan.Phases, load.Phase{For: p.duration, Rate: normal})
-	}
+	repairPhases := int(maxRepair/p.duration) + 1
+	plan.Phases = slices.Repeat([]load.Phase{{For: p.duration, Rate: normal}}, phaseRepair+repairPhases+comparedPhases+1)
+	plan.Phases[phaseWarmup].For = limitedWarmup
+	plan.Phases[phaseOverload].Rate = excessive
+	plan.Phases[phaseKilled].Rate = excessive
 	return plan, nil
 }
 
-// offer runs the plan until afterPhases have followed the repair. It returns the report of the phases until then, and
+// offer runs the plan until comparedPhases have followed the repair. It returns the report of the phases until then, and
 // the peak memory of each in MiB.
 func (p *overload) offer(
 	ctx context.Context, b *limitedBed, plan load.Plan, repair *repair,
@@ -199,7 +204,7 @@ func (p *overload) offer(
 	followPhases := func() error {
 		defer stop()
 		end := time.Now()
-		for i, after := 0, -1; after < 0 || i < after+afterPhases; i++ {
+		for i, after := 0, -1; after < 0 || i < after+comparedPhases; i++ {
 			if i == phaseKilled {
 				go b.Kill(repair.victim)
 				watching.Go(func() { repair.watch(running) })
@@ -272,17 +277,25 @@ func checkRecovery(r *load.Report, peakRSS []float64) (err error) {
 		err = fmt.Errorf("a node's memory has grown from %.0f to %.0f MiB", peakRSS[phaseBefore], peak)
 	}
 
+	before, after := r.Phases[phaseBefore:phaseOverload], r.Phases[len(r.Phases)-comparedPhases:]
 	var failed int64
-	var p99s []float64
-	for _, after := range r.Phases[len(r.Phases)-afterPhases:] {
-		failed += after.Rejected + after.Failed()
-		p99s = append(p99s, percentileMS(after.Response, 99))
+	for _, phase := range after {
+		failed += phase.Rejected + phase.Failed()
 	}
-	slices.Sort(p99s)
-	was, is := percentileMS(r.Phases[phaseBefore].Response, 99), p99s[afterPhases/2]
+	was, is := medianP99(before), medianP99(after)
 	if failed > 0 || is > latencyTolerance.eachRound*was {
 		err = errors.Join(err, fmt.Errorf("the cluster has not recovered: the p99 was %.0f ms and is %.0f ms, "+
 			"and %d guesses failed", was, is, failed))
 	}
 	return err
+}
+
+// medianP99 returns the median of the p99 of some phases, in milliseconds.
+func medianP99(phases []*load.Tally) float64 {
+	var p99s []float64
+	for _, phase := range phases {
+		p99s = append(p99s, percentileMS(phase.Response, 99))
+	}
+	slices.Sort(p99s)
+	return p99s[len(p99s)/2]
 }
