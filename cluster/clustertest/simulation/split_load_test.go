@@ -103,8 +103,9 @@ func TestHotHuntsAreSeparated(t *testing.T) {
 			s.hunts = append(s.hunts, s.createFrom(huntWithID(id), 4))
 		}
 
-		// A burst of new hunts through all nodes avoids the hot partition, and does not gather in another.
-		s.play(7 * time.Second)
+		// A burst of new hunts through all nodes avoids the hot partition, and does not gather in another. It
+		// comes after the load has been reported, and before the first split.
+		s.play(5 * time.Second)
 		var wg sync.WaitGroup
 		var counts [6]atomic.Int32
 		for i := range 12 {
@@ -125,7 +126,7 @@ func TestHotHuntsAreSeparated(t *testing.T) {
 			}
 		}
 
-		s.play(23 * time.Second)
+		s.play(25 * time.Second)
 		shares := s.measure()
 		ratio := slices.Max(shares) / slices.Min(shares)
 		t.Logf("after 30 s, the nodes use %.2f of their CPU: a ratio of %.2f", shares, ratio)
