@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -92,7 +94,7 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 func (e *nodeEngine) Read(
 	ctx context.Context, key engine.Key, consistency engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {
-	defer admission.Pause(ctx).Resume()
+	defer resumeAfterRead(admission.Pause(ctx), &err)
 
 	id, err := e.partitionOf(ctx, key.Hunt, key.Slot)
 	if err != nil {
@@ -104,8 +106,15 @@ func (e *nodeEngine) Read(
 		resp, age, err = e.client.Read(ctx, key, consistency, query)
 		return err
 	})
-	return resp, age, err
+	if err != nil {
+		return nil, 0, err
+	}
+	return resp, age, admission.ReserveRead(ctx, len(resp), len(resp))
 }
+
+// resumeAfterRead ends the pause of a query. A request that has been displaced meanwhile may have no turn, so it gets an
+// error instead of rows to decode.
+func resumeAfterRead(work *admission.Work, err *error) { *err = cmp.Or(work.Resume().Aborted(), *err) }
 
 func (e *nodeEngine) Scatter(
 	ctx context.Context, hunt fsm.HuntRef, c engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
@@ -116,22 +125,35 @@ func (e *nodeEngine) Scatter(
 	if layout := st.Layout(hunt); layout.Small {
 		req.Partition = st.PartitionOf(layout.Home)
 	}
+	permit := e.scheduler.Share(req)
+	var inHand atomic.Int64 // the bytes of each partition's last response
 
-	// Each partition has a goroutine, which computes between its reads.
+	// Each partition has a goroutine, which computes between its queries.
 	work := admission.Pause(ctx)
 	defer work.Resume()
-	contained := func(slots fsm.Range, read engine.ReadFunc) error {
+	return e.client.Scatter(ctx, hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
 		defer work.Resume().Pause()
-		readAndCheck := func(query []byte) ([]byte, engine.Staleness, error) {
-			defer work.Pause().Resume()
+		previous := 0
+		admitted := func(query []byte) (resp []byte, age engine.Staleness, err error) {
+			defer resumeAfterRead(work.Pause(), &err)
 			if err := work.Check(ctx); err != nil {
 				return nil, 0, err
 			}
-			return read(query)
+
+			err = permit.Do(ctx, func() (err error) {
+				resp, age, err = read(query)
+				return err
+			})
+			if err != nil {
+				return nil, 0, err
+			}
+
+			total := inHand.Add(int64(len(resp) - previous))
+			previous = len(resp)
+			return resp, age, admission.ReserveRead(ctx, len(resp), int(total))
 		}
-		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, readAndCheck) })
-	}
-	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, contained) })
+		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, admitted) })
+	})
 }
 
 func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
@@ -147,11 +169,9 @@ func (e *nodeEngine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.
 
 func (e *nodeEngine) Turns() *admission.Turns { return e.turns }
 
-func (e *nodeEngine) Subscribe(
-	only partition.Tags, handle func(context.Context, engine.Changes) error,
-) engine.Subscription {
-	return e.client.Subscribe(only, func(ctx context.Context, c engine.Changes) error {
-		return engine.Contain(e.log, "", func() error { return handle(ctx, c) })
+func (e *nodeEngine) Subscribe(only partition.Tags, handle func(engine.Changes)) engine.Subscription {
+	return e.client.Subscribe(only, func(c engine.Changes) bool {
+		return engine.Completes(e.log, "", func() { handle(c) })
 	})
 }
 

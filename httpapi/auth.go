@@ -72,20 +72,23 @@ func (c *call) Authorize() error {
 
 // party returns whose turns an authorized request takes.
 func (c *call) party() admission.Party {
+	entry, hasHunt := c.game.Metadata().State().Hunt(fsm.HuntID(c.Param("hunt")))
+	party := admission.Party{Holder: c.Holder, Kind: admission.Staff}
 	switch {
 	case c.Principal == nil: // the hunt's tenant, or else the one of all anonymous callers
-		party := admission.Party{Holder: c.Holder, Kind: admission.Stranger}
-		if entry, exists := c.game.Metadata().State().Hunt(fsm.HuntID(c.Param("hunt"))); exists && c.session != nil {
+		party.Kind = admission.Stranger
+		if hasHunt && c.session != nil {
 			party.Tenant = entry.Tenant()
 			party.Hunt = entry.ID
 		}
-		return party
 	case c.Principal.Role == access.RoleAdmin: // it must be able to suspend an owner, whatever that owner does
 		return admission.Party{}
 	case c.Principal.IsTeam():
-		return admission.Party{Holder: c.Holder, Kind: admission.Team}
+		party.Kind = admission.Team
 	}
-	return admission.Party{Holder: c.Holder, Kind: admission.Staff}
+
+	party.Guest = !hasHunt || party.Tenant != entry.Tenant()
+	return party
 }
 
 // watchCaller prepares Check.

@@ -113,6 +113,7 @@ func (w *eventWriter) run(ctx context.Context) error {
 			return err
 		}
 
+		_ = admission.Reserve(ctx, 0) // what the poll has read is sent; releasing cannot fail
 		work := admission.Pause(ctx)
 		select {
 		case <-w.stream.Ready():

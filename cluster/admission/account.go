@@ -15,15 +15,20 @@ type Account struct {
 	// Buffers holds the inputs and results of conversions; see Hold.
 	Buffers Reservation
 
-	mu    sync.Mutex
-	held  int   // bytes; see Hold
-	pacer Pacer // nil if Pace does not wait
+	mu       sync.Mutex
+	held     int   // bytes; see Hold
+	reserved int   // bytes; see Reserve
+	read     int   // bytes; see ReserveRead
+	pacer    Pacer // nil if Pace does not wait
 }
 
 type accountKey struct{}
 
 // WithAccount returns a context whose turns and memory are those of a.
 func WithAccount(ctx context.Context, a *Account) context.Context { return &Context{ctx, a} }
+
+// Detach returns the context for work that outlasts the request of ctx. It has no account, and does not end with ctx.
+func Detach(ctx context.Context) context.Context { return WithAccount(context.WithoutCancel(ctx), nil) }
 
 // Context is the result of WithAccount. Every request has one, so it can be a field, which saves an allocation.
 type Context struct {
@@ -49,14 +54,14 @@ func Displacer(ctx context.Context) func() {
 	if a := accountOf(ctx); a != nil {
 		a.Memory.mu.Lock()
 		defer a.Memory.mu.Unlock()
-		if displace := a.Memory.claim.Displace; displace != nil {
-			return displace
+		if claim := a.Memory.claim; claim.Displace != nil {
+			return claim.displace
 		}
 	}
 	return func() {}
 }
 
-// HolderOf returns the holder of the leases of the request of ctx. It is zero without a request.
+// HolderOf returns the holder of the leases of the request or task of ctx. It is zero without an account.
 func HolderOf(ctx context.Context) Holder {
 	a := accountOf(ctx)
 	if a == nil {
@@ -93,6 +98,31 @@ func Reserve(ctx context.Context, bytes int) error {
 		return a.Reserve(bytes)
 	}
 	return nil
+}
+
+const (
+	// readFactor is the memory for each byte that a query returns: the response, its decoded rows, and a copy.
+	readFactor = 3
+	// maxEarlierReads bounds what is reserved for the results of a request's earlier queries, in bytes. It covers a
+	// page of a list. A scan reads more and discards it, or else must call Reserve.
+	maxEarlierReads = 16 << 20
+)
+
+// ReserveRead adds the response to a query, of the given size, to the memory of the request of ctx, until its next
+// Reserve. inHand is the size of all responses that the request is known to hold at once, including this one.
+//
+// Hundreds of requests can wait for a turn with their rows in hand, so this must precede that wait. The error is
+// Overloaded.
+func ReserveRead(ctx context.Context, size, inHand int) error {
+	a := accountOf(ctx)
+	if a == nil {
+		return nil
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.read = max(min(a.read+readFactor*size, maxEarlierReads), readFactor*inHand)
+	return a.setMemory()
 }
 
 // Pacer makes work that can wait give way to the requests of all tenants.
@@ -132,6 +162,15 @@ const SmallBytes = 16 << 10
 
 // Reserve sets the memory that the account holds; see the function Reserve. Zero releases it.
 func (a *Account) Reserve(bytes int) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.reserved, a.read = bytes, 0
+	return a.setMemory()
+}
+
+// setMemory requires a.mu.
+func (a *Account) setMemory() error {
+	bytes := a.reserved + a.read
 	if bytes < SmallBytes {
 		bytes = 0
 	}
@@ -147,12 +186,13 @@ type Reservation struct {
 	lease *Lease
 }
 
-// Bind sets the pool, which must not wait, and the holder. For displace, see Claim.
-func (r *Reservation) Bind(pool *Pool, holder Holder, displace func()) {
+// Bind sets the pool, which must not wait, the holder, and its work, which may be nil. For displace, see Claim.
+func (r *Reservation) Bind(pool *Pool, holder Holder, work *Work, displace func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.pool = pool
 	r.claim.Holder = holder
+	r.claim.work = work
 	r.claim.Displace = displace
 }
 

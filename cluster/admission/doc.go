@@ -9,6 +9,7 @@
 //
 // Each request has an Account in its context. Code that waits calls Pause, and a long loop calls Yield; see Work.
 // Code that builds something large calls Reserve first, which takes a lease from the pool of memory.
+// Work that waits for a turn holds nothing that other tenants need, which every test checks; see check.go.
 //
 // Only the node that receives a request from a client admits it. Forwarded requests
 // and the cluster's own traffic bypass the scheduler.
@@ -31,8 +32,8 @@
 //
 // Within a lane, requests wait in a fair queue: round robin over tenants, their hunts and
 // their teams, then first in, first out. A request that has waited for MaxWait is
-// rejected. Nothing is rejected on a prediction. A tenant that has no request in flight in a
-// lane does not wait for the slow requests of others; see TenantReserve.
+// rejected. Nothing is rejected on a prediction. A tenant that has far fewer requests in flight than
+// others does not wait for their slow requests; see Scheduler.hasReserveFor.
 //
 // Invariants:
 //

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -26,12 +27,16 @@ type Claim struct {
 	// Units is the size of the lease. Zero counts as one.
 	Units int
 	// Displace must make the holder release the lease soon, and must not block. It is called at most
-	// once, possibly before Acquire returns or during Release. Nil means that the lease cannot be
-	// displaced, which is only safe for short work.
+	// once, possibly before Acquire returns or during Release. The holder then waits for no more turns; see
+	// Work.Resume.
+	//
+	// Nil means that the lease cannot be displaced. That is only safe for short work which waits for no turn.
 	Displace func()
 	// Replace lets the claim displace the oldest lease of the same Holder if there is no larger
 	// holder. It is for a Holder that stands for several clients that cannot be told apart.
 	Replace bool
+
+	work *Work // that a displacement aborts, or nil
 }
 
 // PoolConfig configures a Pool.
@@ -59,7 +64,8 @@ type PoolConfig struct {
 //  2. Claims wait only while the pool is full.
 //  3. With n tenants, one that holds at most Size/n leases loses none to another tenant.
 type Pool struct {
-	conf PoolConfig
+	conf        PoolConfig
+	ofOneTenant bool // it belongs to a TenantLimit
 
 	mu        sync.Mutex
 	held      int // units
@@ -70,8 +76,9 @@ type Pool struct {
 
 // Lease is a part of a pool. The zero value holds nothing. It must not be copied.
 type Lease struct {
-	pool  *Pool
-	claim Claim
+	pool   *Pool
+	claim  Claim
+	forget func() // ends the record of its hold, or is nil
 
 	// The pool's mutex guards the rest.
 	state      leaseState
@@ -98,7 +105,10 @@ func NewPool(conf PoolConfig) *Pool {
 }
 
 // Acquire returns a lease, which the caller must release even if it is displaced. The error is
-// Overloaded, after PoolConfig.Wait or when ctx ends. While it waits, it gives the turn of ctx back.
+// Overloaded, after PoolConfig.Wait or when ctx ends.
+//
+// While it waits, it gives the turn of ctx back, unless the lease cannot be displaced: the caller would then hold that
+// during its wait for the next turn.
 func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 	l := new(Lease)
 	if err := p.AcquireInto(ctx, l, c); err != nil {
@@ -110,6 +120,13 @@ func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 // AcquireInto is Acquire without an allocation, for the leases that every request takes. l must be zero, or have been
 // released, to any pool.
 func (p *Pool) AcquireInto(ctx context.Context, l *Lease, c Claim) error {
+	if c.Displace != nil && c.work == nil {
+		c.work = WorkOf(ctx)
+	}
+	return p.acquire(ctx, l, c)
+}
+
+func (p *Pool) acquire(ctx context.Context, l *Lease, c Claim) error {
 	c.Units = max(c.Units, 1)
 	*l = Lease{pool: p, claim: c}
 
@@ -126,36 +143,51 @@ func (p *Pool) AcquireInto(ctx context.Context, l *Lease, c Claim) error {
 	p.mu.Unlock()
 
 	// The callbacks run without the lock, because a displaced holder may release its lease at once.
-	for _, displace := range victims {
+	for _, victim := range victims {
 		p.conf.Rejected(ReasonQueueFull)
-		displace()
+		victim.displace()
 	}
 
 	if granted || (p.conf.Wait > 0 && p.await(ctx, l)) {
+		if checking && !p.ofOneTenant && c.work == nil {
+			l.forget = WorkOf(ctx).record("a lease of the pool of "+p.conf.Name, allTurns, "")
+		}
 		return nil
 	}
 	p.conf.Rejected(ReasonQueueFull)
 	return Reject("this node has reached its limit of " + p.conf.Name + "; retry later or on another node")
 }
 
+// displace ends the work of a displaced claim. Its context ends first, so that it finds that when it continues.
+func (c *Claim) displace() {
+	c.Displace()
+	c.work.abort()
+}
+
+var errDisplaced = errors.New("displaced from a pool")
+
 // Start acquires one unit for work that stops when its context ends. It returns that context, which
 // is canceled if the lease is displaced, and a function that releases the lease.
+//
+// The work of ctx must take no turn until then. A task of Turns.RunInBackground with the returned context may.
 func (p *Pool) Start(ctx context.Context, h Holder) (_ context.Context, release func(), _ error) {
-	ctx, cancel := context.WithCancel(ctx)
-	l, err := p.Acquire(ctx, Claim{Holder: h, Displace: cancel})
-	if err != nil {
-		cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	l := new(Lease)
+	if err := p.acquire(ctx, l, Claim{Holder: h, Displace: func() { cancel(errDisplaced) }}); err != nil {
+		cancel(nil)
 		return nil, nil, err
 	}
 	return ctx, func() {
-		cancel()
+		cancel(nil)
 		l.Release()
 	}, nil
 }
 
 // await reports whether l was granted in time.
 func (p *Pool) await(ctx context.Context, l *Lease) bool {
-	defer Pause(ctx).Resume()
+	if l.claim.work != nil || p.ofOneTenant {
+		defer Pause(ctx).Resume()
+	}
 	select {
 	case <-l.granted:
 	case <-time.After(p.conf.Wait):
@@ -187,11 +219,11 @@ func (p *Pool) Evict() bool {
 		p.mu.Unlock()
 		return false
 	}
-	displace := p.displace(v)
+	victim := p.displace(v)
 	p.grantWaiting()
 	p.mu.Unlock()
 
-	displace()
+	victim.displace()
 	return true
 }
 
@@ -215,15 +247,17 @@ func (l *Lease) Release() {
 		p.displaced -= l.claim.Units
 	}
 	l.state = leaseInactive
+	if l.forget != nil {
+		l.forget()
+	}
 }
 
 // The methods below require p.mu.
 
 func (p *Pool) full() bool { return p.held >= p.conf.Size }
 
-// makeRoom displaces leases for c until the pool is not full or c is entitled to no more. It returns their
-// Claim.Displace.
-func (p *Pool) makeRoom(c *Claim) (victims []func()) {
+// makeRoom displaces leases for c until the pool is not full or c is entitled to no more. It returns their claims.
+func (p *Pool) makeRoom(c *Claim) (victims []Claim) {
 	for p.full() && p.displaced < p.conf.Size {
 		v := p.shares.indexed().victimFor(c)
 		if v == nil {
@@ -240,14 +274,14 @@ func (p *Pool) makeRoom(c *Claim) (victims []func()) {
 	return victims
 }
 
-// displace returns the lease's Claim.Displace. That cannot be read later, because without the lock the holder may
+// displace returns a copy of the lease's claim. That cannot be read later, because without the lock the holder may
 // release the lease and reuse it.
-func (p *Pool) displace(l *Lease) func() {
+func (p *Pool) displace(l *Lease) Claim {
 	l.state = leaseDisplaced
 	p.shares.remove(l)
 	p.held -= l.claim.Units
 	p.displaced += l.claim.Units
-	return l.claim.Displace
+	return l.claim
 }
 
 func (p *Pool) grant(l *Lease) {

@@ -160,12 +160,14 @@ func TestPoolWaitersTakeTurns(t *testing.T) {
 
 // TestSchedulerSharesByTenant queues one request for each of a tenant's hunts before another tenant's.
 func TestSchedulerSharesByTenant(t *testing.T) {
-	s := NewScheduler(Config{Tenant: func(h fsm.HuntID) string { return string(h[:1]) }})
-	s.enter(Request{Hunt: "b"}, time.Now()) // so that it gets no permit from the reserve
+	s := NewScheduler(Config{})
 	for i := range initialLimit {
-		s.enter(Request{Hunt: fsm.HuntID(fmt.Sprint("a", i))}, time.Now())
+		s.enter(Request{Hunt: fsm.HuntID(fmt.Sprint("a", i))}, "a", time.Now())
 	}
-	_, other := s.enter(Request{Hunt: "b"}, time.Now())
+	var other *waiter
+	for other == nil { // its first requests get permits from the reserve
+		_, other = s.enter(Request{Hunt: "b"}, "b", time.Now())
+	}
 	l := other.permit.lane
 	l.queue.next()
 	if l.queue.next() != other {

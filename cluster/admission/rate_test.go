@@ -71,8 +71,8 @@ func TestReservationsShareAPool(t *testing.T) {
 	pool := NewPool(PoolConfig{Name: "bytes", Size: 4 * SmallBytes})
 	var first, second Account
 	displaced := false
-	first.Memory.Bind(pool, Holder{Tenant: "a"}, func() { displaced = true })
-	second.Memory.Bind(pool, Holder{Tenant: "b"}, nil)
+	first.Memory.Bind(pool, Holder{Tenant: "a"}, nil, func() { displaced = true })
+	second.Memory.Bind(pool, Holder{Tenant: "b"}, nil, nil)
 	reserve := func(a *Account, bytes, held int) {
 		t.Helper()
 		if err := a.Reserve(bytes); err != nil || pool.Held() != held {

@@ -79,7 +79,8 @@ type Config struct {
 	// Rejected receives the reason of each rejection. A request that its client cancels
 	// is not reported.
 	Rejected func(reason string)
-	// Tenant returns the Holder.Tenant of a hunt. By default all hunts have the same.
+	// Tenant returns the Holder.Tenant of a hunt, for a request whose work takes no turns. Any other counts under the
+	// tenant of its turns. By default all hunts have the same.
 	Tenant func(fsm.HuntID) string
 }
 
@@ -94,7 +95,8 @@ type Scheduler struct {
 	lanes    map[laneKey]*lane // never shrinks: four per partition at most
 	backlog  []*lane           // the lanes that have waiters
 	inFlight int
-	queued   int // waiters that count against MaxQueued
+	requests tenantCounts // in all lanes
+	queued   int          // waiters that count against MaxQueued
 }
 
 type laneKey struct {
@@ -106,9 +108,28 @@ type laneKey struct {
 type lane struct {
 	class    Class
 	inFlight int
-	reserved int            // requests beyond the limit, which inFlight omits; see TenantReserve
-	tenants  map[string]int // the requests in flight of each tenant that has any
+	requests tenantCounts
 	queue    fairQueue[*waiter]
+}
+
+// tenantCounts counts requests in flight.
+type tenantCounts struct {
+	of       map[string]int // each tenant that has any
+	total    int
+	reserved int // those beyond the limit, which inFlight omits; see hasReserveFor
+}
+
+func (c *tenantCounts) add(p *Permit, n int) {
+	if c.of == nil {
+		c.of = map[string]int{}
+	}
+	if c.of[p.tenant] += n; c.of[p.tenant] == 0 {
+		delete(c.of, p.tenant)
+	}
+	c.total += n
+	if p.weight == 0 {
+		c.reserved += n
+	}
 }
 
 // waiter is a queued request.
@@ -166,10 +187,55 @@ func (s *Scheduler) Do(ctx context.Context, r Request, f func() error) error {
 		return err
 	}
 
+	defer WorkOf(ctx).record("a permit of the scheduler", ownTurns, "")()
 	err = errPanicked // the outcome if f does not return
 	defer func() { permit.Release(err) }()
 	err = f()
 	return err
+}
+
+// SharedPermit is one permit for the concurrent queries of a request that reads several partitions. It is held only
+// while a query is in flight, so the request can take turns between them. It is safe for concurrent use.
+type SharedPermit struct {
+	scheduler *Scheduler
+	request   Request
+
+	lock    chan struct{} // capacity 1; held during the wait for the permit
+	queries int           // in flight
+	permit  Permit
+	err     error // the rejection, which every later query gets too
+}
+
+// Share returns a SharedPermit that is not held yet.
+func (s *Scheduler) Share(r Request) *SharedPermit {
+	return &SharedPermit{scheduler: s, request: r, lock: make(chan struct{}, 1)}
+}
+
+// Do is Scheduler.Do for one query.
+func (p *SharedPermit) Do(ctx context.Context, query func() error) (err error) {
+	p.lock <- struct{}{}
+	if p.queries == 0 && p.err == nil {
+		_, span := tracing.Start(ctx, "admit")
+		p.permit, p.err = p.scheduler.Acquire(ctx, p.request)
+		tracing.End(span, p.err)
+	}
+	if err = p.err; err == nil {
+		p.queries++
+	}
+	<-p.lock
+	if err != nil {
+		return err
+	}
+
+	defer WorkOf(ctx).record("a permit of the scheduler", ownTurns, "")()
+	defer func() {
+		p.lock <- struct{}{}
+		if p.queries--; p.queries == 0 {
+			p.permit.Release(err)
+		}
+		<-p.lock
+	}()
+	return query()
 }
 
 var errPanicked = errors.New("request panicked")
@@ -203,7 +269,11 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 		return Permit{}, s.reject(ReasonDeadline, arrived)
 	}
 
-	permit, w := s.enter(r, arrived)
+	party, takesTurns := WorkOf(ctx).Party()
+	if !takesTurns {
+		party.Tenant = s.conf.Tenant(r.Hunt)
+	}
+	permit, w := s.enter(r, party.Tenant, arrived)
 	if w != nil {
 		if err := s.await(ctx, w, MaxWait-waited); err != nil {
 			return Permit{}, err
@@ -218,21 +288,21 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 }
 
 // enter grants a permit in the request's lane, or queues the request and returns its waiter.
-func (s *Scheduler) enter(r Request, now time.Time) (Permit, *waiter) {
-	p := Permit{scheduler: s, tenant: s.conf.Tenant(r.Hunt), weight: r.permits()}
+func (s *Scheduler) enter(r Request, tenant string, now time.Time) (Permit, *waiter) {
+	p := Permit{scheduler: s, tenant: tenant, weight: r.permits()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	key := laneKey{r.Partition, r.Class}
 	l := s.lanes[key]
 	if l == nil {
-		l = &lane{class: r.Class, tenants: map[string]int{}}
+		l = &lane{class: r.Class}
 		s.lanes[key] = l
 	}
 	p.lane = l
 
 	// A lane below its cap has no waiters (invariant 2), so this overtakes none.
-	if s.belowCap(l) || l.hasReserveFor(p.tenant) {
+	if s.belowCap(l) || s.hasReserveFor(&p) {
 		s.grant(&p, now)
 		return p, nil
 	}
@@ -290,7 +360,7 @@ type Permit struct {
 	scheduler *Scheduler
 	lane      *lane
 	tenant    string
-	weight    int // 0 for a permit from the TenantReserve
+	weight    int // 0 for a permit from the reserve
 	granted   time.Time
 }
 
@@ -303,12 +373,8 @@ func (p Permit) Release(err error) {
 
 	p.lane.inFlight -= p.weight
 	s.inFlight -= p.weight
-	if p.weight == 0 {
-		p.lane.reserved--
-	}
-	if p.lane.tenants[p.tenant]--; p.lane.tenants[p.tenant] == 0 {
-		delete(p.lane.tenants, p.tenant)
-	}
+	p.lane.requests.add(&p, -1)
+	s.requests.add(&p, -1)
 
 	// Failures are not sampled: a request that waited in vain for a leader says nothing
 	// about load.
@@ -320,7 +386,7 @@ func (p Permit) Release(err error) {
 	for l := s.nextLane(); l != nil; l = s.nextLane() {
 		s.admit(l.queue.next(), now)
 	}
-	if waiting := p.lane.queue.children[p.tenant]; waiting != nil && p.lane.hasReserveFor(p.tenant) {
+	if waiting := p.lane.queue.children[p.tenant]; waiting != nil && s.hasReserveFor(&p) {
 		s.admit(waiting.next(), now)
 	}
 }
@@ -339,22 +405,28 @@ func (s *Scheduler) belowCap(l *lane) bool {
 	return l.inFlight < max(free, 1)
 }
 
-// hasReserveFor reports whether a tenant may start a request although l is at its cap.
+// hasReserveFor reports whether p may be granted although its lane is at its cap.
 //
-// One tenant's slow requests can hold all of a lane's permits. They also lower the limit, so that the lane may stay
-// above its cap for seconds, and taking turns in the queue does not help the other tenants.
-func (l *lane) hasReserveFor(tenant string) bool {
-	return l.class != Bulk && l.reserved < TenantReserve && l.tenants[tenant] == 0
+// One tenant's slow requests can hold all of a lane's permits, as when its queries wait for turns on other nodes. They
+// also lower the limit, so that the lane may stay above its cap for seconds, and a fair queue does not help the other
+// tenants. Those therefore take their share beyond the limit: one request in the lane, and half as many requests in
+// all lanes as the mean tenant has.
+func (s *Scheduler) hasReserveFor(p *Permit) bool {
+	inLane, all := &p.lane.requests, &s.requests
+	mean := all.total / max(len(all.of), 1)
+	isFirst := inLane.of[p.tenant] == 0 && inLane.reserved < TenantReserve
+	isBelowShare := all.of[p.tenant] < mean/2 && all.reserved < mean && p.weight <= 1
+	return p.lane.class != Bulk && (isFirst || isBelowShare)
 }
 
-// grant puts p in flight. If its lane is at its cap, it comes from the TenantReserve.
+// grant puts p in flight. If its lane is at its cap, it comes from the reserve.
 func (s *Scheduler) grant(p *Permit, now time.Time) {
 	if !s.belowCap(p.lane) {
 		p.weight = 0
-		p.lane.reserved++
 	}
 	p.granted = now
-	p.lane.tenants[p.tenant]++
+	p.lane.requests.add(p, 1)
+	s.requests.add(p, 1)
 	p.lane.inFlight += p.weight
 	s.inFlight += p.weight
 	s.backoff.admit(now)

@@ -89,20 +89,28 @@ func TestTenantReserve(t *testing.T) {
 		f.conf.Tenant = func(h fsm.HuntID) string { return string(h) }
 		f.fill(Request{Hunt: "slow"})
 
-		// Another tenant's requests run one after another.
+		// Another tenant gets half of the mean, which is a third of what the slow one holds.
 		first := f.fill(Request{Hunt: "other"})
-		if len(first) != 1 {
+		if len(first) != initialLimit/2/3 {
 			t.Fatalf("the other tenant got %d permits", len(first))
 		}
 		second := f.enqueue(t.Context(), Request{Hunt: "other"}, func() {})
 		first[0].Release(nil)
 		if err := <-second; err != nil {
-			t.Errorf("its second request: %v", err)
+			t.Errorf("its next request: %v", err)
 		}
+	})
+}
 
-		admitted := 0
-		for i := range 2 * TenantReserve {
-			admitted += len(f.fill(Request{Hunt: fsm.HuntID(fmt.Sprint(i))}))
+// TestTenantReserveIsBounded fills a lane with one request of each of many tenants.
+func TestTenantReserveIsBounded(t *testing.T) {
+	inBubble(t, func(t *testing.T, f *fixture) {
+		f.conf.Tenant = func(h fsm.HuntID) string { return string(h) }
+		admitted := -initialLimit / 2
+		for i := range initialLimit {
+			if _, err := f.Acquire(t.Context(), Request{Hunt: fsm.HuntID(fmt.Sprint(i))}); err == nil {
+				admitted++
+			}
 		}
 		if admitted != TenantReserve {
 			t.Errorf("%d tenants were admitted beyond the limit", admitted)

@@ -25,14 +25,18 @@ func NewTenantLimit(conf PoolConfig) *TenantLimit {
 	return &TenantLimit{conf: conf, tenants: map[string]*tenantPool{}}
 }
 
-// Acquire takes one unit of a tenant's pool, until release is called. The error is that of Pool.Acquire.
-func (l *TenantLimit) Acquire(ctx context.Context, tenant string) (release func(), _ error) {
-	lease, err := l.addUsers(tenant, 1).Acquire(ctx, Claim{Holder: HolderOf(ctx)})
+// Acquire takes one unit of the pool of the holder's tenant, until release is called. While it waits, it gives the turn
+// of ctx back. The error is that of Pool.Acquire.
+func (l *TenantLimit) Acquire(ctx context.Context, h Holder) (release func(), _ error) {
+	tenant := h.Tenant
+	lease, err := l.addUsers(tenant, 1).Acquire(ctx, Claim{Holder: h})
 	if err != nil {
 		l.addUsers(tenant, -1)
 		return nil, err
 	}
+	forget := WorkOf(ctx).record("a lease of the "+l.conf.Name, otherTenantsTurns, tenant)
 	return func() {
+		forget()
 		lease.Release()
 		l.addUsers(tenant, -1)
 	}, nil
@@ -45,6 +49,7 @@ func (l *TenantLimit) addUsers(tenant string, n int) *Pool {
 	p := l.tenants[tenant]
 	if p == nil {
 		p = &tenantPool{Pool: NewPool(l.conf)}
+		p.ofOneTenant = true
 		l.tenants[tenant] = p
 	}
 	p.users += n

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -38,6 +39,9 @@ const (
 type Party struct {
 	Holder
 	Kind Kind
+	// Guest is set unless the work is on a hunt of the party's own tenant. For example, an organizer who reads the
+	// notices of another's public hunt is a guest there.
+	Guest bool
 }
 
 // path returns the party's position in the queue of its tenant. The teams together get every second turn, and so does
@@ -115,14 +119,15 @@ func NewTurns(cores int, waited func(time.Duration)) *Turns {
 	return &Turns{size: max(cores, 2), waited: waited, tenants: map[string]*tenantTurns{}}
 }
 
-// Do calls f in a turn of a party, as work of its own: f's context is ctx with a new Account. The caller must not hold
-// a turn. The error is that of f, or of Work.Begin.
+// Do calls f in a turn of a party, as a part of the work of ctx: f's context has a new Account. The caller must not
+// hold a turn. The error is that of f, or of Work.Begin.
 func (t *Turns) Do(ctx context.Context, p Party, check Checker, f func(context.Context) error) error {
 	own := new(struct {
 		account Account
 		ctx     Context
 	})
 	own.ctx = Context{ctx, &own.account}
+	own.account.Memory.claim.Holder = p.Holder // see HolderOf
 
 	if err := own.account.Work.Begin(ctx, t, p, check); err != nil {
 		return err
@@ -134,25 +139,35 @@ func (t *Turns) Do(ctx context.Context, p Party, check Checker, f func(context.C
 // RunInBackground is Do for a task that must be called in any case, because others wait for it. If it cannot have a
 // turn, its context has ended.
 func (t *Turns) RunInBackground(ctx context.Context, h Holder, check Checker, task func(context.Context)) {
-	err := t.Do(ctx, Party{h, Background}, check, func(ctx context.Context) error {
+	ctx = WithAccount(ctx, nil) // the work that has started the task does not wait for it
+	err := t.Do(ctx, Party{Holder: h, Kind: Background}, check, func(ctx context.Context) error {
+		defer context.AfterFunc(ctx, func() {
+			if errors.Is(context.Cause(ctx), errDisplaced) { // see Pool.Start
+				WorkOf(ctx).abort()
+			}
+		})()
 		task(ctx)
 		return nil
 	})
 	if err != nil {
-		ended, cancel := context.WithCancel(WithAccount(ctx, nil))
+		ended, cancel := context.WithCancel(ctx)
 		cancel()
 		task(ended)
 	}
 }
 
-// resume counts one more computing goroutine of w, and blocks until that has a turn. If giveUp is closed first, it
-// returns false, and the goroutine is not counted.
+// resume counts one more computing goroutine of w, and blocks until that has a turn. It returns false if giveUp is
+// closed first, or w is aborted.
 func (t *Turns) resume(w *Work, giveUp <-chan struct{}) bool {
 	t.mu.Lock()
 	w.computing++
 	if w.computing <= w.held+w.waiting { // it ends a pause within a pause
 		t.mu.Unlock()
 		return true
+	}
+
+	if checking {
+		w.checkHolds()
 	}
 
 	// No waiter may take a turn that is free, or it would have done so. This therefore overtakes none.
@@ -178,6 +193,7 @@ func (t *Turns) await(waiter *turnWaiter, giveUp <-chan struct{}) (granted bool)
 	case <-waiter.granted:
 		granted = true
 	case <-giveUp:
+	case <-waiter.work.abortSignal():
 	}
 	t.waited(time.Since(began))
 
@@ -188,10 +204,7 @@ func (t *Turns) await(waiter *turnWaiter, giveUp <-chan struct{}) (granted bool)
 		waiter.leaf.remove()
 		w.waiting--
 	}
-	if !granted {
-		w.computing--
-	}
-	t.releaseExcess(w) // the turn may have arrived too late, or other goroutines of w may have paused meanwhile
+	t.releaseExcess(w) // other goroutines of w may have paused meanwhile
 	return granted
 }
 

@@ -18,10 +18,12 @@ import (
 // In these tests, sleeping in a turn stands for computing.
 
 func team(tenant, id string) Party {
-	return Party{Holder{Tenant: tenant, Hunt: "h", Principal: id}, Team}
+	return Party{Holder: Holder{Tenant: tenant, Hunt: "h", Principal: id}, Kind: Team}
 }
 
-func staff(tenant, token string) Party { return Party{Holder{Tenant: tenant, Principal: token}, Staff} }
+func staff(tenant, token string) Party {
+	return Party{Holder: Holder{Tenant: tenant, Principal: token}, Kind: Staff}
+}
 
 // compute holds a turn for a time, and returns how long it has waited for that turn.
 func compute(ctx context.Context, turns *Turns, p Party, d time.Duration) (waited time.Duration) {
@@ -173,7 +175,7 @@ func TestForgottenPauseIsNoDeadlock(t *testing.T) {
 		turns := NewTurns(2, nil)
 		var waited time.Duration
 		_ = turns.Do(t.Context(), staff("ada", "a"), nil, func(context.Context) error {
-			waited = compute(t.Context(), turns, Party{Holder{Tenant: "ada"}, Background}, 0)
+			waited = compute(t.Context(), turns, Party{Holder: Holder{Tenant: "ada"}, Kind: Background}, 0)
 			return nil
 		})
 		if waited != stallTimeout {

@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -36,7 +37,15 @@ type Work struct {
 	party Party
 	check Checker // or nil
 
+	caller *Work // which waits for this work, as a request does for its query; or nil
+
 	yieldAt atomic.Int64 // in Unix nanoseconds, when Yield next passes the turn on
+
+	aborted atomic.Bool // see abort
+
+	mu      sync.Mutex
+	onAbort chan struct{} // closed by abort; nil until a goroutine has waited for a turn
+	holds   []*hold
 
 	// turns.mu guards the rest.
 	computing int // goroutines that need a turn; negative during a pause within a pause
@@ -53,10 +62,17 @@ func ErrNoTurn() error {
 // of check, or Overloaded if ctx ends first. Without an error, the caller must end the work with Pause.
 func (w *Work) Begin(ctx context.Context, turns *Turns, party Party, check Checker) error {
 	w.turns, w.party, w.check = turns, party, check
+	if caller := WorkOf(ctx); caller != w {
+		w.caller = caller
+	}
 	if turns == nil {
 		return nil
 	}
-	if ctx.Err() != nil || !turns.resume(w, ctx.Done()) {
+	if ctx.Err() != nil {
+		return ErrNoTurn()
+	}
+	if !turns.resume(w, ctx.Done()) {
+		w.Pause()
 		return ErrNoTurn()
 	}
 
@@ -77,7 +93,9 @@ func (w *Work) Pause() *Work {
 
 // Resume blocks until the calling goroutine has a turn, and returns w. It follows Pause, or begins a further goroutine.
 //
-// It waits even if the work has been canceled. A client could otherwise compute without a turn by hanging up.
+// It waits even if the work has been canceled. A client could otherwise compute without a turn by hanging up. Only work
+// that has been displaced from a pool continues at once, because other tenants wait for its lease. Such work can only
+// unwind: its context has ended, and Check and Yield fail.
 func (w *Work) Resume() *Work {
 	if w != nil && w.turns != nil {
 		w.turns.resume(w, nil)
@@ -85,10 +103,56 @@ func (w *Work) Resume() *Work {
 	return w
 }
 
-// Check returns the error of the work's Checker.
+// SetCaller makes w a part of other work, as a message is of its socket. It precedes Begin, which otherwise takes the
+// work of its context.
+func (w *Work) SetCaller(caller *Work) { w.caller = caller }
+
+// outermost returns the work that w is a part of, which may be w.
+func (w *Work) outermost() *Work {
+	for w.caller != nil {
+		w = w.caller
+	}
+	return w
+}
+
+// abort ends the present and future waits for a turn of w and of the work that it calls. w may be nil.
+func (w *Work) abort() {
+	if w == nil {
+		return
+	}
+	w = w.outermost()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.aborted.Swap(true) && w.onAbort != nil {
+		close(w.onAbort)
+	}
+}
+
+// abortSignal returns a channel that is closed once w has been aborted.
+func (w *Work) abortSignal() <-chan struct{} {
+	w = w.outermost()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.onAbort == nil {
+		if w.onAbort = make(chan struct{}); w.aborted.Load() {
+			close(w.onAbort)
+		}
+	}
+	return w.onAbort
+}
+
+// Aborted returns context.Canceled once the work has been displaced from a pool. It may then have no turn.
+func (w *Work) Aborted() error {
+	if w != nil && w.outermost().aborted.Load() {
+		return context.Canceled
+	}
+	return nil
+}
+
+// Check returns the error of Aborted, or of the work's Checker.
 func (w *Work) Check(ctx context.Context) error {
-	if w == nil || w.check == nil {
-		return nil
+	if err := w.Aborted(); err != nil || w == nil || w.check == nil {
+		return err
 	}
 	return w.check.Check(ctx)
 }
@@ -120,7 +184,7 @@ func Pause(ctx context.Context) *Work { return WorkOf(ctx).Pause() }
 func Yield(ctx context.Context) error {
 	w := WorkOf(ctx)
 	if w == nil || time.Now().UnixNano() < w.yieldAt.Load() {
-		return ctx.Err()
+		return cmp.Or(ctx.Err(), w.Aborted())
 	}
 
 	w.Pause().Resume()
@@ -131,15 +195,42 @@ func Yield(ctx context.Context) error {
 	return nil
 }
 
-// Mutex is a lock that may be held during a pause, or while a turn is awaited. A goroutine that waited for a sync.Mutex
-// would keep the turn that the holder needs. Make it with NewMutex.
+// IsGuest reports whether the work of ctx is that of a Party.Guest.
+func IsGuest(ctx context.Context) bool {
+	party, _ := WorkOf(ctx).Party()
+	return party.Guest
+}
+
+// AsHost calls f, which does work that all callers of a hunt share and wait for, such as filling a cache. A guest's own
+// tenant would decide how long that takes, so for a guest it is work of the hunt, whose holder is given. The error is
+// that of Turns.Do.
+func AsHost(ctx context.Context, hunt Holder, f func(context.Context) error) error {
+	if !IsGuest(ctx) {
+		return f(ctx)
+	}
+	work := Pause(ctx)
+	defer work.Resume()
+	return work.turns.Do(ctx, Party{Holder: hunt, Kind: Background}, nil, f)
+}
+
+// Mutex is a lock of one hunt that may be held during a pause, or while a turn is awaited. A goroutine that waited for
+// a sync.Mutex would keep the turn that the holder needs. Make it with NewMutex.
 type Mutex chan struct{}
 
 // NewMutex returns an unlocked mutex.
 func NewMutex() Mutex { return make(Mutex, 1) }
 
-// Lock blocks until it has locked m, and gives the turn of ctx back meanwhile. It returns false if ctx ends first.
+// Lock blocks until it has locked m, and gives the turn of ctx back meanwhile. It returns false if ctx ends first. The
+// work of ctx must not be a guest's; see AsHost.
 func (m Mutex) Lock(ctx context.Context) bool {
+	if checking && IsGuest(ctx) {
+		WorkOf(ctx).report("a lock of another tenant's hunt", []byte("this call"))
+	}
+	return m.LockPrivate(ctx)
+}
+
+// LockPrivate is Lock for a mutex that only the goroutines of one Work use.
+func (m Mutex) LockPrivate(ctx context.Context) bool {
 	select {
 	case m <- struct{}{}:
 		return true

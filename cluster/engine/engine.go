@@ -136,8 +136,10 @@ type Engine interface {
 	Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error)
 	// Subscribe returns a subscription without topics. Unless only is 0, it omits the changes
 	// that have none of these tags, and all deltas. Calls of handle are sequential for each partition
-	// and concurrent otherwise. If one fails, all topics of that partition get a gap.
-	Subscribe(only partition.Tags, handle func(context.Context, Changes) error) Subscription
+	// and concurrent otherwise. If one panics, all topics of that partition get a gap.
+	//
+	// handle serves the hunts of all tenants, so it must not wait. It leaves any read to a task of the hunt; see Go.
+	Subscribe(only partition.Tags, handle func(Changes)) Subscription
 	// Go runs a task in a new goroutine. Its context ends with ctx, or when the node stops, which then
 	// waits for it. The application starts no other goroutine that can outlive a request.
 	//

@@ -30,6 +30,7 @@ type Subscription interface {
 // Changes is a report of one partition. It names committed changes; their data is in the teams' journals,
 // unless the game has published a delta with them.
 type Changes struct {
+	Partition fsm.PartitionID
 	// List continues the previous report, in commit order.
 	List []partition.Change
 	// Gaps is set instead of List. Changes of these topics may have been omitted: they are new, or there
@@ -37,7 +38,7 @@ type Changes struct {
 	Gaps []Topic
 	// Err is set along with Gaps if the partition has been unreachable for seconds.
 	Err error
-	// Read queries a state that includes the changes and, after a gap, every acknowledged write. It
-	// bypasses admission control and needs no read barrier. It is nil if Err is set.
-	Read ReadFunc
+	// Reader returns a function that queries a hunt, in a state that includes the changes and, after a gap, every
+	// acknowledged write. That takes no permit and needs no read barrier. Reader is nil if Err is set.
+	Reader func(context.Context, fsm.HuntRef) ReadFunc
 }

@@ -52,7 +52,7 @@ func (p *Pool) NewFile(ctx context.Context, limit int64, tooLarge error) (*File,
 		return nil, err
 	}
 	f := &File{file: file, limit: limit, tooLarge: tooLarge, free: p.free}
-	f.disk.Bind(p.disk, admission.HolderOf(ctx), admission.Displacer(ctx))
+	f.disk.Bind(p.disk, admission.HolderOf(ctx), admission.WorkOf(ctx), admission.Displacer(ctx))
 	return f, nil
 }
 

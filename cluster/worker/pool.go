@@ -26,7 +26,7 @@ const (
 	maxMemory   = 1 << 30
 
 	// maxAttempts bounds the small tasks that the node tries itself at once. Further tasks wait. One tenant may have
-	// half of them, because an attempt keeps its place while it waits for its tenant's turn.
+	// half of them.
 	maxAttempts = 4
 	// attemptTimeout is the time after which such a task starts again in a worker. Rehearsing a quiz of 200 questions
 	// takes a fraction of it, so that an editor's work is not done twice on a slow machine.
@@ -143,7 +143,7 @@ func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error)
 	defer admission.Pause(ctx).Resume()
 	ctx, stop := supervise(ctx)
 	defer stop()
-	leave, err := p.tenants.Acquire(ctx, admission.HolderOf(ctx).Tenant)
+	leave, err := p.tenants.Acquire(ctx, admission.HolderOf(ctx))
 	if err != nil {
 		return nil, cmp.Or(checkError(ctx), err)
 	}
@@ -201,7 +201,7 @@ var errNotSmall = errors.New("the task needs a worker")
 
 // attempt runs a small task in the node. It returns errNotSmall if the task must start again in a worker.
 func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
-	leave, err := p.tenantAttempts.Acquire(parent, admission.HolderOf(parent).Tenant)
+	leave, err := p.tenantAttempts.Acquire(parent, admission.HolderOf(parent))
 	if err != nil {
 		return nil, err
 	}
@@ -212,7 +212,9 @@ func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
 	}
 	defer lease.Release()
 
-	ctx, cancel := context.WithTimeout(parent, attemptTimeout)
+	// The task keeps its turn to the end, because its tenant would decide how long it waits for the next with one of the
+	// node's few places in hand. Without an account, admission.Yield only reports the end of the context.
+	ctx, cancel := context.WithTimeout(admission.WithAccount(parent, nil), attemptTimeout)
 	defer cancel()
 	out, err := t.convert(context.WithValue(ctx, attemptKey{}, cancel), in, Streams{})
 

@@ -92,7 +92,7 @@ func (onWrite) Reset() error { return nil }
 // tenantContext returns the context of a request of a tenant.
 func tenantContext(t *testing.T, tenant string) context.Context {
 	account := new(admission.Account)
-	account.Memory.Bind(nil, admission.Holder{Tenant: tenant}, nil)
+	account.Memory.Bind(nil, admission.Holder{Tenant: tenant}, nil, nil)
 	return admission.WithAccount(t.Context(), account)
 }
 

@@ -64,7 +64,7 @@ func NewCache(e engine.Engine, log *slog.Logger, memory admission.Memory) *Cache
 		warmups:    warmups{tenants: map[string]*warmup{}},
 		summaries:  cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.SummaryBytes), summarySize),
 		visibility: cache.NewLRU[[32]byte](unlimited, memory.Scale(admission.VisibilityBytes), visibilitySize),
-		public:     newPublicIndex(),
+		public:     new(publicIndex),
 	}
 }
 

@@ -67,7 +67,9 @@ func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func()
 	}
 
 	defer admission.Pause(ctx).Resume()
-	release, err := l.tenants.Acquire(ctx, tenant)
+	holder := admission.HolderOf(ctx) // orders the tenant's callers
+	holder.Tenant = tenant
+	release, err := l.tenants.Acquire(ctx, holder)
 	if err != nil {
 		return nil, errNoLease
 	}
@@ -85,7 +87,7 @@ func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func()
 // hold one of the node's few leases for as long as its queue takes.
 func withLease[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (value *T, err error) {
 	party := admission.Party{Holder: admission.Holder{Tenant: tenant}, Kind: admission.Background}
-	noLease := l.turns.Do(ctx, party, nil, func(context.Context) error {
+	noLease := l.turns.Do(ctx, party, nil, func(ctx context.Context) error {
 		lease, noLease := l.pool.Acquire(ctx, admission.Claim{Holder: admission.Holder{Tenant: tenant}})
 		if noLease != nil {
 			return noLease

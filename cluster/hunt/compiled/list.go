@@ -2,13 +2,11 @@ package compiled
 
 import (
 	"cmp"
-	"context"
 	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -20,7 +18,7 @@ import (
 // After a change that may concern the list, a node goes once through the hunts whose listing is public.
 type publicIndex struct {
 	list     atomic.Pointer[publicList] // nil until the first request
-	updating admission.Mutex            // held while the list is rebuilt
+	updating sync.Mutex                 // held while the list is rebuilt
 }
 
 // publicList is immutable.
@@ -73,19 +71,12 @@ func InOrder(
 	}
 }
 
-func newPublicIndex() *publicIndex {
-	return &publicIndex{updating: admission.NewMutex()}
-}
-
 // PublicHunts yields the public hunts of st that follow after in an order. Unless also is empty, it names one
-// more hunt to yield, which may be private. If ctx ends first, it returns that error, and the next call continues.
+// more hunt to yield, which may be private.
 func (c *Cache) PublicHunts(
-	ctx context.Context, st *controller.State, order Order, after fsm.HuntRef, also fsm.HuntID,
-) (iter.Seq[catalog.Hunt], error) {
-	list, err := c.publicList(ctx, st)
-	if err != nil {
-		return nil, err
-	}
+	st *controller.State, order Order, after fsm.HuntRef, also fsm.HuntID,
+) iter.Seq[catalog.Hunt] {
+	list := c.publicList(st)
 	refs := list.hunts
 	if order == NewestFirst {
 		refs = list.newest()
@@ -115,24 +106,22 @@ func (c *Cache) PublicHunts(
 		if pending {
 			visit(extra)
 		}
-	}, nil
+	}
 }
 
 // publicList returns the list of st or of a later state.
-func (c *Cache) publicList(ctx context.Context, st *controller.State) (*publicList, error) {
+func (c *Cache) publicList(st *controller.State) *publicList {
 	index := c.public
 	if list := index.list.Load(); list != nil && list.version == st.PublicVersion() {
-		return list, nil
+		return list
 	}
-	if !index.updating.Lock(ctx) {
-		return nil, ctx.Err()
-	}
+	index.updating.Lock()
 	defer index.updating.Unlock()
 
 	// The requests that have waited share the result of the first.
 	st = c.meta.State()
 	if list := index.list.Load(); list != nil && list.version == st.PublicVersion() {
-		return list, nil
+		return list
 	}
 
 	list := &publicList{version: st.PublicVersion()}
@@ -147,5 +136,5 @@ func (c *Cache) publicList(ctx context.Context, st *controller.State) (*publicLi
 		return slices.SortedFunc(slices.Values(list.hunts), NewestFirst.Compare)
 	})
 	index.list.Store(list)
-	return list, nil
+	return list
 }

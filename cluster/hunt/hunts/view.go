@@ -146,14 +146,9 @@ func (s *Service) List(
 	}
 
 	st := meta.State()
-	candidates, err := s.candidates(ctx, session, st, sel)
-	if err != nil {
-		return nil, fsm.HuntRef{}, errListTimeout
-	}
-
 	search := strings.ToLower(sel.Search)
 	size, visited := 0, 0
-	for entry := range candidates {
+	for entry := range s.candidates(session, st, sel) {
 		if len(page) == sel.Limit || size > maxListBytes || visited == maxVisited {
 			return page, next, nil
 		}
@@ -197,26 +192,24 @@ func (s *Service) List(
 var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
 
 // candidates yields the hunts that a caller may see, without visiting the others.
-func (s *Service) candidates(
-	ctx context.Context, session *access.Session, st *controller.State, sel Selection,
-) (iter.Seq[catalog.Hunt], error) {
+func (s *Service) candidates(session *access.Session, st *controller.State, sel Selection) iter.Seq[catalog.Hunt] {
 	order, after := sel.Order, sel.After
 	switch who := session.Who(); {
 	case sel.Owner != "":
-		return compiled.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after), nil
+		return compiled.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after)
 	case who.IsCreator():
-		return session.CreatorHunts(st, order, after), nil
+		return session.CreatorHunts(st, order, after)
 	case who == nil:
-		return s.huntCache.PublicHunts(ctx, st, order, after, "")
+		return s.huntCache.PublicHunts(st, order, after, "")
 	case who.Hunt.ID != "":
-		return s.huntCache.PublicHunts(ctx, st, order, after, who.Hunt.ID)
+		return s.huntCache.PublicHunts(st, order, after, who.Hunt.ID)
 	}
 
 	// An admin, or an organizer of all hunts.
 	if order == compiled.NewestFirst {
-		return st.HuntsBefore(after.Incarnation), nil
+		return st.HuntsBefore(after.Incarnation)
 	}
-	return st.HuntsAfter(after.ID), nil
+	return st.HuntsAfter(after.ID)
 }
 
 // view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the

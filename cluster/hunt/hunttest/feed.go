@@ -14,7 +14,7 @@ import (
 type subscriber struct {
 	e      *Engine
 	only   partition.Tags
-	handle func(context.Context, engine.Changes) error
+	handle func(engine.Changes)
 
 	topics    map[engine.Topic]bool // the value is true while a gap in the topic has yet to be reported
 	pending   []partition.Change
@@ -37,9 +37,7 @@ func (list subscribers) WantDelta(hunt fsm.Incarnation, team fsm.TeamID) bool {
 }
 
 // Subscribe implements engine.Engine. Calls and Fault name the reads of a subscriber "Feed".
-func (e *Engine) Subscribe(
-	only partition.Tags, handle func(context.Context, engine.Changes) error,
-) engine.Subscription {
+func (e *Engine) Subscribe(only partition.Tags, handle func(engine.Changes)) engine.Subscription {
 	s := &subscriber{e: e, only: only, handle: handle, topics: map[engine.Topic]bool{}}
 	e.update(func() { e.subscribers = append(e.subscribers, s) })
 	return s
@@ -94,7 +92,7 @@ func (s *subscriber) start() {
 	s.reporting = true
 	go func() {
 		for c, ok := s.next(); ok; c, ok = s.next() {
-			if s.handle(context.Background(), c) != nil || c.Err != nil {
+			if s.handle(c); c.Err != nil {
 				s.e.update(func() { s.interrupt(nil) })
 			}
 		}
@@ -123,11 +121,13 @@ func (s *subscriber) next() (c engine.Changes, ok bool) {
 		s.reporting = ok
 	})
 
-	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
-		if err := s.e.Begin(context.Background(), "Feed"); err != nil {
-			return nil, 0, err
+	c.Reader = func(ctx context.Context, _ fsm.HuntRef) engine.ReadFunc {
+		return func(query []byte) ([]byte, engine.Staleness, error) {
+			if err := s.e.Begin(ctx, "Feed"); err != nil {
+				return nil, 0, err
+			}
+			return s.e.read(ctx, engine.Default, query)
 		}
-		return s.e.read(context.Background(), engine.Default, query)
 	}
 	return c, ok
 }

@@ -41,9 +41,7 @@ func (h *Hub) watchNotices(ctx context.Context, w *watchedHunt) {
 	n.Copy = h.notices.Open(w.ref)
 	n.loaded, n.setLoaded = context.WithTimeout(ctx, noticesWait)
 	n.wake = make(chan struct{}, 1)
-	n.startRefreshing = sync.OnceFunc(func() {
-		h.engine.Go(ctx, w.ref.ID, func(ctx context.Context) { h.refreshNotices(ctx, w) })
-	})
+	n.startRefreshing = sync.OnceFunc(func() { w.start(func(ctx context.Context) { h.refreshNotices(ctx, w) }) })
 }
 
 // subscribeHome subscribes to the home of a hunt, unless the node has done so. It requires h.mu.
@@ -52,31 +50,6 @@ func (h *Hub) subscribeHome(w *watchedHunt) {
 		w.notices.subscribed = true
 		h.sub.Add(engine.Topic{Hunt: w.ref, Home: true})
 	}
-}
-
-// planHomes returns the hunts whose notices may have changed, and whether a hunt has a version that the catalog lacks.
-func (h *Hub) planHomes(c engine.Changes) (changed map[*watchedHunt]bool, behind bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-
-	changed = map[*watchedHunt]bool{}
-	for _, topic := range c.Gaps {
-		if w := h.hunts[topic.Hunt]; w != nil && topic.Home && c.Err == nil { // another gap follows an error
-			changed[w] = true
-		}
-	}
-	for _, change := range c.List {
-		if !change.OfHome() {
-			continue
-		}
-		if w := h.hunts[change.Hunt]; w != nil {
-			behind = behind || (change.Edited && change.Seq > uint32(w.version))
-			if change.Notices {
-				changed[w] = true
-			}
-		}
-	}
-	return changed, behind
 }
 
 // catchUp asks the controller for an edit that a partition has already installed. A node that does not vote there would
@@ -88,7 +61,7 @@ func (h *Hub) catchUp(ctx context.Context) {
 }
 
 // extendNotices reads a hunt's new notices from the replica that has reported them. Whatever takes more than one query
-// is left to refreshNotices, because the changes of the partition's other hunts wait meanwhile.
+// is left to refreshNotices, because the entries of the hunt's teams wait meanwhile.
 func (h *Hub) extendNotices(w *watchedHunt, read engine.ReadFunc) {
 	if !w.notices.Extend(read) {
 		w.requestNotices()

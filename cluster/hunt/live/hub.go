@@ -20,31 +20,28 @@ import (
 	"cairn/fsm"
 )
 
-// maxTeamReads bounds the concurrent reads of teams for streams. The start of a hunt causes one for every
+// maxTeamReads bounds one tenant's concurrent reads of teams for streams. The start of a hunt causes one for every
 // watched team. They wait here, in fair order, where the scheduler would reject them after a second.
-//
-// A read keeps its lease while it waits for a turn, so one tenant may have only half of them.
-const maxTeamReads = 128
+const maxTeamReads = 64
 
 // Hub connects the streams of a node to their sources. It subscribes to the teams that have a stream, to the home of
 // each watched hunt, and to all teams of a hunt while a judge or an organizer has a stream. While any stream is open,
 // one goroutine follows the catalog, and one for each watched hunt follows its leaderboard. It is safe for concurrent
 // use.
 type Hub struct {
-	engine      engine.Engine
-	meta        engine.Metadata
-	huntCache   *compiled.Cache
-	access      *access.Authorizer
-	values      *standings.ValueCache
-	standings   *standings.Service
-	teams       *teams.Service
-	views       *hunts.Service
-	notices     *notices.Store
-	teamReads   *admission.Pool // see maxTeamReads
-	tenantReads *admission.TenantLimit
-	versions    *versions
-	sub         engine.Subscription // reports to dispatch
-	log         *slog.Logger
+	engine    engine.Engine
+	meta      engine.Metadata
+	huntCache *compiled.Cache
+	access    *access.Authorizer
+	values    *standings.ValueCache
+	standings *standings.Service
+	teams     *teams.Service
+	views     *hunts.Service
+	notices   *notices.Store
+	teamReads *admission.TenantLimit // see maxTeamReads
+	versions  *versions
+	sub       engine.Subscription // reports to dispatch
+	log       *slog.Logger
 
 	mu    sync.Mutex
 	hunts map[fsm.HuntRef]*watchedHunt
@@ -67,11 +64,8 @@ func NewHub(
 		views:     views,
 		notices:   notices,
 		log:       log,
-		teamReads: admission.NewPool(admission.PoolConfig{
+		teamReads: admission.NewTenantLimit(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
-		}),
-		tenantReads: admission.NewTenantLimit(admission.PoolConfig{
-			Name: "reads of teams", Size: maxTeamReads / 2, Wait: cache.FetchTimeout,
 		}),
 		versions: newVersions(huntCache.Memory().Scale(admission.StreamedHuntBytes)),
 		hunts:    map[fsm.HuntRef]*watchedHunt{},
@@ -130,8 +124,9 @@ func (set streamSet) wake() {
 
 // watchedHunt is a hunt with open streams. Hub.mu guards all but the atomic fields.
 type watchedHunt struct {
-	ref  fsm.HuntRef
-	stop context.CancelFunc // ends followBoard and refreshNotices
+	ref   fsm.HuntRef
+	start func(task func(context.Context)) // runs a task in the turns of the hunt's tenant
+	stop  context.CancelFunc               // ends those tasks
 
 	all          streamSet
 	organizers   streamSet // those of organizers
@@ -141,6 +136,7 @@ type watchedHunt struct {
 
 	version uint64 // of the hunt, when its streams were last woken
 	notices watchedNotices
+	reads   map[fsm.PartitionID]*feedReads // of the partitions for which readFeed is running
 
 	interrupt context.CancelFunc // makes followBoard read again; never nil
 
@@ -212,9 +208,12 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 	w := h.hunts[s.session.Ref()]
 	if w == nil {
 		ctx, stop := context.WithCancel(context.Background())
+		ref := session.Ref()
 		w = &watchedHunt{
-			ref:          s.session.Ref(),
+			ref:          ref,
+			start:        func(task func(context.Context)) { h.engine.Go(ctx, ref.ID, task) },
 			stop:         stop,
+			reads:        map[fsm.PartitionID]*feedReads{},
 			all:          streamSet{},
 			organizers:   streamSet{},
 			judges:       streamSet{},
@@ -225,7 +224,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 		}
 		h.hunts[w.ref] = w
 		h.watchNotices(ctx, w)
-		h.engine.Go(ctx, w.ref.ID, func(ctx context.Context) {
+		w.start(func(ctx context.Context) {
 			for !engine.Completes(h.log, w.ref.ID, func() { h.followBoard(ctx, w) }) {
 				delay.Sleep(ctx, outdatedAfter)
 			}

@@ -144,7 +144,7 @@ func (u *unlockedClues) get(
 		return u.ids, u.next, nil
 	}
 
-	release, err := h.beginTeamRead(ctx, session)
+	release, err := h.teamReads.Acquire(ctx, admission.HolderOf(ctx))
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err

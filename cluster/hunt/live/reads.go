@@ -68,7 +68,7 @@ func (s *sharedReads) get(
 		return s.last, nil
 	}
 
-	release, err := h.beginTeamRead(ctx, session)
+	release, err := h.teamReads.Acquire(ctx, admission.HolderOf(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -91,23 +91,4 @@ func (s *sharedReads) get(
 	admission.Pace(ctx)
 	s.last = r
 	return r, nil
-}
-
-// beginTeamRead waits for the leases of a read; see maxTeamReads. The error is Overloaded.
-func (h *Hub) beginTeamRead(ctx context.Context, session *access.Session) (release func(), _ error) {
-	holder := session.Holder()
-	leave, err := h.tenantReads.Acquire(ctx, holder.Tenant)
-	if err != nil {
-		return nil, err
-	}
-	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: holder})
-	if err != nil {
-		leave()
-		return nil, err
-	}
-
-	return func() {
-		lease.Release()
-		leave()
-	}, nil
 }

@@ -297,7 +297,7 @@ func (s *StateStream) valuesDue() time.Time {
 // read returns the team and the next page of its timeline. If the client's entries no longer have the digest with
 // which they were sent, as after a reset or an erasure, the page starts again at the first entry. The
 // partition checks that only for the last page, so a client that is far behind may first get pages in vain.
-func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
+func (s *StateStream) read(ctx context.Context) (r *teamRead, err error) {
 	// The node that sent a resumed client's copy may have had newer values of clues than this node's cache. The cache
 	// is refreshed, so that the client does not move backwards (invariant 2).
 	resuming := s.state == nil && len(s.sent.parts) > 0
@@ -308,7 +308,11 @@ func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
 	}
 
 	page := view.TailRange{After: s.sent.length, Limit: catchUpPage, Verify: true, Digest: s.sent.digest}
-	return s.team.reads.get(ctx, s.hub, s.session, page)
+	err = admission.AsHost(ctx, s.hub.huntCache.Holder(s.hunt.ref.ID), func(ctx context.Context) (err error) {
+		r, err = s.team.reads.get(ctx, s.hub, s.session, page)
+		return err
+	})
+	return r, err
 }
 
 // entrySize is about the bytes of an entry of a timeline, as it was read and as it is sent.

@@ -329,7 +329,7 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 		s.verify = true
 		d = &delivery{}
 	}
-	s.verify = s.verify || (d.exact && d.length < s.seq)
+	s.verify = s.verify || d.verify || (d.exact && d.length < s.seq)
 
 	for _, e := range d.entries {
 		send(e.entry)

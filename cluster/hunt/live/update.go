@@ -119,7 +119,8 @@ func (s *StateStream) sendDeltas(ctx context.Context, deltas []*delta, sink Stat
 // applyDelta moves the stream's state past the next entry of the timeline, by a teammate's patch or by its own. It
 // returns nil if the team must be read instead.
 func (s *StateStream) applyDelta(ctx context.Context, d *delta) (*patch, error) {
-	if !s.team.patching.Lock(ctx) {
+	// The team's phones must not wait for the turn of an organizer of another tenant who watches the team.
+	if admission.IsGuest(ctx) || !s.team.patching.Lock(ctx) {
 		return nil, nil
 	}
 	defer s.team.patching.Unlock()

@@ -69,15 +69,18 @@ func (c *Copy) Refresh(ctx context.Context, consistency engine.Consistency) erro
 
 	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
 	defer cancel()
-	if !c.reading.Lock(ctx) {
-		return errSlowHome
-	}
-	defer c.reading.Unlock()
+	hunt := admission.Holder{Tenant: c.store.meta.State().Tenant(c.hunt.ID), Hunt: c.hunt.ID}
+	return admission.AsHost(ctx, hunt, func(ctx context.Context) error {
+		if !c.reading.Lock(ctx) {
+			return errSlowHome
+		}
+		defer c.reading.Unlock()
 
-	if isCurrent() {
-		return nil
-	}
-	return c.read(ctx)
+		if isCurrent() {
+			return nil
+		}
+		return c.read(ctx)
+	})
 }
 
 // read reads the missing notices linearizably. It requires c.reading.

@@ -61,7 +61,8 @@ func (k *codeKeys) advance(h *compiled.Hunt) error {
 // loadKeys returns the keys of all codes of h. Only the hunt's aggregator derives them, so their cost does not grow
 // with the cluster. Every node keeps its copy in the cache that it would use as the next aggregator.
 func (s *Service) loadKeys(ctx context.Context, h *compiled.Hunt) (map[string]seal.Key, error) {
-	known, err := s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error { return k.advance(h) })
+	advance := func(_ context.Context, k *codeKeys) error { return k.advance(h) }
+	known, err := s.keys.Update(ctx, h.Tenant(), h.Incarnation, advance)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (s *Service) loadKeys(ctx context.Context, h *compiled.Hunt) (map[string]se
 	}
 
 	// During the call, another request may have moved the cache on to a later document.
-	_, err = s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error {
+	_, err = s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(_ context.Context, k *codeKeys) error {
 		if k.Version <= fetched.Version {
 			*k = fetched
 		}
@@ -95,7 +96,7 @@ func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) 
 	ctx, cancel := context.WithTimeout(ctx, deriveTimeout)
 	defer cancel()
 
-	return s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(k *codeKeys) error {
+	return s.keys.Update(ctx, h.Tenant(), h.Incarnation, func(ctx context.Context, k *codeKeys) error {
 		if err := k.advance(h); err != nil {
 			return err
 		}

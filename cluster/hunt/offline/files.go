@@ -51,7 +51,7 @@ func (s *Service) loadIndex(ctx context.Context, h *compiled.Hunt) (fileIndex, e
 	if len(h.Media()) > maxFiles {
 		return fileIndex{}, fsm.Errorf(fsm.TooLarge, "offline play supports at most %d files", maxFiles)
 	}
-	return s.indexes.Update(ctx, h.Tenant(), h.Incarnation, func(x *fileIndex) error {
+	return s.indexes.Update(ctx, h.Tenant(), h.Incarnation, func(ctx context.Context, x *fileIndex) error {
 		switch {
 		case x.version > documentVersion(h):
 			return errEdited

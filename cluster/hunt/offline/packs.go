@@ -152,7 +152,7 @@ func (s *Service) loadContents(ctx context.Context, h *compiled.Hunt) (contents,
 	}
 
 	key := contentsKey{h.Incarnation, h.Summary.Language}
-	return s.contents.Update(ctx, h.Tenant(), key, func(c *contents) error {
+	return s.contents.Update(ctx, h.Tenant(), key, func(ctx context.Context, c *contents) error {
 		switch {
 		case c.index.version > index.version:
 			return errEdited

@@ -68,7 +68,7 @@ func (c *countCache[T]) Get(
 	c.mu.Lock()
 	result := c.cached[key]
 	if result == nil || fresh {
-		countCtx, release, err := c.running.Start(context.WithoutCancel(ctx), holder)
+		countCtx, release, err := c.running.Start(admission.Detach(ctx), holder)
 		if err != nil {
 			c.mu.Unlock()
 			return nil, err

@@ -87,7 +87,7 @@ func scanBatch[T any](
 	// One partition is read at a time, so that only its guesses are in memory.
 	scanning := admission.NewMutex()
 	scanPartition := func(read engine.ReadFunc) (result T, _ error) {
-		if !scanning.Lock(ctx) {
+		if !scanning.LockPrivate(ctx) {
 			return result, ctx.Err()
 		}
 		defer scanning.Unlock()

@@ -185,7 +185,7 @@ func (s source) findSources(ctx context.Context, candidates []candidate) (shared
 func (s source) eachTeam(ctx context.Context, visit func(*view.Team)) error {
 	scanning := admission.NewMutex()
 	scan := func(read engine.ReadFunc) (none struct{}, _ error) {
-		if !scanning.Lock(ctx) {
+		if !scanning.LockPrivate(ctx) {
 			return none, ctx.Err()
 		}
 		defer scanning.Unlock()

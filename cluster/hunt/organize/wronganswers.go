@@ -46,7 +46,7 @@ func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 	// After a split, scanBatch calls a function again only if a query of that function has failed. This one makes no
 	// query, so it counts no team twice.
 	count := func(_ engine.ReadFunc, teams []view.TeamGuesses) (none struct{}, _ error) {
-		if !mu.Lock(ctx) {
+		if !mu.LockPrivate(ctx) {
 			return none, ctx.Err()
 		}
 		defer mu.Unlock()

@@ -61,7 +61,7 @@ func (ws *watches) mark() changeMark {
 
 // handle wakes the requests that wait for the hunts in a partition's report. A gap may hide a change, so it counts
 // as one.
-func (ws *watches) handle(_ context.Context, c engine.Changes) error {
+func (ws *watches) handle(c engine.Changes) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 
@@ -80,7 +80,6 @@ func (ws *watches) handle(_ context.Context, c engine.Changes) error {
 	for _, topic := range c.Gaps {
 		notify(topic.Hunt)
 	}
-	return nil
 }
 
 // await reports whether a hunt's teams may have made progress since a mark. It waits up to changeWait for that.

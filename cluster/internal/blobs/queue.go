@@ -3,7 +3,6 @@ package blobs
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"cairn/cluster/admission"
@@ -30,59 +29,31 @@ var errQueueTimeout = errors.New("the upload has waited too long for its turn")
 
 // putQueue limits the transfers to the object store, of each tenant and of all together. It is safe for concurrent use.
 type putQueue struct {
-	all        *admission.Pool
-	tenantSize int
-
-	mu      sync.Mutex
-	tenants map[string]*tenantQueue // those with an upload that is waiting or running
-}
-
-type tenantQueue struct {
-	pool    *admission.Pool
-	uploads int // guarded by putQueue.mu
+	tenants *admission.TenantLimit
+	all     *admission.Pool
 }
 
 func newPutQueue(size, tenantSize int) *putQueue {
-	return &putQueue{all: newPutPool(size), tenantSize: tenantSize, tenants: map[string]*tenantQueue{}}
-}
-
-func newPutPool(size int) *admission.Pool {
-	return admission.NewPool(admission.PoolConfig{Name: "uploads to the object store", Size: size, Wait: maxPutWait})
+	limit := func(size int) admission.PoolConfig {
+		return admission.PoolConfig{Name: "uploads to the object store", Size: size, Wait: maxPutWait}
+	}
+	return &putQueue{tenants: admission.NewTenantLimit(limit(tenantSize)), all: admission.NewPool(limit(size))}
 }
 
 // run calls transfer when it is the holder's turn, or returns errQueueTimeout.
 func (q *putQueue) run(ctx context.Context, holder admission.Holder, transfer func() error) error {
-	ofTenant, leave := q.join(holder.Tenant)
-	defer leave()
-
 	ctx, cancel := context.WithTimeout(ctx, maxPutWait)
 	defer cancel()
-	for _, pool := range []*admission.Pool{ofTenant, q.all} {
-		lease, err := pool.Acquire(ctx, admission.Claim{Holder: holder})
-		if err != nil {
-			return errQueueTimeout
-		}
-		defer lease.Release()
+
+	leave, err := q.tenants.Acquire(ctx, holder)
+	if err != nil {
+		return errQueueTimeout
 	}
+	defer leave()
+	lease, err := q.all.Acquire(ctx, admission.Claim{Holder: holder})
+	if err != nil {
+		return errQueueTimeout
+	}
+	defer lease.Release()
 	return transfer()
-}
-
-// join returns a tenant's pool, which exists until every caller has called leave.
-func (q *putQueue) join(tenant string) (_ *admission.Pool, leave func()) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	t := q.tenants[tenant]
-	if t == nil {
-		t = &tenantQueue{pool: newPutPool(q.tenantSize)}
-		q.tenants[tenant] = t
-	}
-	t.uploads++
-
-	return t.pool, func() {
-		q.mu.Lock()
-		defer q.mu.Unlock()
-		if t.uploads--; t.uploads == 0 {
-			delete(q.tenants, tenant)
-		}
-	}
 }

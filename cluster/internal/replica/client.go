@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/rpc"
@@ -109,6 +110,10 @@ func (c *Client) reader(
 func (c *Client) read(
 	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
 ) (resp queryResponse, err error) {
+	if party, _ := admission.WorkOf(ctx).Party(); party.Guest {
+		req.Guest = party.Tenant
+	}
+
 	req.Stale = consistency == engine.Stale
 	if req.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {

@@ -89,6 +89,9 @@ type queryRequest struct {
 	Hunt fsm.Incarnation `cbor:"230,keyasint,omitempty"`
 	// Team, unless it is empty, is the team in whose turn the query is evaluated.
 	Team fsm.TeamID `cbor:"7,keyasint,omitempty"`
+	// Guest, unless it is empty, is the tenant of a caller who does not belong to Hunt. The query then takes that
+	// tenant's turn. Version 2.0.0 ignores it.
+	Guest string `cbor:"8,keyasint,omitempty"`
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
@@ -147,11 +150,14 @@ func (s *Set) serveQuery(
 	return resp, err
 }
 
-// evaluate calls Hooks.Query in a turn of the hunt's tenant. An entry waits for all queries that are being evaluated,
-// so this also keeps hundreds of slow queries from holding up the partition.
+// evaluate calls Hooks.Query in a turn of the caller's tenant. An entry waits for all queries that are being
+// evaluated, so this also keeps hundreds of slow queries from holding up the partition.
 func (r *Replica) evaluate(ctx context.Context, req *queryRequest) ([]byte, error) {
 	party := r.partyOf(req.Hunt)
-	if req.Team != "" {
+	if req.Guest != "" {
+		party.Tenant = req.Guest
+		party.Guest = true
+	} else if req.Team != "" {
 		party.Kind = admission.Team
 		party.Principal = string(req.Team)
 	}
@@ -193,7 +199,7 @@ func (r *Replica) evaluate(ctx context.Context, req *queryRequest) ([]byte, erro
 
 var errTenantReading = fsm.Errorf(fsm.Unavailable, "earlier reads of this organizer's hunts are still being evaluated")
 
-// clusterTenant takes the turns for reads that span hunts, such as those of subscriptions. No hunt's id has a slash.
+// clusterTenant takes the turns for reads that span hunts, such as the search for a join code. No hunt's id has a slash.
 const clusterTenant = "/cluster"
 
 // partyOf returns whose turns this node takes to compute for a hunt, which may be 0.

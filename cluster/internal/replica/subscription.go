@@ -39,7 +39,7 @@ type topicSet map[engine.Topic]bool
 type subscription struct {
 	client *Client
 	only   partition.Tags
-	handle func(context.Context, engine.Changes) error
+	handle func(engine.Changes) (completed bool)
 
 	mu         sync.Mutex
 	topics     topicSet
@@ -57,15 +57,12 @@ type source struct {
 	topics         topicSet      // true once a gap has been handled
 	added, removed topicSet      // the session lacks these updates
 	dirty          chan struct{} // capacity 1; signaled when it does
-	// handling has capacity 1, and keeps the calls of handle sequential. They wait for other nodes, so a
-	// goroutine that waited for a mutex would stop the virtual time of tests.
-	handling chan struct{}
+
+	handling sync.Mutex // keeps the calls of handle sequential
 }
 
 // Subscribe implements engine.Engine.Subscribe.
-func (c *Client) Subscribe(
-	only partition.Tags, handle func(context.Context, engine.Changes) error,
-) engine.Subscription {
+func (c *Client) Subscribe(only partition.Tags, handle func(engine.Changes) (completed bool)) engine.Subscription {
 	return &subscription{
 		client:  c,
 		only:    only,
@@ -155,14 +152,13 @@ func (s *subscription) assign(st *controller.State, t engine.Topic) {
 		if src == nil {
 			ctx, stop := context.WithCancel(s.client.set.ctx)
 			src = &source{
-				sub:      s,
-				group:    rpc.GroupOf(id),
-				stop:     stop,
-				dirty:    make(chan struct{}, 1),
-				topics:   topicSet{},
-				added:    topicSet{},
-				removed:  topicSet{},
-				handling: make(chan struct{}, 1),
+				sub:     s,
+				group:   rpc.GroupOf(id),
+				stop:    stop,
+				dirty:   make(chan struct{}, 1),
+				topics:  topicSet{},
+				added:   topicSet{},
+				removed: topicSet{},
 			}
 			s.sources[id] = src
 			go src.run(ctx)
@@ -262,7 +258,7 @@ func (src *source) follow(ctx context.Context) {
 		return
 	}
 	if err != nil {
-		_ = s.handle(ctx, engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
+		s.handle(engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
 		return
 	}
 
@@ -279,7 +275,7 @@ func (src *source) poll(ctx context.Context, session subscribeResponse) error {
 		if err != nil {
 			return err
 		}
-		if err := src.report(ctx, session, engine.Changes{List: resp.Changes}); err != nil {
+		if err := src.report(session, engine.Changes{List: resp.Changes}); err != nil {
 			return err
 		}
 		if len(resp.Changes) < maxFeedBatch {
@@ -319,7 +315,7 @@ func (src *source) sendUpdates(ctx context.Context, session subscribeResponse) e
 			slot, single := slotOf(st, t)
 			return single && !session.Slots.Contains(slot)
 		})
-		if err := src.report(ctx, session, engine.Changes{Gaps: added}); err != nil {
+		if err := src.report(session, engine.Changes{Gaps: added}); err != nil {
 			return err
 		}
 		src.markHandled(added)
@@ -345,19 +341,26 @@ func (src *source) markHandled(topics []engine.Topic) {
 }
 
 // report passes changes or gaps to the handler, unless there are none.
-func (src *source) report(ctx context.Context, session subscribeResponse, c engine.Changes) error {
+func (src *source) report(session subscribeResponse, c engine.Changes) error {
 	if len(c.List)+len(c.Gaps) == 0 {
 		return nil
 	}
-	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
-		resp, err := queryMethod.CallNode(ctx, src.sub.client.router, session.Node, src.group,
-			queryRequest{Stale: true, Slots: session.Slots, Body: query})
-		return resp.Body, resp.Age, err
+	c.Partition = rpc.PartitionOf(src.group)
+	c.Reader = func(ctx context.Context, hunt fsm.HuntRef) engine.ReadFunc {
+		return func(query []byte) ([]byte, engine.Staleness, error) {
+			defer admission.Pause(ctx).Resume()
+			resp, err := queryMethod.CallNode(ctx, src.sub.client.router, session.Node, src.group,
+				queryRequest{Stale: true, Slots: session.Slots, Body: query, Hunt: hunt.Incarnation})
+			return resp.Body, resp.Age, err
+		}
 	}
 
-	src.handling <- struct{}{}
-	defer func() { <-src.handling }()
-	return src.sub.handle(ctx, c)
+	src.handling.Lock()
+	defer src.handling.Unlock()
+	if !src.sub.handle(c) {
+		return engine.ErrPanicked
+	}
+	return nil
 }
 
 // takeTopics removes up to maxFeedBatch topics from a set.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/fsm"
 )
 
 const (
@@ -70,9 +71,11 @@ func (a *arrivals) awaitHandshake(ctx context.Context, address string, namesServ
 	return a.await(ctx, step)
 }
 
-// Pace implements admission.Pacer. Streams have had their fair order in the pool of their reads.
+// Pace implements admission.Pacer. The streams' tenants take turns, and then their addresses and teams.
 func (a *arrivals) Pace(ctx context.Context) {
-	_ = a.await(ctx, admission.Holder{Tenant: stepState}) // the read is done, so its result is used in any case
+	step := admission.HolderOf(ctx)
+	step.Tenant, step.Hunt = stepState, fsm.HuntID(step.Tenant)
+	_ = a.await(ctx, step) // the read is done, so its result is used in any case
 }
 
 // awaitArrival makes the handshake of a socket wait for its turn, and returns the time that counts toward the

@@ -59,7 +59,7 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], begin, allowed func(cont
 
 	// While the client sends the body, the batch holds only the memory for what has arrived.
 	var buffer admission.Reservation
-	buffer.Bind(c.Pools.batches, c.Holder, c.displace)
+	c.bind(&buffer, c.Pools.batches)
 	defer buffer.Close()
 	body, err := c.receiveBatch(&buffer, allowed)
 	if err != nil {

@@ -36,7 +36,8 @@ func (rt *MessageRoute) Decode(body []byte, v any) error {
 func (s *Socket) Serve(rt *MessageRoute, handle func(context.Context) error) (failure *rest.Problem) {
 	began := time.Now()
 	account := new(admission.Account)
-	account.Memory.Bind(s.pipeline.pools.responses, s.holder, s.displace)
+	account.Work.SetCaller(s.work)
+	account.Memory.Bind(s.pipeline.pools.responses, s.holder, s.work, s.displace)
 	defer account.Memory.Close()
 
 	ctx, cancel := context.WithTimeout(admission.WithAccount(context.Background(), account), DefaultTimeout)

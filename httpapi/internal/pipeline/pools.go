@@ -209,7 +209,7 @@ func (c *Call) BeginTransfer() (err error) {
 	if c.leases.endTransfer != nil { // a read may be handled twice
 		return nil
 	}
-	if c.leases.endTransfer, err = c.Pools.tenantTransfers.Acquire(c.Ctx, c.Holder.Tenant); err != nil {
+	if c.leases.endTransfer, err = c.Pools.tenantTransfers.Acquire(c.Ctx, c.Holder); err != nil {
 		return err
 	}
 	return c.Acquire(c.Pools.transfers)
@@ -233,13 +233,18 @@ func (c *Call) admit() error {
 		return err
 	}
 	c.leases.pin(connOf(c.R))
-	c.Account().Memory.Bind(c.Pools.responses, c.Holder, c.displace)
-	c.Account().Buffers.Bind(c.Pools.buffers, c.Holder, c.displace)
+	c.bind(&c.Account().Memory, c.Pools.responses)
+	c.bind(&c.Account().Buffers, c.Pools.buffers)
 
 	// The lease of the request bounds the queue for turns, and a displacement ends the wait.
 	err := c.Account().Work.Begin(c.Ctx, c.pipeline.turnsOf(c.Party), c.Party, c.handler)
 	c.computing = err == nil
 	return err
+}
+
+// bind makes a reservation count against the request's share of a pool.
+func (c *Call) bind(r *admission.Reservation, pool *admission.Pool) {
+	r.Bind(pool, c.Holder, &c.Account().Work, c.displace)
 }
 
 // turnsOf returns the turns that a party takes, or nil.
@@ -270,7 +275,7 @@ func (c *Call) StreamReservation() func(bytes int) error {
 	}
 
 	state := &c.leases.state
-	state.Bind(c.Pools.Events, c.Holder, c.displace)
+	c.bind(state, c.Pools.Events)
 	return func(bytes int) error { return state.Set(bytes / streamBytes) } // the stream has a first unit already
 }
 

@@ -27,7 +27,7 @@ func TestReserveResponse(t *testing.T) {
 		p.responses.Acquire(t.Context(), admission.Claim{Units: admission.ResponseBytes, Displace: unread.displace})
 		c := &Call{R: httptest.NewRequest(tt.method, "/", nil), Ctx: t.Context(), Pools: p, leases: new(leases)}
 		c.W = &Response{ResponseWriter: httptest.NewRecorder()}
-		c.Account().Memory.Bind(p.responses, admission.Holder{Tenant: tt.tenant}, c.leases.displace)
+		c.Account().Memory.Bind(p.responses, admission.Holder{Tenant: tt.tenant}, nil, c.leases.displace)
 		err := c.ReserveResponse(tt.size)
 		if (err != nil) != tt.rejected || unread.displaced != tt.displaces || c.W.interrupted != tt.hurried {
 			t.Errorf("%+v: error %v, displaced %t", tt, err, unread.displaced)

@@ -64,6 +64,7 @@ type Socket struct {
 
 	holder   admission.Holder
 	party    admission.Party
+	work     *admission.Work
 	displace func()
 }
 
@@ -164,6 +165,7 @@ func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
 		client:    connOf(c.R),
 		holder:    c.Holder,
 		party:     c.Party,
+		work:      &c.Account().Work,
 		displace:  c.displace,
 	}
 	s.frames.charge = s.Charge
@@ -263,7 +265,7 @@ func (s *Socket) writeEncoded(message []byte) error {
 // reserving calls write with a reservation of size bytes.
 func (s *Socket) reserving(size int, write func() error) error {
 	var message admission.Reservation
-	message.Bind(s.pipeline.pools.responses, s.holder, s.displace)
+	message.Bind(s.pipeline.pools.responses, s.holder, s.work, s.displace)
 	defer message.Close()
 	if err := message.Set(size); err != nil {
 		return err

@@ -369,13 +369,8 @@ func TestEventStreamLimits(t *testing.T) {
 func TestShedCatchUpIsRetried(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
 		var shedding atomic.Bool
-		release := make(chan struct{})
 		s.cluster.Fault = func(op string) error {
-			switch {
-			case !shedding.Load():
-			case op == "Feed":
-				<-release
-			case op == "Read":
+			if shedding.Load() && (op == "Feed" || op == "Read") {
 				return fsm.Errorf(fsm.Overloaded, "the request was shed")
 			}
 			return nil
@@ -383,14 +378,38 @@ func TestShedCatchUpIsRetried(t *testing.T) {
 		behind := s.subscribe(red, "")
 		shedding.Store(true)
 		s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, withoutDelta)
-		synctest.Wait()
-		s.answer(t, "red", red, "gate", "lost")
-		s.cluster.Interrupt(nil)
-		close(release)
 		time.Sleep(5 * time.Second)
-		behind.expect("hunt open", "team 2")
+		behind.expect("hunt open")
+
 		shedding.Store(false)
 		time.Sleep(2 * time.Second)
-		behind.expect("team 3 incorrect")
+		behind.expect("team 2")
+	})
+}
+
+// TestSlowReadDelaysNoOtherChange blocks the read of one team's entry. The goroutine that receives the changes of the
+// whole partition must go on, and the team's next entry must not overtake the first.
+func TestSlowReadDelaysNoOtherChange(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
+		var slow atomic.Bool
+		release := make(chan struct{})
+		s.cluster.Fault = func(op string) error {
+			if op == "Feed" && slow.Load() {
+				<-release
+			}
+			return nil
+		}
+		ofRed, ofBlue := s.subscribe(red, ""), s.subscribe(blue, "")
+		slow.Store(true)
+		s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, withoutDelta)
+		synctest.Wait()
+
+		s.answer(t, "red", red, "gate", "lost")
+		s.answer(t, "blue", blue, "gate", "lost")
+		ofRed.expect("hunt open")
+		ofBlue.expect("hunt open", "team 2 incorrect")
+
+		close(release)
+		ofRed.expect("team 2", "team 3 incorrect")
 	})
 }

@@ -89,7 +89,7 @@ func TestConversionEndsWithItsHuntOrItsOwner(t *testing.T) {
 
 			// With the owner's worker occupied, the printout lasts until something ends it.
 			var account admission.Account
-			account.Memory.Bind(nil, admission.Holder{Tenant: catalog.OwnerTenant(ada.Owner)}, nil)
+			account.Memory.Bind(nil, admission.Holder{Tenant: catalog.OwnerTenant(ada.Owner)}, nil, nil)
 			ctx := admission.WithAccount(t.Context(), &account)
 			go occupyTask.Run(ctx, s.cluster.Game().Workers, nil, worker.Options{})
 			synctest.Wait()
@@ -117,7 +117,7 @@ func TestLargeDrawingNeedsAWorker(t *testing.T) {
 		drawing := func(size int) string { return "<svg><metadata>" + strings.Repeat("x", size) + "</metadata></svg>" }
 
 		var account admission.Account
-		account.Memory.Bind(nil, admission.Holder{Tenant: catalog.OwnerTenant(ada.Owner)}, nil)
+		account.Memory.Bind(nil, admission.Holder{Tenant: catalog.OwnerTenant(ada.Owner)}, nil, nil)
 		ctx, freeWorker := context.WithCancel(admission.WithAccount(t.Context(), &account))
 		go occupyTask.Run(ctx, s.cluster.Game().Workers, nil, worker.Options{})
 		synctest.Wait()

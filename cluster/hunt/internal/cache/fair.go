@@ -16,7 +16,8 @@ const fairOverhead = 1 << 10
 type Fair[K comparable, V Sized] interface {
 	// Update calls f with the value of a key, after the other calls for that key, and returns a copy of the result. A
 	// new value is zero. Changes are kept even if f fails. The error is that of f, or Overloaded if ctx ends first.
-	Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error)
+	// f is work of the tenant; see admission.AsHost.
+	Update(ctx context.Context, tenant string, key K, f func(context.Context, *V) error) (value V, _ error)
 
 	// RemoveFunc removes the values whose keys match.
 	RemoveFunc(match func(K) bool)
@@ -51,7 +52,17 @@ type Sized interface {
 	Size() int // bytes
 }
 
-func (c *fair[K, V]) Update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error) {
+func (c *fair[K, V]) Update(
+	ctx context.Context, tenant string, key K, f func(context.Context, *V) error,
+) (value V, err error) {
+	err = admission.AsHost(ctx, admission.Holder{Tenant: tenant}, func(ctx context.Context) (err error) {
+		value, err = c.update(ctx, tenant, key, func(v *V) error { return f(ctx, v) })
+		return err
+	})
+	return value, err
+}
+
+func (c *fair[K, V]) update(ctx context.Context, tenant string, key K, f func(*V) error) (value V, _ error) {
 	e := c.entry(tenant, key)
 	if !e.lock.Lock(ctx) {
 		return value, admission.Reject("the hunt is being prepared; try again")

@@ -15,7 +15,7 @@ func TestFairEvictsFromTheLargestTenant(t *testing.T) {
 	const size, capacity = 9 * fairOverhead, 100 * fairOverhead
 	c := NewFair[int, sized](capacity).(*fair[int, sized])
 	load := func(tenant string, key int) (hit bool) {
-		c.Update(t.Context(), tenant, key, func(v *sized) error {
+		c.Update(t.Context(), tenant, key, func(_ context.Context, v *sized) error {
 			hit = *v != 0
 			*v = size
 			return nil
@@ -49,8 +49,8 @@ func TestFairLocksEachValue(t *testing.T) {
 	c := NewFair[int, sized](1 << 20).(*fair[int, sized])
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	nothing := func(*sized) error { return nil }
-	c.Update(t.Context(), "", 1, func(*sized) error {
+	nothing := func(context.Context, *sized) error { return nil }
+	c.Update(t.Context(), "", 1, func(context.Context, *sized) error {
 		if _, err := c.Update(ended, "", 1, nothing); fsm.KindOf(err) != fsm.Overloaded {
 			t.Errorf("a locked value: %v", err)
 		}

@@ -161,7 +161,7 @@ func (r *recent[K, V]) join(
 	hit = f != nil && time.Since(f.Began) < MaxAge
 	if !hit {
 		// Other requests will share the fetch, so it must outlast this one.
-		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
+		fetchCtx, release, err := r.fetches.Start(admission.Detach(ctx), holder)
 		if err != nil {
 			r.mu.Unlock()
 			return nil, false, err

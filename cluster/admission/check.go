@@ -1,0 +1,106 @@
+package admission
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A tenant decides how long its work waits for a turn. So work that waits for a turn must hold nothing that another
+// tenant can need, unless that tenant can take it back; see "What may be held" in DESIGN.md. This file checks that rule
+// whenever work takes a turn, whether or not it has to wait, so a test needs no flood to find a violation.
+
+// CheckVariable names the environment variable with which a test turns the check on in the nodes that it starts.
+const CheckVariable = "TEST_CAIRN_TURNS"
+
+// checking is true in tests, and in the processes that they start. Recording stacks would distort a benchmark.
+var checking = func() bool {
+	isBenchmark := slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.bench=") })
+	if testing.Testing() && !isBenchmark {
+		_ = os.Setenv(CheckVariable, "1") // the name is valid
+	}
+	return os.Getenv(CheckVariable) != ""
+}()
+
+// violated ends the process. It panics in another goroutine, because a request's would recover.
+var violated = func(report string) {
+	go panic(report)
+	select {}
+}
+
+// hold is something that a Work holds and other tenants can need. Holds are recorded only while checking.
+type hold struct {
+	what   string
+	scope  holdScope
+	tenant string // for otherTenantsTurns
+	stack  []byte // the beginning of the stack that has acquired it; nil if all goroutines of the work count
+}
+
+// holdScope says which turns must not be awaited during a hold.
+type holdScope uint8
+
+const (
+	allTurns          holdScope = iota // also those of work that the holder calls, such as a query's evaluation
+	ownTurns                           // only those of the holder's Work
+	otherTenantsTurns                  // likewise, unless they are the turns of the tenant that the hold belongs to
+)
+
+// record notes a hold of the calling goroutine until the result is called.
+func (w *Work) record(what string, scope holdScope, tenant string) (release func()) {
+	if !checking || w == nil {
+		return func() {}
+	}
+	stack := make([]byte, 1<<10)
+	h := &hold{what: what, scope: scope, tenant: tenant, stack: stack[:runtime.Stack(stack, false)]}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.holds = append(w.holds, h)
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.holds = slices.DeleteFunc(w.holds, func(other *hold) bool { return other == h })
+	}
+}
+
+// ForAllTenants returns the context of a goroutine that serves several tenants, such as periodic maintenance. Nothing
+// that is called with it may wait for a turn. what names the goroutine in the report of a violation.
+func ForAllTenants(ctx context.Context, what string) context.Context {
+	account := new(Account)
+	account.Work.holds = []*hold{{what: what}}
+	return WithAccount(ctx, account)
+}
+
+// checkHolds is called before w takes a turn.
+func (w *Work) checkHolds() {
+	for holder := w; holder != nil; holder = holder.caller {
+		holder.mu.Lock()
+		holds := slices.Clone(holder.holds)
+		holder.mu.Unlock()
+
+		for _, h := range holds {
+			ofSameTenant := h.scope == otherTenantsTurns && h.tenant == w.party.Tenant
+			inScope := h.scope == allTurns || (holder == w && !ofSameTenant)
+			if inScope && (h.stack == nil || goroutineOf(h.stack) == goroutineOf(debug.Stack())) {
+				w.report(h.what, h.stack)
+			}
+		}
+	}
+}
+
+// goroutineOf returns the beginning of a stack, such as "goroutine 7 ". Go has no other way to tell goroutines apart.
+func goroutineOf(stack []byte) string {
+	name, _, _ := bytes.Cut(stack, []byte("["))
+	return string(name)
+}
+
+func (w *Work) report(what string, acquired []byte) {
+	violated(fmt.Sprintf("admission: work waits for a turn of tenant %q while it holds %s, which other tenants can need; "+
+		"see cluster/admission/DESIGN.md\n\nacquired in %s\n\nwaiting in %s", w.party.Tenant, what, acquired, debug.Stack()))
+}
