@@ -53,7 +53,8 @@ export class Cluster {
     this.publicUrl = https
       ? `https://${publicHost}:${await this.proxy.listenWithTls(publicHost)}/games`
       : this.url.replace('127.0.0.1', publicHost);
-    this.env = { ...process.env, ...(await configure?.()) };
+    // With this variable, a node checks what its requests hold; see cluster/admission/check.go.
+    this.env = { ...process.env, TEST_CAIRN_TURNS: '1', ...(await configure?.()) };
 
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([
@@ -74,7 +75,11 @@ export class Cluster {
   async stop(): Promise<void> {
     this.proxy.close();
     await Promise.all(this.nodes.map((node) => this.kill(node.http)));
+    const logs = this.nodes.map((node) => readFileSync(join(this.dir, `${node.name}.log`), 'utf8'));
     rmSync(this.dir, { recursive: true, force: true });
+
+    // The pages fail over to another node, so a test could pass although a node has crashed.
+    for (const log of logs) expect(log.match(/^panic: [^]{0,8000}/m)?.[0]).toBeUndefined();
   }
 
   /** Sends SIGKILL to the node at a URL. */
