@@ -26,8 +26,8 @@ type Limits struct {
 	// Staff is the same for each organizer or admin token. An owner's tokens also share the owner's Quota.Rate,
 	// unless Staff is zero; see ofStaff.
 	Staff int
-	// Address is the same for each IPv4 address or IPv6 /64. It applies to requests without
-	// a valid token, and to registrations with a team token. Other requests are not limited
+	// Address is the requests per second for each IPv4 address or IPv6 /64, averaged over AddressWindow. It applies to
+	// requests without a valid token, and to registrations with a team token. Other requests are not limited
 	// by address, because a whole hunt may share one.
 	Address int
 	// Register is the self-registrations per minute for each address, averaged over
@@ -44,6 +44,9 @@ const (
 	// RateWindow is the averaging period of a rate limit. A full window's requests may
 	// arrive at once.
 	RateWindow = 5 * time.Second
+	// AddressWindow is the averaging period of Limits.Address. A phone sends seven anonymous requests until it has
+	// registered and joined, and all phones of a school may do so at the same time.
+	AddressWindow = time.Minute
 	// RegisterWindow is the averaging period of Limits.Register. It is long because all
 	// teams at a venue may register at the same time.
 	RegisterWindow = 2 * time.Minute
@@ -77,13 +80,14 @@ type rateLimits struct {
 }
 
 func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
-	const seconds, minutes = int(RateWindow / time.Second), int(RegisterWindow / time.Minute)
-	perSecond := func(name string, rate int) *ratePolicy {
+	const minutes = int(RegisterWindow / time.Minute)
+	perSecond := func(name string, rate int, window time.Duration) *ratePolicy {
+		seconds := int(window / time.Second)
 		message := fmt.Sprintf(
 			"rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied",
 			rate, seconds,
 		)
-		return newRatePolicy(name, rate*seconds, RateWindow, message)
+		return newRatePolicy(name, rate*seconds, window, message)
 	}
 	tooManyTeams := fmt.Sprintf(
 		"this address registered more than %d teams per minute over %d minutes; retry later, or ask the "+
@@ -91,10 +95,10 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	)
 
 	limits := &rateLimits{
-		team:          perSecond("team", l.Team),
-		staff:         perSecond("staff", l.Staff),
-		address:       perSecond("address", l.Address),
-		pages:         perSecond("pages", l.Address*pageRateFactor),
+		team:          perSecond("team", l.Team, RateWindow),
+		staff:         perSecond("staff", l.Staff, RateWindow),
+		address:       perSecond("address", l.Address, AddressWindow),
+		pages:         perSecond("pages", l.Address*pageRateFactor, AddressWindow),
 		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow, tooManyTeams),
 		conf:          l,
 		rejected:      rejected,

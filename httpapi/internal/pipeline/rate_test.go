@@ -19,7 +19,7 @@ import (
 // TestRateUnknownSender checks that no quota is charged while tokens cannot be verified.
 func TestRateUnknownSender(t *testing.T) {
 	l := newRateLimits(Limits{Address: 1}, func(string) {})
-	const quota = int(RateWindow / time.Second)
+	const quota = int(AddressWindow / time.Second)
 	count := func(authErr error) (http.Header, error) {
 		c := &Call{
 			limits: l, leases: new(leases),

@@ -138,18 +138,18 @@ func TestService(t *testing.T) {
 	}
 	s.start()
 	s.notified("READY=1")
-	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=1000`)
+	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=12000`)
 
 	s.reload("address-rate: 7\nlog-level: debug\n", "reloaded the settings")
 	s.notified("RELOADING=1\nMONOTONIC_USEC=")
 	s.notified("READY=1")
-	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=35`)
+	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=420`)
 	s.reload("address-rate: -1\n", "keeping the previous settings")
 	s.reload("adress-rate: 9\n", "unknown setting")
-	s.expect(s.admin, "/v1/hunts", "", 200, `"address";q=35`)
+	s.expect(s.admin, "/v1/hunts", "", 200, `"address";q=420`)
 	s.reload("zone: east\n", `next start","settings":"zone"`)
 	s.notified("READY=1")
-	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=1000`)
+	s.expect(s.http, "/v1/hunts", "", 200, `"address";q=12000`)
 
 	s.cmd.Process.Signal(syscall.SIGTERM)
 	s.notified("STOPPING=1")

@@ -293,10 +293,10 @@ func TestDisplacementOverHTTP2(t *testing.T) {
 func TestAssetLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) {
-			c.Limits.Address = 1 // a burst of 50 for pages
+			c.Limits.Address = 1 // a burst of 600 for pages
 			c.Pages = fstest.MapFS{"assets/a.js": {Data: []byte("script")}}
 		})
-		for range 25 {
+		for range 300 {
 			s.do(t, "GET", "/assets/a.js", "", "", "Range", "bytes=0-1").is(t, 206, "one range")
 			s.do(t, "GET", "/assets/a.js", "", "", "Range", "bytes=0-1,3-4").is(t, 200, "two ranges")
 		}

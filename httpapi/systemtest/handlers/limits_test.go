@@ -55,7 +55,7 @@ func TestRateLimits(t *testing.T) {
 			a.header.Get("RateLimit") != "" {
 			t.Errorf("an organizer, who has no limit: %d %v", a.status, a.header)
 		}
-		for range 5 {
+		for range pipeline.AddressWindow / time.Second {
 			if a := clues("cairn_t_guess", "red"); a.status != 401 {
 				t.Fatalf("a wrong token: %d", a.status)
 			}

@@ -35,8 +35,10 @@ import (
 )
 
 const (
-	pupils    = 600
+	pupils    = 900
 	classSize = 30
+	// All classes open the page within joinTime.
+	joinTime = 10 * time.Second
 	// One in mistypeEvery pupils first gets the registration code wrong.
 	mistypeEvery = 8
 	// playingPupils answer the questions and send a photo. The other pupils only register, and keep the page open.
@@ -78,7 +80,7 @@ func TestSchoolsBusiestHour(t *testing.T) {
 		users.Wait()
 
 		// A phone repeats a request that was rejected, so only its count of errors shows that.
-		want := map[string]int64{"404 not_found": pupils / mistypeEvery}
+		want := map[string]int64{"404 not_found": (pupils + mistypeEvery - 1) / mistypeEvery}
 		if got := lesson.Errors(); !maps.Equal(got, want) {
 			t.Errorf("the phones got the errors %v, want only those of the mistyped codes: %v", got, want)
 		}
@@ -225,10 +227,16 @@ func (s *school) send(token, request string, body, out any) (ok bool) {
 	return true
 }
 
-// attend is the lesson of one pupil. A whole class registers at once, and a class follows each second.
+// attend is the lesson of one pupil. A whole class registers at once, and the classes follow each other.
 func (s *school) attend(pupil int, phone *crowd.Phone) {
-	time.Sleep(time.Duration(pupil/classSize) * time.Second)
+	time.Sleep(time.Duration(pupil/classSize) * joinTime / (pupils / classSize))
 	name := fmt.Sprint("Pupil ", pupil)
+
+	// A browser loads the page and its manifest, which count against the address too. A simulated phone does not, and
+	// this node has no build of the app, so the manifest stands for both.
+	for range 2 {
+		s.send("", "GET /h/"+string(s.hunt)+"/manifest.webmanifest", nil, nil)
+	}
 
 	// Each pupil who mistypes the code does so in another way.
 	if pupil%mistypeEvery == 0 {
