@@ -46,6 +46,9 @@ func printCards(c *call, p rest.PrintCardsParams, _ rest.None) error {
 	if p.Poster {
 		return c.print(&printout{Language: p.Lang, Poster: true})
 	}
+	if err := c.BeginTransfer(); err != nil { // a request that waits must not hold its teams
+		return err
+	}
 	teams, next, err := cardTeams(c, p)
 	if err != nil {
 		return err

@@ -14,10 +14,13 @@ import (
 const (
 	// maxAuthorizing bounds the requests whose token is being checked.
 	maxAuthorizing = admission.MaxLimit + admission.MaxQueued
-	// MaxTransfers bounds the imports, exports, copies and printouts in progress, and MaxTenantTransfers those of one
-	// tenant. A transfer that waits for its client holds only a buffer and a temporary file, and reserves the rest.
+	// MaxTransfers bounds the imports, exports, copies and printouts in progress. A transfer that waits for its client
+	// holds only a buffer and a temporary file, and reserves the rest. MaxTenantTransfers bounds those of one tenant
+	// whose response has not begun. Uploads of more than SmallUpload bytes count separately: they can take long, but
+	// need a limit, because their temporary files could fill the disk.
 	MaxTransfers       = 256
 	MaxTenantTransfers = 4
+	SmallUpload        = 1 << 20
 
 	// transferBytes is what a download or a team's upload holds, for as long as its client needs. An organizer's
 	// upload holds fileBytes, because it is searched for secrets.
@@ -46,7 +49,7 @@ type Pools struct {
 	responses   *admission.Pool // large responses and messages, in bytes
 	rounds      *admission.Pool // see Call.awaitRound
 
-	tenantTransfers *admission.TenantLimit
+	tenantTransfers, tenantUploads *admission.TenantLimit
 
 	unitBytes map[*admission.Pool]int // the most memory that a request holds for one unit
 }
@@ -81,7 +84,10 @@ func newPools(cfg Config) *Pools {
 		Downloads:   transfers("downloads", admission.DownloadBytes, transferBytes),
 		transfers:   pool("imports and exports", MaxTransfers, transferBytes, admission.MaxWait),
 		tenantTransfers: admission.NewTenantLimit(admission.PoolConfig{
-			Name: "imports and exports", Size: MaxTenantTransfers, Wait: admission.MaxWait, Rejected: cfg.Rejected,
+			Name: "imports and exports", Size: MaxTenantTransfers, Wait: MaxTimeout, Rejected: cfg.Rejected,
+		}),
+		tenantUploads: admission.NewTenantLimit(admission.PoolConfig{
+			Name: "large uploads", Size: MaxTenantTransfers, Wait: MaxTimeout, Rejected: cfg.Rejected,
 		}),
 		// Without Rejected, because a wait also ends whenever a client cancels a download.
 		rounds: admission.NewPool(admission.PoolConfig{
@@ -104,7 +110,7 @@ type leases struct {
 	// Only the request's goroutine uses these.
 	request     admission.Lease // of Pools.authorizing at first, and then of Pools.requests
 	others      []*admission.Lease
-	endTransfer func() // nil unless the request has a lease of Pools.tenantTransfers
+	endTransfer func() // releases the lease of the tenant's transfers or uploads, once; or nil
 	piece       int    // bytes that a transfer may process before it waits for the next round
 
 	account admission.Account
@@ -169,7 +175,6 @@ func (l *leases) release() {
 
 	if l.endTransfer != nil {
 		l.endTransfer()
-		l.endTransfer = nil
 	}
 	l.account.Memory.Close()
 	l.account.Buffers.Close()
@@ -204,14 +209,22 @@ func (c *Call) Acquire(p *admission.Pool) error {
 	return c.hold(c.Ctx, p, 1)
 }
 
-// BeginTransfer is Acquire for an import, an export, a copy or a printout.
-func (c *Call) BeginTransfer() (err error) {
+// BeginTransfer is Acquire for an import, an export, a copy or a printout. Beyond MaxTenantTransfers, it waits until
+// c.Ctx ends.
+func (c *Call) BeginTransfer() error {
 	if c.leases.endTransfer != nil { // a read may be handled twice
 		return nil
 	}
-	if c.leases.endTransfer, err = c.Pools.tenantTransfers.Acquire(c.Ctx, c.Holder); err != nil {
+
+	limit := c.Pools.tenantTransfers
+	if size := c.R.ContentLength; size < 0 || size > SmallUpload {
+		limit = c.Pools.tenantUploads
+	}
+	release, err := limit.Acquire(c.Ctx, c.Holder)
+	if err != nil {
 		return err
 	}
+	c.leases.endTransfer = sync.OnceFunc(release)
 	return c.Acquire(c.Pools.transfers)
 }
 

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"net/http/httptest"
 	"testing"
 	"testing/synctest"
@@ -33,6 +34,31 @@ func TestReserveResponse(t *testing.T) {
 			t.Errorf("%+v: error %v, displaced %t", tt, err, unread.displaced)
 		}
 	}
+}
+
+func TestTransferWaitsForItsTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pools := newPools(Config{Memory: 1 << 30})
+		begin := func() (*Call, error) {
+			ctx, cancel := context.WithTimeout(t.Context(), DefaultTimeout)
+			defer cancel()
+			c := &Call{R: httptest.NewRequest("GET", "/", nil), Ctx: ctx, Pools: pools, leases: new(leases)}
+			c.W = &Response{ResponseWriter: httptest.NewRecorder(), leases: c.leases}
+			return c, c.BeginTransfer()
+		}
+		var last *Call
+		for range MaxTenantTransfers {
+			last, _ = begin()
+		}
+
+		time.AfterFunc(DefaultTimeout/2, func() { last.W.WriteHeader(200) })
+		if _, err := begin(); err != nil {
+			t.Errorf("a response has begun in time: %v", err)
+		}
+		if _, err := begin(); fsm.KindOf(err) != fsm.Overloaded {
+			t.Errorf("no response has begun: %v, want Overloaded", err)
+		}
+	})
 }
 
 // TestStreamWaitsForLease checks that streams beyond the limit are delayed, and rejected only after

@@ -31,6 +31,9 @@ func (w *Response) begin(status int) {
 
 	if w.leases != nil {
 		w.leases.account.Buffers.Close() // the response has a reservation of its own
+		if w.leases.endTransfer != nil { // from here on, the client decides how long the transfer takes
+			w.leases.endTransfer()
+		}
 	}
 	if w.Private {
 		makePrivate(w.Header())

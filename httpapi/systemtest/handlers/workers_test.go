@@ -16,6 +16,7 @@ import (
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -54,7 +55,22 @@ func TestSlowClientsHoldNoWorker(t *testing.T) {
 			stall("GET", hunt+"/export", slow)
 			stall("GET", stationSheets(hunt), slow)
 		}
-		s.do(t, "GET", hunt+"/export", slow, "").is(t, 503, "a fifth transfer of one owner")
+
+		// An owner's own transfers do not wait for its slow clients either.
+		for range pipeline.MaxTenantTransfers {
+			stall("GET", hunt+"/export", slow)
+		}
+		for range pipeline.MaxTenantTransfers - 2 { // two are stalled already
+			stall("POST", rest.ImportArchive.Path, slow)
+		}
+		s.must(t, nil, "GET", hunt+"/sheets/cards", slow, "")
+		s.must(t, nil, "GET", hunt+"/results", slow, "")
+		s.must(t, nil, "POST", hunt+"/runs", slow, "{}", rest.KeyHeader, longKey("run"))
+		s.must(t, nil, "POST", rest.ImportHunt.Path, slow, "question,answer\nWhere?,here\n")
+
+		// Only its large uploads do, because their files could fill the disk.
+		large := strings.Repeat("x", pipeline.SmallUpload+1)
+		s.do(t, "POST", rest.ImportArchive.Path, slow, large).is(t, 503, "a fifth large upload of one owner")
 
 		ada := s.creator(t, "Ada").Secret
 		hunt = s.ownHunt(t, ada, maze)
