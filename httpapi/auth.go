@@ -136,6 +136,10 @@ func (c *call) authorize() error {
 		if c.Route.Exempt {
 			return nil
 		}
+		if c.Route.ID == rest.SignIn.ID { // its token is in the body, so signIn decides
+			c.addressLimited = c.Charge(nil)
+			return nil
+		}
 		return c.Charge(nil)
 	}
 

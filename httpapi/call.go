@@ -32,6 +32,8 @@ type call struct {
 	cookie  bool            // the token came from a cookie
 	session *access.Session // nil on open routes
 
+	addressLimited error // the RateLimited of a sign-in from an address that is beyond its limit, or nil
+
 	// Authorize sets these for Check, and they do not change afterwards.
 	watch      engine.Watch
 	checkStaff func(context.Context) error // or nil

@@ -112,9 +112,15 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 	if auth.IsSession(secret) {
 		return nil, errNotAToken
 	}
+
+	// As in a header, a valid token of the staff is not limited by its address, which an admin may share with a whole
+	// school. It has the limit of ChargeSignIn.
+	if c.addressLimited != nil && access.IsTeamToken(secret) {
+		return nil, c.addressLimited
+	}
 	who, err := c.api.signingIn(c, secret)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(c.addressLimited, err)
 	}
 
 	// A team's cookie holds its token. Staff get a session instead, which can be revoked without the token.

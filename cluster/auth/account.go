@@ -151,7 +151,7 @@ func chooseInvitation(tokens []catalog.Token, in SignIn, now fsm.Time) (_ catalo
 // proposeAs proposes a command that concerns a token, as an act of its holder.
 func (s *Service) proposeAs(ctx context.Context, t catalog.Token, action string, cmd controller.Command) error {
 	act := NewAct(s.clock.Time(), audit.Actor{Role: t.Role, Token: t.ID, Name: t.Name})
-	_, err := s.meta.Propose(ctx, &controller.Audited{Act: tokenAct(act, action, t), Command: cmd})
+	_, err := s.meta.ProposeFor(ctx, s.tenantOf(t), &controller.Audited{Act: tokenAct(act, action, t), Command: cmd})
 	return err
 }
 

@@ -72,7 +72,7 @@ type Service struct {
 	hashMACs  macCache
 	documents cipherCache
 
-	renewing sync.Map // the hashes of the sessions that are being renewed
+	changing sync.Map // the hashes of the sessions that are being renewed or revoked
 	// enforced is an index of the controller's log up to which no member can miss a revocation.
 	enforced atomic.Uint64
 }

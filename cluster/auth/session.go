@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"strings"
@@ -83,10 +84,26 @@ func (c credential) principal() *Principal {
 // reports keyHash with each use. The error is Unauthenticated if the token has been revoked.
 func (s *Service) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
 	secret, session := s.newSession(token, keyHash)
-	if _, err := s.meta.Propose(ctx, &catalog.CreateSession{Token: token, Session: session}); err != nil {
+	t, _ := s.meta.State().Token(token)
+	cmd := &catalog.CreateSession{Token: token, Session: session}
+	if _, err := s.meta.ProposeFor(ctx, s.tenantOf(t), cmd); err != nil {
 		return "", err
 	}
 	return secret, nil
+}
+
+// tenantOf returns the tenant whose rate of changes limits the sign-ins of a token. An admin has none, because it must
+// be able to sign in and suspend an owner, whatever that owner does.
+func (s *Service) tenantOf(t catalog.Token) string {
+	st := s.meta.State()
+	stored, _ := st.Token(t.ID) // the sign-in of an account knows only its role
+	switch {
+	case t.Role == RoleAdmin:
+		return ""
+	case stored.Owner != "":
+		return catalog.OwnerTenant(stored.Owner)
+	}
+	return cmp.Or(st.Tenant(stored.Hunt), "token/"+t.ID)
 }
 
 func (s *Service) newSession(token string, keyHash [32]byte) (string, catalog.Session) {
@@ -102,10 +119,10 @@ func (s *Service) renew(ctx context.Context, c credential) {
 	}
 
 	// A browser sends many requests at once, and only one of them needs to renew the session.
-	if _, busy := s.renewing.LoadOrStore(c.session.Hash, true); busy {
+	if _, busy := s.changing.LoadOrStore(c.session.Hash, true); busy {
 		return
 	}
-	defer s.renewing.Delete(c.session.Hash)
+	defer s.changing.Delete(c.session.Hash)
 
 	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
 	defer cancel()
@@ -133,7 +150,15 @@ func (s *Service) RevokeSession(ctx context.Context, secret string) error {
 		return s.AwaitRevocation(ctx)
 	}
 
-	if _, err := s.meta.Propose(ctx, &catalog.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
+	// The sign-in has paid for one revocation. Its tenant must not be able to prevent that, because an admin's sign-in
+	// revokes the browser's previous session too. Only concurrent repetitions count.
+	tenant := s.tenantOf(c.token)
+	if _, busy := s.changing.LoadOrStore(c.session.Hash, true); !busy {
+		defer s.changing.Delete(c.session.Hash)
+		tenant = ""
+	}
+	cmd := &catalog.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}
+	if _, err := s.meta.ProposeFor(ctx, tenant, cmd); err != nil {
 		return err
 	}
 	return s.AwaitRevocation(ctx)

@@ -56,6 +56,18 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 	return res, err
 }
 
+// ProposeFor is Propose for a request that has no token until its body or cookie is read, such as a sign-in. The change
+// counts toward the TenantRate of the given tenant, unless that is empty, and not toward that of all anonymous callers.
+// Beyond the rate it is Overloaded at once, because a request that waited would occupy the share of those callers.
+func (g *Group) ProposeFor(ctx context.Context, tenant string, cmd controller.Command) (controller.Result, error) {
+	if tenant != "" && !g.tenantRates.Take(tenant).Allowed {
+		return controller.Result{}, admission.Reject(
+			"the organizer to whom this access belongs has too many sign-ins and changes at the moment; try again")
+	}
+	defer admission.Pause(ctx).Resume()
+	return g.Propose(admission.WithAccount(ctx, nil), cmd)
+}
+
 // Every node applies each change of the controller's state, outside any turn. So one tenant's requests may propose
 // only TenantRate changes a second through a node, averaged over tenantWindow. Further changes wait.
 const (
