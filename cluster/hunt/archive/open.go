@@ -93,6 +93,7 @@ func (s *Service) Open(ctx context.Context, session *access.Session, file *worke
 	defer cancel()
 	fileLimit, tooLarge := s.media.NewHuntFileLimit(session.Who().Owner)
 	request := &readRequest{Parts: parts, FileLimit: fileLimit, TooLarge: fsm.AsError(tooLarge)}
+	request.Owned = session.Who().IsCreator()
 	contents, err := readTask.Run(ctx, s.workers, request, worker.Options{File: file, Output: batches})
 	if err == nil {
 		err = admission.Hold(ctx, importBytes+int(min(4*batches.Reader().Size(), batchesBytes)))

@@ -36,6 +36,7 @@ func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, 
 // readRequest is the input of readTask.
 type readRequest struct {
 	Parts
+	Owned     bool       // the new hunt is an owner's, whose id gets a random suffix
 	FileLimit int64      // bytes of the hunt's files
 	TooLarge  *fsm.Error // the error beyond that
 }
@@ -65,7 +66,13 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 		if a.doc.HasCodes() {
 			a.PrintedID = a.doc.ID
 		}
-		a.doc.ID = cmp.Or(in.ID, a.doc.ID)
+
+		// Under another id the hunt needs a new poster anyway, and its old code would lead players to the original.
+		id := cmp.Or(in.ID, a.doc.ID)
+		if a.doc.HasGeneratedCode() && (in.Owned || id != a.doc.ID) {
+			a.doc.RegistrationCode = document.GenerateCode
+		}
+		a.doc.ID = id
 		if err := a.cleanShown(ctx, in.FileLimit, in.TooLarge); err != nil {
 			return nil, err
 		}

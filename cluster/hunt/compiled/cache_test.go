@@ -52,7 +52,7 @@ func CreateUnchecked(ctx context.Context, c *Cache, id fsm.HuntID, raw []byte) e
 		State:   "open",
 		Hash:    sha256.Sum256(sealed),
 		File:    catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(raw))},
-		Listing: ListingOf(c.cipher, &document.Document{ID: id, Public: true}),
+		Listing: ListingOf(c.cipher, &document.Document{ID: id, Public: true}, 0),
 	}
 	if err := c.documents.Stage(ctx, cmd, sealed); err != nil {
 		return err

@@ -22,14 +22,11 @@ func searchedTitle(title string) string {
 	return title[:min(len(title), maxSearchedTitle)]
 }
 
-// ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads.
-func ListingOf(cipher *atrest.Cipher, doc *document.Document) catalog.Listing {
+// ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads. codeHash is the
+// ShortCodeHash of its registration code if that belongs to the hunt's series, and otherwise 0.
+func ListingOf(cipher *atrest.Cipher, doc *document.Document, codeHash uint32) catalog.Listing {
 	sealed := cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
-	listing := catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt}
-	if isFoundByCode(doc) {
-		listing.CodeHash = ShortCodeHash(doc.RegistrationCode)
-	}
-	return listing
+	return catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt, CodeHash: codeHash}
 }
 
 // isFoundByCode reports whether the registration code alone leads players to a hunt. It must be a generated one,

@@ -79,11 +79,16 @@ func (g *generator) fillRegistrationCode(d, before *Document) {
 		d.RegistrationCode = before.RegistrationCode
 		return
 	}
+	d.RegistrationCode = NewRegistrationCode(g.secret, before.RegistrationCode)
+}
 
-	random := g.derive("registration %s", before.RegistrationCode)
+// NewRegistrationCode returns the code that Generate derives from a hunt's secret, in place of another code or of none.
+func NewRegistrationCode(secret []byte, replaced string) string {
+	g := generator{secret: secret}
+	random := g.derive("registration %s", replaced)
 	first := answer.NewCode([answer.CodeBytes]byte(random))
 	second := answer.NewCode([answer.CodeBytes]byte(random[answer.CodeBytes:]))
-	d.RegistrationCode = first + "-" + second[:4]
+	return first + "-" + second[:4]
 }
 
 // AcceptsCode reports whether code is the hunt's registration code, ignoring

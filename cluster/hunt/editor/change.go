@@ -63,6 +63,7 @@ func (e *Editor) Put(
 		return nil, err
 	}
 
+	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, id, false))
 	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
 	res, err := e.store(ctx, act, id, p.Stored, p, func(stored storedDocument) controller.Command {
 		return &catalog.PutHunt{
@@ -73,7 +74,7 @@ func (e *Editor) Put(
 			Hash:        stored.hash,
 			File:        stored.file,
 			HasPrizes:   len(doc.Prizes) > 0,
-			Listing:     compiled.ListingOf(e.cipher, doc),
+			Listing:     listing,
 			IfOtherRuns: otherRuns,
 			OnlyContent: onlyContent,
 		}

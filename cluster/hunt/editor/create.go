@@ -78,6 +78,13 @@ func (e *Editor) create(
 	}
 
 	doc := p.doc
+	series := doc.ID
+	if source, isRun := e.meta.State().HuntByIncarnation(from.runOf); isRun {
+		series = source.ID
+	}
+	mayAdopt := from.owner == "" && from.runOf == 0
+	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, series, mayAdopt))
+
 	res, err := e.store(ctx, act, doc.ID, p.Stored, nil, func(stored storedDocument) controller.Command {
 		cmd := &catalog.CreateHunt{
 			Now:       e.meta.Now(),
@@ -91,7 +98,7 @@ func (e *Editor) create(
 			RunOf:     from.runOf,
 			RunKey:    from.runKey,
 			HasPrizes: len(doc.Prizes) > 0,
-			Listing:   compiled.ListingOf(e.cipher, doc),
+			Listing:   listing,
 		}
 		if from.owner != "" {
 			cmd.Creator = ""

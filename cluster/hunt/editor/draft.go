@@ -22,6 +22,7 @@ import (
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/message"
 )
 
 // This file has the work on a posted document, which runs in a worker unless the document is small. The node itself
@@ -168,6 +169,7 @@ type prepared struct {
 	doc      *document.Document // of Stored
 	rules    *rules.Hunt
 	salt     [32]byte
+	secret   []byte         // from which its codes are generated
 	previous *compiled.Hunt // empty for a new hunt; see Editor.replaced
 }
 
@@ -195,6 +197,7 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 		rand.Read(p.salt[:])
 	}
 	in.Secret = e.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
+	p.secret = in.Secret
 
 	p.completed, err = completeTask.Run(ctx, e.workers, in, options)
 	if err == nil && p.DependsOnTeams {
@@ -211,6 +214,33 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 		}
 		return admission.Hold(ctx, cache.HeapSize(doc, p.rules))
 	})
+}
+
+// codeHash returns the catalog.Listing.CodeHash of a document for the series of a hunt, by which the home page finds
+// it. Whoever has seen a code can write it into another hunt, so the hash is 0 unless the code was generated for this
+// series. The author then gets a warning, because the code works only on the hunt's own page.
+//
+// mayAdopt is for a new hunt of the cluster's own staff, who may bring it from another cluster with its printed poster.
+func (e *Editor) codeHash(p *prepared, series fsm.HuntID, mayAdopt bool) uint32 {
+	if !p.doc.HasGeneratedCode() {
+		return 0
+	}
+	st, code := e.meta.State(), p.doc.RegistrationCode
+	hash := compiled.ShortCodeHash(code)
+
+	// The hash is stored while registration is closed too, so that every edit and every run can inherit it.
+	inherited := slices.ContainsFunc(st.Runs(series), func(h catalog.Hunt) bool { return h.Listing.CodeHash == hash })
+	replaces := func(old string) bool { return code == document.NewRegistrationCode(p.secret, old) }
+	generated := replaces("") || (p.previous.Document != nil && replaces(p.previous.Document.RegistrationCode))
+	adopted := mayAdopt && len(slices.Collect(st.HuntsByCodeHash(hash))) == 0
+	if inherited || generated || adopted {
+		return hash
+	}
+
+	p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
+		"the home page does not lead to this hunt with this code, because it was not generated for it; " +
+			"save the hunt without a code, and then have a new one generated")})
+	return 0
 }
 
 // mayHaveTeams is also true if a partition does not respond. A team counts even if it has no recorded play, because its

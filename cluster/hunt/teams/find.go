@@ -78,8 +78,8 @@ func (s *Service) huntWithRegistrationCode(ctx context.Context, st *controller.S
 		case !summary.HasGeneratedCode(code):
 			continue
 		case found != nil:
-			// Whoever has seen a poster can write its code into a hunt of their own, whether new or old. Choosing
-			// between the two could send them the guests' names and photos.
+			// A copied code gets no Listing.CodeHash, unless version 2.0.0 has stored it, or an admin has imported it
+			// while its hunt was closed. Choosing between the two could send the guests' names to the wrong one.
 			return "", errSharedCode
 		}
 		found = &entry

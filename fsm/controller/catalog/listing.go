@@ -20,7 +20,7 @@ type Listing struct {
 	Title  []byte `cbor:"2,keyasint,omitempty"` // encrypted like the document
 	// Starts is the scheduled start, or 0. It decides no list, but where new hunts go; see Catalog.Upcoming.
 	Starts fsm.Time `cbor:"230,keyasint,omitempty"`
-	// CodeHash is a short hash of the registration code by which players can find the hunt, or 0.
+	// CodeHash is a short hash of the registration code if that was generated for the hunt's series, or 0.
 	CodeHash uint32 `cbor:"3,keyasint,omitempty"`
 }
 

@@ -3,6 +3,7 @@ package handlers
 import (
 	"fmt"
 	"net/http/httptest"
+	"path"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -359,9 +360,91 @@ func TestFindHuntByRegistrationCode(t *testing.T) {
 
 	// Another hunt that copies the code does not get the guests.
 	create("impostor", code)
-	want(404, "several hunts")
-	s.must(t, nil, "POST", "/v1/hunts/impostor/state", apitest.Admin, `{"state":"closed"}`)
 	want(200, "wedding")
+
+	// An admin can give a hunt a code that is not in use. If its first hunt returns, neither gets the guests.
+	setState := func(state string) {
+		for _, id := range []string{"wedding", "wedding-2"} {
+			s.must(t, nil, "POST", "/v1/hunts/"+id+"/state", apitest.Admin, `{"state":"`+state+`"}`)
+		}
+	}
+	setState("open")
+	setState("closed")
+	create("moved", code)
+	want(200, "moved")
+	setState("open")
+	want(404, "several hunts")
+}
+
+func TestCopiedRegistrationCodeLeadsNowhere(t *testing.T) {
+	s := newServer(t)
+	ada, eve := s.creator(t, "Ada").Secret, s.creator(t, "Eve").Secret
+	lesson := func(id, registration, code string) string {
+		const doc = `{"id":%q,"registration":%q,"registration_code":%q,"clues":[{"id":"a","answers":["x"]}]}`
+		return strings.Replace(fmt.Sprintf(doc, id, registration, code), `"registration_code":"",`, "", 1)
+	}
+	save := func(token, hunt, registration, code string) (warned bool) {
+		t.Helper()
+		a := s.must(t, nil, "PUT", hunt, token, lesson(path.Base(hunt), registration, code), "If-Match", "*")
+		return strings.Contains(a.body, "not generated for it")
+	}
+	codeOf := func(hunt string) string {
+		t.Helper()
+		var out struct{ Document map[string]any }
+		s.must(t, &out, "GET", hunt, apitest.Admin, "")
+		return out.Document["registration_code"].(string)
+	}
+	leads := func(when, code, hunt string) {
+		t.Helper()
+		a := s.do(t, "POST", "/v1/hunts:find", "", `{"code":"`+code+`"}`)
+		want := `"not_found"`
+		if hunt != "" {
+			want = `"` + path.Base(hunt) + `"`
+		}
+		if !strings.Contains(a.body, want) {
+			t.Errorf("%s: got %d %s, want %q", when, a.status, a.body, hunt)
+		}
+	}
+
+	original := s.ownHunt(t, ada, lesson("rivers", "open", "generate"))
+	code := codeOf(original)
+
+	// Eve writes the code into a new hunt and into an old one, keeps it through an edit, and adds a run.
+	copied := s.ownHunt(t, eve, lesson("new", "open", code))
+	edited := s.ownHunt(t, eve, lesson("old", "open", "generate"))
+	if !save(eve, edited, "closed", code) || !save(eve, edited, "open", "generate") {
+		t.Error("a copied code got no warning")
+	}
+	save(apitest.Admin, edited, "open", code)
+	s.must(t, nil, "POST", copied+"/runs", eve, `{}`, rest.KeyHeader, longKey("eve"))
+	leads("beside the copies", code, original)
+
+	// An imported archive has a code of its own.
+	var imported rest.ArchiveImport
+	s.must(t, &imported, "POST", rest.ImportArchive.Path, eve, s.must(t, nil, "GET", original+"/export", ada, "").body)
+	leads("the import", codeOf("/v1/hunts/"+string(imported.Hunt)), string(imported.Hunt))
+
+	save(ada, original, "closed", "")
+	leads("after joining was closed", code, "")
+	save(ada, original, "open", "generate")
+	leads("after joining was opened again", code, original)
+
+	// A code that has replaced another stays the series' own while registration is closed, and in the next run.
+	save(ada, original, "open", "leaked-code")
+	save(ada, original, "open", "generate")
+	leads("after the code was changed", code, "")
+	code = codeOf(original)
+	save(eve, edited, "open", code)
+	if save(ada, original, "closed", code) || save(ada, original, "open", code) {
+		t.Error("the hunt's own code got a warning")
+	}
+	var run rest.Hunt
+	s.must(t, &run, "POST", original+"/runs", ada, `{}`, rest.KeyHeader, longKey("ada"))
+	s.must(t, nil, "DELETE", original, apitest.Admin, "")
+	leads("the next run", code, string(run.ID))
+
+	s.must(t, nil, "DELETE", "/v1/hunts/"+string(run.ID), apitest.Admin, "")
+	leads("after the deletion", code, "")
 }
 
 func TestRegistrationCodeInPlaceOfJoinCode(t *testing.T) {
