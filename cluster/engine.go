@@ -58,7 +58,8 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
-	defer admission.Pause(ctx).Resume()
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 
 	id, err := e.partitionOf(ctx, cmd.Ref(), cmd.Slot)
 	if err != nil {
@@ -94,7 +95,8 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 func (e *nodeEngine) Read(
 	ctx context.Context, key engine.Key, consistency engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {
-	defer resumeAfterRead(admission.Pause(ctx), &err)
+	ctx, work := admission.PauseWithin(ctx)
+	defer resumeAfterRead(work, &err)
 
 	id, err := e.partitionOf(ctx, key.Hunt, key.Slot)
 	if err != nil {
@@ -129,7 +131,7 @@ func (e *nodeEngine) Scatter(
 	var inHand atomic.Int64 // the bytes of each partition's last response
 
 	// Each partition has a goroutine, which computes between its queries.
-	work := admission.Pause(ctx)
+	ctx, work := admission.PauseWithin(ctx)
 	defer work.Resume()
 	return e.client.Scatter(ctx, hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
 		defer work.Resume().Pause()

@@ -13,7 +13,8 @@ import (
 
 // ProposeAll takes the path that is described on nodeEngine, with a slice of commands for each partition.
 func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
-	defer admission.Pause(ctx).Resume()
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 
 	results := make([]partition.Result, len(cmds))
 	st, err := e.metadata.Table(ctx)

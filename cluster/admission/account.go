@@ -25,7 +25,9 @@ type Account struct {
 type accountKey struct{}
 
 // WithAccount returns a context whose turns and memory are those of a.
-func WithAccount(ctx context.Context, a *Account) context.Context { return &Context{ctx, a} }
+func WithAccount(ctx context.Context, a *Account) context.Context {
+	return &Context{Context: ctx, Account: a}
+}
 
 // Detach returns the context for work that outlasts the request of ctx. It has no account, and does not end with ctx.
 func Detach(ctx context.Context) context.Context { return WithAccount(context.WithoutCancel(ctx), nil) }
@@ -34,20 +36,28 @@ func Detach(ctx context.Context) context.Context { return WithAccount(context.Wi
 type Context struct {
 	context.Context
 	Account *Account
+	paused  bool // see PauseWithin
 }
 
 // Value implements context.Context.
 func (c *Context) Value(key any) any {
 	if key == (accountKey{}) {
-		return c.Account
+		return c
 	}
 	return c.Context.Value(key)
 }
 
-func accountOf(ctx context.Context) *Account {
-	a, _ := ctx.Value(accountKey{}).(*Account)
-	return a
+var noAccount = new(Context)
+
+// contextOf returns the innermost Context of ctx. It is never nil.
+func contextOf(ctx context.Context) *Context {
+	if c, ok := ctx.Value(accountKey{}).(*Context); ok {
+		return c
+	}
+	return noAccount
 }
+
+func accountOf(ctx context.Context) *Account { return contextOf(ctx).Account }
 
 // Displacer returns the function that ends the request of ctx, for Claim.Displace. It is never nil.
 func Displacer(ctx context.Context) func() {

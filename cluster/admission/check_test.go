@@ -67,8 +67,13 @@ func TestCheckReportsWhatIsHeld(t *testing.T) {
 			defer release()
 			_ = takeTurn(ctx)
 		}},
-		{name: "a place within a pause", run: func(ctx context.Context) {
+		{name: "a place in a nested pause", want: "pool of places", run: func(ctx context.Context) {
 			defer Pause(ctx).Resume()
+			withLease(Claim{}, takeTurn)(ctx)
+		}},
+		{name: "a place within a pause", run: func(ctx context.Context) {
+			ctx, work := PauseWithin(ctx)
+			defer work.Resume()
 			withLease(Claim{}, takeTurn)(ctx)
 		}},
 

@@ -126,7 +126,7 @@ func (t *Turns) Do(ctx context.Context, p Party, check Checker, f func(context.C
 		account Account
 		ctx     Context
 	})
-	own.ctx = Context{ctx, &own.account}
+	own.ctx = Context{Context: ctx, Account: &own.account}
 	own.account.Memory.claim.Holder = p.Holder // see HolderOf
 
 	if err := own.account.Work.Begin(ctx, t, p, check); err != nil {
@@ -159,15 +159,15 @@ func (t *Turns) RunInBackground(ctx context.Context, h Holder, check Checker, ta
 // resume counts one more computing goroutine of w, and blocks until that has a turn. It returns false if giveUp is
 // closed first, or w is aborted.
 func (t *Turns) resume(w *Work, giveUp <-chan struct{}) bool {
+	if checking {
+		w.checkHolds()
+	}
+
 	t.mu.Lock()
 	w.computing++
 	if w.computing <= w.held+w.waiting { // it ends a pause within a pause
 		t.mu.Unlock()
 		return true
-	}
-
-	if checking {
-		w.checkHolds()
 	}
 
 	// No waiter may take a turn that is free, or it would have done so. This therefore overtakes none.

@@ -55,7 +55,7 @@ type Work struct {
 
 // ErrNoTurn returns the Overloaded error for a request whose time has passed while it waited for a turn.
 func ErrNoTurn() error {
-	return Reject("too much is being computed for this organizer's hunts; the request was not applied")
+	return Reject("too much is being computed for this organizer or this kind of request; the request was not applied")
 }
 
 // Begin blocks until the work has its first turn. If turns is nil, it needs none. check may be nil. The error is that
@@ -176,8 +176,22 @@ func WorkOf(ctx context.Context) *Work {
 	return nil
 }
 
-// Pause is Work.Pause for the work of ctx.
-func Pause(ctx context.Context) *Work { return WorkOf(ctx).Pause() }
+// Pause is Work.Pause for the work of ctx. With a context of PauseWithin, it does nothing and returns nil.
+func Pause(ctx context.Context) *Work {
+	if c := contextOf(ctx); c.Account != nil && !c.paused {
+		return c.Account.Work.Pause()
+	}
+	return nil
+}
+
+// PauseWithin is Pause for a caller that will hold something during the pause. It also returns a context in which
+// further pauses do nothing.
+//
+// A Work only counts its goroutines. So it cannot tell a nested pause from the pause of another goroutine, and the end
+// of a nested pause may wait for a turn.
+func PauseWithin(ctx context.Context) (context.Context, *Work) {
+	return &Context{Context: ctx, Account: accountOf(ctx), paused: true}, Pause(ctx)
+}
 
 // Yield belongs in every loop that can take long, at a point where it may stop. It returns the error of ctx. Once in
 // each timeSlice, it also lets the tenant's other work go first, and returns the error of the work's Checker.
@@ -187,7 +201,7 @@ func Yield(ctx context.Context) error {
 		return cmp.Or(ctx.Err(), w.Aborted())
 	}
 
-	w.Pause().Resume()
+	Pause(ctx).Resume()
 	if err := cmp.Or(ctx.Err(), w.Check(ctx)); err != nil {
 		return err
 	}
@@ -208,9 +222,8 @@ func AsHost(ctx context.Context, hunt Holder, f func(context.Context) error) err
 	if !IsGuest(ctx) {
 		return f(ctx)
 	}
-	work := Pause(ctx)
-	defer work.Resume()
-	return work.turns.Do(ctx, Party{Holder: hunt, Kind: Background}, nil, f)
+	defer Pause(ctx).Resume()
+	return WorkOf(ctx).turns.Do(ctx, Party{Holder: hunt, Kind: Background}, nil, f)
 }
 
 // Mutex is a lock of one hunt that may be held during a pause, or while a turn is awaited. A goroutine that waited for

@@ -140,7 +140,8 @@ func (p *Pool) run(ctx context.Context, t *task, in any, o Options) (any, error)
 		}
 	}
 
-	defer admission.Pause(ctx).Resume()
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 	ctx, stop := supervise(ctx)
 	defer stop()
 	leave, err := p.tenants.Acquire(ctx, admission.HolderOf(ctx))

@@ -84,13 +84,13 @@ func (c *Cache) LastOverflow() time.Time { return c.lru.LastOverflow() }
 // Unavailable if ctx ends first.
 func (c *Cache) Compile(ctx context.Context, st *controller.State, entry catalog.Hunt) (*Hunt, error) {
 	doc := c.source(st, entry)
-	return c.load(ctx, doc, func() (*Hunt, error) { return doc.compile(ctx) })
+	return c.load(ctx, doc, doc.compile)
 }
 
 // CompileFrom is Compile for a caller that has the entry's document, because it has just stored that.
 func (c *Cache) CompileFrom(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	cached := func() *Hunt { return c.cached(entry) }
-	compile := func() (*Hunt, error) { return c.compile(entry, raw) }
+	compile := func(context.Context) (*Hunt, error) { return c.compile(entry, raw) }
 	return load(ctx, c.leases, entry.Tenant(), cached, compile)
 }
 
@@ -98,11 +98,12 @@ func (c *Cache) CompileFrom(ctx context.Context, entry catalog.Hunt, raw []byte)
 // the wait for a lease, the error is engine.ErrDocumentUnavailable. Any other error is about the document.
 func (c *Cache) CompileUncached(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	uncached := func() *Hunt { return nil }
-	return load(ctx, c.leases, entry.Tenant(), uncached, func() (*Hunt, error) { return compile(entry, raw) })
+	read := func(context.Context) (*Hunt, error) { return compile(entry, raw) }
+	return load(ctx, c.leases, entry.Tenant(), uncached, read)
 }
 
 // load returns the cached hunt for an entry, or else calls compile with a lease.
-func (c *Cache) load(ctx context.Context, doc *source, compile func() (*Hunt, error)) (*Hunt, error) {
+func (c *Cache) load(ctx context.Context, doc *source, compile reader[Hunt]) (*Hunt, error) {
 	return loadFrom(ctx, doc, func() *Hunt { return c.cached(doc.entry) }, compile)
 }
 
@@ -149,7 +150,7 @@ func (c *Cache) Summary(ctx context.Context, st *controller.State, entry catalog
 		return nil
 	}
 	doc := c.source(st, entry)
-	return loadFrom(ctx, doc, cached, func() (*Summary, error) { return c.readSummary(ctx, doc) })
+	return loadFrom(ctx, doc, cached, func(ctx context.Context) (*Summary, error) { return c.readSummary(ctx, doc) })
 }
 
 // readSummary parses a hunt's summary and caches it. It requires a lease.

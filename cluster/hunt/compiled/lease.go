@@ -42,17 +42,22 @@ func newLeases(memory admission.Memory, turns *admission.Turns) *leases {
 	}
 }
 
+// reader computes a value that needs a lease. Its context is that of admission.PauseWithin.
+type reader[T any] = func(context.Context) (*T, error)
+
 // load returns the result of cached if that is not nil, and otherwise calls read with a lease. read must fill the
 // cache, so that the callers who have queued for the same value need no lease. If ctx ends before read is called, the
 // error is errNoLease, and the caller has caused no work.
-func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T, read func() (*T, error)) (*T, error) {
-	return inOrder(ctx, l, tenant, cached, func() (*T, error) { return withLease(ctx, l, tenant, read) })
+func load[T any](ctx context.Context, l *leases, tenant string, cached func() *T, read reader[T]) (*T, error) {
+	return inOrder(ctx, l, tenant, cached, func(ctx context.Context) (*T, error) {
+		return withLease(ctx, l, tenant, read)
+	})
 }
 
 // loadFrom is load for a function that reads doc. It can also fail as engine.Documents.Read does.
-func loadFrom[T any](ctx context.Context, doc *source, cached func() *T, read func() (*T, error)) (*T, error) {
+func loadFrom[T any](ctx context.Context, doc *source, cached func() *T, read reader[T]) (*T, error) {
 	l, tenant := doc.cache.leases, doc.entry.Tenant()
-	return inOrder(ctx, l, tenant, cached, func() (*T, error) {
+	return inOrder(ctx, l, tenant, cached, func(ctx context.Context) (*T, error) {
 		if err := doc.prefetch(ctx); err != nil {
 			return nil, err
 		}
@@ -61,12 +66,13 @@ func loadFrom[T any](ctx context.Context, doc *source, cached func() *T, read fu
 }
 
 // inOrder calls f after the tenant's earlier callers, unless the value is cached by then.
-func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func() *T, f func() (*T, error)) (*T, error) {
+func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func() *T, f reader[T]) (*T, error) {
 	if v := cached(); v != nil {
 		return v, nil
 	}
 
-	defer admission.Pause(ctx).Resume()
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 	holder := admission.HolderOf(ctx) // orders the tenant's callers
 	holder.Tenant = tenant
 	release, err := l.tenants.Acquire(ctx, holder)
@@ -77,7 +83,7 @@ func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func()
 	if v := cached(); v != nil {
 		return v, nil
 	}
-	return f()
+	return f(ctx)
 }
 
 // withLease calls read with a lease, in a turn of the hunt's tenant. The caller's own turn does not serve: it may have
@@ -85,9 +91,9 @@ func inOrder[T any](ctx context.Context, l *leases, tenant string, cached func()
 //
 // The turn comes first, and is kept during the wait for the lease. A tenant that floods its own turns would otherwise
 // hold one of the node's few leases for as long as its queue takes.
-func withLease[T any](ctx context.Context, l *leases, tenant string, read func() (*T, error)) (value *T, err error) {
+func withLease[T any](ctx context.Context, l *leases, tenant string, read reader[T]) (value *T, err error) {
 	party := admission.Party{Holder: admission.Holder{Tenant: tenant}, Kind: admission.Background}
-	noLease := l.turns.Do(ctx, party, nil, func(ctx context.Context) error {
+	noLease := l.turns.Do(ctx, party, nil, func(context.Context) error {
 		lease, noLease := l.pool.Acquire(ctx, admission.Claim{Holder: admission.Holder{Tenant: tenant}})
 		if noLease != nil {
 			return noLease
@@ -97,7 +103,7 @@ func withLease[T any](ctx context.Context, l *leases, tenant string, read func()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		value, err = read()
+		value, err = read(ctx)
 		return nil
 	})
 	if noLease != nil {
@@ -108,8 +114,8 @@ func withLease[T any](ctx context.Context, l *leases, tenant string, read func()
 
 // WithLease calls f with a lease for compiling, in a turn of a tenant. It is for other work that needs about as much
 // memory, such as parsing a private copy of a stored document, or decoding a photo.
-func (c *Cache) WithLease(ctx context.Context, tenant string, f func() error) error {
+func (c *Cache) WithLease(ctx context.Context, tenant string, f func(context.Context) error) error {
 	uncached := func() *Hunt { return nil }
-	_, err := load(ctx, c.leases, tenant, uncached, func() (*Hunt, error) { return nil, f() })
+	_, err := load(ctx, c.leases, tenant, uncached, func(ctx context.Context) (*Hunt, error) { return nil, f(ctx) })
 	return err
 }

@@ -14,7 +14,7 @@ func TestTenantsShareLeases(t *testing.T) {
 		l := newLeases(0, admission.NewTurns(2, nil))
 		compile := func(tenant string, takes time.Duration) time.Duration {
 			began := time.Now()
-			load(t.Context(), l, tenant, func() *Hunt { return nil }, func() (*Hunt, error) {
+			load(t.Context(), l, tenant, func() *Hunt { return nil }, func(context.Context) (*Hunt, error) {
 				time.Sleep(takes)
 				return nil, nil
 			})
@@ -46,7 +46,7 @@ func TestNoLeaseIsHeldWhileATurnIsAwaited(t *testing.T) {
 		turns := admission.NewTurns(2, nil)
 		l := newLeases(0, turns)
 		compile := func(tenant string) {
-			load(t.Context(), l, tenant, func() *Hunt { return nil }, func() (*Hunt, error) { return nil, nil })
+			load(t.Context(), l, tenant, func() *Hunt { return nil }, func(context.Context) (*Hunt, error) { return nil, nil })
 		}
 
 		// As many tenants as there are leases keep their turns busy, and ask for a compilation.

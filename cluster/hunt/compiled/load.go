@@ -85,7 +85,7 @@ func (c *Cache) compileCurrent(ctx context.Context, st *controller.State, entry 
 		return c.cached(doc.entry)
 	}
 
-	return loadFrom(ctx, doc, cached, func() (*Hunt, error) { return doc.compile(ctx) })
+	return loadFrom(ctx, doc, cached, doc.compile)
 }
 
 // LoadVersion is like Load, but waits for the given version or a later one.

@@ -103,7 +103,7 @@ func (c *Cache) visibilityOf(
 	}
 
 	doc := c.source(st, entry)
-	return loadFrom(ctx, doc, cached, func() (*document.Visibility, error) {
+	return loadFrom(ctx, doc, cached, func(ctx context.Context) (*document.Visibility, error) {
 		raw, err := doc.read(ctx)
 		if err != nil {
 			return nil, err

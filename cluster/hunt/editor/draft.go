@@ -254,7 +254,7 @@ func (e *Editor) mayHaveTeams(ctx context.Context, h *compiled.Hunt) bool {
 
 // parseStored calls use with a lease and a document that it may modify.
 func (e *Editor) parseStored(ctx context.Context, stored []byte, use func(*document.Document) error) error {
-	return e.cache.WithLease(ctx, admission.HolderOf(ctx).Tenant, func() error {
+	return e.cache.WithLease(ctx, admission.HolderOf(ctx).Tenant, func(context.Context) error {
 		doc, err := document.ParseStored(stored)
 		if err != nil {
 			return err

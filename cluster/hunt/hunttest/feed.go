@@ -20,6 +20,7 @@ type subscriber struct {
 	pending   []partition.Change
 	err       error
 	reporting bool
+	losing    bool // see Engine.LoseChanges
 }
 
 // subscribers implements partition.Subscribers.
@@ -67,7 +68,7 @@ func (s *subscriber) add(changes []partition.Change) {
 		if c.OfHome() {
 			_, wanted = s.topics[engine.Topic{Hunt: c.Hunt, Home: true}]
 		}
-		if wanted && (s.only == 0 || c.Tags&s.only != 0) {
+		if wanted && !s.losing && (s.only == 0 || c.Tags&s.only != 0) {
 			s.pending = append(s.pending, c)
 			s.start()
 		}
@@ -80,6 +81,7 @@ func (s *subscriber) interrupt(err error) {
 		s.topics[t] = true
 	}
 	s.pending = nil
+	s.losing = false
 	s.err = err
 	s.start()
 }
@@ -138,6 +140,15 @@ func (e *Engine) Interrupt(err error) {
 	e.update(func() {
 		for _, s := range e.subscribers {
 			s.interrupt(err)
+		}
+	})
+}
+
+// LoseChanges keeps all changes from the subscribers until the next Interrupt.
+func (e *Engine) LoseChanges() {
+	e.update(func() {
+		for _, s := range e.subscribers {
+			s.losing = true
 		}
 	})
 }

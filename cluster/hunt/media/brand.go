@@ -81,7 +81,7 @@ func draw[K comparable](
 	ctx context.Context, hunts *compiled.Cache, session *access.Session,
 	results cache.LRU[K, []byte], key K, file io.Reader, convert func([]byte) []byte,
 ) (result []byte, _ error) {
-	err := hunts.WithLease(ctx, hunts.Holder(session.Ref().ID).Tenant, func() error {
+	err := hunts.WithLease(ctx, hunts.Holder(session.Ref().ID).Tenant, func(ctx context.Context) error {
 		var cached bool
 		if result, cached = results.Get(key); cached { // another request has drawn it during the wait
 			return nil

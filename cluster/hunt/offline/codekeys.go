@@ -101,7 +101,7 @@ func (s *Service) deriveKeys(ctx context.Context, h *compiled.Hunt, _ struct{}) 
 			return err
 		}
 
-		deriveNext := func() error {
+		deriveNext := func(context.Context) error {
 			code := k.Missing[0]
 			k.Keys[code] = s.derive(code, salt)
 			k.Missing = k.Missing[1:]

@@ -183,7 +183,7 @@ func (s *Service) prepare(ctx context.Context, h *compiled.Hunt, index fileIndex
 	}
 
 	var prepared *preparedPack
-	err = s.huntCache.WithLease(ctx, h.Tenant(), func() (err error) {
+	err = s.huntCache.WithLease(ctx, h.Tenant(), func(context.Context) (err error) {
 		prepared, err = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
 		return err
 	})

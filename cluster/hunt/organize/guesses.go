@@ -130,7 +130,7 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 	}
 
 	var doc *document.Document
-	err := s.huntCache.WithLease(ctx, session.Hunt().Tenant(), func() (err error) {
+	err := s.huntCache.WithLease(ctx, session.Hunt().Tenant(), func(ctx context.Context) (err error) {
 		if doc, err = document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept); err != nil {
 			return input.Invalid("accept", "%v", err)
 		}

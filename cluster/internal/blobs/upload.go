@@ -40,7 +40,7 @@ func commitTimeout(size int64) time.Duration {
 // Put implements engine.Blobs. It writes the file to the cache, from which the replicas fetch it.
 func (s *Service) Put(ctx context.Context, u engine.Upload) (_ partition.Blob, err error) {
 	// Only Write computes for the caller. The rest waits for disks and other nodes.
-	work := admission.Pause(ctx)
+	ctx, work := admission.PauseWithin(ctx)
 	defer work.Resume()
 	write := u.Write
 	u.Write = func(w io.Writer) error {

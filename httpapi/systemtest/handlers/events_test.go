@@ -148,7 +148,7 @@ func TestEventsResume(t *testing.T) {
 	})
 }
 
-// withoutDelta is an adjustment. The hub reads its entry, so a test can hold up the hub in that read.
+// withoutDelta is an adjustment. The hub reads its entry, so a test can delay or fail that read.
 const withoutDelta = `{"kind":"points","value":1,"reason":"r"}`
 
 // TestEventsAcrossGaps loses changes between the engine and the service.
@@ -169,8 +169,10 @@ func TestEventsAcrossGaps(t *testing.T) {
 			gate.Store(&release)
 			s.must(t, nil, "POST", teamsPath+"/red/adjustments", apitest.Organizer, withoutDelta)
 			synctest.Wait()
+			s.cluster.LoseChanges()
 			s.answer(t, "red", red, "gate", fmt.Sprint("lost ", i))
 			s.cluster.Interrupt(nil)
+			synctest.Wait()
 			release <- failure
 			synctest.Wait()
 			if n := s.cluster.Calls("Read") - reads; n != 1 {

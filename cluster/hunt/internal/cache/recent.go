@@ -193,7 +193,8 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 
 	// Only a request that really has to wait counts against maxWaiters, and not while it waits for its turn again.
-	defer admission.Pause(ctx).Resume()
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 	ctx, release, err := r.waiters.Start(ctx, holder)
 	if err != nil {
 		return &fsm.Error{
