@@ -25,6 +25,7 @@ type proposal struct {
 	err error // why the command was not applied or has no result, or else res.Err
 
 	history rpc.History     // on the node that routes the command
+	delayed bool            // on that node, if a leader has ever returned Unavailable; see sharedTurnTimeout
 	ctx     context.Context // on the leader, if the command has a trace of its own
 	shared  bool            // on the leader, if the commands of other hunts may wait for its batch
 }
@@ -217,8 +218,7 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 // mayWaitForTurn reports whether the leader may need a turn of the hunt's tenant for a command, to compile the hunt or
 // to match a guess. Such a command gets a batch of its own team or hunt, so that no others wait with it.
 func (c *Client) mayWaitForTurn(p *proposal) bool {
-	rejected := p.res.Err != nil && p.res.Err.Kind == fsm.Unavailable // see sharedTurnTimeout
-	if rejected || !p.cmd.ForTeam() {
+	if p.delayed || !p.cmd.ForTeam() {
 		return true
 	}
 	if !c.set.hooks.IsGuess(p.cmd) {
@@ -256,6 +256,7 @@ func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []
 		} else {
 			for i, res := range results {
 				ps[i].setResult(res) // includes the leader's failure to propose
+				ps[i].delayed = ps[i].delayed || ps[i].failedWith(fsm.Unavailable)
 			}
 		}
 		ps = ps[n:]
