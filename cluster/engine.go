@@ -169,6 +169,10 @@ func (e *nodeEngine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.
 	})
 }
 
+func (e *nodeEngine) Delegate(ctx context.Context, hunt fsm.HuntID, job any, task func(context.Context)) {
+	e.tasks.Delegate(ctx, e, hunt, job, task)
+}
+
 func (e *nodeEngine) Turns() *admission.Turns { return e.turns }
 
 func (e *nodeEngine) Subscribe(only partition.Tags, handle func(engine.Changes)) engine.Subscription {

@@ -250,7 +250,7 @@ func (n *Node) startLoops() {
 		rebuilder.Run,                  // rebuilds followers that have quarantined a hunt
 	}
 	for _, loop := range loops {
-		n.running.Go(func() { loop(n.ctx) })
+		n.running.Go(func() { loop(admission.ForAllTenants(n.ctx, "a loop of the node")) })
 	}
 
 	for _, m := range n.stores {

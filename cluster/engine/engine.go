@@ -143,8 +143,13 @@ type Engine interface {
 	// Go runs a task in a new goroutine. Its context ends with ctx, or when the node stops, which then
 	// waits for it. The application starts no other goroutine that can outlive a request.
 	//
-	// The task takes the turns of the hunt's tenant, and has a Watch. Only the node's own tasks name no hunt.
+	// The task takes the turns of the hunt's tenant, and has a Watch. Only the node's own tasks name no hunt,
+	// and they must wait for no turn.
 	Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context))
+	// Delegate is Go for the part of periodic work that may wait for a tenant's turn, as compiling a hunt or any query
+	// does. It does nothing while an earlier task of the same job is pending, so that a slow tenant's tasks cannot
+	// pile up. job is comparable, and has a type of the caller's own, like the key of a context's value.
+	Delegate(ctx context.Context, hunt fsm.HuntID, job any, task func(context.Context))
 	// Turns returns the node's turns.
 	Turns() *admission.Turns
 	// Replicas returns the partition replicas on this node.
@@ -211,7 +216,7 @@ type Replica interface {
 	// View calls f while no entry is being applied. f must not retain the machine.
 	View(f func(*partition.Machine))
 	// Propose commits a command as it is, without admission, routing or
-	// Hooks.Prepare. It loads the hunt if necessary. A rejection by the state machine is in the result.
+	// Hooks.Prepare. A rejection by the state machine, such as partition.ErrUnloaded, is in the result.
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
 }
 
@@ -247,7 +252,8 @@ type Hooks interface {
 	// NextWork returns when Maintain will next have work for a loaded hunt of m if nothing changes, or fsm.Never.
 	// An unloaded hunt is loaded again at that time. It must not block or retain the machine.
 	NextWork(m *partition.Machine, h fsm.HuntRef) fsm.Time
-	// Maintain is called every few seconds to finish interrupted work. Its calls are sequential.
+	// Maintain is called every few seconds to finish interrupted work. Its calls are sequential. It serves all
+	// tenants, so it must wait for no turn; see Engine.Delegate.
 	Maintain(ctx context.Context)
 	// LacksMemory reports whether the hunts in play need more memory than the node has. It must not block.
 	LacksMemory() bool
@@ -263,6 +269,9 @@ type Preparation struct {
 	// Turn bounds the waits that depend on the hunt's tenant: for its hunt to be compiled, and for a turn to match a
 	// guess. It ends no later than Lookup.
 	Turn context.Context
+	// Shared means that the commands of other tenants wait too. Turn is then brief, and nothing else may wait for the
+	// hunt's tenant. The sender repeats a command that fails as Unavailable in a batch of its own.
+	Shared bool
 	// Barrier blocks until the replica has applied every acknowledged command.
 	// Prepare must return its error unchanged.
 	Barrier func() error

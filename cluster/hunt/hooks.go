@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
@@ -102,7 +103,7 @@ func (k *hooks) prepare(
 	// The broadcast of an edit names only the version, and each leader adds the rules.
 	ref := cmd.Ref()
 	if cmd.Kind == partition.KindInstallHunt {
-		return k.installer.PrepareInstall(p.Lookup, ref, cmd.Version)
+		return k.installer.PrepareInstall(p, ref, cmd.Version)
 	}
 	if sheds(k.huntCache.Pressure(), cmd.Kind) {
 		return nil, compiled.ErrMemory
@@ -115,7 +116,7 @@ func (k *hooks) prepare(
 	if err != nil {
 		return nil, err
 	}
-	if h, err = k.storage.AdmitGrowth(p.Lookup, h, cmd); err != nil {
+	if h, err = k.storage.AdmitGrowth(p, h, cmd); err != nil {
 		return nil, err
 	}
 	if err := k.periods.Suspend(p.Lookup, cmd); err != nil {
@@ -126,7 +127,7 @@ func (k *hooks) prepare(
 	}
 
 	// Install the hunt, unless it belongs in another partition or this one has the version already.
-	if h, err = k.installer.LoadFor(p.Lookup, r, h); err != nil {
+	if h, err = k.installer.LoadFor(p, r, h); err != nil {
 		return nil, err
 	}
 	if err := k.installer.Install(ctx, r, h); err != nil {
@@ -250,6 +251,7 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 
 // Maintain implements engine.Hooks.
 func (k *hooks) Maintain(ctx context.Context) {
+	ctx = admission.ForAllTenants(ctx, "the periodic maintenance") // also in a test without a node
 	for _, maintain := range k.maintenance {
 		engine.Completes(k.log, "", func() { maintain(ctx) })
 	}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/admission"
 	"cairn/cluster/backup"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/teams"
@@ -625,5 +627,58 @@ func TestUnloadedHuntMissesEdit(t *testing.T) {
 			stub := s.live(0).stubOf(h)
 			return stub != nil && stub.Version > before.Version
 		})
+	})
+}
+
+// TestBusyTenantDelaysNoLoad takes the turns of a tenant whose hunt is unloaded. Neither a shared batch nor the loop
+// that loads hunts for their missed edits may wait for them.
+func TestBusyTenantDelaysNoLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, busy := newUnloadingSim(t)
+		defer s.close()
+		neighbor := s.createFrom(strings.Replace(simHunt, `"id":"h"`, `"id":"neighbor"`, 1), 1)
+		s.awaitUnloaded(busy)
+		before := s.awaitUnloaded(neighbor)
+
+		leader := s.live(s.leads(rpc.GroupOf(0)))
+		flood, endFlood := context.WithCancel(t.Context())
+		defer endFlood()
+		staff := admission.Party{Kind: admission.Staff}
+		staff.Tenant = leader.Meta.State().Tenant(busy.ID)
+		for range runtime.GOMAXPROCS(0) {
+			go leader.engine().Turns().Do(flood, staff, nil, func(context.Context) error {
+				<-flood.Done()
+				return nil
+			})
+		}
+		synctest.Wait()
+
+		envelope := partition.Envelope{Hunt: busy.ID, Incarnation: busy.Incarnation, Team: "late", Key: "k"}
+		results, took := forwardBatch(t, leader, game.Encode(&game.CreateTeam{Envelope: envelope, Name: "T"}))
+		if err := errOf(results[0]); fsm.KindOf(err) != fsm.Unavailable || took > 100*time.Millisecond {
+			t.Errorf("a shared batch has returned %v after %v of simulated time", err, took)
+		}
+
+		for _, h := range []HuntRef{busy, neighbor} {
+			s.do("close", func(ctx context.Context) error {
+				cmd := &catalog.SetHuntState{Now: leader.Clock.Time(), Hunt: h.ID, State: "closed"}
+				return onlyErr(leader.Meta.Propose(ctx, cmd))
+			})
+		}
+		hasEdit := func(h HuntRef) (ok bool) {
+			leader.Replicas.All()[0].View(func(m *partition.Machine) {
+				installed, _ := m.Installed(h.ID)
+				ok = installed.Version > before.Version
+			})
+			return ok
+		}
+		began := time.Now()
+		s.until("the neighbor has its edit", func() bool { return hasEdit(neighbor) })
+		if took := time.Since(began); took > 3*time.Second || hasEdit(busy) {
+			t.Errorf("the neighbor's edit took %v of simulated time; the other is done: %t", took, hasEdit(busy))
+		}
+
+		endFlood()
+		s.until("the busy tenant has its edit", func() bool { return hasEdit(busy) })
 	})
 }

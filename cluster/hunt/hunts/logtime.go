@@ -1,8 +1,10 @@
 package hunts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -169,10 +171,7 @@ func (r timeRepair) plan(ctx context.Context, h *compiled.Hunt, now fsm.Time) ([
 // future time: then only a read or a rejected request has advanced their time. Events are moved only by RepairTime,
 // because it may be the present clock that is wrong.
 func (s *Service) Maintain(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
-	defer cancel()
-
-	surveyed := map[fsm.HuntRef]bool{}
+	surveyed := map[fsm.HuntRef]*atomic.Bool{}
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
@@ -183,16 +182,26 @@ func (s *Service) Maintain(ctx context.Context) {
 		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
 		for _, h := range ahead {
 			// A hunt that is known to await RepairTime is not surveyed again.
-			engine.Completes(s.log, h.ID, func() {
-				surveyed[h] = surveyed[h] || s.surveyed[h] || s.repairUnrecordedTime(ctx, r, h)
-			})
+			awaitsRepair := cmp.Or(surveyed[h], s.surveyed[h], new(atomic.Bool))
+			surveyed[h] = awaitsRepair
+			if !awaitsRepair.Load() {
+				s.engine.Delegate(ctx, h.ID, repairJob(h.Incarnation), func(ctx context.Context) {
+					awaitsRepair.Store(s.repairUnrecordedTime(ctx, r, h))
+				})
+			}
 		}
 	}
 	s.surveyed = surveyed
 }
 
+// repairJob is the hunt whose time a task repairs.
+type repairJob fsm.Incarnation
+
 // repairUnrecordedTime reports whether the hunt has events in the future, and so was left as it is.
 func (s *Service) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+	defer cancel()
+
 	// This replica alone may show that the hunt has such events, which saves a survey of all partitions.
 	now := s.meta.Now()
 	var local view.TimeSurvey

@@ -4,6 +4,7 @@ package hunts
 
 import (
 	"log/slog"
+	"sync/atomic"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
@@ -22,7 +23,7 @@ type Service struct {
 	log       *slog.Logger
 
 	// surveyed is true for the hunts that are ahead and await RepairTime. Only Maintain uses it.
-	surveyed map[fsm.HuntRef]bool
+	surveyed map[fsm.HuntRef]*atomic.Bool
 }
 
 // New returns the service of a node.

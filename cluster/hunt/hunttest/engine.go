@@ -18,6 +18,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"hash/crc32"
+	"log/slog"
 	"reflect"
 	"sync"
 	"time"
@@ -120,6 +121,11 @@ func (bareHooks) Prepare(
 // Go implements engine.Engine. This engine never stops.
 func (e *Engine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context)) {
 	go engine.RunTask(ctx, e, hunt, task)
+}
+
+// Delegate implements engine.Engine. Unlike a node, it waits for the task, so that a test can check its effect at once.
+func (e *Engine) Delegate(ctx context.Context, hunt fsm.HuntID, _ any, task func(context.Context)) {
+	engine.Completes(slog.Default(), hunt, func() { engine.RunTask(ctx, e, hunt, task) })
 }
 
 // Turns implements engine.Engine.

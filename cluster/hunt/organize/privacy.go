@@ -2,7 +2,6 @@ package organize
 
 import (
 	"log/slog"
-	"sync"
 	"sync/atomic"
 
 	"cairn/cluster/engine"
@@ -22,8 +21,7 @@ type Privacy struct {
 	teams     *teams.Service
 	log       *slog.Logger
 
-	mu      sync.Mutex // held by Maintain
-	scanned map[expiryScope]expiryScan
+	scanned map[expiryScope]*atomic.Value // of expiryScan; only Maintain uses the map
 
 	// Each holds the fsm.HuntID of an overdue hunt, or "", as of the last call of Maintain and of EmptyTrash.
 	overdueTeams, overdueTrash atomic.Value

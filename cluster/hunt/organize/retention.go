@@ -3,6 +3,7 @@ package organize
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -67,13 +68,8 @@ func (s *Privacy) OverdueHunt() fsm.HuntID {
 //
 // It expires at most eraseStep teams of each hunt and partition. The next call retries what fails.
 func (s *Privacy) Maintain(ctx context.Context) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
-	defer cancel()
-
 	var overdue fsm.HuntID
-	scanned := map[expiryScope]expiryScan{} // a new map, which drops the scopes that this node no longer leads
+	scanned := map[expiryScope]*atomic.Value{} // a new map, which drops the scopes that this node no longer leads
 	for _, r := range s.engine.Replicas() {
 		if !r.Leads() {
 			continue
@@ -88,12 +84,14 @@ func (s *Privacy) Maintain(ctx context.Context) {
 				continue
 			}
 
-			last := s.scanned[scope]
-			if ctx.Err() == nil && time.Since(last.finished) >= period/scansPerPeriod {
-				last = s.scan(ctx, r, ref, period)
+			latest := cmp.Or(s.scanned[scope], new(atomic.Value))
+			scanned[scope] = latest
+			if last, _ := latest.Load().(expiryScan); time.Since(last.finished) >= period/scansPerPeriod {
+				s.engine.Delegate(ctx, ref.ID, scope, func(ctx context.Context) {
+					latest.Store(s.scan(ctx, r, ref, period))
+				})
 			}
-			scanned[scope] = last
-			if last.overdue {
+			if last, _ := latest.Load().(expiryScan); last.overdue {
 				overdue = max(overdue, ref.ID) // the same hunt in every round
 			}
 		}
@@ -105,10 +103,12 @@ func (s *Privacy) Maintain(ctx context.Context) {
 
 // scan expires some of a hunt's teams in a replica. That cannot be undone, so the clock must have held for a period.
 func (s *Privacy) scan(ctx context.Context, r engine.Replica, ref fsm.HuntRef, period time.Duration) (scan expiryScan) {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+	defer cancel()
 	confirmed := s.meta.ConfirmedNow(period)
 	late := s.meta.Now() - overdueAfter
 
-	// A panic for one hunt must not keep the following hunts from being erased.
+	// After a panic, the scan counts as finished, so that it is not repeated at once.
 	var more bool
 	err := engine.Contain(s.log, ref.ID, func() (err error) {
 		more, err = s.expire(ctx, r, ref, confirmed)

@@ -21,8 +21,6 @@ import (
 )
 
 const (
-	// maxJobs bounds the concurrent jobs of Maintain.
-	maxJobs = 64
 	// fenceTimeout is how long an edit has to commit after its fence.
 	fenceTimeout = 10 * time.Second
 	// reconcileTimeout allows for a scan of rules.MaxWinners.
@@ -35,8 +33,6 @@ const (
 // entries, expired fences and reconciliations. It looks for that work in its local replicas, so it sends nothing while
 // there is no work. The next call retries what fails.
 func (s *Service) Maintain(ctx context.Context) {
-	var jobs engine.Group
-	jobs.SetLimit(maxJobs)
 	now := s.engine.Metadata().Now()
 
 	// Start with an empty map, so that a stall is forgotten once its work no longer exists.
@@ -59,19 +55,17 @@ func (s *Service) Maintain(ctx context.Context) {
 			for _, work := range list {
 				key := stallKey{ref, r.ID(), work.Prize}
 				last := stalls[key]
+				s.setStall(key, last)
 				if last.pauses(work, now) {
-					s.setStall(key, last)
 					continue
 				}
 
-				jobs.Go(ctx, func() error {
-					var mayWait bool
-					err := engine.Contain(s.log, ref.ID, func() (err error) {
-						mayWait, err = s.finish(ctx, r, ref, work)
-						return err
-					})
+				s.engine.Delegate(ctx, ref.ID, key, func(ctx context.Context) {
+					mayWait, err := s.finish(ctx, r, ref, work)
 					if mayWait && err == nil {
 						s.setStall(key, last.next(work, now))
+					} else {
+						s.setStall(key, stall{})
 					}
 
 					// A deleted hunt, a partition without a quorum and a shutdown are expected, and not logged.
@@ -80,13 +74,10 @@ func (s *Service) Maintain(ctx context.Context) {
 						s.log.Warn("failed to settle a prize; will retry",
 							"hunt", ref.ID, "prize", work.Prize, "err", err)
 					}
-					return nil
 				})
 			}
 		}
 	}
-
-	_ = jobs.Wait(ctx) // the errors are logged
 }
 
 // workOf returns the unfinished work of a hunt in a replica. That includes erasing the winners' addresses, which cannot

@@ -11,6 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/raftgroup"
@@ -30,8 +31,8 @@ const (
 	// not know a hunt's version yet. The whole batch is delayed, so it is better to let the
 	// affected callers retry.
 	lookupTimeout = 300 * time.Millisecond
-	// sharedTurnTimeout limits how long a batch that all hunts share waits for the turns of one tenant, which that
-	// tenant can keep busy. The sender then repeats the affected commands in batches of their own.
+	// sharedTurnTimeout limits how long a batch or a loop that all hunts share waits for the turns of one tenant, which
+	// that tenant can keep busy. A batch's sender then repeats the affected commands in batches of their own.
 	sharedTurnTimeout = 20 * time.Millisecond
 	// maxResultBytes leaves room in a response to replace all further results with errResultDropped.
 	maxResultBytes = transport.MaxBody - 256*rpc.MaxBatch
@@ -160,7 +161,7 @@ func (r *Replica) start(
 	q.proposals = make([]*proposal, 0, len(ps))
 	q.prepared = make([]*partition.Command, 0, len(ps))
 	expensive := map[string][]expensiveCommand{} // by tenant
-	busy := map[string]bool{}                    // by tenant; see prepare
+	busy := busyTenants{}
 	for _, p := range ps {
 		if r.machine.quarantine.refuses(p.cmd) {
 			failAll([]*proposal{p}, r.errQuarantined())
@@ -201,28 +202,45 @@ func (r *Replica) start(
 	return q, failed
 }
 
-// prepare calls Hooks.Prepare. A command of a shared batch waits for its tenant's turns only for sharedTurnTimeout. If
-// that is in vain, the tenant is added to busy, and its further commands do not wait.
+// prepare calls Hooks.Prepare.
 func (r *Replica) prepare(
-	ctx context.Context, p *proposal, prep engine.Preparation, busy map[string]bool,
-) (*partition.Command, error) {
+	ctx context.Context, p *proposal, prep engine.Preparation, busy busyTenants,
+) (cmd *partition.Command, err error) {
 	if !p.shared || prep.Turn.Err() != nil {
 		return r.hooks.Prepare(ctx, r, p.cmd, prep)
 	}
 
-	tenant := r.meta.State().Tenant(p.cmd.Hunt)
-	wait, cancel := context.WithTimeout(prep.Turn, sharedTurnTimeout)
+	err = busy.wait(prep.Turn, r.meta.State().Tenant(p.cmd.Hunt), func(brief context.Context) error {
+		prep.Turn, prep.Shared = brief, true
+		cmd, err = r.hooks.Prepare(ctx, r, p.cmd, prep)
+		return err
+	})
+	return cmd, err
+}
+
+// busyTenants holds the tenants for which a goroutine that serves several has waited in vain. It is nil in a goroutine
+// that serves one tenant.
+type busyTenants map[string]bool
+
+// wait calls f, which waits for a tenant's turn or work until its context ends. Unless busy is nil, that is after
+// sharedTurnTimeout, or at once if the tenant is busy.
+func (busy busyTenants) wait(ctx context.Context, tenant string, f func(context.Context) error) error {
+	if busy == nil {
+		return f(ctx)
+	}
+
+	// So brief a wait is the one exception to admission.ForAllTenants, whose account it therefore leaves.
+	brief, cancel := context.WithTimeout(admission.WithAccount(ctx, nil), sharedTurnTimeout)
 	defer cancel()
 	if busy[tenant] {
 		cancel()
 	}
 
-	prep.Turn = wait
-	cmd, err := r.hooks.Prepare(ctx, r, p.cmd, prep)
-	if err != nil && fsm.KindOf(err) == fsm.Unavailable && wait.Err() != nil {
+	err := f(brief)
+	if err != nil && brief.Err() != nil {
 		busy[tenant] = true
 	}
-	return cmd, err
+	return err
 }
 
 func (q *queued) add(p *proposal, prepared *partition.Command) {
@@ -281,6 +299,9 @@ func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, bod
 		ps[i] = &all[i]
 	}
 
+	if len(ps) > 0 && ps[0].shared {
+		ctx = admission.ForAllTenants(ctx, "a shared batch of commands")
+	}
 	r.execute(ctx, ps, lookupTimeout)
 	return encodeResults(ps), nil
 }

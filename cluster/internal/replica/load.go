@@ -137,11 +137,21 @@ func (l *loader) undecodable(m *partition.Machine) (ids []fsm.HuntID) {
 // load loads a hunt as the leader, unless that has been done, and reports whether this call has done it. The caller
 // then repeats its request. The error is NotLeader or Unavailable, because that request has not been applied,
 // whatever has become of the load.
-func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (loaded bool, _ error) {
+func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef, busy busyTenants) (loaded bool, _ error) {
 	if !r.Leads() {
 		return false, r.notLeader()
 	}
-	unlock, err := r.loader.lock(ctx, hunt)
+	tenant := r.meta.State().Tenant(hunt.ID)
+	if busy[tenant] {
+		return false, errNotLoaded
+	}
+
+	// The request that is loading the hunt may be waiting for a turn.
+	var unlock func()
+	err := busy.wait(ctx, tenant, func(ctx context.Context) (err error) {
+		unlock, err = r.loader.lock(ctx, hunt)
+		return err
+	})
 	if err != nil {
 		return false, err
 	}
@@ -158,13 +168,13 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (loaded bool, _ er
 	if r.outOfSpace(r.id) {
 		return false, errNoSpaceToLoad
 	}
-	content, err := r.readState(ctx, stub)
+	content, err := r.readState(ctx, stub, busy)
 	if err != nil {
 		return false, err
 	}
 
 	r.idle.touch(hunt.Incarnation)
-	if err := r.commitLoad(ctx, stub, content); err != nil {
+	if err := r.commitLoad(ctx, stub, content, busy); err != nil {
 		return false, err
 	}
 	r.loads.Add(1)
@@ -173,7 +183,7 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (loaded bool, _ er
 	// broadcast. If this fails too, the application's maintenance finds the hunt, now that it is loaded.
 	if version, missed := r.missedEdit(stub); missed {
 		install := partition.InstallHunt(hunt.ID, hunt.Incarnation, version, fsm.Layout{}, nil)
-		r.commit(ctx, []*proposal{{cmd: install}}, lookupTimeout)
+		r.commit(ctx, []*proposal{{cmd: install, shared: busy != nil}}, lookupTimeout)
 	}
 	return true, nil
 }
@@ -182,11 +192,11 @@ func (r *Replica) load(ctx context.Context, hunt fsm.HuntRef) (loaded bool, _ er
 //
 // The last part folds all journals and scores all teams. A tenant can ask for all of its idle hunts at once, so each
 // load takes the tenant's whole share of an entry; see commitExpensive.
-func (r *Replica) commitLoad(ctx context.Context, stub *partition.Stub, content []byte) error {
+func (r *Replica) commitLoad(ctx context.Context, stub *partition.Stub, content []byte, busy busyTenants) error {
 	tenant := r.meta.State().Tenant(stub.Hunt.ID)
 	room := r.queuedSteps.open(tenant, MaxEntrySteps)
 	defer r.queuedSteps.close(tenant)
-	if room.Acquire(ctx, MaxEntrySteps) != nil {
+	if busy.wait(ctx, tenant, func(ctx context.Context) error { return room.Acquire(ctx, MaxEntrySteps) }) != nil {
 		return errNotLoaded
 	}
 	defer room.Release(MaxEntrySteps)
@@ -196,7 +206,7 @@ func (r *Replica) commitLoad(ctx context.Context, stub *partition.Stub, content 
 			return errNoSpaceToLoad
 		}
 
-		res, err := r.proposeOnce(ctx, cmd)
+		res, err := r.Propose(ctx, cmd)
 		if fsm.KindOf(err) == fsm.NotLeader {
 			return err
 		} else if err != nil || res.Err != nil {
@@ -214,7 +224,7 @@ func (r *Replica) missedEdit(stub *partition.Stub) (version uint64, missed bool)
 }
 
 // readState returns the content of a stub's state file, which is known to decode.
-func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, error) {
+func (r *Replica) readState(ctx context.Context, stub *partition.Stub, busy busyTenants) ([]byte, error) {
 	if r.loader.recentlyLost(stub.Hunt) {
 		return nil, errStateLost
 	}
@@ -226,9 +236,12 @@ func (r *Replica) readState(ctx context.Context, stub *partition.Stub) ([]byte, 
 
 	// A file that this release cannot decode would stop every replica if it reached the log.
 	if err == nil {
-		noTurn := r.turns.Do(ctx, r.partyOf(stub.Hunt.Incarnation), nil, func(context.Context) error {
-			_, _, err = r.machine.conf.ReadStateFile(stub.Hunt, content)
-			return nil
+		party := r.partyOf(stub.Hunt.Incarnation)
+		noTurn := busy.wait(ctx, party.Tenant, func(ctx context.Context) error {
+			return r.turns.Do(ctx, party, nil, func(context.Context) error {
+				_, _, err = r.machine.conf.ReadStateFile(stub.Hunt, content)
+				return nil
+			})
 		})
 		if noTurn != nil {
 			return nil, errNotLoaded
@@ -270,9 +283,13 @@ func (r *Replica) isCurrent(ctx context.Context, stub *partition.Stub) bool {
 // loadFor loads the hunts of the proposals that were rejected as unloaded. It returns the proposals that can be
 // committed again, and fails the others.
 func (r *Replica) loadFor(ctx context.Context, ps []*proposal) (ready []*proposal) {
+	var busy busyTenants
+	if ps[0].shared {
+		busy = busyTenants{}
+	}
 	for _, p := range ps {
 		if p.res.Err == partition.ErrUnloaded {
-			if _, err := r.load(ctx, p.cmd.Ref()); err != nil {
+			if _, err := r.load(ctx, p.cmd.Ref(), busy); err != nil {
 				failAll([]*proposal{p}, err)
 				continue
 			}

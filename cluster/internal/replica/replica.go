@@ -72,21 +72,8 @@ func (r *Replica) Leads() bool { return r.group.Leads() }
 // View calls f while no entry is being applied. f must not retain the machine.
 func (r *Replica) View(f func(*partition.Machine)) { r.machine.View(f) }
 
-// Propose commits a command as it is, and loads its hunt if necessary. A rejection by the state machine is in
-// the result.
+// Propose commits a command as it is. A rejection by the state machine is in the result.
 func (r *Replica) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
-	for {
-		res, err := r.proposeOnce(ctx, cmd)
-		if res.Err != partition.ErrUnloaded {
-			return res, err
-		}
-		if _, err := r.load(ctx, cmd.Ref()); err != nil {
-			return partition.Result{}, err
-		}
-	}
-}
-
-func (r *Replica) proposeOnce(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	if r.machine.quarantine.refuses(cmd) {
 		return partition.Result{}, r.errQuarantined()
 	}

@@ -139,7 +139,7 @@ func (s *Set) serveQuery(
 		}
 
 		// A follower cannot load the hunt. Its NotLeader sends the caller of a stale read to the leader.
-		if _, err := r.load(ctx, unloaded.Hunt); err != nil {
+		if _, err := r.load(ctx, unloaded.Hunt, nil); err != nil {
 			return resp, err
 		}
 	}

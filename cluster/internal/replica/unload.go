@@ -254,11 +254,12 @@ func (r *Replica) loadForMaintenance(ctx context.Context, hunts []fsm.HuntRef, l
 
 	ctx, cancel := context.WithTimeout(ctx, unloadTimeout)
 	defer cancel()
+	busy := busyTenants{}
 	for _, hunt := range hunts {
 		if ctx.Err() != nil || len(loaded) >= limit {
 			break
 		}
-		if didLoad, _ := r.load(ctx, hunt); didLoad { // it reports a lost file itself
+		if didLoad, _ := r.load(ctx, hunt, busy); didLoad { // it reports a lost file itself
 			r.View(func(m *partition.Machine) { r.idle.setIdle(hunt.Incarnation, m.HuntTime(hunt.ID)) })
 			loaded = append(loaded, hunt)
 		}
@@ -327,7 +328,7 @@ func (r *Replica) unload(ctx context.Context, hunt fsm.HuntRef, now fsm.Time, af
 		return err
 	}
 	return r.files.StoreState(ctx, r, hunt, file, content, func() error {
-		_, err := r.proposeOnce(ctx, partition.Unload(hunt, file, due)) // a rejection means that the hunt was used
+		_, err := r.Propose(ctx, partition.Unload(hunt, file, due)) // a rejection means that the hunt was used
 		return err
 	})
 }

@@ -43,7 +43,7 @@ var (
 
 // ownerGrowth is what this node has proposed for one owner since it last measured the owner's hunts.
 type ownerGrowth struct {
-	measuring chan struct{} // a semaphore of capacity 1
+	measuring admission.Mutex
 
 	mu    sync.Mutex
 	bytes int64
@@ -80,7 +80,7 @@ func (g *ownerGrowth) reset() {
 func (sm *StorageMeter) growthOf(owner string) *ownerGrowth {
 	g, ok := sm.growth.Load(owner)
 	if !ok {
-		empty := &ownerGrowth{measuring: make(chan struct{}, 1), hunts: map[fsm.Incarnation]bool{}}
+		empty := &ownerGrowth{measuring: admission.NewMutex(), hunts: map[fsm.Incarnation]bool{}}
 		g, _ = sm.growth.LoadOrStore(owner, empty)
 	}
 	return g.(*ownerGrowth)
@@ -90,7 +90,7 @@ func (sm *StorageMeter) growthOf(owner string) *ownerGrowth {
 // hunt to install first, which is newer than h if a measurement has changed the hunt's budget. The error is
 // BudgetExceeded, Unavailable, or an error of LoadForCommand.
 func (sm *StorageMeter) AdmitGrowth(
-	ctx context.Context, h *compiled.Hunt, cmd *partition.Command,
+	p engine.Preparation, h *compiled.Hunt, cmd *partition.Command,
 ) (*compiled.Hunt, error) {
 	if h.Owner == "" || h.BudgetSet || h.Restoring || !game.AddsData(cmd.Kind) {
 		return h, nil
@@ -114,14 +114,15 @@ func (sm *StorageMeter) AdmitGrowth(
 	if withinLimit || exempt {
 		return h, nil
 	}
-	if ctx.Err() != nil { // the engine first tries each command with an ended context, so that it cannot wait
-		return nil, errUnrecorded
-	}
 
-	if !sm.awaitMeasurement(ctx, h.Owner, growth, func() bool { return growth.add(cmd, limit) }) && !byPlayer {
+	// The engine first tries each command with an ended context. A measurement may also need the owner's turns.
+	if p.Lookup.Err() != nil || p.Shared {
 		return nil, errUnrecorded
 	}
-	return sm.cache.LoadForCommand(ctx, h.Ref())
+	if !sm.awaitMeasurement(p.Lookup, h.Owner, growth, func() bool { return growth.add(cmd, limit) }) && !byPlayer {
+		return nil, errUnrecorded
+	}
+	return sm.cache.LoadForCommand(p.Turn, h.Ref())
 }
 
 // awaitMeasurement records the storage of an owner's hunts until admit returns true. It returns false if a measurement
@@ -132,12 +133,10 @@ func (sm *StorageMeter) awaitMeasurement(
 ) bool {
 	ctx, cancel := context.WithTimeout(admission.WithAccount(ctx, nil), growthTimeout)
 	defer cancel()
-	select {
-	case growth.measuring <- struct{}{}:
-		defer func() { <-growth.measuring }()
-	case <-ctx.Done():
+	if !growth.measuring.Lock(ctx) {
 		return false
 	}
+	defer growth.measuring.Unlock()
 
 	for !admit() {
 		if sm.recordOwner(ctx, owner, growth) != nil {
@@ -165,7 +164,9 @@ func (sm *StorageMeter) recordOwner(ctx context.Context, owner string, growth *o
 			}
 		}
 	}
-	return round.commit(ctx)
+	err := round.commit(ctx)
+	sm.recordFailed.Store(err != nil || ctx.Err() != nil)
+	return err
 }
 
 func isLoaded(r engine.Replica, entry *catalog.Hunt) (loaded bool) {

@@ -9,7 +9,9 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -47,8 +49,13 @@ func NewInstaller(e engine.Engine, cache *compiled.Cache, log *slog.Logger) *Ins
 }
 
 // PrepareInstall returns the command that installs the given version of a hunt or a later one.
-func (in *Installer) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
-	h, err := in.cache.LoadVersion(ctx, ref, version)
+func (in *Installer) PrepareInstall(p engine.Preparation, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
+	if p.Shared { // LoadVersion would compile the hunt in this goroutine
+		if _, err := in.cache.LoadForCommand(p.Turn, ref); err != nil {
+			return nil, err
+		}
+	}
+	h, err := in.cache.LoadVersion(p.Turn, ref, version)
 	if err != nil {
 		return nil, err
 	}
@@ -57,16 +64,16 @@ func (in *Installer) PrepareInstall(ctx context.Context, ref fsm.HuntRef, versio
 
 // LoadFor returns h or a later version that the replica can install. A small hunt lives in one partition (see
 // fsm.Layout); if that is another one, the error is Moved.
-func (in *Installer) LoadFor(ctx context.Context, r engine.Replica, h *compiled.Hunt) (*compiled.Hunt, error) {
+func (in *Installer) LoadFor(p engine.Preparation, r engine.Replica, h *compiled.Hunt) (*compiled.Hunt, error) {
 	if belongs(r, h) {
 		return h, nil
 	}
 
 	// The node that has routed the command here may know that the hunt has spread, while this one does not yet.
-	if err := in.meta.ReadIndex(ctx); err != nil {
+	if err := in.meta.ReadIndex(p.Lookup); err != nil {
 		return nil, err
 	}
-	h, err := in.cache.Load(ctx, h.Ref())
+	h, err := in.cache.LoadForCommand(p.Turn, h.Ref())
 	if err == nil && !belongs(r, h) {
 		return nil, partition.ErrMoved
 	}
@@ -82,13 +89,15 @@ func belongs(r engine.Replica, h *compiled.Hunt) (ok bool) {
 	return ok
 }
 
-// Install proposes a hunt's version unless the replica has it already.
+// Install proposes a hunt's version unless the replica has it already, or has unloaded the hunt.
 func (in *Installer) Install(ctx context.Context, r engine.Replica, h *compiled.Hunt) error {
 	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
 
 	// After an edit, every waiting command finds the version missing. The first proposes it, and the others wait here.
+	ctx, work := admission.PauseWithin(ctx)
+	defer work.Resume()
 	entry, _ := in.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
 	sem := entry.(chan struct{})
 	select {
@@ -115,7 +124,7 @@ func (in *Installer) Install(ctx context.Context, r engine.Replica, h *compiled.
 	if res.Err != nil && res.Err.Kind == fsm.TooLarge {
 		in.tooLarge.Add(attempt, res.Err)
 	}
-	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
+	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: outdated, or just unloaded
 		return res.Err
 	}
 	return err
@@ -131,13 +140,14 @@ type installation struct {
 	version   uint64
 }
 
-// isInstalled reports whether the replica has a later version of a hunt, or this one and its layout.
+// isInstalled reports whether the replica has a later version of a hunt, or this one and its layout. An unloaded hunt
+// counts as installed: the engine loads it for the command that needs it, and then prepares that command again.
 func isInstalled(r engine.Replica, h *catalog.Hunt) (ok bool) {
 	r.View(func(m *partition.Machine) {
-		layout, _ := m.Layout(fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation})
+		layout, _ := m.Layout(compiled.RefOf(h))
 		version := VersionIn(m, h)
 		hasLayout := h.Layout.Small || !layout.Small
-		ok = version > h.Version || (version == h.Version && hasLayout)
+		ok = version > h.Version || (version == h.Version && hasLayout) || m.Stub(compiled.RefOf(h)) != nil
 	})
 	return ok
 }
@@ -168,28 +178,30 @@ func (in *Installer) Reconcile(ctx context.Context) {
 
 // reconcile applies to a partition that this node leads the edits and deletions that it has missed.
 func (in *Installer) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
-	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
-	defer cancel()
-
 	// A hunt that the partition has not loaded is installed by the first command that needs it.
-	for _, entry := range compiled.LoadedHunts(r, st) {
+	for ref, entry := range compiled.LoadedHunts(r, st) {
 		in.logLowBudget(r, &entry)
 		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
-		err := engine.Contain(in.log, entry.ID, func() error {
-			h, err := in.cache.Compile(ctx, st, entry)
-			if err != nil {
-				return err
+
+		job := installation{partition: r.ID(), hunt: ref.Incarnation} // of whichever version is current by then
+		in.engine.Delegate(ctx, ref.ID, job, func(ctx context.Context) {
+			ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+			defer cancel()
+			h, err := in.cache.Load(ctx, ref)
+			if err == nil {
+				err = in.Install(ctx, r, h)
 			}
-			return in.Install(ctx, r, h)
+			if call.IgnoreNotFound(err) != nil && !errors.Is(err, context.Canceled) {
+				in.log.Warn("failed to install a hunt's new version; will retry", "hunt", ref.ID,
+					"partition", r.ID(), "err", err)
+			}
 		})
-		if err != nil && !errors.Is(err, context.Canceled) {
-			in.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
-				"partition", r.ID(), "err", err)
-		}
 	}
 
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+	defer cancel()
 	for _, entry := range st.Deleted() {
 		if installedVersion(r, entry) == 0 {
 			continue

@@ -37,7 +37,7 @@ func NewStorageMeter(e engine.Engine, cache *compiled.Cache, log *slog.Logger) *
 }
 
 // One call of Record reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
-// partitions, so the call measures at most maxSpreadReads spread hunts.
+// partitions, so the call measures at most maxSpreadReads spread hunts of each owner.
 const (
 	maxRecordedHunts = 1000
 	maxSpreadReads   = 16
@@ -84,28 +84,56 @@ func StorageUnrecorded(m *partition.Machine, entry *catalog.Hunt) bool {
 // A hunt's budget is lowered only when that hunt's own storage changes. Each change of a budget is a new version, so an
 // owner could otherwise cause new versions of a hundred hunts by growing and shrinking one hunt.
 func (sm *StorageMeter) Record(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
-	defer cancel()
-
 	sm.growth.Clear()
 	st := sm.meta.State()
-	round := sm.newStorageRound(st, maxSpreadReads)
+	led := map[storageKey]bool{}
+	var small []huntPart
+	spread := map[measureJob][]huntPart{}
 	for _, r := range sm.engine.Replicas() {
 		if r.Leads() {
 			for _, entry := range compiled.LoadedHunts(r, st) {
-				engine.Completes(sm.log, entry.ID, func() { round.visit(ctx, r, &entry) })
+				if job := measureJob(entry.Owner); job != "" && entry.Layout.Small {
+					small = append(small, huntPart{r, &entry})
+				} else if job != "" {
+					spread[job] = append(spread[job], huntPart{r, &entry})
+					led[storageKey{r.ID(), entry.Incarnation}] = true
+				}
 			}
 		}
 	}
-	if round.commit(ctx) != nil {
-		return // with the old samples, the next call measures again
+
+	// A small hunt is measured in the local replica, and a spread hunt by a query, which takes its owner's turns. After
+	// an error the samples are unchanged, so the next call measures again.
+	sm.recordFailed.Store(sm.recordParts(ctx, st, small) != nil)
+	for job, parts := range spread {
+		measure := func(ctx context.Context) { _ = sm.recordParts(ctx, st, parts) }
+		sm.engine.Delegate(ctx, parts[0].entry.ID, job, measure)
 	}
 
 	for key := range sm.samples.Range {
-		if _, visited := round.samples[key.(storageKey)]; !visited {
+		if !led[key.(storageKey)] {
 			sm.samples.Delete(key)
 		}
 	}
+}
+
+// measureJob is the owner whose spread hunts a task measures.
+type measureJob string
+
+// huntPart is what one replica holds of a hunt.
+type huntPart struct {
+	replica engine.Replica
+	entry   *catalog.Hunt
+}
+
+func (sm *StorageMeter) recordParts(ctx context.Context, st *controller.State, parts []huntPart) error {
+	ctx, cancel := context.WithTimeout(ctx, compiled.MaintainTimeout)
+	defer cancel()
+	round := sm.newStorageRound(st, maxSpreadReads)
+	for _, part := range parts {
+		engine.Completes(sm.log, part.entry.ID, func() { round.visit(ctx, part.replica, part.entry) })
+	}
+	return round.commit(ctx)
 }
 
 // storageRound collects the measurements for one RecordStorage.
@@ -155,7 +183,6 @@ func (s *storageRound) commit(ctx context.Context) (err error) {
 	if len(s.cmd.Hunts) > 0 {
 		_, err = s.meter.meta.Propose(ctx, &s.cmd)
 	}
-	s.meter.recordFailed.Store(err != nil || ctx.Err() != nil)
 	if err != nil {
 		return err
 	}
@@ -190,9 +217,8 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *cat
 	}
 
 	key := storageKey{r.ID(), entry.Incarnation}
-	last, _ := s.meter.samples.Load(key)
-	s.samples[key], _ = last.(storageSample)
-	if sample == s.samples[key] || s.readsLeft == 0 {
+	stored, _ := s.meter.samples.Load(key)
+	if last, _ := stored.(storageSample); sample == last || s.readsLeft == 0 {
 		return entry.Storage
 	}
 
