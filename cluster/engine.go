@@ -114,8 +114,8 @@ func (e *nodeEngine) Read(
 	return resp, age, admission.ReserveRead(ctx, len(resp), len(resp))
 }
 
-// resumeAfterRead ends the pause of a query. A request that has been displaced meanwhile may have no turn, so it gets an
-// error instead of rows to decode.
+// resumeAfterRead ends the pause of a query. A request that has been displaced meanwhile may have no turn, so it gets
+// an error instead of rows to decode.
 func resumeAfterRead(work *admission.Work, err *error) { *err = cmp.Or(work.Resume().Aborted(), *err) }
 
 func (e *nodeEngine) Scatter(

@@ -199,7 +199,8 @@ func (r *Replica) evaluate(ctx context.Context, req *queryRequest) ([]byte, erro
 
 var errTenantReading = fsm.Errorf(fsm.Unavailable, "earlier reads of this organizer's hunts are still being evaluated")
 
-// clusterTenant takes the turns for reads that span hunts, such as the search for a join code. No hunt's id has a slash.
+// clusterTenant takes the turns for reads that span hunts, as a stranger's search for a join code does. No hunt's id
+// has a slash.
 const clusterTenant = "/cluster"
 
 // partyOf returns whose turns this node takes to compute for a hunt, which may be 0.
