@@ -111,7 +111,10 @@ func (e *nodeEngine) Read(
 	if err != nil {
 		return nil, 0, err
 	}
-	return resp, age, admission.ReserveRead(ctx, len(resp), len(resp))
+	if err := admission.ReserveRead(ctx, len(resp), len(resp)); err != nil {
+		return nil, 0, err
+	}
+	return resp, age, nil
 }
 
 // resumeAfterRead ends the pause of a query. A request that has been displaced meanwhile may have no turn, so it gets
@@ -152,7 +155,10 @@ func (e *nodeEngine) Scatter(
 
 			total := inHand.Add(int64(len(resp) - previous))
 			previous = len(resp)
-			return resp, age, admission.ReserveRead(ctx, len(resp), int(total))
+			if err := admission.ReserveRead(ctx, len(resp), int(total)); err != nil {
+				return nil, 0, err
+			}
+			return resp, age, nil
 		}
 		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, admitted) })
 	})

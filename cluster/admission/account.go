@@ -206,8 +206,8 @@ func (r *Reservation) Bind(pool *Pool, holder Holder, work *Work, displace func(
 	r.claim.Displace = displace
 }
 
-// Set replaces the lease with a lease of that many units, or releases it if units is 0. The error is Overloaded, and
-// nothing is then held.
+// Set replaces the lease with a lease of that many units, or releases it if units is 0. The error is Overloaded. The
+// caller may then wait for a turn before it frees what it has, so that stays reserved.
 func (r *Reservation) Set(units int) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -215,6 +215,7 @@ func (r *Reservation) Set(units int) (err error) {
 		return nil
 	}
 
+	inUse := min(units, r.claim.Units)
 	r.lease.Release()
 	r.lease = nil
 	r.claim.Units = units
@@ -222,7 +223,9 @@ func (r *Reservation) Set(units int) (err error) {
 		return nil
 	}
 	if r.lease, err = r.pool.Acquire(context.Background(), r.claim); err != nil {
-		r.claim.Units = 0
+		if r.claim.Units = inUse; inUse > 0 {
+			r.lease = r.pool.overdraw(r.claim)
+		}
 	}
 	return err
 }

@@ -193,6 +193,15 @@ func TestReadsAreReserved(t *testing.T) {
 	want("in a scan", mib+maxEarlierReads)
 	_ = ReserveRead(ctx, mib, 20*mib)
 	want("with a page of each of 20 partitions", mib+20*readFactor*mib)
+
+	// The rows that the request has are still in memory when it gets no more.
+	other, _ := pool.Acquire(t.Context(), Claim{Units: 100 * mib})
+	if ReserveRead(ctx, mib, 21*mib) == nil {
+		t.Error("a full pool has granted more")
+	}
+	other.Release()
+	want("after a rejection", mib+20*readFactor*mib)
+
 	_ = Reserve(ctx, 0)
 	want("at the end", 0)
 }

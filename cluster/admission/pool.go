@@ -158,6 +158,15 @@ func (p *Pool) acquire(ctx context.Context, l *Lease, c Claim) error {
 	return Reject("this node has reached its limit of " + p.conf.Name + "; retry later or on another node")
 }
 
+// overdraw grants a lease although the pool is full.
+func (p *Pool) overdraw(c Claim) *Lease {
+	l := &Lease{pool: p, claim: c}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.grant(l)
+	return l
+}
+
 // displace ends the work of a displaced claim. Its context ends first, so that it finds that when it continues.
 func (c *Claim) displace() {
 	c.Displace()
