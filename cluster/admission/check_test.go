@@ -225,3 +225,16 @@ func TestSlowTenantLeavesPermits(t *testing.T) {
 		}
 	})
 }
+
+func TestAnonymousPermitsCountUnderTheirHunt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewScheduler(Config{Tenant: func(h fsm.HuntID) string { return string(h) }})
+		ctx := WithAccount(t.Context(), &Account{Work: Work{turns: new(Turns), party: Party{Kind: Stranger}}})
+		for err := error(nil); err == nil; {
+			_, err = s.Acquire(ctx, Request{Hunt: "slow"})
+		}
+		if _, err := s.Acquire(ctx, Request{Hunt: "other"}); err != nil {
+			t.Errorf("a join of another hunt: %v", err)
+		}
+	})
+}

@@ -79,7 +79,7 @@ type Config struct {
 	// Rejected receives the reason of each rejection. A request that its client cancels
 	// is not reported.
 	Rejected func(reason string)
-	// Tenant returns the Holder.Tenant of a hunt, for a request whose work takes no turns. Any other counts under the
+	// Tenant returns the Holder.Tenant of a hunt, for a request whose turns have no tenant. Any other counts under the
 	// tenant of its turns. By default all hunts have the same.
 	Tenant func(fsm.HuntID) string
 }
@@ -269,8 +269,10 @@ func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 		return Permit{}, s.reject(ReasonDeadline, arrived)
 	}
 
-	party, takesTurns := WorkOf(ctx).Party()
-	if !takesTurns {
+	// The anonymous callers of all hunts can share their turns, as for joining. Their permits are not shared, because
+	// one hunt's owner decides how long a query of that hunt takes.
+	party, _ := WorkOf(ctx).Party()
+	if party.Tenant == "" {
 		party.Tenant = s.conf.Tenant(r.Hunt)
 	}
 	permit, w := s.enter(r, party.Tenant, arrived)

@@ -59,7 +59,7 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 			"Compile":        errOf(c.Compile(soon(), st, entry)),
 			"Summary":        errOf(c.Summary(soon(), st, entry)),
 			"Hides":          errOf(c.Hides(soon(), "h0", true)),
-			"PrepareInstall": errOf(installer.PrepareInstall(soon(), compiled.RefOf(&entry), 1)),
+			"PrepareInstall": errOf(installer.PrepareInstall(engine.Preparation{Turn: soon()}, compiled.RefOf(&entry), 1)),
 			"BeginRestore":   errOf(edit.BeginRestore(soon(), audit.Act{}, entry, []byte(testHunt))),
 		} {
 			if !errors.Is(err, engine.ErrDocumentUnavailable) {
