@@ -49,7 +49,7 @@ func (e *Editor) Put(
 		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
 	}
 	entry, _ := e.meta.State().Hunt(id)
-	p, err := e.prepare(ctx, act, id, source, entry.Owner)
+	p, err := e.prepare(ctx, act, completeInput{Source: source, ID: id}, entry.Owner)
 	if err != nil {
 		return nil, err
 	}
@@ -116,10 +116,8 @@ func (p *prepared) keepsSettings() bool {
 }
 
 // prepare completes a posted document with generated values such as codes, and checks that the cluster can run it.
-func (e *Editor) prepare(
-	ctx context.Context, act audit.Act, id fsm.HuntID, source []byte, owner string,
-) (*prepared, error) {
-	p, err := e.complete(ctx, id, source)
+func (e *Editor) prepare(ctx context.Context, act audit.Act, in completeInput, owner string) (*prepared, error) {
+	p, err := e.complete(ctx, &in)
 	if err != nil {
 		return nil, err
 	}

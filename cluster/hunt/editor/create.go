@@ -5,10 +5,12 @@ import (
 	"context"
 
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/message"
 )
 
 // Create adds a hunt to the catalog. Each partition installs it on first
@@ -38,7 +40,7 @@ func (e *Editor) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, s
 		return nil, err
 	}
 
-	p, err := e.prepare(ctx, act, h.ID, source, h.Owner)
+	p, _, err := e.prepareNew(ctx, act, completeInput{Source: source, ID: h.ID}, origin{owner: h.Owner})
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +62,33 @@ func (e *Editor) createFor(
 	return result, created, err
 }
 
+// prepareNew is prepare for a new hunt, and also returns the result of codeHash.
+//
+// A file that comes from another hunt has that hunt's generated code, which would lead this hunt's players there. So
+// the new hunt gets a code of its own. A run keeps the code of its series, which is on the posters.
+func (e *Editor) prepareNew(
+	ctx context.Context, act audit.Act, in completeInput, from origin,
+) (*prepared, uint32, error) {
+	p, err := e.prepare(ctx, act, in, from.owner)
+	if err != nil {
+		return nil, 0, err
+	}
+	if source, isRun := e.meta.State().HuntByIncarnation(from.runOf); isRun {
+		return p, e.codeHash(p, source.ID, false), nil
+	}
+
+	hash := e.codeHash(p, in.ID, from.owner == "")
+	if hash != 0 || !p.doc.HasGeneratedCode() || in.NewCode {
+		return p, hash, nil
+	}
+	in.NewCode = true
+	if p, hash, err = e.prepareNew(ctx, act, in, from); err == nil {
+		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
+			"this code was generated for another hunt, so this hunt has got a new one")})
+	}
+	return p, hash, err
+}
+
 // create makes one attempt to add a hunt, or a run of one.
 func (e *Editor) create(
 	ctx context.Context, act audit.Act, source []byte, from origin,
@@ -72,19 +101,12 @@ func (e *Editor) create(
 		return nil, false, err
 	}
 	id, requested := e.chooseID(id, from)
-	p, err := e.prepare(ctx, act, id, source, from.owner)
+	p, codeHash, err := e.prepareNew(ctx, act, completeInput{Source: source, ID: id}, from)
 	if err != nil {
 		return nil, false, err
 	}
 
 	doc := p.doc
-	series := doc.ID
-	if source, isRun := e.meta.State().HuntByIncarnation(from.runOf); isRun {
-		series = source.ID
-	}
-	mayAdopt := from.owner == "" && from.runOf == 0
-	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, series, mayAdopt))
-
 	res, err := e.store(ctx, act, doc.ID, p.Stored, nil, func(stored storedDocument) controller.Command {
 		cmd := &catalog.CreateHunt{
 			Now:       e.meta.Now(),
@@ -98,7 +120,7 @@ func (e *Editor) create(
 			RunOf:     from.runOf,
 			RunKey:    from.runKey,
 			HasPrizes: len(doc.Prizes) > 0,
-			Listing:   listing,
+			Listing:   compiled.ListingOf(e.cipher, doc, codeHash),
 		}
 		if from.owner != "" {
 			cmd.Creator = ""

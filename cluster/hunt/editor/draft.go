@@ -93,6 +93,7 @@ type completeInput struct {
 	Previous []byte     // the stored document that is replaced, or nil
 	Secret   []byte     // of this hunt only
 	HasTeams *bool      // nil if that has not been read
+	NewCode  bool       // replaces the registration code in Source with a generated one
 }
 
 // completed is a posted document with its generated values, such as codes.
@@ -140,6 +141,9 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	doc.ID = in.ID
+	if in.NewCode {
+		doc.RegistrationCode = document.GenerateCode
+	}
 	if err := doc.Generate(ctx, previous, in.Secret); err != nil {
 		return nil, err
 	}
@@ -177,16 +181,15 @@ type prepared struct {
 // parses that version again.
 const smallPrevious = 1 << 20
 
-// complete converts a posted document for the hunt with that id, which need not exist.
-func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ *prepared, err error) {
+// complete converts a posted document for the hunt with in.ID, which need not exist. It fills in the rest of in.
+func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, err error) {
 	st := e.meta.State()
-	in := &completeInput{Source: source, ID: id}
-	options := document.DraftOptions(source)
+	options := document.DraftOptions(in.Source)
 
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
 	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
 	p := prepared{previous: new(compiled.Hunt)}
-	if entry, exists := st.Hunt(id); exists {
+	if entry, exists := st.Hunt(in.ID); exists {
 		p.salt = entry.Salt
 		if p.previous, err = e.replaced(ctx, st, entry); err != nil {
 			return nil, err
@@ -196,7 +199,7 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 	} else {
 		rand.Read(p.salt[:])
 	}
-	in.Secret = e.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), p.salt[:]...))
+	in.Secret = e.secretOf(p.salt)
 	p.secret = in.Secret
 
 	p.completed, err = completeTask.Run(ctx, e.workers, in, options)
@@ -216,6 +219,11 @@ func (e *Editor) complete(ctx context.Context, id fsm.HuntID, source []byte) (_ 
 	})
 }
 
+// secretOf returns the input of the values that are generated for the hunt with that salt.
+func (e *Editor) secretOf(salt [32]byte) []byte {
+	return e.engine.Keyring().KeyedHash(append([]byte("\x00hunt secret\x00"), salt[:]...))
+}
+
 // codeHash returns the catalog.Listing.CodeHash of a document for the series of a hunt, by which the home page finds
 // it. Whoever has seen a code can write it into another hunt, so the hash is 0 unless the code was generated for this
 // series. The author then gets a warning, because the code works only on the hunt's own page.
@@ -229,7 +237,13 @@ func (e *Editor) codeHash(p *prepared, series fsm.HuntID, mayAdopt bool) uint32 
 	hash := compiled.ShortCodeHash(code)
 
 	// The hash is stored while registration is closed too, so that every edit and every run can inherit it.
-	inherited := slices.ContainsFunc(st.Runs(series), func(h catalog.Hunt) bool { return h.Listing.CodeHash == hash })
+	// Version 2.0.0 did not store it then, but a hunt's first code can be generated again.
+	isFirstOf := func(salt [32]byte) bool {
+		return salt != [32]byte{} && code == document.NewRegistrationCode(e.secretOf(salt), "")
+	}
+	inherited := slices.ContainsFunc(st.Runs(series), func(h catalog.Hunt) bool {
+		return h.Listing.CodeHash == hash || isFirstOf(h.Salt) || isFirstOf(h.Run.SeriesSalt)
+	})
 	replaces := func(old string) bool { return code == document.NewRegistrationCode(p.secret, old) }
 	generated := replaces("") || (p.previous.Document != nil && replaces(p.previous.Document.RegistrationCode))
 	adopted := mayAdopt && len(slices.Collect(st.HuntsByCodeHash(hash))) == 0

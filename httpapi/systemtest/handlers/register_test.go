@@ -409,8 +409,15 @@ func TestCopiedRegistrationCodeLeadsNowhere(t *testing.T) {
 	original := s.ownHunt(t, ada, lesson("rivers", "open", "generate"))
 	code := codeOf(original)
 
-	// Eve writes the code into a new hunt and into an old one, keeps it through an edit, and adds a run.
+	// A new hunt from the lesson's file has a code of its own, also if the request is repeated.
 	copied := s.ownHunt(t, eve, lesson("new", "open", code))
+	leads("a hunt from the file", codeOf(copied), copied)
+	if again := s.ownHunt(t, eve, lesson("new", "open", code)); again != copied {
+		t.Errorf("the repetition has created %s", again)
+	}
+
+	// Eve writes the code into that hunt and into an old one, keeps it through an edit, and adds a run.
+	save(eve, copied, "open", code)
 	edited := s.ownHunt(t, eve, lesson("old", "open", "generate"))
 	if !save(eve, edited, "closed", code) || !save(eve, edited, "open", "generate") {
 		t.Error("a copied code got no warning")
@@ -428,6 +435,17 @@ func TestCopiedRegistrationCodeLeadsNowhere(t *testing.T) {
 	leads("after joining was closed", code, "")
 	save(ada, original, "open", "generate")
 	leads("after joining was opened again", code, original)
+
+	// A run finds its way back to the series' first code, although no run has its hash any more.
+	var second rest.Hunt
+	first := s.ownHunt(t, ada, lesson("lakes", "open", "generate"))
+	printed := codeOf(first)
+	s.must(t, &second, "POST", first+"/runs", ada, `{}`, rest.KeyHeader, longKey("lakes"))
+	next := "/v1/hunts/" + string(second.ID)
+	save(ada, first, "closed", "")
+	save(ada, next, "open", "chosen-code")
+	save(ada, next, "open", printed)
+	leads("the printed code", printed, next)
 
 	// A code that has replaced another stays the series' own while registration is closed, and in the next run.
 	save(ada, original, "open", "leaked-code")
