@@ -67,7 +67,23 @@ func (c *call) Authorize() error {
 	}
 	c.Party = c.party()
 	c.watchCaller()
-	return nil
+	return c.reserveHunt()
+}
+
+// reserveHunt reserves the memory of the session's hunt until releaseHunt.
+func (c *call) reserveHunt() (err error) {
+	if c.session != nil {
+		c.endReservation, err = c.game.Live.ReserveForRequest(c.Ctx, c.session.Hunt())
+	}
+	return err
+}
+
+// releaseHunt is called once the request no longer refers to its hunt, or has become a stream, which reserves that
+// itself.
+func (c *call) releaseHunt() {
+	if c.endReservation != nil {
+		c.endReservation()
+	}
 }
 
 // party returns whose turns an authorized request takes.

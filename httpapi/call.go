@@ -32,6 +32,8 @@ type call struct {
 	cookie  bool            // the token came from a cookie
 	session *access.Session // nil on open routes
 
+	endReservation func() // see reserveHunt; may be nil
+
 	addressLimited error // the RateLimited of a sign-in from an address that is beyond its limit, or nil
 
 	// Authorize sets these for Check, and they do not change afterwards.
@@ -48,6 +50,7 @@ type call struct {
 
 // Handle implements pipeline.Handler.
 func (c *call) Handle() error {
+	defer c.releaseHunt()
 	if c.Route.Localized && c.IsRead() {
 		c.vary("Accept-Language")
 	}
@@ -208,6 +211,7 @@ func (c *call) unload() {
 	if c.session != nil {
 		c.session.Unload()
 	}
+	c.releaseHunt()
 }
 
 // setStaleness reports the maximum age of a stale read of a partition.

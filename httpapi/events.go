@@ -50,6 +50,7 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 		release()
 		return err
 	}
+	c.releaseHunt()
 	if err := c.StreamReservation()(stream.Size()); err != nil {
 		stream.Close()
 		release()

@@ -36,7 +36,7 @@ const openTimeout = pipeline.MaxTimeout
 const immutableFile = "private, max-age=31536000, immutable, no-transform"
 
 func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, error) {
-	in = unloadingReader{in, c.session}
+	in = unloadingReader{in, c}
 	var err error
 	switch {
 	case c.Principal.Role == access.RoleTeam:
@@ -110,11 +110,11 @@ func cleanBundle(_ context.Context, _ *rest.None, s worker.Streams) (*rest.None,
 // unloadingReader is the body of an upload, whose session does not keep its hunt while the client sends it.
 type unloadingReader struct {
 	io.Reader
-	session *access.Session
+	call *call
 }
 
 func (r unloadingReader) Read(p []byte) (int, error) {
-	r.session.Unload()
+	r.call.unload()
 	return r.Reader.Read(p)
 }
 

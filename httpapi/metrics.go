@@ -107,6 +107,7 @@ func (c *call) submitted(s *view.Submission, err error, took time.Duration) {
 // service, because of overload or because its token could not be checked. Client errors are not
 // recorded.
 func (c *call) Failed(err error) {
+	c.releaseHunt() // if the request got no turn, Handle has not run
 	c.withdrawAdvice(err)
 	if o := outcomeOf(err); c.Route.Access == permission.Play && !c.counted && o != outcomeRejected {
 		c.submitted(nil, err, time.Since(c.Began))

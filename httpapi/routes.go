@@ -108,7 +108,7 @@ func bindBatch[Params, In, Out, Line any](
 		}
 
 		// The body can take hours, during which the request must not keep a version of the hunt in memory.
-		c.session.Unload()
+		c.unload()
 		reload := func(ctx context.Context) error {
 			h, err := c.game.Cache.Load(ctx, c.session.Ref())
 			if err != nil {

@@ -41,6 +41,7 @@ func openState(c *call, version string) (*stateStream, error) {
 		release()
 		return nil, err
 	}
+	c.releaseHunt()
 	return &stateStream{
 		StateStream: stream,
 		checkToken:  c.tokenCheck(),

@@ -21,14 +21,15 @@ const (
 const (
 	// Pools. A full pool displaces its largest holder, or makes a claim wait; see Pool.
 
-	CompilingBytes    = 256 << 20 // stored hunts that are being parsed and compiled
-	StreamedHuntBytes = 256 << 20 // compiled hunts and notices that streams refer to, most of which are also cached
-	ResponseBytes     = 256 << 20 // large responses and messages, until their clients have read them
-	BatchBodyBytes    = 128 << 20 // the bodies of batches, as far as they have arrived
-	RunningBatchBytes = 192 << 20 // the lines and results of the batches that have arrived
-	PhotoUploadBytes  = 128 << 20 // buffers of uploads by teams
-	FileUploadBytes   = 256 << 20 // buffers of uploads by organizers
-	DownloadBytes     = 512 << 20 // buffers of downloads
+	CompilingBytes     = 256 << 20 // stored hunts that are being parsed and compiled
+	StreamedHuntBytes  = 256 << 20 // compiled hunts and notices that streams refer to, most of which are also cached
+	RequestedHuntBytes = 128 << 20 // large compiled hunts that requests refer to, likewise
+	ResponseBytes      = 256 << 20 // large responses and messages, until their clients have read them
+	BatchBodyBytes     = 128 << 20 // the bodies of batches, as far as they have arrived
+	RunningBatchBytes  = 192 << 20 // the lines and results of the batches that have arrived
+	PhotoUploadBytes   = 128 << 20 // buffers of uploads by teams
+	FileUploadBytes    = 256 << 20 // buffers of uploads by organizers
+	DownloadBytes      = 512 << 20 // buffers of downloads
 
 	// Caches. An evicted value is computed again on its next use.
 

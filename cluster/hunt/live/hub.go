@@ -39,8 +39,9 @@ type Hub struct {
 	views     *hunts.Service
 	notices   *notices.Store
 	teamReads *admission.TenantLimit // see maxTeamReads
-	versions  *versions
-	sub       engine.Subscription // reports to dispatch
+	versions  *versions              // that streams refer to
+	requested *versions              // that requests refer to
+	sub       engine.Subscription    // reports to dispatch
 	log       *slog.Logger
 
 	mu    sync.Mutex
@@ -67,8 +68,9 @@ func NewHub(
 		teamReads: admission.NewTenantLimit(admission.PoolConfig{
 			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
-		versions: newVersions(huntCache.Memory().Scale(admission.StreamedHuntBytes)),
-		hunts:    map[fsm.HuntRef]*watchedHunt{},
+		versions:  newVersions("hunts with open streams", huntCache.Memory().Scale(admission.StreamedHuntBytes)),
+		requested: newVersions("large hunts in use", huntCache.Memory().Scale(admission.RequestedHuntBytes)),
+		hunts:     map[fsm.HuntRef]*watchedHunt{},
 	}
 	h.sub = e.Subscribe(0, h.dispatch)
 	return h

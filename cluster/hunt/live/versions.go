@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document/match"
 	"cairn/fsm"
 )
 
@@ -23,14 +24,15 @@ type versions struct {
 type versionKey struct {
 	hunt    fsm.Incarnation
 	version uint64
-	notices int // the bytes that are reserved for the hunt's notices
+	copy    *match.Matcher // a version that the cache has evicted is compiled again, while the first copy is still in use
+	notices int            // the bytes that are reserved for the hunt's notices
 }
 
 // noticesStep is the unit in which memory is reserved for notices, so that few notices cause a new lease.
 const noticesStep = 16 << 10
 
 func keyOf(h *compiled.Hunt, noticeBytes int) versionKey {
-	return versionKey{h.Incarnation, h.Version, noticeBytes / noticesStep * noticesStep}
+	return versionKey{h.Incarnation, h.Version, h.Matcher, noticeBytes / noticesStep * noticesStep}
 }
 
 type heldVersion struct {
@@ -46,9 +48,9 @@ type versionUse struct {
 	stop func() bool // keeps a displacement from ending the stream
 }
 
-func newVersions(maxBytes int) *versions {
+func newVersions(name string, maxBytes int) *versions {
 	return &versions{
-		pool: admission.NewPool(admission.PoolConfig{Name: "hunts with open streams", Size: maxBytes}),
+		pool: admission.NewPool(admission.PoolConfig{Name: name, Size: maxBytes}),
 		held: map[versionKey]*heldVersion{},
 	}
 }
@@ -91,6 +93,23 @@ func (v *versions) release(use versionUse) {
 	if v.held[use.key] == use.heldVersion {
 		delete(v.held, use.key)
 	}
+}
+
+// largeHunt is the memory, in bytes, from which a request reserves its hunt.
+const largeHunt = 256 << 10
+
+// ReserveForRequest reserves the memory of the hunt that the request of ctx refers to, which may be nil. The cache may
+// evict that hunt while the request waits for its body or for a turn. A displacement ends the request. release may be
+// called repeatedly. The error is Overloaded.
+func (h *Hub) ReserveForRequest(ctx context.Context, hunt *compiled.Hunt) (release func(), _ error) {
+	if hunt == nil || hunt.Memory() < largeHunt {
+		return func() {}, nil
+	}
+	use, err := h.requested.acquire(hunt, 0, func() { admission.Displacer(ctx)() })
+	if err != nil {
+		return nil, err
+	}
+	return sync.OnceFunc(func() { h.requested.release(use) }), nil
 }
 
 // reserveHunts reserves the memory of all hunts that the stream refers to, and releases that of any other. It must be

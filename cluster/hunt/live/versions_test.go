@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document/match"
 	"cairn/cluster/hunt/notices"
 	"cairn/fsm/controller/catalog"
 )
@@ -13,7 +14,7 @@ import (
 // TestOldVersionsAreDisplaced has a stream for each version of a hunt, as if none of them could catch up.
 func TestOldVersionsAreDisplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		hub := &Hub{versions: newVersions(admission.StreamedHuntBytes)}
+		hub := &Hub{versions: newVersions("hunts", admission.StreamedHuntBytes)}
 		hub.versions.pool = admission.NewPool(admission.PoolConfig{Size: 3}) // a hunt without memory counts as 1
 
 		ended := map[uint64]int{}
@@ -44,4 +45,20 @@ func TestOldVersionsAreDisplaced(t *testing.T) {
 		}
 		synctest.Wait()
 	})
+}
+
+// TestCopiesOfOneVersionAreReserved has two streams on a hunt that the cache has evicted, and one on its next copy.
+func TestCopiesOfOneVersionAreReserved(t *testing.T) {
+	v := newVersions("hunts", 10)
+	evicted, cached := &compiled.Hunt{Matcher: new(match.Matcher)}, &compiled.Hunt{Matcher: new(match.Matcher)}
+	for _, h := range []*compiled.Hunt{evicted, evicted, cached} {
+		use, err := v.acquire(h, 0, func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer v.release(use)
+	}
+	if v.pool.Held() != 2 {
+		t.Errorf("%d copies are reserved", v.pool.Held())
+	}
 }
