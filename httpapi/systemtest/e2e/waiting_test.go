@@ -33,6 +33,7 @@ func TestWaitingOwnerStopsNoNeighbor(t *testing.T) {
 	t.Run("permits on three nodes", func(t *testing.T) { testWaitingWithPermits(t, 3) })
 	t.Run("rows of lists", testWaitingWithRows)
 	t.Run("bodies of drafts", testWaitingWithBodies)
+	t.Run("evicted hunts", testWaitingWithHunts)
 	t.Run("notices of another hunt", testWaitingWithNotices)
 	t.Run("event streams", testWaitingInEventStreams)
 	t.Run("rehearsals", testWaitingInRehearsals)
@@ -155,6 +156,31 @@ func testWaitingWithBodies(t *testing.T) {
 		failOn(t, uploads[i].SetWriteDeadline(time.Now().Add(500*time.Millisecond)))
 		_, _ = uploads[i].Write(mostOfBody)
 		neighbor.playRound(checkDraft)
+	}
+}
+
+// A request refers to its compiled hunt, also after the cache has evicted that. These hunts do not fit into the cache
+// together, so each request compiles a copy of about 10 MB, and then withholds its body.
+func testWaitingWithHunts(t *testing.T) {
+	const memory, requests = 1 * gib, 120
+	c := startForOwners(t, 1, memory)
+	hostile, neighbor := c.newHostileOwner("hostile"), c.newNeighbor()
+	var teams [14]rest.TeamPath
+	for i := range teams {
+		teams[i], _ = hostile.createHunt(slowQuiz(fsm.HuntID(fmt.Sprint("large-", i)), 40))
+	}
+
+	for i := 0; i < requests && !t.Failed(); i++ {
+		guess := hostile.begin(hostile.creator, http.MethodPost, rest.SubmitGuess.URL(teams[i%len(teams)]),
+			"Content-Length: 100", "Expect: 100-continue", "Cairn-Timeout: 60s", fmt.Sprint(rest.KeyHeader, ": ", i))
+		_, _ = guess.readStatus() // 100, or 503 if the request is beyond its owner's share
+		if i%len(teams) == 0 {
+			neighbor.playRound()
+		}
+	}
+
+	if peak := peakMemory(t, c.PID(0)); peak >= memory/2 {
+		t.Errorf("the node has needed %d of its %d MiB", peak/mib, memory/mib)
 	}
 }
 
