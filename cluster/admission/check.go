@@ -101,6 +101,7 @@ func goroutineOf(stack []byte) string {
 }
 
 func (w *Work) report(what string, acquired []byte) {
-	violated(fmt.Sprintf("admission: work waits for a turn of tenant %q while it holds %s, which other tenants can need; "+
-		"see cluster/admission/DESIGN.md\n\nacquired in %s\n\nwaiting in %s", w.party.Tenant, what, acquired, debug.Stack()))
+	const format = "admission: work waits for a turn of tenant %q while it holds %s, which other tenants can need; " +
+		"see cluster/admission/DESIGN.md\n\nacquired in %s\n\nwaiting in %s"
+	violated(fmt.Sprintf(format, w.party.Tenant, what, acquired, debug.Stack()))
 }

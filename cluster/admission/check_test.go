@@ -92,7 +92,8 @@ func TestCheckReportsWhatIsHeld(t *testing.T) {
 			_ = takeTurnOfBen(ForAllTenants(ctx, "the maintenance"))
 		}},
 		{name: "its task", run: func(ctx context.Context) {
-			turns.RunInBackground(ForAllTenants(ctx, "the maintenance"), Holder{Tenant: "ben"}, nil, func(context.Context) {})
+			ctx = ForAllTenants(ctx, "the maintenance")
+			turns.RunInBackground(ctx, Holder{Tenant: "ben"}, nil, func(context.Context) {})
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -213,7 +214,8 @@ func TestSlowTenantLeavesPermits(t *testing.T) {
 		acquireAll := func(tenant string, lanes int) (granted int) {
 			ctx := WithAccount(t.Context(), &Account{Work: Work{turns: new(Turns), party: staff(tenant, "a")}})
 			for ; ; granted++ {
-				if _, err := s.Acquire(ctx, Request{Hunt: "of-ben", Partition: fsm.PartitionID(granted % lanes)}); err != nil {
+				request := Request{Hunt: "of-ben", Partition: fsm.PartitionID(granted % lanes)}
+				if _, err := s.Acquire(ctx, request); err != nil {
 					return granted
 				}
 			}

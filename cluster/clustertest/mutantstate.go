@@ -62,8 +62,8 @@ var stateMutants = []Mutant{
 	{
 		"notice-no-gap", "a node does not read the notices when its subscription begins",
 		[]Change{{
-			"cluster/hunt/live/home.go", "topic.Home && c.Err == nil",
-			"topic.Home && c.Err == nil && !mutant.On(\"notice-no-gap\")",
+			"cluster/hunt/live/dispatch.go", "	case topic.Home:\n",
+			"	case topic.Home && mutant.On(\"notice-no-gap\"):\n	case topic.Home:\n",
 		}},
 	},
 	{

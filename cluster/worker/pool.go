@@ -213,8 +213,8 @@ func (p *Pool) attempt(parent context.Context, t *task, in any) (any, error) {
 	}
 	defer lease.Release()
 
-	// The task keeps its turn to the end, because its tenant would decide how long it waits for the next with one of the
-	// node's few places in hand. Without an account, admission.Yield only reports the end of the context.
+	// The task keeps its turn to the end, because its tenant would decide how long it waits for the next with one of
+	// the node's few places in hand. Without an account, admission.Yield only reports the end of the context.
 	ctx, cancel := context.WithTimeout(admission.WithAccount(parent, nil), attemptTimeout)
 	defer cancel()
 	out, err := t.convert(context.WithValue(ctx, attemptKey{}, cancel), in, Streams{})

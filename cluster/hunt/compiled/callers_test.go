@@ -52,6 +52,7 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 		// is invalid, so it would have another error if it went on.
 		_, editErr := edit.Put(soon(), audit.Act{}, "h0", entry.Version, []byte(`{"id":"h0","unknown":1}`))
 		_, _, createErr := edit.Create(soon(), audit.Act{}, []byte(testHunt))
+		preparation := engine.Preparation{Turn: soon()}
 		for name, err := range map[string]error{
 			"an edit":        editErr,
 			"Create":         createErr,
@@ -59,7 +60,7 @@ func TestNothingIsCompiledWithoutLease(t *testing.T) {
 			"Compile":        errOf(c.Compile(soon(), st, entry)),
 			"Summary":        errOf(c.Summary(soon(), st, entry)),
 			"Hides":          errOf(c.Hides(soon(), "h0", true)),
-			"PrepareInstall": errOf(installer.PrepareInstall(engine.Preparation{Turn: soon()}, compiled.RefOf(&entry), 1)),
+			"PrepareInstall": errOf(installer.PrepareInstall(preparation, compiled.RefOf(&entry), 1)),
 			"BeginRestore":   errOf(edit.BeginRestore(soon(), audit.Act{}, entry, []byte(testHunt))),
 		} {
 			if !errors.Is(err, engine.ErrDocumentUnavailable) {

@@ -46,7 +46,8 @@ func TestNoLeaseIsHeldWhileATurnIsAwaited(t *testing.T) {
 		turns := admission.NewTurns(2, nil)
 		l := newLeases(0, turns)
 		compile := func(tenant string) {
-			load(t.Context(), l, tenant, func() *Hunt { return nil }, func(context.Context) (*Hunt, error) { return nil, nil })
+			read := func(context.Context) (*Hunt, error) { return nil, nil }
+			load(t.Context(), l, tenant, func() *Hunt { return nil }, read)
 		}
 
 		// As many tenants as there are leases keep their turns busy, and ask for a compilation.

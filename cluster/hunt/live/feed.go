@@ -16,7 +16,7 @@ import (
 
 // A partition reports the changes of all of its hunts to one goroutine, which must not wait while one hunt is compiled
 // or its tenant has no turn. So what has to be read is read by a task for each hunt and partition. The task makes one
-// query for up to view.MaxTails teams, however many streams they have. Changes that arrive meanwhile form its next plan.
+// query for up to view.MaxTails teams, however many streams they have. Later changes form its next plan.
 
 // feedReads is the work of one such task. Hub.mu guards it.
 type feedReads struct{ current, next readPlan }

@@ -24,7 +24,7 @@ type versions struct {
 type versionKey struct {
 	hunt    fsm.Incarnation
 	version uint64
-	copy    *match.Matcher // a version that the cache has evicted is compiled again, while the first copy is still in use
+	copy    *match.Matcher // after an eviction, a version is compiled again while its first copy is in use
 	notices int            // the bytes that are reserved for the hunt's notices
 }
 

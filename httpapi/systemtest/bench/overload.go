@@ -34,8 +34,8 @@ const (
 )
 
 // comparedPhases is the number of phases before the overload, and of those after the repair. On a node with a small
-// quota a garbage collection takes half a second, so one phase can have twice the p99 of the next. Medians are therefore
-// compared.
+// quota a garbage collection takes half a second, so one phase can have twice the p99 of the next. Medians are
+// therefore compared.
 const comparedPhases = 3
 
 // The first phases of an overload, in their order. The repair takes as many phases as it needs, and comparedPhases more
@@ -184,16 +184,17 @@ func (p *overload) plan(ctx context.Context, b *limitedBed, capacity float64, l 
 	plan.Probe = true // thousands of new connections would be a load of their own
 
 	// The run is stopped after the phases that it needs.
-	repairPhases := int(maxRepair/p.duration) + 1
-	plan.Phases = slices.Repeat([]load.Phase{{For: p.duration, Rate: normal}}, phaseRepair+repairPhases+comparedPhases+1)
+	const afterAndSpare = comparedPhases + 1
+	phases := phaseRepair + int(maxRepair/p.duration) + 1 + afterAndSpare
+	plan.Phases = slices.Repeat([]load.Phase{{For: p.duration, Rate: normal}}, phases)
 	plan.Phases[phaseWarmup].For = limitedWarmup
 	plan.Phases[phaseOverload].Rate = excessive
 	plan.Phases[phaseKilled].Rate = excessive
 	return plan, nil
 }
 
-// offer runs the plan until comparedPhases have followed the repair. It returns the report of the phases until then, and
-// the peak memory of each in MiB.
+// offer runs the plan until comparedPhases have followed the repair. It returns the report of the phases until then,
+// and the peak memory of each in MiB.
 func (p *overload) offer(
 	ctx context.Context, b *limitedBed, plan load.Plan, repair *repair,
 ) (r *load.Report, peakRSS []float64, _ error) {

@@ -177,19 +177,28 @@ func (h *hostileOwner) prepareStall() stall {
 // catch starts the stall. The requests that send begins or continues get one turn, in which they can acquire something.
 // Their next turn, and that of any later request of the colleague, follows the guesses, which take 15 s or more.
 func (s stall) catch(send func()) {
-	// The first guesses keep the turn busy until the requests are queued. No response shows when that is.
-	const first, untilQueued, untilMatched = 6, 50 * time.Millisecond, 2 * time.Second
-	for _, guess := range s[:first] {
-		guess.sendBody()
+	// The guesses are matched one after another, so their responses show how far the queue has moved.
+	sendBodies := func(guesses stall) {
+		for _, guess := range guesses {
+			guess.sendBody()
+		}
 	}
-	time.Sleep(untilQueued)
-	send()
-	time.Sleep(untilQueued)
+	awaitResponses := func(guesses stall) {
+		for _, guess := range guesses {
+			_, _ = guess.readStatus()
+		}
+	}
 
-	for _, guess := range s[first:] {
-		guess.sendBody()
-	}
-	time.Sleep(untilMatched)
+	// The first guesses keep the turn busy until the requests are queued.
+	const first = 6
+	sendBodies(s[:first])
+	awaitResponses(s[:1])
+	send()
+	awaitResponses(s[1:3])
+
+	// Once some of the later guesses have been matched, each of the requests has had its turn.
+	sendBodies(s[first:])
+	awaitResponses(s[3 : 2*first])
 }
 
 // rawRequest is a request whose client decides when to send the body, and how much of the response to read.
