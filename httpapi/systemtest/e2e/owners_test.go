@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
@@ -164,41 +166,50 @@ func (h *hostileOwner) guess(ctx context.Context) error {
 func (h *hostileOwner) keepTurnBusy() { h.repeat(8, func(ctx context.Context) { _ = h.guess(ctx) }) }
 
 // stall is 300 slow guesses of a colleague, which lack only their bodies. The node waits 15 s for those.
-type stall []*pendingPost
+type stall struct {
+	c       *sharedCluster
+	guesses []*pendingPost
+}
 
 func (h *hostileOwner) prepareStall() stall {
-	guesses := make(stall, 300)
+	guesses := make([]*pendingPost, 300)
 	for i := range guesses {
 		guesses[i] = h.beginPost(h.colleague, rest.SubmitGuess.URL(h.team), slowGuess())
 	}
-	return guesses
+	return stall{h.c, guesses}
 }
 
 // catch starts the stall. The requests that send begins or continues get one turn, in which they can acquire something.
 // Their next turn, and that of any later request of the colleague, follows the guesses, which take 15 s or more.
 func (s stall) catch(send func()) {
-	// The guesses are matched one after another, so their responses show how far the queue has moved.
-	sendBodies := func(guesses stall) {
-		for _, guess := range guesses {
-			guess.sendBody()
-		}
+	// The first guesses keep the turn busy until the requests are queued. No response shows when that is, because each
+	// guess needs another turn after all others. But the nodes' CPU time shows how much has been matched.
+	const first, untilQueued, untilMatched = 6, 50 * time.Millisecond, 2 * time.Second
+	for _, guess := range s.guesses[:first] {
+		guess.sendBody()
 	}
-	awaitResponses := func(guesses stall) {
-		for _, guess := range guesses {
-			_, _ = guess.readStatus()
-		}
-	}
-
-	// The first guesses keep the turn busy until the requests are queued.
-	const first = 6
-	sendBodies(s[:first])
-	awaitResponses(s[:1])
+	s.c.awaitCPUTime(untilQueued)
 	send()
-	awaitResponses(s[1:3])
+	s.c.awaitCPUTime(untilQueued)
 
-	// Once some of the later guesses have been matched, each of the requests has had its turn.
-	sendBodies(s[first:])
-	awaitResponses(s[3 : 2*first])
+	for _, guess := range s.guesses[first:] {
+		guess.sendBody()
+	}
+	s.c.awaitCPUTime(untilMatched)
+}
+
+// awaitCPUTime blocks until the nodes together have computed for that much longer, or for at most a minute.
+func (c *sharedCluster) awaitCPUTime(d time.Duration) {
+	used := func() (seconds float64) {
+		for _, pid := range c.PIDs() {
+			seconds += noError(noError(procfs.NewProc(pid))(c.t).Stat())(c.t).CPUTime()
+		}
+		return seconds
+	}
+	deadline := time.Now().Add(time.Minute)
+	for until := used() + d.Seconds(); used() < until && time.Now().Before(deadline); {
+		time.Sleep(5 * time.Millisecond)
+	}
 }
 
 // rawRequest is a request whose client decides when to send the body, and how much of the response to read.
