@@ -310,8 +310,8 @@ func (p *proxy) checkKilledNode() {
 	t := p.t
 	ctx, cancel := context.WithTimeout(t.Context(), settleWithin)
 	defer cancel()
-	streams, resumed := make([]chan string, len(p.specs)), make(chan struct{}, 100)
-	for i := range streams { // round robin gives each node one
+	streams, resumed := make([]chan string, 2*len(p.specs)), make(chan struct{}, 100)
+	for i := range streams { // round robin gives each node two, and one even if another request takes its turn
 		streams[i] = make(chan string, 100)
 		c := p.client(deployToken, 100)
 		c.Retrying = func(error) { resumed <- struct{}{} }
