@@ -2,6 +2,7 @@ package organize
 
 import (
 	"context"
+	"fmt"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
@@ -111,11 +112,14 @@ func (s *Guesses) PreviewLate(
 	}
 
 	seen := map[fsm.TeamID]bool{}
-	for _, each := range accepted {
+	for i, each := range accepted {
 		if !fsm.ValidID(string(each.Team)) || seen[each.Team] {
 			return nil, input.Invalid("late_play", "must name each team by its id, and only once")
 		}
 		seen[each.Team] = true
+		if each.Actions == nil {
+			return nil, input.Invalid(fmt.Sprintf("late_play[%d].actions", i), "is missing")
+		}
 
 		plan, err := s.planLate(ctx, session, game.PlanLatePlay{Team: each.Team, IDs: each.Actions})
 		if err != nil {

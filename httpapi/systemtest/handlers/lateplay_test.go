@@ -450,7 +450,11 @@ func TestPreviewOfAMoveShowsTheWinnerThatDrops(t *testing.T) {
 
 func TestPreviewNeedsOneCorrection(t *testing.T) {
 	withTimedHunt(t, twoCourses, func(t *testing.T, h *timedHunt) {
-		for _, body := range []string{`{}`, `{"rejudge":{},"late_play":[]}`} {
+		for _, body := range []string{
+			`{}`,
+			`{"rejudge":{},"late_play":[]}`,
+			`{"late_play":[{"team":"red","action":[1]}]}`,
+		} {
 			if a := h.try("POST", "/results/preview", body); a.status != 400 {
 				t.Errorf("%s: %d %s", body, a.status, a.body)
 			}
