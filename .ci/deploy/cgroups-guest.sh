@@ -104,6 +104,8 @@ throttled() {
 	parent=$(sed -n 's/^Using cgroups of version 2 below \(.*\)\.$/\1/p' /log/bench)
 	grep -l '^nr_throttled [1-9]' "$parent"/cairn-bench-*/cpu.stat | wc -l | grep -x 3
 }
+# The user's systemd ends ten seconds after the last session. A login before that would not start a new one.
+logged_out() { ! loginctl show-user user && ! systemctl is-active user@1000; }
 nothing_remains() {
 	equal "$(find /sys/fs/cgroup /dev/shm -ignore_readdir_race -name 'cairn-bench-*' || true)" ""
 	equal "$(pgrep -ax cairn || true)" ""
@@ -122,7 +124,7 @@ check_scale() {
 	begin "bench scale as a user, after the change that the error has asked for"
 	printf '[Service]\nDelegate=cpu\n' >/units/user@.service.d/override.conf
 	systemctl daemon-reload
-	systemctl stop user@1000
+	await logged_out
 	runuser -l user -c "$scale --for 5s" >/log/bench 2>&1 &
 	await throttled
 	wait $! # it fails unless every acknowledged guess is stored once
