@@ -42,11 +42,13 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 	r := newReconstruction(h, &moved)
 	defer func() { h.scratch.steps += r.work + t.Journal.Len() }()
 
+	photos := r.withholdPhotos(courses)
 	kept := map[uint32]state.Progress{}
 	for _, p := range solves {
 		if kept[p.Clue].Solved {
 			continue
 		}
+		photos = r.replayPhotos(photos, p.PlayedTime())
 		timing := state.Timing{
 			Received:    p.SolvedAt,
 			Queued:      state.Queued{PlayedAt: p.PlayedTime()},
@@ -67,6 +69,10 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		if r.tooMuchWork() {
 			return nil, errMoveTooLarge(t)
 		}
+	}
+
+	if r.replayPhotos(photos, fsm.Never); r.tooMuchWork() {
+		return nil, errMoveTooLarge(t)
 	}
 
 	for _, action := range h.irrevocableActions(t) {
@@ -102,6 +108,54 @@ func (h *hunt) planMove(t *state.Team, e *patched) ([]movedSolve, *fsm.Error) {
 		return nil, errMoveTooLarge(t)
 	}
 	return changes, nil
+}
+
+// pendingPhoto is a team's first photo for the judges at a clue. A route does not wait for the judges, so such a photo
+// opens the next stop, whatever becomes of it.
+type pendingPhoto struct {
+	clue uint32
+	at   fsm.Time // the played time
+}
+
+// withholdPhotos removes from r the photos that the team has sent on other courses, and returns them in the order of
+// play. Below feature level 6 it removes none, as version 2.0 does.
+func (r *reconstruction) withholdPhotos(courses courseHistory) (photos []pendingPhoto) {
+	if r.h.level() < 6 {
+		return nil
+	}
+
+	seen := map[uint32]bool{}
+	for i := range r.team.Items {
+		it := &r.team.Items[i]
+		if it.Kind != view.KindPhoto || it.Counted || seen[it.Clue] {
+			continue
+		}
+		seen[it.Clue] = true
+
+		if p := r.team.Progress(it.Clue); p.PendingAt != 0 && courses.onOtherCourse(it.Seq) {
+			photos = append(photos, pendingPhoto{clue: it.Clue, at: p.PendingAt})
+			p.PendingAt = 0
+			r.team.Clues.Set(p)
+		}
+	}
+
+	slices.SortStableFunc(photos, func(a, b pendingPhoto) int { return cmp.Compare(a.at, b.at) })
+	return photos
+}
+
+// replayPhotos takes the withheld photos up to a played time, and gives r those whose clues the team had reached on the
+// new course. It returns the photos that remain.
+func (r *reconstruction) replayPhotos(photos []pendingPhoto, until fsm.Time) []pendingPhoto {
+	for ; len(photos) > 0 && photos[0].at <= until && !r.tooMuchWork(); photos = photos[1:] {
+		photo := photos[0]
+		if i, exists := r.h.Index[r.h.ClueID(photo.clue)]; !exists || r.wasReached(i, photo.at) {
+			p := r.team.Progress(photo.clue)
+			p.PendingAt = photo.at
+			r.team.Clues.Set(p)
+			r.evaluated = false
+		}
+	}
+	return photos
 }
 
 // irrevocableAction is something that a team has done at a clue, and that a move cannot suspend.

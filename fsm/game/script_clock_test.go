@@ -61,7 +61,7 @@ func (s *script) clock(inc fsm.Incarnation, team fsm.TeamID) string {
 	return b.String() + "\n"
 }
 
-// placeRules reads "[requires=finish] [precision=D] [opened=TIME] [revoked=CLUE] [divisions=ID/ROUND/LIMIT,…]".
+// placeRules reads "[requires=finish] [precision=D] [opened=TIME] [revoked=CLUE] [divisions=ID/ROUND+…/LIMIT,…]".
 func (s *script) placeRules(r *rules.Hunt, w words) {
 	r.FinishRequired = w.opt["requires"] == "finish"
 	r.TimePrecision = s.duration(cmp.Or(w.opt["precision"], "0"))
@@ -71,7 +71,8 @@ func (s *script) placeRules(r *rules.Hunt, w words) {
 	}
 	for division := range strings.SplitSeq(w.opt["divisions"], ",") {
 		if f := strings.Split(division, "/"); len(f) == 3 {
-			r.Divisions = append(r.Divisions, rules.Division{ID: f[0], Rounds: []string{f[1]}, Limit: s.duration(f[2])})
+			rounds := strings.Split(f[1], "+")
+			r.Divisions = append(r.Divisions, rules.Division{ID: f[0], Rounds: rounds, Limit: s.duration(f[2])})
 		}
 	}
 }
