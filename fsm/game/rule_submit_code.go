@@ -238,8 +238,8 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *state.Team, now fsm.Time) *fsm.
 }
 
 // shownPosition returns the guess's position as the team may see it, which is zero for a code of no unlocked clue. A
-// code is recorded with a position only if a clue with that code uses positions. If that clue was locked, a rejudge may
-// need the position, but showing it would reveal that the code is real.
+// code is recorded with a position only if a rejudge may need it, as when the code's clue uses positions and was
+// locked. Showing the position could then reveal that the code is real.
 func (e *submitted) shownPosition() view.Position {
 	if e.clue == state.NoClue {
 		return view.Position{}

@@ -30,7 +30,10 @@ type action struct {
 func (a action) String() string {
 	text := fmt.Sprintf("%s %s %s%s %s", a.team, a.kind, a.clue, a.guess.Clue, a.hint)
 	if a.kind == "guess" {
-		text += fmt.Sprintf("%q %s %v", a.guess.Answer, a.guess.Upload, a.guess.Position.Lat)
+		text += fmt.Sprintf("%q %s", a.guess.Answer, a.guess.Upload)
+		if a.guess.Position != nil {
+			text += fmt.Sprint(" ", a.guess.Position.Lat)
+		}
 	}
 	return text
 }

@@ -54,6 +54,8 @@ type Matcher struct {
 	hunt  Hunt
 	clues map[fsm.ClueID]*clueMatcher
 	codes map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
+
+	scansAtPlace bool // some clue takes its code only near its place
 }
 
 type clueMatcher struct {
@@ -71,6 +73,7 @@ func New(hunt Hunt, clues []*Matchable) *Matcher {
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
 		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Guessable)}
+		m.scansAtPlace = m.scansAtPlace || (c.RequiredWithinM != 0 && len(c.Codes) > 0)
 		for _, code := range c.Codes {
 			if !slices.Contains(m.codes[code], id) {
 				m.codes[code] = append(m.codes[code], id)
@@ -177,6 +180,11 @@ func (m *Matcher) Compare(clue fsm.ClueID, text string, r answer.Result) (form s
 
 // IgnoresPosition reports whether a matched submission has a position that its clue does not use.
 func (m *Matcher) IgnoresPosition(s *game.Submit) bool {
+	// An unknown code may be that of a station whose code is mistyped in the hunt. After the correction, a rejudge can
+	// count the scan only if it knows where the team was.
+	if s.Clue == "" && s.Target == "" && m.scansAtPlace {
+		return false
+	}
 	return s.Position.Valid && !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {
 		c := m.clues[t.Clue]
 		return c != nil && c.UsesPosition

@@ -31,3 +31,21 @@ func TestScanIsNotAnOpenAnswer(t *testing.T) {
 		t.Errorf("an answer has the match %d and the form %s", poem.Match, poem.Form)
 	}
 }
+
+// A rejudge needs that position once the organizer has corrected the station's code.
+func TestUnknownCodeKeepsItsPositionOnlyForStationsAtPlaces(t *testing.T) {
+	for _, withinM := range []float64{0, 50} {
+		m := New(Hunt{ID: "h", HasCodes: true}, []*Matchable{{
+			Guessable:       answer.Guessable{ID: "oak", Hunt: "h"},
+			Codes:           []string{answer.CodeKey("7KQ2M9XD40")},
+			UsesPosition:    withinM != 0,
+			RequiredWithinM: withinM,
+		}})
+
+		scan := &game.Submit{Answer: "7KQ2M9XD41", Position: view.Position{Valid: true}}
+		m.Match(scan)
+		if dropped := m.IgnoresPosition(scan); dropped != (withinM == 0) {
+			t.Errorf("with required_within_m %g, the position is dropped: %t", withinM, dropped)
+		}
+	}
+}
