@@ -5,7 +5,6 @@ package properties
 import (
 	"encoding/csv"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -110,10 +109,7 @@ func (w *world) requireSameExports(before, after observation) {
 			continue
 		}
 
-		id := fsm.ClueID(strings.TrimSuffix(at.column, " (outcome)"))
-		clue, edited := before.document.Clue(id), after.document.Clue(id)
-		isClue := clue != nil
-		hasNewAnswers := isClue && edited != nil && !reflect.DeepEqual(clue.Answers, edited.Answers)
+		isClue := before.document.Clue(fsm.ClueID(strings.TrimSuffix(at.column, " (outcome)"))) != nil
 		unplayed := func(text string) bool {
 			return slices.Contains([]string{"", "0", "unanswered", "unreached", "skipped"}, text)
 		}
@@ -124,7 +120,6 @@ func (w *world) requireSameExports(before, after observation) {
 		case at.column == "possible", at.column == "started_at": // settings, from which the results follow
 		case at.column == "deleted_points": // a deleted clue's points move here from its own column
 		case isClue && unplayed(was) && unplayed(is): // the team has got or lost a clue
-		case hasNewAnswers && was == "partial" && unplayed(is): // a part earns nothing, and may be gone
 		case isClue && at.format == "clues" && seesNoSolve: // it has no clues in a draft, or before the team's start
 		case notTime == nil && before.document.TimeZone != after.document.TimeZone:
 		case at.column == "status" && at.format == "report" && was+is == "pending": // it covers only present clues
@@ -140,7 +135,6 @@ type worth struct {
 	team   fsm.TeamID
 	solves int
 	points int64
-	bonus  bool // the points may include a bonus for a first solve, which another team can still take
 }
 
 // probeWaiting accepts each answer that waits for a judge, and takes that decision back. The result is by item.
@@ -154,9 +148,7 @@ func (w *world) probeWaiting() map[string]worth {
 		w.mustSend("POST", huntPath+"/inbox/"+item.ID+"/accept", object{})
 		with := w.standings(allTeams)[item.Team]
 		w.mustSend("POST", huntPath+"/inbox/"+item.ID+"/reopen", nil)
-		clue := w.document.Clue(item.Clue)
-		bonus := clue != nil && len(clue.FirstSolves) > 0
-		worths[item.ID] = worth{item.Team, with.Solves - without.Solves, with.Score - without.Score, bonus}
+		worths[item.ID] = worth{item.Team, with.Solves - without.Solves, with.Score - without.Score}
 	}
 	return worths
 }
@@ -212,8 +204,7 @@ func (w *world) checkConsequences(before, after observation, shown []rest.Conseq
 	// Penalties can use up the points of an answer that still counts.
 	for id, was := range waited {
 		if is, stillWaits := waits[id]; stillWaits {
-			mayBeWorthless := is.points <= 0 || (is.bonus && is.points < was.points)
-			add("waiting_answers", was.solves > 0 && is.solves == 0, was.solves > 0 && mayBeWorthless)
+			add("waiting_answers", was.solves > 0 && is.solves == 0, was.solves > 0 && is.points <= 0)
 		}
 	}
 

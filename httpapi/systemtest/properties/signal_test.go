@@ -105,12 +105,7 @@ func TestSignal(t *testing.T) {
 		}
 		want, got := results[0], results[1]
 
-		// A finish can arrive too late to count. The team's later play then counts, as if it had put off its finish.
-		missedFinish := !claimed && want.row("red").FinishedAt != nil && got.row("red").FinishedAt == nil
-		tr.count("excepted: a finish has arrived too late", missedFinish)
-		if !missedFinish {
-			tr.requireNoGain("the lack of a signal", "red", got, want)
-		}
+		tr.requireNoGain("the lack of a signal", "red", got, want)
 		for clue, at := range got.Solves["red"] {
 			if at < want.Solves["red"][clue] {
 				tr.Fatalf("without a signal, %s counts at %v, and with one at %v", clue, at, want.Solves["red"][clue])

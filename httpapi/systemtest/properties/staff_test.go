@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/hunttest/randomhunt"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -89,7 +87,6 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 	var deleted []fsm.ClueID
 	arrivalsAlike := !w.showedTaskBefore(original)
 	raised := w.pricesRaisedBy(original)
-	lacksPosition := slices.ContainsFunc(guesses, func(a action) bool { return w.droppedPosition(a, original) })
 	for _, c := range w.document.Clues {
 		if original.document.Clue(c.ID) == nil {
 			deleted = append(deleted, c.ID)
@@ -125,10 +122,6 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 		tr.count("excepted: a team keeps a task that it was shown", true)
 		return
 	}
-	if lacksPosition {
-		tr.count("excepted: the position of a scan was not stored", true)
-		return
-	}
 	if !slices.Equal(w.judgedGuesses(), original.judgedGuesses()) {
 		tr.count("excepted: other guesses have gone to a judge", true)
 		return
@@ -157,22 +150,6 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 		tr.count("the leaderboards are compared", true)
 		tr.requireEqual("the leaderboard after the rejudge", got.Rows, want.Rows)
 	}
-}
-
-// droppedPosition reports whether a scan counts only at its clue's place in the other world, while this world had no
-// reason to store its position.
-func (w *world) droppedPosition(a action, other *world) bool {
-	atPlace := func(c *document.Clue) bool { return c != nil && c.Location != nil && c.Location.RequiredWithinM != 0 }
-	if a.guess.Clue != "" || !atPlace(other.document.Clue(other.outcomes[a.at].Clue)) {
-		return false
-	}
-
-	if known := w.cluesWithCode(a.guess.Answer); len(known) > 0 {
-		return !slices.ContainsFunc(known, func(id fsm.ClueID) bool { return w.document.Clue(id).UsesPosition() })
-	}
-	return !slices.ContainsFunc(w.document.Clues, func(c document.Clue) bool {
-		return atPlace(&c) && c.HasKind(answer.Code)
-	})
 }
 
 // pricesRaisedBy reports for each clue whether a wrong answer can cost more in the other world.
