@@ -95,6 +95,18 @@ func TestUndoneGrantIsNoWrongAnswer(t *testing.T) {
 		})
 }
 
+func TestPartialAnswerOutlastsAnEditOfTheParts(t *testing.T) {
+	const clue = `"clues":[{"id":"a","points":1,"require":"all","answers":[{"value":"x","part":"p"},{"value":"y","part":"%s"}]}]`
+	withTimedHunt(t, fmt.Sprintf(clue, "q"), func(t *testing.T, h *timedHunt) {
+		h.add("ada")
+		h.play("ada", "/submissions", `{"clue":"a","answer":"y"}`)
+		h.wantReport("ada 0%: partial 0")
+
+		h.wantStatus(200, h.tryEdit(fmt.Sprintf(clue, "p")), "")
+		h.wantReport("ada 0%: partial 0")
+	})
+}
+
 func TestNearMissesInTheReport(t *testing.T) {
 	const quiz = `"matching":"forgiving","on_typo":"ask","clues":[{"id":"free","points":1,"answers":["Jupiter"]},
 		{"id":"once","points":1,"answers":["Nile"],"attempts":{"limit":1,"then":"continue"}}]`
