@@ -62,7 +62,8 @@ func lossesOf(before, after *teamSide, solutions string) (l Losses) {
 			continue
 		}
 		was, is := before.ifAccepted(it), after.ifAccepted(it)
-		if (was.Ranked && !is.Ranked) || (was.Award > 0 && is.Award <= 0) {
+		losesPoints := was.Award > 0 && is.Award <= 0 && !after.hasBonuses(it.Clue)
+		if (was.Ranked && !is.Ranked) || losesPoints {
 			l.Waiting = 1
 			l.Answers++
 		}
@@ -102,6 +103,12 @@ func losesClue(before, after *teamSide) bool {
 func (s *teamSide) progress(i int) state.Progress { return s.EffectiveProgress(s.team, s.Numbers[i]) }
 
 func (s *teamSide) hasClosed(i int) bool { return s.Missed(s.Rules.Clues[i].ClosesAt, 0, s.now) }
+
+// hasBonuses reports whether the first solves of a clue earn a bonus, which Progress.Award does not include.
+func (s *teamSide) hasBonuses(clue uint32) bool {
+	i, exists := s.Index[s.ClueID(clue)]
+	return exists && s.Rules.Clues[i].Bonuses > 0
+}
 
 // isOpen reports whether clue i of the rules takes the team's answers, provided that the team is playing.
 func (s *teamSide) isOpen(i int) bool {

@@ -440,6 +440,15 @@ func TestWorthlessAnswersNeedConfirmation(t *testing.T) {
 	})
 }
 
+func TestAnswerThatKeepsABonusIsNotWorthless(t *testing.T) {
+	const open = `"clues":[{"id":"a","points":10,"first_solves":[5],"answers":[{"kind":"open"}]}]`
+	withTimedHunt(t, open, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("5m").play("red", "/submissions", `{"clue":"a","answer":"ours"}`)
+		h.wantStatus(200, h.tryEdit(strings.Replace(open, ":10", ":0", 1)), "")
+	})
+}
+
 func TestReopeningAfterSolutionsNeedsConfirmation(t *testing.T) {
 	const shown = `"show_answers":true,`
 	withTimedHunt(t, twoQuestions+"]", func(_ *testing.T, h *timedHunt) {
