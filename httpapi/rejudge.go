@@ -52,6 +52,8 @@ func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, e
 		Results:     step.Results,
 		HuntVersion: c.session.Version(),
 		Progress:    rest.RejudgeProgress{Teams: step.Next.Teams, Total: max(step.Total, step.Next.Teams)},
+
+		WithoutPosition: show.List(step.WithoutPosition, c.restRejudgeChange),
 	}
 	if step.Done { // the total was an estimate, because teams can be added or deleted during a rejudge
 		out.Progress.Total = step.Next.Teams

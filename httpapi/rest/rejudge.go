@@ -112,6 +112,9 @@ type AnswerMark struct {
 type Rejudge struct {
 	// Changes are those that this step made, or would make in a dry run, ordered by team.
 	Changes []RejudgeChange `json:"changes"`
+	// WithoutPosition are the gains that this step does not make, ordered by team. A right guess has no position, and
+	// its clue now has required_within_m. Staff can grant the solve if they know that the team was there.
+	WithoutPosition []RejudgeChange `json:"without_position,omitempty"`
 	// Results is the effect of all steps on all teams' scores, times and ranks. Only the first step of a real run has
 	// it; previewResults has that of a dry run. It is unknown in a hunt of more than 2,000 teams or under load.
 	Results *ResultsChange `json:"results,omitempty"`

@@ -51,6 +51,9 @@ type RejudgeStep struct {
 	Done    bool
 	Total   int // teams of the hunt
 
+	// WithoutPosition are the gains that are not made, because a right guess lacks the position that its clue requires.
+	WithoutPosition []view.ClueChange
+
 	Results *show.ResultsChange // of all steps; only in the first step of a real run
 }
 
@@ -102,7 +105,7 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	next := b.until
 	changes := 0
 	for i, p := range plans {
-		changes += len(p.changes)
+		changes += len(p.changes) + len(p.withoutPosition)
 		if changes >= maxChanges && i < len(plans)-1 {
 			plans = plans[:i+1]
 			next = p.Team
@@ -117,11 +120,16 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	for _, p := range plans {
 		step.Changes = append(step.Changes, p.changes...)
 	}
-	if err == nil {
-		step.Next = RejudgeCursor{After: next, Teams: step.Next.Teams + len(plans)}
-		step.Done = next == ""
+	if err != nil {
+		return err
 	}
-	return err
+
+	for _, p := range plans {
+		step.WithoutPosition = append(step.WithoutPosition, p.withoutPosition...)
+	}
+	step.Next = RejudgeCursor{After: next, Teams: step.Next.Teams + len(plans)}
+	step.Done = next == ""
+	return nil
 }
 
 // teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
@@ -131,6 +139,9 @@ type teamPlan struct {
 	changes  []view.ClueChange
 
 	wrongAnswers map[fsm.ClueID]string // see view.ClueChange
+
+	lacksPosition   bool              // a guess would be right if it had a position at its clue's place
+	withoutPosition []view.ClueChange // see RejudgeStep
 }
 
 func (p *teamPlan) addChange(change view.ClueChange) {
@@ -149,11 +160,14 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 		plans := make([]*teamPlan, len(teams))
 		for i := range teams {
 			var err error
-			if plans[i], err = s.matchTeam(ctx, &teams[i], o); err != nil {
+			if plans[i], err = s.matchTeam(ctx, &teams[i], o, false); err != nil {
 				return nil, err
 			}
 		}
-		return plans, s.preview(read, o, plans)
+		if err := s.preview(read, o, plans); err != nil {
+			return nil, err
+		}
+		return plans, s.findWithoutPosition(ctx, read, o, teams, plans)
 	}
 
 	parts, err := scanBatch(ctx, s, b, scan, planPartition)
@@ -162,11 +176,48 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 	return all, err
 }
 
-// matchTeam matches a team's guesses. Its plan has a command for each clue that may change.
+// findWithoutPosition sets withoutPosition in the previewed plans, which are parallel to teams.
+//
+// A position is stored only where the hunt uses it. So if a correction makes a clue depend on the team's place, nothing
+// tells whether an earlier guess was made there. The rejudge does not count that guess, but names what the team would
+// have gained, so that staff can decide. It finds that gain with a second plan, which takes the team to have been there.
+func (s source) findWithoutPosition(
+	ctx context.Context, read engine.ReadFunc, o RejudgeOptions, teams []view.TeamGuesses, plans []*teamPlan,
+) error {
+	var actual, assumed []*teamPlan
+	for i, p := range plans {
+		if !p.lacksPosition {
+			continue
+		}
+		there, err := s.matchTeam(ctx, &teams[i], o, true)
+		if err != nil {
+			return err
+		}
+		actual, assumed = append(actual, p), append(assumed, there)
+	}
+	if err := s.preview(read, o, assumed); err != nil {
+		return err
+	}
+
+	for i, p := range actual {
+		for _, gain := range assumed[i].changes {
+			same := func(c view.ClueChange) bool { return c.Clue == gain.Clue && c.After == gain.After }
+			if gain.After > gain.Before && !slices.ContainsFunc(p.changes, same) {
+				p.withoutPosition = append(p.withoutPosition, gain)
+			}
+		}
+	}
+	return nil
+}
+
+// matchTeam matches a team's guesses. Its plan has a command for each clue that may change. With assumeThere, a guess
+// without a position is taken to have been made at its clue's place.
 //
 // A code without a clue can match other clues than the clue that is being rejudged, but counts for only one. The
 // partition needs the commands of all those clues to decide which gets the code, and changes only the selected clue.
-func (s source) matchTeam(ctx context.Context, t *view.TeamGuesses, o RejudgeOptions) (*teamPlan, error) {
+func (s source) matchTeam(
+	ctx context.Context, t *view.TeamGuesses, o RejudgeOptions, assumeThere bool,
+) (*teamPlan, error) {
 	out := &teamPlan{TeamRejudges: game.TeamRejudges{Team: t.Team}, wrongAnswers: map[fsm.ClueID]string{}}
 	commandFor := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
@@ -198,13 +249,22 @@ func (s source) matchTeam(ctx context.Context, t *view.TeamGuesses, o RejudgeOpt
 			return nil, err
 		}
 		outcome := s.match(t.Team, g)
+		var rightFor []game.Target
 		for _, target := range outcome.Targets() {
-			if g.Clue == "" && target.Match == game.Arrived {
+			switch {
+			case target.Match == game.Correct:
+				rightFor = append(rightFor, target)
+			case target.Match == game.Arrived && g.Clue == "":
 				out.Arrivals = append(out.Arrivals, game.ScannedArrival{Seq: g.Seq, Clue: target.Clue})
+			case target.Match == game.NotThere && !g.Position.Valid && g.Answer != "":
+				there := s.Matcher.MatchAnywhere(target.Clue, t.Team, g.Answer)
+				out.lacksPosition = out.lacksPosition || there.Match == game.Correct
+				if assumeThere && there.Match == game.Correct {
+					rightFor = append(rightFor, there)
+				}
 			}
 		}
 
-		rightFor := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
 		for _, target := range rightFor {
 			cmd := commandFor(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
@@ -249,11 +309,7 @@ func decidable(g *view.RecordedGuess, m game.Match) bool {
 // wrongAnywhere reports whether a clue would not accept the text of a guess even at its place. A missing or inaccurate
 // position is then no reason to keep the solve.
 func (s source) wrongAnywhere(team fsm.TeamID, clue fsm.ClueID, g *view.RecordedGuess) bool {
-	if g.Answer == "" {
-		return false
-	}
-	result, _ := s.Matcher.WrongAnswer(clue, team, g.Answer)
-	return result.Match != game.Correct
+	return g.Answer != "" && s.Matcher.MatchAnywhere(clue, team, g.Answer).Match != game.Correct
 }
 
 // preview asks one partition what the plans of its teams would change, and sets their commands and changes.

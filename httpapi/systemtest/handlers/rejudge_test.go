@@ -66,6 +66,38 @@ func TestRevokeKeepsWhatItCannotJudge(t *testing.T) {
 	h.wantBoard("1 red 15")
 }
 
+func TestRejudgeNamesRightAnswersWithoutAPosition(t *testing.T) {
+	h := newTestHunt(t, `"clues":[{"id":"oak","points":3,"answers":["x"]}]`, "red", "blue", "green")
+	h.guess("red", "oak", "y")
+	h.guess("blue", "oak", "x")
+	h.guess("green", "oak", "z")
+	h.edit(`"clues":[{"id":"oak","points":3,"answers":["x","y"],"location":{"lat":50,"lon":8,"required_within_m":50}}]`)
+
+	for _, body := range []string{`{"dry_run":true}`, `{"revoke":true}`} {
+		step := h.rejudge(body)
+		named := step.WithoutPosition
+		if len(step.Changes) != 0 || len(named) != 1 || named[0].Team != "red" || named[0].Points != 3 {
+			t.Errorf("rejudge %s changes %+v, and names %+v", body, step.Changes, named)
+		}
+	}
+
+	h.post(nil, "/teams/red/adjustments", apitest.Organizer, `{"kind":"solve","clue":"oak","reason":"seen there"}`)
+	if named := h.rejudge(`{}`).WithoutPosition; len(named) != 0 {
+		t.Errorf("after the grant, the rejudge names %+v", named)
+	}
+}
+
+func TestRejudgeOfACodeAtTheWrongClue(t *testing.T) {
+	const clues = `"clues":[{"id":"oak","points":1,"answers":[{"kind":"code","value":"%s"}]},
+		{"id":"well","points":2,"answers":[{"kind":"code","value":"%s"}],"location":{"lat":50,"lon":8,"required_within_m":50}}]`
+	h := newTestHunt(t, fmt.Sprintf(clues, "7KQ2M9XD40TB", "8RT3N0YE51VC"), "red", "blue")
+	h.post(nil, "/teams/red/submissions", h.tokens["red"], `{"answer":"7KQ2M9XD40TB",`+checkInAt(50)+`}`)
+	h.post(nil, "/teams/blue/submissions", h.tokens["blue"], `{"answer":"7KQ2M9XD40TB",`+checkInAt(51)+`}`)
+	h.edit(fmt.Sprintf(clues, "8RT3N0YE51VC", "7KQ2M9XD40TB"))
+	h.rejudge(`{"revoke":true}`)
+	h.wantBoard("1 red 2") // blue was too far from the well
+}
+
 // A guess without a position cannot be checked against a new place, but its answer may be wrong at any place.
 func TestRevokeOfAWrongAnswerWithoutAPosition(t *testing.T) {
 	h := newTestHunt(t, `"clues":[{"id":"oak","points":1,"answers":["x"]}]`, "red")

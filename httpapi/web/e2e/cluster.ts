@@ -107,8 +107,8 @@ export class Cluster {
   }
 
   /** Calls the API as the admin, and repeats the call while the cluster fails over. A path is relative to /v1. */
-  async api<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID() };
+  async api<T>(method: string, path: string, body?: unknown, more?: Record<string, string>): Promise<T> {
+    const headers = { Authorization: `Bearer ${this.adminToken}`, 'Idempotency-Key': crypto.randomUUID(), ...more };
     let response!: Response;
     const send = async () => {
       response = await fetch(`${this.url}/v1${path}`, { method, headers, body: JSON.stringify(body) });

@@ -252,6 +252,24 @@ How many legs has a spider?,8,`;
   expect(await cluster.api('GET', '/hunts/pub/teams/red')).toMatchObject({ score: 70 });
 });
 
+test('a rejudge names the right answers that have no position', async ({ cluster, organizer }) => {
+  const oak = { id: 'oak', title: 'The old oak', points: 10, answers: ['acorn'] };
+  const hunt = { id: 'woods', title: 'Woods', clues: [oak] };
+  await createHunt(cluster, hunt);
+  await cluster.addTeam('woods', { id: 'owls', name: 'Owls' });
+  await cluster.api('POST', '/hunts/woods/teams/owls/submissions', { clue: 'oak', answer: 'squirrel' });
+  const corrected = { ...oak, answers: ['squirrel'], location: { lat: 50, lon: 8, required_within_m: 50 } };
+  await cluster.api('PUT', '/hunts/woods', { ...hunt, clues: [corrected] }, { 'If-Match': '*' });
+
+  const parent = await organizer('/h/woods/results');
+  const { page } = parent;
+  await button(page, 'Rejudge').click();
+  await expect(page.getByRole('list', { name: '1 right answer does not count' })).toHaveText(/Owls.*squirrel/);
+  await parent.audit('rejudge-without-position');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await parent.audit('rejudge-without-position-phone');
+});
+
 test('a teacher corrects a key, and takes away the points of the wrong choice', async ({
   cluster,
   device,

@@ -170,6 +170,16 @@ func (m *Matcher) WrongAnswer(clue fsm.ClueID, team fsm.TeamID, text string) (r 
 	return r, r.Match == game.Wrong || r.NearMiss
 }
 
+// MatchAnywhere returns the outcome of a text for a clue, as if the clue took guesses at any place.
+func (m *Matcher) MatchAnywhere(clue fsm.ClueID, team fsm.TeamID, text string) game.Target {
+	r, _ := m.WrongAnswer(clue, team, text)
+	target := game.Target{Clue: clue, Match: r.Match}
+	if r.Match == game.Correct && m.clues[clue].Parts != nil {
+		target.Part = m.clues[clue].Parts[r.Index]
+	}
+	return target
+}
+
 // Compare is answer.Matcher.Compare for a result of WrongAnswer.
 func (m *Matcher) Compare(clue fsm.ClueID, text string, r answer.Result) (form string, isKey bool) {
 	if c := m.clues[clue]; c != nil {
@@ -180,9 +190,9 @@ func (m *Matcher) Compare(clue fsm.ClueID, text string, r answer.Result) (form s
 
 // IgnoresPosition reports whether a matched submission has a position that its clue does not use.
 func (m *Matcher) IgnoresPosition(s *game.Submit) bool {
-	// An unknown code may be that of a station whose code is mistyped in the hunt. After the correction, a rejudge can
-	// count the scan only if it knows where the team was.
-	if s.Clue == "" && s.Target == "" && m.scansAtPlace {
+	// The organizer may have mistyped a station's code, or given it to the wrong clue. After the correction, a rejudge
+	// can count the scan only if it knows where the team was.
+	if s.Clue == "" && m.scansAtPlace {
 		return false
 	}
 	return s.Position.Valid && !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {

@@ -46,6 +46,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			status := a.StatusLine()
 			err := c.Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
 				step.Changes = append(all.Changes, step.Changes...)
+				step.WithoutPosition = append(all.WithoutPosition, step.WithoutPosition...)
 				step.Results = cmp.Or(all.Results, step.Results)
 				all = step
 				status.Update(func(columns int) string {
@@ -69,6 +70,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 				} else if err == nil && len(all.Changes) > 0 {
 					effectText(p, all.Results)
 				}
+				printWithoutPosition(p, all.WithoutPosition)
 				if err == nil && !in.Revoke && in.Accept == "" && in.Mark == nil { // those make no other answer wrong
 					printKeptSolves(ctx, c, p, fsm.HuntID(args[0]), in, all.Changes)
 				}
@@ -107,6 +109,19 @@ func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool, titles clueTitles
 	}
 	p.Printf("%s %s of %s, by version %d of the hunt.\n",
 		verb, term.Thousands(len(teams)), term.Count(r.Progress.Total, "team"), r.HuntVersion)
+}
+
+func printWithoutPosition(p *term.Page, gains []rest.RejudgeChange) {
+	if len(gains) == 0 {
+		return
+	}
+	p.Printf("\nThese right answers do not count, because a position is required and none was recorded.\n" +
+		"If you know that a team was there, grant it the solve.\n")
+	t := term.NewTable("=TEAM", "NAME", "=CLUE", "@AT", "ANSWER", ">POINTS")
+	for _, c := range gains {
+		t.Add(c.Team, c.Name, c.Clue, c.At, term.OrDash(cmp.Or(c.AnswerText, c.Answer)), c.Points)
+	}
+	p.Table(t)
 }
 
 // printRejudgedPlaces adds the changed places to a dry run. A hunt may be too large for that, which is no failure of

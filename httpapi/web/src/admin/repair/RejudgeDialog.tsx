@@ -10,7 +10,7 @@ import { GuessText } from '../live/GuessText';
 import { ChangedPlaces, usePreview } from '../results/Preview';
 import { FormDialog, Select, toast } from '../ui';
 import { RepairEffect } from './RepairEffect';
-import { compareRuns, effectOf, notStarted, runSteps, type Doubtful, type Outcome } from './rejudge';
+import { compareRuns, effectOf, notStarted, runSteps, type Change, type Doubtful, type Outcome } from './rejudge';
 import './repair.css';
 
 const t = live.rejudge;
@@ -132,7 +132,30 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
       {decided && preview.total > 0 && !applied && (
         <RejudgedPlaces clue={clue || undefined} {...{ accept, team, revoke }} />
       )}
+      {decided && preview.withoutPosition.total > 0 && (
+        <WithoutPosition {...preview.withoutPosition} titleOf={clue ? undefined : titleOf} />
+      )}
     </FormDialog>
+  );
+}
+
+/** Names the right answers that the rejudge cannot count, because nothing tells where they were sent from. */
+function WithoutPosition({ changes, total, titleOf }: Outcome['withoutPosition'] & Pick<ChangesProps, 'titleOf'>) {
+  const title = t.withoutPosition.title({ n: total });
+  return (
+    <div className="rejudge-question stack tight tone-warn">
+      <strong>{title}</strong>
+      <ul className="rejudge-changes plain divided" aria-label={title} tabIndex={0}>
+        {changes.map((change) => (
+          <li key={`${change.team} ${change.clue}`}>
+            <strong dir="auto">{change.name}</strong>
+            <Facts {...{ change, titleOf }} />
+          </li>
+        ))}
+        {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}
+      </ul>
+      <p>{t.withoutPosition.help}</p>
+    </div>
   );
 }
 
@@ -236,11 +259,7 @@ export function Changes({ outcome: { changes, total }, titleOf }: ChangesProps) 
         <li key={`${change.team} ${change.clue}`} className="row">
           <div className="grow">
             <strong dir="auto">{change.name}</strong>
-            <div className="facts">
-              {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
-              {change.answer && <GuessText of={change} />}
-              {change.at && <time dateTime={change.at}>{format.time(change.at)}</time>}
-            </div>
+            <Facts {...{ change, titleOf }} />
           </div>
           {!!change.points && <span className="numeric">{format.signed(change.points)}</span>}
           <Chip tone={tones[effectOf(change)]}>{t.changes[effectOf(change)]}</Chip>
@@ -248,5 +267,15 @@ export function Changes({ outcome: { changes, total }, titleOf }: ChangesProps) 
       ))}
       {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}
     </ul>
+  );
+}
+
+function Facts({ change, titleOf }: { change: Change } & Pick<ChangesProps, 'titleOf'>) {
+  return (
+    <div className="facts">
+      {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
+      {change.answer && <GuessText of={change} />}
+      {change.at && <time dateTime={change.at}>{format.time(change.at)}</time>}
+    </div>
   );
 }

@@ -13,6 +13,8 @@ export interface Outcome {
   changes: Change[];
   counts: Record<Effect, number>;
   total: number;
+  /** The gains that are not made, because a right guess has no position. */
+  withoutPosition: { changes: Change[]; total: number };
   progress?: Schemas['RejudgeProgress'];
   results?: Schemas['ResultsChange'];
   done: boolean;
@@ -23,6 +25,7 @@ export const notStarted: Outcome = {
   changes: [],
   counts: { gain: 0, loss: 0, moved: 0, parts: 0 },
   total: 0,
+  withoutPosition: { changes: [], total: 0 },
   done: false,
 };
 
@@ -39,7 +42,8 @@ export async function runSteps(
 ): Promise<Outcome> {
   let outcome = notStarted;
   while (!outcome.done && !signal.aborted) {
-    const { changes, progress, done, results, next_page_token: token } = await step(outcome.token);
+    const response = await step(outcome.token);
+    const { changes, without_position: missed = [], progress, done, results, next_page_token: token } = response;
     const counts = { ...outcome.counts };
     for (const change of changes) counts[effectOf(change)]++;
     const kept = outcome.changes.concat(changes).slice(0, MAX_CHANGES);
@@ -47,6 +51,10 @@ export async function runSteps(
       changes: kept,
       counts,
       total: outcome.total + changes.length,
+      withoutPosition: {
+        changes: outcome.withoutPosition.changes.concat(missed).slice(0, MAX_CHANGES),
+        total: outcome.withoutPosition.total + missed.length,
+      },
       progress,
       done,
       token,
