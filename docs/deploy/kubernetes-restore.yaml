@@ -27,7 +27,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: restore
-      image: registry.example.org/cairn:2.0.0
+      image: registry.example.org/cairn:2.1.0
       # The image has no tar, which "kubectl cp" needs, so the backup comes through "kubectl attach".
       stdin: true
       stdinOnce: true

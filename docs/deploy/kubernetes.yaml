@@ -99,7 +99,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: cairn}
       containers:
         - name: cairn
-          image: registry.example.org/cairn:2.0.0
+          image: registry.example.org/cairn:2.1.0
           args:
             - serve
             - --data=/var/lib/cairn/data

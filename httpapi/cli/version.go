@@ -34,7 +34,7 @@ func versionLine(version string) string {
 }
 
 // release is the version of this tree. The Makefile reads it, and tests of upgrades set it with the linker.
-var release = "2.0.0"
+var release = "2.1.0"
 
 // buildVersion returns the release. A build in a clone adds its commit unless that has the release's tag, and
 // ".dirty" for uncommitted changes.
