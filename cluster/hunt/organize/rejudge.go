@@ -180,7 +180,7 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 //
 // A position is stored only where the hunt uses it. So if a correction makes a clue depend on the team's place, nothing
 // tells whether an earlier guess was made there. The rejudge does not count that guess, but names what the team would
-// have gained, so that staff can decide. It finds that gain with a second plan, which takes the team to have been there.
+// have gained, so that staff can decide. A second plan finds that gain, by assuming that the team was there.
 func (s source) findWithoutPosition(
 	ctx context.Context, read engine.ReadFunc, o RejudgeOptions, teams []view.TeamGuesses, plans []*teamPlan,
 ) error {
