@@ -107,6 +107,19 @@ func TestPartialAnswerOutlastsAnEditOfTheParts(t *testing.T) {
 	})
 }
 
+func TestSuspendedSolveIsNoPartialAnswer(t *testing.T) {
+	const courses = `"rounds":[{"id":"near"},{"id":"far"}],"divisions":[{"id":"short","rounds":["near"]},{"id":"long","rounds":["far"]}],
+		"clues":[{"id":"a","round":"near","answers":["x"]},{"id":"b","round":"far","answers":["x"]},
+		{"id":"home","unlock":{"any":["a","b"]},"answers":["x"]}]`
+	withTimedHunt(t, courses, func(_ *testing.T, h *timedHunt) {
+		h.add(`red,"division":"short"`)
+		h.solve("a", "red")
+		h.solve("home", "red")
+		h.organize("PATCH", "/teams/red?confirm=true", `{"division":"long"}`)
+		h.wantReport("red 0%: unanswered 0, wrong 0")
+	})
+}
+
 func TestNearMissesInTheReport(t *testing.T) {
 	const quiz = `"matching":"forgiving","on_typo":"ask","clues":[{"id":"free","points":1,"answers":["Jupiter"]},
 		{"id":"once","points":1,"answers":["Nile"],"attempts":{"limit":1,"then":"continue"}}]`

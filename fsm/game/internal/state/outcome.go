@@ -93,7 +93,7 @@ func (o *ClueOutcomes) Of(i int, now fsm.Time) view.ClueOutcome {
 		return view.OutcomeUnassigned
 	case p.Pending != 0 && !p.Solved:
 		return view.OutcomePending
-	case !p.Solved && p.Accepted.Len() > 0: // also if an edit has since merged or renamed the clue's parts
+	case !p.Solved && p.hasAnyPart(): // also if an edit has since merged or renamed the clue's parts
 		return view.OutcomePartial
 	case o.firstMiss[p.Clue] != 0 || o.corrected[p.Clue]:
 		return view.OutcomeWrong

@@ -330,6 +330,11 @@ func (p Progress) HasPart(id uint32) bool {
 	return slices.ContainsFunc(p.Accepted.List(), func(a Acceptance) bool { return a.Part == id })
 }
 
+// hasAnyPart is false for the accepted guess of a clue without parts, which remains if a move suspends the solve.
+func (p Progress) hasAnyPart() bool {
+	return slices.ContainsFunc(p.Accepted.List(), func(a Acceptance) bool { return a.Part != 0 })
+}
+
 // RestoreGuesses is called when staff undo their revocation of a solve (an AdjustUnsolve), and gives the clue its
 // guesses back. was is the progress before the revocation. The guesses that the team has sent since are kept.
 func (p *Progress) RestoreGuesses(was Progress) {
