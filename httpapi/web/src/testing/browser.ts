@@ -60,9 +60,19 @@ function stubStyles() {
   vi.stubGlobal('getComputedStyle', (element: Element) => {
     const attributes = ['type', 'hidden', 'open', 'style'].map((name) => element.getAttribute(name));
     const key = JSON.stringify([element.localName, attributes]);
-    if (!styles.has(key)) styles.set(key, computeStyle(element.cloneNode() as Element));
+    if (!styles.has(key)) styles.set(key, styleOf(element));
     return styles.get(key);
   });
+}
+
+/** Returns a fixed copy of an element's own style. A computed style is live, and empty outside the document. */
+function styleOf(element: Element): CSSStyleDeclaration {
+  const clone = document.documentElement.appendChild(element.cloneNode() as Element);
+  const computed = computeStyle(clone);
+  const { style } = document.createElement('div');
+  for (const name of [...computed, 'display', 'visibility']) style.setProperty(name, computed.getPropertyValue(name));
+  clone.remove();
+  return style;
 }
 
 /** Unlike a browser's, this modal dialog leaves the page behind it active, and ignores Escape. */
