@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"cairn/fsm/feature"
@@ -21,6 +22,10 @@ const (
 
 // lastCommitOf1x is version 1.2.0.
 const lastCommitOf1x = "6c44ea109f348e14f92c3cff994679ea71c60c0e"
+
+// releasedWith selects the toolchain of both those releases. Another one would give them another standard library, with
+// other Unicode tables and another JSON decoder than operators run.
+const releasedWith = "GOTOOLCHAIN=go1.26.10"
 
 // programCache is the directory that keeps the programs of earlier commits, until "make clean".
 const programCache = "bin/baselines"
@@ -36,7 +41,7 @@ func BuildBaseline(ctx context.Context, root, dir string) (string, error) {
 	if given := os.Getenv("CAIRN_OLD_PROGRAM"); err != nil || given != "" {
 		return given, err
 	}
-	return compile(ctx, root, dir, "cairn-"+hash, []string{"make", "-C", dir, "web"})
+	return compile(ctx, root, dir, "cairn-"+hash, []string{"env", releasedWith}, []string{"make", "-C", dir, "web"})
 }
 
 // Build1x is BuildBaseline for version 1.2.0, without the web pages. It ignores both variables.
@@ -45,7 +50,7 @@ func Build1x(ctx context.Context, root, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return compile(ctx, root, dir, nameWithoutPages(hash))
+	return compile(ctx, root, dir, "cairn-"+hash, []string{"env", releasedWith})
 }
 
 // BuildCommit returns the short hash of a commit of the repository at root, and the path of its program, which lacks
@@ -60,12 +65,11 @@ func BuildCommit(ctx context.Context, root, commit string) (hash, program string
 	if hash, err = extract(ctx, root, commit, dir); err != nil {
 		return "", "", err
 	}
-	program, err = compile(ctx, root, dir, nameWithoutPages(hash))
+
+	// The name has the version of Go, because a benchmark would mistake another compiler for a change of Cairn.
+	program, err = compile(ctx, root, dir, "cairn-"+hash+"-"+runtime.Version(), nil)
 	return hash, program, err
 }
-
-// nameWithoutPages has the version of Go, because a benchmark would mistake another compiler for a change of Cairn.
-func nameWithoutPages(hash string) string { return "cairn-" + hash + "-" + runtime.Version() }
 
 // extract writes the sources of a commit into dir, and returns its short hash.
 func extract(ctx context.Context, root, commit, dir string) (string, error) {
@@ -84,8 +88,8 @@ func extract(ctx context.Context, root, commit, dir string) (string, error) {
 }
 
 // compile returns the path of a program in programCache. If that lacks the name, it runs the preparatory steps and
-// builds the sources in dir.
-func compile(ctx context.Context, root, dir, name string, prepare ...[]string) (string, error) {
+// builds the sources in dir. Each of those commands follows the words of prefix.
+func compile(ctx context.Context, root, dir, name string, prefix []string, prepare ...[]string) (string, error) {
 	program, err := filepath.Abs(filepath.Join(root, programCache, name))
 	if err != nil {
 		return "", err
@@ -95,10 +99,13 @@ func compile(ctx context.Context, root, dir, name string, prepare ...[]string) (
 	}
 
 	partial := program + ".partial" // an interrupted build must not be found by the next run
-	return program, runSteps(ctx, append(prepare,
-		[]string{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", partial, "."},
-		[]string{"mv", partial, program},
-	)...)
+	build := []string{"go", "build", "-C", dir, "-buildvcs=false", "-ldflags=-w", "-o", partial, "."}
+	for _, step := range append(prepare, build) {
+		if err := runSteps(ctx, slices.Concat(prefix, step)); err != nil {
+			return "", err
+		}
+	}
+	return program, os.Rename(partial, program)
 }
 
 func runSteps(ctx context.Context, steps ...[]string) error {
