@@ -10,7 +10,7 @@ fuzz() {
 	if out=$(go test -tags full "$package" -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel 1 2>&1); then
 		echo "ok    $package $name $(grep -o 'execs: [0-9]*' <<<"$out" | tail -n 1)"
 	elif [ -z "$repeated" ] && grep -qx ' *context deadline exceeded' <<<"$out" && ! grep -q 'Failing input' <<<"$out"; then
-		# On a busy machine, Go 1.26 can report the end of -fuzztime as a failure, without an input.
+		# On a busy machine, Go can report the end of -fuzztime as a failure, without an input.
 		fuzz "$time" "$package" "$name" repeated
 	else
 		printf 'FAIL  %s %s\n%s\n' "$package" "$name" "$out"

@@ -3,12 +3,11 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"math"
 	"sync/atomic"
 	"time"
-
-	jsonv2 "github.com/go-json-experiment/json"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
@@ -249,7 +248,7 @@ func (s *socket) Outdated(since fsm.Time) error {
 
 // messageOptions accept the same messages as encoding/json, but in one pass. That package first checks the syntax of
 // the whole message, which only affects which error is reported.
-var messageOptions = jsonv2.JoinOptions(jsonv1.DefaultOptionsV1(), jsonv1.ReportErrorsWithLegacySemantics(false))
+var messageOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false))
 
 // handle serves a client's message. An error closes the socket.
 func (s *socket) handle(message []byte) error {

@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The tests' system packages have Debian's names. Fault tests create network namespaces and mount file systems.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 90
     steps:

@@ -32,7 +32,7 @@ func TestNextReleaseFits(t *testing.T) {
 func TestOverlay(t *testing.T) {
 	root := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":  "module cairn\n\ngo 1.26\n",
+		"go.mod":  "module cairn\n\ngo 1.27\n",
 		"main.go": "package main\n\nfunc main() { println(word) }\n",
 		"word.go": "package main\n\nconst word = \"right\"\n",
 	} {

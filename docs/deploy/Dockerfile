@@ -4,14 +4,14 @@
 #
 # The build stages run on the builder's architecture, so other platforms need no emulation.
 
-FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS sources
+FROM --platform=$BUILDPLATFORM golang:1.27-bookworm AS sources
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN make wasm
 
-FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS pages
+FROM --platform=$BUILDPLATFORM node:26-bookworm-slim AS pages
 WORKDIR /src/httpapi/web
 COPY httpapi/web/package.json httpapi/web/package-lock.json httpapi/web/.npmrc ./
 RUN npm ci --omit dev

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -15,8 +16,6 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
-
-	jsonv2 "github.com/go-json-experiment/json"
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
@@ -471,7 +470,10 @@ func syntaxDetail(err error, offset int64) string {
 	if errors.Is(err, errNotObject) {
 		return err.Error()
 	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+
+	// Between two tokens, the decoder reports the end as a SyntaxError, which only its text sets apart.
+	endsBetweenTokens := strings.Contains(err.Error(), "unexpected end")
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || endsBetweenTokens {
 		return "the JSON ends too early"
 	}
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {

@@ -55,7 +55,7 @@ func TestDecodeStrict(t *testing.T) {
 		{"brace after it", `{"name":"x"}}`, "there is something after the JSON object"},
 		{"cut off", `{"name":"x"`, "the JSON ends too early"},
 		{"cut off in a string", `{"name":"x`, "the JSON ends too early"},
-		{"no colon", `{"name" "x"}`, "not valid JSON at byte 8: expected colon after object key"},
+		{"no colon", `{"name" "x"}`, `not valid JSON at byte 9: invalid character '"' after object key`},
 		{"not UTF-8", "{\"name\":\"\xff\"}", "the body is not valid UTF-8"},
 	} {
 		var in namedBody

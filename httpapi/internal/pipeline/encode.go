@@ -4,13 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"io"
 	"reflect"
-
-	jsonv2 "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
 const (
@@ -91,7 +89,7 @@ const (
 
 // streamOptions produce the same bytes as encoding/json, which cannot encode in parts.
 var streamOptions = jsonv2.JoinOptions(
-	jsonv1.DefaultOptionsV1(),
+	json.DefaultOptionsV1(),
 	jsonv2.WithMarshalers(jsonv2.MarshalToFunc(copyTokens)),
 )
 
@@ -102,7 +100,7 @@ func copyTokens(out *jsontext.Encoder, raw json.RawMessage) error {
 		return errors.ErrUnsupported // selects the default
 	}
 
-	in := jsontext.NewDecoder(bytes.NewBuffer(raw), jsonv1.DefaultOptionsV1()) // it reads a Buffer in place
+	in := jsontext.NewDecoder(bytes.NewBuffer(raw), json.DefaultOptionsV1()) // it reads a Buffer in place
 	for {
 		token, err := in.ReadToken()
 		if err != nil {

@@ -224,8 +224,8 @@ func (w *Writer) storeFile(file backup.Section, write func(io.Writer) error) ([]
 }
 
 func (w *Writer) storeChunks(content io.Reader) (objects []ObjectName, _ error) {
-	chunks := chunker.NewWithBoundaries(content, chunkPolynomial, minChunk, maxChunk)
-	chunks.SetAverageBits(chunkBits)
+	chunks := chunker.New(content, chunkPolynomial,
+		chunker.WithBoundaries(minChunk, maxChunk), chunker.WithAverageBits(chunkBits))
 	for buffer := make([]byte, maxChunk); w.ctx.Err() == nil; {
 		chunk, err := chunks.Next(buffer)
 		if err == io.EOF {

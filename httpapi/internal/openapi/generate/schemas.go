@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -198,6 +199,11 @@ func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type) {
 		p.Description = s.source.describeField(t, f.Name)
 		for ; p != nil; p = p.Items {
 			p.Nullable = false // an empty list is [], and anything else is absent
+
+			// huma adds the limit of a uint16. The released documents lack it, and a new limit counts as incompatible.
+			if p.Maximum != nil && *p.Maximum == math.MaxUint16 {
+				p.Maximum = nil
+			}
 		}
 	}
 }

@@ -1,12 +1,11 @@
 package crowd
 
 import (
+	"encoding/json/v2"
 	"hash/maphash"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"

@@ -1,7 +1,7 @@
 // The client generators, pinned. They have a module of their own, so that they add nothing to the main one.
 module clients
 
-go 1.26.8
+go 1.27.0
 
 tool (
 	github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen
@@ -11,7 +11,7 @@ tool (
 require (
 	github.com/go-faster/errors v0.8.0
 	github.com/go-faster/jx v1.2.0
-	github.com/oapi-codegen/runtime v1.10.1
+	github.com/oapi-codegen/runtime v1.11.1
 	github.com/ogen-go/ogen v1.27.0
 	github.com/tmaxmax/go-sse v0.12.0
 )
