@@ -295,6 +295,10 @@ To start without your old hunts, only rename the folder.
 
 // BeforeFatalExit implements server.Desktop. Corruption that a running node has met is found again by the next start.
 func (s *session) BeforeFatalExit(err error, code int) {
+	// A write can fail before the watcher has noticed that the data directory is gone.
+	if server.Empty(s.data()) {
+		fmt.Fprintln(s.out, "\n"+cannotPlay)
+	}
 	fmt.Fprintln(s.out, "\nPlease start Cairn again. If your hunts are damaged, it then offers a repair.")
 	s.reportFailure(err, code)
 }

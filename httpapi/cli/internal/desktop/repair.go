@@ -22,6 +22,8 @@ import (
 // restoringDir is where a backup is restored, so that the data directory is replaced only by a complete one.
 const restoringDir = "restoring"
 
+const cannotPlay = "The files with your hunts are damaged or missing, so teams cannot play."
+
 // timeLayout is how the window shows a time.
 const timeLayout = "Mon 2 Jan 2006, 15:04"
 
@@ -82,7 +84,7 @@ func (s *session) offerRepair(ctx context.Context, damage error) error {
 	}
 
 	fmt.Fprintln(s.log, "the data directory is damaged:", damage)
-	fmt.Fprint(s.out, "\nThe files with your hunts are damaged or missing, so teams cannot play.\n"+
+	fmt.Fprint(s.out, "\n"+cannotPlay+"\n"+
 		"Whatever you choose, the damaged files are kept. Checking the backups...\n")
 	candidates := findCandidates(ctx, []string{s.backups}, anyBackup)
 	if len(candidates) == 0 { // the damage may include backupsLink
