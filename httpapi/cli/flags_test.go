@@ -30,7 +30,7 @@ func TestNodeFlagsAreGrouped(t *testing.T) {
 			if f.Hidden {
 				want = 0
 			}
-			entry := regexp.MustCompile(`(?m)^  (-\w,|   ) --` + f.Name + ` `)
+			entry := regexp.MustCompile(`(?m)^  (-\w,|   ) --` + f.Name + `(\[=true\|false\])? `)
 			if got := len(entry.FindAllString(help, -1)); got != want {
 				t.Errorf("the help of %s lists --%s %d times, want %d", name, f.Name, got, want)
 			}

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -32,32 +34,18 @@ type reply struct {
 	body   []byte // nil if it was passed to a download or a stream
 }
 
-// hasReplacedBytes reports whether encoding/json replaced invalid UTF-8 in raw. It writes the escape
-// \ufffd for such bytes and for nothing else.
-func hasReplacedBytes(raw []byte) bool {
-	for rest := raw; ; {
-		at := bytes.Index(rest, []byte(`\ufffd`))
-		if at < 0 {
-			return false
-		}
-		escapes := at - len(bytes.TrimRight(rest[:at], `\`))
-		if escapes%2 == 0 { // otherwise the backslash is itself escaped
-			return true
-		}
-		rest = rest[at+1:]
-	}
-}
-
-// encode returns v as JSON, unless that would alter it.
+// encode returns v as JSON, unless that would alter it. By default, encoding/json replaces bytes that are not UTF-8.
 func encode(v any) ([]byte, error) {
-	raw, err := json.Marshal(v)
-	if err != nil {
+	raw, err := jsonv2.Marshal(v, json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	if err == nil {
+		return raw, nil
+	}
+
+	// That error has no type of its own, so the default tells whether UTF-8 was the only fault.
+	if _, err := json.Marshal(v); err != nil {
 		return nil, fmt.Errorf("client: encode the request: %w", err)
 	}
-	if hasReplacedBytes(raw) {
-		return nil, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
-	}
-	return raw, nil
+	return nil, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
 }
 
 // do sends k, and sends it again if it needs a confirmation that c.Confirming gives.

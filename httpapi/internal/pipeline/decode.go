@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
 	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
@@ -184,7 +185,7 @@ func decodeFields(data []byte, v any) error {
 	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
 		return problem.InvalidFields(d.fieldErrs...)
 	} else if err != nil {
-		return problem.Invalid("", "%s", syntaxDetail(err, d.dec.InputOffset()))
+		return problem.Invalid("", "%s", syntaxDetail(data, err, d.dec.InputOffset()))
 	}
 
 	if _, err := d.dec.Token(); err != io.EOF {
@@ -466,14 +467,14 @@ func findDuplicate(dec *json.Decoder, depth int) (path string, bad bool) {
 }
 
 // syntaxDetail says where and why a body is not JSON.
-func syntaxDetail(err error, offset int64) string {
+func syntaxDetail(data []byte, err error, offset int64) string {
 	if errors.Is(err, errNotObject) {
 		return err.Error()
 	}
 
-	// Between two tokens, the decoder reports the end as a SyntaxError, which only its text sets apart.
-	endsBetweenTokens := strings.Contains(err.Error(), "unexpected end")
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || endsBetweenTokens {
+	// If the body ends between two tokens, err is a SyntaxError like any other. Only jsontext tells the two apart.
+	lenient := jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true))
+	if errors.Is(lenient.SkipValue(), io.ErrUnexpectedEOF) {
 		return "the JSON ends too early"
 	}
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {

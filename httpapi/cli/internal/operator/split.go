@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +15,7 @@ import (
 )
 
 func splitCommand(a *command.App) *cobra.Command {
-	var at uint16
+	var at uint
 	cmd := &cobra.Command{
 		Use:   "split PARTITION",
 		Short: "Split a partition in two",
@@ -32,6 +33,9 @@ halves the partition again.`,
 		ids, err := partitionIDs(args)
 		if err != nil {
 			return err
+		}
+		if at > math.MaxUint16 {
+			return command.Usagef("--at is out of range: the last slot is %d", math.MaxUint16)
 		}
 		s, err := c.Status(ctx)
 		if err != nil {
@@ -64,6 +68,6 @@ halves the partition again.`,
 		})
 	})
 
-	cmd.Flags().Uint16Var(&at, "at", 0, "the first `SLOT` of the new partition (default: the middle of the range)")
+	cmd.Flags().UintVar(&at, "at", 0, "the first `SLOT` of the new partition (default: the middle of the range)")
 	return cmd
 }

@@ -146,10 +146,10 @@ func TestRowsCanBeSentBack(t *testing.T) {
 func TestRowsOfWrongType(t *testing.T) {
 	tests := []struct{ rows, field string }{
 		{`{}`, "rows"},
-		{`["Sky?"]`, "rows"},
-		{`[{"clue": 1}]`, "rows.clue"},
-		{`[{"points": 1.5}]`, "rows.points"},
-		{`[{"answers": "blue"}]`, "rows.answers"},
+		{`["Sky?"]`, "rows.0"},
+		{`[{"clue": 1}]`, "rows.0.clue"},
+		{`[{"points": 1.5}]`, "rows.0.points"},
+		{`[{"answers": "blue"}]`, "rows.0.answers"},
 	}
 	for _, tt := range tests {
 		_, err := read([]byte(`{"rows": `+tt.rows+`}`), Options{})
