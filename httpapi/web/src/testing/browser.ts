@@ -65,12 +65,17 @@ function stubStyles() {
   });
 }
 
+/** The properties by which queries and axe-core decide whether an element is shown. Computing all would take seconds. */
+const VISIBILITY = ['display', 'visibility', 'content-visibility'];
+
 /** Returns a fixed copy of an element's own style. A computed style is live, and empty outside the document. */
 function styleOf(element: Element): CSSStyleDeclaration {
+  const { style } = document.createElement('div');
+  style.cssText = element.getAttribute('style') ?? '';
+
   const clone = document.documentElement.appendChild(element.cloneNode() as Element);
   const computed = computeStyle(clone);
-  const { style } = document.createElement('div');
-  for (const name of [...computed, 'display', 'visibility']) style.setProperty(name, computed.getPropertyValue(name));
+  for (const name of VISIBILITY) style.setProperty(name, computed.getPropertyValue(name));
   clone.remove();
   return style;
 }
