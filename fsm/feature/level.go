@@ -15,6 +15,7 @@ type Level uint8
 var levels = [...]string{
 	5: "version 2.0",
 	6: "version 2.1",
+	7: "version 2.2",
 }
 
 const (
