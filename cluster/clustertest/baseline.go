@@ -15,17 +15,23 @@ import (
 )
 
 // The baseline is the last release. The benchmarks compare with its program, and the upgrade tests start from it.
+//
+// A release is built with its own toolchain. Another toolchain would give it another standard library, with other
+// Unicode tables, another compressor and another JSON decoder than operators run.
 const (
-	BaselineCommit               = "c04ca5d10fb234a809bead3c304d6b5d9821e8dd" // version 2.0.0
-	BaselineLevel  feature.Level = 5
+	BaselineCommit                  = "105b0861f0f4857e22e2522d5fbe1dabb94230ef" // version 2.1.0
+	BaselineLevel     feature.Level = 6
+	baselineToolchain               = "go1.27.5"
 )
 
-// lastCommitOf1x is version 1.2.0.
-const lastCommitOf1x = "6c44ea109f348e14f92c3cff994679ea71c60c0e"
+// Release is a release before the baseline.
+type Release struct{ commit, toolchain string }
 
-// releasedWith selects the toolchain of both those releases. Another one would give them another standard library, with
-// other Unicode tables and another JSON decoder than operators run.
-const releasedWith = "GOTOOLCHAIN=go1.26.10"
+// The earlier releases whose programs some tests need.
+var (
+	Version120 = Release{"6c44ea109f348e14f92c3cff994679ea71c60c0e", "go1.26.10"}
+	Version200 = Release{"c04ca5d10fb234a809bead3c304d6b5d9821e8dd", "go1.26.10"}
+)
 
 // programCache is the directory that keeps the programs of earlier commits, until "make clean".
 const programCache = "bin/baselines"
@@ -41,16 +47,17 @@ func BuildBaseline(ctx context.Context, root, dir string) (string, error) {
 	if given := os.Getenv("CAIRN_OLD_PROGRAM"); err != nil || given != "" {
 		return given, err
 	}
-	return compile(ctx, root, dir, "cairn-"+hash, []string{"env", releasedWith}, []string{"make", "-C", dir, "web"})
+	prefix := []string{"env", "GOTOOLCHAIN=" + baselineToolchain}
+	return compile(ctx, root, dir, "cairn-"+hash, prefix, []string{"make", "-C", dir, "web"})
 }
 
-// Build1x is BuildBaseline for version 1.2.0, without the web pages. It ignores both variables.
-func Build1x(ctx context.Context, root, dir string) (string, error) {
-	hash, err := extract(ctx, root, lastCommitOf1x, dir)
+// Build is BuildBaseline for an earlier release, without the web pages. It ignores both variables.
+func (r Release) Build(ctx context.Context, root, dir string) (string, error) {
+	hash, err := extract(ctx, root, r.commit, dir)
 	if err != nil {
 		return "", err
 	}
-	return compile(ctx, root, dir, "cairn-"+hash, []string{"env", releasedWith})
+	return compile(ctx, root, dir, "cairn-"+hash+"-without-pages", []string{"env", "GOTOOLCHAIN=" + r.toolchain})
 }
 
 // BuildCommit returns the short hash of a commit of the repository at root, and the path of its program, which lacks

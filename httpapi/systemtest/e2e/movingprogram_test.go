@@ -100,7 +100,7 @@ func TestUpgradeFrom1x(t *testing.T) {
 // and event that it has.
 func startMove(t *testing.T) *move {
 	tree := t.TempDir()
-	program := noError(clustertest.Build1x(t.Context(), moduleRoot, tree))(t)
+	program := noError(clustertest.Version120.Build(t.Context(), moduleRoot, tree))(t)
 	flags := []string{"--public-url", movingURL}
 	m := &move{t: t, dir: t.TempDir()}
 	m.old = launchWith(t, local.Config{Binary: program, Dir: t.TempDir(), Nodes: 1, Flags: flags})

@@ -145,9 +145,6 @@ func (c *worker) request(adjustments int) *Request {
 
 	r := choices[c.rng.IntN(len(choices))]
 	r.Type = Adjust
-	if r.Detail == "solve" && r.At == 0 && c.OldLevel {
-		r.At = longAgo(3)
-	}
 	return &r
 }
 

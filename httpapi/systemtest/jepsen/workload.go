@@ -73,10 +73,6 @@ type Workload struct {
 
 	Layout      Layout
 	SpreadRound int // for Spreading: the first round with late teams, from 1; earlier rounds must have under 48 teams
-
-	// OldLevel means that the run begins below feature level 6. Every granted solve then has a time, because the
-	// history does not show at which level a solve was granted, and that decides its time in a tie.
-	OldLevel bool
 }
 
 // maxBoardAge is the guaranteed bound on the age of a default board. It does not use the product's constant, so that a

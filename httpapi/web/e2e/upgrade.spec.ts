@@ -233,45 +233,34 @@ for (const api of ['the baseline', 'this tree']) {
     });
 
     const { page } = await organizer();
-    await test.step('a photo hunt says what it lacks', async () => {
+    await test.step('the console makes a photo hunt', async () => {
       await page.goto(`${cluster.url}/admin/new/photos`);
       await page.getByRole('textbox').first().focus();
       await paste(page, 'The cake\nThe first dance');
       await expect(page.getByRole('button', { name: /^Undo/ })).toBeVisible();
       await button(page, 'Make my hunt').click();
-      await expect(page.getByText('keeps only 1,600 pixels')).toBeVisible();
       await expect(button(page, 'Start now')).toBeVisible();
     });
 
-    await test.step('so does a lesson', async () => {
+    await test.step('and a lesson', async () => {
       await page.goto(`${cluster.url}/admin/new/lesson`);
       await page.getByRole('textbox', { name: 'Question 1', exact: true }).click();
       await paste(page, '1. What has keys?\nAnswer: piano\n2. What has a neck?\nAnswer: bottle');
       await expect(page.getByText('The text became 2 questions.')).toBeVisible();
       await button(page, 'Make my lesson').click();
-      await expect(page.getByText('accents and endings do not count yet')).toBeVisible();
       await button(page, 'Start now').click();
       await button(page.getByRole('dialog'), 'Start now').click();
       await expect(page.getByRole('dialog')).toBeHidden();
     });
 
-    await test.step('the teacher accepts another answer, although marks must wait', async () => {
+    await test.step('the teacher accepts another answer', async () => {
       const hunt = page.url().match(/h\/([^/]+)\//)![1]!;
       const lesson = await cluster.api<{ document: { clues: { id: string }[] } }>('GET', `/hunts/${hunt}`);
       const team = `/hunts/${hunt}/teams/${(await cluster.addTeam(hunt, { name: 'Ada' })).id}`;
       await cluster.api('POST', `${team}/submissions`, { clue: lesson.document.clues[0]!.id, answer: 'organ' });
 
-      // Only a new node lists the answers. The press may still reach an old node.
-      const { apiUpstream } = cluster.proxy;
-      cluster.proxy.apiUpstream = undefined;
       await page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name: 'Grades' }).click();
-      await expect(button(page, 'Wrong: “organ”')).toBeVisible();
-      cluster.proxy.apiUpstream = apiUpstream;
       await button(page, 'Wrong: “organ”').click();
-      await page
-        .getByRole('dialog')
-        .getByRole('button', { name: /^Accept/ })
-        .click();
       await expect.poll(() => cluster.api('GET', team)).toMatchObject({ score: 1 });
     });
   });

@@ -22,7 +22,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"cairn/cluster/clustertest"
 	"cairn/httpapi/systemtest/jepsen"
 )
 
@@ -53,7 +52,6 @@ func (p *plan) workload() jepsen.Workload {
 		Seed: p.seed, Layout: p.layout, Clients: clients, PerTeam: clientsOfTeam, Rounds: 1, Timeout: callTimeout,
 		Pause: p.slowed(movePause), Editors: 2, Edits: p.slowed(4 * time.Second),
 		TablePoll: p.slowed(time.Second / 2), BoardPoll: p.slowed(time.Second / 4),
-		OldLevel: p.needs&older != 0 && clustertest.BaselineLevel < 6,
 	}
 
 	// A long run has longer rounds, so that it stays within maxTeams.
