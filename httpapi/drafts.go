@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/document/translation"
@@ -49,10 +50,11 @@ func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
 
 // draftRequest is a request whose body has a hunt's document. It is the input of the tasks below.
 type draftRequest struct {
-	IsYAML  bool
-	Address playerAddress
-	Now     fsm.Time
-	Body    []byte // last, because a field after it would double the encoder's buffer
+	IsYAML   bool
+	Defaults document.Defaults // apply unless the document states its own
+	Address  playerAddress
+	Now      fsm.Time
+	Body     []byte // last, because a field after it would double the encoder's buffer
 }
 
 // playerAddress describes the address in links and QR codes.
@@ -63,7 +65,7 @@ type playerAddress struct {
 
 // limits reports whether a hunt gets the warnings about HTTPS. A walk needs an address that is also public.
 func (a playerAddress) limits(doc *document.Document) bool {
-	return a.LacksHTTPS || (a.IsLocal && doc.Occasion == "walk")
+	return a.LacksHTTPS || (a.IsLocal && doc.Occasion == document.Walk)
 }
 
 var (
@@ -84,7 +86,8 @@ func bindDraft[In, Out any](
 		// A proxy may replace the request's host by a local host. Links then have the origin of the organizer's page.
 		base := cmp.Or(c.api.site.LinkURL(), c.R.Header.Get("Origin"), c.api.site.BaseURL(c.R))
 		return handle(c, &draftRequest{
-			Body: body,
+			Body:     body,
+			Defaults: c.defaultsOf(idInDraft(body)),
 			Address: playerAddress{
 				LacksHTTPS: c.api.site.LacksHTTPS(c.R),
 				IsLocal:    reach.IsLocal(base),
@@ -94,16 +97,50 @@ func bindDraft[In, Out any](
 	})
 }
 
+// idInDraft returns the hunt's id in a body of JSON that is a document or has one, or else "". It only scans the body.
+func idInDraft(body []byte) fsm.HuntID {
+	var head struct {
+		ID       fsm.HuntID `json:"id"`
+		Document struct {
+			ID fsm.HuntID `json:"id"`
+		} `json:"document"`
+	}
+	_ = json.Unmarshal(body, &head) // the handler's task reports what is wrong with the body
+	return cmp.Or(head.Document.ID, head.ID)
+}
+
+// defaultsOf returns the defaults that a document with an id would be saved with: those of the hunt with that id if
+// the caller organizes it, and otherwise those of a new hunt.
+func (c *call) defaultsOf(id fsm.HuntID) document.Defaults {
+	_, exists := c.game.Metadata().State().Hunt(id)
+	if exists && c.session.WhoIn(id).Can(permission.Organize, id, "") {
+		if h, err := c.game.Cache.Get(c.Ctx, id); err == nil {
+			return h.Document.DefaultsInForce()
+		}
+	}
+	return document.LatestDefaults
+}
+
 func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
 	if r.IsYAML, err = c.hasYAML(r.Body); err != nil {
 		return nil, err
 	}
-	return validateTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
+	out, err := validateTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
+	if err != nil || !r.IsYAML {
+		return out, err
+	}
+
+	// Only the task parses YAML, so the hunt's id was not known before.
+	if defaults := c.defaultsOf(idInDraft(out.Document)); defaults != r.Defaults {
+		r.Defaults = defaults
+		return validateTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
+	}
+	return out, nil
 }
 
 // validate checks a hunt's document. The document's problems are part of the result, and are not an error.
 func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Validation, error) {
-	isYAML, address := r.IsYAML, r.Address // so that the body is garbage once it has been parsed
+	isYAML, address, defaults := r.IsYAML, r.Address, r.Defaults // so that the body is garbage once it has been parsed
 	parse := document.ParseDraft
 	if isYAML {
 		parse = document.ParseDraftYAML
@@ -118,6 +155,7 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 		return nil, err
 	}
 
+	draft = draft.Editing(defaults)
 	doc, errs := draft.Check(ctx)
 	var warnings document.Problems
 	if doc != nil {
@@ -131,12 +169,14 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 	if doc != nil {
 		out.Document = doc.JSON()
 		out.YAML = string(doc.YAML())
+		out.Defaults = doc.FilledJSON()
 		out.Offline = rehearsal.OfflineClues(doc)
 		issues := translation.Issues(doc)
 		out.Translations = show.List(issues[:min(len(issues), document.MaxOutdated)], restTranslationIssue)
 	} else {
 		out.Document = draft.JSON()
 		out.YAML = string(draft.YAML())
+		out.Defaults = draft.FilledJSON()
 	}
 
 	// An editor that sends JSON shows the response's YAML, so the problems get their lines in that.
@@ -190,7 +230,7 @@ func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*reh
 	if len(in.Document) == 0 {
 		return nil, problem.Invalid("document", "is missing; send the hunt to rehearse")
 	}
-	doc, err := document.ParseContext(ctx, in.Document)
+	doc, err := r.Defaults.Parse(ctx, in.Document)
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +286,7 @@ func rescheduleDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*r
 		return nil, problem.Invalid("assumed_start", "must be a time after 1970")
 	}
 
-	doc, err := document.ParseContext(ctx, in.Document)
+	doc, err := r.Defaults.Parse(ctx, in.Document)
 	if err != nil {
 		return nil, err
 	}
@@ -267,7 +307,7 @@ func tryDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Tri
 	if err != nil {
 		return nil, err
 	}
-	doc, err := draft.Clue(ctx, in.Clue)
+	doc, err := draft.Editing(r.Defaults).Clue(ctx, in.Clue)
 	if err != nil {
 		return nil, err
 	}
@@ -293,7 +333,7 @@ func previewDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest
 	if err != nil {
 		return nil, err
 	}
-	return play.Preview(draft, in.Clue, in.Away, r.Now)
+	return play.Preview(draft.Editing(r.Defaults), in.Clue, in.Away, r.Now)
 }
 
 func searchAddresses(c *call, p rest.AddressQuery, _ rest.None) (*rest.Addresses, error) {

@@ -45,13 +45,13 @@ func (c *call) hasYAML(body []byte) (bool, error) {
 	return true, nil
 }
 
-// documentJSON converts a hunt in JSON or YAML to JSON.
-func (c *call) documentJSON(body []byte) ([]byte, error) {
+// documentJSON converts a hunt in JSON or YAML to JSON. defaults are those of the hunt that it edits or creates.
+func (c *call) documentJSON(body []byte, defaults document.Defaults) ([]byte, error) {
 	isYAML, err := c.hasYAML(body)
 	if err != nil || !isYAML {
 		return body, err
 	}
-	return c.game.Editor.Canonical(c.Ctx, body, true)
+	return c.game.Editor.Canonical(c.Ctx, body, true, defaults)
 }
 
 // presentHunt sets the headers for a hunt and returns its body. That varies with the token, because
@@ -73,7 +73,7 @@ func (c *call) changedHunt(v *hunts.View, err error) (*rest.Hunt, error) {
 }
 
 func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
-	doc, err := c.documentJSON(in)
+	doc, err := c.documentJSON(in, document.LatestDefaults)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 	if err != nil {
 		return nil, err
 	}
-	doc, err := c.documentJSON(in)
+	doc, err := c.documentJSON(in, c.defaultsOf(c.session.Ref().ID))
 	if err != nil {
 		return nil, err
 	}

@@ -67,6 +67,9 @@ type Validation struct {
 	Document json.RawMessage `json:"document,omitempty"`
 	// YAML is Document as a hunt file, without the comments of the request.
 	YAML string `json:"yaml,omitempty"`
+	// Defaults has the values in force for the fields that Document omits, in the form of a document. Clues and prizes
+	// are listed by id. If the caller organizes a hunt with the document's id, these are that hunt's defaults.
+	Defaults json.RawMessage `json:"defaults,omitempty"`
 	// Errors are up to 100 reasons for which the hunt could not be stored.
 	Errors []DocumentProblem `json:"errors"`
 	// Warnings are up to 100 likely mistakes. They are reported only if there are no errors.

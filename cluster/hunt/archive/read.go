@@ -56,9 +56,11 @@ func read(ctx context.Context, in *readRequest, s worker.Streams) (_ *Contents, 
 	if err != nil {
 		return nil, err
 	}
-	if a.doc, a.Warnings, err = draft.WithoutRemovedSettings(ctx); err != nil {
+	// An archive holds a stored hunt, which must play and rank as it did.
+	if a.doc, a.Warnings, err = draft.Editing(document.FirstDefaults).WithoutRemovedSettings(ctx); err != nil {
 		return nil, err
 	}
+	a.doc.PinDefaults()
 
 	a.doc.DeletedClues = append(a.doc.DeletedClues, a.removed...)
 

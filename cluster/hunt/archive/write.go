@@ -35,6 +35,8 @@ type huntFile struct {
 type huntFileSource struct {
 	Stored  []byte
 	Variant Variant
+	// StatesDefaults keeps the hunt's rules if its file is taken out of the archive. Version 2.1 cannot read that.
+	StatesDefaults bool
 
 	Origin copyOrigin // only for AsCopy
 }
@@ -48,6 +50,9 @@ func newHuntFile(_ context.Context, in *huntFileSource, _ worker.Streams) (*hunt
 		return nil, err
 	}
 	doc.RemovePrizeCodes() // a hunt that is created from the archive would issue them again
+	if in.StatesDefaults {
+		doc.PinDefaults()
+	}
 	if in.Variant != WithResults {
 		doc.ForgetPlay()
 	}

@@ -119,7 +119,7 @@ func Mark(ctx context.Context, stored []byte, clue fsm.ClueID, mark answer.Mark)
 	case slices.Equal(before, c.Marks):
 		return nil, nil
 	}
-	return ParseContext(ctx, d.JSON())
+	return d.DefaultsInForce().Parse(ctx, d.JSON())
 }
 
 // DropStaleMarks removes the marks that make a text wrong which this edit has added to the key. They were decided

@@ -76,6 +76,8 @@ type Clue struct {
 	Meta string `field:"meta" as:"json" use:"service"`
 	// Why an import asks the organizer to look at the clue. Remove it afterward. It has no effect on play.
 	Review string `field:"review" as:"review" use:"service"`
+
+	settings []setting // see fill.go
 }
 
 // StartTag is the tag of a clue that is the start of a course, and so has no split time in a result list.
@@ -168,7 +170,7 @@ func readClue(in inputValue, c *Clue) {
 }
 
 func writeClue(w *writer, c *Clue) node {
-	out := w.object(c)
+	out := w.objectWithout(c, c.settings)
 	switch station := w.doc.StationPoint(c); {
 	case c.Location == nil:
 	case station != nil && c.defaultPoint() == nil:

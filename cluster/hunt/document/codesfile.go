@@ -27,5 +27,5 @@ func (d *Draft) WithCodeFiles(ctx context.Context, read func(path string) ([]str
 			field.elems = append(field.elems, node{kind: textNode, line: field.line, text: code})
 		}
 	}
-	return decode(ctx, d.root, false)
+	return decode(ctx, d.root, reading{unstated: d.unstated})
 }

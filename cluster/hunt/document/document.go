@@ -45,6 +45,9 @@ const (
 type Document struct {
 	// Appears in the hunt's address. It cannot be changed.
 	ID fsm.HuntID `field:"id,required" as:"id" use:"service"`
+	// The version of the values that omitted fields get. A new hunt has the latest version, and an edit that omits this
+	// keeps the hunt's. Version 1 has the defaults of Cairn 2.1.
+	Defaults Defaults `field:"defaults" min:"1" max:"2" use:"service" level:"7"`
 	// The codes of the languages that players can choose from. The first is the default. With them, any text or
 	// text answer may be an object with a text for each language.
 	Languages []string `field:"languages" as:"language" items:"MaxLanguages" use:"matcher"`
@@ -52,7 +55,7 @@ type Document struct {
 	Title string `field:"title" as:"title" use:"service"`
 	// What organizers call this run, such as the name of a class. Players do not see it.
 	RunName string `field:"run_name" as:"name" use:"service"`
-	// What the hunt is for. It chooses the words and the navigation of the pages, and changes no score.
+	// What the hunt is for. It selects defaults, and the words and the navigation of the pages.
 	// Each run of a lesson gets its own registration code, and in a photo hunt teams can take back their photos.
 	Occasion string `field:"occasion" enum:"party lesson photos walk" use:"service"`
 	// Markdown. Players see it before they join.
@@ -74,7 +77,8 @@ type Document struct {
 	// are idle. The default is closed.
 	Registration Registration `field:"registration" enum:"closed open visitors" default:"closed"`
 	// Required of teams that register themselves. The server replaces the word generate with a random code.
-	RegistrationCode string `field:"registration_code" as:"registrationCode" use:"service"`
+	// With none, teams need no code.
+	RegistrationCode string `field:"registration_code,none" as:"registrationCode" use:"service"`
 	// Whether each team is one person. Players are then asked only for their own name, which privacy.retain erases.
 	Solo bool `field:"solo" use:"service"`
 	// Self-registration stops at this many teams. The default is 500.
@@ -117,7 +121,7 @@ type Document struct {
 	Attempts Attempts `field:"attempts"`
 	// Lets a team give up any clue but the last, which is the finish clue if there is one. A clue's own skip replaces
 	// these terms.
-	Skip *rules.Skip `field:"skip"`
+	Skip *rules.Skip `field:"skip,none"`
 	// Teams spend keys on the clues that have a key_cost.
 	Keys Keys `field:"keys"`
 	// Replaces Cairn's logo and color.
@@ -128,7 +132,7 @@ type Document struct {
 	AutoCheckIn bool `field:"auto_check_in" use:"service"`
 	// Lets teams play without a connection. With sealed, phones get only the clues that station codes can protect.
 	// With all, they get everything, and a technical player can read ahead. By default play needs a connection.
-	Offline string `field:"offline" enum:"sealed all"`
+	Offline string `field:"offline,none" enum:"sealed all"`
 	// Whether an older code of eight characters is replaced if the document leaves it out. Its sheet stops working.
 	ReplaceOldCodes bool `field:"replace_old_codes" use:"service"`
 	// What players are told about their data, and when it is erased.
@@ -161,6 +165,9 @@ type Document struct {
 
 	// Series is the id of the first run, to which the sheets link. Package compiled sets it for later runs.
 	Series fsm.HuntID
+
+	inForce  Defaults  // the version that has filled the omitted fields; 0 if the document was not parsed
+	settings []setting // see fill.go
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 	explicitClaims  bool // the document sets claims_accepted, so it does not keep the previous value
@@ -293,13 +300,21 @@ func New() *Document {
 	return d
 }
 
-// readDocument returns as much of a document as can be read. It does not validate it.
-func readDocument(root *node) (*Document, Problems) {
+// readDocument returns as much of a document as can be read. It does not validate it. unstated is the version
+// of the defaults if the document names no version.
+func readDocument(root *node, unstated Defaults) (*Document, Problems) {
 	var problems Problems
 	in := inputValue{node: root, problems: &problems, texts: newTextReader(root)}
 	d := &Document{explicitRanking: in.has("ranking"), explicitClaims: in.has("claims_accepted")}
 	in.object(d)
 	d.translations = in.texts.translations
+
+	d.inForce = cmp.Or(d.Defaults, unstated, LatestDefaults)
+	if d.inForce == LatestDefaults {
+		fillDefaults(&filler{doc: d, source: root}, d)
+	} else if code := root.child("registration_code"); code != nil && code.text == "none" {
+		d.RegistrationCode = code.text // without a default to decline, the word is a code like any other
+	}
 
 	// Only an offline hunt has a default grace period to turn off. Elsewhere zero is the default, and is not stored.
 	d.Clock.noGrace = d.Clock.noGrace && d.Offline != ""
@@ -314,9 +329,9 @@ func readDocument(root *node) (*Document, Problems) {
 }
 
 // JSON returns the document's canonical form: fields in the order of their declaration, no white
-// space, and the short forms of text answers and solved conditions. Defaults are omitted, except an
-// explicit ranking or answer normalization, whose defaults depend on context. Equivalent documents
-// have equal bytes, and Parse returns the same document from them.
+// space, and the short forms of text answers and solved conditions. A value that equals its default
+// is omitted, unless the author has written it and the default depends on other fields. Parsing the
+// result with the same Defaults returns the same document.
 func (d *Document) JSON() []byte { return writeJSON(d.tree(writer{}), nil) }
 
 // YAML returns the document as a hunt file for people to edit: the fields of [Document.JSON] in the
@@ -334,7 +349,7 @@ func (d *Document) tree(w writer) *node {
 	if d.explicitRanking {
 		keep = append(keep, "ranking")
 	}
-	root := w.object(d, keep...)
+	root := w.objectWithout(d, d.settings, keep...)
 	d.writeTranslations(&root)
 	return &root
 }

@@ -16,24 +16,44 @@ import (
 
 // Draft is a document that is being edited: its syntax is correct, but it may have any other
 // problem. It is immutable.
-type Draft struct{ root *node }
+type Draft struct {
+	root     *node
+	unstated Defaults // see reading
+}
 
 // ParseDraft parses JSON. The error is TooLarge, or an *Error with the syntax error.
 func ParseDraft(ctx context.Context, data []byte) (*Draft, error) {
 	root, err := parseTree(ctx, data, readJSON)
-	return &Draft{root}, err
+	return &Draft{root: root}, err
 }
 
 // ParseDraftYAML is ParseDraft for YAML.
 func ParseDraftYAML(ctx context.Context, data []byte) (*Draft, error) {
 	root, err := parseTree(ctx, data, readYAML)
-	return &Draft{root}, err
+	return &Draft{root: root}, err
+}
+
+// ID returns the id that the draft has, which need not be valid.
+func (d *Draft) ID() fsm.HuntID {
+	if id := d.root.child("id"); id != nil {
+		return fsm.HuntID(id.text)
+	}
+	return ""
+}
+
+// Editing returns the draft as the edit of a hunt that has the given defaults. Otherwise a draft is that of a new hunt.
+func (d *Draft) Editing(defaults Defaults) *Draft { return &Draft{d.root, defaults} }
+
+// FilledJSON is [Document.FilledJSON] for as much of the draft as can be read.
+func (d *Draft) FilledJSON() []byte {
+	doc, _ := readDocument(d.root, d.unstated)
+	return doc.FilledJSON()
 }
 
 // Check returns the problems that would keep the draft from being stored. If there are none, it
 // returns the document. The problems have the lines of the draft's source.
 func (d *Draft) Check(ctx context.Context) (doc *Document, errs Problems) {
-	doc, err := decode(ctx, d.root, false)
+	doc, err := decode(ctx, d.root, reading{unstated: d.unstated})
 	if err == nil {
 		err = doc.checkStorable()
 	}
@@ -93,10 +113,10 @@ func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 	}
 
 	decodeWith := func(ofHunt, ofClue []string) (*Document, error) {
-		root := d.root.only(append(ofHunt, matcherFields[Document]()...)...)
+		root := d.root.only(slices.Concat(ofHunt, matcherFields[Document](), []string{"defaults", "occasion"})...)
 		reduced := clue.only(append(ofClue, matcherFields[Clue]()...)...)
 		root.set("clues", node{kind: listNode, elems: []node{reduced}})
-		return decode(ctx, &root, false)
+		return decode(ctx, &root, reading{unstated: d.unstated})
 	}
 
 	// The attempts decide what a near miss gets, and the prompt names units. Most guesses depend on neither, so both
@@ -123,7 +143,7 @@ func (d *Draft) Preview(id fsm.ClueID) (*Document, *Clue, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	doc, _ := readDocument(d.root)
+	doc, _ := readDocument(d.root, d.unstated)
 	clue := &doc.Clues[index]
 	if l := clue.Location; l != nil && l.Show == ShowArea {
 		l.Center = cmp.Or(l.Center, l.Point) // Generate chooses it when the hunt is stored

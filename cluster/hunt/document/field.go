@@ -19,6 +19,7 @@ import (
 //	field     its name, then any of the options
 //	            required  it must be set
 //	            always    it is written even if it is zero
+//	            none      the word none is its zero value, with which an author declines a default
 //	            inline    its own fields appear in its place; it is a pointer without a name
 //	as        the name of its format, or of that of its elements; see define
 //	enum      the words for false and true, or those that a string may be
@@ -35,8 +36,8 @@ import (
 //	schema    JSON Schema keywords, as YAML, for what code checks
 //
 // Its doc comment is its description in the schema, so it addresses organizers. A field that is
-// zero or has its default is not written. A new field therefore changes the stored form only of the
-// documents that use it.
+// zero or has its default is not written, except as fill.go describes. A new field therefore
+// changes the stored form only of the documents that use it.
 //
 // The fields of an embedded struct, such as rules.ClueSettings, count as fields of the struct that embeds it.
 type field struct {
@@ -47,6 +48,7 @@ type field struct {
 	inline   bool // it belongs to a struct behind a pointer, which may be nil
 	required bool
 	always   bool
+	none     bool
 	with     string
 	kinds    []string
 	initial  reflect.Value // the default; invalid if there is none
@@ -158,6 +160,7 @@ func newField(declared reflect.StructField) *field {
 		codec:    newCodec(declared.Type, tag),
 		required: slices.Contains(words[1:], "required"),
 		always:   slices.Contains(words[1:], "always"),
+		none:     slices.Contains(words[1:], "none"),
 		with:     tag.Get("with"),
 		kinds:    strings.Fields(tag.Get("kinds")),
 	}
@@ -274,6 +277,8 @@ func (in inputValue) variant(to any, kind string) {
 				"unknown field %s; known fields: %v", display.Quote(key), fieldNames(known))
 		case seen[j]:
 			value.problem("is given twice")
+		case known[j].none && value.text == "none":
+			seen[j] = true
 		default:
 			seen[j] = true
 			known[j].codec.read(value, known[j].allocate(object))
@@ -314,6 +319,14 @@ func (w *writer) object(from any, keep ...string) node {
 		out.set(f.name, f.codec.write(w, value))
 	}
 	return out
+}
+
+// write returns the tree of one of the field's values.
+func (f *field) write(w *writer, value reflect.Value) node {
+	if f.none && value.IsZero() {
+		return textOf("none")
+	}
+	return f.codec.write(w, value)
 }
 
 // checkFields checks each field of a struct by itself.

@@ -98,13 +98,13 @@ func eachSourceField(n *node, t reflect.Type, path []*field, visit func(path []*
 
 // changesRules reports whether the rules change if a value in a document's tree is replaced.
 func changesRules(root *node, f *field, value *node) bool {
-	d, _ := readDocument(root)
+	d, _ := readDocument(root, LatestDefaults)
 	original := *value
 	defer func() { *value = original }()
 	others := []string{"null", "true", "7", "7m", string(d.Clues[len(d.Clues)-1].ID)}
 	return slices.ContainsFunc(append(others, strings.Fields(f.tag.Get("enum"))...), func(other string) bool {
 		*value = *literalTree(other)
-		changed, _ := readDocument(root)
+		changed, _ := readDocument(root, LatestDefaults)
 		return !reflect.DeepEqual(changed.Compile(rules.Open), d.Compile(rules.Open))
 	})
 }
@@ -144,7 +144,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 	}
 }
 
-var validTag = regexp.MustCompile(`^( ?(field:"[a-z_]*(,required|,always|,inline)*"|use:"(matcher|service)"|` +
+var validTag = regexp.MustCompile(`^( ?(field:"[a-z_]*(,required|,always|,none|,inline)*"|use:"(matcher|service)"|` +
 	`(as|enum|min|max|items|advice|missing|default|with|follows|kinds|schema|cbor|level):"(\\.|[^"\\])+"))+$`)
 
 func TestDeclarations(t *testing.T) {

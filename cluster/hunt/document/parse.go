@@ -16,7 +16,7 @@ import (
 	"cairn/fsm/message"
 )
 
-// Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
+// Parse parses a new hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
 // that lists every problem in the document.
 func Parse(data []byte) (*Document, error) {
 	return ParseContext(context.Background(), data)
@@ -24,19 +24,24 @@ func Parse(data []byte) (*Document, error) {
 
 // ParseContext is like Parse, but returns Unavailable if ctx ends first. Use it for a client's input.
 func ParseContext(ctx context.Context, data []byte) (*Document, error) {
-	return parse(ctx, data, readJSON, false)
+	return LatestDefaults.Parse(ctx, data)
+}
+
+// Parse is ParseContext for the edit of a hunt that has these defaults, which apply unless the document states its own.
+func (unstated Defaults) Parse(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readJSON, reading{unstated: unstated})
+}
+
+// ParseYAML is Parse for YAML.
+func (unstated Defaults) ParseYAML(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readYAML, reading{unstated: unstated})
 }
 
 // ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
 // keys or tags, so that every value appears where it applies. A string that looks like a number,
 // true, false or null must be quoted.
 func ParseYAML(data []byte) (*Document, error) {
-	return ParseYAMLContext(context.Background(), data)
-}
-
-// ParseYAMLContext is ParseContext for YAML.
-func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
-	return parse(ctx, data, readYAML, false)
+	return LatestDefaults.ParseYAML(context.Background(), data)
 }
 
 // ParseStored parses the result of [Document.Stored]. It skips the checks that depend on
@@ -45,7 +50,7 @@ func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
 //
 // The error is Internal, because the request that needs the document is not at fault.
 func ParseStored(data []byte) (*Document, error) {
-	d, err := parse(context.Background(), data, readStoredJSON, true)
+	d, err := parse(context.Background(), data, readStoredJSON, reading{unstated: FirstDefaults, stored: true})
 	if err != nil {
 		// Wrapping would keep the kind Invalid, and show the problems, which quote answers, to the client.
 		return nil, errors.New("parse the stored hunt: " + err.Error())
@@ -72,13 +77,19 @@ func StoredVisibility(data []byte) Visibility {
 // treeReader returns either a tree or a syntax error.
 type treeReader func(context.Context, []byte) (*node, *Problem)
 
-// parse decodes and validates a document. For stored, see Document.validate.
-func parse(ctx context.Context, data []byte, syntax treeReader, stored bool) (*Document, error) {
+// reading is what a document's source does not say about it.
+type reading struct {
+	unstated Defaults // applies if the document states no version; 0 is LatestDefaults
+	stored   bool     // see Document.validate
+}
+
+// parse decodes and validates a document.
+func parse(ctx context.Context, data []byte, syntax treeReader, r reading) (*Document, error) {
 	root, err := parseTree(ctx, data, syntax)
 	if err != nil {
 		return nil, err
 	}
-	return decode(ctx, root, stored)
+	return decode(ctx, root, r)
 }
 
 // parseTree parses the syntax of a document.
@@ -110,10 +121,10 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 }
 
 // decode reads a tree and validates the result. The error lists the problems of both steps.
-func decode(ctx context.Context, root *node, stored bool) (*Document, error) {
-	d, problems := readDocument(root)
+func decode(ctx context.Context, root *node, r reading) (*Document, error) {
+	d, problems := readDocument(root, r.unstated)
 	if root.kind == objectNode {
-		for _, p := range d.validate(ctx, stored) {
+		for _, p := range d.validate(ctx, r.stored) {
 			// A value that could not be read is left zero, so a second problem with it is only a consequence. A cycle
 			// is the exception: an invalid part of a condition counts as satisfied, and so cannot cause one.
 			if !problems.hasRelated(p.Path) || p.Kind == Cycle {
@@ -139,7 +150,11 @@ var rankingWithoutPoints = []string{"points", "last_score", "solves", "last_solv
 
 // Prepare parses a posted document and returns it together with its stored form; see Stored.
 func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
-	d, err := Parse(posted)
+	unstated := LatestDefaults
+	if before != nil {
+		unstated = before.DefaultsInForce()
+	}
+	d, err := unstated.Parse(context.Background(), posted)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -163,8 +178,18 @@ func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error)
 		d.ClaimsAccepted = before.ClaimsAccepted
 	}
 
+	// Older nodes must be able to parse a hunt with FirstDefaults, so that version is stored as an absent field.
+	if d.PinDefaults(); d.Defaults == FirstDefaults {
+		d.Defaults = 0
+	}
+
+	// StoredVisibility knows no defaults, so the registration is always written.
+	if d.Registration != RegistrationClosed {
+		d.settings = slices.DeleteFunc(d.settings, func(s setting) bool { return s.path == "registration" })
+	}
+
 	stored := d.JSON()
-	if _, err := ParseContext(ctx, stored); err != nil { // it may be longer than what was posted
+	if _, err := FirstDefaults.Parse(ctx, stored); err != nil { // it may be longer than what was posted
 		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
 	return stored, nil

@@ -31,6 +31,9 @@ func (v *validator) checkPhotos(d *Document) {
 	}
 }
 
+// SharesPhotos reports whether teams can see each other's photos.
+func (d *Document) SharesPhotos() bool { return d.Photos.Feed || d.Photos.Album }
+
 // AwaitsJudge reports whether a guess that matches an answer counts only once a judge has accepted it.
 func (d *Document) AwaitsJudge(a *answer.Answer) bool { return a.AwaitsJudge(d.Photos.AtOnce) }
 
@@ -40,7 +43,7 @@ func (d *Document) AwaitsJudge(a *answer.Answer) bool { return a.AwaitsJudge(d.P
 func (d *Document) AllowsWithdrawals() bool {
 	chargesIfSolved := func(c Clue) bool { return c.TakesUpload() && d.WrongAnswer(&c).IfSolved }
 	isRace := d.FinishClue != "" || d.Clock.Late.Per != 0
-	return d.Occasion == "photos" && !isRace && !slices.ContainsFunc(d.Clues, chargesIfSolved)
+	return d.Occasion == PhotoHunt && !isRace && !slices.ContainsFunc(d.Clues, chargesIfSolved)
 }
 
 // TakesUpload reports whether the clue asks for a photo or a video.

@@ -27,13 +27,16 @@ type Prize struct {
 	// In place of a count: vouchers, which winners get in this order. Those that were issued cannot be changed.
 	// Runs and archives do not have them. For the command line it may be the path of a file with one on each line.
 	Codes []string `field:"codes" as:"voucher" items:"MaxPrizeCount" schema:"{type: [array, string]}"`
-	// With a clue: how many teams can win from one network address. Further wins wait for an organizer's approval. By
-	// default there is no limit.
-	PerAddress int `field:"per_address" min:"1" max:"MaxPrizeCount" advice:"leave it out for no limit"`
+	// With a clue: how many teams can win from one network address. Further wins wait for an organizer's approval.
+	// With none, there is no limit.
+	PerAddress int `field:"per_address,none" min:"1" max:"MaxPrizeCount" advice:"for no limit, set it to none"`
+
+	settings []setting // see fill.go
 }
 
 func init() {
 	define(lineFormat("voucher", maxVoucherChars, ""))
+	define(format[Prize]{write: func(w *writer, p *Prize) node { return w.objectWithout(p, p.settings) }})
 }
 
 // DisplayTitle is the title, or the id of a prize without one.

@@ -29,9 +29,6 @@ func (d *Document) OpenRegistration() bool { return d.Registration.IsOpen() }
 // HasVisitors reports whether the hunt is a self-guided trail.
 func (d *Document) HasVisitors() bool { return d.Registration == RegistrationVisitors }
 
-// Lesson is the Occasion of a test for a class.
-const Lesson = "lesson"
-
 // checkVisitors rejects the settings that need input from a visitor, or that deleting one would change.
 func (v *validator) checkVisitors(d *Document) {
 	if !d.HasVisitors() {

@@ -74,7 +74,7 @@ func (d *Draft) WithoutRemovedSettings(ctx context.Context) (_ *Document, droppe
 		prizes.elems = kept
 	}
 
-	doc, err := decode(ctx, &root, false)
+	doc, err := decode(ctx, &root, reading{unstated: d.unstated})
 	return doc, dropped, err
 }
 
@@ -96,19 +96,4 @@ func countRanks(rank *node) int {
 		return 0
 	}
 	return last - first + 1
-}
-
-// without returns a copy of an object that lacks some fields. Any other value is returned as it is.
-func (n *node) without(fields ...string) node {
-	if n.kind != objectNode {
-		return *n
-	}
-	out := node{kind: objectNode, line: n.line}
-	for i, key := range n.keys {
-		if !slices.Contains(fields, key) {
-			out.keys = append(out.keys, key)
-			out.elems = append(out.elems, n.elems[i])
-		}
-	}
-	return out
 }

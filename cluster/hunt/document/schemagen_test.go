@@ -153,6 +153,11 @@ func (g *schemaGenerator) object(t reflect.Type) keywords {
 	var required []string
 	for _, f := range fieldsOf(t) {
 		property := g.value(f.codec)
+		if words, isEnum := property["enum"].([]any); f.none && isEnum {
+			property["enum"] = append(words, "none")
+		} else if f.none && property["type"] != "string" {
+			property = keywords{"anyOf": []any{property, g.parse(enumSchema([]string{"none"}))}}
+		}
 		property["description"] = g.description(t, f)
 		if most := limit(f.tag, "items"); most != 0 {
 			property["maxItems"] = most

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -44,6 +45,8 @@ func textOf(s string) node { return node{kind: textNode, text: s} }
 
 func numberOf(literal string) node { return node{kind: numberNode, text: literal} }
 
+func integerOf(n int) node { return numberOf(strconv.Itoa(n)) }
+
 // set replaces a field of an object, or appends it.
 func (n *node) set(field string, value node) {
 	if child := n.child(field); child != nil {
@@ -53,6 +56,27 @@ func (n *node) set(field string, value node) {
 	n.keys = append(n.keys, field)
 	n.elems = append(n.elems, value)
 }
+
+// find returns the value at a path without indexes, or nil.
+func (n *node) find(path string) *node {
+	for name := range strings.SplitSeq(path, ".") {
+		if n = n.child(name); n == nil {
+			break
+		}
+	}
+	return n
+}
+
+// remove removes the value at a path without indexes, which must exist.
+func (n *node) remove(path string) {
+	if name, rest, nested := strings.Cut(path, "."); nested {
+		n.child(name).remove(rest)
+	} else {
+		*n = n.without(name)
+	}
+}
+
+func (n node) json() string { return string(writeJSON(&n, nil)) }
 
 // lineOf returns the line of the value at path. For a missing value it returns the line of the
 // closest existing ancestor.
@@ -114,4 +138,19 @@ func at(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
 func within(inner, outer string) bool {
 	rest, ok := strings.CutPrefix(inner, outer)
 	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
+}
+
+// without returns a copy of an object that lacks some fields. Any other value is returned as it is.
+func (n *node) without(fields ...string) node {
+	if n.kind != objectNode {
+		return *n
+	}
+	out := node{kind: objectNode, line: n.line}
+	for i, key := range n.keys {
+		if !slices.Contains(fields, key) {
+			out.keys = append(out.keys, key)
+			out.elems = append(out.elems, n.elems[i])
+		}
+	}
+	return out
 }

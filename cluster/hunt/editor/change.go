@@ -135,6 +135,11 @@ func (p *prepared) keepsSettings() bool {
 		delete(after, content)
 	}
 
+	// A default of the hunt can depend on its clues.
+	if !p.doc.SameHuntDefaults(p.previous.Document) {
+		return false
+	}
+
 	files := map[string]bool{}
 	for file := range p.previous.Document.Media() {
 		files[file.ID] = true

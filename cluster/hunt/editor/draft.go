@@ -20,6 +20,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -32,14 +33,16 @@ import (
 type canonicalInput struct {
 	Source []byte
 	IsYAML bool
+
+	Defaults document.Defaults // of the hunt that the document edits
 }
 
 var canonicalTask = worker.Define("parse-hunt", canonical)
 
 func canonical(ctx context.Context, in *canonicalInput, _ worker.Streams) (*[]byte, error) {
-	parse := document.ParseContext
+	parse := in.Defaults.Parse
 	if in.IsYAML {
-		parse = document.ParseYAMLContext
+		parse = in.Defaults.ParseYAML
 	}
 	doc, err := parse(ctx, in.Source)
 	if err != nil {
@@ -48,9 +51,13 @@ func canonical(ctx context.Context, in *canonicalInput, _ worker.Streams) (*[]by
 	return new(doc.JSON()), nil
 }
 
-// Canonical returns a posted document as canonical JSON. The errors are those of document.Parse and worker.Task.Run.
-func (e *Editor) Canonical(ctx context.Context, source []byte, isYAML bool) ([]byte, error) {
-	out, err := canonicalTask.Run(ctx, e.workers, &canonicalInput{source, isYAML}, document.DraftOptions(source))
+// Canonical returns a posted document as canonical JSON. defaults are those of the hunt that it edits or creates. The
+// errors are those of document.Parse and worker.Task.Run.
+func (e *Editor) Canonical(
+	ctx context.Context, source []byte, isYAML bool, defaults document.Defaults,
+) ([]byte, error) {
+	in := &canonicalInput{source, isYAML, defaults}
+	out, err := canonicalTask.Run(ctx, e.workers, in, document.DraftOptions(source))
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +74,7 @@ func (e *Editor) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
 		return head.ID, nil
 	}
 
-	source, err := e.Canonical(ctx, source, false)
+	source, err := e.Canonical(ctx, source, false, document.LatestDefaults)
 	if err == nil {
 		err = json.Unmarshal(source, &head)
 	}
@@ -96,6 +103,9 @@ type completeInput struct {
 	HasTeams *bool      // nil if that has not been read
 	NewCode  bool       // replaces the registration code in Source with a generated one
 
+	Defaults document.Defaults // apply unless Source states its own
+	Level    feature.Level     // of the cluster
+
 	// These are for dateEdit.
 	Now      fsm.Time // 0 for a hunt that has never been open, and below feature level 6
 	Pauses   fsm.Pauses
@@ -115,7 +125,7 @@ type completed struct {
 var completeTask = worker.Define("store-hunt", complete)
 
 func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*completed, error) {
-	doc, err := document.ParseContext(ctx, in.Source)
+	doc, err := in.parse(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +176,7 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	// The advice is about what the author has written, and not about the generated values.
-	posted, err := document.ParseContext(ctx, in.Source)
+	posted, err := in.parse(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -178,6 +188,19 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 		Files:        slices.Collect(posted.Media()),
 	}}, nil
 }
+
+// parse parses the posted document. Until an upgrade is finalized, older nodes must be able to read the stored form,
+// so a document that asks for the latest defaults gets those of their values that these nodes know.
+func (in *completeInput) parse(ctx context.Context) (*document.Document, error) {
+	doc, err := in.Defaults.Parse(ctx, in.Source)
+	if err == nil && in.Level < latestDefaultsLevel {
+		doc.SpellOutDefaults(in.Level)
+	}
+	return doc, err
+}
+
+// latestDefaultsLevel is the feature level from which a hunt can store document.LatestDefaults.
+const latestDefaultsLevel feature.Level = 7
 
 // dateEdit records in doc when this edit has deleted or released clues. The teams that come afterwards depend on those
 // times, and neither a partition without teams nor an archive has the earlier versions.
@@ -225,12 +248,17 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 	// The salt and the generated values of an existing hunt with that id are kept, so that posting the same document
 	// again changes nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
 	p := prepared{previous: new(compiled.Hunt)}
+	in.Level = max(st.Level(), feature.Oldest)
+	in.Defaults = document.FirstDefaults
 	if entry, exists := st.Hunt(in.ID); exists {
 		p.salt = entry.Salt
 		if p.previous, err = e.replaced(ctx, st, entry); err != nil {
 			return nil, err
 		}
 		in.Previous = p.previous.JSON
+		if p.previous.Document != nil { // a copy of a lost document states any other defaults
+			in.Defaults = p.previous.Document.DefaultsInForce()
+		}
 		options.Small = options.Small && p.previous.Memory() <= smallPrevious
 
 		neverOpen := entry.State == "draft" && entry.Transitioned == entry.Created
@@ -239,6 +267,11 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 		}
 	} else {
 		rand.Read(p.salt[:])
+
+		// During an upgrade, a repeated request may reach an older node, which must arrive at the same document.
+		if in.Level >= latestDefaultsLevel {
+			in.Defaults = document.LatestDefaults
+		}
 	}
 	in.Secret = e.secretOf(p.salt)
 	p.secret = in.Secret
@@ -348,11 +381,12 @@ func (e *Editor) parseStored(ctx context.Context, stored []byte, use func(*docum
 	})
 }
 
-// rewrite returns the document of h as JSON, after edit has changed it.
+// rewrite returns the document of h as JSON, after edit has changed it. It states its defaults.
 func (e *Editor) rewrite(
 	ctx context.Context, h *compiled.Hunt, edit func(*document.Document),
 ) (source []byte, _ error) {
 	err := e.parseStored(ctx, h.JSON, func(doc *document.Document) error {
+		doc.PinDefaults()
 		edit(doc)
 		source = doc.JSON()
 		return admission.Hold(ctx, cap(source))

@@ -258,6 +258,7 @@ func (s *Service) fullView(session *access.Session, h *compiled.Hunt) *View {
 	}
 	if session.WhoIn(h.ID).Can(permission.Organize, h.ID, "") {
 		v.Document = h.JSON
+		v.Defaults = h.Document.FilledJSON()
 	}
 	return &v
 }

@@ -24,6 +24,7 @@ type Overview struct {
 	Ranking     []string        `json:"ranking"`                                  // the criteria that order the leaderboard, most significant first
 	Rounds      []Round         `json:"rounds"`                                   // the rounds that the caller may know of
 	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
+	Defaults    json.RawMessage `json:"defaults,omitempty"`                       // for organizers: the values in force for the fields that the document omits, in its form; clues and prizes are listed by id
 	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create, an update or a change of state: at most 100 things that the author may not expect
 
 	URL          string     `json:"url,omitempty"`                                 // the address of the player app; present if the node knows one

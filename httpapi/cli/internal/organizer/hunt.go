@@ -63,15 +63,20 @@ func huntList(a *command.App) *cobra.Command {
 
 func huntShow(a *command.App) *cobra.Command {
 	var etag string
+	var settings bool
 	c := command.NewCall(a, rest.GetHunt, &cobra.Command{
 		Use:   "show HUNT",
 		Short: "Show a hunt and, for organizers, its statistics",
 	})
 	c.Cmd.Bind(&c.Params.Hunt)
+	c.Cmd.Flags().BoolVar(&settings, "settings", false, "print the hunt's file, with the values of its defaults")
 	c.Cmd.Options = []client.Option{client.SaveETag(&etag)}
 	return c.Handle(func(h *rest.Hunt) error {
 		if a.WantsJSON() {
 			return a.PrintJSON(h)
+		}
+		if settings {
+			return printSettings(a, h)
 		}
 
 		// Only organizers may read the statistics. Anyone else gets the hunt without them.
@@ -81,6 +86,19 @@ func huntShow(a *command.App) *cobra.Command {
 		}
 		return a.Print(h, func(p *term.Page) { huntText(p, h, etag, stats) })
 	})
+}
+
+// printSettings prints a hunt file that states the values in force.
+func printSettings(a *command.App, h *rest.Hunt) error {
+	if len(h.Document) == 0 {
+		return fsm.Errorf(fsm.Forbidden, "only the organizers of hunt %s can see its settings", h.ID)
+	}
+	doc, err := document.ParseStored(h.Document)
+	if err != nil {
+		return err
+	}
+	_, err = a.Stdout.Write(doc.InForceYAML())
+	return err
 }
 
 func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {

@@ -3,6 +3,7 @@ package organizer
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -59,7 +60,7 @@ func omissions(stored, posted []byte) (out []string) {
 	if err != nil {
 		return nil // the caller may not read the document, and so cannot replace it
 	}
-	file, err := document.Parse(posted)
+	file, err := hunt.DefaultsInForce().Parse(context.Background(), posted)
 	if err != nil {
 		return nil // the server reports that
 	}

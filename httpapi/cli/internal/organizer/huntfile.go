@@ -130,7 +130,14 @@ To apply a corrected sheet, map or CTF, use "hunt import --into".`,
 
 // updateHunt replaces the version of a hunt that has the given ETag, or the current one if that is empty.
 func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string, force bool) error {
-	doc, files, err := readHunt(a, file)
+	// The file is read with the defaults of the hunt that it edits, so the hunt is fetched once its id is known.
+	var before *rest.Hunt
+	var current string
+	var getErr error
+	doc, files, err := readEdit(a, file, func(id fsm.HuntID) document.Defaults {
+		before, getErr = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: id}, nil, client.SaveETag(&current))
+		return defaultsOf(before)
+	})
 	if err != nil {
 		return err
 	}
@@ -139,11 +146,13 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // the shell removed the quotes
 		etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
 	}
-	var before *rest.Hunt
-	if etag == "" {
-		if before, err = client.Call(ctx, c, rest.GetHunt, hunt, nil, client.SaveETag(&etag)); err != nil {
-			return err
-		}
+	switch {
+	case etag != "":
+		before = nil // the caller has named the version to replace
+	case getErr != nil:
+		return getErr
+	default:
+		etag = current
 	}
 
 	if before != nil && !force {
@@ -174,6 +183,16 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	return a.Print(h, func(p *term.Page) {
 		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
 	})
+}
+
+// defaultsOf returns the defaults of a hunt, or those of a new hunt if h is nil or lacks its document.
+func defaultsOf(h *rest.Hunt) document.Defaults {
+	if h != nil {
+		if doc, err := document.ParseStored(h.Document); err == nil {
+			return doc.DefaultsInForce()
+		}
+	}
+	return document.LatestDefaults
 }
 
 // confirmOmissions asks before an update removes work that may have been done since the file was written.
@@ -305,6 +324,13 @@ func fileFlag(cmd *cobra.Command, file *string) {
 // readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
 // problems and files on stderr. JSON is recognized by the file extension or, without one, by its content.
 func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, error) {
+	return readEdit(a, path, func(fsm.HuntID) document.Defaults { return document.LatestDefaults })
+}
+
+// readEdit is readHunt for a file that edits a hunt, whose defaults the given function returns.
+func readEdit(
+	a *command.App, path string, defaults func(fsm.HuntID) document.Defaults,
+) (*document.Document, *huntfiles.Set, error) {
 	data, err := a.ReadFile(path, rest.MaxHuntBody)
 	if err != nil {
 		return nil, nil, err
@@ -320,7 +346,7 @@ func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, 
 	var doc *document.Document
 	draft, err := parse(context.Background(), data)
 	if err == nil {
-		doc, files, err = huntfiles.Load(draft, directoryOf(path))
+		doc, files, err = huntfiles.Load(draft.Editing(defaults(draft.ID())), directoryOf(path))
 	}
 
 	if bad, ok := errors.AsType[*document.Error](err); ok {
