@@ -5,6 +5,7 @@ go 1.27.0
 toolchain go1.27.5
 
 require (
+	al.essio.dev/pkg/shellescape v1.6.1
 	filippo.io/age v1.4.0
 	filippo.io/keygen v1.0.0
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0

@@ -51,6 +51,7 @@
 //	atrest*          encrypts documents, webhooks and join codes in replicated state
 //
 // Packages clock*, delay and tracing give all of these the cluster's time, backoff and spans.
+// Package shell quotes the arguments of the commands that they print.
 //
 // Package clustertest/simulation tests whole clusters in virtual time.
 package cluster

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/condition"
+	"cairn/cluster/shell"
 	"cairn/fsm/controller/table"
 	"cairn/store/backup/repository"
 )
@@ -44,14 +45,15 @@ var (
 	warnOverdue = condition.BackupOverdue.Warn("Changes have been waiting too long for a scheduled backup.")
 )
 
-// mismatchMessages are formats whose arguments are the destination, and the time at which the mismatch was noticed.
+// mismatchMessages are formats whose arguments are the destination, the time at which the mismatch was noticed, and
+// the destination as a word of a command.
 var mismatchMessages = map[table.MismatchKind]string{
 	table.DestinationBehind: "At %[2]s, %[1]s no longer had this cluster's last backup. " +
 		"Its disk may not be mounted, or it was emptied or replaced. Backups go on there.",
 	table.DestinationAhead: "At %[2]s, %[1]s had backups of this cluster that its data does not know. " +
 		"This server may run on an old disk image, be a clone, or have been restored while the old server went on. " +
 		"Those backups are kept, and new backups go beside them. " +
-		`To return to them, stop Cairn and run "cairn backup restore %[1]s --data NEW_DIR --keep-webhooks" ` +
+		`To return to them, stop Cairn and run "cairn backup restore %[3]s --data NEW_DIR --keep-webhooks" ` +
 		"with this node's settings for the store.",
 	table.DestinationForked: "At %[2]s, another server was writing backups of this cluster to %[1]s. " +
 		"One of the two is a clone or a rehearsal. Both histories are kept, and a restore asks which to use.",
@@ -62,7 +64,8 @@ func MismatchCode(kind table.MismatchKind) string { return "backup_" + string(ki
 
 func mismatchWarning(m table.BackupMismatch) condition.Warning {
 	noticed := m.At.Std().UTC().Format(time.RFC3339)
-	return condition.Lookup(MismatchCode(m.Kind), "").Warn(mismatchMessages[m.Kind], m.Destination, noticed)
+	mismatch := condition.Lookup(MismatchCode(m.Kind), "")
+	return mismatch.Warn(mismatchMessages[m.Kind], m.Destination, noticed, shell.Quote(m.Destination))
 }
 
 // Settings describes the schedule without its destination, so that nodes can compare theirs. Keys are long, so a short

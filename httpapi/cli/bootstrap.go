@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"os"
 
+	"cairn/cluster/shell"
 	"cairn/httpapi/cli/internal/command"
-	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
 )
 
@@ -50,7 +50,7 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		c.InitialAdminToken != ""
 	if hideTokens {
 		var err error
-		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+term.ShellQuote(c.Data)); err != nil {
+		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shell.Quote(c.Data)); err != nil {
 			return err
 		}
 		if join, err = storeToken(c.JoinTokenFile, join, "join"); err != nil {
@@ -66,9 +66,9 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 			c.PlayerURL(web) + command.ConsolePath
 	}
 
-	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, peers)
+	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, shell.Quote(peers))
 	if c.Secret != "" {
-		addNode = fmt.Sprintf("cairn serve --join %s --secret-file FILE --data DIR", peers)
+		addNode = fmt.Sprintf("cairn serve --join %s --secret-file FILE --data DIR", shell.Quote(peers))
 	}
 	return c.announce(fmt.Sprintf(`
 %s %s
@@ -82,7 +82,7 @@ To use the command line or add nodes, from another shell or machine:
   cairn status
   %s
 
-`, heading, tokens, console, c.AdminURL(web), admin, addNode))
+`, heading, tokens, console, shell.Quote(c.AdminURL(web)), admin, addNode))
 }
 
 // storeToken writes a token to path and returns a shell expression that reads it. Without
@@ -91,7 +91,7 @@ func storeToken(path, token, role string) (string, error) {
 	if path == "" {
 		return `"$(cairn token create --role ` + role + ` -o json | jq -r .token)"`, nil
 	}
-	read := `"$(cat ` + term.ShellQuote(path) + `)"`
+	read := `"$(cat ` + shell.Quote(path) + `)"`
 	if token == "" { // the file has one already
 		return read, nil
 	}

@@ -8,6 +8,8 @@
 //   - A flag overrides its CAIRN_ variable, which overrides the --config file.
 //   - The exit code identifies the kind of failure.
 //   - Color, progress bars and redrawing are used only on a terminal.
+//   - No control character of any data reaches a terminal; see term.Guard.
+//   - A printed command quotes its arguments with shell.Quote.
 //   - A change of recorded results is shown first, and needs an answer on a terminal or --yes.
 //
 // The other commands are in internal/organizer, internal/operator, internal/api and demo. They are built
@@ -96,8 +98,8 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 
 	a := &command.App{
 		Stdin:    command.Interruptible(ctx, c.cfg.Stdin),
-		Stdout:   c.cfg.Stdout,
-		Stderr:   c.cfg.Stderr,
+		Stdout:   term.Guard(c.cfg.Stdout),
+		Stderr:   term.Guard(c.cfg.Stderr),
 		Getenv:   c.cfg.Getenv,
 		Args:     args,
 		Version:  c.cfg.Version,

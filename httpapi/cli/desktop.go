@@ -9,6 +9,7 @@ import (
 
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/desktop"
+	"cairn/httpapi/cli/internal/term"
 )
 
 // wantsDesktop reports whether the program was started with no configuration at all: by a double click, or as
@@ -38,5 +39,5 @@ func (c *CLI) runDesktop(ctx context.Context, args []string) int {
 	cfg.Version = c.cfg.Version
 	cfg.Templates = c.cfg.Examples
 	cfg.Help = c.cfg.Help
-	return desktop.Run(ctx, cfg.Config, c.cfg.Stdin, c.cfg.Stderr)
+	return desktop.Run(ctx, cfg.Config, c.cfg.Stdin, term.Guard(c.cfg.Stderr))
 }

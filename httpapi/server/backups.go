@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/cluster/backup"
+	"cairn/cluster/shell"
 	"cairn/fsm/controller/table"
 	"cairn/fsm/feature"
 	"cairn/store"
@@ -229,7 +230,7 @@ func (b Backups) OpenIncremental(ctx context.Context, identities []format.Identi
 	// Most likely the backup has expired, which must not be reported as corruption.
 	if err := d.Get(ctx, file, io.Discard); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf(`open %s: %w; "cairn backup list %s" shows the backups that are kept`,
-			b.To, fs.ErrNotExist, d.URL())
+			b.To, fs.ErrNotExist, shell.Quote(d.URL()))
 	} else if errors.Is(err, errOutage) {
 		return nil, err
 	}

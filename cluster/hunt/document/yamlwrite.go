@@ -263,10 +263,11 @@ func isPlain(s string) bool {
 }
 
 // needsEscapes reports whether s has a character, other than the allowed ones, that YAML forbids or
-// takes for a line break.
+// takes for a line break, or that changes the direction of text and so could disguise the rest of its line.
 func needsEscapes(s, allowed string) bool {
 	return maskEscape.MatchString(s) || strings.ContainsFunc(s, func(c rune) bool {
 		isControl := unicode.IsControl(c) && !strings.ContainsRune(allowed, c)
-		return isControl || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
+		setsDirection := c >= utf8.RuneSelf && unicode.Is(unicode.Bidi_Control, c)
+		return isControl || setsDirection || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
 	})
 }

@@ -130,8 +130,8 @@ func (d *demo) announce(name, format string, args ...any) {
 	elapsed := int(time.Since(d.began).Seconds())
 	title := fmt.Sprintf("%d:%02d %s", elapsed/60, elapsed%60, name)
 	screen := term.NewScreen(d.Stderr, d.Getenv)
-	text := screen.Wrap(title+": "+fmt.Sprintf(format, args...), indent, lineWidth)
-	if _, err := fmt.Fprintf(d.Stderr, "\n%s\n", strings.Replace(text, title, screen.Bold(title), 1)); err != nil {
+	text := screen.Wrap(title+": "+term.Printable(fmt.Sprintf(format, args...)), indent, lineWidth)
+	if _, err := fmt.Fprintf(screen.Out, "\n%s\n", strings.Replace(text, title, screen.Bold(title), 1)); err != nil {
 		d.interrupt() // the reader of a pipe has exited
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/shell"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -131,7 +132,7 @@ func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error
 	fmt.Fprintln(a.Stderr)
 	if s.public != s.local {
 		if out.TTY {
-			fmt.Fprintln(a.Stderr, qr.Text(out.Color))
+			fmt.Fprintln(out.Out, qr.Text(out.Color))
 		}
 		if strings.HasPrefix(s.public, "http://") {
 			phoneLink += " (on the same network)"
@@ -148,7 +149,7 @@ func (s *demoSite) invite(a *command.App, hunt *sample, cl *local.Cluster) error
 
 // printShellSettings prints how to point other commands at the demo's cluster.
 func (s *demoSite) printShellSettings(a *command.App, cl *local.Cluster) {
-	printLink(a, "Another shell", "export CAIRN_ADDR="+s.local+" CAIRN_TOKEN="+cl.AdminToken())
+	printLink(a, "Another shell", "export CAIRN_ADDR="+shell.Quote(s.local)+" CAIRN_TOKEN="+cl.AdminToken())
 }
 
 // printMainLinks prints the links to the sample hunt and to the Cluster page.
@@ -158,5 +159,6 @@ func (s *demoSite) printMainLinks(a *command.App, hunt *sample, cl *local.Cluste
 }
 
 func printLink(a *command.App, title, link string) {
-	fmt.Fprintf(a.Stderr, "  %s  %s\n", term.NewScreen(a.Stderr, a.Getenv).Bold(fmt.Sprintf("%-14s", title)), link)
+	screen := term.NewScreen(a.Stderr, a.Getenv)
+	fmt.Fprintf(screen.Out, "  %s  %s\n", screen.Bold(fmt.Sprintf("%-14s", title)), link)
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster/restore"
+	"cairn/cluster/shell"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
@@ -191,7 +192,7 @@ func TestRestoreKeepsInitialTokenRevoked(t *testing.T) {
 	for i, args := range [][]string{{s.backups}, {earlier, "--later", s.backups}} {
 		data := filepath.Join(s.dir, fmt.Sprint("restored", i)) // the directory must outlast the node
 		r := runCommand(t, nil, append([]string{"backup", "restore", "--data", data}, args...)...)
-		noAdmin := strings.Contains(r.stdout, "cairn token create --role admin --data '"+data)
+		noAdmin := strings.Contains(r.stdout, "cairn token create --role admin --data "+shell.Quote(data))
 		if r.code != 0 || noAdmin != (args[0] == earlier) {
 			t.Fatalf("restore: %+v", r)
 		}

@@ -158,8 +158,7 @@ func printHead(w io.Writer, resp client.Response) {
 	fmt.Fprintln(w)
 }
 
-// printForTerminal prints a body line by line, with JSON indented. Names and answers in it come from players,
-// so it replaces the characters that could control the terminal.
+// printForTerminal prints a body line by line, with JSON indented.
 func printForTerminal(w io.Writer, resp client.Response) error {
 	body := resp.Body
 	mediaType, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
@@ -178,7 +177,7 @@ func printForTerminal(w io.Writer, resp client.Response) error {
 	lines := bufio.NewScanner(body)
 	lines.Buffer(nil, rest.MaxHuntBody)
 	for lines.Scan() {
-		if _, err := fmt.Fprintln(w, term.Printable(strings.ReplaceAll(lines.Text(), "\t", "  "))); err != nil {
+		if _, err := fmt.Fprintln(w, lines.Text()); err != nil {
 			return err
 		}
 	}

@@ -121,8 +121,7 @@ func describeOperation(a *command.App, id string) error {
 		p.Printf("This command cannot open a WebSocket.\n")
 	}
 	p.Printf("Every node describes the fields and the response at /docs.\n")
-	_, err = p.WriteTo(a.Stdout)
-	return err
+	return p.Flush()
 }
 
 // fieldTable lists the names that -f and -F accept for op.

@@ -63,7 +63,7 @@ func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error 
 		p.Printf("This changes the results of %s:\n", term.Count(change.Teams, "team"))
 		PrintPlaces(p, change.Places, change.Teams)
 	}
-	fmt.Fprint(a.Stderr, p.String())
+	_ = p.Flush() // there is nowhere to report a failure
 
 	if yes, _ := cmd.Flags().GetBool("yes"); yes || a.Ask("Apply this change?") {
 		return nil

@@ -46,8 +46,7 @@ func (a *App) Print(body any, text func(*term.Page)) error {
 	}
 	p := term.NewPage(term.NewScreen(a.Stdout, a.Getenv))
 	text(p)
-	_, err := p.WriteTo(a.Stdout)
-	return err
+	return p.Flush()
 }
 
 // StatusLine returns a new status line on stderr.

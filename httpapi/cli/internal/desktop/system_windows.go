@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/windows"
+
+	"cairn/httpapi/cli/internal/term"
 )
 
 var (
@@ -55,8 +57,8 @@ func holdWindow(out io.Writer, _ int) {
 
 	pause := exec.Command(filepath.Join(os.Getenv("SystemRoot"), "System32", "cmd.exe"), "/c", "pause")
 	pause.Stdin = os.Stdin
-	pause.Stdout = out
-	_ = pause.Start() // if this fails, the window closes
+	pause.Stdout = term.NewScreen(out, os.Getenv).Out // a pipe would close with this process
+	_ = pause.Start()                                 // if this fails, the window closes
 }
 
 // The flags of SetThreadExecutionState.

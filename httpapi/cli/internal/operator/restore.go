@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/restore"
+	"cairn/cluster/shell"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -452,9 +453,9 @@ func restoreText(p *term.Page, r *restore.Result, data server.DataDir) {
 	}
 	removalsText(p, "Undone, because of --undo-deletions:", r.Removals.Declined)
 
-	flags := "--data " + term.ShellQuote(data.Path)
+	flags := "--data " + shell.Quote(data.Path)
 	if data.KeyFile != "" {
-		flags += " --key-file " + term.ShellQuote(data.KeyFile)
+		flags += " --key-file " + shell.Quote(data.KeyFile)
 	}
 	p.Printf(
 		"\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other "+

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/hunt/media/zipfs"
+	"cairn/cluster/shell"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"
@@ -187,7 +188,7 @@ func createFromArchive(ctx context.Context, a *command.App, c *client.Client, pa
 		printWarnings(a, r.Warnings)
 		if r.HasResults {
 			fmt.Fprintf(a.Stderr, "The archive also has results; import them with \"cairn replay %s %s\".\n",
-				r.Hunt, path)
+				r.Hunt, shell.Quote(path))
 		}
 	})
 }

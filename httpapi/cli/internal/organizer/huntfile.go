@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/shell"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"
@@ -376,7 +377,7 @@ func listFiles(a *command.App, files *huntfiles.Set) {
 	}
 	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 	p.Table(t.WithoutEmpty("METADATA"))
-	fmt.Fprint(a.Stderr, p.String())
+	_ = p.Flush() // there is nowhere to report a failure
 }
 
 // uploadFiles uploads the files of a hunt that the cluster lacks.
@@ -440,7 +441,7 @@ func huntInit(a *command.App) *cobra.Command {
 
 			file := filepath.Join(args[0], command.ExampleFile)
 			return a.Print(map[string]string{"file": file}, func(p *term.Page) {
-				p.Printf("Wrote %s. Edit it, then run: cairn hunt create -f %[1]s\n", file)
+				p.Printf("Wrote %s. Edit it, then run: cairn hunt create -f %s\n", file, shell.Quote(file))
 			})
 		},
 	}

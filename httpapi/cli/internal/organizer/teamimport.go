@@ -126,7 +126,7 @@ func runTeamImport(
 	if isUnsure(list) && !flags.yes {
 		p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 		printTeamList(p, list)
-		_, _ = p.WriteTo(a.Stderr) // the error below matters more
+		_ = p.Flush() // the error below matters more
 		return fsm.Errorf(fsm.Invalid, "no team was registered; check the list, then add --yes or --skip")
 	}
 	if err := correctTeams(ctx, a, c, hunt, list.Rows, teams, flags.changed); err != nil {

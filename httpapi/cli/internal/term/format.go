@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -66,9 +65,6 @@ func Stopwatch(duration string) string {
 
 // OrDash returns s, or "-" if it is empty.
 func OrDash[S ~string](s S) string { return cmp.Or(string(s), "-") }
-
-// ShellQuote quotes s as one word of a POSIX shell.
-func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 func formatCell(cell any) string {
 	switch cell := cell.(type) {

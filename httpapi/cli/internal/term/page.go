@@ -8,7 +8,7 @@ import (
 
 // Page buffers text output.
 type Page struct {
-	bytes.Buffer
+	text   bytes.Buffer
 	screen *Screen
 }
 
@@ -17,13 +17,22 @@ func NewPage(s *Screen) *Page { return &Page{screen: s} }
 
 // Printf appends text, made printable.
 func (p *Page) Printf(format string, args ...any) {
-	p.WriteString(Printable(fmt.Sprintf(format, args...)))
+	p.text.WriteString(Printable(fmt.Sprintf(format, args...)))
 }
 
 // Table appends a table that fits the screen.
 func (p *Page) Table(t *Table) {
 	columns, _ := p.screen.size()
-	t.Write(&p.Buffer, columns, p.screen.Bold) // a Buffer's Write cannot fail
+	t.Write(&p.text, columns, p.screen.Bold) // a Buffer's Write cannot fail
+}
+
+// String returns what has been appended.
+func (p *Page) String() string { return p.text.String() }
+
+// Flush writes the page to its screen, and empties it.
+func (p *Page) Flush() error {
+	_, err := p.text.WriteTo(p.screen.Out)
+	return err
 }
 
 // Redraw overwrites the given number of lines with the new output, and returns its line count.

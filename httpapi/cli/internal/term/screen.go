@@ -15,7 +15,7 @@ import (
 
 // Screen is an output stream and the capabilities of its terminal.
 type Screen struct {
-	Out   io.Writer
+	Out   io.Writer // bypasses a Guard, so text must be Printable
 	TTY   bool
 	Color bool
 	fd    int
@@ -24,8 +24,8 @@ type Screen struct {
 // NewScreen detects whether w is a terminal. NO_COLOR (no-color.org) disables color, and TERM=dumb
 // also disables redrawing.
 func NewScreen(w io.Writer, getenv func(string) string) *Screen {
-	s := &Screen{Out: w}
-	if f, ok := w.(*os.File); ok && getenv("TERM") != "dumb" {
+	s := &Screen{Out: unguarded(w)}
+	if f, ok := s.Out.(*os.File); ok && getenv("TERM") != "dumb" {
 		s.fd = int(f.Fd())
 		s.TTY = term.IsTerminal(s.fd) && enableEscapes(f)
 		s.Color = s.TTY && getenv("NO_COLOR") == ""
@@ -151,7 +151,7 @@ func (l *StatusLine) Clear() {
 
 func (l *StatusLine) draw(render func(columns int) string) {
 	columns, _ := l.screen.size()
-	line := render(columns)
+	line := Printable(render(columns))
 	if !l.screen.TTY {
 		fmt.Fprintln(l.screen.Out, line)
 		return
@@ -212,6 +212,9 @@ func Bar(columns, done, total int, elapsed time.Duration) string {
 
 // IsTerminal reports whether a reader or writer is a terminal that is still open.
 func IsTerminal(stream any) bool {
+	if g, ok := stream.(*guard); ok {
+		stream = g.terminal
+	}
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }

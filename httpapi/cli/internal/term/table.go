@@ -4,7 +4,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -180,14 +179,11 @@ func cutTime(s string, n int) string {
 // line is never wider than measured because of them.
 func Width(s string) int { return text.StringWidthWithoutEscSequences(s) }
 
-// Printable makes untrusted text safe for a terminal. It replaces control characters, which could
-// move the cursor, and direction controls, which could reverse the rest of the line.
+// Printable replaces the control characters of a text, except line feeds. It is for text that is written to a Screen,
+// or that must keep its width.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\n':
-			return r
-		case unicode.IsControl(r), unicode.Is(unicode.Bidi_Control, r), unicode.In(r, unicode.Zl, unicode.Zp):
+		if r != '\n' && isControl(r) {
 			return utf8.RuneError
 		}
 		return r
