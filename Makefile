@@ -222,7 +222,7 @@ fixtures: ## write this version's directory in testdata/compat, once for each re
 # OpenAPI is generated twice: the examples are checked against it, and then become a part of it.
 docs: ## regenerate the schema, OpenAPI, formats and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document
-	$(GO) test ./cluster/hunt/document -run '^TestBadHunts$$' -update
+	$(GO) test ./cluster/hunt/document -run '^Test(BadHunts|FieldTableIsCurrent)$$' -update
 	$(GO) generate ./httpapi/internal/openapi
 	$(GO) test ./httpapi/systemtest/handlers -run '^TestExamples$$' -update
 	$(GO) generate ./httpapi/internal/openapi

@@ -159,7 +159,8 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 	doc, errs := draft.Check(ctx)
 	var warnings document.Problems
 	if doc != nil {
-		warnings = draft.Locate(lint.Warnings(ctx, doc))
+		errs, warnings = lint.Check(ctx, doc)
+		errs, warnings = draft.Locate(errs), draft.Locate(warnings)
 	}
 	if doc != nil && address.limits(doc) {
 		warnings = append(warnings, draft.Locate(lint.WithoutHTTPS(doc))...)

@@ -54,7 +54,7 @@ type Clue struct {
 	Require int `field:"require" as:"require" use:"matcher"` // 0 for any, RequireAll, or at least 2
 	// The guesses that are correct.
 	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
-	// The key from which answers of kind per_team are computed. It is generated if this is absent.
+	// The key from which answers of kind per_team are computed. The default is a generated key.
 	Secret string `field:"secret" as:"name" use:"matcher"`
 	// Expected wrong guesses, which get their reply and spend no attempt.
 	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`

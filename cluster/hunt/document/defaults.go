@@ -88,7 +88,8 @@ func fillClueDefaults(clue target, d *Document, c *Clue) {
 	// With more attempts, a team would press each choice in turn.
 	isChoice := when(c.hasAnswer(answer.Choice), "the answer is a choice")
 	clue.set("attempts.limit", "1", isChoice.and(!clue.huntSets("attempts.limit"), "the hunt sets no limit"))
-	clue.set("attempts.then", "continue", isChoice.and(!clue.huntSets("attempts.then"), "the hunt does not set it"))
+	goesOn := d.attemptLimit(c) > 0 && !clue.huntSets("attempts.then")
+	clue.set("attempts.then", "continue", isChoice.and(goesOn, "its attempts are limited"))
 	clue.set("shuffle", "false", when(d.Shuffle && c.keepsOrder(),
 		"the choices have a natural order, or refer to each other"))
 

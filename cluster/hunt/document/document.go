@@ -45,8 +45,8 @@ const (
 type Document struct {
 	// Appears in the hunt's address. It cannot be changed.
 	ID fsm.HuntID `field:"id,required" as:"id" use:"service"`
-	// The version of the values that omitted fields get. A new hunt has the latest version, and an edit that omits this
-	// keeps the hunt's. Version 1 has the defaults of Cairn 2.1.
+	// The version of the values that omitted fields get. Version 1 has the defaults of Cairn 2.1. The default is
+	// 2 for a new hunt, and the hunt's own version in an edit.
 	Defaults Defaults `field:"defaults" min:"1" max:"2" use:"service" level:"7"`
 	// The codes of the languages that players can choose from. The first is the default. With them, any text or
 	// text answer may be an object with a text for each language.
@@ -64,8 +64,8 @@ type Document struct {
 	Intro string `field:"intro" as:"markdown" use:"service"`
 	// Markdown. A team sees it once it has solved the finish clue or, without one, has no clue left.
 	Ending string `field:"ending" as:"markdown" use:"service"`
-	// When a team sees solutions: once the hunt is closed, which is the default, once the team has finished, or as
-	// soon as it has solved each clue.
+	// When a team sees solutions: once the hunt is closed, once the team has finished, or as soon as it has solved each
+	// clue. The default is on_close.
 	Solutions string `field:"solutions" enum:"on_close on_finish on_solve" use:"service"`
 	// Whether a clue without a solution shows its accepted answer instead, at the time that solutions says. Codes,
 	// patterns and answers by team are never shown.
@@ -103,7 +103,7 @@ type Document struct {
 	PlaceRequires string `field:"place_requires" enum:"finish nothing"`
 	// A time limit for each team.
 	Clock Clock `field:"clock"`
-	// The default of all text answers.
+	// What all text answers ignore. The default is loose, or trim for an answer such as flag{...}.
 	Normalize answer.Normalization `field:"normalize" use:"matcher"`
 	// With forgiving, a text answer accepts what a teacher would, such as an article, a plural, a typo or a number in
 	// words. That follows the hunt's languages, or English without any. The default is strict.

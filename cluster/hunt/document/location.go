@@ -23,7 +23,7 @@ const (
 type Location struct {
 	Point *geo.Point `field:",inline"` // nil if the place is only on a plan
 	Plan  *PlanPoint `field:",inline"`
-	// Whether teams see a pin, which is the default, a search area, or nothing.
+	// Whether teams see a pin, a search area, or nothing. The default is exact.
 	Show Show `field:"show"`
 	// Every guess needs a position within this many meters.
 	RequiredWithinM float64 `field:"required_within_m" as:"meters"`

@@ -120,7 +120,7 @@ func TestCanonical(t *testing.T) {
 	long := `{
 		"clues": [{"answers": [{"kind": "text", "value": "\u0078"}], "points": 0, "title": "", "id": "a"},
 			{"unlock": {"solved": "a"}, "id": "b", "nudges": [], "answers": ["<y>"], "attempts": {}}],
-		"rounds": [], "after_end": "reject", "public": false, "registration": "closed",
+		"rounds": [], "after_end": "reject", "public": false, "reveal": "manual",
 		"ends_at": "2026-05-01T02:00:00.1234567+02:00", "state": "open", "id": "h"}`
 	short := `{"id":"h","ends_at":"2026-05-01T00:00:00.123456Z","clues":[{"id":"a","answers":["x"]},{"id":"b","answers":["<y>"],"unlock":"a"}]}`
 	if got := string(mustParse(t, long).JSON()); got != short {

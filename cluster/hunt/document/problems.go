@@ -35,6 +35,7 @@ const (
 	UnknownField             // an object has a field that its type lacks
 	Cycle                    // clues need each other
 	Unreachable              // a clue can never be unlocked, and is on no cycle itself
+	Mistake                  // a valid setting that cannot do what its author means; see package lint
 )
 
 // String formats the problem on one line.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"regexp"
+	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
@@ -48,6 +49,11 @@ func (v *validator) checkVisitors(d *Document) {
 			v.problem(at("clues", i), "has points that depend on other teams; with visitors, give it fixed points")
 		}
 	}
+}
+
+// DeclinesCode reports whether the author has written that teams need no registration code.
+func (d *Document) DeclinesCode() bool {
+	return d.RegistrationCode == "" && slices.Contains(d.settings, setting{path: "registration_code"})
 }
 
 // TeamLimit is the number of teams, of any kind and status, at which

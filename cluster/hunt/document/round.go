@@ -19,9 +19,10 @@ type Round struct {
 	Description string `field:"description" as:"markdown" use:"service"`
 	// Must hold for any of the round's clues to be unlocked.
 	Unlock Condition `field:"unlock"`
-	// Makes the round a route, in the listed order or in an order for each team.
+	// Makes the round a route, in the listed order or in an order for each team. The default is fixed if open is
+	// set, and otherwise no route.
 	Spread bool `field:"order" enum:"fixed spread"`
-	// How many clues of a route a team has at a time. The default is 1.
+	// How many clues of a route a team has at a time. The default is 1 if order is set, and otherwise all.
 	Open int `field:"open" min:"1" max:"MaxStops" advice:"a round without an order opens all its clues at once"`
 }
 

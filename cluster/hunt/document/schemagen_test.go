@@ -158,7 +158,7 @@ func (g *schemaGenerator) object(t reflect.Type) keywords {
 		} else if f.none && property["type"] != "string" {
 			property = keywords{"anyOf": []any{property, g.parse(enumSchema([]string{"none"}))}}
 		}
-		property["description"] = g.description(t, f)
+		property["description"] = g.description(t, f) + latestDefaultOf(f)
 		if most := limit(f.tag, "items"); most != 0 {
 			property["maxItems"] = most
 		}

@@ -24,7 +24,7 @@ type Station struct {
 	ID string `field:"id,required" as:"id"`
 	// The heading of its sheet. The default is the id.
 	Title string `field:"title" as:"title"`
-	// Generated if it is absent.
+	// What its sheet shows. The default is a generated code.
 	Code  string     `field:"code" as:"line"`
 	Point *geo.Point `field:",inline"`
 }

@@ -182,8 +182,12 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 	posted.Outdated = outdated
 	posted.DropStaleMarks(previous)
+	errs, warnings := lint.Check(ctx, posted)
+	if len(errs) > 0 {
+		return nil, &document.Error{Problems: errs}
+	}
 	return &completed{Stored: stored, Advice: Advice{
-		Warnings:     lint.Warnings(ctx, posted),
+		Warnings:     warnings,
 		WithoutHTTPS: lint.WithoutHTTPS(posted),
 		Files:        slices.Collect(posted.Media()),
 	}}, nil

@@ -63,8 +63,10 @@ var sourceFiles = []string{
 	"httpapi/internal/results/report.go",
 }
 
-// skippedFile matches the files among them that are tests, or lists of words or of number formats.
-var skippedFile = regexp.MustCompile(`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin)\.go$`)
+// skippedFile matches the files among them that are tests, lists of words or of number formats, or whose texts are for the
+// documents.
+var skippedFile = regexp.MustCompile(
+	`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin|/document/defaults|/document/fill)\.go$`)
 
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"

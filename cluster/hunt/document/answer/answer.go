@@ -86,6 +86,7 @@ type Answer struct {
 	// `code` is scanned or typed. Only an organizer can award a `staff` answer.
 	// `continue` is a step with one button. `per_team` is a text that differs by team.
 	// A judge decides a `photo`, a `video` of up to 30 seconds, and an `open` answer, which is free text.
+	// The default is text.
 	Kind Kind `field:"kind"`
 	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
 	// if this is absent.
@@ -95,7 +96,7 @@ type Answer struct {
 	// For text. The default is the hunt's.
 	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
 	// For text: 1 forgives one wrong, missing, extra or swapped letter in a word of five letters or more.
-	// In a hunt with forgiving matching that is the default, and 0 turns it off.
+	// The default is 1 with forgiving matching, and otherwise 0.
 	Typos int `field:"typos" max:"1" kinds:"text"`
 	// For text: whole words that do not count in the answer or in a guess, such as articles.
 	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text"`

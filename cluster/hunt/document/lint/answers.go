@@ -50,25 +50,6 @@ func warnAnswers(ctx context.Context, w *report, d *document.Document, path stri
 	}
 }
 
-// warnShuffle reports shuffled choices that should keep their order. A clue that itself asks for shuffling may give up
-// a natural order.
-func warnShuffle(w *report, d *document.Document, path string, c *document.Clue) {
-	if !d.Shuffles(c) {
-		return
-	}
-
-	var texts []string
-	for _, choice := range c.Choices {
-		texts = append(texts, choice.Text)
-	}
-	switch {
-	case slices.ContainsFunc(texts, document.RefersToOthers):
-		w.add(under(path, "shuffle"), "one of the choices refers to the others; do not shuffle them")
-	case c.Shuffle == nil && document.KeepsOrder(texts):
-		w.add(under(path, "shuffle"), "the choices have a natural order, and are easier to read if not shuffled")
-	}
-}
-
 func limitsAttempts(d *document.Document, c *document.Clue) bool {
 	attempts, _ := d.Allowance(c)
 	return attempts > 0
@@ -78,13 +59,15 @@ func limitsAttempts(d *document.Document, c *document.Clue) bool {
 func warnQuiz(w *report, d *document.Document) {
 	for i := range d.Clues {
 		if c := &d.Clues[i]; c.Attempts.Then == "continue" && !limitsAttempts(d, c) {
-			w.add(under(at("clues", i), "attempts.then"), "has no effect, because the attempts are not limited")
+			w.reject(under(at("clues", i), "attempts.then"),
+				"has no effect, because the attempts are not limited; set a limit, or remove this")
 		}
 	}
 
 	revealsSolution := func(c document.Clue) bool { return d.Continues(&c) && d.SolutionOf(&c) != "" }
 	beforeClosing := d.Solutions == "on_solve" || d.Solutions == "on_finish"
-	if beforeClosing && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
+	hasStakes := !d.NoLeaderboard || len(d.Prizes) > 0
+	if beforeClosing && hasStakes && d.OpenRegistration() && slices.ContainsFunc(d.Clues, revealsSolution) {
 		w.add("solutions", "are also shown after a wrong answer to a quiz question, so a player can register a "+
 			"second team to read them; add the teams yourself, or show the solutions once the hunt is closed")
 	}
@@ -105,11 +88,12 @@ func warnPerTeam(w *report, d *document.Document) {
 			}
 		case c.Secret == "":
 		case len(c.Secret) < minSecret:
-			w.add(under(at("clues", i), "secret"),
+			w.reject(under(at("clues", i), "secret"),
 				"is short, so a team may work it out from its own answer; use at least %d random characters", minSecret)
 		case bySecret[c.Secret] != nil:
-			w.add(under(at("clues", i), "secret"),
-				"is also that of %s, so a team's answer to one clue reveals its answer to the other",
+			w.reject(under(at("clues", i), "secret"),
+				"is also that of %s, so a team's answer to one clue reveals its answer to the other; "+
+					"leave it out to have one generated",
 				display.Quote(d.ClueTitle(bySecret[c.Secret])))
 		default:
 			bySecret[c.Secret] = c

@@ -2,7 +2,6 @@ package lint
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -27,35 +26,6 @@ func TestWarningOfAnotherNumber(t *testing.T) {
 		found := len(got) == 1 && strings.Contains(got[0].Detail.Text, want)
 		if (want == "" && len(got) > 0) || (want != "" && !found) {
 			t.Errorf("%s: got %v, want %q", answer, got, want)
-		}
-	}
-}
-
-func TestShuffleWarnings(t *testing.T) {
-	quiz := func(texts ...string) string {
-		var choices []string
-		for i, text := range texts {
-			choices = append(choices, fmt.Sprintf("{id: %c, text: %q}", 'a'+i, text))
-		}
-		return "{id: h, shuffle: true, clues: [{id: q, choices: [" + strings.Join(choices, ", ") +
-			"], answers: [{kind: choice, value: a}]}]}"
-	}
-	isAboutShuffle := func(p document.Problem) bool { return p.Path == "clues[0].shuffle" }
-	onClue := func(value, source string) string {
-		return strings.Replace(source, "id: q,", "id: q, shuffle: "+value+",", 1)
-	}
-	both := quiz("Oslo", "Bergen", "Both")
-	years := quiz("1814", "1905", "1945")
-
-	for source, want := range map[string]bool{
-		quiz("Oslo", "Bergen"): false,
-
-		both: true, onClue("true", both): true, onClue("false", both): false,
-		years: true, onClue("true", years): false,
-	} {
-		warnings := Warnings(t.Context(), mustParse(t, source))
-		if slices.ContainsFunc(warnings, isAboutShuffle) != want {
-			t.Errorf("%s has the warnings %v", source, warnings)
 		}
 	}
 }

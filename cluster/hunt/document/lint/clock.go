@@ -25,7 +25,7 @@ func warnClock(w *report, d *document.Document) {
 			w.add("clock.limit", "is longer than the %s from the hunt's start to its end, when all play ends",
 				display.Duration(window))
 		case c.Limit == window && c.Late.Per != 0:
-			w.add("clock.late_penalty",
+			w.reject("clock.late_penalty",
 				"never applies, because all play ends with the limit; let the hunt end later")
 		}
 	}
@@ -43,7 +43,8 @@ func warnFreeze(w *report, d *document.Document) {
 
 func warnReleaseGrace(w *report, d *document.Document) {
 	if d.ReleaseGrace != 0 && !slices.Contains(d.Ranking, "release_time") {
-		w.add("release_grace", "has no effect unless the ranking compares the time from unlock to solve")
+		w.reject("release_grace",
+			"has no effect unless the ranking compares the time from unlock to solve; rank by that time, or remove this")
 	}
 }
 

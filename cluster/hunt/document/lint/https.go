@@ -19,7 +19,7 @@ var WalkNeedsAddress = message.Plain("Phones cannot play a walk yet. They need a
 // WithoutHTTPS returns what players cannot do if they reach the server over plain HTTP. There is one warning
 // for each consequence, at the first setting that has it.
 func WithoutHTTPS(d *document.Document) document.Problems {
-	if d.Occasion == "walk" {
+	if d.Occasion == document.Walk {
 		return document.Problems{{Path: "occasion", Detail: WalkNeedsAddress}}
 	}
 

@@ -1,11 +1,15 @@
-// Package lint finds likely mistakes in a valid hunt document, such as a hint that comes after the hunt's end, or a
-// place whose latitude and longitude are swapped.
+// Package lint finds mistakes in a valid hunt document, such as a hint that comes after the hunt's end, or a place whose
+// latitude and longitude are swapped.
 //
-// Package document rejects what cannot be played. This package only warns, because the author may mean what it reports.
-// No stored data depends on a warning, so any release may add or change one.
+// Package document rejects what cannot be played, also in a stored hunt. This package examines only what an author
+// posts, so any release may change it. Before you add a finding, look for a default that makes it needless. Otherwise:
 //
-// A warning has a path but no line; [document.Draft.Locate] adds that. Warnings quote answers, so only organizers may
-// see them. To add a warning, write a function in the file of its subject, call it from [Warnings], and translate its
+//   - If the author cannot mean what the document says, report.reject rejects the hunt, and says what to write. A hunt
+//     with older defaults gets a warning instead, because its file must go on working.
+//   - If only the organizer can know, report.add warns.
+//
+// A finding has a path but no line; [document.Draft.Locate] adds that. Findings quote answers, so only organizers may
+// see them. To add a finding, write a function in the file of its subject, call it from [Warnings], and translate its
 // message in httpapi/internal/translate.
 package lint
 
@@ -22,7 +26,20 @@ import (
 // maxWarnings keeps a document from causing a large response. Further warnings are dropped.
 const maxWarnings = 100
 
-// Warnings returns up to 100 likely mistakes in a valid document. If ctx ends, the list is incomplete.
+// Check divides the result of Warnings into the findings that reject the document, and the remaining warnings.
+func Check(ctx context.Context, d *document.Document) (errs, warnings document.Problems) {
+	rejects := d.DefaultsInForce() > document.FirstDefaults
+	for _, p := range Warnings(ctx, d) {
+		if rejects && p.Kind == document.Mistake {
+			errs = append(errs, p)
+		} else {
+			warnings = append(warnings, p)
+		}
+	}
+	return errs, warnings
+}
+
+// Warnings returns up to 100 findings about a valid document. If ctx ends, the list is incomplete.
 func Warnings(ctx context.Context, d *document.Document) document.Problems {
 	var w report
 	warnStrayField(&w, "description", d.Description)
@@ -43,7 +60,6 @@ func Warnings(ctx context.Context, d *document.Document) document.Problems {
 		warnInnerEmphasis(&w, under(path, "prompt"), c.Prompt)
 		warnInnerEmphasis(&w, under(path, "solution"), c.Solution)
 		warnAnswers(ctx, &w, d, path, c)
-		warnShuffle(&w, d, path, c)
 		warnLocation(&w, path, c)
 		warnArrival(&w, path, c)
 	}
@@ -81,8 +97,16 @@ func warnReview(w *report, path string, c *document.Clue) {
 type report []document.Problem
 
 func (w *report) add(path, format string, args ...any) {
+	w.addKind(document.OtherProblem, path, format, args...)
+}
+
+func (w *report) reject(path, format string, args ...any) {
+	w.addKind(document.Mistake, path, format, args...)
+}
+
+func (w *report) addKind(kind document.ProblemKind, path, format string, args ...any) {
 	if len(*w) < maxWarnings {
-		*w = append(*w, document.Problem{Path: path, Detail: message.New(format, args...)})
+		*w = append(*w, document.Problem{Path: path, Detail: message.New(format, args...), Kind: kind})
 	}
 }
 

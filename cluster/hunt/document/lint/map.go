@@ -13,14 +13,15 @@ var (
 	filledPlaceholders = []string{"{z}", "{x}", "{y}", "{-y}", "{s}", "{r}"}
 )
 
-// warnTiles reports placeholders such as {apikey}. They cannot be errors, because version 2.0 has accepted them.
+// warnTiles reports placeholders such as {apikey}.
 func warnTiles(w *report, d *document.Document) {
 	if d.Map == nil {
 		return
 	}
 	for _, name := range placeholder.FindAllString(d.Map.Tiles, -1) {
 		if !slices.Contains(filledPlaceholders, name) {
-			w.add("map.tiles", "has the placeholder %s, so phones will show no map; replace it with its value", name)
+			w.reject("map.tiles",
+				"has the placeholder %s, so phones will show no map; replace it with its value", name)
 		}
 	}
 }

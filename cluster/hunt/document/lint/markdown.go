@@ -65,7 +65,7 @@ func warnLinks(ctx context.Context, w *report, d *document.Document) {
 			return
 		}
 		if m := imageWithSpace.FindStringSubmatch(markdown); m != nil {
-			w.add(path,
+			w.reject(path,
 				"the image %s is shown as text because its name has a space; put the name between < and >, or "+
 					"rename the file", display.Quote(m[1]))
 		}
@@ -73,7 +73,7 @@ func warnLinks(ctx context.Context, w *report, d *document.Document) {
 			isExternal := !strings.HasPrefix(l.Destination, "media:") && !strings.HasPrefix(l.Destination, "data:")
 			switch {
 			case l.File != "":
-				w.add(path,
+				w.reject(path,
 					"%s is a relative path; upload the file, or give a full web address",
 					display.Quote(l.Destination))
 			case l.Use == document.UseImage && isExternal:
@@ -91,7 +91,7 @@ func warnLinks(ctx context.Context, w *report, d *document.Document) {
 		for _, l := range document.LinksIn(markdown) {
 			isImage := l.Use == document.UseImage && !strings.HasPrefix(l.Destination, "data:")
 			if l.File != "" || isImage || strings.HasPrefix(l.Destination, "media:") {
-				w.add(path, "a reply cannot show the file %s; put it in the task of a clue that this one unlocks",
+				w.reject(path, "a reply cannot show the file %s; put it in the task of a clue that this one unlocks",
 					display.Quote(l.Destination))
 			}
 		}

@@ -10,29 +10,19 @@ import (
 func TestOfflineWarnings(t *testing.T) {
 	const (
 		tiles   = "map: {tiles: 'https://tiles.example.org/{z}/{x}/{y}.png'}"
-		claimed = "offline: all; clock: {start: team, offline_times: claimed}; "
+		claimed = "offline: all; clock: {start: team, offline_times: claimed}"
 		end     = "ends_at: 2030-05-01T10:00:00Z"
 	)
-	for _, tt := range []struct{ fields, clue, path, detail string }{
+	for _, tt := range []struct{ fields, path, detail string }{
 		{fields: "offline: sealed"},
 		{fields: tiles + "; " + end},
 		{fields: "offline: sealed; " + tiles, path: "map", detail: "tile server"},
-		{fields: "offline: all; clock: {grace: 5m}; " + end, path: "clock.grace", detail: "hunt's end"},
 		{fields: "offline: all; " + end},
-		{fields: "offline: all; clock: {start: team, limit: 1h, grace: 0s}", path: "clock.grace", detail: "time limit"},
-		{fields: "offline: all; clock: {grace: 0s}; finish_clue: a", path: "clock.grace", detail: "finish"},
 		{fields: "offline: all; finish_clue: a"},
 		{fields: "clock: {offline_times: claimed}", path: "clock.offline_times", detail: "no effect"},
-		{fields: claimed, path: "clock.offline_times", detail: "tie"},
-		{fields: claimed + "ranking: [solve_time]", path: "clock.offline_times", detail: "faster"},
-		{fields: claimed + "divisions: [{id: d, limit: 1h}]", path: "clock.offline_times", detail: "time limit"},
-		{
-			fields: claimed + "ranking: [points]", clue: "first_solves: [5]",
-			path: "clock.offline_times", detail: "bonus",
-		},
-		{fields: claimed + "ranking: [points, solves]"},
+		{fields: claimed},
 	} {
-		source := "id: h; clues: [{id: a, points: 1, answers: [acorn], " + tt.clue + "}]; " + tt.fields
+		source := "id: h; clues: [{id: a, points: 1, answers: [acorn]}]; " + tt.fields
 		doc, err := document.ParseYAML([]byte(strings.ReplaceAll(source, "; ", "\n")))
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)

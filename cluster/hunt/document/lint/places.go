@@ -95,7 +95,7 @@ func warnPlaces(ctx context.Context, w *report, d *document.Document) {
 		median := sorted[(len(sorted)-1)/2]
 		switch {
 		case p.point == geo.Point{}:
-			w.add(p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
+			w.reject(p.path, "is at 0, 0, in the Atlantic Ocean; enter the coordinates of the place")
 		case far && swapped.Valid() && p.gap(swapped, places) <= outlierM, offMap(d, p.point) && !offMap(d, swapped):
 			w.add(p.path,
 				"has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not",
@@ -198,12 +198,14 @@ func warnLocation(w *report, path string, c *document.Clue) {
 		}
 		switch gap := geo.Distance(*a.Center, *l.Point) - a.Radius(); {
 		case a.Kind == answer.Geo && l.RequiredWithinM != 0 && gap > l.RequiredWithinM:
-			w.add(where,
-				"is beyond the distance within which the clue accepts guesses, so no check-in can be correct")
+			w.reject(where,
+				"is beyond the distance within which the clue accepts guesses, so no check-in can be correct; "+
+					"move it, or allow a greater distance")
 		case a.Kind == answer.Geo && gap > outlierM:
 			w.add(where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
 		case a.Kind == answer.Coordinates && l.Show == document.ShowExact && gap <= 0:
-			w.add(where, "accepts the coordinates of the clue's pin, which teams can see; show an area or nothing")
+			w.reject(where,
+				"accepts the coordinates of the clue's pin, which teams can see; show an area or nothing")
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package lint
 
 import (
-	"slices"
-
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/fsm"
@@ -13,11 +11,6 @@ func warnPrizes(w *report, d *document.Document) {
 		if d.Prizes[i].Rule().Count == 0 {
 			w.add(at("prizes", i), "has neither a count nor codes, so no team can win it yet")
 		}
-	}
-	unlimited := func(p document.Prize) bool { return p.Clue != "" && p.PerAddress == 0 }
-	if d.OpenRegistration() && slices.ContainsFunc(d.Prizes, unlimited) {
-		w.add("prizes", "can all go to one person, because a player can register several teams; "+
-			"limit the wins per address")
 	}
 	if d.HasVisitors() && len(d.Prizes) > 0 {
 		w.add("prizes", "disappear from a visitor's phone when that visitor is deleted for being idle; "+

@@ -8,19 +8,6 @@ import (
 	"cairn/cluster/hunt/document"
 )
 
-func TestPrizeWarningWithRegistrationCode(t *testing.T) {
-	d := &document.Document{
-		Registration:     document.RegistrationOpen,
-		RegistrationCode: "code",
-		Prizes:           []document.Prize{{Clue: "a", Count: 1}},
-	}
-	var w report
-	warnPrizes(&w, d)
-	if !strings.Contains(fmt.Sprint(w), "one person") {
-		t.Errorf("the warnings are %v", w)
-	}
-}
-
 func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 	const (
 		onFinish = "finish_clue: z; prizes: [{id: p, clue: z, count: 1}]; "

@@ -42,20 +42,23 @@ func warnPrivacy(w *report, d *document.Document) {
 	}
 }
 
+// warnAlbum reports shared photos that any stranger could see. Visitors cannot have the code that protects them
+// elsewhere.
 func warnAlbum(w *report, d *document.Document) {
-	if d.Photos.Album && d.OpenRegistration() && d.RegistrationCode == "" {
-		w.add("photos.album", "anyone can register, and can then download all photos of the album; "+
-			"set a registration code, or create the teams yourself")
+	if d.HasVisitors() && d.SharesPhotos() && !d.DeclinesCode() {
+		w.reject("photos", "would show the teams' photos to any stranger, because visitors need no code; "+
+			"let teams register with a code, do not share the photos, or set the registration code to none")
 	}
 }
 
 func warnKeys(w *report, d *document.Document) {
 	if givesKeys(d) && !d.HasKeyCosts() {
-		w.add("keys", "teams get keys, but no clue costs any")
+		w.reject("keys", "teams get keys, but no clue costs any; give a clue a price in keys, or remove the keys")
 	}
 	for i := range d.Clues {
 		if c := &d.Clues[i]; c.Teaser != "" && c.KeyCost == 0 {
-			w.add(under(at("clues", i), "teaser"), "is never shown, because the clue costs no keys")
+			w.reject(under(at("clues", i), "teaser"),
+				"is never shown, because the clue costs no keys; give the clue a price in keys, or remove this")
 		}
 	}
 }
@@ -67,6 +70,6 @@ func givesKeys(d *document.Document) bool {
 func warnOrder(w *report, d *document.Document) {
 	outsideRounds := func(c document.Clue) bool { return c.Round == "" }
 	if d.Ordered && len(d.Clues) > 0 && !slices.ContainsFunc(d.Clues, outsideRounds) {
-		w.add("order", "has no effect, because every clue is in a round; give the rounds an order")
+		w.reject("order", "has no effect, because every clue is in a round; give the rounds an order")
 	}
 }

@@ -13,7 +13,7 @@ func warnTimeDecay(w *report, d *document.Document) {
 		return
 	}
 	if d.Offline != "" && !d.Clock.ClaimedTimes {
-		w.add("clock.offline_times", "lets points fall until an answer reaches the server, so a team without a "+
+		w.reject("clock.offline_times", "lets points fall until an answer reaches the server, so a team without a "+
 			"signal earns less than its phone shows; if you trust the teams, count the times that phones report")
 	}
 	warnDecayTogether(w, d)

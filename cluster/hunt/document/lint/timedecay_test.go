@@ -15,7 +15,6 @@ func TestTimeDecayWarnings(t *testing.T) {
 		three   = "clues: [{id: a, FALLS}, {id: b, FALLS}, {id: c, FALLS}]"
 		inRound = "clues: [{id: a, round: r, FALLS}, {id: b, round: r, FALLS}]"
 		apart   = "rounds: [{id: r}, {id: s}]; clues: [{id: a, round: r, FALLS}, {id: b, round: s, FALLS}]"
-		claimed = "offline: all; clock: {offline_times: claimed}; ranking: [points]; "
 	)
 	for _, tt := range []struct{ fields, path, detail string }{
 		{fields: one},
@@ -30,8 +29,8 @@ func TestTimeDecayWarnings(t *testing.T) {
 		{"rounds: [{id: r, order: fixed, open: 2}]; " + inRound, "clues[1].time_decay", "clue a"},
 		{apart, "clues[1].time_decay", "clue a"},
 		{fields: "divisions: [{id: x, rounds: [r]}, {id: y, rounds: [s]}]; " + apart},
-		{"offline: all; " + one, "clock.offline_times", "earns less than its phone shows"},
-		{claimed + one, "clock.offline_times", "keep points that fall with time"},
+		{"offline: all; finish_clue: a; " + one, "clock.offline_times", "earns less than its phone shows"},
+		{fields: "offline: all; " + one},
 		{"release_grace: 24h; " + one, "release_grace", "no effect"},
 		{fields: "release_grace: 24h; ranking: [points, release_time]; " + one},
 	} {

@@ -7,6 +7,7 @@
 package randomhunt
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/lint"
 	"cairn/fsm"
 )
 
@@ -180,7 +182,7 @@ func (g *Generator) set(s slot) bool {
 		tried[Encode(value)] = true
 
 		s.object[s.key] = value
-		_, err := document.Parse([]byte(Encode(g.hunt)))
+		err := g.check()
 		if err == nil {
 			return true
 		}
@@ -195,9 +197,18 @@ func (g *Generator) set(s slot) bool {
 	return false
 }
 
-func (g *Generator) isValid() bool {
-	_, err := document.Parse([]byte(Encode(g.hunt)))
-	return err == nil
+func (g *Generator) isValid() bool { return g.check() == nil }
+
+// check returns the error with which a server would reject the hunt.
+func (g *Generator) check() error {
+	doc, err := document.Parse([]byte(Encode(g.hunt)))
+	if err != nil {
+		return err
+	}
+	if errs, _ := lint.Check(context.Background(), doc); len(errs) > 0 {
+		return &document.Error{Problems: errs}
+	}
+	return nil
 }
 
 func (s slot) isPresent() bool {

@@ -349,6 +349,13 @@ func readEdit(
 	if err == nil {
 		doc, files, err = huntfiles.Load(draft.Editing(defaults(draft.ID())), directoryOf(path))
 	}
+	var warnings document.Problems
+	if err == nil {
+		var errs document.Problems
+		if errs, warnings = lint.Check(context.Background(), doc); len(errs) > 0 {
+			err = &document.Error{Problems: draft.Locate(errs)}
+		}
+	}
 
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		for _, p := range bad.Problems {
@@ -358,7 +365,7 @@ func readEdit(
 			path, term.Count(len(bad.Problems), "problem"))
 	}
 	if err == nil {
-		for _, w := range append(lint.Warnings(context.Background(), doc), files.Warnings...) {
+		for _, w := range append(warnings, files.Warnings...) {
 			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, term.Printable(w.String()))
 		}
 		listFiles(a, files)

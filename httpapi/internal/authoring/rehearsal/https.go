@@ -12,7 +12,7 @@ import (
 // WithoutHTTPS returns the further findings for a server that players reach over plain HTTP, which only the caller
 // knows. Every clue that cannot be solved there has a finding, so that the console can list and repair them all.
 func WithoutHTTPS(doc *document.Document) (found []rest.Finding) {
-	if doc.Occasion == "walk" {
+	if doc.Occasion == document.Walk {
 		return []rest.Finding{newFinding(NeedsHTTPS, "", "occasion", lint.WalkNeedsAddress)}
 	}
 
