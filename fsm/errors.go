@@ -33,6 +33,7 @@ const (
 	ReasonAdminAddress   Reason = "admin_address"   // Forbidden: only the --admin address serves the request
 	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
 	ReasonChangesResults Reason = "changes_results" // Conflict: a change of the results needs a confirmation
+	ReasonStartClock     Reason = "start_clock"     // HuntNotOpen: the team must start its own clock first
 )
 
 func (e *Error) Error() string { return e.Msg }

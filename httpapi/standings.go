@@ -205,9 +205,10 @@ func restRow(r *view.Row, rank int) rest.Row {
 		Elapsed:         show.Elapsed(r.Elapsed, r.FinishedAt != 0),
 		Status:          r.Key.Placing().String(),
 		SolveTime:       show.Elapsed(r.SolveTime, r.RanksSolveTime),
-		TimeToLastScore: show.Duration(max(r.ToLastScore, 0)),
-		TimeToLastSolve: show.Duration(max(r.ToLastSolve, 0)),
+		TimeToLastScore: show.Duration(r.Shown(r.ToLastScore)),
+		TimeToLastSolve: show.Duration(r.Shown(r.ToLastSolve)),
 		ReleaseTime:     show.Elapsed(r.ReleaseTime, r.HasReleaseTime),
+		Penalty:         show.Duration(r.Penalty),
 	}
 	if r.Categories != "" {
 		row.Categories = r.Categories.IDs()

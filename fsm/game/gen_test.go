@@ -275,7 +275,9 @@ func (g *generator) rules() *rules.Hunt {
 		r.FinishRequired = !g.one(3)
 	}
 	r.Opened = epoch + state.Micros(g.seconds(100))
-	r.TimePrecision = [...]time.Duration{0, 0, time.Second, 7 * time.Second}[g.pick(4)]
+	timing := g.pick(4)
+	r.TimePrecision = [...]time.Duration{0, 0, time.Second, 7 * time.Second}[timing]
+	r.PenaltiesInAllTimes = [...]bool{false, true, false, true}[timing]
 	if g.one(5) {
 		r.Divisions = []rules.Division{g.division("north"), g.division("south")}[:2-g.pick(4)/3]
 	}

@@ -599,17 +599,21 @@ func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 	v.Rank[0] = int64(v.Placing)
 	toLastSolve, _ := h.timeTo(t, lastTimed)
 	toLastScore, _ := h.timeTo(t, lastScore)
+	var added fsm.Time
+	if h.rules.PenaltiesInAllTimes {
+		added = state.Micros(t.penalty())
+	}
 	for i, by := range h.rules.Ranking {
 		v.Rank[1+i] = map[rules.Criterion]int64{
 			rules.ByPoints:    -v.Score,
 			rules.BySolves:    -int64(v.Solves),
-			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.StartsAt)),
-			rules.ByLastSolve: orLast(lastTimed, toLastSolve),
-			rules.ByLastScore: orLast(lastScore, toLastScore),
+			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.StartsAt)+added),
+			rules.ByLastSolve: orLast(lastTimed, toLastSolve+added),
+			rules.ByLastScore: orLast(lastScore, toLastScore+added),
 			rules.ByElapsed:   elapsedKey,
 			rules.BySolveTime: orLast(lastSummed, solveTime),
 
-			rules.ByReleaseTime: orLast(lastSummed, h.releaseTime(t)),
+			rules.ByReleaseTime: orLast(lastSummed, h.releaseTime(t)+added),
 		}[by]
 	}
 	return v
@@ -646,6 +650,9 @@ func (h *modelHunt) row(v view.Team) view.Row {
 			(v.Solves == 0 && slices.Contains(h.rules.Ranking, rules.BySolveTime)),
 		ReleaseTime:    shown(rules.ByReleaseTime),
 		HasReleaseTime: has(rules.ByReleaseTime),
+	}
+	if h.rules.PenaltiesInAllTimes {
+		row.Penalty = v.Penalty
 	}
 	return row
 }

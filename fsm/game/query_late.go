@@ -44,8 +44,11 @@ func (r Reader) ScanLatePlay(q view.ScanLatePlay) (scan view.LateScan, _ error) 
 			scan.Teams = append(scan.Teams, view.LateTeam{Team: id, Name: t.Name, Undecided: len(actions)})
 		}
 		if t.Kind != view.Test {
-			h.scanPhones(&scan, t, r.now(), &steps)
+			phones, silent := h.scanPhones(&scan, t, r.now(), &steps)
 			h.scanClaims(&scan, t, &steps)
+			if q.Closing && h.needsGrace(t, phones, silent, r.now(), &steps) {
+				scan.NeedGrace++
+			}
 		}
 
 		if steps >= maxLateScanSteps {
@@ -193,11 +196,11 @@ const silentAfter = 120 * time.Second
 
 // scanPhones counts t's phones in a scan, and lists the silent phones, which may still hold queued play. While the team
 // plays, a phone is silent if its last report is older than silentAfter. Once the team's play is over, a phone is
-// silent unless it has reported since.
-func (h *hunt) scanPhones(scan *view.LateScan, t *state.Team, now fsm.Time, steps *int) {
+// silent unless it has reported since. It returns the numbers of t's phones and of its silent phones.
+func (h *hunt) scanPhones(scan *view.LateScan, t *state.Team, now fsm.Time, steps *int) (phones, silent int) {
 	reports := phoneReports(t)
 	if len(reports) == 0 {
-		return
+		return 0, 0
 	}
 	*steps += entrySteps*len(reports) + t.Clues.Len()
 
@@ -210,8 +213,24 @@ func (h *hunt) scanPhones(scan *view.LateScan, t *state.Team, now fsm.Time, step
 		if r.At < since {
 			scan.Silent = append(scan.Silent,
 				view.SilentPhone{Team: t.ID, Name: t.Name, Player: r.Player, ReportedAt: r.At})
+			silent++
 		}
 	}
+	return len(reports), silent
+}
+
+// needsGrace reports whether closing the hunt now could turn timely play of t into late play. phones and silent are the
+// results of scanPhones. Phones report only in a hunt that is played offline, and other clients need not report at all.
+// A team without reports is therefore assumed to hold queued play while a grace period runs, or if it has a pack.
+func (h *hunt) needsGrace(t *state.Team, phones, silent int, now fsm.Time, steps *int) bool {
+	*steps += len(h.Rules.Clues) + t.Clues.Len()
+	switch {
+	case !h.TakesQueuedPlay(t, now):
+		return false
+	case phones > 0:
+		return silent > 0
+	}
+	return t.PackVersion() != 0 || h.GraceRuns(t, now)
 }
 
 // A claim is implausible if the solve took less than minSolveTime, or if the phone has named a time that precedes its

@@ -21,10 +21,11 @@ var (
 	})
 	AdjustTeam = declare[TeamPath, NewAdjustment, Adjustment](Operation{
 		ID: "adjustTeam", Method: "POST", Path: teamPath + "/adjustments", Access: permission.Organize,
-		Summary:  "Adjust a team's score, time, attempts or clues",
-		Doc:      "It is accepted in every state of the hunt, and the team sees it in its timeline.",
+		Summary: "Adjust a team's score, time, attempts or clues",
+		Doc: "It is accepted in every state of the hunt, and the team sees it in its timeline. It needs a " +
+			"confirmation if `at` precedes the hunt or the team, or if the ranking ignores the time that it adds.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
-		Statuses: createdOnce, Keyed: true,
+		Statuses: createdOnce, Keyed: true, Confirmable: true,
 		Sample: `{"kind": "points", "value": 5, "reason": "Helped another team"}`,
 	})
 	UndoAdjustment = declare[UndoAdjustmentParams, None, Adjustment](Operation{

@@ -46,7 +46,7 @@ var (
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
 		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: permission.Organize,
 		Summary:     "Set a hunt's state to draft, open, paused or closed",
-		Doc:         "Repeating it has no effect.",
+		Doc:         "Repeating it has no effect. Closing needs a confirmation while phones may need the grace period.",
 		Errors:      []fsm.Kind{fsm.Conflict},
 		Fresh:       true,
 		Confirmable: true,

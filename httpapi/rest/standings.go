@@ -164,6 +164,10 @@ type Row struct {
 
 	// ReleaseTime is present if release_time ranks: the sum of the times from the unlock of each clue to its solve.
 	ReleaseTime string `json:"release_time,omitempty"`
+
+	// Penalty is the team's time penalty, a duration that is negative for a credit. It is present only in a hunt with
+	// `penalties_in: all`. All durations of the row then include it, and the ranking key finish adds it to finished_at.
+	Penalty string `json:"penalty,omitempty"`
 }
 
 // Freeze is the body of a request to freeze a hunt's leaderboard.

@@ -14,11 +14,12 @@ var (
 	CreateTeam = declare[HuntPath, NewTeam, TeamCreated](Operation{
 		ID: "createTeam", Method: "POST", Path: huntPath + "/teams", Access: permission.Register,
 		Summary: "Register a team",
-		Doc:     "The response has the team's token and join code.",
+		Doc: "The response has the team's token and join code. A start or a time limit that would run before the " +
+			"hunt has begun needs a confirmation.",
 		Errors: []fsm.Kind{
 			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
 		},
-		Statuses: createdOnce, Keyed: true,
+		Statuses: createdOnce, Keyed: true, Confirmable: true,
 		Sample: `{"name": "The Red Foxes"}`,
 	})
 	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
@@ -36,9 +37,9 @@ var (
 		ID: "shiftTeams", Method: "POST", Path: huntPath + "/teams:shift", Access: permission.Organize,
 		Summary: "Move the own starts of all teams that have not played",
 		Doc:     "Each team moves once for an `Idempotency-Key`, so a retry moves the teams that a failure left out.",
-		Errors:  []fsm.Kind{fsm.KeyReused, fsm.BudgetExceeded},
-		Keyed:   true,
-		Sample:  `{"by": "30m"}`,
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Keyed:   true, Confirmable: true,
+		Sample: `{"by": "30m"}`,
 	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{
 		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: permission.Organize,

@@ -9,7 +9,7 @@ import (
 
 // Clock is a time limit for each team.
 type Clock struct {
-	// With team, each team presses Start. The default is hunt.
+	// With team, each team presses Start. With hunt, clocks run from starts_at, or else from when a team can play.
 	TeamStart bool `field:"start" enum:"hunt team"`
 	// From the team's start. The default is none.
 	Limit time.Duration `field:"limit" min:"1s"`
@@ -88,6 +88,21 @@ func readLatePenalty(in inputValue, p *LatePenalty) {
 		in.problem("needs both the points and the time per which they are charged")
 	}
 }
+
+// SwitchesToTeamStart reports whether an edit of previous, which may be nil, makes teams start their own clocks,
+// although the document does not say so. That happens, for example, if the edit adds a time limit.
+func (d *Document) SwitchesToTeamStart(previous *Document) bool {
+	return previous != nil && !previous.Clock.TeamStart && d.Clock.TeamStart && slices.ContainsFunc(d.settings, isStart)
+}
+
+// KeepHuntStart writes `clock.start: hunt` in place of the default. Teams that have played cannot press Start, so
+// their clocks must go on as they are. It must be called before the document is shared between goroutines.
+func (d *Document) KeepHuntStart() {
+	d.Clock.TeamStart = false
+	d.settings[slices.IndexFunc(d.settings, isStart)].filled = ""
+}
+
+func isStart(s setting) bool { return s.path == "clock.start" }
 
 // HasTimeLimit reports whether the hunt or one of its divisions limits the time of teams.
 func (d *Document) HasTimeLimit() bool {

@@ -63,7 +63,7 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 	next := res.Hunt
 	entry, _ := st.Hunt(next.ID)
 	if set, ok := cmd.(*catalog.SetHuntState); ok && stopsOrResumes(set, &entry, next) {
-		return nil
+		return e.checkClosing(ctx, st, entry, next.State)
 	}
 
 	h, err := e.replaced(ctx, st, entry)
@@ -83,11 +83,26 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 	if !reflect.DeepEqual(scoringPart(*before), scoringPart(*after)) || !standings.SameValues(h.Document, edit.doc) {
 		err = standings.CheckChange(ctx, e.engine, h, standings.Change{Rules: after.Encode(), Document: edit.doc})
 	}
+	if pause, ok := cmd.(*catalog.EditPauses); ok && !pause.Remove {
+		err = standings.WithWarnings(err, h.WarnEarlyStart(pause.Pause.From))
+	}
 	return standings.AddWarnings(ctx, e.engine, h, before, after, err)
 }
 
+// checkClosing applies standings.CheckClosing if a hunt that is being played gets the state closed.
+func (e *Editor) checkClosing(ctx context.Context, st *controller.State, entry catalog.Hunt, state string) error {
+	if state != "closed" || entry.State == "closed" || compiled.IsDraft(&entry) {
+		return nil
+	}
+	h, err := e.replaced(ctx, st, entry)
+	if err != nil {
+		return err
+	}
+	return standings.CheckClosing(ctx, e.engine, h)
+}
+
 // stopsOrResumes reports whether cmd only pauses, resumes or closes a hunt now. An organizer must be able to do that at
-// once, whatever the state of the cluster.
+// once, whatever the state of the cluster, so the results are not compared.
 func stopsOrResumes(cmd *catalog.SetHuntState, before, after *catalog.Hunt) bool {
 	from, _ := document.ParseState(before.State)
 	to, _ := document.ParseState(after.State)

@@ -101,6 +101,7 @@ type completeInput struct {
 	Previous []byte     // the stored document that is replaced, or nil
 	Secret   []byte     // of this hunt only
 	HasTeams *bool      // nil if that has not been read
+	Played   bool       // a team has played; is read with HasTeams
 	NewCode  bool       // replaces the registration code in Source with a generated one
 
 	Defaults document.Defaults // apply unless Source states its own
@@ -118,7 +119,8 @@ type completed struct {
 	Advice Advice
 
 	// DependsOnTeams means that there is no result yet. The edit deletes clues or choices, or moves choices, which
-	// leaves a trace only in a hunt with teams. Other edits are spared the read of all partitions.
+	// leaves a trace only in a hunt with teams; or it changes the default of who starts the clocks. Other edits are
+	// spared the read of all partitions.
 	DependsOnTeams bool
 }
 
@@ -154,8 +156,12 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 		}
 	}
 	deleted := doc.KeepDeleted(previous, mayHavePlay)
-	if (renamed || deleted) && in.HasTeams == nil {
+	switchesStart := doc.SwitchesToTeamStart(previous)
+	if (renamed || deleted || switchesStart) && in.HasTeams == nil {
 		return &completed{DependsOnTeams: true}, nil
+	}
+	if switchesStart && in.Played {
+		doc.KeepHuntStart()
 	}
 
 	doc.ID = in.ID
@@ -283,6 +289,7 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 	p.completed, err = completeTask.Run(ctx, e.workers, in, options)
 	if err == nil && p.DependsOnTeams {
 		in.HasTeams = new(e.mayHaveTeams(ctx, p.previous))
+		in.Played = *in.HasTeams && e.mayHavePlay(ctx, p.previous)
 		if *in.HasTeams && in.Now != 0 {
 			in.Answered = e.answeredClues(ctx, p.previous)
 		}
@@ -358,6 +365,15 @@ func (e *Editor) mayHaveTeams(ctx context.Context, h *compiled.Hunt) bool {
 	defer cancel()
 	partitions, _, err := call.ReadAll(ctx, e.engine, view.Scope{Hunt: h.Ref()}, engine.Default, view.GetStats{})
 	return err != nil || slices.ContainsFunc(partitions, func(s view.Stats) bool { return s.Registered > 0 })
+}
+
+// mayHavePlay reports whether a team has played the hunt, or a partition does not respond.
+func (e *Editor) mayHavePlay(ctx context.Context, h *compiled.Hunt) bool {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	query := view.WasPlayed{By: fsm.Never}
+	played, _, err := call.ReadAll(ctx, e.engine, view.Scope{Hunt: h.Ref()}, engine.Strong, query)
+	return err != nil || slices.Contains(played, true)
 }
 
 // answeredClues returns the clues that teams have answered, or all clues if a partition does not respond.

@@ -168,8 +168,8 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	return view, nil
 }
 
-// warnUnfinished returns a warning if teams of a closed hunt have no place for lack of a finish. Closing never asks
-// first, because it must work at once.
+// warnUnfinished returns a warning if teams of a closed hunt have no place for lack of a finish. Closing does not
+// compare the results first, because it must work at once.
 func (s *Service) warnUnfinished(ctx context.Context, h *compiled.Hunt) document.Problems {
 	if h.State != "closed" || !h.Document.FinishRequired() {
 		return nil

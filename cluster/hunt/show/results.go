@@ -81,8 +81,8 @@ func PlaceOf(r *view.Row) Place {
 		Status:          r.Key.Placing().String(),
 		FinishedAt:      Time(r.FinishedAt),
 		Elapsed:         Elapsed(r.Elapsed, r.FinishedAt != 0),
-		TimeToLastScore: Duration(max(r.ToLastScore, 0)),
-		TimeToLastSolve: Duration(max(r.ToLastSolve, 0)),
+		TimeToLastScore: Duration(r.Shown(r.ToLastScore)),
+		TimeToLastSolve: Duration(r.Shown(r.ToLastSolve)),
 		SolveTime:       Elapsed(r.SolveTime, r.RanksSolveTime),
 		ReleaseTime:     Elapsed(r.ReleaseTime, r.HasReleaseTime),
 	}

@@ -9,7 +9,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
-	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
 
@@ -37,7 +36,7 @@ type LatePlay struct {
 // lateReport adds what only a warning needs.
 type lateReport struct {
 	LatePlay
-	afterSolutions int // see view.LateScan
+	afterSolutions, needGrace int // see view.LateScan
 }
 
 // LatePlay scans all teams. It needs permission.Organize.
@@ -45,7 +44,7 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	report, err := scanLatePlay(ctx, s.engine, session.ScopeNow(), session.RestoredAt())
+	report, err := scanLatePlay(ctx, s.engine, session.ScopeNow(), view.ScanLatePlay{Restored: session.RestoredAt()})
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +77,9 @@ func (s *Service) LatePlay(ctx context.Context, session *access.Session) (*LateP
 }
 
 // scanLatePlay returns a report without the teams' actions.
-func scanLatePlay(ctx context.Context, e engine.Engine, scope view.Scope, restored fsm.Time) (*lateReport, error) {
+func scanLatePlay(
+	ctx context.Context, e engine.Engine, scope view.Scope, first view.ScanLatePlay,
+) (*lateReport, error) {
 	all := &lateReport{LatePlay: LatePlay{
 		Teams:        []view.LateTeam{},
 		SilentPhones: []view.SilentPhone{},
@@ -86,11 +87,12 @@ func scanLatePlay(ctx context.Context, e engine.Engine, scope view.Scope, restor
 	}}
 
 	scanPartition := func(read engine.ReadFunc) (part lateReport, _ error) {
-		q := view.ScanLatePlay{Restored: restored}
+		q := first
 		for {
 			scan, _, err := call.Read(read, scope, q)
 			part.add(latePlayOf(&scan))
 			part.afterSolutions += scan.AfterSolutions
+			part.needGrace += scan.NeedGrace
 			if q.After = scan.Next; err != nil || q.After == "" {
 				return part, err
 			}
@@ -101,6 +103,7 @@ func scanLatePlay(ctx context.Context, e engine.Engine, scope view.Scope, restor
 	for _, part := range parts {
 		all.add(part.LatePlay)
 		all.afterSolutions += part.afterSolutions
+		all.needGrace += part.needGrace
 	}
 	return all, err
 }

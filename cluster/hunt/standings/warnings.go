@@ -23,7 +23,7 @@ import (
 func AddWarnings(
 	ctx context.Context, e engine.Engine, h *compiled.Hunt, before, after *rules.Hunt, compared error,
 ) error {
-	rejection, needed := errors.AsType[*show.ResultsChangeError](compared)
+	_, needed := errors.AsType[*show.ResultsChangeError](compared)
 	if compared != nil && !needed {
 		return compared
 	}
@@ -35,7 +35,14 @@ func AddWarnings(
 	if err != nil && !needed {
 		return afterFailedRead(err)
 	}
-	if warnings = append(warnings, ofPhones...); len(warnings) == 0 {
+	return WithWarnings(compared, append(warnings, ofPhones...))
+}
+
+// WithWarnings asks for a confirmation of the warnings, and of what compared asks for, which is nil or a result of
+// CheckChange. It returns compared if there is no warning, or if compared is an error that no confirmation overrides.
+func WithWarnings(compared error, warnings []message.Message) error {
+	rejection, needed := errors.AsType[*show.ResultsChangeError](compared)
+	if len(warnings) == 0 || (compared != nil && !needed) {
 		return compared
 	}
 
@@ -109,7 +116,7 @@ func warnOfPhones(
 		return nil, nil
 	}
 
-	report, err := scanLatePlay(ctx, e, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}, 0)
+	report, err := scanLatePlay(ctx, e, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}, view.ScanLatePlay{})
 	if deletesClue && report.Silent+report.Undecided > 0 {
 		warnings = append(warnings, message.New("some phones have not reported or have late play, "+
 			"and their guesses at a deleted clue would be rejected"))
@@ -120,4 +127,27 @@ func warnOfPhones(
 			report.afterSolutions))
 	}
 	return warnings, err
+}
+
+// CheckClosing asks for a confirmation if closing h now would cut short a grace period that phones may need. Closing
+// cannot let the period run on, because it shows the solutions, and a phone can lie about when it played. A hunt
+// without a grace period is not read, so it can be closed whatever the state of its partitions.
+func CheckClosing(ctx context.Context, e engine.Engine, h *compiled.Hunt) error {
+	if h.Document == nil || h.Document.Grace() == 0 {
+		return nil
+	}
+
+	ctx, cancel := limitComparison(ctx)
+	defer cancel()
+	scope := view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}
+	report, err := scanLatePlay(ctx, e, scope, view.ScanLatePlay{Closing: true})
+	if err != nil {
+		return errNotCompared
+	}
+	if report.needGrace == 0 {
+		return nil
+	}
+	return WithWarnings(nil, []message.Message{message.New("phones without a signal may still hold answers that were "+
+		"given in time (teams: %d); closing ends the grace period, so such answers would count only if you accept "+
+		"them as late play", report.needGrace)})
 }

@@ -68,9 +68,9 @@ func (s *Service) checkResults(ctx context.Context, session *access.Session, pat
 		// The status does not decide whether to ask, but the places that are shown must include its effect.
 		err := standings.CheckCommand(ctx, s.engine, session.Hunt(), patch.Team, &compared)
 		if asks, ok := errors.AsType[*show.ResultsChangeError](err); ok && !asks.Change.Unknown && patch.Status != nil {
-			return standings.CheckCommand(ctx, s.engine, session.Hunt(), patch.Team, &patch)
+			err = standings.CheckCommand(ctx, s.engine, session.Hunt(), patch.Team, &patch)
 		}
-		return err
+		return standings.WithWarnings(err, s.warnPatchedClock(ctx, session, &patch))
 	})
 }
 
@@ -198,6 +198,9 @@ func (s *Service) Adjust(
 	}
 
 	cmd.Envelope = session.Envelope(key, "team.adjust", describeAdjustment(&cmd))
+	if err := s.checkAdjustment(ctx, session, &cmd); err != nil {
+		return nil, err
+	}
 	return s.repair(ctx, session, &cmd)
 }
 

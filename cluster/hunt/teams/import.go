@@ -96,6 +96,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	for _, t := range teams {
 		if t.Result != nil {
 			t.Warnings = im.service.WarnSchedule(ctx, im.session, t.Result.Team)
+			t.Warnings = append(t.Warnings, im.warnOwnClock(ctx, t.Result.Team)...)
 		}
 	}
 
@@ -108,6 +109,17 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	if err := im.service.hunts.FitBudget(ctx, im.session); err != nil {
 		im.service.log.Warn("failed to adapt a hunt's budget to its teams", "hunt", im.session.Ref().ID, "err", err)
 	}
+}
+
+// warnOwnClock returns as warnings what a single registration asks about. An import cannot ask at each line.
+func (im *Import) warnOwnClock(ctx context.Context, t *view.Team) (warnings []show.FieldError) {
+	if (t.StartsAt == 0 && t.TimeLimit == 0) || im.session.Load(ctx) != nil {
+		return nil
+	}
+	for _, warning := range warnOwnClock(im.session.Hunt(), t.Kind, t.StartsAt, t.TimeLimit) {
+		warnings = append(warnings, show.FieldError{Path: "starts_at", Detail: warning.Text})
+	}
+	return warnings
 }
 
 func (im *Import) existingTeam(ctx context.Context, id fsm.TeamID) (*TeamWithToken, error) {

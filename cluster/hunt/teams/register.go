@@ -150,6 +150,10 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 
 	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if by == byOrganizer {
+		warnings := warnOwnClock(session.Hunt(), r.Kind, r.StartsAt, r.TimeLimit)
+		if warnings != nil && !session.Act().Confirmed {
+			return nil, standings.WithWarnings(nil, warnings)
+		}
 		cmd.Act = new(session.Act().Describe("team.create", "team/"+string(cmd.Team), ""))
 		return s.createTeam(ctx, session.Ref(), cmd)
 	}

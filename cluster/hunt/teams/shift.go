@@ -32,6 +32,9 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 	if by == 0 || by.Abs() > game.MaxShift {
 		return 0, input.Invalid("by", "must be a duration such as 30m or -1h, of at most a year and not zero")
 	}
+	if err := s.checkShift(ctx, session, by); err != nil {
+		return 0, err
+	}
 
 	var moved atomic.Int64
 	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by))) // one record counts all teams

@@ -96,6 +96,15 @@ func (r *Hunt) anyClue(has func(Clue) bool) bool {
 // Ranks reports whether the ranking has a criterion.
 func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
+// RanksPenalties reports whether some criterion of the ranking includes the teams' time penalties.
+func (r *Hunt) RanksPenalties() bool {
+	isTime := func(by Criterion) bool { return by != ByPoints && by != BySolves }
+	if r.PenaltiesInAllTimes {
+		return slices.ContainsFunc(r.Ranking, isTime)
+	}
+	return r.Ranks(ByElapsed) || r.Ranks(BySolveTime)
+}
+
 // HasTimeDecay reports whether the points of some clue fall with time.
 func (r *Hunt) HasTimeDecay() bool {
 	return r.anyClue(func(c Clue) bool { return c.TimeDecay != nil })
@@ -202,7 +211,7 @@ const (
 )
 
 // Criterion is one element of a hunt's ranking. For a criterion that is a time, earlier is better, and teams without
-// such a time come last.
+// such a time come last. With PenaltiesInAllTimes, every such time includes the team's time penalties.
 type Criterion uint8
 
 const (

@@ -29,6 +29,9 @@ type HuntSettings struct {
 	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked" follows:"time_zone" cbor:"4,keyasint,omitempty"`
 	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
 	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h" follows:"ranking" cbor:"18,keyasint,omitempty"`
+	// Which times of the ranking include a team's time penalties and credits: all, or with elapsed only the keys
+	// elapsed and solve_time.
+	PenaltiesInAllTimes bool `field:"penalties_in" enum:"elapsed all" follows:"time_precision" cbor:"150,keyasint,omitempty" level:"7"`
 	// This much of each clue's time is left out of the ranking key release_time. It does not affect points.
 	ReleaseGrace time.Duration `field:"release_grace" follows:"time_precision" cbor:"230,keyasint,omitempty"`
 	// Staff have accepted the times that phones claim, so all queued play counts at them, even without a contact. The

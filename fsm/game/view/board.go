@@ -94,6 +94,19 @@ type Times struct {
 	// HasReleaseTime does the same for ReleaseTime.
 	HasReleaseTime bool          `cbor:"121,keyasint,omitempty"`
 	ReleaseTime    time.Duration `cbor:"120,keyasint,omitempty"`
+
+	// Penalty is the team's time penalty, which is negative for a credit. It is 0 unless the hunt counts it in all
+	// times. The ranking then adds it to Row.FinishedAt too.
+	Penalty time.Duration `cbor:"150,keyasint,omitempty"`
+}
+
+// Shown returns ToLastScore or ToLastSolve for display. It returns 0 for imported play that precedes the team's start,
+// whose time only orders the teams. A time that a credit has made negative is shown.
+func (t *Times) Shown(sinceStart time.Duration) time.Duration {
+	if sinceStart < min(t.Penalty, 0) {
+		return 0
+	}
+	return sinceStart
 }
 
 // Page is one partition's share of a leaderboard page.

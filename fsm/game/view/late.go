@@ -63,12 +63,16 @@ type LateScan struct {
 
 	// AfterSolutions counts the teams that have an unjudged action with LateAction.AfterSolutions.
 	AfterSolutions int `cbor:"6,keyasint,omitempty"`
+	// NeedGrace counts the teams whose phones may hold play that would count, unless the hunt is closed now. It is 0
+	// without ScanLatePlay.Closing.
+	NeedGrace int `cbor:"150,keyasint,omitempty"`
 }
 
 // ScanLatePlay examines a bounded number of the teams whose ids follow After.
 type ScanLatePlay struct {
 	After    fsm.TeamID `cbor:"1,keyasint,omitempty"`
-	Restored fsm.Time   `cbor:"2,keyasint,omitempty"` // when the hunt was last restored from a backup, or 0
+	Restored fsm.Time   `cbor:"2,keyasint,omitempty"`   // when the hunt was last restored from a backup, or 0
+	Closing  bool       `cbor:"150,keyasint,omitempty"` // see LateScan.NeedGrace
 }
 
 func (ScanLatePlay) Number() Number[LateScan] { return 150 }

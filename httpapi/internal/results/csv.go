@@ -69,6 +69,10 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 	if len(doc.Categories) > 0 {
 		header = append(header, "categories")
 	}
+	penalties := slices.ContainsFunc(teams, func(r standings.Result) bool { return r.Penalty != 0 })
+	if penalties {
+		header = append(header, "penalty")
+	}
 
 	err := t.Write(header)
 	for i := 0; i < len(teams) && err == nil; i++ {
@@ -79,8 +83,8 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 			t.timeCell(r.LastSolve),
 			r.Status,
 			rankCell(r.DivisionRank),
-			durationCell(r.ToLastScore, r.ToLastScore > 0),
-			durationCell(r.ToLastSolve, r.ToLastSolve > 0),
+			durationCell(r.ToLastScore, r.Shown(r.ToLastScore) != 0),
+			durationCell(r.ToLastSolve, r.Shown(r.ToLastSolve) != 0),
 			durationCell(r.SolveTime, r.RanksSolveTime),
 		)
 		if claims {
@@ -91,6 +95,9 @@ func writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, c
 		}
 		if len(doc.Categories) > 0 {
 			cells = append(cells, strings.Join(r.Categories.IDs(), " "))
+		}
+		if penalties {
+			cells = append(cells, durationCell(r.Penalty, r.Penalty != 0))
 		}
 		err = t.Write(cells)
 	}

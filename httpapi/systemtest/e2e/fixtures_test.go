@@ -72,7 +72,7 @@ func (f *fixture) serveDirectory(t *testing.T, dir string, conf local.Config) {
 	isLeaderboard := func(path string) bool { return strings.HasSuffix(path, "/leaderboard") }
 	for path := range f.Responses {
 		if isLeaderboard(path) {
-			c.mustSend("POST", strings.TrimSuffix(path, "/leaderboard")+"/pauses",
+			c.mustSend("POST", strings.TrimSuffix(path, "/leaderboard")+"/pauses?confirm=true",
 				`{"from": "2019-01-01T00:00:00Z", "until": "2019-01-01T00:01:00Z"}`)
 		}
 	}

@@ -126,7 +126,7 @@ func TestChangeWithoutEffectIsApplied(t *testing.T) {
 			{"PATCH", "/teams/red", `{"time_limit":"30m"}`},
 			{"PATCH", "/teams/idle", `{"starts_at":"@40m","division":"kids","kind":"guest"}`},
 			{"PATCH", "/teams/tester", `{"starts_at":"@1m"}`},
-			{"POST", "/teams:shift", `{"by":"-1h"}`},
+			{"POST", "/teams:shift", `{"by":"-30m"}`},
 		} {
 			h.wantStatus(200, h.try(change[0], change[1], change[2]), "")
 			h.wantRows(apitest.Organizer, "", sprintPlaces...)
@@ -249,12 +249,11 @@ func TestPlayDuringAComparisonIsNoChange(t *testing.T) {
 
 // unconfirmedWrites lists, by their reason, the operations that write and are not rest.Operation.Confirmable.
 var unconfirmedWrites = map[string]string{
-	"it is play, or adds teams and their play": `createTeam importTeams joinTeam submitGuess importSubmissions
+	"it is play, or adds teams and their play": `importTeams joinTeam submitGuess importSubmissions
 		importResults askQuestion setPageState confirmPack`,
-	"it is meant to change a result": `adjustTeam undoAdjustment rejudgeHunt acceptPhoto rejectInboxItem reopenInboxItem
+	"it is meant to change a result": `undoAdjustment rejudgeHunt acceptPhoto rejectInboxItem reopenInboxItem
 		answerQuestion decideLatePlay acceptClaimedTimes deleteTeam resetTeam resetHunt repairHuntTime recoverPartitions
 		withdrawPhoto`,
-	"it leaves the teams alone that have played": `shiftTeams`,
 	"it creates or removes a whole hunt": `createHunt createRun createCopy importArchive restoreHunt deleteHunt
 		trashHunt untrashHunt deleteOwner`,
 	"it stores nothing": `validateHunt rehearseHunt rescheduleHunt tryGuess previewClue importHunt readRoster
@@ -402,7 +401,7 @@ func TestLostCluesNeedConfirmation(t *testing.T) {
 		h.wantConsequences(h.tryEdit(long+`,"divisions":[{"id":"all"}]`), "division 2")
 		h.wantConsequences(h.tryEdit(long+`,"ends_at":"@5m"`), "clues 2")
 		h.wantConsequences(h.try("POST", "/state", `{"state":"draft"}`), "clues 2")
-		h.wantConsequences(h.try("PATCH", "/teams/blue", `{"time_limit":"1m"}`), "clues 1")
+		h.wantConsequences(h.try("PATCH", "/teams/blue", `{"starts_at":"@0m","time_limit":"1m"}`), "clues 1")
 
 		// Organizers often pause for such an edit.
 		h.setState("paused")

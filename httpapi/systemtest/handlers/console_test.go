@@ -315,6 +315,7 @@ func TestConsolePubQuiz(t *testing.T) {
 		h.save()
 		sales, research := h.register("Sales"), h.register("Research")
 		h.at("0s").setState("open")
+		h.start(sales, research)
 
 		h.wantText(h.organize("GET", "/screen", ""), `"deadline":"@20m"`)
 		h.wantClues(sales, "clue-1", "clue-2", "clue-3")
@@ -649,6 +650,7 @@ func TestConsoleOutdoorRally(t *testing.T) {
 		h.save()
 		h.add("ants", "bees", "crows")
 		h.at("0s").setState("open")
+		h.start("ants", "bees", "crows")
 		h.wantText(h.organize("GET", "/screen", ""), `"deadline":"@90m"`)
 		h.wantText(h.get(nil, "/teams/ants/changes", h.tokens["ants"]), `"ordered_clues":4`)
 

@@ -126,7 +126,7 @@ POST H/reveal
 -POST H/teams {"id": "green", "name": "The Green Frogs", "starts_at": "2026-05-01T14:00:00Z"}
 GET H/starts
 POST H/teams:shift
-POST H/pauses
+POST H/pauses?confirm=true
 DELETE H/pauses?from=2020-05-01T14:10:00Z&until=2020-05-01T14:25:00Z
 -GET H/texts
 POST H/texts

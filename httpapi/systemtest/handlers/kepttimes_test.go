@@ -32,7 +32,7 @@ const (
 )
 
 func TestReopeningKeepsTheStartOfPlay(t *testing.T) {
-	withTimedHunt(t, `"ranking":["elapsed"],`+raceWithoutClock, func(_ *testing.T, h *timedHunt) {
+	withTimedHunt(t, `"ranking":["elapsed"],"clock":{"start":"hunt"},`+raceWithoutClock, func(_ *testing.T, h *timedHunt) {
 		reopen := func(at string) {
 			h.organize("POST", "/state", `{"state":"draft"}`)
 			h.at(at).organize("POST", "/state", `{"state":"open"}`)

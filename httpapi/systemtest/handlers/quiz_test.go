@@ -292,7 +292,7 @@ func TestOnlyProvedPlacesAreShown(t *testing.T) {
 }
 
 func TestSharedDeadline(t *testing.T) {
-	const hunt = `"state":"draft","clock":{"limit":"1h"},"clues":[{"id":"a","answers":["x"]}]`
+	const hunt = `"state":"draft","clock":{"start":"hunt","limit":"1h"},"clues":[{"id":"a","answers":["x"]}]`
 	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
 		left := func(at string) time.Duration {
 			time.Sleep(time.Minute) // the cached result expires

@@ -65,7 +65,8 @@ func (f *phone) expect(want string) {
 func TestLongPollWaitsDuringAPause(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
 		s.useBubbleTime()
-		s.organize("PUT", "", `{"id":"maze","clock":{"limit":"1h"},"clues":[{"id":"gate","answers":["friend"],
+		s.organize("PUT", "", `{"id":"maze","clock":{"start":"hunt","limit":"1h"},
+			"clues":[{"id":"gate","answers":["friend"],
 			"attempts":{"cooldown":{"after":1,"base":"10m"}},"hints":[{"id":"h","text":"Speak","after":"20m"}]}]}`)
 		s.answer(t, "red", red, "gate", "enemy")
 		s.organize("POST", "/state", `{"state":"paused"}`)
@@ -644,7 +645,7 @@ func TestCopyFollowsAChangedLimit(t *testing.T) {
 		const red = "/v1/hunts/race/teams/red"
 		s.useBubbleTime()
 		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id": "race",
-			"clock": {"limit": "1h", "late_penalty": {"points": 1, "per": "1s"}},
+			"clock": {"start": "hunt", "limit": "1h", "late_penalty": {"points": 1, "per": "1s"}},
 			"clues": [{"id": "a", "points": 100, "answers": ["a"]}]}`)
 		token := s.team(t, "race", "red")
 		f := s.phone("race", "red", token).connect()

@@ -17,7 +17,8 @@ var timingHunt = rest.HuntPath{Hunt: "timing"}
 
 // timingDocument ranks teams by their elapsed time, with a time limit and a penalty for each minute beyond it.
 const timingDocument = `{
-	"id": "timing", "ranking": ["points", "elapsed"], "finish_clue": "home", "privacy": {"retain": "forever"},
+	"id": "timing", "starts_at": "1990-05-01T10:00:00Z",
+	"ranking": ["points", "elapsed"], "finish_clue": "home", "privacy": {"retain": "forever"},
 	"clock": {"limit": "60m", "late_penalty": {"points": 2, "per": "1m", "max": "30m"}},
 	"clues": [{"id": "post", "points": 100, "answers": ["x"]}, {"id": "home", "points": 10, "answers": ["x"]}]}`
 

@@ -27,7 +27,7 @@ function prolongTransaction(): void {
 
 test.describe('in each engine', { tag: '@engines' }, () => {
   test('a team joins despite a failed script, and plays on offline', async ({ cluster, user }) => {
-    const code = await createHunt(cluster, { id: 'walk', clues, clock: { limit: '10h' } });
+    const code = await createHunt(cluster, { id: 'walk', clues, clock: { start: 'hunt', limit: '10h' } });
     const phone = await user(PHONE);
     cluster.proxy.failing = /assets\/common-.*\.js/; // a browser may request it twice: as a script, and as an import
     await phone.open(`/h/walk/join#${code}`);

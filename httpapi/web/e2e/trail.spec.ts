@@ -39,7 +39,7 @@ async function createTrail(cluster: Cluster, id: string, times: string): Promise
     id,
     title: 'Forest Trail',
     offline: 'sealed',
-    clock: { limit: '3h', grace: '1h', offline_times: times },
+    clock: { start: 'hunt', limit: '3h', grace: '1h', offline_times: times },
     finish_clue: 'summit',
     ending: ENDING,
     stations: STATIONS.map((id) => ({ id })),

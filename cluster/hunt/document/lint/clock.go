@@ -13,12 +13,6 @@ import (
 
 func warnClock(w *report, d *document.Document) {
 	c := &d.Clock
-	startsOnCreation := !c.TeamStart && d.StartsAt == 0 && d.State == "open"
-	if c.Limit != 0 && startsOnCreation {
-		w.add("clock.limit", "counts from the moment that each team is added; "+
-			"set a start time, let teams start their own clocks, or keep the hunt a draft")
-	}
-
 	if c.Limit != 0 && d.StartsAt != 0 && d.EndsAt != 0 {
 		switch window := d.EndsAt.Std().Sub(d.StartsAt.Std()); {
 		case c.Limit > window:

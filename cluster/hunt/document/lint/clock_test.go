@@ -11,8 +11,7 @@ import (
 func TestClockWarnings(t *testing.T) {
 	const hour = `"starts_at":"2026-01-01T10:00:00Z","ends_at":"2026-01-01T11:00:00Z",`
 	for fields, want := range map[string]string{
-		`"clock":{"limit":"1h"}`:        "counts from the moment that each team is added",
-		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from the hunt's start to its end",
+		hour + `"clock":{"limit":"2h"}`:                                        "is longer than the 1h from the hunt's start to its end",
 		hour + `"clock":{"limit":"1h","late_penalty":{"points":1,"per":"1m"}}`: "never applies",
 	} {
 		d := mustParse(t, `{"id":"h",`+fields+`,"clues":[{"id":"a","answers":["x"]}]}`)

@@ -82,6 +82,19 @@ func (u *Unlocks) deadline(clue fsm.ClueID, now fsm.Time) fsm.Time {
 	return deadline
 }
 
+// TakesQueuedPlay reports whether an action that a phone of t has queued could still count if it were received now: the
+// team has started, and the grace period after its Deadline is not over.
+func (h *Ruleset) TakesQueuedPlay(t *Team, now fsm.Time) bool {
+	graceEnd := max(h.after(h.Deadline(t, "", now), h.Rules.Clock.Grace), h.FinishGraceEnd(t))
+	return h.Start(t) <= now && now < graceEnd
+}
+
+// GraceRuns reports whether the grace period of any deadline of t is running.
+func (h *Ruleset) GraceRuns(t *Team, now fsm.Time) bool {
+	const earliestClaim = 1
+	return h.inAnyGrace(t, earliestClaim, now)
+}
+
 // TookLateHint reports whether the team has taken a hint of a clue after its Deadline, when hints are free, and no
 // later than by. An empty clue stands for any clue. Staff are shown the result with a late guess, because the team may
 // have read the hint first and then claimed an earlier time.

@@ -65,27 +65,37 @@ func (h *Ruleset) rankKey(t *Team, ended bool) (key view.RankKey) {
 }
 
 // rankValue returns the value of t that a criterion compares; less is better. It is Never if t lacks the criterion's
-// time, as a team that has not finished lacks an elapsed time.
+// time, as a team that has not finished lacks an elapsed time. No credit gives a team a time that it lacks.
 func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
+	penalty := h.penaltyInAllTimes(t)
 	switch {
 	case by == rules.ByPoints:
 		return -h.Score(t)
 	case by == rules.BySolves:
 		return -int64(t.Solves)
 	case by == rules.ByFinish && h.finishRanks(t):
-		return int64(h.truncate(h.finishTime(&t.Clues) - h.Rules.StartsAt))
+		return int64(h.truncate(h.finishTime(&t.Clues)-h.Rules.StartsAt) + penalty)
 	case by == rules.ByElapsed && h.finishRanks(t):
 		return int64(h.elapsed(t))
 	case by == rules.ByLastSolve && h.hasTime(t, t.lastTimed):
-		return int64(h.sinceStart(t, t.lastTimed))
+		return int64(h.sinceStart(t, t.lastTimed) + penalty)
 	case by == rules.ByLastScore && h.hasTime(t, t.lastScore):
-		return int64(h.sinceStart(t, t.lastScore))
+		return int64(h.sinceStart(t, t.lastScore) + penalty)
 	case by == rules.BySolveTime && h.hasAllTimes(t):
 		return int64(t.solveTime + t.penalty)
 	case by == rules.ByReleaseTime && h.hasAllTimes(t):
-		return int64(t.releaseTime)
+		return int64(t.releaseTime + penalty)
 	}
 	return int64(fsm.Never)
+}
+
+// penaltyInAllTimes returns the microseconds that every time of t's rank key includes. A penalty counts whenever the
+// team got it, also after its last solve: the price of a hint does not depend on whether the hint has helped.
+func (h *Ruleset) penaltyInAllTimes(t *Team) fsm.Time {
+	if !h.Rules.PenaltiesInAllTimes {
+		return 0
+	}
+	return t.penalty
 }
 
 // hasAllTimes reports whether t has a sum of solve times. It has no sum if staff have put its start after any of its
@@ -170,6 +180,7 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 
 	// A team whose only solves break no tie ranks last by solve time, so it must not be shown with a time of 0.
 	row.RanksSolveTime = h.ranksSolveTime && (t.Solves == 0 || h.hasAllTimes(t))
+	row.Penalty = Duration(h.penaltyInAllTimes(t))
 
 	for i, by := range h.Rules.Ranking {
 		switch us := fsm.Time(place.Key[1+i]); {

@@ -111,7 +111,9 @@ func (h *Ruleset) checkClock(t *Team, timing Timing) *fsm.Error {
 	case !r.UnrankedAfterEnd && h.Missed(r.EndsAt, timing.GraceClaim, timing.DeadlineTime()):
 		return ErrEnded(r)
 	case h.Start(t) == fsm.Never:
-		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
+		err := fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
+		err.Reason = fsm.ReasonStartClock
+		return err
 	case timing.Proven && timing.Contact < t.StartedAt:
 		// A restore has lost the start, and the team has started again. Its earlier play would have no time, so the
 		// play waits until a teammate's phone or staff have supplied the first start.

@@ -32,8 +32,8 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 		Long: `Show the leaderboard. A team without a rank has a STATUS, and follows the others. The
 times that the ranking compares count from each team's start: ELAPSED until its finish,
 SCORED IN until it last earned points, and SOLVED IN until its last solve. SOLVE TIME is
-the sum for all its solves. ELAPSED and SOLVE TIME include time penalties. RELEASE TIME
-is the sum of the times from each clue's unlock to its solve.`,
+the sum for all its solves. RELEASE TIME is the sum of the times from each clue's unlock
+to its solve. They include the team's PENALTY, which a ranking by finish adds to FINISHED.`,
 		Example: `  cairn leaderboard lighthouse --limit 10 --watch
   cairn leaderboard lighthouse --limit 0 -o json > final.json
   cairn leaderboard lighthouse --format csv > final.csv`,
@@ -129,7 +129,7 @@ func boardText(p *term.Page, b *rest.Leaderboard, more bool) {
 // BoardTable lists the rows of a leaderboard.
 func BoardTable(rows []rest.Row) *term.Table {
 	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", "=STATUS", ">SCORE", ">SOLVES",
-		">ELAPSED", ">SOLVE TIME", ">RELEASE TIME", ">SCORED IN", ">SOLVED IN", "@LAST SOLVE", "@FINISHED")
+		">ELAPSED", ">SOLVE TIME", ">RELEASE TIME", ">SCORED IN", ">SOLVED IN", ">PENALTY", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
 		rank := "-"
 		if r.Rank > 0 {
@@ -138,9 +138,10 @@ func BoardTable(rows []rest.Row) *term.Table {
 		t.Add(rank, r.Team, r.Name, term.OrDash(r.Division), term.OrDash(strings.ReplaceAll(r.Status, "_", " ")),
 			r.Score, strconv.FormatUint(uint64(r.Solves), 10), term.Stopwatch(r.Elapsed), term.Stopwatch(r.SolveTime),
 			term.Stopwatch(r.ReleaseTime), term.Stopwatch(r.TimeToLastScore), term.Stopwatch(r.TimeToLastSolve),
-			r.LastSolve, r.FinishedAt)
+			term.Stopwatch(r.Penalty), r.LastSolve, r.FinishedAt)
 	}
-	return t.WithoutEmpty("DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "RELEASE TIME", "SCORED IN", "SOLVED IN")
+	return t.WithoutEmpty(
+		"DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "RELEASE TIME", "SCORED IN", "SOLVED IN", "PENALTY")
 }
 
 // maxHistory is the largest number of teams in a score history.

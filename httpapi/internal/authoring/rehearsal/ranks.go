@@ -17,7 +17,7 @@ func (r *rehearsal) checkPrices() {
 	for i := range r.rules.Clues { // points that open clues are worth having under any ranking
 		r.rules.Clues[i].Unlock.Visit(func(c *rules.Cond) { costsCount = costsCount || c.Op == rules.MinScore })
 	}
-	penaltiesCount := r.rules.Ranks(rules.ByElapsed) || r.rules.Ranks(rules.BySolveTime)
+	penaltiesCount := r.rules.RanksPenalties()
 
 	check := func(id fsm.ClueID, path string, what message.Message, cost, penalty bool) {
 		if cost && !costsCount {

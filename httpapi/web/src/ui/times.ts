@@ -7,7 +7,7 @@ import { format, t } from '../i18n';
 type Criterion = keyof typeof t.results.times;
 type Times = Pick<
   Row,
-  'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time' | 'release_time'
+  'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time' | 'release_time' | 'penalty'
 >;
 
 /**
@@ -20,7 +20,7 @@ export function timesOf({ ranking, occasion }: Pick<Hunt, 'ranking' | 'occasion'
   const show = (duration?: string) => duration && format.elapsed(parseDuration(duration));
   const times: Record<Criterion, string | undefined> = {
     elapsed: show(row.elapsed),
-    finish: row.finished_at && format.exactTime(row.finished_at),
+    finish: row.finished_at && format.exactTime(Date.parse(row.finished_at) + parseDuration(row.penalty)),
     last_score: show(row.time_to_last_score),
     last_solve: show(row.time_to_last_solve),
     solve_time: show(row.solve_time),

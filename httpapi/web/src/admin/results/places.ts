@@ -51,7 +51,7 @@ function timeBy(by: TimeCriterion, row: Result, rules: Rules): number | undefine
   const at = Date.parse(row.finished_at) + Number(`0.${/\.\d{3}(\d+)/.exec(row.finished_at)?.[1] ?? 0}`);
   const start = Date.parse(rules.starts_at ?? '') || 0;
   const unit = parseDuration(rules.time_precision);
-  return unit ? start + Math.floor((at - start) / unit) * unit : at;
+  return (unit ? start + Math.floor((at - start) / unit) * unit : at) + parseDuration(row.penalty);
 }
 
 const show = (by: TimeCriterion, ms: number) => (by === 'finish' ? format.exactTime(ms) : format.elapsed(ms));

@@ -91,7 +91,7 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
           </div>
         ))}
       </dl>
-      {(clock.elapsed || row?.solve_time) && team.penalty && (
+      {(clock.elapsed || row?.solve_time || (row?.penalty && times.length > 0)) && team.penalty && (
         <p className="muted small">
           {t.results.includesPenalty({ time: format.signedDuration(parseDuration(team.penalty)) })}
         </p>

@@ -271,7 +271,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
   const own = offline ? [clock.at('start'), limit, late] : [clock];
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
 
-  // A limit needs a clock. Unless the organizer has set one up, all teams start together and share a countdown.
+  // A limit needs a clock.
   function setLimit(to: Value) {
     if (clock.value !== undefined) limit.set(to);
     else if (to !== undefined) clock.set({ ...clockDefaults(asObject(hunt.value)), limit: to });
