@@ -53,6 +53,9 @@ func fillDefaults(f *filler, d *Document) {
 	hunt.set("shuffle", "true", isOccasion(Party, Lesson, PhotoHunt, Walk))
 	hunt.set("show_answers", "true", isOccasion(Party, Lesson, PhotoHunt, Walk))
 	hunt.set("leaderboard", "none", isOccasion(Party, Lesson))
+	hunt.set("solutions", "on_finish", // a trail is rarely closed
+		when(d.HasVisitors() && d.NoLeaderboard && len(d.Prizes) == 0,
+			"visitors play without a leaderboard or giveaways"))
 	hunt.set("photos.slideshow", "true", isOccasion(PhotoHunt))
 	hunt.set("photos.album", "true", isOccasion(PhotoHunt))
 	hunt.set("photos.size", "print", isOccasion(PhotoHunt))

@@ -21,6 +21,7 @@ ending:
   de: Die Tür springt auf. Marta hat das Öl, ihr habt die Streichhölzer, und zusammen rennt ihr 112 Stufen hinauf. Der Strahl streicht durch den Nebel, und die Fähre tutet. **Heute kommen alle nach Hause.**
 photos: {slideshow: true, feed: true}
 auto_check_in: true
+show_answers: true
 privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, elapsed]
 finish_clue: lighthouse

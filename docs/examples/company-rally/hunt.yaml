@@ -46,6 +46,7 @@ brand: {logo: logo.svg, cover: cover.svg, color: "#4338a8"}
 photos: {slideshow: true, feed: true}
 privacy: {retain: 90d}
 clock: {start: team, limit: 2h, grace: 5m}
+show_answers: true
 finish_clue: print
 place_requires: nothing # a team that plays until its time is up is ranked like any other
 

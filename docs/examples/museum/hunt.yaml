@@ -40,6 +40,8 @@ public: true
 registration: visitors
 leaderboard: none
 solutions: on_solve
+show_answers: true
+shuffle: true
 privacy: {retain: 7d}
 
 stations:

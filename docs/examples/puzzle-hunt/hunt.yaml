@@ -2,6 +2,7 @@
 id: kitchen
 title: The Missing Recipe
 description: Every answer is an English word. Case, spaces and punctuation do not matter.
+matching: strict # a plural is another answer
 registration: open
 max_teams: 100
 privacy: {retain: 90d} # players' personal data is erased 90 days after the end

@@ -57,6 +57,9 @@ ending:
 brand: {logo: bell.svg, cover: cover.svg, color: "#1f7a5c"}
 map: {image: plan.svg}
 privacy: {retain: 30d}
+leaderboard: none # pupils do not see each other's scores
+show_answers: true
+on_typo: accept # a child's typo would cost a point
 attempts: {cost: 1} # otherwise the fastest guesser wins
 finish_clue: thief
 place_requires: nothing # a team that is not done when the lesson ends is ranked by its points

@@ -123,7 +123,7 @@ func TestTeamThatCopiesFromOtherTexts(t *testing.T) {
 			"clues[0].prompt",
 		},
 		{"a hint", "clues: [{id: a, hints: [{id: h, text: 'Answer: piano'}], " + piano + "}]", ""},
-		{"a strict matcher", "clues: [{id: a, prompt: 'Answer: pianos', " + piano + "}]", ""},
+		{"a strict matcher", "matching: strict; clues: [{id: a, prompt: 'Answer: pianos', " + piano + "}]", ""},
 		{
 			"a pattern",
 			"clues: [{id: a, prompt: 'Keys? piano', answers: [{kind: regex, value: 'pian.'}]}]", "clues[0].prompt",
