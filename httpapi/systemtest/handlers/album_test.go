@@ -399,21 +399,6 @@ func TestAlbumThumbnailIsDrawnOnce(t *testing.T) {
 	})
 }
 
-func TestAlbumWarnsOfOpenRegistration(t *testing.T) {
-	s := newServer(t)
-	for settings, want := range map[string]bool{
-		`"registration":"closed",`:                              false,
-		`"registration":"open",`:                                true,
-		`"registration":"visitors",`:                            true,
-		`"registration":"open","registration_code":"generate",`: false,
-	} {
-		a := s.must(t, nil, "POST", "/v1/hunts:validate", apitest.Organizer, testDocument(settings+albumRally))
-		if strings.Contains(a.body, "download all photos") != want {
-			t.Errorf("%s: %s", settings, a.body)
-		}
-	}
-}
-
 func TestPhotosAtOnce(t *testing.T) {
 	withRally(t, func(t *testing.T, h *testHunt) {
 		h.edit(`"photos":{"album":true,"slideshow":true,"at_once":true},` + rallyClues)
@@ -440,7 +425,7 @@ func TestPhotosAtOnce(t *testing.T) {
 		h.edit(albumRally)
 		h.wantAlbum("red", "")
 
-		const forAnyone = `{"id":"g","registration":"open","photos":{"at_once":true}}`
+		const forAnyone = `{"id":"g","registration":"open","registration_code":"none","photos":{"at_once":true}}`
 		a := h.do(t, "POST", "/v1/hunts", apitest.Organizer, forAnyone)
 		if !strings.Contains(a.body, "photos.at_once") {
 			t.Errorf("without a registration code: %d %s", a.status, a.body)

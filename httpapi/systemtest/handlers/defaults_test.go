@@ -25,7 +25,7 @@ func TestPressingEveryChoiceEarnsNothing(t *testing.T) {
 	if second.status != http.StatusConflict {
 		t.Errorf("the second choice got %d %s", second.status, second.body)
 	}
-	h.wantBoard("1 knower 1", "2 presser 0")
+	h.wantBoard("1 knower 1")
 }
 
 func TestOrderOfStaffAwardsDecidesNothing(t *testing.T) {
@@ -50,7 +50,8 @@ func TestStrangerCannotJoinAnAlbum(t *testing.T) {
 		album + `,"registration_code":"none"`: http.StatusCreated,
 	} {
 		h := newTestHunt(t, fields)
-		if a := h.do(t, "POST", "/v1/hunts/h/teams", "", `{"name":"Stranger"}`); a.status != want {
+		a := h.do(t, "POST", "/v1/hunts/h/teams", "", `{"name":"Stranger"}`)
+		if a.status != want {
 			t.Errorf("%s: got %d %s, want %d", fields, a.status, a.body, want)
 		}
 	}

@@ -213,7 +213,8 @@ func capitalQuiz(shuffle bool, texts ...string) string {
 			right = i
 		}
 	}
-	return fmt.Sprintf(`"ranking":["points"],"shuffle":%t,"clues":[{"id":"q","points":10,"choices":[%s],
+	return fmt.Sprintf(`"ranking":["points"],"attempts":{"limit":"none"},"shuffle":%t,
+		"clues":[{"id":"q","points":10,"choices":[%s],
 		"answers":[{"kind":"choice","value":"%c"}]}]`, shuffle, strings.Join(choices, ","), 'a'+right)
 }
 

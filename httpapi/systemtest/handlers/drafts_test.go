@@ -33,7 +33,8 @@ func TestValidate(t *testing.T) {
 			"a path cannot be stored", yaml, "id: a\nmap:\n  pmtiles: a.pmtiles\n", `{"id":"a","map":{"pmtiles":"a.pmtiles"}}`,
 			[]string{"error map.pmtiles at pmtiles: a.pmtiles"},
 		},
-		{"warning", yaml, "id: a\ndescription: '[x](y)'\n", `{"id":"a","description":"[x](y)"}`, []string{"warning description at description: '[x](y)'"}},
+		{"mistake", yaml, "id: a\ndescription: '[x](y)'\n", `{"id":"a","description":"[x](y)"}`, []string{"error description at description: '[x](y)'"}},
+		{"warning", yaml, "id: a\ndescription: A <embed>\n", `{"id":"a","description":"A \u003cembed\u003e"}`, []string{"warning description at description: A <embed>"}},
 	}
 	s := newServer(t)
 	for _, tt := range tests {

@@ -239,7 +239,7 @@ func TestLatePlayOfACheat(t *testing.T) {
 
 func TestLatePlayInAHuntThatGoesOnUnranked(t *testing.T) {
 	const hunt = `"starts_at":"@0m","ends_at":"@60m","after_end":"unranked","offline":"all","attempts":{"cost":1},
-		"clues":[{"id":"a","points":10,"answers":["x"]},{"id":"b","points":20,"answers":["x"]}]`
+		"clock":{"offline_times":"arrival"},"clues":[{"id":"a","points":10,"answers":["x"]},{"id":"b","points":20,"answers":["x"]}]`
 	withTimedHunt(t, hunt, func(_ *testing.T, h *timedHunt) {
 		h.add("red", "blue")
 		phone := h.at("1m").disconnect("red", "a")
@@ -463,7 +463,8 @@ func TestPreviewNeedsOneCorrection(t *testing.T) {
 }
 
 func TestLatePlayCannotPreventARejection(t *testing.T) {
-	const fields = `"offline":"all","clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
+	const fields = `"offline":"all","clock":{"offline_times":"arrival"},
+		"clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
 		{"id":"next","points":7,"unlock":"motto","answers":["x"]}]`
 	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
 		h.add("red")
@@ -482,7 +483,8 @@ func TestLatePlayCannotPreventARejection(t *testing.T) {
 }
 
 func TestRejectionWaitsForLatePlay(t *testing.T) {
-	const fields = `"offline":"all","clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
+	const fields = `"offline":"all","clock":{"offline_times":"arrival"},
+		"clues":[{"id":"motto","points":5,"answers":[{"kind":"open","review":"after"}]},
 		{"id":"next","points":7,"unlock":"motto","answers":["x"]}]`
 	withTimedHunt(t, fields, func(_ *testing.T, h *timedHunt) {
 		h.add("red")

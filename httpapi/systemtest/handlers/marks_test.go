@@ -65,7 +65,7 @@ func TestMarkingByAnswer(t *testing.T) {
 
 func TestMarkingAfterACorrectedKey(t *testing.T) {
 	clues := func(key string) string {
-		return `"matching":"forgiving","clues":[{"id":"a","points":1,"answers":["` + key + `"]}]`
+		return `"on_typo":"accept","clues":[{"id":"a","points":1,"answers":["` + key + `"]}]`
 	}
 	withTimedHunt(t, clues("Sydney"), func(t *testing.T, h *timedHunt) {
 		h.add("ada", "ben", "cem")

@@ -64,7 +64,7 @@ func TestPerTeamSecret(t *testing.T) {
 }
 
 func TestPerTeamSharing(t *testing.T) {
-	h := newTestHunt(t, perTeamClues(`"secret":"one",`), "red", "blue", "idle")
+	h := newTestHunt(t, perTeamClues(`"secret":"the-first-long-secret",`), "red", "blue", "idle")
 	want := func(query string, total int, want ...string) {
 		t.Helper()
 		var report rest.SharedAnswers
@@ -79,12 +79,12 @@ func TestPerTeamSharing(t *testing.T) {
 	}
 	want("", 0)
 	for _, g := range [][3]string{
-		{"blue", teamFlag("one", "red"), "incorrect"},
-		{"blue", teamFlag("one", "red"), "duplicate"},
-		{"blue", teamFlag("two", "blue"), "incorrect"},
-		{"red", strings.ToUpper(teamFlag("one", "red")), "incorrect"},
-		{"red", teamFlag("one", "idle")[5:21], "incorrect"},
-		{"red", " " + teamFlag("one", "red"), "correct"},
+		{"blue", teamFlag("the-first-long-secret", "red"), "incorrect"},
+		{"blue", teamFlag("the-first-long-secret", "red"), "duplicate"},
+		{"blue", teamFlag("the-second-long-secret", "blue"), "incorrect"},
+		{"red", strings.ToUpper(teamFlag("the-first-long-secret", "red")), "incorrect"},
+		{"red", teamFlag("the-first-long-secret", "idle")[5:21], "incorrect"},
+		{"red", " " + teamFlag("the-first-long-secret", "red"), "correct"},
 	} {
 		if s := h.guess(g[0], "a", g[1]); s.Verdict != g[2] {
 			t.Errorf("%q: got %s", g, s.Verdict)
@@ -93,19 +93,19 @@ func TestPerTeamSharing(t *testing.T) {
 	want("clue=a", 2, "red (Team red) from idle (Team idle)", "blue (Team blue) from red (Team red)")
 	want("page_size=1", 2, "red (Team red) from idle (Team idle)")
 
-	h.post(nil, "/submissions:batch", apitest.Organizer, batchLine("k", "idle", "a", teamFlag("one", "idle")))
+	h.post(nil, "/submissions:batch", apitest.Organizer, batchLine("k", "idle", "a", teamFlag("the-first-long-secret", "idle")))
 	h.wantRejudge(`{"revoke":true}`)
-	h.edit(perTeamClues(`"secret":"two",`))
+	h.edit(perTeamClues(`"secret":"the-second-long-secret",`))
 	h.wantRejudge(`{"revoke":true}`,
-		"blue a unsolved solved "+teamFlag("two", "blue")+" 0", "idle a solved unsolved  0", "red a solved unsolved  0")
+		"blue a unsolved solved "+teamFlag("the-second-long-secret", "blue")+" 0", "idle a solved unsolved  0", "red a solved unsolved  0")
 }
 
 func TestPerTeamTexts(t *testing.T) {
-	h := newTestHunt(t, `"languages":["en","de"],"solutions":"on_solve",`+perTeamClues(`"secret":"one",
+	h := newTestHunt(t, `"languages":["en","de"],"solutions":"on_solve",`+perTeamClues(`"secret":"the-first-long-secret",
 		"prompt":{"en":"{{answer}}","de":"Hier: {{answer}}"},"after":"{{answer}}","solution":"{{answer}}",
 		"hints":[{"id":"x","text":"{{answer}}"}],`), "red", "blue")
 	for team, token := range h.tokens {
-		flag := teamFlag("one", team)
+		flag := teamFlag("the-first-long-secret", team)
 		var hint struct{ Text string }
 		h.post(&hint, "/teams/"+team+"/hints", token, `{"clue":"a","hint":"x"}`)
 		h.guess(team, "a", hint.Text)
@@ -127,8 +127,8 @@ func TestPerTeamFiles(t *testing.T) {
 		"Content-Type", "application/octet-stream")
 	files := fmt.Sprintf(`"files":[{"name":"f","media":%q},{"name":"p","media":%q}],`, file.ID, program.ID)
 	h.edit(`"clues":[{"id":"gate",` + files + `"answers":["x"]},
-		{"id":"a","secret":"one","unlock":"gate",` + files + perTeamAnswers + `},
-		{"id":"b","secret":"two","unlock":"a",` + files + perTeamAnswers + `}]`)
+		{"id":"a","secret":"the-first-long-secret","unlock":"gate",` + files + perTeamAnswers + `},
+		{"id":"b","secret":"the-second-long-secret","unlock":"a",` + files + perTeamAnswers + `}]`)
 	want := func(token, query string, status int, body string, headers ...string) (etag string) {
 		t.Helper()
 		r := h.do(t, "GET", "/v1/hunts/h/media/"+file.ID+query, token, "", headers...)
@@ -147,13 +147,13 @@ func TestPerTeamFiles(t *testing.T) {
 	want(red, "?clue=a", http.StatusOK, text) // the clue is locked
 	h.guess("red", "gate", "x")
 	h.guess("blue", "gate", "x")
-	own := "<< " + teamFlag("one", "red")
+	own := "<< " + teamFlag("the-first-long-secret", "red")
 	etag := want(red, "?clue=b", http.StatusOK, own)
 	want(red, "", http.StatusNotModified, "", "If-None-Match", etag)
 	want(red, "", http.StatusPartialContent, own[20:], "Range", "bytes=20-", "If-Range", etag)
-	want(h.tokens["blue"], "", http.StatusOK, "<< "+teamFlag("one", "blue"), "If-None-Match", etag)
-	h.guess("red", "a", teamFlag("one", "red"))
-	want(red, "", http.StatusOK, "<< "+teamFlag("two", "red"))
+	want(h.tokens["blue"], "", http.StatusOK, "<< "+teamFlag("the-first-long-secret", "blue"), "If-None-Match", etag)
+	h.guess("red", "a", teamFlag("the-first-long-secret", "red"))
+	want(red, "", http.StatusOK, "<< "+teamFlag("the-second-long-secret", "red"))
 	want(red, "?clue=a", http.StatusOK, own)
 	if r := h.get(nil, "/media/"+program.ID, red); r.body != binary {
 		t.Errorf("a binary file became %q", r.body)

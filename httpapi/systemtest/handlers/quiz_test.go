@@ -49,7 +49,7 @@ func TestOrderWithoutARound(t *testing.T) {
 
 func TestQuiz(t *testing.T) {
 	quiz := func(first string) string {
-		return `"order":"fixed","matching":"forgiving","solutions":"on_solve","ending":"Bye",
+		return `"order":"fixed","on_typo":"accept","solutions":"on_solve","ending":"Bye",
 			"attempts":{"limit":1,"then":"continue"},"clues":[
 			{"id":"legs","points":1,"solution":"Count.","answers":["` + first + `"]},
 			{"id":"keys","points":1,"solution":"Play.","answers":["piano"]}]`
@@ -159,7 +159,7 @@ func TestTrialsFollowTheHuntsMatching(t *testing.T) {
 	for settings, want := range map[string]string{
 		`"matching":"forgiving","languages":["de"]`: "correct",
 		`"matching":"forgiving"`:                    "incorrect",
-		`"languages":["de"]`:                        "incorrect",
+		`"matching":"strict","languages":["de"]`:    "incorrect",
 	} {
 		var trial rest.Trial
 		s.must(t, &trial, "POST", "/v1/hunts:try", apitest.Organizer, `{"clue":"a","answer":"die acht",`+

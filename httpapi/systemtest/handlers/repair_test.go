@@ -143,7 +143,8 @@ func TestRepairRemovedClue(t *testing.T) {
 }
 
 func TestRepairMissedAnswer(t *testing.T) {
-	const clues = `"clues":[{"id":"a","points":10,"answers":["color"],"hints":[{"id":"h","text":"US","cost":3}]},
+	const clues = `"matching":"strict",
+		"clues":[{"id":"a","points":10,"answers":["color"],"hints":[{"id":"h","text":"US","cost":3}]},
 		{"id":"b","answers":["pear"],"unlock":"a"}]`
 	h := newTestHunt(t, clues, "red", "blue", "green")
 	missed := h.guess("red", "a", "Colour!")

@@ -35,7 +35,7 @@ func (h *timedHunt) wantReport(want ...string) (report rest.Report) {
 }
 
 func TestReport(t *testing.T) {
-	const lesson = `"order":"fixed","skip":{},"clues":[
+	const lesson = `"order":"fixed","skip":{},"matching":"strict","clues":[
 		{"id":"legs","title":"Legs","points":6,"answers":["8"]},
 		{"id":"why","title":"Why","points":4,"answers":[{"kind":"open","review":"before"}]}]`
 	withTimedHunt(t, lesson, func(t *testing.T, h *timedHunt) {

@@ -13,7 +13,7 @@ func TestTranslatedMessages(t *testing.T) {
 	const hunt = `{"id": "h", "clues": [
 		{"id": "a", "title": "Gate", "answers": ["1"], "attempts": {"limit": 1}},
 		{"id": "b", "title": "Secret Tower", "unlock": "a", "answers": ["2"]}],
-		"finish_clue": "b", "clock": {"offline_times": "claimed"}}`
+		"defaults": 1, "finish_clue": "b", "clock": {"offline_times": "claimed"}}`
 	const cycle = `{"id": "h", "clues": [
 		{"id": "a", "title": "Gate", "unlock": "b", "answers": ["1"]},
 		{"id": "b", "unlock": "a", "answers": ["2"]}]}`

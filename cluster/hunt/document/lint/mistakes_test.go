@@ -21,7 +21,6 @@ func TestMistakesRejectOnlyNewHunts(t *testing.T) {
 		{"clock.offline_times", "offline: all, finish_clue: a, " + withClue("points: 9, time_decay: {over: 9s}")},
 		{"release_grace", "release_grace: 1h, " + clue},
 		{"map.tiles", "map: {tiles: 'https://example.org/{z}/{x}/{y}?k={key}'}, " + clue},
-		{"keys", "keys: {start: 1}, " + clue},
 		{"order", "order: fixed, rounds: [{id: r}], " + withClue("round: r")},
 		{"clues[0].teaser", withClue("teaser: Music")},
 		{"clues[0].attempts.then", withClue("attempts: {then: continue}")},

@@ -53,7 +53,7 @@ func warnAlbum(w *report, d *document.Document) {
 
 func warnKeys(w *report, d *document.Document) {
 	if givesKeys(d) && !d.HasKeyCosts() {
-		w.reject("keys", "teams get keys, but no clue costs any; give a clue a price in keys, or remove the keys")
+		w.add("keys", "teams get keys, but no clue costs any; give a clue a price in keys, or remove the keys")
 	}
 	for i := range d.Clues {
 		if c := &d.Clues[i]; c.Teaser != "" && c.KeyCost == 0 {
