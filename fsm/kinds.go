@@ -120,8 +120,8 @@ var (
 	})
 	NotThere = DeclareKind(24, KindInfo{
 		Code: "not_there", Status: 409, Title: "Too far from the clue's location",
-		Help: "The clue takes guesses only near its location. No attempt was spent, but the guess is recorded and " +
-			"counts toward the cooldown. Send the next one with a new key.",
+		Help: "The position is too far from the clue's location. No attempt was spent, but the guess is recorded. It " +
+			"counts toward the cooldown if the team cannot see that it misses. Send the next one with a new key.",
 	})
 	ClueClosed = DeclareKind(26, KindInfo{
 		Code: "clue_closed", Status: 409, Title: "The clue is closed",

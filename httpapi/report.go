@@ -45,7 +45,7 @@ func getReport(c *call, p rest.ReportParams, _ rest.None) (*rest.Report, error) 
 	for i := range h.Document.Clues {
 		id := h.Document.Clues[i].ID
 		clue := restReportClue(id, report.Clues[id], answers[id])
-		clue.Key = h.Document.Guessable(&h.Document.Clues[i]).Key()
+		clue.Key = h.Document.Guessable(&h.Document.Clues[i]).ShownKey()
 		clue.Answers = marked[id]
 		out.Clues = append(out.Clues, clue)
 

@@ -14,7 +14,8 @@ var gated = map[string][]string{
 	"a deleted clue that keeps its share of the total": {"rules.Clue.DeletedAt"},
 	"a clue that counts from an edit":                  {"rules.Clue.Released", "state.gate.Released"},
 
-	"taking back a photo": {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
+	"a miss that costs nothing": {"game.Match"},
+	"taking back a photo":       {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
 }
 
 // nameOf returns the name that users know for the feature that has added a type, such as "game.WithdrawPhoto", or a

@@ -19,7 +19,7 @@ func (t *modelTeam) away(rule *rules.Clue) bool {
 }
 
 func triesToArrive(c *Submit, rule *rules.Clue) bool {
-	missed := c.Answer+c.Media == "" && slices.Contains([]Match{PoorFix, NotThere, MaybeThere}, c.Match)
+	missed := c.Answer+c.Media == "" && slices.Contains([]Match{PoorFix, NotThere, MaybeThere, OnTheWay}, c.Match)
 	return c.Match == Arrived || (missed && rule.Arrive == rules.ArriveByPosition)
 }
 

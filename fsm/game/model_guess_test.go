@@ -257,10 +257,10 @@ func (g *generator) vary(c *Submit) {
 	case 6:
 		c.Answer = ""
 		c.Position = view.Position{Valid: true}
-		c.Match = [...]Match{Arrived, Arrived, PoorFix, NotThere, MaybeThere}[g.pick(5)]
+		c.Match = [...]Match{Arrived, Arrived, PoorFix, NotThere, MaybeThere, OnTheWay}[g.pick(6)]
 	case 7, 8, 9:
 		if c.Match == Wrong {
-			c.Match = Typo
+			c.Match = [...]Match{Typo, Typo, FreeTypo}[g.pick(3)]
 		}
 	case 2, 4:
 		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
@@ -268,8 +268,10 @@ func (g *generator) vary(c *Submit) {
 	case 3, 5:
 		c.Position = view.Position{Valid: true, Lat: int64(g.pick(2)), Lon: -view.Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
-		matches := [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, MaybeThere, MaybeThere}
-		c.Match = matches[g.pick(8)]
+		matches := [...]Match{
+			c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, MaybeThere, MaybeThere, OnTheWay,
+		}
+		c.Match = matches[g.pick(len(matches))]
 	}
 }
 

@@ -451,7 +451,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		s.Verdict = view.VerdictArrived
 	case c.Match == Nudged:
 		s.Verdict, s.Reply = view.VerdictNudge, c.Reply
-	case c.Match == Typo && !slices.ContainsFunc(t.subs, func(earlier view.Submission) bool {
+	case c.Match == FreeTypo, c.Match == Typo && !slices.ContainsFunc(t.subs, func(earlier view.Submission) bool {
 		return earlier.Clue == s.Clue && earlier.Reply == view.TypoReply
 	}):
 		s.Verdict, s.Reply = view.VerdictNudge, view.TypoReply
@@ -459,6 +459,8 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 		s.Verdict = view.VerdictPoorFix
 		s.Reply = c.Reply
 		s.Distance = c.Distance
+	case c.Match == OnTheWay:
+		s.Verdict, s.Reply, s.Distance = view.VerdictNotThere, c.Reply, c.Distance
 	case c.Match == NotThere:
 		s.Verdict = view.VerdictNotThere
 		s.Reply = c.Reply

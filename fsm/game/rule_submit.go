@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -67,13 +68,27 @@ const (
 	// is a helpful reply that costs no attempt. At any other clue a near miss is Wrong.
 	Typo       // an answer would match but for a typo
 	ExtraWords // the guess has an answer among a few other words
+
+	// These two are misses that never cost anything: no attempt, no price and no strike.
+	FreeTypo // a Typo that gets its nudge also after earlier near misses
+	OnTheWay // a position that misses a place which the team can see; its verdict is not_there
 	matchEnd
 )
+
+// FeatureLevel implements feature.Leveled.
+func (m Match) FeatureLevel() feature.Level {
+	switch m {
+	case FreeTypo, OnTheWay:
+		return 7
+	default:
+		return 0
+	}
+}
 
 // NearMissReply returns the text of the nudge for a near miss, or "" if m is not a near miss.
 func (m Match) NearMissReply() string {
 	switch m {
-	case Typo:
+	case Typo, FreeTypo:
 		return view.TypoReply
 	case ExtraWords:
 		return view.ExtraWordsReply

@@ -26,7 +26,7 @@ func (cmd *Submit) isArrival(rule *rules.Clue) bool {
 	switch cmd.Match {
 	case Arrived:
 		return true
-	case PoorFix, NotThere, MaybeThere:
+	case PoorFix, NotThere, MaybeThere, OnTheWay:
 		return rule.Arrive == rules.ArriveByPosition && cmd.Answer == "" && cmd.Media == ""
 	default:
 		return false

@@ -42,7 +42,7 @@ func (cmd *Submit) setVerdict(
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply
 
-	case cmd.isFirstNearMiss(h, t, p.Clue):
+	case cmd.isFreeNearMiss(h, t, p.Clue):
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Match.NearMissReply()
 		e.digest = nearMissDigest
@@ -50,6 +50,11 @@ func (cmd *Submit) setVerdict(
 	case cmd.Match == MaybeThere:
 		// The player may be at the location, so an inaccurate position costs nothing.
 		e.verdict = view.VerdictPoorFix
+		e.reply = cmd.Reply
+		e.distance = cmd.Distance
+
+	case cmd.Match == OnTheWay:
+		e.verdict = view.VerdictNotThere
 		e.reply = cmd.Reply
 		e.distance = cmd.Distance
 
@@ -93,10 +98,13 @@ func (e *submitted) isNudgedNearMiss() bool {
 	return e.verdict == view.VerdictNudge && e.digest == nearMissDigest
 }
 
-// isFirstNearMiss reports whether cmd is a near miss, such as a typo, and no earlier near miss of the team at this clue
-// got a nudge. Only the first near miss is free, or a team could search the neighbors of a word without spending
-// attempts.
-func (cmd *Submit) isFirstNearMiss(h *hunt, t *state.Team, clue uint32) bool {
+// isFreeNearMiss reports whether cmd is a near miss that gets a nudge. A FreeTypo always does. Any other near miss does
+// only if no earlier near miss of the team at this clue got a nudge, or a team could try several answers in each guess
+// without spending attempts.
+func (cmd *Submit) isFreeNearMiss(h *hunt, t *state.Team, clue uint32) bool {
+	if cmd.Match == FreeTypo {
+		return true
+	}
 	if cmd.Match.NearMissReply() == "" {
 		return false
 	}
@@ -216,7 +224,7 @@ func (e *submitted) startCooldown(h *hunt, t *state.Team, rule *rules.Clue, p st
 func (cmd *Submit) earlierMistake(
 	h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, timing state.Timing,
 ) bool {
-	laterNearMiss := cmd.Match.NearMissReply() != "" && !cmd.isFirstNearMiss(h, t, p.Clue)
+	laterNearMiss := cmd.Match.NearMissReply() != "" && !cmd.isFreeNearMiss(h, t, p.Clue)
 	isMistake := cmd.Match == Wrong || laterNearMiss
 	if !isMistake || cmd.isArrival(rule) || h.AsPlayed(t, p, timing).Solved {
 		return false

@@ -62,7 +62,9 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	// Answers are tried before nudges, so a nudge that the new answer matches would be invalid. Translations are
 	// stored by path, and removing a nudge changes the paths of the later ones. The nudges are therefore removed
 	// from the tree, in which each one holds its own translations.
-	accepts := answer.NewMatcher(&answer.Guessable{Answers: []answer.Answer{added}, Choices: present.Choices})
+	accepts := answer.NewMatcher(&answer.Guessable{
+		Answers: []answer.Answer{added}, Choices: present.Choices, Notation: present.Notation,
+	})
 	root := d.tree(writer{})
 	nudges := root.child("clues").elems[d.index[clue]].child("nudges")
 	for i, nudge := range slices.Backward(c.Nudges) {
@@ -134,10 +136,10 @@ func (d *Document) DropStaleMarks(before *Document) {
 		earlier := before.Clue(c.ID)
 		form := d.Guessable(c).MarkForm()
 		added := map[string]bool{}
-		for _, text := range d.Guessable(c).Key() {
+		for _, text := range slices.Concat(d.Guessable(c).Key(), d.Guessable(c).ShownKey()) {
 			added[form(text)] = true
 		}
-		for _, text := range before.Guessable(earlier).Key() {
+		for _, text := range slices.Concat(before.Guessable(earlier).Key(), before.Guessable(earlier).ShownKey()) {
 			delete(added, form(text))
 		}
 		c.Marks = slices.DeleteFunc(c.Marks, func(m answer.Mark) bool {

@@ -35,6 +35,8 @@ func (d *Document) Guessable(c *Clue) *answer.Guessable {
 		Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges, Secret: c.Secret,
 		Limited: d.attemptLimit(c) > 0 || d.HasVisitors(), // no warning: a visitor can always start again
 
+		Notation:       d.notation(),
+		FreeMisses:     d.FreeMisses,
 		AskOnTypo:      d.AskOnTypo || d.StrictSpelling,
 		StrictSpelling: d.StrictSpelling,
 		PhotosAtOnce:   d.Photos.AtOnce && c.TakesUpload(),

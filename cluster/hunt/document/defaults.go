@@ -41,6 +41,8 @@ func fillDefaults(f *filler, d *Document) {
 	// Judging.
 	hunt.set("matching", "forgiving", always)
 	hunt.set("on_typo", "ask", when(d.Occasion != Party, "`occasion` is not `party`"))
+	hunt.set("notation", "natural", always)
+	hunt.set("misses", "free", always)
 	hunt.set("spelling", "strict", isOccasion(Lesson))
 	hunt.set("attempts.limit", "1", isOccasion(Lesson))
 	hunt.set("attempts.then", "continue", isOccasion(Lesson))

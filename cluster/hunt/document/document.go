@@ -108,13 +108,19 @@ type Document struct {
 	// With forgiving, a text answer accepts what a teacher would, such as an article, a plural, a typo or a number in
 	// words. That follows the hunt's languages, or English without any. The default is strict.
 	Forgiving bool `field:"matching" enum:"strict forgiving" use:"matcher"`
-	// What a guess gets that would be right but for a typo. With ask, a team's first near miss at a clue, which is a
-	// typo or the answer with extra words, gets a nudge. It is incorrect if attempts have a limit, a price or a
-	// cooldown. The default is accept, which also lets another word pass, such as Ireland for Iceland.
+	// What a guess gets that would be right but for a typo. With ask, the team is asked to correct it. With accept, it
+	// is correct, and so is a word such as Ireland for Iceland.
 	AskOnTypo bool `field:"on_typo" enum:"accept ask" use:"matcher"`
 	// With strict, a text answer also needs its accents, apostrophes and endings, and no typo is accepted: such a guess
 	// is a near miss, as with on_typo: ask. Case and a final period still do not matter. The default is loose.
 	StrictSpelling bool `field:"spelling" enum:"loose strict" use:"matcher" level:"6"`
+	// With natural, signs that carry meaning count, as in x-1, numbers are read and shown as the hunt's languages write
+	// them, and Müller may be typed as Mueller. With basic, x-1 accepts x1, and 1,000 does not accept 1000.
+	NaturalNotation bool `field:"notation" enum:"basic natural" use:"matcher" level:"7"`
+	// With free, a typo costs nothing unless spelling is strict, and neither does a position that misses a place which
+	// the team can see. With charged, such a position is a wrong guess. So is a typo, except for a team's first at a
+	// clue whose attempts have no limit, price or cooldown.
+	FreeMisses bool `field:"misses" enum:"charged free" use:"matcher" level:"7"`
 	// Whether each team sees the choices of a clue in its own order. A clue can override it.
 	Shuffle bool `field:"shuffle" use:"service"`
 	// The default of all clues.

@@ -188,7 +188,7 @@ func (d *Document) AllowsAutoCheckIn(c *Clue, away bool) bool {
 	}
 
 	price := d.WrongAnswer(c)
-	free := d.attemptLimit(c) == 0 && price.Cost == 0 && price.Penalty == 0
+	free := d.FreeMisses || (d.attemptLimit(c) == 0 && price.Cost == 0 && price.Penalty == 0)
 	return free && c.Require == 0 && c.Form().Location.RadiusM > 0
 }
 

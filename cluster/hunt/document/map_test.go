@@ -56,6 +56,9 @@ func TestStoredTiles(t *testing.T) {
 		if !strings.Contains(string(d.JSON()), `"`+tt.stored+`"`) {
 			t.Errorf("%s became %s", tt.written, d.JSON())
 		}
+
+		d.SpellOutDefaults(feature.Oldest)
+		d.Defaults = 0 // as it is stored
 		if err := feature.Check(d, feature.Oldest); (err != nil) != tt.needsUpgrade {
 			t.Errorf("%s before the upgrade: got %v", tt.written, err)
 		}
@@ -86,9 +89,10 @@ func TestAllowsAutoCheckIn(t *testing.T) {
 		{on + ", attempts: {limit: 1}", "arrive: {within_m: 30}, answers: [oak], " + pin, true},
 		{"title: Off", checkIn + pin, false},
 		{on + ", finish_clue: a", checkIn + pin, false},
-		{on + ", attempts: {limit: 3}", checkIn + pin, false},
-		{on + ", attempts: {cost: 1}", checkIn + pin, false},
-		{on + ", attempts: {penalty: 1m}", checkIn + pin, false},
+		{on + ", attempts: {limit: 3, cost: 1}", checkIn + pin, true},
+		{on + ", misses: charged, attempts: {limit: 3}", checkIn + pin, false},
+		{on + ", misses: charged, attempts: {cost: 1}", checkIn + pin, false},
+		{on + ", misses: charged, attempts: {penalty: 1m}", checkIn + pin, false},
 		{on, checkIn + "location: {show: area}", false},
 		{on, checkIn + "location: {show: none}", false},
 		{on, checkIn + "location: {lat: 1.01, lon: 1}", false},

@@ -32,6 +32,9 @@ func (d *Document) matchableClue(c *Clue) *match.Matchable {
 		m.Place = l.Point
 		m.Pinned = l.Show == ShowExact
 		m.RequiredWithinM = l.RequiredWithinM
+		if d.FreeMisses && l.Show == ShowArea && l.Center != nil {
+			m.Area = &match.Area{Center: *l.Center, RadiusM: l.areaRadius()}
+		}
 	}
 
 	// A phone without a signal may still offer a deleted choice. That guess is wrong and not malformed: in a quiz, the

@@ -16,7 +16,7 @@ import (
 	"cairn/fsm/game"
 )
 
-const riddles = `{"id":"h","clues":[
+const riddles = `{"id":"h","matching":"strict","clues":[
 	{"id":"mixed",
 		"answers":["Foo", {"value":"Bar!","normalize":"exact","reply":"exactly"}, {"value":"foo","reply":"never said: Foo came first"}],
 		"nudges":[{"value":"bar","reply":"mind the case"}, {"value":"baz","normalize":"trim","reply":"near"}, {"value":"BAZ","reply":"nearer"}]},
@@ -48,7 +48,8 @@ func TestMatch(t *testing.T) {
 		{"anchor", "ANCHOR", game.Correct, ""},
 		{"anchor", "🙂", game.Wrong, ""},
 		{"number", "1 984", game.Correct, ""},
-		{"number", "1,984", game.Wrong, ""},
+		{"number", "1,984", game.Correct, ""},
+		{"number", "1.984", game.Wrong, ""},
 		{"number", "the 8th year", game.Wrong, ""},
 		{"number", "year 7", game.Nudged, ""},
 	} {
@@ -99,9 +100,11 @@ func TestDigest(t *testing.T) {
 
 // TestVerdicts matches a table of guesses against answers with the default normalization.
 func TestVerdicts(t *testing.T) {
-	checkVerdicts(t, hunts+"answers.tsv", "strict")
-	checkVerdicts(t, "../../../testdata/events/answers.tsv", "strict")
-	checkVerdicts(t, "../../../testdata/events/answers.tsv", "forgiving")
+	for _, notation := range []string{"basic", "natural"} {
+		checkVerdicts(t, hunts+"answers.tsv", "strict", notation)
+		checkVerdicts(t, "../../../testdata/events/answers.tsv", "strict", notation)
+		checkVerdicts(t, "../../../testdata/events/answers.tsv", "forgiving", notation)
+	}
 }
 
 func TestUnitInTranslatedTask(t *testing.T) {
@@ -116,7 +119,7 @@ func TestUnitInTranslatedTask(t *testing.T) {
 	}
 }
 
-func checkVerdicts(t *testing.T, path, matching string) {
+func checkVerdicts(t *testing.T, path, matching, notation string) {
 	table, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -132,10 +135,14 @@ func checkVerdicts(t *testing.T, path, matching string) {
 			t.Fatalf("cannot read the row %s", line)
 		}
 		clues := `[{"id":"a","answers":[` + row[0] + `]}]`
-		m := NewMatcher(mustParse(t, `{"id":"h","matching":"`+matching+`","clues":`+clues+`}`))
+		m := NewMatcher(mustParse(t, `{"id":"h","matching":"`+matching+`","notation":"`+notation+`","clues":`+clues+`}`))
+		if row[2] == "natural" { // only that notation accepts the guess
+			row[2] = map[string]string{"basic": "incorrect", "natural": "correct"}[notation]
+		}
 		match := matchText(m, "a", guess).Match
 		if got := map[game.Match]string{game.Correct: "correct", game.Wrong: "incorrect"}[match]; got != row[2] {
-			t.Errorf("%s answer %s, guess %s: got %s, want %s", matching, row[0], row[1], got, row[2])
+			t.Errorf("%s, %s: answer %s, guess %s: got %s, want %s",
+				matching, notation, row[0], row[1], got, row[2])
 		}
 		rows++
 	}

@@ -33,7 +33,9 @@ func (d *Document) SolutionOf(c *Clue) string {
 			break
 		}
 		for _, i := range part.Answers {
-			if text := d.shownAnswer(c, i); text != "" && !isMarkedWrong(c.Answers[i].Value) {
+			a, text := &c.Answers[i], d.shownAnswer(c, i)
+			isWrongNumber := a.Kind == answer.Number && isMarkedWrong(d.notation().Format(a.Value))
+			if text != "" && !isMarkedWrong(a.Value) && !isWrongNumber {
 				lines = append(lines, escapeMarkdown(text))
 				size += len(text)
 				break
@@ -106,7 +108,7 @@ func (d *Document) shownAnswer(c *Clue, i int) string {
 		path := under(at(under(at("clues", d.clueIndex()[c.ID]), "answers"), i), "value")
 		return cmp.Or(d.original().translations[path].in(d.language), a.Value)
 	case answer.Number:
-		return a.Value
+		return d.FormatNumber(a.Value)
 	case answer.Choice:
 		return d.ChoiceTexts(c.ID, a.Value)
 	case answer.Coordinates:

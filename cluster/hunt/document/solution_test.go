@@ -11,7 +11,7 @@ func TestShownAnswers(t *testing.T) {
 	for _, c := range []struct{ clue, english, german string }{
 		{"solution: It has keys., answers: [piano]", "It has keys.", "It has keys."},
 		{"answers: [{en: piano, de: Klavier}, keyboard]", "piano", "Klavier"},
-		{"answers: [{kind: number, value: 12.5, tolerance: 1}]", "12.5", "12.5"},
+		{"answers: [{kind: number, value: 12.5, tolerance: 1}]", "12.5", "12,5"},
 		{choices + "answers: [{kind: choice, value: a}]", "Tin", "Zinn"},
 		{choices + "answers: [{kind: choice, value: [c, a]}]", "Tin, Lead", "Zinn, Lead"},
 		{"require: all, answers: [{value: red, part: p}, {value: ruby, part: p}, blue]", "red  \nblue", "red  \nblue"},

@@ -225,6 +225,7 @@ func (b *sectionBuilder) taskMatch(i int, m *match.Matchable) payload.Match {
 	out.Clue.UsesPosition = m.UsesPosition
 	if m.Pinned {
 		out.Clue.Pinned = true
+		out.Clue.FreeMisses = m.FreeMisses
 		out.Clue.Place = m.Place
 		out.Clue.RequiredWithinM = m.RequiredWithinM
 		out.Clue.MaxAccuracyM = m.MaxAccuracyM

@@ -25,11 +25,13 @@ var trialVerdicts = map[game.Match]string{
 	game.Correct:    "correct",
 	game.Nudged:     "nudge",
 	game.Typo:       "nudge",
+	game.FreeTypo:   "nudge",
 	game.ExtraWords: "nudge",
 	game.Pending:    "pending",
 	game.Malformed:  "invalid",
 	game.PoorFix:    "poor_fix",
 	game.NotThere:   "not_there",
+	game.OnTheWay:   "not_there",
 	game.MaybeThere: "poor_fix",
 	game.Arrived:    "arrived",
 }
@@ -63,7 +65,7 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, er
 
 	trial := show.Trial{Verdict: trialVerdicts[cmd.Match], Reply: cmd.Reply, DistanceM: float64(cmd.Distance) / 1000}
 	if reply := cmd.Match.NearMissReply(); reply != "" {
-		trial.Typo = cmd.Match == game.Typo
+		trial.Typo = cmd.Match != game.ExtraWords
 		trial.ExtraWords = cmd.Match == game.ExtraWords
 		trial.Reply = reply
 	}

@@ -32,7 +32,7 @@ type Submission struct {
 	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                                       // when the client said that the guess was made
 	InGrace       bool         `json:"in_grace,omitempty"`                                                                                         // the guess was on time only by that claim
 
-	Typo       bool            `json:"typo,omitempty"`        // the nudge is for the team's first typo at the clue; an app can translate its reply
+	Typo       bool            `json:"typo,omitempty"`        // the nudge is for a typo; an app can translate its reply
 	ExtraWords bool            `json:"extra_words,omitempty"` // like typo, for a guess that has the answer among other words
 	DistanceM  float64         `json:"distance_m,omitempty"`  // meters from a missed check-in to the clue's pin, if that is shown exactly
 	Parts      *Parts          `json:"parts,omitempty"`       // present if the clue needs several answers
@@ -103,7 +103,7 @@ type Trial struct {
 	Verdict string `json:"verdict" enum:"correct,partial,incorrect,nudge,pending,invalid,poor_fix,not_there,arrived"`
 	// Reply is the reply of the answer or nudge in Markdown, or the detail of the error.
 	Reply string `json:"reply,omitempty"`
-	// Typo means that the nudge is for a typo. A team's later typos at the clue are incorrect.
+	// Typo means that the nudge is for a typo.
 	Typo bool `json:"typo,omitempty"`
 	// ExtraWords is like typo, for a guess that has the answer among other words.
 	ExtraWords bool `json:"extra_words,omitempty"`

@@ -258,8 +258,34 @@ func TestMissWithinItsAccuracySpendsNothing(t *testing.T) {
 	})
 }
 
+func TestWalkToAPinCostsNothing(t *testing.T) {
+	const hunt = `"starts_at":"@0m","attempts":{"limit":2,"cost":1,"cooldown":{"after":1,"base":"1m"}},"clues":[
+		{"id":"pin","points":10,"location":{"show":"exact"},"answers":[{"kind":"geo","lat":47.2,"lon":8.5}]},
+		{"id":"arrive","points":10,"location":{"lat":47.2,"lon":8.5},"arrive":{"within_m":30},"answers":["x"]},
+		{"id":"near","points":10,"location":{"lat":47.2,"lon":8.5,"required_within_m":30},"answers":["x"]},
+		{"id":"hidden","points":10,"answers":[{"kind":"geo","lat":47.2,"lon":8.5}]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		send := func(clue, answer string, lat float64) response {
+			return h.play("red", "/submissions", `{"clue":"`+clue+`",`+answer+positionAt(lat, 8.5, 5)+`}`)
+		}
+		h.add("red")
+		h.at("1m")
+
+		for _, lat := range []float64{47.204, 47.203, 47.202, 47.201} {
+			h.wantText(send("pin", "", lat), `"code":"not_there"`, "m from this clue's place")
+			h.wantText(send("arrive", "", lat), `"code":"not_there"`)
+			h.wantText(send("near", `"answer":"x",`, lat), `"code":"not_there"`)
+		}
+		h.wantText(send("pin", "", 47.2), `"verdict":"correct"`, `"attempts":0`, `"score":10`)
+		h.wantText(send("arrive", "", 47.2), `"verdict":"arrived"`)
+		h.wantText(send("near", `"answer":"x",`, 47.2), `"verdict":"correct"`, `"score":20`)
+
+		h.wantText(send("hidden", "", 47.201), `"verdict":"incorrect"`, `"score":19`, `"next_attempt_at":"@2m"`)
+	})
+}
+
 func TestGuessFromTooFarCanBeRejudged(t *testing.T) {
-	const hunt = `"starts_at":"@0m","attempts":{"limit":1,"cooldown":{"after":1,"base":"1m"}},
+	const hunt = `"starts_at":"@0m","misses":"charged","attempts":{"limit":1,"cooldown":{"after":1,"base":"1m"}},
 		"clues":[{"id":"a","points":10,"answers":["x"],"location":{"lat":47.2,"lon":8.5,"required_within_m":40}}]`
 	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
 		guess := func(team, answer string, lat float64) response {

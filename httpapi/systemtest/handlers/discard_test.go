@@ -123,7 +123,7 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 	red, _ := goOutdoors(t)
 	const hunt = "/v1/hunts/out"
 	checkIn := `{"clue":"pier",` + positionAt(47.205751, 8.5, 5) + `}`
-	red.send(`{"clue":"pier",`+positionAt(47.219876, 8.5, 5)+`}`, "incorrect")
+	red.send(`{"clue":"pier",`+positionAt(47.219876, 8.5, 5)+`}`, "not_there")
 	red.send(checkIn, "correct", "Idempotency-Key", "in")
 	red.send(`{"clue":"oak","answer":"acorn",`+positionAt(47.234568, 8.543219, 5)+`}`, "correct")
 	red.must(t, nil, "POST", hunt+"/media", red.token, photo(1))

@@ -116,17 +116,17 @@ func TestBadGuessesAreNotRecorded(t *testing.T) {
 func TestCheckIns(t *testing.T) {
 	w, _ := goOutdoors(t)
 	miss := `{"clue":"pier",` + positionAt(47.206, 8.5005, 5) + `}`
-	if got, _ := w.send(miss, "incorrect", "Idempotency-Key", "k"); got.DistanceM != 46.984 {
-		t.Errorf("got a distance of %v m", got.DistanceM)
+	for range 2 { // the second is a retry
+		if _, raw := w.send(miss, "not_there", "Idempotency-Key", "k"); !strings.Contains(raw, "you are 47 m from") {
+			t.Errorf("got %s", raw)
+		}
 	}
-	if got, _ := w.send(miss, "incorrect", "Idempotency-Key", "k"); !got.Replayed || got.DistanceM != 46.984 {
-		t.Errorf("the retry is %+v", got)
-	}
-	w.send(miss, "duplicate")
+	w.send(miss, "not_there")
 	w.send(`{"clue":"pier",`+positionAt(47.20575, 8.5, 5)+`}`, "key_reused", "Idempotency-Key", "k")
 	if got, _ := w.send(`{"clue":"hidden",`+positionAt(47.124, 8.654, 5)+`}`, "incorrect"); got.DistanceM != 0 {
 		t.Errorf("a hidden place is %v m away", got.DistanceM)
 	}
+	w.send(`{"clue":"hidden",`+positionAt(47.124, 8.654, 5)+`}`, "duplicate")
 	w.send(`{"clue":"pier","answer":"WRONG",`+positionAt(47.20575, 8.5, 5)+`}`, "incorrect")
 	w.send(`{"clue":"pier",`+positionAt(47.205751234, 8.5, 4.5)+`}`, "correct")
 	var history rest.Submissions

@@ -170,8 +170,22 @@ func TestTrialsFollowTheHuntsMatching(t *testing.T) {
 	}
 }
 
+func TestTyposCostNothing(t *testing.T) {
+	h := newTestHunt(t, `"matching":"forgiving","attempts":{"limit":1,"cost":1,"cooldown":{"after":1}},
+		"clues":[{"id":"a","points":5,"answers":["Iceland"]}]`, "red")
+
+	for _, typo := range []string{"Ireland", "Icelnad", "Ireland"} {
+		if got := h.guess("red", "a", typo); got.Verdict != "nudge" || !got.Typo || got.Attempts != 0 {
+			t.Errorf("%s got %+v", typo, got)
+		}
+	}
+	if got := h.guess("red", "a", "Iceland"); got.Verdict != "correct" || got.Score != 5 {
+		t.Errorf("the corrected answer got %+v", got)
+	}
+}
+
 func TestFirstTypoIsNudged(t *testing.T) {
-	h := newTestHunt(t, `"matching":"forgiving","on_typo":"ask","clues":[{"id":"a","points":5,"answers":["Iceland"]}]`,
+	h := newTestHunt(t, `"matching":"forgiving","misses":"charged","clues":[{"id":"a","points":5,"answers":["Iceland"]}]`,
 		"red")
 
 	first := h.guess("red", "a", "Ireland")
@@ -200,7 +214,7 @@ func TestNearMissIsNoFreeAttempt(t *testing.T) {
 	if got := h.guess("red", "free", "surely Australia"); got.Verdict != "nudge" || !got.ExtraWords || got.Typo {
 		t.Errorf("the first near miss got %+v", got)
 	}
-	if got := h.guess("red", "free", "Austria"); got.Verdict != "incorrect" {
+	if got := h.guess("red", "free", "perhaps Australia"); got.Verdict != "incorrect" {
 		t.Errorf("the second near miss got %+v", got)
 	}
 

@@ -55,11 +55,11 @@ func TestRevokeKeepsWhatItCannotJudge(t *testing.T) {
 		{"id":"wrong","points":16,"answers":["x"]}]`, "red")
 	var upload struct{ ID string }
 	h.post(&upload, "/media", h.tokens["red"], photo(1))
-	for _, guess := range []string{`"typed","answer":"x"`, `"removed","answer":"x"`, `"vague",` + checkInAt(50), `"photo","media":"` + upload.ID + `"`, `"wrong","answer":"x"`} {
+	for _, guess := range []string{`"typed","answer":"x"`, `"removed","answer":"x"`, `"vague",` + positionAt(50, 8, 20), `"photo","media":"` + upload.ID + `"`, `"wrong","answer":"x"`} {
 		h.post(nil, "/teams/red/submissions", h.tokens["red"], `{"clue":`+guess+`}`)
 	}
 	h.edit(`"clues":[{"id":"typed","points":1,"answers":["x"],"location":{"lat":50,"lon":8,"required_within_m":50}},
-		{"id":"vague","points":4,"answers":[{"kind":"geo","lat":50,"lon":8,"max_accuracy_m":2}]},{"id":"photo","points":8,"answers":["x"]},
+		{"id":"vague","points":4,"answers":[{"kind":"geo","lat":50,"lon":8,"max_accuracy_m":10}]},{"id":"photo","points":8,"answers":["x"]},
 		{"id":"wrong","points":16,"answers":[{"kind":"number","value":1}]}]`)
 	h.wantRejudge(`{"revoke":true,"clue":"typed"}`)
 	h.wantRejudge(`{"revoke":true}`, "red wrong solved unsolved  -16")

@@ -12,7 +12,7 @@ import (
 )
 
 // tale is a hunt in which each <name> is a secret text with a file of its own.
-const tale = `{"id":"out","intro":"<intro>","ending":"<ending>","solutions":"on_solve",
+const tale = `{"id":"out","on_typo":"accept","intro":"<intro>","ending":"<ending>","solutions":"on_solve",
 	"stations":[{"id":"oak","code":"GREAT-OAK-77"}],"clues":[
 	{"id":"tree","directions":"<way>","arrive":{"station":"oak"},"prompt":"<tree>","after":"<after>","skip":{},
 	 "solution":"<solution>","hints":[{"id":"h","text":"<hint>"}],"attempts":{"limit":1},

@@ -53,7 +53,7 @@ func init() {
 		Text:        {"text", typed, checkText, warnText, newTextMatcher},
 		Regex:       {"regex", typed, checkRegex, warnRegex, newRegexMatcher},
 		Number:      {"number", typed, checkNumber, warnNumber, newNumberMatcher},
-		Choice:      {"choice", typed, checkChoice, warnChoice, newChoiceMatcher},
+		Choice:      {"choice", typed, checkChoice, nil, newChoiceMatcher},
 		Geo:         {"geo", checkIn, checkGeo, warnGeo, newGeoMatcher},
 		Coordinates: {"coordinates", typed, checkCircle, nil, newCoordinatesMatcher},
 		Code:        {"code", typed, checkCode, warnCode, newCodeMatcher},
@@ -155,6 +155,11 @@ type Guessable struct {
 	Forgiving []string `json:",omitempty"`
 	// Units are those that the task names, and that a guess may therefore add to a number; see NamedUnits.
 	Units []string `json:",omitempty"`
+	// Notation says how signs and numbers are read.
+	Notation Notation `json:",omitempty"`
+	// FreeMisses makes a guess with a typo a game.FreeTypo, unless spelling is strict. Package match also applies it to
+	// positions.
+	FreeMisses bool `json:",omitempty"`
 	// AskOnTypo makes a guess with a typo a game.Typo instead of correct, and allows game.ExtraWords.
 	AskOnTypo bool `json:",omitempty"`
 	// StrictSpelling makes a guess with other accents, apostrophes or endings a typo. It requires AskOnTypo.
@@ -165,7 +170,8 @@ type Guessable struct {
 	// PhotosAtOnce makes photos and videos count before a judge has seen them, whatever their ReviewAfter.
 	PhotosAtOnce bool `json:",omitempty"`
 	// AttemptsCount means that the author has given attempts a limit, a price or a cooldown. A near miss is then wrong,
-	// because a nudge would be a free attempt: a pupil could try "increase", and then "decrease".
+	// because a nudge would be a free attempt: a pupil could try "increase", and then "decrease". FreeMisses excepts a
+	// single typo.
 	AttemptsCount bool `json:",omitempty"`
 	// Languages are those of the hunt, which decide what O means in coordinates. Phones do not get them, and leave
 	// such a guess to the server.

@@ -43,12 +43,6 @@ func checkChoice(a *Answer, c *Guessable, report Report) {
 	}
 }
 
-func warnChoice(_ *Answer, c *Guessable, report Report) {
-	if !c.Limited {
-		report("", "a team can try every choice; allow one attempt, and let teams continue after a wrong answer")
-	}
-}
-
 // choiceMatcher requires exactly the listed choices, in any order.
 type choiceMatcher struct {
 	entries[[]string]

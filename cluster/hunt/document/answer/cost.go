@@ -45,6 +45,9 @@ func (c *Guessable) Cost() (cost Cost) {
 	if c.StrictSpelling || len(c.Marks) > 0 {
 		cost.PerByte += perReading
 	}
+	if c.Notation.isNatural() { // the signed form, and a respelling for each thousands separator
+		cost.PerByte += perNormalization * time.Duration(1+len(c.Notation))
+	}
 	if isRead {
 		cost.PerByte += perReading
 	}

@@ -105,10 +105,6 @@ func warnGeo(a *Answer, _ *Guessable, report Report) {
 			"is %g, but phones are often %d m off; a team at the right spot may be told that it is wrong",
 			a.RadiusM, TypicalAccuracyM)
 	}
-	if a.MaxAccuracyM != 0 && a.MaxAccuracyM < TypicalAccuracyM {
-		report("max_accuracy_m", "is %g, but many phones never report better than %d m",
-			a.MaxAccuracyM, TypicalAccuracyM)
-	}
 }
 
 // places matches points against circles and polygons.

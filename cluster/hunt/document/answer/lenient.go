@@ -58,6 +58,7 @@ type lenientText struct {
 	ignored   []string // in their Loose forms
 	key       string   // the match key of the value without the ignored words
 	words     []span   // the parts of key in which a typo is forgiven
+	numerals  []string // the value's Roman numerals
 }
 
 // span is a range of bytes.
@@ -66,7 +67,7 @@ type span struct{ start, end int }
 func lenientTexts(c *Guessable) (list []lenientText) {
 	for index := range len(c.Answers) + len(c.Nudges) {
 		a := c.entry(index)
-		if !a.isLenient() || c.forgives(a) {
+		if !a.isLenient() || c.forgives(a) || c.isSigned(a) {
 			continue
 		}
 		if _, needed := c.neededShape(a); needed { // it has no words
@@ -89,6 +90,7 @@ func newLenientText(index int, a *Answer) lenientText {
 	t.key = t.keyOf(value)
 	if a.Typos > 0 {
 		t.findWords(value)
+		t.numerals = romanNumerals(value)
 	}
 	return t
 }
@@ -148,6 +150,8 @@ func (t *lenientText) findWords(value string) {
 
 func isLetter(c rune) bool { return unicode.IsLetter(c) || unicode.IsMark(c) }
 
+func isNoLetter(c rune) bool { return !isLetter(c) }
+
 func onlyLetters(s string) bool { return strings.TrimLeftFunc(s, isLetter) == "" }
 
 // forgives reports whether the key of a guess has one typo, in a long word.
@@ -159,31 +163,16 @@ func (t *lenientText) forgives(key string) bool {
 	})
 }
 
-// romanWord finds the candidates for a Roman numeral. It requires capitals, because many short words have the form.
-var romanWord = regexp.MustCompile(`\b[IVXLCDM]+\b`)
+// romanNumerals returns the words of a text that can be Roman numerals, in lower case.
+func romanNumerals(text string) []string {
+	all := strings.FieldsFunc(strings.ToLower(text), isNoLetter)
+	return slices.DeleteFunc(all, func(word string) bool { return !romanNumber.MatchString(word) })
+}
 
-// warnRomanTypo reports an answer that accepts another Roman numeral. Most normalizations drop spaces, so the I of
-// "Henry IV" looks like an extra letter at the end of the name in "Henry V".
-func warnRomanTypo(a *Answer, report Report) {
-	if a.Typos == 0 {
-		return
-	}
-
-	const maxNumerals = 4 // each costs 14 normalizations
-	t := newLenientText(0, a)
-	for _, at := range romanWord.FindAllStringIndex(a.Value, maxNumerals) {
-		before, numeral, after := a.Value[:at[0]], a.Value[at[0]:at[1]], a.Value[at[1]:]
-		for _, letter := range strings.Split("IVXLCDM", "") {
-			for _, other := range []string{letter + numeral, numeral + letter} {
-				guess := before + other + after
-				if romanNumber.MatchString(other) && t.forgives(t.keyOf(t.strip(splitWords(guess)))) {
-					report("", "%s also accepts %s as a typo; forgive no typos if the number matters",
-						quote(a.Value), quote(guess))
-					return
-				}
-			}
-		}
-	}
+// changesNumeral reports whether what looks like a typo is another Roman numeral. Most normalizations drop spaces, so
+// the I of "Henry IV" looks like an extra letter at the end of the name in "Henry V".
+func (m *Matcher) changesNumeral(t *lenientText, guess string) bool {
+	return m.clue.Notation.isNatural() && !slices.Equal(t.numerals, romanNumerals(guess))
 }
 
 // matchLenient matches a guess that no entry accepts as it was typed, and returns the entry's index or noMatch. Typos
@@ -205,7 +194,7 @@ func (m *Matcher) matchLenient(guess string) (int, likeness) {
 		if key == t.key {
 			return t.index, same
 		}
-		if best < misspelled && t.forgives(key) {
+		if best < misspelled && t.forgives(key) && !m.changesNumeral(t, stripped) {
 			closest, best = t.index, misspelled
 			mistyped = stripped
 		}
@@ -224,4 +213,25 @@ func (m *Matcher) matchLenient(guess string) (int, likeness) {
 		}
 	}
 	return closest, misspelled
+}
+
+// isFreeTypo reports whether a guess that is misspelled costs nothing, however many such guesses a team makes.
+//
+// The reply tells a team that it is close. Where attempts count, only the one edit that a party would accept is
+// therefore free. "Austria" is not free for "Australia", nor "increase" for "decrease". If spelling is strict, it is
+// what the clue asks for.
+func (m *Matcher) isFreeTypo(guess string) bool {
+	c := m.clue
+	if !c.FreeMisses || c.StrictSpelling {
+		return false
+	}
+	if !c.AttemptsCount || m.shapes == nil {
+		return true
+	}
+
+	narrow, shapes := *m, *m.shapes
+	shapes.tolerance = acceptedTypos
+	narrow.shapes = &shapes
+	_, resemblance := narrow.matchLenient(guess)
+	return resemblance == misspelled
 }

@@ -31,6 +31,23 @@ func (c *Guessable) Key() (key []string) {
 	return key
 }
 
+// ShownKey is Key with the numbers as the hunt's first language writes them.
+func (c *Guessable) ShownKey() (key []string) {
+	for i := range c.Answers {
+		if a := &c.Answers[i]; a.isKey() && len(c.Choices) == 0 {
+			key = append(key, c.shown(a))
+		}
+	}
+	return key
+}
+
+func (c *Guessable) shown(a *Answer) string {
+	if a.Kind == Number {
+		return c.Notation.Format(a.Value)
+	}
+	return a.Value
+}
+
 func (a *Answer) isKey() bool { return a.Kind == Text || a.Kind == Number || a.Kind == Regex }
 
 // MarkForm returns the function that gives two guesses the same form if one mark applies to both.
@@ -63,7 +80,7 @@ func newMarks(c *Guessable) *marks {
 		m.byForm[m.form(c.Marks[i].Answer)] = &c.Marks[i]
 	}
 	for i, a := range slices.Backward(c.Answers) {
-		for _, text := range append([]string{a.Value}, a.Translations...) {
+		for _, text := range append([]string{a.Value, c.shown(&a)}, a.Translations...) {
 			if a.isKey() {
 				m.key[m.form(text)] = i
 			}

@@ -92,7 +92,7 @@ type Result struct {
 	Reply  message.Message // of the entry that matched, or the reason why the guess was not judged
 	Index  int             // of the answer, if Match is Correct or Pending
 
-	Lenient  bool // it matched only because of Answer.Typos, Answer.Ignore or the entry's shape
+	Lenient  bool // it matched only because of Answer.Typos, Answer.Ignore, a respelling or the entry's shape
 	NearMiss bool // it is not correct only because of a typo or extra words; Match may be Wrong
 	Marked   bool // a Mark has decided it
 }
@@ -102,9 +102,10 @@ type Matcher struct {
 	clue  *Guessable
 	kinds []kindMatcher // in the order of bySyntax
 
-	lenient []lenientText
-	shapes  *shapeMatcher // nil if the clue has no such entry
-	marks   func() *marks // built on demand, because most clues are never marked
+	respelled *respelledMatcher // nil unless matching is strict, and the Notation natural
+	lenient   []lenientText
+	shapes    *shapeMatcher // nil if the clue has no such entry
+	marks     func() *marks // built on demand, because most clues are never marked
 }
 
 // kindMatcher is the matcher of one kind, with what Match needs to know about it.
@@ -136,6 +137,7 @@ func NewMatcher(c *Guessable) *Matcher {
 	}
 
 	m := &Matcher{clue: c, lenient: lenientTexts(c), shapes: newShapeMatcher(c)}
+	m.respelled = newRespelledMatcher(c, byKind[Text])
 	m.marks = sync.OnceValue(func() *marks { return newMarks(c) })
 	for _, k := range bySyntax {
 		if byKind[k] != nil {
@@ -183,6 +185,10 @@ func (m *Matcher) Match(g Guess) Result {
 	}
 
 	resemblance := same
+	if best == noMatch && g.form() == typed {
+		best = m.respelled.match(g.Text)
+		r.Lenient = best != noMatch
+	}
 	if best == noMatch && (m.lenient != nil || m.shapes != nil) && g.form() == typed {
 		best, resemblance = m.matchLenient(g.Text)
 		r.Lenient = best != noMatch
@@ -199,6 +205,8 @@ func (m *Matcher) Match(g Guess) Result {
 	r.NearMiss = resemblance == contained || (resemblance == misspelled && m.clue.AskOnTypo)
 
 	switch {
+	case r.NearMiss && resemblance == misspelled && m.isFreeTypo(g.Text):
+		r.Match = game.FreeTypo
 	case r.NearMiss && (!m.clue.AskOnTypo || m.clue.AttemptsCount):
 		r.Match = game.Wrong
 	case r.NearMiss && resemblance == contained:
@@ -290,6 +298,8 @@ func (a *Answer) Example() (g Guess, ok bool) {
 		return Guess{Located: true, Position: *a.Center}, true
 	case a.Kind == Coordinates:
 		return Guess{Text: a.Center.String()}, true
+	case a.Kind == Number:
+		return Guess{Text: exampleOfNumber(a.Value)}, a.Value != ""
 	}
 	return Guess{Text: a.Value}, a.Kind != Regex && a.Value != ""
 }

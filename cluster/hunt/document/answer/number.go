@@ -40,7 +40,7 @@ func warnNumber(a *Answer, c *Guessable, report Report) {
 }
 
 // notations are the ways in which teams write numbers. Each has a pattern and a conversion to the
-// plain syntax. "1,250" is in two of them, and is correct if either reading is.
+// plain syntax. "1,250" is in two of them, and under the basic Notation is correct if either reading is.
 var notations = []struct {
 	pattern *regexp.Regexp
 	plain   *strings.Replacer
@@ -54,8 +54,19 @@ var notations = []struct {
 var errNotNumber = errors.New("the answer must be a number such as 42 or 0.6, without a unit")
 
 // readNumber returns the values that a guess can mean, the likeliest first.
-func readNumber(guess string) (readings []*big.Rat) {
+func readNumber(guess string, notation Notation) (readings []*big.Rat) {
 	text := string(appendFolded(nil, trim(guess)))
+	if notation.isNatural() {
+		// The guess may end like a sentence, or as German writes a price: "100.000,-".
+		text = withoutLakhs(strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(text, "+"), "."), ",-"))
+		if strings.ContainsAny(text, ".,") && ambiguousNumber.MatchString(text) {
+			for _, mark := range []byte(notation.marksOf(text)) {
+				readings = append(readings, parseDecimal(plainDigits(text, mark)))
+			}
+			return readings
+		}
+	}
+
 	for _, n := range notations {
 		if !n.pattern.MatchString(text) {
 			continue
@@ -65,6 +76,14 @@ func readNumber(guess string) (readings []*big.Rat) {
 		}
 	}
 	return readings
+}
+
+// exampleOfNumber returns a guess that means a plain number in every notation, unlike "3.142".
+func exampleOfNumber(value string) string {
+	if ambiguousNumber.MatchString(strings.TrimPrefix(value, "+")) {
+		return value + "0"
+	}
+	return value
 }
 
 // numberMatcher computes with fractions, so a guess at the edge of the tolerance is always correct.
@@ -87,7 +106,7 @@ func (m *numberMatcher) add(index int, a *Answer) {
 }
 
 func (m *numberMatcher) match(g Guess) (int, uint64, error) {
-	readings := readNumber(g.Text)
+	readings := readNumber(g.Text, m.reader.notation)
 	if readings == nil && len(m.reader.vocabulary) > 0 {
 		readings = m.readWords(g.Text)
 	}

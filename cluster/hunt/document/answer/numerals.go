@@ -150,6 +150,9 @@ func isUnsignedDecimal(text string) bool {
 // groupMarks returns the thousands separators with which a player may have written a text, beginning with that of the
 // first language. It is a zero byte if no language is known.
 func (r *textReader) groupMarks(text string) string {
+	if r.notation.isNatural() {
+		return r.notation.marksOf(text)
+	}
 	if len(r.vocabulary) == 0 {
 		return "\x00"
 	}

@@ -35,9 +35,9 @@ type reading struct {
 }
 
 // forgives reports whether forgiving matching applies to an answer or a nudge. It does not if the normalization is one
-// for passwords and flags, where each character counts.
+// for passwords and flags, where each character counts, or if the entry's signs count.
 func (c *Guessable) forgives(a *Answer) bool {
-	return len(c.Forgiving) > 0 && a.Kind == Text && a.Normalize.strictness() <= Loose.strictness()
+	return len(c.Forgiving) > 0 && a.Kind == Text && a.Normalize.strictness() <= Loose.strictness() && !c.isSigned(a)
 }
 
 // neededShape reports whether an entry must be compared by its shape, also under strict matching, because its normal
@@ -48,7 +48,7 @@ func (c *Guessable) neededShape(a *Answer) (s shape, needed bool) {
 		return 0, false
 	case isSymbols(a.Value):
 		return symbolsShape, true
-	case a.Normalize != Loose || !strings.ContainsFunc(a.Value, unicode.IsNumber):
+	case a.Normalize != Loose || !strings.ContainsFunc(a.Value, unicode.IsNumber) || c.isSigned(a):
 		return 0, false
 	}
 
@@ -66,6 +66,9 @@ type textReader struct {
 	// knowsAll means that the vocabulary has all of the hunt's languages. If not, an unknown word may be a magnitude.
 	knowsAll bool
 	units    []string // see Guessable.Units
+	notation Notation
+	// respell is Guessable.forBasicKeyboard, or nil under the basic Notation.
+	respell func(string) string
 	// refusesNouns means that no entry has a reading with anyNoun, which saves the slow test for a noun.
 	refusesNouns bool
 
@@ -76,12 +79,17 @@ type textReader struct {
 
 func newTextReader(c *Guessable) textReader {
 	isUnknown := func(code string) bool { return vocabularyOf([]string{code}) == nil }
-	return textReader{
+	reader := textReader{
 		forgiving:  len(c.Forgiving) > 0,
 		vocabulary: vocabularyOf(c.Forgiving),
 		knowsAll:   !slices.ContainsFunc(c.Forgiving, isUnknown),
 		units:      c.Units,
+		notation:   c.Notation,
 	}
+	if c.Notation.isNatural() {
+		reader.respell = c.forBasicKeyboard
+	}
+	return reader
 }
 
 // classify returns the shape of an answer with its tokens.
@@ -113,6 +121,9 @@ func (r *textReader) appendVariants(variants []variant, text, groupMarks string)
 		if l.respell != nil {
 			other = l.respell(other)
 		}
+	}
+	if r.respell != nil {
+		other = r.respell(other)
 	}
 	spellings := []string{text, other}
 	if other == text || Blank(other) {
@@ -225,7 +236,7 @@ func newShapeMatcher(c *Guessable) *shapeMatcher {
 	}
 
 	for index := range len(c.Answers) + len(c.Nudges) {
-		for _, a := range append([]Answer{*c.entry(index)}, c.entry(index).Translated()...) {
+		for _, a := range append([]Answer{*c.entry(index)}, c.translations(c.entry(index))...) {
 			if _, needed := c.neededShape(&a); needed || c.forgives(&a) {
 				m.add(index, &a, index < len(c.Answers) && len(c.Choices) == 0)
 			}

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -485,5 +486,23 @@ func BenchmarkForgiving(b *testing.B) {
 				m.Match(Guess{Text: text})
 			}
 		})
+	}
+}
+
+// BenchmarkNotation compares the work for a guess under the two notations.
+func BenchmarkNotation(b *testing.B) {
+	answers := []Answer{{Value: "Müller"}, {Value: "1,000 m"}}
+	for _, text := range []string{"müller", "the old oak", "Schröder", "2,500 m"} {
+		for _, forgiving := range [][]string{nil, {"en"}} {
+			for _, notation := range []Notation{"", CommaGroups} {
+				m := NewMatcher(&Guessable{Answers: answers, Forgiving: forgiving, Notation: notation})
+				name := fmt.Sprintf("%s/forgiving=%v/natural=%v", text, forgiving != nil, notation != "")
+				b.Run(name, func(b *testing.B) {
+					for b.Loop() {
+						m.Match(Guess{Text: text})
+					}
+				})
+			}
+		}
 	}
 }

@@ -33,8 +33,17 @@ func (c *Guessable) misspells(index int, guess string, resemblance likeness) boo
 	}
 	a := &c.Answers[index]
 	words := spelledWords(guess)
-	isSpelledIn := func(key string) bool { return spelledAlike(key, words) }
+	isSpelledIn := func(key string) bool {
+		if c.isSigned(&Answer{Value: key, Normalize: a.Normalize}) { // spaces do not split an expression into words
+			return spelledLetters(key) == spelledLetters(guess)
+		}
+		return spelledAlike(key, words)
+	}
 	return resemblance != same || !(isSpelledIn(a.Value) || slices.ContainsFunc(a.Translations, isSpelledIn))
+}
+
+func spelledLetters(text string) string {
+	return strings.Join(strings.FieldsFunc(norm.NFKC.String(spelling(text)), isNoLetter), "")
 }
 
 func spelledWords(text string) []string {
@@ -87,7 +96,7 @@ func (c *Guessable) spelledAnswer(guess string) int {
 	for i := range c.Answers {
 		a := &c.Answers[i]
 		isSpelledIn := func(key string) bool { return Loose.Apply(key) == form && spelledAlike(key, words) }
-		if a.Kind == Text && a.Normalize.strictness() <= Loose.strictness() && isSpelledIn(a.Value) {
+		if a.Kind == Text && a.Normalize.strictness() <= Loose.strictness() && isSpelledIn(a.Value) && !c.isSigned(a) {
 			return i
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/unicode/norm"
 )
 
 func checkText(a *Answer, c *Guessable, report Report) {
@@ -21,9 +19,11 @@ type textMatcher struct {
 	clue     *Guessable
 	digestBy Normalization
 	indexes  [looseList + 1]map[string]int // nil where the clue does not use it
+	signed   map[string]int                // the entries whose signs count, by their signed forms
 
 	// digestShapes are the shapes of the answers that their normal forms cannot compare.
 	digestShapes []shape
+	digestSigns  bool // an answer is compared by its signed form
 }
 
 func newTextMatcher(c *Guessable) matcher {
@@ -57,6 +57,14 @@ func DigestNormalization(answers []Answer) Normalization {
 }
 
 func (m *textMatcher) add(index int, a *Answer) {
+	if m.clue.isSigned(a) {
+		for _, key := range signedKeys(a.Value) {
+			putFirst(&m.signed, key, index)
+		}
+		m.digestSigns = m.digestSigns || index < len(m.clue.Answers)
+		return
+	}
+
 	// The normal form of "1 12" is also that of "11 2". Such a text is found here only if it is typed exactly, and is
 	// otherwise left to the shapeMatcher.
 	if s, needed := m.clue.neededShape(a); needed {
@@ -75,25 +83,24 @@ func (m *textMatcher) add(index int, a *Answer) {
 	}
 }
 
-// put adds an entry to the table of a normalization. It keeps the first of equal match keys.
+// put adds an entry to the table of a normalization.
 func (m *textMatcher) put(n Normalization, key string, index int) {
-	if m.indexes[n] == nil {
-		m.indexes[n] = map[string]int{}
+	putFirst(&m.indexes[n], key, index)
+}
+
+// putFirst adds an entry to a table, which may be nil. It keeps the first of equal match keys.
+func putFirst(table *map[string]int, key string, index int) {
+	if *table == nil {
+		*table = map[string]int{}
 	}
-	if _, taken := m.indexes[n][key]; !taken {
-		m.indexes[n][key] = index
+	if _, taken := (*table)[key]; !taken {
+		(*table)[key] = index
 	}
 }
 
 func (m *textMatcher) match(g Guess) (int, uint64, error) {
 	var buf [256]byte // most guesses are matched without an allocation
 	key := m.digestBy.appendKey(buf[:0], g.Text)
-
-	// Wrong guesses that only a shape tells apart are no duplicates, or trying all Morse words would take one attempt.
-	digest := digestOf(key)
-	for _, s := range m.digestShapes {
-		digest = digestf("%d %q", digest, new(textReader).readGuess(s, g.Text)[0].key)
-	}
 
 	best := noMatch
 	for n, table := range m.indexes {
@@ -109,56 +116,60 @@ func (m *textMatcher) match(g Guess) (int, uint64, error) {
 			best = min(best, index)
 		}
 	}
-	return best, digest, nil
+	if m.signed != nil {
+		if index, ok := m.signed[string(appendSigned(key[len(key):], withCarets(g.Text)))]; ok {
+			best = min(best, index)
+		}
+	}
+	return best, m.digest(g.Text, key), nil
 }
 
-var (
-	// shortNumber can be found by enumeration in minutes at the default rate limit.
-	shortNumber = regexp.MustCompile(`^\d{1,4}$`)
-	// groupedNumber has thousands separators.
-	groupedNumber = regexp.MustCompile(`^-?[1-9]\d{0,2}(,\d{3})+$`)
-	// decimalComma is a number that other teams write with a point.
-	decimalComma = regexp.MustCompile(`^-?\d+,\d{1,2}$`)
-	// mathPunct finds punctuation that Loose ignores although it may be mathematical: x-1, 5!, [0,1).
-	mathPunct = regexp.MustCompile(`(^|\d)[a-z] ?- ?(\d|[a-z]$)|\d!|^[\[(]-?\d.*[\])]$`)
+// digest returns the digest of a guess, given its match key under digestBy.
+func (m *textMatcher) digest(guess string, key []byte) uint64 {
+	if n := m.clue.Notation; n.isNatural() && m.digestBy == Loose && !m.digestSigns { // "1,000" repeats "1000"
+		if plain := n.plainNumbers(guess, n[0]); plain != guess {
+			key = Loose.appendKey(nil, plain)
+		}
+	}
 
-	umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
-)
+	// Wrong guesses that only signs or a shape tell apart are no duplicates. Otherwise trying all brackets of an
+	// interval, or all Morse words, would take one attempt.
+	if m.digestSigns {
+		key = appendSigned(append(key, 0), withCarets(guess))
+	}
+	digest := digestOf(key)
+	for _, s := range m.digestShapes {
+		digest = digestf("%d %q", digest, new(textReader).readGuess(s, guess)[0].key)
+	}
+	return digest
+}
+
+// lookUpLoosely returns the first entry that matches a text and ignores at least what Loose does, or noMatch.
+func (m *textMatcher) lookUpLoosely(text string) int {
+	var buf [256]byte
+	best := noMatch
+	for _, n := range [...]Normalization{Loose, Letters, Alnum} {
+		if m.indexes[n] == nil {
+			continue
+		}
+		if index, ok := m.indexes[n][string(n.appendKey(buf[:0], text))]; ok {
+			best = min(best, index)
+		}
+	}
+	return best
+}
+
+// shortNumber can be found by enumeration in minutes at the default rate limit.
+var shortNumber = regexp.MustCompile(`^\d{1,4}$`)
 
 func warnText(a *Answer, c *Guessable, report Report) {
 	warnNumber(a, c, report)
-	if !c.forgives(a) { // forgiving matching compares the numerals
-		warnRomanTypo(a, report)
-	}
-	if _, needed := c.neededShape(a); needed { // the normal form does not matter
+	if _, needed := c.neededShape(a); needed || (a.Normalize != Letters && a.Normalize != Alnum) {
 		return
 	}
 
-	switch form := a.Normalize.Apply(a.Value); {
-	case form == "":
-		report("", "matching ignores all of %s, so a guess must be exactly that text", quote(a.Value))
-	case a.Normalize == Letters && form != Alnum.Apply(a.Value):
-		report("", "%s is also correct with any other number, because only its letters count; ignore less",
-			quote(a.Value))
-	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
-		report("", "%s also accepts %s; ignore only case if the difference matters", quote(a.Value), quote(form))
-	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
+	// A text of which nothing remains must be typed exactly, and so accepts nothing else.
+	if form := a.Normalize.Apply(a.Value); form != "" && form != Loose.Apply(a.Value) {
 		report("", "%s also accepts %s; ignore less if the difference matters", quote(a.Value), quote(form))
 	}
-}
-
-// OtherSpelling returns another common way to write a text answer, or "".
-func (a *Answer) OtherSpelling() string {
-	value := norm.NFC.String(a.Value)
-	other := umlauts.Replace(value)
-	switch {
-	case groupedNumber.MatchString(value):
-		other = strings.ReplaceAll(value, ",", "")
-	case decimalComma.MatchString(value):
-		other = strings.ReplaceAll(value, ",", ".")
-	}
-	if a.Kind != Text || other == value || a.Normalize.strictness() > Loose.strictness() {
-		return ""
-	}
-	return other
 }

@@ -167,6 +167,11 @@ func (r *textReader) amountOfAnswer(text string, tokens []token) (readings []rea
 		readings = append(readings, reading{key: value, unit: id})
 	}
 
+	// A share is another number without its sign, unless the task asks for percent.
+	if r.notation.isNatural() && unit.ids[0] == "%" && !r.taskNames(unit) {
+		return readings
+	}
+
 	// For a number and one word, countsSomething decides whether the word may be left out: "50 Cent" is a name.
 	if isNoun := len(tokens) == 2 && r.isCountedNoun(&tokens[1]); !isNoun {
 		readings = append(readings, reading{key: value})

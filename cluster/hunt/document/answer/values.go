@@ -50,8 +50,9 @@ func (r *textReader) shortDecimal(t *token, groupMark byte) string {
 	}
 
 	// In an English hunt with a German translation, "1,000" is also read as a decimal. It must not pass for 1.
+	// Notation.marksOf has already ruled that reading out.
 	inFirstLanguage := len(r.vocabulary) > 0 && groupMark == r.vocabulary[0].groupMark
-	if !inFirstLanguage && ambiguousNumber.MatchString(t.text) {
+	if !inFirstLanguage && !r.notation.isNatural() && ambiguousNumber.MatchString(t.text) {
 		return ""
 	}
 	return strings.TrimSuffix(strings.TrimRight(t.meaning, "0"), ".")

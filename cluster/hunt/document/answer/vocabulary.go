@@ -204,6 +204,8 @@ func english() *language {
 	return l
 }
 
+var umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
+
 // germanOrdinal is a number with a point, as in "3. Stock".
 var germanOrdinal = regexp.MustCompile(`\b(\d\d?)\.(\s|$)`)
 

@@ -3,18 +3,16 @@ package lint
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/internal/display"
-	"cairn/fsm/game"
 )
 
 // warnAnswers reports likely mistakes in a clue's answers.
 func warnAnswers(ctx context.Context, w *report, d *document.Document, path string, c *document.Clue) {
 	guessable := d.Guessable(c)
-	guessable.Nudges = nil
-	var accepts *answer.Matcher // built on demand: few clues need it
 	isMarkedWrong := c.WrongMarks()
 	for i := range c.Answers {
 		if ctx.Err() != nil {
@@ -30,22 +28,24 @@ func warnAnswers(ctx context.Context, w *report, d *document.Document, path stri
 				display.Quote(answer.QualifyCode(string(c.ID), a.Value)))
 		}
 		if a.Part != "" && c.Require == 0 {
-			w.add(under(where, "part"),
+			w.reject(under(where, "part"),
 				"has no effect, because any answer solves the clue; require all of the answers")
+		}
+		if a.MaxAccuracyM != 0 && a.MaxAccuracyM < answer.TypicalAccuracyM {
+			w.reject(under(where, "max_accuracy_m"),
+				"is %g, but many phones never report better than %d m; allow at least that",
+				a.MaxAccuracyM, answer.TypicalAccuracyM)
+		}
+
+		// A file has a decimal point in every language. A German who writes 100.000 hardly means 100.
+		if whole := guessable.Notation.AsThousands(a.Value); a.Kind == answer.Number && strings.HasSuffix(whole, "0") {
+			w.reject(under(where, "value"), "is %s, which has a decimal point; write either %s or %s",
+				a.Value, whole, strings.TrimSuffix(strings.TrimRight(a.Value, "0"), "."))
 		}
 
 		if a.Value != "" && isMarkedWrong(a.Value) {
 			w.add(where, "%s is marked wrong, so it does not count; remove this answer or its mark",
 				display.Quote(a.Value))
-		}
-
-		other := a.OtherSpelling()
-		if other != "" && accepts == nil {
-			accepts = answer.NewMatcher(guessable)
-		}
-		if other != "" && accepts.Match(answer.Guess{Text: other}).Match != game.Correct {
-			w.add(where, "%s does not accept %s; list that too if teams may write it",
-				display.Quote(a.Value), display.Quote(other))
 		}
 	}
 }

@@ -34,6 +34,7 @@ type Matchable struct {
 	UsesPosition    bool
 	Place           *geo.Point // nil if it has none
 	Pinned          bool       // teams see Place
+	Area            *Area      `json:",omitempty"` // set only with FreeMisses
 	RequiredWithinM float64
 	MaxAccuracyM    float64
 }
@@ -61,6 +62,10 @@ type Matcher struct {
 type clueMatcher struct {
 	*Matchable
 	answers *answer.Matcher
+
+	// checkInReachM is the greatest distance from Place at which a check-in can be correct. It is 0 if the answers
+	// are not at Place; see reachOfCheckIn.
+	checkInReachM float64
 }
 
 // New prepares valid clues, which are in the hunt's order, for lookup. It retains them.
@@ -72,7 +77,7 @@ func New(hunt Hunt, clues []*Matchable) *Matcher {
 	}
 	for _, c := range clues {
 		id := fsm.ClueID(c.ID)
-		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Guessable)}
+		m.clues[id] = &clueMatcher{c, answer.NewMatcher(&c.Guessable), c.reachOfCheckIn()}
 		m.scansAtPlace = m.scansAtPlace || (c.RequiredWithinM != 0 && len(c.Codes) > 0)
 		for _, code := range c.Codes {
 			if !slices.Contains(m.codes[code], id) {
@@ -249,6 +254,11 @@ func (c *clueMatcher) match(s *game.Submit) (reply message.Message) {
 	if missed && g.IsCheckIn() && c.Place != nil && c.Pinned {
 		s.Distance = uint64(math.Round(1000 * geo.Distance(*c.Place, g.Position)))
 	}
+
+	if r.Match == game.Wrong && g.IsCheckIn() && c.checkInReachM > 0 && c.isOnTheWay(g.Position, c.checkInReachM) {
+		s.Match = game.OnTheWay
+		return c.onTheWayReply(g.Position)
+	}
 	return r.Reply
 }
 
@@ -271,16 +281,21 @@ func (c *clueMatcher) checkWithin(g answer.Guess, withinM, maxAccuracyM float64)
 	if err := answer.CheckAccuracy(g.AccuracyM, maxAccuracyM); err != nil {
 		return game.PoorFix, message.Of(err)
 	}
+
+	missed := game.NotThere
+	if c.isOnTheWay(g.Position, withinM) {
+		missed = game.OnTheWay
+	}
 	switch d := geo.Distance(*c.Place, g.Position); {
 	case d <= withinM:
 		return game.Wrong, message.Message{}
 	case d <= withinM+g.AccuracyM:
 		return game.MaybeThere, answer.MaybeThereReply(g.AccuracyM)
 	case c.Pinned:
-		return game.NotThere, message.New("you are %.0f m from this clue's place; go within %g m of it and try again",
+		return missed, message.New("you are %.0f m from this clue's place; go within %g m of it and try again",
 			math.Ceil(d), withinM)
 	}
-	return game.NotThere, message.New("you are not at this clue's place; go within %g m of it and try again", withinM)
+	return missed, message.New("you are not at this clue's place; go within %g m of it and try again", withinM)
 }
 
 // matchArrival reports whether g is an arrival or a check-in that missed. If so, it sets the outcome of s.

@@ -406,3 +406,24 @@ func TestChosenColumns(t *testing.T) {
 		t.Errorf("a column that the table lacks: got %v", err)
 	}
 }
+
+func TestNumbersAreReadInTheLanguageOfTheTable(t *testing.T) {
+	for _, c := range []struct {
+		language, cell, want string
+		unsure               bool
+	}{
+		{"en", "1,000", "1000", false},
+		{"en", "3.142", "3.142", false},
+		{"de", "100.000", "100000", false},
+		{"de", "1.234,5", "1234.5", false},
+		{"de", "3,142", "3.142", false},
+		{"de", "3.142", "3.142", true},
+		{"", "5,5", "5.5", false},
+		{"", "1,250", "1250", true},
+	} {
+		r := mustReadWith(t, "Question\tAnswer\tKind\nQ?\t"+c.cell+"\tnumber\n", Options{Language: c.language})
+		if clue := r.Document.Clues[0]; clue.Answers[0].Value != c.want || (clue.Review != "") != c.unsure {
+			t.Errorf("%+v: got %q with the review %q", c, clue.Answers[0].Value, clue.Review)
+		}
+	}
+}

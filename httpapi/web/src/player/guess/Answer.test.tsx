@@ -50,6 +50,16 @@ describe('a position', () => {
     expect(screenText()).toContain('Correct!');
   });
 
+  test('that misses a pin gets its distance', async () => {
+    await openApp('clues/pier', { clues: [pier] });
+    await phone.moveTo(place.lat + 0.001, place.lon);
+
+    backend.willReject('not_there');
+    await press('I am here');
+
+    expect(screenText()).toMatch(/You are about 11\d\sm from the place/);
+  });
+
   test('that is too far away loses no answer', async () => {
     await openApp('clues/sign', { clues: [sign, pier] });
     await phone.moveTo(47.21, place.lon);
@@ -178,6 +188,6 @@ test.each([
   await answer('freind');
 
   expect(screenText()).toContain(title);
-  expect(screenText()).toContain('Next time, this counts');
+  expect(screenText()).toContain('No attempt was used.');
   expect(screenText()).not.toContain('The reply of the server');
 });

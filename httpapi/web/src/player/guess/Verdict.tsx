@@ -1,6 +1,7 @@
 import { ArrowRight, CloudUpload } from 'lucide-preact';
 import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { format, t } from '../../i18n';
+import { distance } from '../../map/geometry';
 import { Spinner } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Mark } from '../../ui/Mark';
@@ -8,7 +9,7 @@ import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
 import { Chapter } from '../clues/Story';
-import { describePrice, gotNoPoints, isOpen, nextOpen, solvers } from '../clues/summary';
+import { describePrice, gotNoPoints, isOpen, nextOpen, placeOf, solvers } from '../clues/summary';
 import { serverClock, useConnection, useNow, type Clue, type Submission } from '../data';
 import { problemMessage, rejectionMessage } from '../errors';
 import { Celebration } from '../frame/Celebration';
@@ -55,7 +56,7 @@ export function Unconfirmed() {
 
 function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   const clue = usePlay().clues.find(({ id }) => id === entry.clue);
-  const { result, problem, status } = entry;
+  const { result, status } = entry;
   if (status === 'queued') return <Queued entry={entry} />;
   if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
   const { label, ...style } = verdictStyle(result?.verdict ?? rejection(entry));
@@ -64,13 +65,22 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   return (
     <Callout {...style} title={nearMiss || label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
-      <p>{result ? explain(result, entry, clue) : rejectionMessage(problem)}</p>
+      <p>{result ? explain(result, entry, clue) : explainRejection(entry, clue)}</p>
       {price && (
         <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)({ price: describePrice(price) })}</p>
       )}
       {result?.reply && !nearMiss && <Markdown text={result.reply} />}
     </Callout>
   );
+}
+
+/** A check-in that has missed a pin gets its distance. */
+function explainRejection({ problem, guess }: ClueEntry, clue?: Clue): string {
+  const place = clue && placeOf(clue);
+  const missedPin = problem?.code === 'not_there' && !problem.late && place && !place.area;
+  const isCheckIn = !guess.answer && !guess.photo && !guess.media;
+  if (!missedPin || !isCheckIn || !guess.position) return rejectionMessage(problem);
+  return t.verdict.missed({ distance: format.distance(distance(guess.position, place)) });
 }
 
 function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string | undefined {

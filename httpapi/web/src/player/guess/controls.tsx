@@ -2,7 +2,7 @@
 
 import { ArrowRight, Camera, Check, Diff, ImageUp, MapPinCheck, Send } from 'lucide-preact';
 import { lazy, use, useEffect, useId, useState } from 'preact/compat';
-import { t } from '../../i18n';
+import { locale, t } from '../../i18n';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -22,6 +22,10 @@ import type { ControlProps } from './useSender';
 
 /** The API's limit. */
 const MAX_ANSWER = 1000;
+
+const hasDecimalComma = (language?: string) => (0.5).toLocaleString(language).includes(',');
+/** A keypad may have only the device's decimal mark. In a German hunt, its "3.142" would be a whole number. */
+const KEYPAD_FITS = hasDecimalComma() === hasDecimalComma(locale);
 
 export function TextForm({ clue, sender, disabled }: ControlProps) {
   const [draft, setDraft] = useTeamValue(`${clue.arrive ? 'code' : 'draft'}/${clue.id}`, '');
@@ -50,7 +54,7 @@ export function TextForm({ clue, sender, disabled }: ControlProps) {
         required
         maxLength={MAX_ANSWER}
         enterKeyHint="send"
-        inputMode={only === 'number' ? 'decimal' : 'text'}
+        inputMode={only === 'number' && KEYPAD_FITS ? 'decimal' : 'text'}
         label={only === 'code' ? t.code.label : only === 'coordinates' ? t.clue.coordinates : t.clue.answer}
         hint={typed.includes('coordinates') ? t.clue.coordinatesHint : undefined}
         value={draft}

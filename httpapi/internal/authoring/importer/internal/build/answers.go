@@ -295,7 +295,6 @@ func (c *Clue) addTypedAnswers(values []string, t QuestionType) {
 		switch t {
 		case TypedNumber:
 			kind = answer.Number
-			value = strings.Replace(value, ",", ".", 1)
 		case scannedCode:
 			kind = answer.Code
 		default:
@@ -303,6 +302,44 @@ func (c *Clue) addTypedAnswers(values []string, t QuestionType) {
 		c.Answers = append(c.Answers, answer.Answer{
 			Kind: kind, Value: value, Normalize: answer.Loose.DefaultFor(value),
 		})
+	}
+}
+
+// notation returns how the source writes numbers. It is empty if no clue needs it.
+func (b *Builder) notation() answer.Notation {
+	if !slices.ContainsFunc(b.Clues, func(c *Clue) bool { return c.HasKind(answer.Number) }) {
+		return ""
+	}
+	if code := cmp.Or(b.Options.Language, b.guessLanguage()); code != "" {
+		return document.NotationOf(code)
+	}
+	return answer.AnyGroups
+}
+
+// readNumbers converts the values of the clue's number answers, which are as the source has them, to plain numbers.
+func (c *Clue) readNumbers(notation answer.Notation) {
+	for i := range c.Answers {
+		a := &c.Answers[i]
+		if a.Kind != answer.Number {
+			continue
+		}
+
+		// A workbook or a program writes a decimal point in every language, but no trailing zeros. A workbook's cell
+		// may show such zeros, and its value is then a further answer.
+		whole := notation.AsThousands(a.Value)
+		short := strings.TrimSuffix(strings.TrimRight(a.Value, "0"), ".")
+		mayBePlain := whole != "" && strings.Contains(a.Value, ".")
+		switch {
+		case whole != "" && notation == answer.AnyGroups:
+			a.Value = whole
+			c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
+		case mayBePlain && short == a.Value:
+			c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
+		case mayBePlain && slices.ContainsFunc(c.Answers, func(b answer.Answer) bool { return b.Value == short }):
+			a.Value = short
+		default:
+			a.Value = notation.Plain(a.Value)
+		}
 	}
 }
 

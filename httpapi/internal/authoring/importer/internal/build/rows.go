@@ -318,6 +318,7 @@ func (b *Builder) completeRows() {
 	}
 
 	points := cmp.Or(int64(b.Options.DefaultPoints), b.unstatedPoints())
+	notation := b.notation()
 	for i, id := range pairing.ImportedClueIDs(tasks) {
 		c := b.Clues[i]
 		switch {
@@ -339,6 +340,7 @@ func (b *Builder) completeRows() {
 		if len(c.Answers) == 0 {
 			b.answerPlainRow(c, 2*answered > len(b.Clues))
 		}
+		c.readNumbers(notation)
 		c.Review = cmp.Or(c.Review, c.suspicion())
 
 		// Some tables have a row for each option of a question.
