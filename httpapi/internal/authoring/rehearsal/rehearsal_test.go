@@ -400,11 +400,11 @@ var cases = []struct {
 		[2]string{"at: DAY11:00:00Z", "after: 1h"},
 	},
 	{
-		"penalties without elapsed",
-		"FINISH; ranking: [points, last_score]; attempts: {penalty: 1m}; " +
+		"penalties that only other keys include",
+		"FINISH; penalties_in: elapsed; attempts: {penalty: 1m}; " +
 			"clues: [{id: a, points: 1, hints: [{id: h, text: t, penalty: 5m}], X}, {id: z, points: 1, X}]", nil,
 		"no_effect attempts.penalty, no_effect clues[0].hints[0].penalty",
-		[2]string{"last_score", "solve_time"},
+		[2]string{"penalties_in: elapsed; ", ""},
 	},
 	{
 		"points that fall with time and do not rank",

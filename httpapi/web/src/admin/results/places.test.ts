@@ -37,6 +37,12 @@ test.each<[string, Partial<Row>, Partial<Row>, string]>([
     { finished_at: '2030-01-01T10:00:00.100350Z' },
     'A is above B: it finished first, by 0.00025 seconds.',
   ],
+  [
+    'finish',
+    { finished_at: '2030-01-01T10:10:00.1Z', penalty: '-10m' },
+    { finished_at: '2030-01-01T10:00:00.35Z' },
+    'A is above B: it finished first, by 0.25 seconds, with penalties and credits.',
+  ],
   ['points elapsed', {}, { rank: 1 }, 'A and B share a place: they are equal in points and time to the finish.'],
   [
     'points',

@@ -76,9 +76,13 @@ function advantage(by: string, upper: Result, lower: Result, rules: Rules): stri
   // The API omits a time of zero.
   const shown = show(time, own ?? 0);
   const gap = Math.ceil((other - (own ?? 0)) * 1000 - 0.5) / 1e6;
-  return t.faster[time]({
+  const faster = t.faster[time]({
     times: shown === show(time, other) ? t.by({ seconds: gap }) : t.against({ own: shown, other: show(time, other) }),
   });
+
+  // The clause on solve_time names the penalties itself.
+  const hasPenalties = (upper.penalty || lower.penalty) && time !== 'solve_time';
+  return hasPenalties ? t.withPenalties({ advantage: faster }) : faster;
 }
 
 /** Returns one sentence on why a ranked team is above the next in the results, or tied. */
