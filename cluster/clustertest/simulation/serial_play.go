@@ -305,6 +305,7 @@ func playLate(c *serialClient) {
 
 	staff := asOrganizer("late-play", p.as.Team)
 	c.must("end", staff, func(ctx context.Context, s *gameSession) error {
+		s.Confirm() // under faults, the phone's report may be old by now
 		return onlyErr(s.game.Hunts.SetState(ctx, s.Session, "closed", ""))
 	})
 	c.rejected("send a late guess", p.as, fsm.HuntOver, func(ctx context.Context, s *gameSession) error {

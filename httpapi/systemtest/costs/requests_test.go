@@ -141,6 +141,9 @@ func operations() []*rest.Operation {
 func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 	path := op.Path
 	base := url.Values{}
+	if op == rest.AddPause.Operation { // the pause of its sample precedes the hunt
+		base.Set(rest.ConfirmParam, "true")
+	}
 	variants := []url.Values{{}}
 	for _, p := range op.Params {
 		values, listed := queryValues[p.Name]

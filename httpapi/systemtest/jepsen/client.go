@@ -253,7 +253,7 @@ func (c *Client) Change(ctx context.Context, node int, team fsm.TeamID, r Reques
 	if r.At != 0 {
 		in.At = &r.At
 	}
-	adjustment, err := client.Call(ctx, c.asAdmin(node), rest.AdjustTeam, path, in, key)
+	adjustment, err := client.Call(ctx, c.asAdmin(node), rest.AdjustTeam, path, in, key, client.Confirm())
 	if err != nil {
 		return Effect{}, err
 	}

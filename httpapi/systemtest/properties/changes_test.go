@@ -414,6 +414,10 @@ func (w *world) repair(clue fsm.ClueID, undoable *[]rest.Adjustment) (name strin
 	}
 
 	response := w.sendChange(c)
+	if response.Code == http.StatusConflict && strings.Contains(response.Body.String(), "check the date") {
+		c.path += "?confirm=true" // the random time precedes the hunt or the team
+		response = w.sendChange(c)
+	}
 	if response.Code >= http.StatusMultipleChoices {
 		if decode[refusal](w, response).Reason == "changes_results" {
 			w.Fatalf("a repair needs a confirmation: %s", response.Body)

@@ -7,7 +7,7 @@ test('a certificate is printed on one sheet, and the story on another', async ({
   await cluster.api('POST', '/hunts/way/teams/otters/submissions', { clue: 'pier', answer: 'kelp' });
   await cluster.addTeam('way', { id: 'owls', name: 'Owls' }); // a team that plays alone gets no place
   await cluster.api('POST', '/hunts/way/teams/owls/submissions', { clue: 'pier', answer: 'kelp' });
-  await cluster.api('POST', '/hunts/way/state', { state: 'closed' });
+  await cluster.api('POST', '/hunts/way/state?confirm=true', { state: 'closed' });
   const phone = await device('way');
   const { page } = phone;
   await page.addInitScript('window.print = () => {}');

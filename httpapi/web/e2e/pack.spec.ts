@@ -150,7 +150,7 @@ test('play that arrives after the end counts once the hunt is reopened', async (
   await solve(phone.page, door);
   await solve(phone.page, barrel);
 
-  await cluster.api('POST', '/hunts/cellar/state', { state: 'closed' });
+  await cluster.api('POST', '/hunts/cellar/state?confirm=true', { state: 'closed' });
   await phone.setOnline(true);
   await expect(main).toContainText('The barrel · wine · Sent late');
   await cluster.api('POST', '/hunts/cellar/state', { state: 'open' });
