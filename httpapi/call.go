@@ -110,16 +110,28 @@ func (c *call) parse(params, body any) (err error) {
 	}
 
 	if c.Route.Confirmable {
-		switch c.R.URL.Query().Get(rest.ConfirmParam) {
-		case "", "false":
-		case "true":
-			c.session.Confirm()
-		default:
-			return problem.Invalid(rest.ConfirmParam, "must be true or false")
-		}
+		err = c.onFlag(rest.ConfirmParam, c.session.Confirm)
+	}
+	if c.Route.Revocable && err == nil {
+		err = c.onFlag(rest.RevokeParam, c.session.Revoke)
+	}
+	if err != nil {
+		return err
 	}
 
 	return c.DecodeBody(body)
+}
+
+// onFlag calls set if a parameter of the query is true.
+func (c *call) onFlag(name string, set func()) error {
+	switch c.R.URL.Query().Get(name) {
+	case "", "false":
+	case "true":
+		set()
+	default:
+		return problem.Invalid(name, "must be true or false")
+	}
+	return nil
 }
 
 // checkRestored rejects a team's action if its client does not know of the hunt's last restore. A phone sends its

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -31,6 +30,7 @@ func rejectDryRunInURL(c *call) error {
 }
 
 func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
+	in.Revoke = in.Revoke || c.session.Revokes()
 	r := rejudgeOf(&in)
 	filter := fmt.Sprint(r.RejudgeOptions, r.Accept)
 	if in.Mark != nil {
@@ -100,18 +100,7 @@ func readRejudgeToken(l listing, token string, into *organize.Rejudge) error {
 }
 
 func (c *call) restRejudgeChange(change *view.ClueChange) rest.RejudgeChange {
-	return rest.RejudgeChange{
-		Team:        change.Team,
-		Name:        change.Name,
-		Clue:        change.Clue,
-		Before:      change.Before.String(),
-		After:       change.After.String(),
-		At:          show.Time(change.At),
-		Answer:      change.Answer,
-		AnswerText:  c.answerText(change.Clue, change.Answer),
-		Points:      change.Points,
-		WrongAnswer: cmp.Or(c.answerText(change.Clue, change.WrongAnswer), change.WrongAnswer),
-	}
+	return show.RejudgeChangeOf(change, c.answerText)
 }
 
 func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*rest.HuntSubmissions, error) {

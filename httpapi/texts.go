@@ -38,12 +38,17 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 
 	ctx, cancel := c.afterUpload(c.Timeout)
 	defer cancel()
-	result, version, err := c.game.Hunts.ImportTexts(ctx, c.session, file)
+	result, hunt, err := c.game.Hunts.ImportTexts(ctx, c.session, file)
 	if err != nil {
 		return nil, err
 	}
 	warnings := show.List(result.Warnings, func(w *translation.RowWarning) rest.TextWarning {
 		return rest.TextWarning(*w)
 	})
-	return &rest.ImportedTexts{Changed: result.Changed, Version: version, Warnings: warnings}, nil
+	return &rest.ImportedTexts{
+		Changed:  result.Changed,
+		Version:  hunt.Version,
+		Warnings: warnings,
+		Rejudge:  hunt.Rejudge,
+	}, nil
 }

@@ -101,7 +101,7 @@ func New(e engine.Engine, conf Config) *Service {
 		Rejected:  conf.Rejected,
 	})
 	s.Cache = compiled.NewCache(e, conf.Logger, admission.Memory(conf.Memory))
-	s.Editor = editor.New(e, s.Cache, s.Workers, conf.SpreadHunts)
+	s.Editor = editor.New(e, s.Cache, s.Workers, organize.Keys{Engine: e}, conf.SpreadHunts)
 	s.installer = leader.NewInstaller(e, s.Cache, conf.Logger)
 	s.storage = leader.NewStorageMeter(e, s.Cache, conf.Logger)
 	s.periods = leader.NewPeriods(s.meta, conf.Logger)

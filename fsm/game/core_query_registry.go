@@ -63,6 +63,7 @@ func init() {
 	registerQuery(Reader.ExportTeam)
 	registerQuery(Reader.GetCheckpoint)
 	registerQuery(Reader.PlanRejudges)
+	registerQuery(Reader.PlanKeyCorrection)
 	registerQuery(Reader.CompareResults)
 	registerQuery(Reader.GetPlay)
 	registerQuery(Reader.ScanLatePlay)

@@ -121,9 +121,7 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 			}
 			out.Changes = append(out.Changes, after.changedSolves(actual, changed)...)
 		} else if q.Rules != nil {
-			changed = new(*actual)
-			changed.Clues = actual.Clues.Clone() // scoring writes the awards into it
-			after.RescoreTeam(changed, state.Standing{})
+			changed = after.rescoredCopy(actual)
 			if after.ForgetsPastScores(actual) && delaysClue(before, after, actual, now) {
 				out.DropsUnlocks = true
 			}

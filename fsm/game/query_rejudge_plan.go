@@ -74,7 +74,7 @@ func (r Reader) PlanRejudges(q PlanRejudges) (plan []PlannedRejudge, _ error) {
 			return nil, err
 		}
 
-		g := newRejudgePlanner(h, t, &q)
+		g := newRejudgePlanner(h, t, &q, nil)
 		planned, rejected := g.plan(&each, r.logTime())
 		if rejected != nil {
 			return nil, rejected
@@ -91,6 +91,9 @@ type rejudgePlanner struct {
 	*reconstruction
 	query  *PlanRejudges
 	actual *state.Team // the team as it is now; reconstruction.team is the team as the reconstruction rebuilds it
+
+	// corrected, unless it is nil, has the only clues that can lose solves; see PlanKeyCorrection.
+	corrected map[fsm.ClueID]bool
 
 	// strict means that an accepted guess must have been possible under the installed rules.
 	strict  bool
@@ -127,12 +130,13 @@ type clueFindings struct {
 	complete bool
 }
 
-func newRejudgePlanner(h *hunt, t *state.Team, q *PlanRejudges) *rejudgePlanner {
+func newRejudgePlanner(h *hunt, t *state.Team, q *PlanRejudges, corrected map[fsm.ClueID]bool) *rejudgePlanner {
 	g := &rejudgePlanner{
 		reconstruction: newReconstruction(h, t),
 		query:          q,
 		actual:         t,
-		strict:         q.Revoke && q.Clue == "",
+		strict:         q.Revoke && q.Clue == "" && corrected == nil,
+		corrected:      corrected,
 		courses:        newCourseHistory(h, t, t.Division),
 		actualUnlocks:  state.Unlocks{H: &h.Ruleset, T: t},
 		quizzes:        map[string]bool{},
@@ -429,8 +433,7 @@ func (g *rejudgePlanner) count(use guessUse, seq uint32, e *submitted, played fs
 	solvesWhole := whole && (use.right || was.Solved)
 	hasAllParts := !whole && len(found.parts) >= int(parts.Needed)
 	completes := solvesWhole || hasAllParts
-	revokes := g.query.Revoke && g.mayChange(use.clue)
-	keepsSolve := !revokes && use.accepted && was.Solved && seq == was.Accepted.Last()
+	keepsSolve := !g.revokes(use.clue) && use.accepted && was.Solved && seq == was.Accepted.Last()
 	if completes || keepsSolve {
 		found.complete = true
 		g.solve(n, played)
@@ -448,6 +451,11 @@ func (g *rejudgePlanner) mayChange(i int) bool {
 	return cmp.Or(g.query.Clue, g.h.Rules.Clues[i].ID) == g.h.Rules.Clues[i].ID
 }
 
+// revokes reports whether clue i of the rules can lose its solve.
+func (g *rejudgePlanner) revokes(i int) bool {
+	return g.query.Revoke && g.mayChange(i) && (g.corrected == nil || g.corrected[g.h.Rules.Clues[i].ID])
+}
+
 // commands turns the findings into one Rejudge for each clue, with the guesses that count for it. It returns only the
 // commands that have an effect, ordered by the time of their solves.
 func (g *rejudgePlanner) commands(mark view.Mark, now fsm.Time) (plan []PlannedRejudge, _ *fsm.Error) {
@@ -460,7 +468,7 @@ func (g *rejudgePlanner) commands(mark view.Mark, now fsm.Time) (plan []PlannedR
 			Clue:   g.h.Rules.Clues[i].ID,
 			Mark:   mark,
 			Right:  found.right,
-			Revoke: g.query.Revoke,
+			Revoke: g.revokes(i),
 			Spent:  g.team.Progress(g.h.Numbers[i]).Spent,
 		}
 		was := g.actual.Progress(g.h.Numbers[i])

@@ -128,7 +128,7 @@ func TestImportIntoAsksAboutARewordedOption(t *testing.T) {
 		h.wantScore("slow", score)
 
 		// The answer does not apply to the next edit.
-		h.run(0, "hunt import --into q --changed new "+h.file(start+"Mexico,Canada,1\n"), "is now version")
+		h.run(0, "hunt import --into q --changed new --yes "+h.file(start+"Mexico,Canada,1\n"), "is now version")
 		h.run(0, "hunt submissions q", `red[^\n]*(USA|United States)`)
 	}
 }

@@ -107,14 +107,29 @@ func WithKey(key string) Option { return func(k *call) { k.key = cmp.Or(key, k.k
 func IfMatch(etag string) Option { return func(k *call) { k.ifMatch = etag } }
 
 // Confirm applies a change even if it alters recorded results; see [ResultsChangeOf].
-func Confirm() Option {
+//
+// After an edit of answers it means that the key has changed, so past verdicts stay.
+func Confirm() Option { return func(k *call) { k.setFlag(rest.ConfirmParam) } }
+
+// Revoke says that an edited key was wrong: past guesses are judged again, which gives solves and takes solves away.
+// Only a repetition completes an interrupted correction, so a call with [IfMatch] is retried after an unknown outcome.
+func Revoke() Option {
 	return func(k *call) {
-		separator := "?"
-		if strings.Contains(k.path, "?") {
-			separator = "&"
+		k.setFlag(rest.RevokeParam)
+		k.revokes = true
+		if k.onRevoke != nil {
+			k.onRevoke()
 		}
-		k.path += separator + rest.ConfirmParam + "=true"
 	}
+}
+
+// setFlag sets a parameter of the query to true.
+func (k *call) setFlag(name string) {
+	separator := "?"
+	if strings.Contains(k.path, "?") {
+		separator = "&"
+	}
+	k.path += separator + name + "=true"
 }
 
 // SaveETag stores the ETag of a successful response, for IfMatch.
@@ -133,6 +148,9 @@ type call struct {
 
 	idempotent bool // it can be retried after an unknown outcome
 	longPoll   bool // the node delays its response until something changes
+
+	revokes  bool   // see Revoke
+	onRevoke func() // is called by Revoke, unless it is nil
 
 	body any               // encoded as JSON, or
 	raw  []byte            // sent unchanged, or

@@ -97,8 +97,8 @@ type Client struct {
 	// Retrying, if set, is called with the error before each retry.
 	Retrying func(error)
 	// Confirming, if set, is called when a request is rejected because it would change recorded results, which
-	// rejection.Results describes. If it returns nil, the request is repeated with [Confirm]. Otherwise the call
-	// fails with the returned error.
+	// rejection.Results describes. If it returns nil, the request is repeated with [Confirm], and if it returns
+	// [ErrKeyWasWrong], also with [Revoke]. Otherwise the call fails with the returned error.
 	Confirming func(rejection *rest.Problem) error
 
 	preferred atomic.Uint32 // index into Addrs of the node to try first

@@ -57,7 +57,9 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 
 	var rejection rest.Problem
 	_ = json.Unmarshal(r.body, &rejection) // err was decoded from the same body
-	if err := c.Confirming(&rejection); err != nil {
+	if err := c.Confirming(&rejection); errors.Is(err, ErrKeyWasWrong) {
+		Revoke()(&k)
+	} else if err != nil {
 		return r, err
 	}
 	Confirm()(&k)
@@ -79,6 +81,9 @@ func (c *Client) doWithRetries(ctx context.Context, k call) (reply, error) {
 		}
 		k.raw = raw
 	}
+
+	// The node recognizes the repetition of an edit by its version.
+	k.idempotent = k.idempotent || (k.revokes && k.ifMatch != "" && k.ifMatch != "*")
 
 	retry := c.newRetrier(&k)
 	for {

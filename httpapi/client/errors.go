@@ -17,10 +17,12 @@ var (
 	ErrLost = errors.New("the connection was lost before the response arrived")
 	// ErrStalled means that retries made no progress for Client.GiveUp.
 	ErrStalled = errors.New("no result for too long")
+	// ErrKeyWasWrong is what Client.Confirming returns to repeat a request with [Revoke]. No call returns it.
+	ErrKeyWasWrong = errors.New("the key was wrong")
 )
 
-// ResultsChangeOf returns the effect of a change that was rejected because it needs [Confirm]. It returns nil for any
-// other error.
+// ResultsChangeOf returns the effect of a change that was rejected because it needs [Confirm]. If it has a Rejudge,
+// [Revoke] is the other way to go on. It returns nil for any other error.
 func ResultsChangeOf(err error) *rest.ResultsChange {
 	if e, ok := errors.AsType[*show.ResultsChangeError](err); ok {
 		return e.Change

@@ -31,9 +31,13 @@ func (c *Client) Erase(
 
 // Rejudge runs a rejudge to its end, starting at in.PageToken, and calls each after every step.
 // If the hunt is edited in between, the error is an *fsm.Error of kind Conflict.
+//
+// If a wrong answer would keep its points, a rejudge without in.Revoke needs a confirmation; see Client.Confirming.
 func (c *Client) Rejudge(ctx context.Context, hunt fsm.HuntID, in rest.NewRejudge, each func(*rest.Rejudge)) error {
+	// A decision to revoke holds for the later steps too.
+	remember := func(k *call) { k.onRevoke = func() { in.Revoke = true } }
 	for {
-		step, err := Call(ctx, c, rest.RejudgeHunt, rest.HuntPath{Hunt: hunt}, in)
+		step, err := Call(ctx, c, rest.RejudgeHunt, rest.HuntPath{Hunt: hunt}, in, remember)
 		if err != nil {
 			return err
 		}

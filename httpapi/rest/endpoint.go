@@ -58,6 +58,8 @@ type Operation struct {
 	Idempotent bool
 	// Confirmable means that a request which would alter recorded results is rejected, unless it has ConfirmParam.
 	Confirmable bool
+	// Revocable means that the operation also takes RevokeParam. It requires Confirmable.
+	Revocable bool
 
 	Headers      []string // of the request, other than Idempotency-Key and Cairn-Timeout
 	MaxBody      int64    // bytes of a request in JSON or YAML; the default is MaxShortBody
@@ -106,6 +108,10 @@ const (
 
 // ConfirmParam is the name of the query parameter of a Confirmable operation. Its value is true or false.
 const ConfirmParam = "confirm"
+
+// RevokeParam is the name of the query parameter of a Revocable operation. True says that a key was wrong, so that past
+// guesses are judged again, in both directions.
+const RevokeParam = "revoke"
 
 // StaffCookie is the name of the cookie that holds the session of staff.
 const StaffCookie = "cairn_staff"

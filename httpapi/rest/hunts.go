@@ -37,11 +37,13 @@ var (
 	ReplaceHunt = declare[HuntPath, Document, Hunt](Operation{
 		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: permission.Organize,
 		Summary: "Replace a hunt's document",
-		Doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
+		Doc: "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.\n\nAn edit " +
+			"that would judge past guesses differently needs `revoke` or `confirm`, unless it only adds answers. " +
+			"After an unknown outcome, repeat a request with `revoke`: it makes the changes that are missing.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
 		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
-		Confirmable: true,
-		Sample:      "$document",
+		Confirmable: true, Revocable: true,
+		Sample: "$document",
 	})
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
 		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: permission.Organize,

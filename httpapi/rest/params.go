@@ -28,13 +28,18 @@ type Param struct {
 	Field  reflect.StructField
 }
 
-// AllParams returns the operation's Params and, if it is Confirmable, ConfirmParam, which is no field of a struct.
+// AllParams returns the operation's Params with ConfirmParam and RevokeParam if it takes them. Those two are no fields
+// of a struct.
 func (op *Operation) AllParams() []Param {
 	if !op.Confirmable {
 		return op.Params
 	}
-	confirm := Param{Name: ConfirmParam, Field: reflect.StructField{Type: reflect.TypeFor[bool]()}}
-	return append(slices.Clip(op.Params), confirm)
+	flag := reflect.StructField{Type: reflect.TypeFor[bool]()}
+	all := append(slices.Clip(op.Params), Param{Name: ConfirmParam, Field: flag})
+	if op.Revocable {
+		all = append(all, Param{Name: RevokeParam, Field: flag})
+	}
+	return all
 }
 
 // Sizes of a page, in rows.

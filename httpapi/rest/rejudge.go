@@ -17,10 +17,11 @@ var (
 			"A team gets a solve at the time of its first guess that is now right. One request does a bounded " +
 			"amount of work: repeat it with `page_token` until `done` is true. Any request may be repeated, on " +
 			"any node, and a repetition lists only the changes that were still missing. If the hunt is edited " +
-			"between two steps, the next one fails with `conflict`; start again without the token.\n\nTo undo a " +
-			"rejudge, restore the earlier answers and rejudge with `revoke`.",
+			"between two steps, the next one fails with `conflict`; start again without the token.\n\nIf a " +
+			"wrong answer would keep its points, the first step needs `revoke` or `confirm`.",
 		Errors:     []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
 		Idempotent: true, MaxBody: MaxBody, Fresh: true,
+		Confirmable: true, Revocable: true,
 		Sample: `{"clue": "$open_clue", "accept": "cast iron", "dry_run": true}`,
 	})
 	ListHuntSubmissions = declare[HuntSubmissionsParams, None, HuntSubmissions](Operation{
@@ -132,31 +133,6 @@ type Rejudge struct {
 type RejudgeProgress struct {
 	Teams int `json:"teams"` // The number of teams that have been judged.
 	Total int `json:"total"` // The number of teams in the hunt.
-}
-
-// RejudgeChange is the effect of a rejudge on one clue of one team. If Before and After
-// are both solved, the solve has moved to the time of another guess. If both are partial,
-// the team has other parts.
-type RejudgeChange struct {
-	Team fsm.TeamID `json:"team"` // The team's id.
-	Name string     `json:"name"` // The team's name.
-	Clue fsm.ClueID `json:"clue"` // The clue's id.
-	// Before is the team's state of the clue before the rejudge.
-	Before string `json:"before" enum:"unsolved,partial,solved"`
-	// After is its state afterwards.
-	After string `json:"after" enum:"unsolved,partial,solved"`
-	// At is the time of the guess that now solves the clue, or that found its latest part.
-	At *fsm.Time `json:"at,omitempty"`
-	// Answer is the text of that guess, abbreviated to 64 bytes. A check-in has none.
-	Answer string `json:"answer,omitempty"`
-	// AnswerText has the texts of the choices that the guess selects, if it does.
-	AnswerText string `json:"answer_text,omitempty"`
-	// WrongAnswer is the answer that the team had been credited for, and that is now wrong. For choices it has their
-	// texts. Only a rejudge with revoke looks for such answers.
-	WrongAnswer string `json:"wrong_answer,omitempty"`
-	// Points is the change of the team's score, by the clue's initial points and without
-	// bonuses or late penalties.
-	Points int64 `json:"points,omitempty"`
 }
 
 // HuntSubmission is a submission with the team that made it.

@@ -43,6 +43,9 @@ type (
 	PlaceChange   = show.PlaceChange
 	ResultsChange = show.ResultsChange
 	Consequence   = show.Consequence
+	OtherEffect   = show.OtherEffect
+	Rejudged      = show.Rejudged
+	RejudgeChange = show.RejudgeChange
 	Point         = show.Point
 	Privacy       = show.Privacy
 	Prize         = show.Prize

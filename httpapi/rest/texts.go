@@ -23,8 +23,9 @@ var (
 		Doc: "The body is an export of the texts, or a part of it, in UTF-8 and of at most 16 MiB. A new column adds " +
 			"its language. An empty cell changes nothing, and no text in the default language is replaced. " +
 			"Clearing a row's `status` confirms its outdated translations.",
-		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
-		Fresh:  true,
+		Errors:      []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Fresh:       true,
+		Confirmable: true, Revocable: true,
 		Sample: "key,de\ntitle,Die Altstadt",
 	})
 )
@@ -34,6 +35,9 @@ type ImportedTexts struct {
 	Changed  int           `json:"changed"`  // translations that were added, replaced or confirmed
 	Version  uint64        `json:"version"`  // of the hunt afterwards
 	Warnings []TextWarning `json:"warnings"` // at most 100 rows that were skipped or need a check
+
+	// Rejudge is as in a hunt, if translated answers have changed.
+	Rejudge *Rejudged `json:"rejudge,omitempty"`
 }
 
 // TextWarning is about a row of an imported file whose original text the hunt does not have.

@@ -41,6 +41,15 @@ func (s *Session) IsStaff() bool { return s.req.Who != nil && !s.req.Who.IsTeam(
 // Confirm lets the session's changes alter recorded results. The audit log marks them as confirmed.
 func (s *Session) Confirm() { s.confirmed = true }
 
+// Confirmed reports whether Confirm was called.
+func (s *Session) Confirmed() bool { return s.confirmed }
+
+// Revoke says that the keys which the session edits were wrong, so that past guesses are judged again.
+func (s *Session) Revoke() { s.revokes = true }
+
+// Revokes reports whether Revoke was called.
+func (s *Session) Revokes() bool { return s.revokes }
+
 // Act starts the audit record of something that the caller is about to do, which the service that
 // does it describes. It is zero, and so not recorded, unless the caller is staff.
 func (s *Session) Act() audit.Act {

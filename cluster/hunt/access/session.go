@@ -74,6 +74,7 @@ type Session struct {
 	age        engine.Staleness // of the oldest read so far
 	public     bool             // see ViewAsPublic
 	confirmed  bool             // see Confirm
+	revokes    bool             // see Revoke
 }
 
 // Authorize opens a session. Its errors are, in order of precedence:

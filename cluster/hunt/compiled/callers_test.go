@@ -20,7 +20,7 @@ import (
 )
 
 func newEditor(e engine.Engine, c *compiled.Cache) *editor.Editor {
-	return editor.New(e, c, worker.NewPool(worker.Config{}), false)
+	return editor.New(e, c, worker.NewPool(worker.Config{}), nil, false)
 }
 
 // TestNothingIsCompiledWithoutLease covers the cache, and the packages that parse documents under its leases.

@@ -42,6 +42,13 @@ func (e *Editor) AcceptClaims(ctx context.Context, act audit.Act, h *compiled.Hu
 func (e *Editor) Put(
 	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte,
 ) (*Result, error) {
+	return e.PutKeys(ctx, act, id, ifVersion, source, AskOrKeep)
+}
+
+// PutKeys is Put for a caller that decides about the past guesses.
+func (e *Editor) PutKeys(
+	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte, past PastGuesses,
+) (*Result, error) {
 	declared, err := e.IDOf(ctx, source)
 	if err != nil {
 		return nil, err
@@ -64,6 +71,12 @@ func (e *Editor) Put(
 		return nil, err
 	}
 
+	p.keys, p.past = p.keyEdit(past, entry.Correction), past
+	var correction []byte
+	if past == JudgeAgain && e.meta.State().Level() >= 7 {
+		correction = p.keys.encode(doc)
+	}
+
 	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, id, p.previous, false))
 	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
 	res, err := e.store(ctx, act, id, p.Stored, p, func(stored storedDocument) controller.Command {
@@ -78,6 +91,7 @@ func (e *Editor) Put(
 			Listing:     listing,
 			IfOtherRuns: otherRuns,
 			OnlyContent: onlyContent,
+			Correction:  correction,
 		}
 	})
 	if err != nil {
@@ -85,13 +99,20 @@ func (e *Editor) Put(
 	}
 
 	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored)
+	if err == nil {
+		_, err = e.Publish(ctx, h)
+	}
+	if err != nil && past == JudgeAgain { // the installation completes in the background, but the rejudge does not
+		return nil, errNotJudged
+	} else if err != nil {
+		return nil, err
+	}
+
+	rejudged, err := e.rejudge(ctx, act, h, p)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := e.Publish(ctx, h); err != nil {
-		return nil, err
-	}
-	return &Result{Hunt: h, Advice: p.Advice}, nil
+	return &Result{Hunt: h, Advice: p.Advice, Rejudge: rejudged}, nil
 }
 
 // prepareEdit is prepare for the hunt with an id, whose entry is empty if it does not exist.

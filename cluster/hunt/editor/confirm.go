@@ -80,13 +80,15 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 	edit = cmp.Or(edit, &prepared{completed: &completed{Stored: h.JSON}, doc: h.Document, rules: ofDocument})
 	before := compiled.CompleteRules(*ofDocument, &entry, len(h.JSON))
 	after := compiled.CompleteRules(*edit.rules, next, len(edit.Stored))
+	change := standings.Change{Document: edit.doc}
 	if !reflect.DeepEqual(scoringPart(*before), scoringPart(*after)) || !standings.SameValues(h.Document, edit.doc) {
-		err = standings.CheckChange(ctx, e.engine, h, standings.Change{Rules: after.Encode(), Document: edit.doc})
+		change.Rules = after.Encode()
+		err = standings.CheckChange(ctx, e.engine, h, change)
 	}
 	if pause, ok := cmd.(*catalog.EditPauses); ok && !pause.Remove {
 		err = standings.WithWarnings(err, h.WarnEarlyStart(pause.Pause.From))
 	}
-	return standings.AddWarnings(ctx, e.engine, h, before, after, err)
+	return e.checkKeys(ctx, h, change, edit, standings.AddWarnings(ctx, e.engine, h, before, after, err))
 }
 
 // checkClosing applies standings.CheckClosing if a hunt that is being played gets the state closed.

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/document/pairing"
 	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/show"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -91,7 +92,8 @@ type Advice struct {
 // Result is the version of a hunt that has a posted document.
 type Result struct {
 	*compiled.Hunt
-	Advice Advice
+	Advice  Advice
+	Rejudge *show.Rejudged // what an edit of keys has done to past guesses, or a rejudge would do; or nil
 }
 
 // completeInput holds a posted document, and the arguments of document.Document.Generate.
@@ -244,6 +246,9 @@ type prepared struct {
 	salt     [32]byte
 	secret   []byte         // from which its codes are generated
 	previous *compiled.Hunt // empty for a new hunt; see Editor.replaced
+
+	keys KeyEdit
+	past PastGuesses
 }
 
 // smallPrevious is the largest compiled size, in bytes, of a hunt whose edit the node may check itself. The check

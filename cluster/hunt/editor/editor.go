@@ -8,9 +8,11 @@
 //     its winner (prizes.go).
 //  3. Commit: the encrypted document is stored, and the controller records the new version (commit.go).
 //  4. Publish: the leader of each of the hunt's partitions installs that version ([Editor.Publish]).
+//  5. Rejudge: if the edit corrects a key that was wrong, the past guesses are judged again (keys.go).
 //
 // A change is durable after step 3. If a partition does not confirm step 4 before the deadline, the error is
-// OutcomeUnknown, and package leader completes the change in the background.
+// OutcomeUnknown, and package leader completes the change in the background. Only a repetition of the request
+// completes step 5.
 package editor
 
 import (
@@ -22,22 +24,24 @@ import (
 
 // Editor changes hunts. It has no state of its own, and is safe for concurrent use.
 type Editor struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	cipher  *atrest.Cipher
-	cache   *compiled.Cache
-	workers *worker.Pool
-	spread  bool // see catalog.CreateHunt
+	engine   engine.Engine
+	meta     engine.Metadata
+	cipher   *atrest.Cipher
+	cache    *compiled.Cache
+	workers  *worker.Pool
+	rejudger Rejudger
+	spread   bool // see catalog.CreateHunt
 }
 
 // New returns the editor of a node. If spread is set, the hunts that it creates are never small.
-func New(e engine.Engine, cache *compiled.Cache, workers *worker.Pool, spread bool) *Editor {
+func New(e engine.Engine, cache *compiled.Cache, workers *worker.Pool, rejudger Rejudger, spread bool) *Editor {
 	return &Editor{
-		engine:  e,
-		meta:    e.Metadata(),
-		cipher:  e.Keyring().Cipher(),
-		cache:   cache,
-		workers: workers,
-		spread:  spread,
+		engine:   e,
+		meta:     e.Metadata(),
+		cipher:   e.Keyring().Cipher(),
+		cache:    cache,
+		workers:  workers,
+		rejudger: rejudger,
+		spread:   spread,
 	}
 }

@@ -88,7 +88,11 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 			session.Ref().ID)
 	}
 
-	result, err := s.editor.Put(ctx, session.Act(), session.Ref().ID, ifVersion, source)
+	past := editor.AskOrKeep
+	if session.Revokes() {
+		past = editor.JudgeAgain
+	}
+	result, err := s.editor.PutKeys(ctx, session.Act(), session.Ref().ID, ifVersion, source, past)
 	if err != nil {
 		return nil, err
 	}
@@ -96,6 +100,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	h := result.Hunt
 	view := s.fullView(session, h)
 	view.advise(&result.Advice)
+	view.Rejudge = result.Rejudge
 	if !lost {
 		view.warn(s.warnKeptUnlocks(ctx, session, current, h))
 		view.warn(s.warnMovedStart(ctx, session, current, h))

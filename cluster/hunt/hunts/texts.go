@@ -50,26 +50,32 @@ func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]b
 	return *table, nil
 }
 
-// ImportTexts stores the translations in a CSV file, and returns the hunt's version afterwards. That is a new one
+// ImportTexts stores the translations in a CSV file, and returns the hunt afterwards. It has a new version
 // only if a translation has changed. See translation.Import. It needs permission.Organize.
 func (s *Service) ImportTexts(
 	ctx context.Context, session *access.Session, file *worker.File,
-) (result *translation.Imported, version uint64, err error) {
+) (result *translation.Imported, view *View, err error) {
 	if err := session.Require(permission.Organize); err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
 
 	result, err = importTextsTask.Run(ctx, s.workers, &session.Hunt().JSON, worker.Options{File: file})
-	if err != nil || result.Changed == 0 {
-		return result, session.Version(), err
+	if err != nil {
+		return nil, nil, err
+	}
+	if result.Changed == 0 {
+		if !session.Revokes() {
+			return result, s.Get(session), nil
+		}
+		result.JSON = session.Hunt().JSON // the request may repeat a correction that was interrupted
 	}
 
-	view, err := s.Put(ctx, session, session.Version(), result.JSON)
+	view, err = s.Put(ctx, session, session.Version(), result.JSON)
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
-		return nil, 0, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time; import the file again")
+		return nil, nil, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time; import the file again")
 	}
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
-	return result, view.Version, nil
+	return result, view, nil
 }

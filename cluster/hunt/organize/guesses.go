@@ -86,6 +86,18 @@ func (s *Guesses) Rejudge(ctx context.Context, session *access.Session, r Rejudg
 	if err != nil {
 		return nil, err
 	}
+
+	// A further answer or a mark says what is meant. Any other rejudge may follow the correction of a wrong key.
+	isPlain := !r.Revoke && !r.DryRun && r.Accept == "" && r.Mark == nil
+	if isPlain && r.Version == 0 && !session.Confirmed() {
+		plan := func(ctx context.Context) (*standings.RejudgePlan, error) {
+			return src.planRevocation(ctx, r.RejudgeOptions)
+		}
+		if err := standings.CheckKeptSolves(ctx, s.engine, session.Hunt(), plan); err != nil {
+			return nil, err
+		}
+	}
+
 	src.Act = session.BulkAct("hunt.rejudge",
 		audit.Details(audit.Labeled("clue", r.Clue), audit.Flag(r.Revoke, "revoke")))
 	return src.Rejudge(ctx, r.RejudgeOptions, r.From)
@@ -166,7 +178,8 @@ func (s *Guesses) accept(ctx context.Context, session *access.Session, r Rejudge
 		return document.NewMatcher(doc), nil
 	}
 
-	result, err := s.editor.Put(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON())
+	result, err := s.editor.PutKeys(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON(),
+		editor.LeaveToCaller)
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
 		return nil, fsm.Errorf(fsm.Conflict,
 			"the hunt was edited at the same time, and the answer was not added; repeat the request")

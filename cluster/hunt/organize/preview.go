@@ -50,12 +50,8 @@ func (s source) planFrom(
 ) (teams []game.PreviewTeam, err error) {
 	for {
 		for _, p := range plans {
-			q := game.PreviewTeam{Team: p.Team}
-			for i := range p.commands {
-				q.Commands = append(q.Commands, game.Plan(&p.commands[i]))
-			}
-			if len(q.Commands) > 0 {
-				teams = append(teams, q)
+			if len(p.commands) > 0 {
+				teams = append(teams, p.previewTeam())
 			}
 		}
 		if len(teams) > standings.MaxPreviewTeams {
@@ -72,6 +68,14 @@ func (s source) planFrom(
 			return nil, err
 		}
 	}
+}
+
+func (p *teamPlan) previewTeam() game.PreviewTeam {
+	q := game.PreviewTeam{Team: p.Team}
+	for i := range p.commands {
+		q.Commands = append(q.Commands, game.Plan(&p.commands[i]))
+	}
+	return q
 }
 
 // LateActions names some late actions of a team.

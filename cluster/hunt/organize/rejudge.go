@@ -95,7 +95,7 @@ func (s source) judgeBatch(ctx context.Context, o RejudgeOptions, b batch, step 
 	}
 
 	// Ranks depend on all teams, so the effect of the whole rejudge is found before its first change.
-	if !o.DryRun && b.after == "" && step.Results == nil {
+	if !o.DryRun && b.after == "" && step.Results == nil && s.Keys == nil {
 		planAll := func(ctx context.Context) ([]game.PreviewTeam, error) { return s.planFrom(ctx, o, b, plans) }
 		step.Results = standings.ReportRepair(ctx, s.Engine, s.Session, planAll)
 	}
@@ -138,7 +138,8 @@ type teamPlan struct {
 	commands []game.Rejudge // parallel to changes, until commit
 	changes  []view.ClueChange
 
-	wrongAnswers map[fsm.ClueID]string // see view.ClueChange
+	wrongAnswers      map[fsm.ClueID]string // see view.ClueChange
+	judgedDifferently bool                  // see source.judgesDifferently; only for a plan with changes
 
 	lacksPosition   bool              // a guess would be right if it had a position at its clue's place
 	withoutPosition []view.ClueChange // see RejudgeStep
@@ -155,6 +156,11 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
 	}
+	if s.Keys != nil && len(s.Keys.revokes) == 1 { // the guesses at other clues need not be sent
+		for clue := range s.Keys.revokes {
+			scan.Clue = clue
+		}
+	}
 
 	planPartition := func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
 		plans := make([]*teamPlan, len(teams))
@@ -167,7 +173,13 @@ func (s source) plan(ctx context.Context, o RejudgeOptions, b batch) ([]*teamPla
 		if err := s.preview(read, o, plans); err != nil {
 			return nil, err
 		}
-		return plans, s.findWithoutPosition(ctx, read, o, teams, plans)
+		if s.Keys == nil {
+			return plans, s.findWithoutPosition(ctx, read, o, teams, plans)
+		}
+		for i, p := range plans {
+			p.judgedDifferently = s.Keys.before != nil && len(p.changes) > 0 && s.judgesDifferently(&teams[i])
+		}
+		return plans, nil
 	}
 
 	parts, err := scanBatch(ctx, s, b, scan, planPartition)
@@ -234,6 +246,9 @@ func (s source) matchTeam(
 	firstFree := map[fsm.ClueID]string{}
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
+		if !s.Keys.covers(g) {
+			continue
+		}
 
 		// A guess from the wrong location used no attempt and cost nothing. A team could thus try every answer from
 		// afar, and hope that the location is corrected later. So only the team's first such answer to a clue
@@ -273,7 +288,8 @@ func (s source) matchTeam(
 		// Revoke a guess that was accepted for a clue, and no longer matches it.
 		for _, clue := range g.AcceptedFor {
 			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })
-			if o.Revoke && !right && (decidable(g, outcome.Match) || s.wrongAnywhere(t.Team, clue, g)) {
+			revocable := o.Revoke && s.Keys.mayRevoke(clue)
+			if revocable && !right && (decidable(g, outcome.Match) || s.wrongAnywhere(t.Team, clue, g)) {
 				cmd := commandFor(clue)
 				cmd.Wrong = append(cmd.Wrong, g.Seq)
 				out.wrongAnswers[clue] = view.Abbreviate(g.Answer)
@@ -333,8 +349,7 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 			break
 		}
 
-		query := game.PlanRejudges{Version: s.Version, Teams: teams, Clue: o.Clue, Revoke: o.Revoke}
-		planned, _, err := call.Read(read, s.scope(), query)
+		planned, err := s.readPlan(read, o, teams)
 		if err != nil {
 			return asTeamChanged(err)
 		}
@@ -346,6 +361,25 @@ func (s source) preview(read engine.ReadFunc, o RejudgeOptions, plans []*teamPla
 		}
 	}
 	return nil
+}
+
+// readPlan asks a partition for the commands that would change some of its teams.
+func (s source) readPlan(
+	read engine.ReadFunc, o RejudgeOptions, teams []game.TeamRejudges,
+) (planned []game.PlannedRejudge, err error) {
+	if s.Keys == nil {
+		query := game.PlanRejudges{Version: s.Version, Teams: teams, Clue: o.Clue, Revoke: o.Revoke}
+		planned, _, err = call.Read(read, s.scope(), query)
+		return planned, err
+	}
+	planned, _, err = call.Read(read, s.scope(), game.PlanKeyCorrection{
+		Version:   s.Version,
+		Teams:     teams,
+		Corrected: s.Keys.corrected,
+		Preview:   o.DryRun,
+		Rules:     s.Keys.rules,
+	})
+	return planned, err
 }
 
 // commit replaces the predicted changes of each plan with those that were made.

@@ -27,7 +27,8 @@ type source struct {
 	// Only for Rejudge.
 	Team    fsm.TeamID      // if it is set, no other team is read
 	Mark    *answer.Mark    // if it is set, only the teams that sent its answer change
-	Session *access.Session // of the request
+	Session *access.Session // of the request; nil with Keys
+	Keys    *keyScope       // if it is set, the rejudge follows an edit of keys
 
 	Document *document.Document // only for FindSharedAnswers
 }
@@ -68,6 +69,19 @@ func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 		}
 	}
 	return b, err
+}
+
+// eachBatch passes all batches to visit, in order, until that fails.
+func (s source) eachBatch(ctx context.Context, visit func(batch) error) error {
+	for after := fsm.TeamID(""); ; {
+		b, err := s.nextBatch(ctx, after)
+		if err == nil {
+			err = visit(b)
+		}
+		if after = b.until; err != nil || after == "" {
+			return err
+		}
+	}
 }
 
 // scanBatch reads a batch, passes the teams of every partition to each, and returns its results. If a query that

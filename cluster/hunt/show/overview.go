@@ -41,6 +41,10 @@ type Overview struct {
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
 	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
 
+	// Rejudge is only in the response to an edit. With revoke, it has the changes that the edit has made to past
+	// verdicts. Otherwise it is present if the edit has added answers that rejudgeHunt would count.
+	Rejudge *Rejudged `json:"rejudge,omitempty"`
+
 	// Occasion chooses the words and the navigation of the pages. For example, a lesson has pupils and questions.
 	Occasion string `json:"occasion,omitempty" enum:"party,lesson,photos,walk"`
 

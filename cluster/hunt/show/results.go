@@ -18,6 +18,19 @@ type ResultsChange struct {
 	Warning bool `json:"warning,omitempty"`
 	// Consequences lists what the problem's detail names. It is present with warning.
 	Consequences []Consequence `json:"consequences,omitempty"`
+
+	// Rejudge is present if past verdicts disagree with a key. Repeat the request with revoke=true if the key was
+	// wrong: rejudge, teams and places are the effect of that. Repeat it with confirm=true to keep the verdicts.
+	Rejudge *Rejudged `json:"rejudge,omitempty"`
+	// WithoutRevoke is present beside rejudge if an edit needs a confirmation even when the verdicts stay.
+	WithoutRevoke *OtherEffect `json:"without_revoke,omitempty"`
+}
+
+// OtherEffect is the effect of an edit of a key if the past verdicts stay.
+type OtherEffect struct {
+	Teams   int           `json:"teams"`             // the number of teams whose score, time, rank or grade would change
+	Places  []PlaceChange `json:"places"`            // the 20 with the best rank before or after, in their new order
+	Warning bool          `json:"warning,omitempty"` // the problem's detail names a further consequence
 }
 
 // Consequence is something that a change would do beyond scores, times and ranks.

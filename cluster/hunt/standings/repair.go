@@ -28,11 +28,7 @@ func ReportRepair(
 	ctx context.Context, e engine.Engine, session *access.Session,
 	plan func(context.Context) ([]game.PreviewTeam, error),
 ) *show.ResultsChange {
-	limit := MaxReportTime
-	if deadline, ok := ctx.Deadline(); ok {
-		limit = min(limit, time.Until(deadline)/4)
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := limitReport(ctx)
 	defer cancel()
 
 	if session.Load(ctx) != nil {
@@ -60,6 +56,15 @@ func ReportRepair(
 		return unknownEffect
 	}
 	return &show.ResultsChange{Teams: len(effect.Places), Places: leadingPlaces(effect.Places, session.Team())}
+}
+
+// limitReport applies MaxReportTime.
+func limitReport(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := MaxReportTime
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, time.Until(deadline)/4)
+	}
+	return context.WithTimeout(ctx, limit)
 }
 
 // NoEffect is the report of a repair that changes no result.

@@ -73,6 +73,9 @@ type Hunt struct {
 	// PeriodsRestarted is the time of the last such correction, or 0. See Catalog.PeriodStart.
 	PeriodsSuspended bool     `cbor:"167,keyasint,omitempty"`
 	PeriodsRestarted fsm.Time `cbor:"168,keyasint,omitempty"`
+
+	// Correction is that of the PutHunt that has stored the document.
+	Correction []byte `cbor:"169,keyasint,omitempty" level:"7"`
 }
 
 // Tenant returns the name of the hunt's tenant: the group of hunts that have one share of a node's capacity between

@@ -161,6 +161,10 @@ type PutHunt struct {
 	// has compared the document's voucher codes with the codes of these runs, and the digest proves that the runs have
 	// not changed since. Apply cannot compare the codes itself, because documents are encrypted.
 	IfOtherRuns [32]byte `cbor:"130,keyasint,omitzero"`
+
+	// Correction names the clues whose guesses the proposer judges again after this edit, in a form that the catalog
+	// does not read. If the proposer is interrupted, a retry of the request finds those clues in the hunt.
+	Correction []byte `cbor:"169,keyasint,omitempty" level:"7"`
 }
 
 // Kind allows a retry, because IfVersion rejects a late retry.
@@ -207,6 +211,7 @@ func (c *PutHunt) apply(t *Tx) Result {
 	h.Hash = c.Hash
 	h.Listing = c.Listing.clone()
 	h.HasPrizes = c.HasPrizes
+	h.Correction = append([]byte(nil), c.Correction...)
 	h.Version++
 	h.Document = h.Version
 

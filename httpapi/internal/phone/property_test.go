@@ -188,13 +188,13 @@ func (r *run) intervene() {
 	g := r.g
 	post := func(url string, body any) {
 		if r.do("POST", url, apitest.Organizer, body).Code < 300 {
-			r.seen[path.Base(url)]++
+			r.seen[path.Base(strings.TrimSuffix(url, "?confirm=true"))]++
 		}
 	}
 	switch g.IntN(8) {
 	case 0, 1:
 		r.edit()
-		post(huntPath+"/rejudge", object{"revoke": g.oneIn(2)})
+		post(apitest.Confirmed(huntPath+"/rejudge"), object{"revoke": g.oneIn(2)})
 	case 2:
 		post(huntPath+"/state", object{"state": pick(g, "paused", "closed")})
 		r.act(g.action(r.reconnect().Clues.Clues))

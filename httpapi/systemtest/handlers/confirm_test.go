@@ -251,14 +251,14 @@ func TestPlayDuringAComparisonIsNoChange(t *testing.T) {
 var unconfirmedWrites = map[string]string{
 	"it is play, or adds teams and their play": `importTeams joinTeam submitGuess importSubmissions
 		importResults askQuestion setPageState confirmPack`,
-	"it is meant to change a result": `undoAdjustment rejudgeHunt acceptPhoto rejectInboxItem reopenInboxItem
+	"it is meant to change a result": `undoAdjustment acceptPhoto rejectInboxItem reopenInboxItem
 		answerQuestion decideLatePlay acceptClaimedTimes deleteTeam resetTeam resetHunt repairHuntTime recoverPartitions
 		withdrawPhoto`,
 	"it creates or removes a whole hunt": `createHunt createRun createCopy importArchive restoreHunt deleteHunt
 		trashHunt untrashHunt deleteOwner`,
 	"it stores nothing": `validateHunt rehearseHunt rescheduleHunt tryGuess previewClue importHunt readRoster
 		previewResults findRun findHunt`,
-	"it changes texts, files, or what is shown": `importTexts sendNotice uploadMedia deleteMedia hidePhoto unhidePhoto
+	"it changes texts, files, or what is shown": `sendNotice uploadMedia deleteMedia hidePhoto unhidePhoto
 		freezeHunt revealHunt eraseHunt claimInboxItem releaseInboxItem createWebhook deleteWebhook`,
 	"it concerns prizes": `redeemPrizeTicket unredeemPrizeTicket collectPrize uncollectPrize givePrize approveHeldWins
 		revokePrize resumePrize`,

@@ -96,7 +96,7 @@ func TestACorrectedKeyPrevailsOverAnEarlierMark(t *testing.T) {
 		h.wantReport("ada 100%: first 1", "ben 100%: first 1")
 
 		// A file that brings the mark back cannot be told from one whose author means it.
-		h.wantText(h.try("PUT", "", testDocument(clues("Cat"))), "is marked wrong")
+		h.wantText(h.try("PUT", "?confirm=true", testDocument(clues("Cat"))), "is marked wrong")
 	})
 }
 

@@ -102,7 +102,7 @@ func TestPartialAnswerOutlastsAnEditOfTheParts(t *testing.T) {
 		h.play("ada", "/submissions", `{"clue":"a","answer":"y"}`)
 		h.wantReport("ada 0%: partial 0")
 
-		h.wantStatus(200, h.tryEdit(fmt.Sprintf(clue, "p")), "")
+		h.update(fmt.Sprintf(clue, "p"))
 		h.wantReport("ada 0%: partial 0")
 	})
 }

@@ -105,7 +105,8 @@ func (l *LiveUpdates) Guess(ctx context.Context, node int, team fsm.TeamID, clue
 // rejudge runs all steps of a rejudge.
 func (l *LiveUpdates) rejudge(ctx context.Context, node int, _ string) error {
 	for in := (rest.NewRejudge{}); ; {
-		step, err := client.Call(ctx, l.client.asAdmin(node), rest.RejudgeHunt, rest.HuntPath{Hunt: LiveID}, in)
+		step, err := client.Call(ctx, l.client.asAdmin(node), rest.RejudgeHunt, rest.HuntPath{Hunt: LiveID}, in,
+			client.Confirm())
 		if err != nil || step.Done {
 			return err
 		}

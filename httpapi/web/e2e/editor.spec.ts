@@ -303,16 +303,14 @@ test('a teacher corrects a key, and takes away the points of the wrong choice', 
   await page.getByLabel('Choice 2 is right').check();
   await button(page, 'Save').click();
   const dialog = page.getByRole('dialog');
-  await expect(dialog.getByRole('list', { name: '1 accepted answer is now wrong' })).toHaveText(/Otters.*Oxygen/);
+  await expect(dialog.getByRole('list', { name: 'What would change' })).toHaveText(/Otters.*Oxygen/);
   await teacher.audit('rejudge-question');
 
   await page.setViewportSize({ width: 390, height: 844 });
-  await dialog.getByRole('radio', { name: 'Take them away' }).check();
   await expect(dialog.getByRole('table')).toContainText('Otters');
-  await teacher.audit('rejudge-decided');
-  await button(page, 'Rejudge').click();
-  await page.getByText('The results of 2 teams have changed').click();
-  await teacher.audit('rejudge-effect');
+  await teacher.audit('rejudge-question-phone');
+  await button(dialog, 'The key was wrong').click();
+  await expect(page.getByText('Rejudged: 2 changes.')).toBeVisible();
 
   await expect(pupil.page.getByText('No longer counts')).toBeVisible();
   await expect(pupil.page.getByText('Correct!')).toHaveCount(0);

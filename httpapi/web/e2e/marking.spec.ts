@@ -117,9 +117,8 @@ test('a teacher marks a class of 30 by answer, while the next class begins', asy
     await desk.getByText('bekommen').first().click();
     await desk.getByRole('group', { name: 'Answer 1' }).getByRole('textbox').first().fill('get');
     await button(desk, 'Save').click();
-    await dialog.getByRole('radio', { name: 'Take them away' }).check();
-    await button(dialog, 'Rejudge').click();
-    await expect(dialog).toBeHidden();
+    await button(dialog, 'The key was wrong').click();
+    await expect(button(desk, 'Saved')).toBeVisible();
   });
 
   await test.step('the teacher deletes a question', async () => {

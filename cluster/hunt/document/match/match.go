@@ -88,6 +88,14 @@ func New(hunt Hunt, clues []*Matchable) *Matcher {
 	return m
 }
 
+// Clue returns what New was given for a clue, or nil. The caller must not change it.
+func (m *Matcher) Clue(id fsm.ClueID) *Matchable {
+	if c := m.clues[id]; c != nil {
+		return c.Matchable
+	}
+	return nil
+}
+
 // Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
 // be empty or have passed input.CheckAnswer.
 //

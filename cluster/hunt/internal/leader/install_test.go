@@ -22,7 +22,7 @@ func TestInstallWaits(t *testing.T) {
 		e := hunttest.NewBareEngine()
 		log := slog.New(slog.DiscardHandler)
 		cache := compiled.NewCache(e, log, 0)
-		edit := editor.New(e, cache, worker.NewPool(worker.Config{}), false)
+		edit := editor.New(e, cache, worker.NewPool(worker.Config{}), nil, false)
 		created, _, err := edit.Create(t.Context(), audit.Act{}, []byte(`{"id":"h"}`))
 		if err != nil {
 			t.Fatal(err)

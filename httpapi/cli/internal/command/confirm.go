@@ -35,25 +35,34 @@ func acceptYes(parent *cobra.Command) {
 // Ask prints a question on stderr, and reports whether the user answers yes. Without a terminal, it prints nothing
 // and reports false, so that piped data is never taken for an answer.
 func (a *App) Ask(question string) bool {
+	answer := a.prompt(question + " [y/N]")
+	return answer == "y" || answer == "yes"
+}
+
+// prompt prints a question on stderr, and returns the answer in lower case. Without a terminal, that is empty.
+func (a *App) prompt(question string) string {
 	if !a.Interactive {
-		return false
+		return ""
 	}
 
-	fmt.Fprintf(a.Stderr, "%s [y/N] ", term.Printable(question))
+	fmt.Fprintf(a.Stderr, "%s ", term.Printable(question))
 	line, err := bufio.NewReader(a.Stdin).ReadString('\n')
 	if err != nil { // Ctrl-C or Ctrl-D, which leave the cursor on the question's line
 		fmt.Fprintln(a.Stderr)
-		return false
+		return ""
 	}
-	answer := strings.ToLower(strings.TrimSpace(line))
-	return answer == "y" || answer == "yes"
+	return strings.ToLower(strings.TrimSpace(line))
 }
 
 // confirmResults shows the effect of a request that the server has rejected because it changes recorded results. It
 // returns nil if --yes or the user confirms the request, and otherwise a Conflict.
 func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error {
-	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 	change := rejection.Results
+	if change.Rejudge != nil {
+		return a.askAboutKey(cmd, rejection)
+	}
+
+	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
 	if change.Unknown {
 		p.Printf("This may change scores, times or ranks: %s.\n", rejection.Detail)
 	} else if change.Warning {
@@ -68,13 +77,17 @@ func (a *App) confirmResults(cmd *cobra.Command, rejection *rest.Problem) error 
 	if yes, _ := cmd.Flags().GetBool("yes"); yes || a.Ask("Apply this change?") {
 		return nil
 	}
+	return a.unconfirmed(cmd, rejection, "the change was not applied; to confirm it, repeat the command with --yes")
+}
 
+// unconfirmed returns the Conflict for a rejection that the user has not answered, and prints that if JSON is wanted.
+func (a *App) unconfirmed(cmd *cobra.Command, rejection *rest.Problem, advice string) error {
 	if _, printsBody := cmd.Annotations[PrintsErrorBody]; a.WantsJSON() && !printsBody {
 		if err := a.PrintJSON(rejection); err != nil {
 			return err
 		}
 	}
-	err := fsm.Errorf(fsm.Conflict, "the change was not applied; to confirm it, repeat the command with --yes")
+	err := fsm.Errorf(fsm.Conflict, "%s", advice)
 	err.Reason = fsm.ReasonChangesResults
 	return err
 }

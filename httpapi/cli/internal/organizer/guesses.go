@@ -27,15 +27,14 @@ func huntRejudge(a *command.App) *cobra.Command {
 		Long: `Judge all recorded guesses again, after an answer or a course was corrected, or a team was
 moved to another division. A team gets the solve at the time of its first guess that is now
 right, and a refund of the clue's hints that it bought later. Solves are taken away only with
---revoke, and never those that staff granted. Without --revoke, the command names the teams
-that keep such solves. If it is interrupted, repeat it: it makes the changes that are missing.
+--revoke, and never those that staff granted. If a wrong answer would keep its points, the
+command says so and asks; --yes keeps them. If the command is interrupted, repeat it: it makes
+the changes that are missing.
 
 POINTS is the change at one clue. A second table has the whole effect on all teams' scores,
-times and ranks.
-
-To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
+times and ranks.`,
 		Example: `  cairn hunt rejudge lighthouse --clue tide-table --accept "low tide" --dry-run
-  cairn hunt update -f hunt.yaml && cairn hunt rejudge lighthouse`,
+  cairn hunt rejudge lighthouse --team red`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if mark.Right = right != ""; mark.Right || mark != (rest.AnswerMark{}) {
 				mark.Answer = cmp.Or(right, mark.Answer)
@@ -44,6 +43,15 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			all := &rest.Rejudge{Changes: []rest.RejudgeChange{}}
 			began := time.Now()
 			status := a.StatusLine()
+
+			// A further answer or a mark makes no other answer wrong, and a question has named the wrong answers.
+			mayKeepSolves := !in.Revoke && in.Accept == "" && in.Mark == nil
+			ask := c.Confirming
+			c.Confirming = func(rejection *rest.Problem) error {
+				mayKeepSolves = false
+				return ask(rejection)
+			}
+
 			err := c.Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
 				step.Changes = append(all.Changes, step.Changes...)
 				step.WithoutPosition = append(all.WithoutPosition, step.WithoutPosition...)
@@ -71,13 +79,14 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 					effectText(p, all.Results)
 				}
 				printWithoutPosition(p, all.WithoutPosition)
-				if err == nil && !in.Revoke && in.Accept == "" && in.Mark == nil { // those make no other answer wrong
+				if err == nil && mayKeepSolves {
 					printKeptSolves(ctx, c, p, fsm.HuntID(args[0]), in, all.Changes)
 				}
 			}))
 		}),
 	}
 
+	command.YesFlag(cmd)
 	f := cmd.Flags()
 	f.StringVar((*string)(&in.Clue), "clue", "", "judge only this `CLUE`")
 	f.StringVar((*string)(&in.Team), "team", "", "judge only this `TEAM`")
@@ -94,14 +103,11 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 
 func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool, titles clueTitles) {
 	teams := map[fsm.TeamID]bool{}
-	t := term.NewTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
 	for _, c := range r.Changes {
 		teams[c.Team] = true
-		answer := term.OrDash(cmp.Or(c.AnswerText, c.Answer, c.WrongAnswer))
-		t.Add(c.Team, c.Name, c.Clue, rejudgeText(c.Before, c.After), c.At, answer, c.Points)
 	}
 	if len(teams) > 0 {
-		p.Table(titles.addTo(t))
+		p.Table(titles.addTo(command.RejudgeTable(r.Changes)))
 	}
 	verb := "Changed"
 	if dryRun {
@@ -179,17 +185,6 @@ func printKeptSolves(
 		p.Printf("and %s\n", term.Count(more, "more answer"))
 	}
 	p.Printf("To take these away, repeat the command with --revoke.\n")
-}
-
-// rejudgeText describes a change of a team's state of a clue.
-func rejudgeText(before, after string) string {
-	switch {
-	case before != after:
-		return before + " to " + after
-	case after == "solved":
-		return "solve moved"
-	}
-	return "parts changed"
 }
 
 func huntSubmissions(a *command.App) *cobra.Command {

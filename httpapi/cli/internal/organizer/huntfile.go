@@ -87,7 +87,7 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 
 func huntUpdate(a *command.App) *cobra.Command {
 	var file, ifMatch string
-	var force bool
+	var force, revoke bool
 	cmd := &cobra.Command{
 		Use:   "update -f FILE",
 		Short: "Replace a hunt's document",
@@ -108,29 +108,34 @@ changes a score, a time, a rank or a grade, takes open clues from teams, or void
 that wait for a judge, the command says so and asks. Without a terminal, it applies such
 an edit only with --yes.
 
-  - Past guesses are not judged again. After you change an answer, run "hunt rejudge".
   - A higher price of a hint, a skip or a wrong guess applies only to later play. A
     lower price applies to the past too.
   - A removed clue keeps its points, bonuses, charges and times. To take them back,
     list it under revoked_clues.
   - A clue with a changed ID is a new clue, which every team can solve again for points.
 
+If an edit of answers would judge past guesses differently, the command shows who would
+gain and lose, and asks. With --revoke the key was wrong, and the guesses are judged again;
+if that is interrupted, repeat the command. With --yes alone the key has changed, as after
+a leak, and past verdicts stay.
+
 To apply a corrected sheet, map or CTF, use "hunt import --into".`,
 		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			return updateHunt(ctx, a, c, file, ifMatch, force)
+			return updateHunt(ctx, a, c, file, ifMatch, force, revoke)
 		}),
 	}
 
 	fileFlag(cmd, &file)
 	command.YesFlag(cmd)
+	command.RevokeFlag(cmd, &revoke)
 	cmd.Flags().BoolVar(&force, "force", false, "remove what the file lacks without being asked")
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
 	return cmd
 }
 
 // updateHunt replaces the version of a hunt that has the given ETag, or the current one if that is empty.
-func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string, force bool) error {
+func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, etag string, force, revoke bool) error {
 	// The file is read with the defaults of the hunt that it edits, so the hunt is fetched once its id is known.
 	var before *rest.Hunt
 	var current string
@@ -166,7 +171,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	if err := uploadFiles(ctx, a, c, files); err != nil {
 		return err
 	}
-	h, err := client.Call(ctx, c, rest.ReplaceHunt, hunt, doc.JSON(), client.IfMatch(etag))
+	h, err := replaceHunt(ctx, c, hunt, doc.JSON(), etag, revoke)
 	if err != nil {
 		return err
 	}
@@ -183,6 +188,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 	warnRemovedClues(ctx, a, c, doc)
 	return a.Print(h, func(p *term.Page) {
 		p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
+		printEditedKeys(p, h)
 	})
 }
 

@@ -29,10 +29,10 @@ import (
 
 // importFlags are the flags of "hunt import".
 type importFlags struct {
-	options       importer.Options
-	choices       schema.WrittenChoices
-	dir           string
-	dryRun, force bool
+	options               importer.Options
+	choices               schema.WrittenChoices
+	dir                   string
+	dryRun, force, revoke bool
 
 	into, changed, missing string
 }
@@ -68,7 +68,9 @@ keep their play in rows that were moved, corrected, renamed or restored. The com
   - whether a row or a right option in other words is a correction; --changed answers;
   - before it removes a clue that the source lacks; --missing answers;
   - before it imports a row that may have been misread; --force answers;
-  - before it changes results, or takes clues from teams; --yes answers.
+  - before it changes results, or takes clues from teams; --yes answers;
+  - whether a key was wrong or has changed, if past guesses depend on that; --revoke or
+    --yes answers.
 
 Without a terminal, it changes nothing while a question is open.`,
 		Example: "  cairn hunt import riddles.txt --making riddles > hunt.yaml\n" +
@@ -87,8 +89,8 @@ Without a terminal, it changes nothing while a question is open.`,
 				return a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 					return importInto(ctx, a, c, args[0], flags)
 				})(cmd, args)
-			} else if flags.changed+flags.missing != "" {
-				return command.Usagef("--changed and --missing need --into")
+			} else if flags.changed+flags.missing != "" || flags.revoke {
+				return command.Usagef("--changed, --missing and --revoke need --into")
 			}
 			return withImport(cmd.Context(), a, args[0], flags.options, func(r *importer.Result) error {
 				return writeImport(a, r, flags)
@@ -117,6 +119,7 @@ Without a terminal, it changes nothing while a question is open.`,
 	f.StringVar(&flags.missing, "missing", "",
 		"`WHAT` to do with clues and values that the source lacks: keep, remove-clues or remove")
 	command.YesFlag(cmd)
+	command.RevokeFlag(cmd, &flags.revoke)
 	for _, setting := range []string{"order", "language", "young", "dir"} {
 		cmd.MarkFlagsMutuallyExclusive("into", setting)
 	}

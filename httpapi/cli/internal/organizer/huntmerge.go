@@ -61,7 +61,7 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if open != nil {
 		return open
 	}
-	if len(merged.Changes) == 0 {
+	if len(merged.Changes) == 0 && !flags.revoke { // with it, the command may complete an interrupted correction
 		return printMerge(a, hunt, merged, false)
 	}
 	if reportMisread(a, imported.Rows, merged) && !flags.force && !a.Ask("Import these rows as they were read?") {
@@ -71,7 +71,7 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if err := uploadFiles(ctx, a, c, files); err != nil {
 		return err
 	}
-	hunt, err = client.Call(ctx, c, rest.ReplaceHunt, path, merged.Document.JSON(), client.IfMatch(etag))
+	hunt, err = replaceHunt(ctx, c, path, merged.Document.JSON(), etag, flags.revoke)
 	if err != nil {
 		return err
 	}
@@ -220,10 +220,7 @@ func printMerge(a *command.App, hunt *rest.Hunt, merged *merge.Result, applied b
 			p.Printf("Check the restored clues: " +
 				"pictures, hints, answers and unlocks that you had added do not return.\n")
 		}
-		changesAnswers := func(c rest.ImportChange) bool { return c.Field == "answers" }
-		if applied && slices.ContainsFunc(merged.Changes, changesAnswers) {
-			p.Printf("Past guesses keep their verdicts until you run \"cairn hunt rejudge %s\".\n", hunt.ID)
-		}
+		printEditedKeys(p, hunt)
 	})
 }
 

@@ -114,6 +114,13 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 				"is a conflict with the reason `changes_results`, and the error's `results` has its effect.",
 		})
 	}
+	if op.Revocable {
+		params = append(params, &huma.Param{
+			Name: rest.RevokeParam, In: "query", Schema: &huma.Schema{Type: "boolean"},
+			Description: "The key was wrong: judge past guesses again, which gives solves and takes solves away. " +
+				"With `confirm` alone, the key has changed, and no solve is taken away.",
+		})
+	}
 
 	headers := slices.Clone(op.Headers)
 	if op.Localized {

@@ -3,7 +3,7 @@ import { ApiError, newKey } from '../../data/api';
 import type { Problem } from '../../data/model';
 import { language, reworded } from '../../i18n';
 import { frame as text } from '../../i18n/console';
-import { Canceled } from './confirmation';
+import { Canceled, IncompleteCorrection } from './confirmation';
 import { refresh } from './query';
 
 /** An error whose message is translated and says what to do. */
@@ -32,6 +32,7 @@ export function sentence(detail: string): string {
  */
 export function errorMessage(cause: unknown): string {
   if (cause instanceof Canceled) return '';
+  if (cause instanceof IncompleteCorrection) return text.incompleteCorrection;
   if (cause instanceof UserError) return cause.message;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { dialog, example, expectAccessible, problem, screen, server, textOf, user } from '../../testing';
-import { choose, field, openConsole, press } from '../../testing/console';
+import { changesResults, choose, field, openConsole, press } from '../../testing/console';
 import {
   expectGoldenVersions,
   onCheck,
@@ -181,14 +181,18 @@ describe('when another editor saves', () => {
 });
 
 describe('after teams have played', () => {
-  test('a changed answer leads to a preview of rejudging all clues', async () => {
+  const PUT = 'PUT /v1/hunts/{hunt}';
+
+  test('an added answer leads to a preview of rejudging all clues', async () => {
     const rejudge = example('POST /v1/hunts/{hunt}/rejudge', { next_page_token: undefined });
     rejudge.changes = [
       { team: 'red', name: 'Red Foxes', clue: 'gate', before: 'unsolved', after: 'solved', points: 10 },
     ];
     server.on('POST /v1/hunts/{hunt}/rejudge', rejudge);
-    server.allow('GET /v1/hunts/{hunt}/submissions', 'POST /v1/hunts/{hunt}/results/preview');
+    server.allow('POST /v1/hunts/{hunt}/results/preview');
     await openEditor(park(), 'clue=gate');
+    const offer = { applied: false, gains: 1, losses: 0, total: 1, changes: rejudge.changes };
+    server.on(PUT, async ({ text }) => ({ ...(await store(JSON.parse(text)).json()), rejudge: offer }));
 
     await type('Text', 'portal');
     await save();
@@ -197,35 +201,39 @@ describe('after teams have played', () => {
     expect(dialog().getByLabelText('Clue')).toHaveValue('');
     expect(textOf(dialog().getByRole('list', { name: 'What would change' }))).toMatch(/^Red Foxes The gate \+10/);
     expect(server.bodies('POST /v1/hunts/{hunt}/rejudge')).toEqual([
-      { clue: 'gate', dry_run: true, revoke: true },
       { dry_run: true, revoke: false },
       { dry_run: true, revoke: true },
     ]);
   });
 
   test.each([
-    ['Take them away', [{ clue: 'gate', revoke: true, dry_run: false }], 'The result of 1 team has changed'],
-    ['Keep the points', [], 'The teams keep their points.'],
-  ])('a corrected key names the teams whose answer is now wrong: %s', async (choice, applied, outcome) => {
-    const REJUDGE = 'POST /v1/hunts/{hunt}/rejudge';
+    ['The key was wrong', { confirm: 'true', revoke: 'true' }],
+    ['The key has changed', { confirm: 'true' }],
+  ])('a corrected key shows who would lose, and asks what is meant: %s', async (choice, sent) => {
     const red = { team: 'red', name: 'Red Foxes' };
     const loss = { ...red, clue: 'gate', before: 'solved', after: 'unsolved', wrong_answer: 'door' } as const;
     const places = [{ ...red, before: { rank: 1, score: 10, solves: 1 }, after: { rank: 2, score: 0, solves: 0 } }];
-    server.on(REJUDGE, ({ body }) =>
-      example(REJUDGE, { changes: body.revoke ? [loss] : [], done: true, results: { teams: 1, places } }),
-    );
-    server.allow('GET /v1/hunts/{hunt}/submissions', 'POST /v1/hunts/{hunt}/results/preview');
+    const rejudge = { applied: false, gains: 0, losses: 1, total: 1, changes: [loss] };
     await openEditor(park(), 'clue=gate');
+    let interrupted = false;
+    server.on(PUT, ({ query, text }) => {
+      if (!query.confirm) return changesResults(places, { rejudge, warning: true });
+      if (!query.revoke || interrupted) return store(JSON.parse(text));
+      interrupted = true;
+      return problem(504, 'outcome_unknown');
+    });
 
     await type('Text', 'portal');
-    await save();
-    expect(textOf(dialog().getByRole('list', { name: '1 accepted answer is now wrong' }))).toBe('Red Foxes door');
-    expect(dialog().getByRole('button', { name: 'Rejudge' })).toBeDisabled();
+    await press('Save');
+    expect(textOf(dialog().getByRole('list', { name: 'What would change' }))).toBe(
+      'Red Foxes The gate door Taken away',
+    );
+    await expectAccessible();
 
-    await user.click(dialog().getByRole('radio', { name: choice }));
-    await press('Rejudge');
-    expect(server.bodies(REJUDGE).filter((body) => !body.dry_run)).toEqual(applied);
-    expect(screen.getByText(outcome)).toBeVisible();
+    await press(choice);
+    expect(server.last(PUT).query).toEqual({ session: 'staff', ...sent });
+    expect(screen.getByText('Saved')).toBeVisible();
+    expect(screen.queryByRole('button', { name: 'Preview rejudge' })).toBeNull();
   });
 
   test('deleting a clue that no team has solved offers a rejudge too, because later clues may count now', async () => {

@@ -33,7 +33,6 @@ import { FollowStartDialog } from '../teams/ShiftStarts';
 import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
 import { addressWarningOf, NeedsPublicAddress } from '../ui/AddressWarning';
-import { neededRejudge } from './correctedAnswers';
 import './editor.css';
 import { asText, type JsonObject } from './json';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
@@ -103,7 +102,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
   const [afterSave, setAfterSave] = useState({ rejudge: false, warnings: [] as string[], keptUnlocks: false });
   const [resetting, setResetting] = useState(false);
-  const [rejudging, setRejudging] = useState<{ clue?: string }>();
+  const [rejudging, setRejudging] = useState(false);
   const [importing, setImporting] = useState(false);
   const { query } = useRoute();
   const [ready, setReady] = useState(query.has('ready'));
@@ -125,14 +124,14 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       );
       const move = { from: timeOf(asText(result.before.starts_at)), to: timeOf(asText(result.after.starts_at)) };
       if (!isNaN(move.to) && move.from !== move.to) setMoved(move);
-      const affected = affectsVerdicts(result.before, result.after) && (await hasGuesses(hunt));
+      if (result.rejudge?.applied) toast(live.rejudge.done({ n: result.rejudge.total }));
+      const addsAnswers = result.rejudge?.applied === false;
+      const affected = addsAnswers || (affectsVerdicts(result.before, result.after) && (await hasGuesses(hunt)));
       setAfterSave(({ rejudge }) => ({
         rejudge: rejudge || affected,
         warnings: describeWarnings(result.after, warnings),
         keptUnlocks: warnings.some(({ path }) => path === 'clues'),
       }));
-      const needed = affected && (await neededRejudge(hunt, result.before, result.after));
-      if (needed) setRejudging(needed);
     });
   useShortcuts(editor, () => dirty && !saving.busy && void save());
   useLeaveWarning(editor, dirty);
@@ -256,7 +255,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           )}
           {afterSave.rejudge && (
             <Banner text={editorText.save.rejudge}>
-              <Button onClick={() => setRejudging({})}>{editorText.save.previewRejudge}</Button>
+              <Button onClick={() => setRejudging(true)}>{editorText.save.previewRejudge}</Button>
               <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: false })}>
                 {editorText.save.dismiss}
               </Button>
@@ -304,9 +303,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       {moved && <FollowStartDialog move={moved} onClose={() => setMoved(undefined)} />}
       {rejudging && (
         <RejudgeDialog
-          clue={rejudging.clue}
           onDone={() => setAfterSave({ ...afterSave, rejudge: false })}
-          onClose={() => setRejudging(undefined)}
+          onClose={() => setRejudging(false)}
         />
       )}
     </div>

@@ -15,6 +15,12 @@ export interface Version {
   etag: string;
 }
 
+/** What the server says about a document that it has stored. */
+interface Remarks {
+  warnings: DocumentProblem[];
+  rejudge?: Schemas['Rejudged'];
+}
+
 /** What survives a reload. */
 export interface Draft {
   /** The version that the draft is an edit of. */
@@ -49,7 +55,7 @@ export interface EditorState extends Draft {
 /** Its methods reject with an ApiError. */
 export interface Server {
   read(): Promise<Version>;
-  write(version: Version): Promise<Version & { warnings: DocumentProblem[] }>;
+  write(version: Version): Promise<Version & Remarks>;
   validate(source: JsonObject | string): Promise<Schemas['Validation']>;
 }
 
@@ -60,7 +66,7 @@ export interface DraftStorage {
 }
 
 export type SaveResult =
-  | { outcome: 'saved'; before: JsonObject; after: JsonObject; merged: boolean; warnings: DocumentProblem[] }
+  | ({ outcome: 'saved'; before: JsonObject; after: JsonObject; merged: boolean } & Remarks)
   | { outcome: 'conflict'; conflicts: Conflict[]; theirs: Version }
   | { outcome: 'invalid' };
 
@@ -199,12 +205,12 @@ export class Editor {
 
   private async write(merged: boolean): Promise<SaveResult> {
     const { base, document: sent } = this.state.get();
-    const { warnings, ...saved } = await this.server.write({ document: sent, etag: base.etag });
+    const { warnings, rejudge, ...saved } = await this.server.write({ document: sent, etag: base.etag });
     // The server fills in codes, and the organizer may have kept typing.
     const { document } = this.state.get();
     this.setDraft({ base: saved, document: merge(sent, document, saved.document).merged, behind: false });
     this.flush();
-    return { outcome: 'saved', before: base.document, after: saved.document, merged, warnings };
+    return { outcome: 'saved', before: base.document, after: saved.document, merged, warnings, rejudge };
   }
 
   /** Shows the errors of a save, which include some that a check cannot find. */

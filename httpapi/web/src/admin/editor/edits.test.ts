@@ -44,8 +44,7 @@ const route = { id: 'route', order: 'fixed' };
 const race = { clues: [a, b, c, d], rounds: [route], divisions: [{ id: 'short' }] };
 
 test.each<[string, boolean, JsonObject]>([
-  ['an answer', true, { clues: [a, b, c, { ...d, answers: ['y'] }] }],
-  ['the normalization', true, { normalize: 'letters' }],
+  ['an answer, about which the server asks', false, { clues: [a, b, c, { ...d, answers: ['y'] }] }],
   ['a deleted clue', true, { clues: [a, b, c] }],
   ['the order of a route', true, { clues: [b, a, c, d] }],
   ['an unlock', true, { clues: [a, b, c, { ...d, unlock: 'c' }] }],
@@ -201,7 +200,6 @@ test('clues follow a shared station that is renamed, moved or removed', () => {
       { id: 'b', answers: [{ kind: 'code' }, { kind: 'geo', ...here }] },
     ],
   });
-  expect(affectsVerdicts(hunt('s'), { ...hunt('s'), stations: [{ id: 's', code: 'NEW' }] })).toBe(true);
 });
 
 test('a finding leads to its setting, or else to its clue', () => {

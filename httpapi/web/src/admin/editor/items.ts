@@ -183,7 +183,7 @@ export function rename(document: JsonObject, list: List, from: string, to: strin
   return mapDivisionRounds(changed, (rounds) => rounds.map((round) => (round === from ? to : round)));
 }
 
-/** Reports whether a past guess may be judged differently after a change of the hunt. */
+/** Reports whether a past guess may be judged differently after a change. The server compares the answers itself. */
 export function affectsVerdicts(before: JsonObject, after: JsonObject): boolean {
   const [earlier, later] = [rulesByClue(before), rulesByClue(after)];
   const changed = [...earlier].some(([id, rules]) => !equal(rules, later.get(id)));
@@ -202,22 +202,15 @@ function find(list: Value, id: Value): JsonObject {
   return asObject(asList(list).find((item) => asObject(item).id === id));
 }
 
-/** Returns, for each clue, the settings that decide when it is open and what solves it. */
+/** Returns, for each clue, the settings that decide when it is open, and where and how many answers it takes. */
 function rulesByClue(hunt: JsonObject): Map<string, JsonObject> {
   const rules = new Map<string, JsonObject>();
   for (const { round = {}, clues } of groups(hunt)) {
     for (const [position, clue] of clues.entries()) {
-      const { answers, marks, require, location, unlock, closes_at, key_cost, gives_keys } = clue;
-      const needsPresence = asObject(location).required_within_m;
-      const stations = asList(answers).map((answer) => {
-        const { code, lat, lon } = find(hunt.stations, asObject(answer).station);
-        return needsPresence ? { code, lat, lon } : { code };
-      });
+      const { require, location, unlock, closes_at, key_cost, gives_keys } = clue;
       rules.set(idOf(clue), {
-        matching: { answers, marks, require, stations, normalize: hunt.normalize, presence: needsPresence && location },
-        forgiving: hunt.matching === 'forgiving' && hunt.languages,
-        spelling: hunt.spelling,
-        asksOnTypo: hunt.on_typo === 'ask',
+        require,
+        presence: asObject(location).required_within_m,
         opening: { unlock, closes_at, key_cost, gives_keys, keys: hunt.keys },
         round: { id: round.id, unlock: round.unlock, order: round.order, open: round.open },
         position: round.order || round.open || hunt.order ? position : undefined,

@@ -82,6 +82,7 @@ export function serverOf(hunt: string): Server {
         document: data!.document as JsonObject,
         etag: response.headers.get('ETag') ?? '',
         warnings: data!.warnings ?? [],
+        rejudge: data!.rejudge,
       };
     },
   };

@@ -1,20 +1,19 @@
 import { useEffect, useState } from 'preact/compat';
-import { t as common, format } from '../../i18n';
+import { t as common } from '../../i18n';
 import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useHunt, UserError, type Schemas } from '../data';
 import { useClues } from '../live/clues';
-import { GuessText } from '../live/GuessText';
 import { ChangedPlaces, usePreview } from '../results/Preview';
 import { FormDialog, Select, toast } from '../ui';
+import { Changes, Facts, type ChangesProps } from './Changes';
 import { RepairEffect } from './RepairEffect';
-import { compareRuns, effectOf, notStarted, runSteps, type Change, type Doubtful, type Outcome } from './rejudge';
+import { compareRuns, notStarted, runSteps, type Doubtful, type Outcome } from './rejudge';
 import './repair.css';
 
 const t = live.rejudge;
-const tones = { gain: 'good', loss: 'bad', moved: 'info', parts: 'info' } as const;
 
 /** Whether teams keep the points of answers that are now wrong. It is empty until the organizer has chosen. */
 type Decision = '' | 'keep' | 'revoke';
@@ -55,7 +54,9 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
 
   const step = (dry_run: boolean, revoke: boolean, page_token?: string) => {
     const request = { clue: clue || undefined, accept, team, revoke, dry_run, page_token };
-    return body(api.POST('/v1/hunts/{hunt}/rejudge', { params: { path: { hunt } }, body: request }));
+    // This dialog has asked about the wrong answers itself.
+    const params = { path: { hunt }, query: dry_run ? undefined : { confirm: true } };
+    return body(api.POST('/v1/hunts/{hunt}/rejudge', { params, body: request }));
   };
 
   useEffect(() => {
@@ -245,37 +246,4 @@ function Summary({ outcome: { total, counts } }: { outcome: Outcome }) {
 
 function RejudgedPlaces(rejudge: Schemas['NewRejudge']) {
   return <ChangedPlaces preview={usePreview({ rejudge })} team={rejudge.team} />;
-}
-
-interface ChangesProps {
-  outcome: Pick<Outcome, 'changes' | 'total'>;
-  titleOf?: (clue: string) => string;
-}
-
-export function Changes({ outcome: { changes, total }, titleOf }: ChangesProps) {
-  return (
-    <ul className="rejudge-changes plain divided" aria-label={t.preview} tabIndex={0}>
-      {changes.map((change) => (
-        <li key={`${change.team} ${change.clue}`} className="row">
-          <div className="grow">
-            <strong dir="auto">{change.name}</strong>
-            <Facts {...{ change, titleOf }} />
-          </div>
-          {!!change.points && <span className="numeric">{format.signed(change.points)}</span>}
-          <Chip tone={tones[effectOf(change)]}>{t.changes[effectOf(change)]}</Chip>
-        </li>
-      ))}
-      {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}
-    </ul>
-  );
-}
-
-function Facts({ change, titleOf }: { change: Change } & Pick<ChangesProps, 'titleOf'>) {
-  return (
-    <div className="facts">
-      {titleOf && <bdi>{titleOf(change.clue)}</bdi>}
-      {change.answer && <GuessText of={change} />}
-      {change.at && <time dateTime={change.at}>{format.time(change.at)}</time>}
-    </div>
-  );
 }

@@ -11,6 +11,7 @@ import { confirmations, type ResultsChange } from '../data/confirmation';
 import { sentence } from '../data/errors';
 import { CurrentHunt } from '../data/hunt';
 import { causesFirst, changedLeaders, hidesRanks, tableOf, type Change } from './changes';
+import { ConfirmKey } from './ConfirmKey';
 import { PlacesTable } from './PlacesTable';
 
 const t = results.confirm;
@@ -20,8 +21,9 @@ export function ConfirmResults() {
   const hunt = use(CurrentHunt) ?? {};
   const [first] = useObservable(confirmations);
   // After signing out, the next user must not be offered these changes.
-  useEffect(() => () => confirmations.get().forEach(({ decide }) => decide(false)), []);
+  useEffect(() => () => confirmations.get().forEach(({ decide }) => decide('cancel')), []);
   if (!first) return null;
+  if (first.change.rejudge) return <ConfirmKey key={first.id} {...first} />;
 
   // The focus stays on the button that closes the dialog, so that a second Enter in a form confirms nothing.
   const { id, change, note, decide } = first;
@@ -36,7 +38,7 @@ export function ConfirmResults() {
     ? tableOf(hunt, change.places, Math.max(grades, change.places.length))
     : { rows: change.places, more: change.teams - change.places.length };
   return (
-    <Dialog key={id} persistent className="confirm-results" title={words.title} onClose={() => decide(false)}>
+    <Dialog key={id} persistent className="confirm-results" title={words.title} onClose={() => decide('cancel')}>
       {change.unknown && <p>{t.unknown.help}</p>}
       {(consequences || (warns && note)) && (
         <Callout tone="warn">
@@ -57,9 +59,9 @@ export function ConfirmResults() {
       )}
       <div className="dialog-footer">
         <div className="dialog-actions">
-          <Button onClick={() => decide(false)}>{player.common.cancel}</Button>
+          <Button onClick={() => decide('cancel')}>{player.common.cancel}</Button>
           {/* On a phone it appears just where the form's own button was, so a double tap must not confirm. */}
-          <Button variant="danger" onClick={({ detail: clicks }) => clicks < 2 && decide(true)}>
+          <Button variant="danger" onClick={({ detail: clicks }) => clicks < 2 && decide('confirm')}>
             {words.action}
           </Button>
         </div>

@@ -6,6 +6,7 @@ import { Button, IconButton } from '../../../ui/Button';
 import { Alert, Callout } from '../../../ui/Callout';
 import { FileButton } from '../../../ui/FileButton';
 import { request, saveFile, useAction, useHunt, type Schemas } from '../../data';
+import { RejudgeDialog } from '../../repair/RejudgeDialog';
 import { Select, toast } from '../../ui';
 import { asObject, type Cursor } from '../json';
 import { languagesOf, withLanguages } from '../languages';
@@ -91,6 +92,7 @@ function Spreadsheet({ saved }: { saved: boolean }) {
   const path = `/v1/hunts/${id}/texts`;
   const { run, busy, error } = useAction();
   const [result, setResult] = useState<Schemas['ImportedTexts']>();
+  const [rejudging, setRejudging] = useState(false);
   const download = async () => saveFile(`${id}-texts.csv`, await (await request(path)).blob());
   async function upload(body: File) {
     setResult(undefined);
@@ -119,6 +121,13 @@ function Spreadsheet({ saved }: { saved: boolean }) {
         </FileButton>
       </div>
       <Alert>{error}</Alert>
+      {result?.rejudge?.applied === false && (
+        <Callout tone="warn">
+          <p>{editorText.save.rejudge}</p>
+          <Button onClick={() => setRejudging(true)}>{editorText.save.previewRejudge}</Button>
+        </Callout>
+      )}
+      {rejudging && <RejudgeDialog onDone={() => setResult(undefined)} onClose={() => setRejudging(false)} />}
       <div role="status">
         {result && (
           <Callout tone={result.warnings.length > 0 ? 'warn' : 'good'} title={words.imported({ n: result.changed })}>
