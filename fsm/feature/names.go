@@ -17,8 +17,6 @@ var gated = map[string][]string{
 	"a miss that costs nothing": {"game.Match"},
 	"taking back a photo":       {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
 	"a corrected key":           {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
-
-	"taking back a photo": {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
 }
 
 // nameOf returns the name that users know for the feature that has added a type, such as "game.WithdrawPhoto", or a
