@@ -172,6 +172,9 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 		out.YAML = string(doc.YAML())
 		out.Defaults = doc.FilledJSON()
 		out.Offline = rehearsal.OfflineClues(doc)
+		if p := doc.RevealsVerdicts(); p != nil && doc.Occasion == document.Lesson {
+			out.RevealsVerdicts = new(restDocumentProblem(p))
+		}
 		issues := translation.Issues(doc)
 		out.Translations = show.List(issues[:min(len(issues), document.MaxOutdated)], restTranslationIssue)
 	} else {

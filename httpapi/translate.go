@@ -97,6 +97,9 @@ func (c *call) localizeBody(body any) {
 		for i, warning := range body.Warnings {
 			localize(&body.Warnings[i].Detail, warning.Spans)
 		}
+		if p := body.RevealsVerdicts; p != nil {
+			localize(&p.Detail, p.Spans)
+		}
 		for _, clue := range body.Offline {
 			for i, obstacle := range clue.Obstacles {
 				localize(&clue.Obstacles[i].Text, obstacle.Spans)

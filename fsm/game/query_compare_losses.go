@@ -128,8 +128,8 @@ func (s *teamSide) isDone(i int) bool {
 // otherwise reopen it without a warning in two steps: through a draft, a pause or an end in the past. The first step
 // must therefore be confirmed.
 func reopensSolutions(before, after *teamSide, solutions string) bool {
-	closed := before.Rules.State == rules.Closed
-	if after.Rules.State == rules.Closed || (!closed && solutions == "on_close") {
+	closed := before.showsAllSolutions()
+	if after.showsAllSolutions() || (!closed && solutions == "on_close") {
 		return false
 	}
 
@@ -148,6 +148,11 @@ func reopensSolutions(before, after *teamSide, solutions string) bool {
 	shownAtOnce := func(p state.Progress) bool { return solutions == "on_solve" && (p.Solved || p.Spent != 0) }
 	return slices.ContainsFunc(regained, shownAtOnce) ||
 		viewTeam(before.hunt, before.team, nil, before.now, before.now).Complete
+}
+
+// showsAllSolutions reports whether the hunt is closed, or is a test that has reached its end.
+func (s *teamSide) showsAllSolutions() bool {
+	return s.Rules.State == rules.Closed || s.TestEnded(s.now)
 }
 
 // ifAccepted returns the progress that the team would have at an item's clue if a judge accepted the item now, with the

@@ -67,6 +67,11 @@ func (h *hunt) playedClues(rec *record) (positions []int, ok bool) {
 //
 // It changes nothing, and evaluates the unlock of each clue at most three times.
 func (h *hunt) deltaOf(t *state.Team, rec *record, before *state.Totals, now fsm.Time) *view.Delta {
+	// Consoles and phones share a delta, and its very form depends on the verdict.
+	if h.WithholdsVerdicts(t, now) {
+		return nil
+	}
+
 	// A late penalty depends on the values of dynamic clues, which the partition does not know.
 	own, isPlay := h.playedClues(rec)
 	if !isPlay || t.LastEvent > h.LateAfter(t) {

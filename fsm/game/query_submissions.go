@@ -84,6 +84,9 @@ func (r Reader) ListSubmissions(q view.ListSubmissions) ([]view.Submission, erro
 		if q.Below == 0 || number < q.Below {
 			stored := t.Journal.At(i)
 			s := h.submission(string(stored.Key), mustDecode(stored))
+			if q.AsTeam && h.WithholdsVerdicts(t, r.now()) {
+				s = s.WithoutVerdict()
+			}
 			out = append(out, s)
 			size += len(s.Answer) + len(s.Player) + len(s.Reply)
 		}

@@ -31,6 +31,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 		Closed:        h.Missed(rule.ClosesAt, 0, now),
 		Skipped:       p.Skipped,
 		Spent:         p.Spent != 0 && !p.Solved,
+		Saved:         h.Saved(t, rule, &p, now),
 	}
 	if skip := h.SkipTerms(rule, p); skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
@@ -118,13 +119,22 @@ func (l *clueList) visit(i int, at fsm.Time) (clue view.UnlockedClue, unlocked b
 	}
 
 	clue = l.show(i, at)
-	playable := !clue.Done() && !clue.Closed
+	playable := !l.isDone(&clue) && !clue.Closed
 	l.remaining = l.remaining || playable
-	if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
+	knownSolved := clue.SolvedAt != 0 && !h.WithholdsVerdicts(l.unlocks.T, l.now)
+	if clue.ClosesAt != 0 && !knownSolved && !clue.Skipped {
 		l.expect(clue.ClosesAt)
 		l.expect(h.LastAnswer(&h.Rules.Clues[i]))
 	}
 	return clue, true
+}
+
+// isDone is UnlockedClue.Done, as far as the team may know.
+func (l *clueList) isDone(clue *view.UnlockedClue) bool {
+	if l.unlocks.H.WithholdsVerdicts(l.unlocks.T, l.now) {
+		return clue.Saved || clue.Skipped
+	}
+	return clue.Done()
 }
 
 // listClues sets the Clues, Keys, Route, NextChange and Complete of a team's view.
@@ -137,7 +147,7 @@ func listClues(h *state.Ruleset, t *state.Team, shown *view.Team, logTime, now f
 		}
 		if clue, unlocked := l.visit(i, l.unlocks.At(i)); unlocked {
 			shown.Clues = append(shown.Clues, clue)
-			played = played || clue.Done()
+			played = played || l.isDone(&clue)
 			isSpentFinish := clue.Spent && clue.ID == h.Rules.FinishClue
 			finishSpent = finishSpent || isSpentFinish
 		}
@@ -148,6 +158,7 @@ func listClues(h *state.Ruleset, t *state.Team, shown *view.Team, logTime, now f
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its rank
 		l.expect(h.Scoring.GraceEnds)
 	}
+	l.expect(h.WithheldUntil(t, now))
 	graceEnd := h.FinishGraceEnd(t)
 	shown.InFinishGrace = logTime < graceEnd
 	l.expect(graceEnd)

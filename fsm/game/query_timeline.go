@@ -3,6 +3,7 @@ package game
 import (
 	"iter"
 	"math"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
@@ -15,15 +16,49 @@ func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.entries(t, q.After, q.Limit), nil
+	return r.timeline(t, q.AsTeam).entries(q.After, q.Limit), nil
 }
 
-// entries returns up to limit of t's timeline entries, beginning after the journal position after.
-func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entry) {
+// shownTimeline is a team's timeline as one reader sees it.
+type shownTimeline struct {
+	length        uint32
+	after         func(position uint32) iter.Seq[*view.Entry] // as timelineOf
+	withheldUntil fsm.Time                                    // see view.Tail
+}
+
+// timeline returns t's timeline for staff or, with asTeam, for the team itself; see view.TailRange.
+func (r Reader) timeline(t *state.Team, asTeam bool) shownTimeline {
+	until := r.hunt.WithheldUntil(t, r.now())
+	if !asTeam || until == 0 {
+		return shownTimeline{
+			length: uint32(t.Journal.Len()),
+			after:  func(position uint32) iter.Seq[*view.Entry] { return timelineOf(r.hunt, t, r.valuer(), position) },
+		}
+	}
+
+	// A gap in the numbers would reveal an entry that is left out.
+	var shown []*view.Entry
+	for i := range t.Journal.Len() {
+		entry := entryOf(r.hunt, t, mustDecode(t.Journal.At(i)), uint32(i+1))
+		if entry, visible := entry.WithoutVerdict(); visible {
+			entry.Seq = uint32(len(shown) + 1)
+			shown = append(shown, &entry)
+		}
+	}
+	length := uint32(len(shown))
+	return shownTimeline{
+		length:        length,
+		after:         func(position uint32) iter.Seq[*view.Entry] { return slices.Values(shown[min(position, length):]) },
+		withheldUntil: until,
+	}
+}
+
+// entries returns up to limit entries, beginning after a position.
+func (l shownTimeline) entries(after uint32, limit int) (out []view.Entry) {
 	if limit <= 0 {
 		return nil
 	}
-	for entry := range timelineOf(r.hunt, t, r.valuer(), after) {
+	for entry := range l.after(after) {
 		if out = append(out, *entry); len(out) == limit {
 			break
 		}
@@ -31,10 +66,10 @@ func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entr
 	return out
 }
 
-// digest returns the digest of the first n entries of t's timeline. It takes time linear in n. An edit or an erasure
-// can change past entries, and a subscriber detects that by this hash.
-func (r Reader) digest(t *state.Team, n uint32) (d view.Digest) {
-	for entry := range timelineOf(r.hunt, t, r.valuer(), 0) {
+// digest returns the digest of the first n entries. It takes time linear in n. An edit or an erasure can change past
+// entries, and a subscriber detects that by this hash.
+func (l shownTimeline) digest(n uint32) (d view.Digest) {
+	for entry := range l.after(0) {
 		if entry.Seq > n {
 			break
 		}
@@ -104,16 +139,23 @@ func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 		return view.Tail{}, err
 	}
 
-	tail := view.Tail{Generation: t.Generation, Epoch: t.Epoch, Len: uint32(t.Journal.Len())}
+	timeline := r.timeline(t, q.AsTeam)
+	tail := view.Tail{
+		Generation:    t.Generation,
+		Epoch:         t.Epoch,
+		Len:           timeline.length,
+		WithheldUntil: timeline.withheldUntil,
+	}
+
 	// Only the last page is verified, because its digest covers the earlier pages. Verifying every page would take
 	// quadratic time.
 	isLast := int64(q.After)+int64(q.Limit) >= int64(tail.Len)
-	if q.Verify && isLast && (q.After > tail.Len || r.digest(t, q.After) != q.Digest) {
+	if q.Verify && isLast && (q.After > tail.Len || timeline.digest(q.After) != q.Digest) {
 		q.After = 0
 		q.Digest = 0
 	}
 
-	tail.Entries = r.entries(t, q.After, q.Limit)
+	tail.Entries = timeline.entries(q.After, q.Limit)
 	if q.Verify {
 		tail.Digest = q.Digest.Append(tail.Entries)
 	}

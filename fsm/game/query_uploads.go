@@ -56,6 +56,9 @@ func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	}
 
 	p := h.EffectiveProgress(t, h.Numbers[i])
+	if err := h.CheckNotSaved(t, rule, &p, now); err != nil {
+		return err
+	}
 	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}

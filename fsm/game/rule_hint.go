@@ -113,6 +113,9 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, err
 	}
 
+	if err := h.CheckNotSaved(t, &h.Rules.Clues[i], &p, now); err != nil {
+		return record{}, err
+	}
 	p = h.AsPlayed(t, p, timing)
 	free := p.Solved || p.Skipped || t.Kind == view.Test
 	taken := t.HasHint(p.Clue, cmd.Hint)
@@ -187,8 +190,11 @@ func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
 	return h.ClueID(e.clue) == cmd.Clue && e.hint == cmd.Hint
 }
 
-func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
+func (cmd *TakeHint) result(h *hunt, t *state.Team, rec *record) any {
 	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
+	if h.hidesResult(cmd, t, rec) {
+		r.Score = 0
+	}
 	if e := find[*hintTaken](rec); e != nil && !e.earlier {
 		r.Cost = e.cost
 		r.Penalty = fsm.Duration(e.penalty)

@@ -143,7 +143,7 @@ func (cmd *RecordLate) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	}
 
 	shownAtFinish := cmd.SolutionsAtFinish && h.FinishedPlay(t)
-	seesSolutions := h.Rules.State == rules.Closed || shownAtFinish
+	seesSolutions := h.Rules.State == rules.Closed || h.TestEnded(now) || shownAtFinish
 	return newRecord(now, &lateRecorded{
 		kind:           cmd.Kind,
 		clue:           cmd.Clue,

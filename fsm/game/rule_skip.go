@@ -82,6 +82,12 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	rule := &h.Rules.Clues[i]
 	p := h.EffectiveProgress(t, h.Numbers[i])
+	if err := h.CheckNotSaved(t, rule, &p, now); err != nil {
+		return record{}, err
+	}
+	if rule.Staff && h.WithholdsVerdicts(t, now) { // the response must not reveal whether staff have awarded the clue
+		return record{}, fsm.Errorf(SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
+	}
 
 	// A restore from a backup can lose a skip, and a teammate may skip the clue again before the first phone resends
 	// its request with a receipt. The teammate's skip then moves back to the time of the lost skip.
@@ -132,8 +138,11 @@ func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
 	return h.ClueID(find[*skipped](rec).clue) == cmd.Clue
 }
 
-func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
+func (cmd *SkipClue) result(h *hunt, t *state.Team, rec *record) any {
 	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, At: rec.at, Replayed: rec.replayed}
+	if h.hidesResult(cmd, t, rec) {
+		r.Score = 0
+	}
 	if e := find[*skipped](rec); e != nil {
 		r.Cost = e.cost
 		r.Penalty = fsm.Duration(e.penalty)

@@ -275,6 +275,11 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 	rule := &h.Rules.Clues[i]
 	p := h.EffectiveProgress(t, h.Numbers[i]) // before this guess
+	if h.WithholdsVerdicts(t, now) {
+		if err := cmd.prepareForTest(h, t, rule, &p, now); err != nil {
+			return record{}, err
+		}
+	}
 	if err := h.CheckClueOpen(rule, t, p, timing); err != nil {
 		return record{}, err
 	}
@@ -322,6 +327,20 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		rec.events = append(rec.events, h.spend(t, p, e, timing, now))
 	}
 	return cmd.withArrivals(h, t, rec, timing, now), nil
+}
+
+// prepareForTest handles a guess of a team whose verdicts are withheld. It rejects a second answer, and makes a near
+// miss an ordinary wrong answer: a nudge, or a free second attempt, would tell the team that the answer is not right.
+func (cmd *Submit) prepareForTest(
+	h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time,
+) *fsm.Error {
+	if rule.Staff { // the other checks would let a guess pass once staff have awarded the clue
+		return cmd.checkJudgeable()
+	}
+	if cmd.Match == Nudged || cmd.Match.NearMissReply() != "" {
+		cmd.Match = Wrong
+	}
+	return h.CheckNotSaved(t, rule, p, now)
 }
 
 // setPrice stores in e the price of an incorrect answer that is in force, and the points that the answer costs now. It

@@ -57,6 +57,7 @@ func (cmd *Submit) resolveClue(h *hunt, t *state.Team, now fsm.Time) (_ fsm.Clue
 		}
 		p := h.EffectiveProgress(t, h.Numbers[i])
 		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].ClosesAt, claimed, counted)
+		open = open && !h.Saved(t, &h.Rules.Clues[i], &p, now)
 		away := t.Away(&h.Rules.Clues[i], &p)
 		isArrival := target.Match == Arrived
 

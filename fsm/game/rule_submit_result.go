@@ -26,12 +26,24 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
 	s := &h.scratch.result
+	if h.hidesResult(cmd, t, rec) {
+		*s = s.WithoutVerdict()
+		return s
+	}
+
 	solves := s.Verdict == view.VerdictCorrect || s.Verdict == view.VerdictAlreadySolved
 	countsUntilJudged := s.Verdict == view.VerdictPending && find[*submitted](rec).provisional
 	if solves || countsUntilJudged {
 		s.Prizes = h.ViewPrizes(t, s.Clue)
 	}
 	return s
+}
+
+// hidesResult reports whether the response to cmd, whose record is rec, must have neither a verdict nor a score. It goes
+// by the record's time, so a retry after the hunt's end gets the same response as the first request.
+func (h *hunt) hidesResult(cmd Command, t *state.Team, rec *record) bool {
+	fromTeam := cmd.Header().Generation != 0
+	return fromTeam && h.WithholdsVerdicts(t, rec.at)
 }
 
 // submission returns the response to the guess in rec. It reads only the record, so a retry gets the same response.
@@ -113,4 +125,5 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	codeTeamPrizes(c, &s.Prizes)
 	// Version 2.0.0 sends a field 82, which is therefore taken. A reader stops at it, and that version has no field 83.
 	wire.Added(c, 83, &s.Delta, wire.String)
+	wire.Added(c, 160, &s.Saved, wire.Bool)
 }

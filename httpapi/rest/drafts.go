@@ -76,6 +76,9 @@ type Validation struct {
 	Warnings []DocumentProblem `json:"warnings"`
 	// Offline has an entry for each clue, if the hunt is valid and has offline play.
 	Offline []OfflineClue `json:"offline,omitempty"`
+	// RevealsVerdicts is present if the hunt is a valid lesson that cannot be a test. It is the first setting that
+	// would tell pupils whether an answer is right.
+	RevealsVerdicts *DocumentProblem `json:"reveals_verdicts,omitempty"`
 	// Translations are the first 2,000 outdated translations and untranslated answers, if the hunt is valid.
 	Translations []TranslationIssue `json:"translations,omitempty"`
 }

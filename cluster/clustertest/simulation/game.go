@@ -176,13 +176,15 @@ func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consisten
 func (n *Node) Submissions(
 	ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency,
 ) ([]view.Submission, Staleness, error) {
-	return play.ReadSubmissions(ctx, n.engine(), h, team, below, limit, c)
+	query := view.ListSubmissions{Team: team, Below: below, Limit: limit}
+	return play.ReadSubmissions(ctx, n.engine(), view.Scope{Hunt: h}, query, c)
 }
 
 func (n *Node) Timeline(
 	ctx context.Context, h HuntRef, team fsm.TeamID, after uint32, limit int, c Consistency,
 ) ([]view.Entry, Staleness, error) {
-	return teams.ReadTimeline(ctx, n.engine(), view.Scope{Hunt: h}, team, after, limit, c)
+	query := view.ListTimeline{Team: team, After: after, Limit: limit}
+	return teams.ReadTimeline(ctx, n.engine(), view.Scope{Hunt: h}, query, c)
 }
 
 func (n *Node) TeamByJoinCode(ctx context.Context, h HuntRef, code joincode.Code) (fsm.TeamID, error) {

@@ -90,6 +90,9 @@ func overviewOf(d *document.Document) show.Overview {
 	if d.NoLeaderboard {
 		o.Leaderboard = "none"
 	}
+	if d.VerdictsAfterEnd {
+		o.Verdicts = "after_end"
+	}
 	if d.Photos.ForPrint {
 		o.PhotoSize = "print"
 	}

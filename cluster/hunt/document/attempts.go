@@ -99,14 +99,17 @@ func (d *Document) attemptsCount(c *Clue) bool {
 	return d.attemptLimit(c) > 0 || price.Cost > 0 || price.Penalty > 0 || waits
 }
 
-// Continues reports whether a team goes on once it has used up its attempts at a clue. Only a wrong answer uses an
-// attempt, so that cannot happen at a clue that staff judge, or that has only a button.
+// Continues reports whether a team goes on once it has used up its attempts at a clue.
 func (d *Document) Continues(c *Clue) bool {
-	canBeWrong := func(a answer.Answer) bool {
+	return cmp.Or(c.Attempts.Then, d.Attempts.Then) == "continue" && d.attemptLimit(c) > 0 && c.canBeWrong()
+}
+
+// canBeWrong reports whether a guess can use an attempt. It cannot at a clue that staff judge, or that has only a
+// button.
+func (c *Clue) canBeWrong() bool {
+	return slices.ContainsFunc(c.Answers, func(a answer.Answer) bool {
 		return !a.Kind.Judged() && a.Kind != answer.Staff && a.Kind != answer.Continue
-	}
-	return cmp.Or(c.Attempts.Then, d.Attempts.Then) == "continue" && d.attemptLimit(c) > 0 &&
-		slices.ContainsFunc(c.Answers, canBeWrong)
+	})
 }
 
 func init() {

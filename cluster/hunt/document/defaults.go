@@ -92,6 +92,10 @@ func fillDefaults(f *filler, d *Document) {
 		f.prize(i).set("per_address", "5", when(prize.Clue != "" && d.OpenRegistration(),
 			"the giveaway has a `clue`, and teams register themselves"))
 	}
+
+	// A pupil who gets verdicts at once can try each answer under a second name. This depends on all values above.
+	isTest := d.Occasion == Lesson && d.RevealsVerdicts() == nil
+	hunt.set("verdicts", "after_end", isOccasion(Lesson).and(isTest, "no other setting reveals verdicts"))
 }
 
 // fillClueDefaults is the part of fillDefaults for one clue.

@@ -382,6 +382,7 @@ func checkDocument(v *validator, d *Document) {
 		return
 	}
 
+	v.checkVerdicts(d)
 	v.checkStationUses(d)
 	v.checkPrizes(d)
 	routesFit := v.checkRoutes()

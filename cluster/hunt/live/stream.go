@@ -76,6 +76,8 @@ type Stream struct {
 	verify  bool      // the timeline may be shorter than seq, or of another epoch, so it must be read
 	retryAt time.Time // of a read that was postponed
 
+	withheld withheldTimeline
+
 	notices noticeCursor
 	reset   bool // a call of Sink.Reset is due
 
@@ -95,7 +97,8 @@ type Stream struct {
 // For example, "7.12.5" means incarnation 7 of the hunt, 12 entries, and the first and third notices.
 //
 // Once a team has been reset or deleted, -EPOCH follows the incarnation. In a restored cluster rTIME follows too,
-// because the old cluster may have used the same numbers for other events.
+// because the old cluster may have used the same numbers for other events. A timeline without verdicts has numbers of
+// its own, and its first part ends in -w.
 func (s *Stream) Position() string {
 	return fmt.Sprintf("%s.%d.%s", s.timeline(), s.seq, s.notices.sent.Text(36))
 }
@@ -108,6 +111,9 @@ func (s *Stream) timeline() string {
 	}
 	if at := s.hub.access.RestoredAt(); at != 0 {
 		id += "r" + strconv.FormatInt(at, 36)
+	}
+	if s.withheld.until != 0 {
+		id += "-w"
 	}
 	return id
 }
@@ -171,6 +177,7 @@ func (s *Stream) start(ctx context.Context, position string) error {
 		}
 		s.epoch = tail.Epoch
 		s.length = tail.Len
+		s.withheld.until = tail.WithheldUntil
 	}
 
 	// A new subscription begins with a gap, which would cause a reset although the client has missed nothing. So the
@@ -202,12 +209,20 @@ func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
 	defer cancel()
 
 	team := s.session.OwnTeam()
+	want := view.TailRange{Team: team, After: s.seq, Limit: count, AsTeam: true}
+	if s.mayWithhold() {
+		// GetTail waits for the partition to install a closing, after which nothing else would cause a read.
+		s.withheld.version = s.session.Version()
+		tail, _, err := s.hub.teams.GetTail(ctx, s.session.ForTeam(team), want)
+		return tail, err
+	}
+
 	scope, err := s.hub.values.Scope(ctx, s.session, engine.Default)
 	if err != nil {
 		return nil, err
 	}
 	tails, _, err := call.ReadTeam(ctx, s.hub.engine, scope, team, engine.Default,
-		view.ListTails{Ranges: []view.TailRange{{Team: team, After: s.seq, Limit: count}}})
+		view.ListTails{Ranges: []view.TailRange{want}})
 	switch {
 	case err != nil:
 		return nil, err
@@ -233,6 +248,7 @@ func (s *Stream) Size() int {
 // Close releases the stream.
 func (s *Stream) Close() {
 	s.notices.stop()
+	s.withheld.stop()
 	s.hub.leave(&s.subscriber)
 }
 
@@ -339,6 +355,12 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 		}
 	}
 
+	if s.mayWithhold() {
+		s.verify = s.verify || d.verify || d.length > 0 || s.mayHaveEnded()
+		d = &delivery{}
+		defer s.wakeAtEnd()
+	}
+
 	// A delivery from another epoch means that the team was reset, or that the delivery is older than the stream. Only
 	// a read can tell which. A read is also needed if the timeline is shorter than what the client has.
 	if d.length > 0 && d.epoch != s.epoch {
@@ -369,7 +391,9 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 
 	s.verify = false
 	s.length = tail.Len
-	if tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
+	renumbered := (tail.WithheldUntil != 0) != (s.withheld.until != 0)
+	s.withheld.until = tail.WithheldUntil
+	if renumbered || tail.Len < s.seq || tail.Epoch != s.epoch { // or an unsafe recovery or a reset has removed entries
 		s.epoch = tail.Epoch
 		s.seq = tail.Len
 		sink.Reset()

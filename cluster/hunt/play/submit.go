@@ -179,7 +179,8 @@ func (s *Service) Submissions(
 		return nil, err
 	}
 
-	list, age, err := ReadSubmissions(ctx, s.engine, session.Ref(), session.Team(), below, limit, c)
+	query := view.ListSubmissions{Team: session.Team(), Below: below, Limit: limit, AsTeam: !session.Organizes()}
+	list, age, err := ReadSubmissions(ctx, s.engine, session.ScopeNow(), query, c)
 	session.Observe(age)
 	for i := range list {
 		s.translateReply(ctx, session, &list[i])
@@ -187,16 +188,15 @@ func (s *Service) Submissions(
 	return list, err
 }
 
-// ReadSubmissions returns up to limit of a team's submissions, newest first, with
-// numbers less than below. A below of 0 starts at the newest.
+// ReadSubmissions returns the submissions that q asks for, newest first, with as many queries as that takes.
 func ReadSubmissions(
-	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
+	ctx context.Context, e engine.Engine, scope view.Scope, q view.ListSubmissions, c engine.Consistency,
 ) ([]view.Submission, engine.Staleness, error) {
-	return call.Paginate(limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
+	return call.Paginate(q.Limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
 		if last != nil {
-			below = last.Number
+			q.Below = last.Number
 		}
-		return call.ReadTeam(ctx, e, view.Scope{Hunt: h}, team, c,
-			view.ListSubmissions{Team: team, Below: below, Limit: limit})
+		q.Limit = limit
+		return call.ReadTeam(ctx, e, scope, q.Team, c, q)
 	})
 }

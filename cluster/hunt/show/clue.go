@@ -49,7 +49,7 @@ type Clue struct {
 	NextAttemptAt *fsm.Time   `json:"next_attempt_at,omitempty"` // the end of a running cooldown
 	Hints         []view.Hint `json:"hints"`                     // taken or not
 
-	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
+	State string `json:"state" enum:"open,pending,solved,skipped,closed,saved"` // pending means that a photo awaits a judge, and saved that the answer's verdict is withheld
 	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
 	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff,continue,video,open"`
 	Choices      []Choice          `json:"choices,omitempty"`        // the options of a multiple-choice clue, in the team's order
@@ -328,6 +328,14 @@ func clueState(c *view.UnlockedClue, answerable string) string {
 	return answerable
 }
 
+// withheldState returns the state of a clue for a team whose verdicts are withheld, given the result of clueState.
+func withheldState(c *view.UnlockedClue, state string) string {
+	if c.Saved {
+		return view.Saved
+	}
+	return state
+}
+
 // cooldownEnd returns nil unless a cooldown is running.
 func cooldownEnd(c *view.UnlockedClue, now fsm.Time) *fsm.Time {
 	if c.NextAttemptAt <= now {
@@ -371,7 +379,9 @@ func location(l *content.Location) *Location {
 }
 
 // Done reports whether the clue counts toward its round. Unlock conditions count solved, skipped and spent clues.
-func (c *Clue) Done() bool { return c.State == "solved" || c.State == "skipped" || c.Spent }
+func (c *Clue) Done() bool {
+	return c.State == "solved" || c.State == "skipped" || c.State == view.Saved || c.Spent
+}
 
 // RoundCounts has the number of a team's clues that are done, for each round in which the team has a clue.
 type RoundCounts map[string]int

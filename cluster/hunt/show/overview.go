@@ -48,6 +48,9 @@ type Overview struct {
 	// Occasion chooses the words and the navigation of the pages. For example, a lesson has pupils and questions.
 	Occasion string `json:"occasion,omitempty" enum:"party,lesson,photos,walk"`
 
+	// Verdicts is present if teams learn only after the hunt's end whether their answers are right.
+	Verdicts string `json:"verdicts,omitempty" enum:"after_end"`
+
 	// PhotoSize is present if phones should keep 2,560 pixels on a photo's long side, and not 1,600.
 	PhotoSize string `json:"photo_size,omitempty" enum:"print"`
 

@@ -85,7 +85,13 @@ type Sections struct {
 
 // Show returns what a viewer may see of a team at a time. h may be nil for a Profile.
 func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State {
+	withheld := t.VerdictsWithheld && who != Organizer
+	if withheld {
+		t = t.WithoutVerdicts()
+	}
+
 	s := &State{Team: profile(t)}
+	s.Team.VerdictsWithheld = withheld
 	if who == Organizer && t.Meta != "" {
 		s.Team.Meta = json.RawMessage(t.Meta)
 	}
@@ -112,7 +118,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	}
 
 	if detail == Progress {
-		s.Team.Clues = List(clues, func(c *view.UnlockedClue) TeamClue { return teamClue(c, now) })
+		s.Team.Clues = List(clues, func(c *view.UnlockedClue) TeamClue { return teamClue(c, withheld, now) })
 		if who == Organizer {
 			s.Team.Route = t.Route
 		}
@@ -122,9 +128,17 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	s.Clues = make([]Clue, 0, len(clues))
 	for i := range clues {
 		progress := &clues[i]
-		if texts, known := h.Clue(progress); known {
-			s.Clues = append(s.Clues, clue(&texts, t.ID, progress, h.showsSolution(t, progress, complete), now))
+		texts, known := h.Clue(progress)
+		if !known {
+			continue
 		}
+
+		shown := clue(&texts, t.ID, progress, !withheld && h.showsSolution(t, progress, complete), now)
+		if withheld {
+			shown.State = withheldState(progress, shown.State)
+			shown.Solved = 0 // it would rise with the team's own right answer
+		}
+		s.Clues = append(s.Clues, shown)
 	}
 	s.Rounds = CountRounds(s.Clues).Show(h.Texts.Rounds)
 	for _, offer := range offers {
@@ -138,9 +152,10 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 	if len(clues)+len(offers) > 0 || mayStart {
 		s.Intro = h.Texts.Intro
 	}
-	// The ending may reveal an answer, so a team that has not finished gets it only with the solutions.
+	// The ending may reveal an answer, so a team that has not finished, or that takes a test, gets it only with the
+	// solutions.
 	playedClosedHunt := h.Closed && len(clues) > 0
-	if complete || playedClosedHunt {
+	if !withheld && (complete || playedClosedHunt) {
 		s.Ending = h.Texts.Ending
 	}
 	return s

@@ -11,26 +11,26 @@ import (
 // Submission is the result of a submission. Answer, Player, Position and Media
 // appear in the history only. Clue is absent for a code that belongs to no unlocked clue.
 type Submission struct {
-	Submission    string       `json:"submission"`                                                                                                 // its number among the team's submissions, from 1, in decimal
-	Key           string       `json:"key"`                                                                                                        // its idempotency key
-	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there,arrived"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
-	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                                             // absent for a code that belongs to no unlocked clue
-	At            fsm.Time     `json:"at"`                                                                                                         // when it was recorded, or the time given by an import
-	HuntVersion   uint64       `json:"hunt_version"`                                                                                               // the version that judged it
-	Points        int64        `json:"points"`                                                                                                     // earned by this submission; negative for a wrong answer that has a price
-	Score         int64        `json:"score"`                                                                                                      // the team's score afterwards
-	Solves        uint32       `json:"solves"`                                                                                                     // the team's ranked solves afterwards
-	Attempts      uint32       `json:"attempts"`                                                                                                   // the team's incorrect answers to the clue afterwards
-	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                                                    // absent if attempts are unlimited
-	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                                                  // the end of the cooldown that it started
-	Reply         string       `json:"reply,omitempty"`                                                                                            // the organizer's text for the answer or nudge that matched
-	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                                                   // the clues that it unlocked
-	Ranked        bool         `json:"ranked"`                                                                                                     // false after the end, and for a test team
-	Replayed      bool         `json:"replayed"`                                                                                                   // this is the stored response to an earlier request with the same key
-	Answer        string       `json:"answer,omitempty"`                                                                                           // in lists: the text as sent
-	Player        string       `json:"player,omitempty"`                                                                                           // in lists: who sent it
-	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                                       // when the client said that the guess was made
-	InGrace       bool         `json:"in_grace,omitempty"`                                                                                         // the guess was on time only by that claim
+	Submission    string       `json:"submission"`                                                                                                       // its number among the team's submissions, from 1, in decimal
+	Key           string       `json:"key"`                                                                                                              // its idempotency key
+	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there,arrived,saved"` // only incorrect spends an attempt; partial found one of several parts, pending awaits a judge, and saved withholds the verdict until the hunt's end
+	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                                                   // absent for a code that belongs to no unlocked clue
+	At            fsm.Time     `json:"at"`                                                                                                               // when it was recorded, or the time given by an import
+	HuntVersion   uint64       `json:"hunt_version"`                                                                                                     // the version that judged it
+	Points        int64        `json:"points"`                                                                                                           // earned by this submission; negative for a wrong answer that has a price
+	Score         int64        `json:"score"`                                                                                                            // the team's score afterwards
+	Solves        uint32       `json:"solves"`                                                                                                           // the team's ranked solves afterwards
+	Attempts      uint32       `json:"attempts"`                                                                                                         // the team's incorrect answers to the clue afterwards
+	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                                                          // absent if attempts are unlimited
+	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                                                        // the end of the cooldown that it started
+	Reply         string       `json:"reply,omitempty"`                                                                                                  // the organizer's text for the answer or nudge that matched
+	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                                                         // the clues that it unlocked
+	Ranked        bool         `json:"ranked"`                                                                                                           // false after the end, and for a test team
+	Replayed      bool         `json:"replayed"`                                                                                                         // this is the stored response to an earlier request with the same key
+	Answer        string       `json:"answer,omitempty"`                                                                                                 // in lists: the text as sent
+	Player        string       `json:"player,omitempty"`                                                                                                 // in lists: who sent it
+	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                                             // when the client said that the guess was made
+	InGrace       bool         `json:"in_grace,omitempty"`                                                                                               // the guess was on time only by that claim
 
 	Typo       bool            `json:"typo,omitempty"`        // the nudge is for a typo; an app can translate its reply
 	ExtraWords bool            `json:"extra_words,omitempty"` // like typo, for a guess that has the answer among other words
@@ -56,6 +56,11 @@ func SubmissionOf(s *view.Submission) Submission {
 		unlocked = []fsm.ClueID{}
 	}
 
+	verdict := s.Verdict.String()
+	if s.Saved {
+		verdict = view.Saved
+	}
+
 	return Submission{
 		Submission:  strconv.FormatUint(uint64(s.Number), 10),
 		Key:         s.Key,
@@ -63,7 +68,7 @@ func SubmissionOf(s *view.Submission) Submission {
 		Clue:        s.Clue,
 		HuntVersion: s.Version,
 
-		Verdict:    s.Verdict.String(),
+		Verdict:    verdict,
 		Reply:      s.Reply,
 		Typo:       s.IsTypo(),
 		ExtraWords: s.HasExtraWords(),

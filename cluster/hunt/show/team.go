@@ -34,6 +34,10 @@ type Team struct {
 	// or to answer. It is absent in lists, and in the response to a change of the team.
 	Complete bool `json:"complete,omitempty"`
 
+	// VerdictsWithheld means that the team learns its verdicts after the hunt's end. Until then its score, its solves
+	// and its attempts are 0. It is absent for organizers, who see them at once.
+	VerdictsWithheld bool `json:"verdicts_withheld,omitempty"`
+
 	// JoinedAt is when the first phone joined with the team's code, or when the team registered itself.
 	JoinedAt *fsm.Time `json:"joined_at,omitempty"`
 
@@ -82,14 +86,14 @@ type TeamClock struct {
 
 // TeamClue is a team's state of one unlocked clue.
 type TeamClue struct {
-	ID            fsm.ClueID `json:"id"`                                                  // the clue's id
-	State         string     `json:"state" enum:"unlocked,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
-	Attempts      uint32     `json:"attempts"`                                            // incorrect answers so far
-	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`                             // absent if attempts are unlimited
-	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`                                 // absent until the team has solved it
-	HintsTaken    []string   `json:"hints_taken"`                                         // the ids of the hints that the team has
-	Away          bool       `json:"away,omitempty"`                                      // the team has yet to arrive, and does not have the task
-	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                           // the end of a running cooldown
+	ID            fsm.ClueID `json:"id"`                                                        // the clue's id
+	State         string     `json:"state" enum:"unlocked,pending,solved,skipped,closed,saved"` // pending means that a photo awaits a judge, and saved that the answer's verdict is withheld
+	Attempts      uint32     `json:"attempts"`                                                  // incorrect answers so far
+	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`                                   // absent if attempts are unlimited
+	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`                                       // absent until the team has solved it
+	HintsTaken    []string   `json:"hints_taken"`                                               // the ids of the hints that the team has
+	Away          bool       `json:"away,omitempty"`                                            // the team has yet to arrive, and does not have the task
+	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                                 // the end of a running cooldown
 }
 
 // TeamPrize is a team's outcome for a prize whose clue it has solved, or that it was given.
@@ -176,7 +180,7 @@ func teamPrizes(list []view.TeamPrize) (out []TeamPrize) {
 	return out
 }
 
-func teamClue(c *view.UnlockedClue, now fsm.Time) TeamClue {
+func teamClue(c *view.UnlockedClue, withheld bool, now fsm.Time) TeamClue {
 	out := TeamClue{
 		ID:            c.ID,
 		State:         clueState(c, "unlocked"),
@@ -186,6 +190,9 @@ func teamClue(c *view.UnlockedClue, now fsm.Time) TeamClue {
 		HintsTaken:    []string{},
 		Away:          c.Away,
 		NextAttemptAt: cooldownEnd(c, now),
+	}
+	if withheld {
+		out.State = withheldState(c, out.State)
 	}
 	for _, h := range c.Hints {
 		if h.Taken {

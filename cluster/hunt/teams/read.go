@@ -60,6 +60,7 @@ func (s *Service) GetTail(
 ) (tail *view.Tail, values *standings.Values, err error) {
 	want.Team = session.Team()
 	want.WithTeam = true
+	want.AsTeam = !session.Organizes()
 
 	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
@@ -284,21 +285,23 @@ func (s *Service) Timeline(
 	if err != nil {
 		return nil, err
 	}
-	entries, age, err := ReadTimeline(ctx, s.engine, scope, session.Team(), after, limit, c)
+	scope.Now = s.meta.Now()
+	query := view.ListTimeline{Team: session.Team(), After: after, Limit: limit, AsTeam: !session.Organizes()}
+	entries, age, err := ReadTimeline(ctx, s.engine, scope, query, c)
 	session.Observe(age)
 	return entries, err
 }
 
-// ReadTimeline returns up to limit of a team's events with sequence numbers greater
-// than after, oldest first. It returns fewer only at the end.
+// ReadTimeline returns the events that q asks for, oldest first, with as many queries as that takes. It returns fewer
+// than q.Limit only at the end.
 func ReadTimeline(
-	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, after uint32, limit int,
-	c engine.Consistency,
+	ctx context.Context, e engine.Engine, scope view.Scope, q view.ListTimeline, c engine.Consistency,
 ) ([]view.Entry, engine.Staleness, error) {
-	return call.Paginate(limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
+	return call.Paginate(q.Limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
 		if last != nil {
-			after = last.Seq
+			q.After = last.Seq
 		}
-		return call.ReadTeam(ctx, e, scope, team, c, view.ListTimeline{Team: team, After: after, Limit: limit})
+		q.Limit = limit
+		return call.ReadTeam(ctx, e, scope, q.Team, c, q)
 	})
 }

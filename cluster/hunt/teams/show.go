@@ -55,7 +55,7 @@ func (s *Service) ShowClues(
 		}
 	}
 
-	hunt.Closed = Closed(h, t)
+	hunt.Closed = Closed(h, t) || testEnded(h, t)
 	hunt.Texts = h.Document.Content()
 	hunt.Clue = func(progress *view.UnlockedClue) (content.Clue, bool) {
 		declared := h.Document.Clue(progress.ID)
@@ -110,6 +110,12 @@ func ShownSize(h *compiled.Hunt, t *view.Team) (bytes int) {
 func Closed(h *compiled.Hunt, t *view.Team) bool {
 	state, _ := document.ParseState(h.State)
 	return state == rules.Closed && t.Version >= h.Version
+}
+
+// testEnded reports whether a hunt withholds its verdicts until its end, and the team's partition has released them. A
+// test team always has its verdicts, so its view says nothing about the end.
+func testEnded(h *compiled.Hunt, t *view.Team) bool {
+	return h.Document.VerdictsAfterEnd && t.Version == h.Version && t.Kind != view.Test && !t.VerdictsWithheld
 }
 
 // begun reports whether clues may be shown to a team.

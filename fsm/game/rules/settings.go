@@ -27,6 +27,9 @@ type HuntSettings struct {
 	EndsAt fsm.Time `field:"ends_at" cbor:"3,keyasint,omitempty"`
 	// Whether guesses after the end are rejected, which is the default, or judged without counting.
 	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked" follows:"time_zone" cbor:"4,keyasint,omitempty"`
+	// When a team learns whether its answers are right. With after_end, each clue takes one answer, and a team sees
+	// only that it is saved until the hunt has ended or is closed. Staff and test teams see verdicts at once.
+	VerdictsAfterEnd bool `field:"verdicts" enum:"at_once after_end" follows:"ending" cbor:"160,keyasint,omitempty" level:"7"`
 	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
 	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h" follows:"ranking" cbor:"18,keyasint,omitempty"`
 	// Which times of the ranking include a team's time penalties and credits: all, or with elapsed only the keys

@@ -40,6 +40,9 @@ type Submission struct {
 
 	Prizes []TeamPrize `cbor:"80,keyasint,omitempty"` // of a solved clue, as they are now; only in a command's result
 
+	// Saved means that the verdict is withheld, and VerdictPending stands in for it; see WithoutVerdict.
+	Saved bool `cbor:"160,keyasint,omitempty"`
+
 	// Delta is the guess's partition.Change.Delta, so that the phone that has guessed can get its changes along with
 	// the verdict. It is only in a command's result, and not in that of a retry.
 	Delta string `cbor:"-"`
@@ -157,6 +160,8 @@ type ListSubmissions struct {
 	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	Below uint32     `cbor:"2,keyasint,omitempty"` // 0 starts at the newest
 	Limit int        `cbor:"3,keyasint,omitempty"`
+
+	AsTeam bool `cbor:"160,keyasint,omitempty"` // leaves out the verdicts that the team may not know yet
 }
 
 func (ListSubmissions) Number() Number[[]Submission] { return 5 }

@@ -72,6 +72,9 @@ type Team struct {
 	InFinishGrace bool `cbor:"62,keyasint,omitempty"`
 
 	JoinedAt fsm.Time `cbor:"190,keyasint,omitempty"` // of its first phone; zero if no phone has joined
+
+	// VerdictsWithheld means that the team itself may see only the result of WithoutVerdicts.
+	VerdictsWithheld bool `cbor:"160,keyasint,omitempty"`
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.
@@ -178,6 +181,9 @@ type UnlockedClue struct {
 
 	// Withheld is the part of the solve's points that a judge has not given.
 	Withheld Fraction `cbor:"240,keyasint,omitempty"`
+
+	// Saved means that the team has given its answer, and may not know the verdict yet.
+	Saved bool `cbor:"161,keyasint,omitempty"`
 }
 
 // Done reports whether the team has solved or skipped the clue, or has used its attempts.

@@ -115,6 +115,10 @@ type Tail struct {
 	Entries []Entry `cbor:"4,keyasint,omitempty"`
 	Team    *Team   `cbor:"5,keyasint,omitempty"` // as GetTeam returns it; see TailRange.WithTeam
 	Digest  Digest  `cbor:"6,keyasint,omitempty"` // up to the last of Entries; see TailRange.Verify
+
+	// WithheldUntil is set if the timeline lacks verdicts; see TailRange.AsTeam. It is the scheduled time at which the
+	// team gets them, or fsm.Never.
+	WithheldUntil fsm.Time `cbor:"160,keyasint,omitempty"`
 }
 
 // Digest is a hash of the first entries of a timeline, as they were shown. An edit of the hunt, a change of values, an
@@ -195,6 +199,8 @@ type ListTimeline struct {
 	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
 	After uint32     `cbor:"2,keyasint,omitempty"`
 	Limit int        `cbor:"3,keyasint,omitempty"`
+
+	AsTeam bool `cbor:"160,keyasint,omitempty"` // see TailRange
 }
 
 func (ListTimeline) Number() Number[[]Entry] { return 8 }
@@ -216,6 +222,9 @@ type TailRange struct {
 	// made only if the range reaches the end of the timeline.
 	Verify bool   `cbor:"5,keyasint,omitempty"`
 	Digest Digest `cbor:"6,keyasint,omitempty"`
+	// AsTeam asks for the timeline that the team itself may see. While its verdicts are withheld, that has only the
+	// results of Entry.WithoutVerdict, numbered without gaps. Its positions then differ from those of the journal.
+	AsTeam bool `cbor:"160,keyasint,omitempty"`
 }
 
 func (ListTails) Number() Number[[]Tail] { return 9 }

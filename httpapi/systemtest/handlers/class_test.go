@@ -33,7 +33,7 @@ func TestBoardOfLesson(t *testing.T) {
 		h.guess("eve", "planet", "Something rude")
 		h.guess("fay", "planet", "Ben's head")
 
-		want(display, "&{6 1 [ada ben cem dan eve fay] []}")
+		want(display, "&{6 6 [ada ben cem dan eve fay] []}")
 		h.setState("closed")
 		want(display, "&{6 0 [] [{Which is largest? Jupiter 1 0 5 0 0 [{Saturn 3 false}]}]}")
 		want(apitest.Organizer,

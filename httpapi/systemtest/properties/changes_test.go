@@ -41,6 +41,7 @@ func TestChanges(t *testing.T) {
 		base := object{"clues": []any{essay}}
 		if tr.oneIn(2) {
 			base["occasion"] = "lesson"
+			base["verdicts"] = "at_once"
 		}
 		hunt := withTitles(tr.Hunt(base))
 		w := tr.newWorld("changed", hunt)

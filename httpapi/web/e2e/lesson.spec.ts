@@ -82,8 +82,8 @@ async function answer(page: Page, ...answers: string[]) {
   for (const [i, text] of answers.entries()) {
     if (i > 0) await link(page, 'Next question').click();
     await submit(page, i + 1, text);
-    if (i < 4) await expect(page.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
-    else await expect(page.getByRole('main')).toContainText('Being judged');
+    await expect(page.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
+    await expect(page.locator('.answer')).toContainText('Answer saved');
   }
 }
 
@@ -186,7 +186,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await expect(link(cleo.page, 'Next question')).toBeVisible();
     await inspect(cleo, 'offline');
     await cleo.setOnline(true);
-    await expect(cleo.page.getByRole('status').getByText('Correct!')).toBeVisible();
+    await expect(cleo.page.getByRole('status').getByText('Answer saved')).toBeVisible();
     await inspect(teacher, 'running');
   });
 

@@ -101,7 +101,7 @@ test('a teacher marks a class of 30 by answer, while the next class begins', asy
       await ben.locator('.answer [type=submit]').click();
       if (i < 7) await expect(ben.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
     }
-    await expect(ben.getByRole('main')).toContainText('Being judged');
+    await expect(ben.getByRole('main')).toContainText('Answer saved');
 
     async function play({ name, answers }: (typeof PUPILS)[number]) {
       const { id } = await cluster.addTeam(first.id, { name });
@@ -144,7 +144,7 @@ test('a teacher marks a class of 30 by answer, while the next class begins', asy
       left.delete(answer);
       if (left.size > 0) await expect(inView).not.toContainText(answer);
     }
-    await expect(ben.getByRole('main')).not.toContainText('Being judged');
+    await expect(ben.getByRole('main')).toContainText('Answer saved');
     await expect(ben.locator('.answer [type=submit]'), 'a second attempt').toBeHidden();
   });
 

@@ -205,6 +205,9 @@ func (g *Generator) check() error {
 	if err != nil {
 		return err
 	}
+	if doc.VerdictsAfterEnd { // a lesson can have that by default
+		return errors.New("the hunt withholds the verdicts by which its players would go; see excluded")
+	}
 	if errs, _ := lint.Check(context.Background(), doc); len(errs) > 0 {
 		return &document.Error{Problems: errs}
 	}

@@ -24,6 +24,7 @@ var excluded = map[string]string{
 	"Clue.released":              setByServer,
 	"Clue.choices.reworded":      "it describes one edit, and is not stored",
 	"Hunt.outdated_translations": setByServer,
+	"Hunt.verdicts":              "it excludes most other fields; TestVerdictsAfterEnd generates hunts of its own",
 }
 
 const (

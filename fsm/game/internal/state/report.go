@@ -55,6 +55,10 @@ func (u *Unlocks) Done(k *view.Clock) bool {
 	for i, n := range u.H.Numbers {
 		p := u.H.EffectiveProgress(u.T, n)
 		answered := p.Solved || p.Pending != 0 // a teacher may mark open answers only after the lesson
+		if u.H.Rules.VerdictsAfterEnd {
+			// The class sees how many have finished, so that must not depend on the marks.
+			answered = u.H.Rules.Clues[i].Staff || u.H.hasAnswered(u.T, &p)
+		}
 		if u.H.DivisionHas(u.T, uint16(n)) && !answered && !p.Skipped && !Exhausted(&u.H.Rules.Clues[i], p) {
 			return false
 		}

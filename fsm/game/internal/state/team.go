@@ -242,6 +242,8 @@ func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
 		Elapsed:    Duration(h.elapsed(t)),
 		Penalty:    t.Penalty(),
 		ChangedAt:  t.ChangedAt,
+
+		VerdictsWithheld: h.WithholdsVerdicts(t, now),
 	}
 }
 

@@ -4,7 +4,7 @@ import type { Clue, GameState } from '../data/model';
 import { lastReset } from '../data/store';
 import type { Output } from './engine-protocol';
 
-const STAGES = { open: 0, closed: 1, pending: 2, skipped: 3, solved: 4 };
+const STAGES = { open: 0, closed: 1, pending: 2, saved: 2, skipped: 3, solved: 4 };
 
 function isFurther(a: Clue, b: Clue): boolean {
   if (a.state !== b.state) return STAGES[a.state] > STAGES[b.state];

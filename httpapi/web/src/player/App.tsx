@@ -52,11 +52,11 @@ function Session() {
 }
 
 function Screen({ path }: { path: string }) {
-  const { phase, finished } = usePlay();
+  const { team, phase, finished } = usePlay();
   const [section, id] = path.split('/');
   if (section === 'clues' && id) return <ClueScreen id={id} />;
   if (section === 'results' && finished) return <Results />;
-  if (section === 'keepsake' && (finished || phase === 'ended')) return <Keepsake />;
+  if (section === 'keepsake' && (finished || phase === 'ended') && !team.verdicts_withheld) return <Keepsake />;
   switch (section) {
     case 'c':
       return <Station />;

@@ -6,7 +6,7 @@ import { Empty } from '../../ui/Empty';
 import { api, body, useHunt, useQuery } from '../data';
 import { Loaded, Panel, SearchBox, Select } from '../ui';
 import { useClues } from './clues';
-import { Guesses, type Guess } from './Guesses';
+import { Guesses, type Verdict } from './Guesses';
 
 const t = live.feed;
 const ROWS = 30;
@@ -16,14 +16,14 @@ const TYPING_PAUSE = 300;
 
 interface Filters {
   clue?: string;
-  verdict?: Guess['verdict'];
+  verdict?: Verdict;
   answer?: string;
   team?: { id: string; name: string };
   /** Absent on the first page, which is the only one that follows new guesses. */
   page_token?: string;
 }
 
-const verdicts = Object.entries(t.verdicts).map(([value, label]) => ({ value: value as Guess['verdict'], label }));
+const verdicts = Object.entries(t.verdicts).map(([value, label]) => ({ value: value as Verdict, label }));
 
 export function Feed() {
   const { id: hunt } = useHunt();

@@ -16,7 +16,10 @@ const t = live.feed;
 
 export type Guess = Schemas['HuntSubmission'];
 
-const tones: Record<Guess['verdict'], Tone> = {
+/** Only teams get the verdict saved. */
+export type Verdict = Exclude<Guess['verdict'], 'saved'>;
+
+const tones: Record<Verdict, Tone> = {
   correct: 'good',
   partial: 'good',
   incorrect: 'bad',
@@ -90,7 +93,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                 <CountedTime of={guess} />
                 {claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
               </div>
-              <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>
+              {verdict !== 'saved' && <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>}
               <div className="live-answer-actions">
                 {repairable && (
                   <Menu

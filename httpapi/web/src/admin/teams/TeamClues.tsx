@@ -102,7 +102,7 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
           <strong dir="auto">{clue.title}</strong>
           <span className="facts">{facts.filter(Boolean).join(' · ')}</span>
         </span>
-        <Chip tone={tones[clue.state]}>{text.clues.states[clue.state]}</Chip>
+        {clue.state !== 'saved' && <Chip tone={tones[clue.state]}>{text.clues.states[clue.state]}</Chip>}
       </summary>
       {open && (
         <div className="stack">

@@ -13,6 +13,7 @@ import {
   PenLine,
   Puzzle,
   QrCode,
+  Save,
   SkipForward,
   UserCheck,
   Video,
@@ -52,6 +53,7 @@ export function clueStyle(clue: Clue): { icon: LucideIcon; tone: Tone } {
   if (isSpent(clue) || gotNoPoints(clue)) return { icon: X, tone: 'bad' };
   if (clue.state === 'solved') return { icon: Check, tone: 'good' };
   if (clue.state === 'pending') return { icon: Hourglass, tone: 'info' };
+  if (clue.state === 'saved') return { icon: Save, tone: 'info' };
   return { icon: clue.state === 'skipped' ? SkipForward : Lock, tone: 'neutral' };
 }
 

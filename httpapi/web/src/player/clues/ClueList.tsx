@@ -111,19 +111,20 @@ function RoundSection({
   brief,
   position,
 }: Group & { title: string; brief: boolean; position?: Position }) {
-  const { hunt, clues: all } = usePlay();
+  const { hunt, team, clues: all } = usePlay();
   const outsideRounds = all.filter((clue) => !clue.round); // whether or not they match a search
-  const solved = round?.solved ?? outsideRounds.filter((clue) => clue.state === 'solved').length;
+  const solved = round?.solved ?? outsideRounds.filter(({ state }) => state === 'solved' || state === 'saved').length;
   const total = round?.total ?? hunt.ordered_clues ?? outsideRounds.length;
   const needed = round?.needed && round.needed > solved ? round.needed : undefined;
   const locked = total - clues.length;
+  const progress = team.verdicts_withheld ? t.clues.answered : t.clues.progress;
   return (
     <section className="round stack">
       <div className="stack tight">
         <div className="round-head">
           <h2 dir="auto">{title}</h2>
           <span className="muted small">
-            {needed ? t.clues.needed({ solved, needed }) : t.clues.progress({ solved, total })}
+            {needed ? t.clues.needed({ solved, needed }) : progress({ solved, total })}
           </span>
         </div>
         <Progress value={solved} max={needed ?? total} />

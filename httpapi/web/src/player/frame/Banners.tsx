@@ -67,7 +67,10 @@ export function Banners() {
           {t.banner.playOn} <Link to="results">{t.banner.results}</Link>
         </Callout>
       )}
-      {phase === 'ended' && onClue && (
+      {hunt.verdicts && team.kind === 'test' && (path === '' || onClue) && (
+        <Callout tone="info">{t.banner.testTeam}</Callout>
+      )}
+      {phase === 'ended' && onClue && !team.verdicts_withheld && (
         <Callout tone="info" icon={Flag} title={finished ? t.results.finished : t.banner.over}>
           <Link to="">{t.banner.results}</Link>
         </Callout>

@@ -25,7 +25,7 @@ const Arrivals = lazy(() => import('../map/Arrivals').catch(() => ({ default: ()
 /** What surrounds every screen of a team: the status bar, the tabs, and news. */
 export function Frame({ children }: { children: ReactNode }) {
   const [section] = usePath().split('/');
-  const { clues, phase } = usePlay();
+  const { team, clues, phase } = usePlay();
   const main = useRef<HTMLElement>(null);
   usePreloadedControls();
 
@@ -50,7 +50,8 @@ export function Frame({ children }: { children: ReactNode }) {
       <main ref={main} className="screen" tabIndex={-1}>
         <Banners />
         <Boundary key={section}>{children}</Boundary>
-        <News />
+        {/* The end of a test replaces the timeline, whose entries are then no news. */}
+        <News key={team.verdicts_withheld} />
         <Prizes show="dialog" />
         <FinishQuestion />
         <Suspense fallback={null}>{phase === 'playing' && clues.some(placeOf) && <Arrivals />}</Suspense>

@@ -7,6 +7,7 @@ const URGENT_MS = 5 * 60_000;
 
 export function Score() {
   const { hunt, team } = usePlay();
+  if (team.verdicts_withheld) return <p className="stat score" />; // it keeps the other parts of the bar in place
   const { value, unit } = standing(hunt, team);
   return (
     <p className="stat score">

@@ -1,4 +1,4 @@
-import { Hourglass, Lock, MapPin, SkipForward, Timer, TriangleAlert, UserCheck } from 'lucide-preact';
+import { Hourglass, Lock, MapPin, Save, SkipForward, Timer, TriangleAlert, UserCheck } from 'lucide-preact';
 import { Fragment, useEffect, useRef } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
@@ -32,7 +32,7 @@ const controls = [
 
 /** The controls of a clue and the verdict on this phone's last guess, or why the clue takes no guesses. */
 export function Answer({ clue }: { clue: Clue }) {
-  const { phase, timeline, clues } = usePlay();
+  const { phase, timeline, clues, team } = usePlay();
   const sender = useSender(clue.id);
   const entry = useEntries().findLast((entry) => entry.clue === clue.id || entry.key === sender.lastKey);
   const { fix } = usePosition(false);
@@ -43,6 +43,7 @@ export function Answer({ clue }: { clue: Clue }) {
   function isCurrent({ result, problem, guess, clue: target }: ClueEntry): boolean {
     if (isPastArrival(clue, guess, result?.verdict ?? problem?.code)) return false;
     if (result && timeline.some(({ type, at }) => type === 'reset' && at > result.at)) return false;
+    if (result?.verdict === 'saved' && !team.verdicts_withheld) return false;
     if (target !== clue.id) return true;
     if (solved) return result?.verdict === 'correct';
     if (clue.state !== 'open') return false;
@@ -81,7 +82,7 @@ export function Answer({ clue }: { clue: Clue }) {
         {clue.state === 'pending' && !current && entry?.unconfirmed && <Unconfirmed />}
       </Verdict>
       {isSpent(clue) && <Spent clue={clue} judged={current?.result?.verdict === 'incorrect'} />}
-      {(clue.state === 'skipped' || canLeaveUnsent) && (
+      {(clue.state === 'skipped' || clue.state === 'saved' || canLeaveUnsent) && (
         <div className="stack form spent">
           <Onward clue={clue} />
         </div>
@@ -216,13 +217,14 @@ function Unplayable({ clue }: { clue: Clue }) {
       title: t.verdict.pending,
       text: awaitsJudge ? t.verdict.pendingLast : t.verdict.pendingHelp,
     },
+    saved: { icon: Save, title: t.verdict.saved, text: t.verdict.savedHelp },
     skipped: { icon: SkipForward, title: t.clues.states.skipped, text: t.clue.skipped },
     closed: { icon: Lock, title: t.clues.states.closed, text: t.clue.closed },
     open: { icon: Lock, title: t.clues.states.exhausted, text: t.clue.exhausted },
   }[clue.state];
   return (
     <div role="status">
-      <Callout tone={clue.state === 'pending' ? 'info' : 'neutral'} icon={icon} title={title}>
+      <Callout tone={clue.state === 'pending' || clue.state === 'saved' ? 'info' : 'neutral'} icon={icon} title={title}>
         {text}
       </Callout>
     </div>

@@ -98,6 +98,8 @@ function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string 
       return result.typo || result.extra_words ? t.verdict.nearMissHelp : undefined;
     case 'pending':
       return t.verdict.pendingHelp;
+    case 'saved':
+      return t.verdict.savedHelp;
     case 'duplicate':
       return t.verdict.duplicateHelp;
     case 'already_solved':
@@ -194,11 +196,12 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
 
 /** Leads to the next clue in a quiz, or if the team has only one to choose from, and otherwise to the first screen. */
 export function Onward({ clue }: { clue: Clue }) {
-  const { hunt, clues, phase, canBuy, ending } = usePlay();
+  const { hunt, team, clues, phase, canBuy, ending } = usePlay();
   const goesOn = hunt.ends_with_clues || !!clue.choices || clues.filter(isOpen).length === 1;
   // The first screen also has the clues for sale, and the story's ending.
   const next = phase === 'playing' && goesOn && !canBuy && !ending ? nextOpen(clues, clue) : undefined;
-  const label = next ? t.verdict.nextClue : phase === 'ended' ? t.results.open : t.verdict.next;
+  const hasResults = phase === 'ended' && !team.verdicts_withheld;
+  const label = next ? t.verdict.nextClue : hasResults ? t.results.open : t.verdict.next;
   return (
     <Link to={next ? `clues/${next.id}` : ''} className="button primary">
       {label} <ArrowRight className="directional" />

@@ -20,12 +20,14 @@ import { finalStatus } from '../standing';
 import { useTeamValue } from '../storage';
 import { hasScored, useClueTitle, usePlay } from '../usePlay';
 import { useResult } from '../useResult';
+import { AwaitingResults } from './AwaitingResults';
 import './screens.css';
 import { Timeline } from './Timeline';
 
 export function Results() {
-  const { hunt, clues } = usePlay();
+  const { hunt, team, clues } = usePlay();
   const { rank, row, held, asOf } = useResult();
+  if (team.verdicts_withheld) return <AwaitingResults />;
   return (
     <div className="page">
       <Summary rank={rank} row={row} held={held} />

@@ -32,6 +32,7 @@ export function TeamScreen() {
   const [currentTheme, setTheme] = useCell(theme);
   const [sound, setSound] = useCell(playsSound);
   const offline = useConnection() === 'offline';
+  const hasScore = !team.verdicts_withheld;
   function rename(value: string) {
     setNickname(value);
     game.setPlayer(value.trim());
@@ -41,8 +42,10 @@ export function TeamScreen() {
       <div className="stack tight">
         <Title>{team.visitor ? t.visit.title : team.name}</Title>
         <p className="row wrap">
-          {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points({ n: team.score })}</Chip>}
-          <Chip>{t.leaderboard.solves({ n: team.solves })}</Chip>
+          {hasScore && hunt.ranking.includes('points') && (
+            <Chip tone="accent">{t.common.points({ n: team.score })}</Chip>
+          )}
+          {hasScore && <Chip>{t.leaderboard.solves({ n: team.solves })}</Chip>}
           {team.division && <Chip>{divisionTitle(hunt, team.division)}</Chip>}
           {team.place_status && <Chip tone="info">{t.place.statuses[team.place_status]}</Chip>}
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
@@ -72,7 +75,7 @@ export function TeamScreen() {
           <Markdown text={hunt.description} />
         </section>
       )}
-      <Timeline />
+      {hasScore && <Timeline />}
     </div>
   );
 }
