@@ -137,6 +137,7 @@ func (c *call) finishImport(
 		out.Events = r.Events
 		out.Replayed = r.Replayed
 		out.Photos = r.Photos
+		out.OverdueTeams = r.Overdue
 		addWarnings(&out, r.Warnings(c.session.Hunt()))
 		c.Log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
@@ -172,16 +173,18 @@ func restoreHunt(c *call, _ rest.None, in io.Reader) (*rest.RestoredHunt, error)
 			return nil, err
 		}
 		return &rest.RestoredHunt{
-			Hunt:        r.Hunt,
-			Backup:      r.Backup,
-			Restored:    r.Restored,
-			State:       r.State,
-			Teams:       r.Teams,
-			Files:       r.Files,
-			HasPrizes:   r.HasPrizes,
-			SharesCodes: r.SharesCodes,
-			Expires:     r.Expires,
-			Removals:    rest.Removals(r.Removals),
+			Hunt:         r.Hunt,
+			Backup:       r.Backup,
+			Restored:     r.Restored,
+			State:        r.State,
+			Teams:        r.Teams,
+			Files:        r.Files,
+			HasPrizes:    r.HasPrizes,
+			SharesCodes:  r.SharesCodes,
+			Expires:      r.Expires,
+			KeptDates:    r.KeptPeriods,
+			OverdueTeams: r.Overdue,
+			Removals:     rest.Removals(r.Removals),
 		}, nil
 	})
 }

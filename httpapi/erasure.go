@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"cmp"
 	"time"
 
 	"cairn/cluster/hunt/organize"
 	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -15,6 +17,10 @@ var erasureRoutes = []route{
 }
 
 func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, error) {
+	if in.Overdue {
+		return eraseOverdue(c, &in)
+	}
+
 	e := erasureOf(&in)
 	list := c.listing(e.Kinds())
 	after, err := list.idPosition(in.PageToken)
@@ -38,6 +44,17 @@ func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, err
 		out.NextPageToken = list.idToken(string(e.After))
 	}
 	return &out, nil
+}
+
+func eraseOverdue(c *call, in *rest.NewErasure) (*rest.Erasure, error) {
+	if cmp.Or(in.Photos, in.Positions, in.Nicknames, in.Questions) != nil || in.Teams != nil {
+		return nil, problem.Invalid("overdue", "erases all kinds of data of those teams, so leave out the other fields")
+	}
+	teams, err := c.game.Privacy.EndGrace(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Erasure{Teams: teams, Done: true}, nil
 }
 
 func erasureOf(in *rest.NewErasure) organize.Erasure {

@@ -50,8 +50,6 @@ export_hunt() {
 	done
 	cairn api getBudget -f hunt="$1" |
 		jq -r 'select(.bytes > 64 * 1048576) | "not moved: its storage budget of \(.bytes / 1048576) MiB"'
-	cairn api getRetention -f hunt="$1" |
-		jq -r '.first_at // empty | "personal data was to be erased from \(.[:10]); the import starts that period again"'
 }
 
 export_owner() { cairn api getOwner -f owner="$1" >"$dir/owners/$1"; }

@@ -64,6 +64,9 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	}
 	t := begin(next, old)
 	t.catalog.LeaveOldCluster(c.KeepWebhooks)
+	if old.Level() >= 7 { // version 2.1 must be able to run a cluster that was not finalized
+		t.catalog.KeepRetentionPeriods(now)
+	}
 
 	// To the clients of the old cluster, a restore is a loss of the log's end, which is what Resume handles.
 	resume := &table.Resume{Now: now, Node: c.Member.ID, Skip: c.Skip}

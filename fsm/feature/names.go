@@ -17,6 +17,13 @@ var gated = map[string][]string{
 	"a miss that costs nothing": {"game.Match"},
 	"taking back a photo":       {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
 	"a corrected key":           {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
+
+	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
+	"keeping the date of an erasure": {
+		"catalog.Hunt.Returned", "catalog.Hunt.GraceEnded", "catalog.Hunt.Closed", "catalog.AdvanceHunt.Returned",
+		"catalog.AdvanceHunt.Closed", "catalog.AdvanceHunt.EndGrace", "rules.Hunt.Returned", "rules.Hunt.Closed",
+		"game.ImportTeam.KeepsPeriod",
+	},
 }
 
 // nameOf returns the name that users know for the feature that has added a type, such as "game.WithdrawPhoto", or a

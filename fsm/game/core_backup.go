@@ -155,8 +155,8 @@ func (b *Backup) addJournal(id fsm.TeamID, records []partition.Record, cells []p
 }
 
 // Transfer prepares the journals for leaving or entering a cluster. Join codes are encrypted for one cluster, so it
-// replaces every code, even an empty code, by the result of convert. It also restarts the teams' retention periods at
-// the given time. It fails if a record cannot be decoded.
+// replaces every code, even an empty code, by the result of convert. Unless at is 0, it also restarts the teams'
+// retention periods then. It fails if a record cannot be decoded.
 func (b *Backup) Transfer(at fsm.Time, convert func(joincode.Sealed) joincode.Sealed) error {
 	for _, j := range b.Journals {
 		for _, part := range j.Parts {
@@ -169,7 +169,7 @@ func (b *Backup) Transfer(at fsm.Time, convert func(joincode.Sealed) joincode.Se
 				switch e := rec.events[0].(type) {
 				case *registered:
 					e.joinCode = convert(e.joinCode)
-					e.imported = at
+					e.imported = max(e.imported, at)
 				case *tokenRotated:
 					e.joinCode = convert(e.joinCode)
 				case *joinCodeReplaced:

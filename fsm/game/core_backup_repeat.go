@@ -33,6 +33,7 @@ type Repetition struct {
 type Repeated struct {
 	Command      Command
 	Team         fsm.TeamID
+	KeepsToken   bool               // the Expire has left a visitor with an uncollected prize
 	RemovesFiles bool               // the team's files must not be restored
 	RemovesFile  *[sha256.Size]byte // or only the team's file with this hash; may be nil
 }
@@ -150,6 +151,7 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 		h.Rules = new(*h.Rules)
 		h.Rules.State = rules.Closed
 		h.Rules.EndsAt = 1
+		h.Rules.Returned = 0
 		h.Rules.Retain = max(rep.Retain, time.Microsecond)
 	}
 	t := journal.Derived.(*state.Team)
@@ -181,6 +183,7 @@ func (b *backupTeam) apply(rep Repetition) (*Repeated, error) {
 	return &Repeated{
 		Command:      rep.Command,
 		Team:         b.id,
+		KeepsToken:   deref(find[*tokenRotated](&rec)).keepsToken,
 		RemovesFiles: w.removeFiles || w.visitor != nil,
 		RemovesFile:  w.removeFile,
 	}, nil

@@ -15,7 +15,7 @@ import (
 // localFields are the fields of events that archives leave out on purpose; see hunt.detach.
 var localFields = map[string][]string{
 	"registered":         {"joinCode", "predecessor", "imported"},
-	"token_rotated":      {"generation", "expired", "joinCode"},
+	"token_rotated":      {"generation", "expired", "joinCode", "keepsToken"},
 	"join_code_replaced": {"joinCode"},
 	"pack_stored":        {"version"},
 	"submitted":          {"address"},

@@ -19,11 +19,15 @@ func (r Reader) GetExpiries(q view.GetExpiries) (x view.Expiries, _ error) {
 		h.Rules.Retain, h.Rules.EndsAt = q.Retain, q.EndsAt
 	}
 
+	x.Closed = h.ClosedAt()
 	h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool {
 		if t.Retention.Expired && q.Until == 0 {
 			x.Expired++
 		} else if at := h.ExpiresAt(t, q.Restored); at != fsm.Never && (q.Until == 0 || at <= q.Until) {
 			x.Add(view.Expiries{Scheduled: 1, First: at, Last: at})
+			if h.IsOverdue(t, q.Restored) {
+				x.Overdue++
+			}
 		}
 		return true
 	})
@@ -40,8 +44,8 @@ func (r Reader) Retain() time.Duration {
 }
 
 // DueTeams returns up to limit teams whose retention period is over by now, so that an Expire would erase their data.
-// No period begins before restored, because periods start again after a restore from a backup or the correction of a
-// clock. restored is 0 if nothing delays them.
+// No period begins before restored, because periods start again after the correction of a clock. restored is 0 if
+// nothing delays them.
 func (r Reader) DueTeams(now, restored fsm.Time, limit int) (due []fsm.TeamID) {
 	h := r.hunt
 	if h == nil {

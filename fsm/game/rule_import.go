@@ -37,6 +37,8 @@ type ImportTeam struct {
 	WithoutPrices bool `cbor:"4,keyasint,omitempty"`
 	// AddReleases is set in a team's last command, if the archive has no releases; see convertReleases.
 	AddReleases bool `cbor:"3,keyasint,omitempty"`
+	// KeepsPeriod leaves the team's retention period as it was. Otherwise the period starts again.
+	KeepsPeriod bool `cbor:"170,keyasint,omitempty" level:"7"`
 }
 
 func (cmd *ImportTeam) validate() *fsm.Error {

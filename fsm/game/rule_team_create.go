@@ -152,7 +152,7 @@ type registered struct {
 
 	predecessor *deleted // the tombstone that this team has replaced, or nil; MinGeneration may raise or create it
 	opened      fsm.Time // see state.Team.Opened
-	imported    fsm.Time // when an ImportTeam created the team, or 0
+	imported    fsm.Time // when an import or a restore started the retention period again, or 0
 
 	visitDay     view.Day
 	ignoresDates bool
@@ -258,6 +258,9 @@ func (e *registered) detach(h *hunt, t *state.Team) {
 func (e *registered) attach(h *hunt, _ *state.Team, cmd *ImportTeam, now fsm.Time) {
 	e.joinCode = cmd.JoinCode
 	e.imported = now
+	if cmd.KeepsPeriod {
+		e.imported = 0
+	}
 	e.predecessor, _ = h.deleted.Get(cmd.Team)
 }
 

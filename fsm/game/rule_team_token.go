@@ -48,17 +48,24 @@ type tokenRotated struct {
 	generation uint32
 	joinCode   joincode.Sealed
 	expired    bool // by an Expire, which issues no token and no code
+	keepsToken bool `level:"7"` // by the Expire of a visitor with an uncollected prize; only expired is set too
 }
 
 func (e *tokenRotated) code(c *wire.Codec) {
 	wire.Bool(c, &e.expired)
 	wire.Unsigned(c, &e.generation)
 	wire.String(c, &e.joinCode)
+	wire.Added(c, 1, &e.keepsToken, wire.Bool)
 }
 
 func (*tokenRotated) points() int64 { return 0 }
 
 func (e *tokenRotated) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if e.keepsToken {
+		t.Retention.Expired = true
+		return nil
+	}
+
 	if e.generation <= t.Generation {
 		return errors.New("token generations do not increase")
 	}
@@ -73,9 +80,13 @@ func (e *tokenRotated) fold(h *hunt, t *state.Team, at fsm.Time) error {
 }
 
 func (e *tokenRotated) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
-	entry.Type = view.EntryTokenRotated
-	if e.expired {
+	switch {
+	case e.keepsToken:
+		entry.Type = view.EntryErased
+	case e.expired:
 		entry.Type = view.EntryExpired
+	default:
+		entry.Type = view.EntryTokenRotated
 	}
 }
 

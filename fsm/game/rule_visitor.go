@@ -14,7 +14,10 @@ import (
 // Expire deletes it after the retention period. And once the hunt's memory budget is evictPercent full, any command
 // that adds a record evicts visitors. A visitor's counts are first added to the hunt's PastVisits.
 //
-// That has two costs. A flood that imitates real play shortens the time for which real visitors may be idle, and a
+// A visitor that has an uncollected prize stays, because only its phone can show the prize. Expire erases its personal
+// data all the same, and leaves its token valid.
+//
+// Deleting has two costs. A flood that imitates real play shortens the time for which real visitors may be idle, and a
 // registration that is retried after the deletion counts as another visit.
 func init() {
 	registerCommand[ImportVisits](commandKind{number: 50, optionalKey: true, optionalTeam: true})
@@ -29,12 +32,15 @@ const (
 	maxEvictions = 64
 )
 
+// keepsWinners reports whether a visitor with an uncollected prize stays. Replicas of version 2.1 delete it.
+func (h *hunt) keepsWinners() bool { return h.level() >= 7 }
+
 // canEvict reports whether a team's new record needs room, and deleting other visitors would make some. It is asked
 // once a command has decided on rec. If it is true, the budget does not reject the command, and evict runs after the
 // commit.
 func (h *hunt) canEvict(team fsm.TeamID, rec *record, now fsm.Time) bool {
 	return h.Rules.Visitors && len(rec.events) > 0 && rec.rewrite == nil &&
-		h.scratch.usage.Percent() >= evictPercent && h.Visitors.NextToEvict(now, team) != nil
+		h.scratch.usage.Percent() >= evictPercent && h.Visitors.NextToEvict(now, team, h.keepsWinners()) != nil
 }
 
 // evict deletes up to maxEvictions visitors, until the budget is less than evictPercent full or no visitor can be
@@ -44,7 +50,7 @@ func (h *hunt) canEvict(team fsm.TeamID, rec *record, now fsm.Time) bool {
 // The files of the visitors' photos lose their references, and are later collected like any other unreferenced file.
 func (h *hunt) evict(tx *partition.Tx, except fsm.TeamID, now fsm.Time) {
 	for range maxEvictions {
-		t := h.Visitors.NextToEvict(now, except)
+		t := h.Visitors.NextToEvict(now, except, h.keepsWinners())
 		if t == nil || tx.Usage().Percent() < evictPercent {
 			return
 		}

@@ -184,3 +184,92 @@ func TestVisitorsExpireBeforeTheEnd(t *testing.T) {
 		t.Errorf("the visits are %s, want %s", got, want)
 	}
 }
+
+// win registers visitor i, who solves a clue and wins a mug.
+func (tr *trail) win(i int) {
+	tr.t.Helper()
+	tr.visit(i, 4)
+	tr.recordWin(i, 0)
+}
+
+func (tr *trail) recordWin(i int, collected fsm.Time) {
+	tr.t.Helper()
+	winner := view.Winner{Claimant: tr.team(i).Claimant(), Number: uint32(i + 1), CollectedAt: collected}
+	tr.do(&RecordPrize{Envelope: to(benchTeam(i), ""), Prize: "mug", DecidedUnder: tr.version, Winner: winner})
+}
+
+func (tr *trail) team(i int) *state.Team {
+	t, _ := NewReader(tr.Machine, budgetHunt).hunt.Teams.Get(benchTeam(i))
+	return t
+}
+
+func TestEvictionSparesWinners(t *testing.T) {
+	tr := newTrail(t, 60<<10)
+	tr.win(0)
+	tr.win(1)
+	tr.recordWin(1, tr.now)
+	tr.now += state.Micros(3 * time.Hour)
+
+	// A replica of version 2.1 deletes the winner, so at its level all replicas must.
+	if next := NewReader(tr.Machine, budgetHunt).hunt.Visitors.NextToEvict(tr.now, "", false); next != tr.team(0) {
+		t.Errorf("below level 7, %s is evicted first", next.ID)
+	}
+
+	for i := 2; i < 200; i++ {
+		tr.visit(i, i%5)
+		if i == 100 {
+			tr.machine = restored(t, tr.machine)
+		}
+	}
+	if !tr.has(0) || tr.has(1) {
+		t.Errorf("the visitor with a prize exists: %t; the visitor that has collected it: %t", tr.has(0), tr.has(1))
+	}
+}
+
+func TestLargeWinnersDoNotStopATrail(t *testing.T) {
+	tr := newTrail(t, 300<<10)
+	tr.win(0)
+	tr.visit(1, 4)
+
+	for i := 100; i < 130; i++ {
+		tr.win(i)
+		for n := range 10 {
+			s := tr.guess(i, 4)
+			s.Key = fmt.Sprint("large", n)
+			s.Answer = strings.Repeat(fmt.Sprint(n), 3900)
+			s.Digest = digest(s.Answer)
+			tr.do(s)
+		}
+	}
+
+	tr.do(tr.guess(1, 7))
+	tr.visit(2, 12)
+	if !tr.has(0) {
+		t.Error("an ordinary winner was evicted")
+	}
+}
+
+func TestWinnerOutlastsItsPeriod(t *testing.T) {
+	tr := newTrail(t, 0)
+	tr.win(0)
+	generation := tr.team(0).Generation
+	expireAfter := func(idle time.Duration) {
+		tr.now += state.Micros(idle)
+		tr.do(&Expire{Envelope: to(benchTeam(0), ""), Now: tr.now})
+		tr.machine = restored(t, tr.machine)
+	}
+
+	expireAfter(time.Hour)
+	expireAfter(100 * time.Hour)
+	if v := tr.team(0); v == nil || !v.Retention.Expired || v.Generation != generation {
+		t.Fatalf("the winner is %+v", v)
+	}
+
+	tr.recordWin(0, tr.now)
+	if expireAfter(59 * time.Minute); !tr.has(0) {
+		t.Fatal("the visitor was deleted before staff could undo the collection")
+	}
+	if expireAfter(2 * time.Minute); tr.has(0) {
+		t.Error("the visitor stays although its prize is collected")
+	}
+}

@@ -117,6 +117,9 @@ type NewErasure struct {
 	Questions *bool `json:"questions,omitempty"`
 	// Teams limits the erasure to 1 to 100 teams. If one does not exist, nothing is erased.
 	Teams []fsm.TeamID `json:"teams,omitzero"`
+	// Overdue, without any other field, ends the seven days for which an import or a restore keeps data whose date has
+	// passed. That data then expires in the background, normally within a minute.
+	Overdue bool `json:"overdue,omitempty"`
 	// PageToken continues an erasure. The other fields must be those of the first request.
 	PageToken string `json:"page_token,omitempty"`
 }
@@ -163,6 +166,9 @@ type ArchiveImport struct {
 	// Replayed counts those of Events that the hunt already had from an earlier request.
 	Replayed int `json:"replayed"`
 	Photos   int `json:"photos"` // the number of the teams' photos that were read
+	// OverdueTeams counts the teams whose personal data was due to be erased already. It is kept for seven days, unless
+	// `eraseHunt` is called with `overdue`.
+	OverdueTeams int `json:"overdue_teams,omitempty"`
 	// Warnings name the settings whose files say where they were made, and what the archive did not carry over, such as
 	// join codes, voucher codes and the prizes by rank of version 1.
 	Warnings []FieldError `json:"warnings,omitempty"`
@@ -179,7 +185,12 @@ type RestoredHunt struct {
 	HasPrizes bool       `json:"has_prizes"` // whether it has prizes, which a restore suspends
 	// SharesCodes is true if another run has one of its voucher codes. Remove those before you resume its prizes.
 	SharesCodes bool `json:"shares_codes"`
-	Expires     bool `json:"expires"` // whether it has privacy.retain, whose period a restore starts again
+	Expires     bool `json:"expires"` // whether it has privacy.retain
+	// KeptDates is true if the dates of privacy.retain are unchanged. During an upgrade, its periods start again.
+	KeptDates bool `json:"kept_dates,omitempty"`
+	// OverdueTeams counts the teams whose personal data was due to be erased already. It is kept for seven days, unless
+	// `eraseHunt` is called with `overdue`.
+	OverdueTeams int `json:"overdue_teams,omitempty"`
 
 	Removals Removals `json:"removals"` // what staff did after the backup
 }

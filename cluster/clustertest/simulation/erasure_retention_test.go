@@ -94,13 +94,14 @@ func TestRetentionSurvivesFaults(t *testing.T) {
 		}
 		s.wantExpired(teams)
 
+		// The date has passed, so the restored data gets seven days.
 		restoredAt := time.Now()
 		r := s.restored(archive, 1)
 		defer r.stopNodes()
-		if x := r.expiries(); x.First.Std().Sub(restoredAt).Round(time.Second) != time.Minute {
+		if x := r.expiries(); x.Overdue != teams || x.First.Std().Sub(restoredAt).Round(time.Second) != 7*24*time.Hour {
 			t.Errorf("after a restore at %v, the expiries are %+v", restoredAt, x)
 		}
 		time.Sleep(70 * time.Second)
-		r.wantExpired(teams)
+		r.wantExpired(0)
 	})
 }

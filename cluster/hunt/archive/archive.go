@@ -59,6 +59,7 @@ type results struct {
 	State      string   `json:"state"`
 	Pauses     []pause  `json:"pauses"`
 	OpenedAt   fsm.Time `json:"opened_at,omitempty"`
+	ClosedAt   fsm.Time `json:"closed_at,omitempty"`
 	FreezeAt   fsm.Time `json:"freeze_at,omitempty"`
 	Revealed   bool     `json:"revealed,omitempty"`
 	PastVisits *visits  `json:"deleted_visitors,omitempty"`
@@ -79,6 +80,7 @@ type Schedule struct {
 	State  string // draft, open, paused or closed
 	Pauses fsm.Pauses
 	Opened fsm.Time // see catalog.Hunt; 0 if it is not known
+	Closed fsm.Time // from which the retention period of a closed hunt counts; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
 	// PastVisits are the counts of deleted visitors. It may be nil.

@@ -68,6 +68,12 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 			return err
 		}
 		schedule.PastVisits = past
+
+		expiries, err := s.readExpiries(ctx, session.Hunt())
+		if err != nil {
+			return err
+		}
+		schedule.Closed = expiries.Closed
 	}
 
 	files, err := s.huntFiles(ctx, session)

@@ -28,6 +28,9 @@ import (
 type Restored struct {
 	Teams, Events, Photos int
 	Replayed              int // events that the hunt had already
+
+	KeptPeriods bool // of retention
+	Overdue     int  // see view.Expiries
 }
 
 // CreateHunt creates the hunt of an archive that was opened with Parts.Hunt, and uploads its files.
@@ -63,10 +66,18 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 		return nil, fsm.Errorf(fsm.Invalid, "the archive has no results; export the hunt with them")
 	}
 
-	if err := retry(ctx, func(ctx context.Context) error {
-		return s.restoreSchedule(ctx, session, a.Schedule)
+	var closed fsm.Time
+	if err := retry(ctx, func(ctx context.Context) (err error) {
+		closed, err = s.restoreSchedule(ctx, session, a.Schedule)
+		return err
 	}); err != nil {
 		return nil, err
+	}
+	keepsPeriods := s.editor.KeepsPeriods(session.Hunt())
+	if keepsPeriods {
+		if err := s.keepPeriods(ctx, session, closed); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.importVisits(ctx, session, a.Schedule.PastVisits); err != nil {
 		return nil, err
@@ -75,7 +86,7 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 	if err := s.suspendPrizes(ctx, session); err != nil {
 		return nil, err
 	}
-	out, err := s.importTeams(ctx, session, a)
+	out, err := s.importTeams(ctx, session, a, keepsPeriods)
 	if err != nil {
 		return nil, err
 	}
@@ -83,6 +94,11 @@ func (s *Service) ImportResults(ctx context.Context, session *access.Session, a 
 		return nil, err
 	}
 
+	expiries, err := s.readExpiries(ctx, session.Hunt())
+	if err != nil {
+		return nil, err
+	}
+	out.Overdue = expiries.Overdue
 	out.Photos = len(a.Photos)
 	return out, s.uploadAll(ctx, session, a, a.Photos)
 }
@@ -101,11 +117,12 @@ func (s *Service) suspendPrizes(ctx context.Context, session *access.Session) er
 	})
 }
 
-// restoreSchedule gives the hunt the state, pauses and freeze of an archive.
-func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, want *Schedule) error {
+// restoreSchedule gives the hunt the state, pauses and freeze of an archive. It returns want.Closed if it has done so,
+// and 0 for a hunt that has teams.
+func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, want *Schedule) (fsm.Time, error) {
 	existing, _, err := teams.ReadAll(ctx, s.engine, session.Scope(), "", "", 1, engine.Default)
 	if err != nil {
-		return err
+		return 0, err
 	}
 
 	// A hunt that has teams is left as it is. Either an earlier attempt has restored the schedule, and an organizer
@@ -118,10 +135,10 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 			return actual == archived || endedSince
 		}
 		if !slices.EqualFunc(has, want.Pauses, samePause) {
-			return fsm.Errorf(fsm.Conflict,
+			return 0, fsm.Errorf(fsm.Conflict,
 				"hunt %s has teams, and other pauses than the archive; import into a new hunt", session.Ref().ID)
 		}
-		return nil
+		return 0, nil
 	}
 
 	cmd := &catalog.SetHuntState{
@@ -140,15 +157,15 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		archived := func(compiled.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false }
 		_, err = s.hunts.SetFreeze(ctx, session, archived)
 	}
-	return err
+	return want.Closed, err
 }
 
 // importTeams sends the archive's events, for up to teamWorkers teams at a time.
-func (s *Service) importTeams(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
-	var (
-		out   Restored
-		added atomic.Int64
-	)
+func (s *Service) importTeams(
+	ctx context.Context, session *access.Session, a *Archive, keepPeriods bool,
+) (*Restored, error) {
+	out := Restored{KeptPeriods: keepPeriods}
+	var added atomic.Int64
 
 	nonce := rand.Text() // makes the join codes differ from those of any earlier import
 	workers, ctx := engine.NewGroup(ctx)
@@ -156,7 +173,12 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 
 	err := a.readBatches(func(b *Batch) error {
 		send := func() error {
-			n, err := s.importBatch(ctx, session, b, a.Version, nonce)
+			n, err := s.importBatch(ctx, session, b.Team, nonce, &game.ImportTeam{
+				Excerpt:       b.Excerpt,
+				WithoutPrices: a.Version == 1,
+				AddReleases:   b.Last && a.Version == 1,
+				KeepsPeriod:   keepPeriods,
+			})
 			added.Add(int64(n))
 			return err
 		}
@@ -179,14 +201,13 @@ func (s *Service) importTeams(ctx context.Context, session *access.Session, a *A
 	return &out, err
 }
 
-// importBatch returns the number of records that were new.
+// importBatch sends cmd for a team, and returns the number of records that were new.
 func (s *Service) importBatch(
-	ctx context.Context, session *access.Session, b *Batch, version int, nonce string,
+	ctx context.Context, session *access.Session, team fsm.TeamID, nonce string, cmd *game.ImportTeam,
 ) (added int, _ error) {
-	cmd := &game.ImportTeam{Excerpt: b.Excerpt, WithoutPrices: version == 1, AddReleases: b.Last && version == 1}
 	cmd.Hunt = session.Ref().ID
 	cmd.Incarnation = session.Ref().Incarnation
-	cmd.Team = b.Team
+	cmd.Team = team
 	cmd.Act = session.BulkAct("import.results", "")
 
 	err := retry(ctx, func(ctx context.Context) (err error) {

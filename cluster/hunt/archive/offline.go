@@ -86,7 +86,9 @@ func RepeatOnTeams(b *engine.HuntBackup, acts []audit.Record, now fsm.Time) (cmd
 			add(r, e.Team, game.Encode(&game.Erase{
 				Photos: true, Positions: true, Nicknames: true, Questions: true, Name: cmd.Name, Typed: cmd.Typed,
 			}))
-			add(r, e.Team, game.Encode(&game.RotateToken{MinGeneration: generation}))
+			if !e.KeepsToken {
+				add(r, e.Team, game.Encode(&game.RotateToken{MinGeneration: generation}))
+			}
 			cmd.Now = rules.MaxTime
 		}
 		add(r, e.Team, game.Encode(e.Command))

@@ -206,6 +206,9 @@ func (a *reader) readManifest() error {
 	}
 
 	a.Schedule = &Schedule{State: m.Results.State, Opened: m.Results.OpenedAt}
+	if a.Schedule.State == "closed" { // an older archive shows only that the hunt was closed before its export
+		a.Schedule.Closed = max(cmp.Or(m.Results.ClosedAt, m.ExportedAt), 0)
+	}
 	a.Schedule.PastVisits = m.Results.PastVisits.decode()
 	for _, id := range slices.Sorted(maps.Keys(m.Results.RemovedClues)) {
 		settings := rules.ClueSettings{Points: m.Results.RemovedClues[id], NoTieBreak: m.Results.NoTieBreak[id]}

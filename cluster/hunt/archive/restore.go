@@ -145,6 +145,8 @@ type RestoredHunt struct {
 	HasPrizes    bool
 	SharesCodes  bool // with another run
 	Expires      bool // it has a retention period
+	KeptPeriods  bool // of retention
+	Overdue      int  // see view.Expiries
 	Removals     Removals
 }
 
@@ -188,10 +190,11 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	}
 
 	if h.Restoring {
-		// The teams' retention periods start again.
-		sameCode := func(code joincode.Sealed) joincode.Sealed { return code }
-		if err := x.Game.Transfer(s.meta.Now(), sameCode); err != nil {
-			return nil, err
+		if h.Returned == 0 { // see editor.Editor.KeepsPeriods
+			sameCode := func(code joincode.Sealed) joincode.Sealed { return code }
+			if err := x.Game.Transfer(s.meta.Now(), sameCode); err != nil {
+				return nil, err
+			}
 		}
 		session.SetHunt(h)
 		if err := s.completeRestore(ctx, session, x); err != nil {
@@ -199,6 +202,10 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		}
 	}
 
+	expiries, err := s.readExpiries(ctx, h)
+	if err != nil {
+		return nil, err
+	}
 	return &RestoredHunt{
 		Hunt:        h.ID,
 		Backup:      h.Backup,
@@ -209,6 +216,8 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		HasPrizes:   h.HasPrizes,
 		SharesCodes: sharesCodes,
 		Expires:     h.Document.Privacy.Retain.Period > 0,
+		KeptPeriods: h.Returned != 0,
+		Overdue:     expiries.Overdue,
 		Removals:    removals,
 	}, nil
 }

@@ -39,7 +39,11 @@ func (r *Restored) Warnings(h *compiled.Hunt) (all document.Problems) {
 	if r.Teams > 0 {
 		warn("teams", message.New("the teams have new join codes, so their old cards do not work; print new cards"))
 	}
-	if r.Teams > 0 && h.Document.Privacy.Retain.Period > 0 {
+	if r.Overdue > 0 {
+		warn("teams", message.New("the date for erasing personal data has passed, so it is kept for only seven more "+
+			"days (teams: %d)", r.Overdue))
+	}
+	if r.Teams > 0 && h.Document.Privacy.Retain.Period > 0 && !r.KeptPeriods {
 		warn("teams", message.New("the period for which the teams' personal data is kept starts again now; "+
 			"if you have promised an earlier date, erase the data then"))
 	}

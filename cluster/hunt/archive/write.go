@@ -84,6 +84,7 @@ func newWriter(out io.Writer, origin Origin, hunt *huntFile, schedule *Schedule)
 		State:        schedule.State,
 		Pauses:       []pause{},
 		OpenedAt:     schedule.Opened,
+		ClosedAt:     schedule.Closed,
 		RemovedClues: map[fsm.ClueID]int64{},
 		PastVisits:   encodeVisits(schedule.PastVisits),
 	}

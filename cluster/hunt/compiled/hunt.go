@@ -165,6 +165,10 @@ func CompleteRules(r rules.Hunt, entry *catalog.Hunt, documentSize int) *rules.H
 	r.Opened = entry.Opened
 	r.Rewind = entry.Rewind
 	r.Recovered = entry.Recovered
+	r.Closed = entry.Closed
+	if r.Retain != 0 && !entry.GraceEnded {
+		r.Returned = entry.Returned
+	}
 	r.Budget = PartitionsBudget(entry, ReservedBytes(documentSize, &r))
 	if entry.Restoring { // all data must fit, and background work must not write to the journals
 		r.Budget = 0

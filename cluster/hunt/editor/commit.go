@@ -132,10 +132,9 @@ func (e *Editor) proposeChecked(
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
 	case *catalog.AdvanceHunt:
-		act.Action = "prize.suspend"
-		if cmd.Restored {
-			act.Action = "hunt.finish_restore"
-		}
+		var detail string
+		act.Action, detail = describeAdvance(cmd)
+		act.Detail = cmp.Or(detail, act.Detail)
 	case *catalog.RestoreHunt:
 		act.Action = "hunt.restore"
 		act.Detail = "from backup " + cmd.Hunt.Backup
@@ -147,6 +146,19 @@ func (e *Editor) proposeChecked(
 	}
 
 	return e.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+}
+
+// describeAdvance returns the action and the detail of a command in the audit log.
+func describeAdvance(cmd *catalog.AdvanceHunt) (action, detail string) {
+	switch {
+	case cmd.Restored:
+		return "hunt.finish_restore", ""
+	case cmd.Returned != 0:
+		return "hunt.update", "imported teams keep their dates of erasure"
+	case cmd.EndGrace:
+		return "hunt.update", "overdue data is erased at once"
+	}
+	return "prize.suspend", ""
 }
 
 // creator returns the catalog.Hunt.Creator of the hunt that act creates.

@@ -119,6 +119,8 @@ func scoringPart(r rules.Hunt) rules.Hunt {
 	r.Budget = 0 // it follows the length of the texts
 	r.Registration = false
 	r.Retain = 0
+	r.Returned = 0
+	r.Closed = 0
 	r.Prizes = nil
 	return r
 }

@@ -32,6 +32,13 @@ func (e *Editor) BeginRestore(
 	entry.Restored = e.meta.Now()
 	entry.FirstIncarnation = cmp.Or(entry.FirstIncarnation, entry.Incarnation)
 
+	entry.Returned, entry.GraceEnded = 0, false
+	if e.KeepsPeriods(h) {
+		entry.Returned = entry.Restored
+	} else {
+		entry.Closed = 0
+	}
+
 	res, err := e.store(ctx, act, entry.ID, doc, nil, func(stored storedDocument) controller.Command {
 		entry.Hash = stored.hash
 		return &catalog.RestoreHunt{Hunt: entry, File: stored.file}
@@ -41,4 +48,10 @@ func (e *Editor) BeginRestore(
 	}
 	h, err = e.cache.Load(ctx, fsm.HuntRef{ID: entry.ID, Incarnation: res.Hunt.Incarnation})
 	return h, afterCommit(err)
+}
+
+// KeepsPeriods reports whether h has retention periods that an import or a restore leaves unchanged. While the cluster
+// may have nodes of version 2.1, which would erase overdue data at once, the periods start again instead.
+func (e *Editor) KeepsPeriods(h *compiled.Hunt) bool {
+	return h.Document.Privacy.Retain.Period > 0 && e.meta.State().Level() >= 7
 }

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/hunt/compiled"
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -30,12 +31,25 @@ func (s *Privacy) Expiries(
 	}
 
 	st := s.meta.State()
-	query := view.GetExpiries{Restored: st.PeriodStart(session.Ref().ID, s.meta.Now()), Until: until}
+	query := view.GetExpiries{Restored: st.RetentionStart(session.Ref().ID, s.meta.Now()), Until: until}
 	parts, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, query)
 	for _, part := range parts {
 		total.Add(part)
 	}
 	return total, err
+}
+
+// EndGrace lets the personal data expire now that an import or a restore has brought back after its date, and returns
+// the number of those teams. Maintain erases it. It needs permission.Organize.
+func (s *Privacy) EndGrace(ctx context.Context, session *access.Session) (teams int, _ error) {
+	expiries, err := s.Expiries(ctx, session, 0)
+	if err != nil || expiries.Overdue == 0 {
+		return 0, err
+	}
+
+	cmd := &catalog.AdvanceHunt{Hunt: session.Ref(), EndGrace: true}
+	_, err = s.editor.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	return expiries.Overdue, err
 }
 
 // A hunt's teams are scanned scansPerPeriod times per confirmation period, which is once a minute for
@@ -113,7 +127,7 @@ func (s *Privacy) scan(ctx context.Context, r engine.Replica, ref fsm.HuntRef, p
 	err := engine.Contain(s.log, ref.ID, func() (err error) {
 		more, err = s.expire(ctx, r, ref, confirmed)
 		if err != nil || confirmed < late {
-			start := s.meta.State().PeriodStart(ref.ID, late)
+			start := s.meta.State().RetentionStart(ref.ID, late)
 			r.View(func(m *partition.Machine) {
 				scan.overdue = len(game.NewReader(m, ref).DueTeams(late, start, 1)) > 0
 			})
@@ -131,7 +145,7 @@ func (s *Privacy) scan(ctx context.Context, r engine.Replica, ref fsm.HuntRef, p
 
 // expire expires the first teams of a replica that are due at now, and reports whether more may be.
 func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time) (more bool, _ error) {
-	restored := s.meta.State().PeriodStart(ref.ID, now)
+	restored := s.meta.State().RetentionStart(ref.ID, now)
 	var due []fsm.TeamID
 	r.View(func(m *partition.Machine) { due = game.NewReader(m, ref).DueTeams(now, restored, eraseStep) })
 	if len(due) == 0 {
@@ -144,7 +158,7 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 	if err != nil {
 		return false, call.IgnoreNotFound(err)
 	}
-	restored = s.meta.State().PeriodStart(ref.ID, now) // likewise, this node may have missed a suspension
+	restored = s.meta.State().RetentionStart(ref.ID, now) // likewise, this node may have missed a suspension
 
 	// On a laptop, now may be weeks ago. With that date, the erasure would seem to precede backups that have the data.
 	act := &audit.Act{

@@ -87,7 +87,7 @@ func (s *Service) workOf(r engine.Replica, ref fsm.HuntRef) (list []game.PrizeWo
 	r.View(func(m *partition.Machine) { retain = game.NewReader(m, ref).Retain() })
 
 	now := s.engine.Metadata().ConfirmedNow(retain)
-	start := s.engine.Metadata().State().PeriodStart(ref.ID, now)
+	start := s.engine.Metadata().State().RetentionStart(ref.ID, now)
 	r.View(func(m *partition.Machine) { list = game.NewReader(m, ref).PrizeWork(now, start) })
 	return list
 }

@@ -80,7 +80,7 @@ func warnOfErasure(
 
 	now := e.Metadata().Now()
 	query := view.GetExpiries{
-		Restored: e.Metadata().State().PeriodStart(hunt.ID, now),
+		Restored: e.Metadata().State().RetentionStart(hunt.ID, now),
 		Retain:   after.Retain,
 		EndsAt:   after.EndsAt,
 	}

@@ -76,6 +76,13 @@ type Hunt struct {
 
 	// Correction is that of the PutHunt that has stored the document.
 	Correction []byte `cbor:"169,keyasint,omitempty" level:"7"`
+
+	// Returned is when teams last came from an archive or a backup with their retention periods unchanged, or 0.
+	// Personal data whose period was over by then is overdue. It is kept for seven days, unless GraceEnded is set.
+	Returned   fsm.Time `cbor:"170,keyasint,omitempty" level:"7"`
+	GraceEnded bool     `cbor:"171,keyasint,omitempty" level:"7"`
+	// Closed is when a hunt that was imported as closed had been closed. It is 0 once the hunt gets another state.
+	Closed fsm.Time `cbor:"172,keyasint,omitempty" level:"7"`
 }
 
 // Tenant returns the name of the hunt's tenant: the group of hunts that have one share of a node's capacity between

@@ -340,6 +340,9 @@ func (t *Tx) transition(h *Hunt, state string, now fsm.Time) {
 		h.Opened = now
 	}
 
+	if h.State != state {
+		h.Closed = 0
+	}
 	h.State = state
 	switch state {
 	case "paused":

@@ -36,14 +36,19 @@ func (t *Tx) SkipAhead(skip uint64) {
 func (t *Tx) EndSessions() { t.sessions = sorted.Map[string, sessionList]{} }
 
 // AdvanceHunt gives a hunt a new version with the same document. It is a no-op if the hunt's version is already above
-// Past, unless Suspend is set. It is used when partitions must install the hunt again although nothing was edited: to
-// suspend its prizes after winners may have been lost, to end its restore, or to get past an unfinished edit of its
-// prizes.
+// Past, unless Suspend, Returned or EndGrace is set. It is used when partitions must install the hunt again although
+// nothing was edited: to suspend its prizes after winners may have been lost, to end its restore, to get past an
+// unfinished edit of its prizes, or to change when imported data expires.
 type AdvanceHunt struct {
 	Hunt     fsm.HuntRef `cbor:"1,keyasint,omitempty"`
 	Past     uint64      `cbor:"2,keyasint,omitempty"`
 	Suspend  bool        `cbor:"3,keyasint,omitempty"` // sets Hunt.Recovered
 	Restored bool        `cbor:"4,keyasint,omitempty"` // clears Hunt.Restoring
+
+	// Unless they are zero, these set Hunt.Returned, Hunt.Closed of a closed hunt, and Hunt.GraceEnded.
+	Returned fsm.Time `cbor:"170,keyasint,omitempty" level:"7"`
+	Closed   fsm.Time `cbor:"171,keyasint,omitempty" level:"7"`
+	EndGrace bool     `cbor:"172,keyasint,omitempty" level:"7"`
 }
 
 // Kind implements Command.
@@ -54,7 +59,7 @@ func (c *AdvanceHunt) apply(t *Tx) Result {
 	switch {
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
-	case old.Version > c.Past && !c.Suspend:
+	case old.Version > c.Past && !c.Suspend && c.Returned == 0 && !c.EndGrace:
 		return huntResult(old, false)
 	}
 	h := *old
@@ -63,8 +68,26 @@ func (c *AdvanceHunt) apply(t *Tx) Result {
 	if c.Suspend {
 		h.Recovered = h.Version
 	}
+
+	if c.Returned != 0 {
+		h.Returned, h.GraceEnded = c.Returned, false
+	}
+	if c.Closed != 0 && h.State == "closed" {
+		h.Closed = c.Closed
+	}
+	h.GraceEnded = h.GraceEnded || c.EndGrace
 	t.storeHunt(&h)
 	return huntResult(&h, true)
+}
+
+// KeepRetentionPeriods sets Hunt.Returned of all hunts, for the restore of a cluster. The caller advances their
+// versions.
+func (t *Tx) KeepRetentionPeriods(restored fsm.Time) {
+	for _, old := range sorted.All(t.hunts) {
+		h := *old
+		h.Returned, h.GraceEnded = restored, false
+		t.storeHunt(&h)
+	}
 }
 
 // RestoredAt returns when a hunt was last restored from a backup, alone or with the whole cluster, or 0. Writes that

@@ -53,8 +53,10 @@ func (h *Hunt) timestamps() []*fsm.Time {
 	if h.Freeze.Immediate {
 		all = append(all, &h.Freeze.At)
 	}
-	if h.PeriodsRestarted != 0 {
-		all = append(all, &h.PeriodsRestarted)
+	for _, optional := range []*fsm.Time{&h.PeriodsRestarted, &h.Returned, &h.Closed} {
+		if *optional != 0 {
+			all = append(all, optional)
+		}
 	}
 	if h.InTrash() {
 		all = append(all, &h.Trashed)

@@ -65,15 +65,25 @@ func (cat *Catalog) HasSuspendedPeriods() bool {
 //
 // Periods also start again when the cluster is restored from a backup, because that may be done to recover the data.
 func (cat *Catalog) PeriodStart(id fsm.HuntID, now fsm.Time) fsm.Time {
+	return max(cat.table.Backups().Origin.Restored, cat.RetentionStart(id, now))
+}
+
+// RetentionStart is PeriodStart for privacy.retain, whose dates were promised to players. A restore starts that period
+// again only if it has not set Hunt.Returned, as below feature level 7.
+func (cat *Catalog) RetentionStart(id fsm.HuntID, now fsm.Time) fsm.Time {
 	restored := cat.table.Backups().Origin.Restored
-	switch h := sorted.Get(cat.hunts, id); {
-	case h == nil:
+	h := sorted.Get(cat.hunts, id)
+	if h == nil {
 		return restored
-	case h.PeriodsSuspended:
-		return max(restored, now)
-	default:
-		return max(restored, h.PeriodsRestarted)
 	}
+
+	if h.Returned != 0 {
+		restored = 0
+	}
+	if h.PeriodsSuspended {
+		return max(restored, now)
+	}
+	return max(restored, h.PeriodsRestarted)
 }
 
 // SuspendPeriods sets Hunt.PeriodsSuspended, without a new version. It is a no-op if the hunt does not exist. A

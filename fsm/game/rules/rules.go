@@ -53,6 +53,10 @@ type Hunt struct {
 	// Recovered is the version that the hunt got at its last restore or recovery, after which the ledgers of its prizes
 	// must be reconciled. It comes from the catalog; see catalog.Hunt.
 	Recovered uint64 `cbor:"81,keyasint,omitempty"`
+
+	// These two come from the fields of the same names in catalog.Hunt. Returned is 0 if overdue data gets no grace.
+	Returned fsm.Time `cbor:"170,keyasint,omitempty" level:"7"`
+	Closed   fsm.Time `cbor:"171,keyasint,omitempty" level:"7"`
 }
 
 // Division is a declared group of teams.

@@ -22,6 +22,12 @@ type Expiries struct {
 	Expired   int      `cbor:"2,keyasint,omitempty" json:"expired"`           // the number of teams whose data has expired
 	First     fsm.Time `cbor:"3,keyasint,omitempty" json:"first_at,omitzero"` // the earliest date; absent if no team has one
 	Last      fsm.Time `cbor:"4,keyasint,omitempty" json:"last_at,omitzero"`  // the latest date; absent if no team has one
+
+	// Overdue counts the scheduled teams that an import or a restore has brought back after their date. Their data is
+	// kept for seven days.
+	Overdue int `cbor:"170,keyasint,omitempty" json:"overdue,omitempty"`
+	// Closed is when the hunt was closed, or 0.
+	Closed fsm.Time `cbor:"171,keyasint,omitempty" json:"-"`
 }
 
 // Add merges the summary of other teams into x.
@@ -32,6 +38,10 @@ func (x *Expiries) Add(other Expiries) {
 	x.Last = max(x.Last, other.Last)
 	x.Scheduled += other.Scheduled
 	x.Expired += other.Expired
+	x.Overdue += other.Overdue
+	if x.Closed == 0 || (other.Closed != 0 && other.Closed < x.Closed) { // a partition may have learned of it late
+		x.Closed = other.Closed
+	}
 }
 
 // TimeSurvey holds what fsm.PlanMoves needs to know of a hunt in one partition, in order to plan a rewind. A rewind
@@ -83,7 +93,7 @@ func (GetRuleHistory) Number() Number[[]byte] { return 36 }
 
 // GetExpiries returns a summary of when the teams' personal data expires. It visits all teams of a hunt.
 type GetExpiries struct {
-	Restored fsm.Time `cbor:"1,keyasint,omitempty"` // no period begins earlier; see catalog.Catalog.PeriodStart
+	Restored fsm.Time `cbor:"1,keyasint,omitempty"` // no period begins earlier; see catalog.Catalog.RetentionStart
 	// Until, unless it is 0, selects the teams that have not expired and are due by then. An unloaded hunt that has no
 	// work by then has no such teams, and is not loaded.
 	Until fsm.Time `cbor:"165,keyasint,omitempty"`

@@ -76,7 +76,6 @@ func TestUpgradeFrom1x(t *testing.T) {
 		"trail: not moved: colleagues (1)",
 		"trail: not moved: displays (1)",
 		"trail: not moved: notices (1)",
-		"trail: personal data was to be erased from 20...",
 		"old: not moved: webhooks (1)",
 		"old: not moved: its storage budget of 256 MiB",
 		"old-trashed: not moved: it is in the trash",
@@ -451,7 +450,6 @@ func (m *move) importAsCreator() {
 		"lacks the hunt's owner, colleagues, judges, screens, webhooks, announcements and other runs",
 		"the printed sheets lead to trail, but the hunt's id is now trail-...",
 		"the teams have new join codes",
-		"personal data is kept starts again now",
 		"giveaway ride has no codes",
 		"no team can win a giveaway until you resume it",
 	)

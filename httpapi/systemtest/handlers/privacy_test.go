@@ -277,23 +277,15 @@ func TestErasureOfNicknamesErasesNameOfOnePerson(t *testing.T) {
 	}
 }
 
-func TestRetentionCountsFromEndAndImport(t *testing.T) {
+func TestRetentionCountsFromEnd(t *testing.T) {
 	end := fmt.Sprintf(`"ends_at":%q,`, apitest.Start.Std().Add(20*day).Format(time.RFC3339))
 	withAgingHunt(t, tenDays+end, func(h *agingHunt) {
 		h.wait(29 * day)
 		h.wantExpired("")
-		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
 		h.wait(2 * day)
 		h.wantExpired("red idle")
 		expired := h.get(nil, "/export?results=true", apitest.Organizer).body
 		h.must(t, nil, "POST", "/v1/archives?results=true&id=expired", apitest.Organizer, expired)
-
-		h.must(t, nil, "DELETE", "/v1/hunts/h", apitest.Organizer, "")
-		h.must(t, nil, "POST", "/v1/archives?results=true", apitest.Organizer, archive)
-		h.wait(9 * day)
-		h.wantErased("red", "none")
-		h.wait(2 * day)
-		h.wantErased("red", "all")
 	})
 }
 

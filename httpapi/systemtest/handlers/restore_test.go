@@ -432,19 +432,6 @@ func TestRestoredHuntOfSuspendedOwnerIsPaused(t *testing.T) {
 	wantState("open")
 }
 
-func TestImportWarnsThatRetentionStartsAgain(t *testing.T) {
-	withTimedHunt(t, `"privacy":{"retain":"30d"},`+selfie, func(t *testing.T, h *timedHunt) {
-		removalHunt(h, "red")
-		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
-
-		var imported rest.ArchiveImport
-		h.at("100h").must(t, &imported, "POST", "/v1/archives?results=true&id=old", apitest.Organizer, archive)
-		if !strings.Contains(fmt.Sprint(imported.Warnings), "is kept starts again") {
-			t.Errorf("the warnings are %v", imported.Warnings)
-		}
-	})
-}
-
 func TestRestoreKeepsAnExpiry(t *testing.T) {
 	withTimedHunt(t, `"privacy":{"retain":"1h"},`+selfie, func(t *testing.T, h *timedHunt) {
 		oldPhotos, oldCodes := removalHunt(h.at("0m"), "old")

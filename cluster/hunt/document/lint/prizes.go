@@ -12,10 +12,6 @@ func warnPrizes(w *report, d *document.Document) {
 			w.add(at("prizes", i), "has neither a count nor codes, so no team can win it yet")
 		}
 	}
-	if d.HasVisitors() && len(d.Prizes) > 0 {
-		w.add("prizes", "disappear from a visitor's phone when that visitor is deleted for being idle; "+
-			"ask winners to collect or save them at once")
-	}
 	warnFinishPrizes(w, d)
 	warnUnearnedPrizes(w, d)
 	warnSharedPrizeClues(w, d)

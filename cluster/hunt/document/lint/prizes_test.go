@@ -64,12 +64,3 @@ func TestWarningsOfPrizesForTheWrongTeam(t *testing.T) {
 		}
 	}
 }
-
-func TestPrizeWarningWithVisitors(t *testing.T) {
-	var w report
-	prizes := []document.Prize{{Count: 1}}
-	warnPrizes(&w, &document.Document{Registration: document.RegistrationVisitors, Prizes: prizes})
-	if !strings.Contains(fmt.Sprint(w), "deleted for being idle") {
-		t.Errorf("the warnings are %v", w)
-	}
-}

@@ -29,10 +29,13 @@ const (
 	groups
 )
 
+// winners is added to the group of a visitor that has an uncollected prize.
+const winners = groups
+
 // visitors orders the visitors for eviction. A visitor is a team of a self-guided trail, and is deleted when the hunt
 // needs room. The order depends only on their journals, so a restored replica evicts the same visitors. A team must be
 // removed before it changes, and added again afterwards.
-type visitors [groups]visitorGroup
+type visitors [2 * groups]visitorGroup
 
 type visitorGroup struct {
 	byIdle ordered.Set[*state.Team]
@@ -51,13 +54,18 @@ func idleLonger(a, b *state.Team) bool {
 }
 
 func (v *visitors) groupOf(t *state.Team) *visitorGroup {
+	group := groupNew
 	switch solves := int64(t.Verdicts[view.VerdictCorrect]); {
 	case t.Memory > largeVisitor+largePerSolve*solves:
-		return &v[groupLarge]
+		group = groupLarge
 	case solves > 0 || t.Verdicts[view.VerdictArrived] > 0:
-		return &v[groupPlaying]
+		group = groupPlaying
 	}
-	return &v[groupNew]
+
+	if t.HasUncollectedPrize() {
+		group += winners
+	}
+	return &v[group]
 }
 
 // Add adds t if it is a visitor.
@@ -84,34 +92,55 @@ func (v *visitors) Remove(t *state.Team) {
 // If even that visitor has been idle for less than visitTimeout, it may still be playing, and the hunt is being
 // flooded. The result is then the longest idle visitor of the group that uses the most memory. A flood of registrations
 // thus displaces new visitors, and a flood of guesses displaces large visitors, rather than ordinary players.
-func (v *visitors) NextToEvict(now fsm.Time, except fsm.TeamID) *state.Team {
+//
+// With keepWinners, a visitor that has an uncollected prize is not chosen. The prizes' counts limit how many of those
+// there are, but a stranger could still fill the budget with a few winners of the largest size. Large winners are
+// therefore evicted if they use more memory than any group.
+func (v *visitors) NextToEvict(now fsm.Time, except fsm.TeamID, keepWinners bool) *state.Team {
 	var (
 		oldest, ofLargest *state.Team
 		largest           int64
 	)
-	for i := range v {
-		g := &v[i]
-		t, _ := g.byIdle.Min()
-		if t != nil && t.ID == except {
-			t, _ = g.byIdle.GetAt(1)
+	for i := range groups {
+		t, memory := v[i].longestIdle(except), v[i].memory
+		if g := &v[winners+i]; !keepWinners {
+			t, memory = longerIdle(t, g.longestIdle(except)), memory+g.memory
 		}
 		if t == nil {
 			continue
 		}
 
-		if oldest == nil || idleLonger(t, oldest) {
-			oldest = t
-		}
-		if g.memory > largest {
+		oldest = longerIdle(oldest, t)
+		if memory > largest {
 			ofLargest = t
-			largest = g.memory
+			largest = memory
 		}
 	}
 
 	if oldest != nil && now-oldest.IdleSince() >= state.Micros(visitTimeout) {
 		return oldest
 	}
+	if g := &v[winners+groupLarge]; keepWinners && g.memory > max(largest, v[winners+groupPlaying].memory) {
+		return cmp.Or(g.longestIdle(except), ofLargest)
+	}
 	return ofLargest
+}
+
+// longestIdle returns nil if the group has no visitor other than except.
+func (g *visitorGroup) longestIdle(except fsm.TeamID) *state.Team {
+	t, _ := g.byIdle.Min()
+	if t != nil && t.ID == except {
+		t, _ = g.byIdle.GetAt(1)
+	}
+	return t
+}
+
+// longerIdle returns the visitor that has been idle longer. Either may be nil.
+func longerIdle(a, b *state.Team) *state.Team {
+	if a == nil || (b != nil && idleLonger(b, a)) {
+		return b
+	}
+	return a
 }
 
 func (v *visitors) split(moves func(fsm.TeamID) bool) (kept, moved visitors) {

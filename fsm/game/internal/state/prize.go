@@ -46,6 +46,22 @@ func (t *Team) Outcome(prize string) Outcome {
 	return Outcome{}
 }
 
+// HasUncollectedPrize reports whether t has won a prize that staff have neither handed over nor taken back.
+func (t *Team) HasUncollectedPrize() bool {
+	uncollected := func(o Outcome) bool { return o.Number != 0 && !o.Revoked && o.CollectedAt == 0 }
+	return t.rare != nil && slices.ContainsFunc(t.rare.outcomes, uncollected)
+}
+
+// lastCollection returns when t last collected a prize, or 0.
+func (t *Team) lastCollection() (at fsm.Time) {
+	if t.rare != nil {
+		for _, o := range t.rare.outcomes {
+			at = max(at, o.CollectedAt)
+		}
+	}
+	return at
+}
+
 // SetOutcome adds or replaces an outcome.
 func (t *Team) SetOutcome(o Outcome) {
 	if t.Outcome(o.Prize).Prize == "" {

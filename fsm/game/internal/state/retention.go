@@ -1,6 +1,8 @@
 package state
 
 import (
+	"time"
+
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -32,22 +34,49 @@ func (r *retention) Use(at fsm.Time) {
 	}
 }
 
+// OverdueGrace is how long personal data is kept that an import or a restore has brought back after its date.
+const OverdueGrace = 7 * 24 * time.Hour
+
+// ClosedAt returns when the hunt was closed, or 0 if it is not closed.
+func (h *Ruleset) ClosedAt() fsm.Time {
+	if h.Rules.Closed != 0 {
+		return min(h.Rules.Closed, h.Durable.Closed)
+	}
+	return h.Durable.Closed
+}
+
 // end returns when the hunt has ended or will end, or 0 if that is not known.
 func (h *Ruleset) end() fsm.Time {
-	if closed := h.Durable.Closed; closed != 0 && (h.Rules.EndsAt == 0 || closed < h.Rules.EndsAt) {
+	if closed := h.ClosedAt(); closed != 0 && (h.Rules.EndsAt == 0 || closed < h.Rules.EndsAt) {
 		return closed
 	}
 	return h.Rules.EndsAt
 }
 
-// ExpiresAt returns when t's personal data is to be erased if nothing changes. The retention period runs from the
-// hunt's end, or from the team's last play if that is later or the team is a visitor. It returns Never if the hunt
-// keeps data forever, or the data has expired already. While the hunt is a draft or has no end, it also returns Never
-// for a team that has yet to play and is not a visitor.
+// ExpiresAt returns when t's personal data is to be erased if nothing changes, or Never. That is the end of its
+// retention period, or of OverdueGrace.
 //
-// restored is when the period last started again, after a restore or the correction of a clock, or 0.
+// restored is when the period last started again, as after the correction of a clock, or 0.
 func (h *Ruleset) ExpiresAt(t *Team, restored fsm.Time) fsm.Time {
-	if h.Rules.Retain == 0 || t.Retention.Expired {
+	if h.IsOverdue(t, restored) {
+		return min(h.Rules.Returned, rules.MaxTime) + Micros(OverdueGrace)
+	}
+	return h.periodEnd(t, restored)
+}
+
+// IsOverdue reports whether an import or a restore has brought t's personal data back after the end of its period.
+func (h *Ruleset) IsOverdue(t *Team, restored fsm.Time) bool {
+	return h.Rules.Returned > 0 && h.periodEnd(t, restored) <= h.Rules.Returned
+}
+
+// periodEnd returns the end of t's retention period. The period runs from the hunt's end, or from the team's last play
+// if that is later or the team is a visitor. It returns Never if the hunt keeps data forever, or the data has expired
+// already. While the hunt is a draft or has no end, it also returns Never for a team that has yet to play and is not a
+// visitor.
+func (h *Ruleset) periodEnd(t *Team, restored fsm.Time) fsm.Time {
+	// Only a prize keeps a visitor beyond its period. The visitor is deleted one period after it has collected that.
+	awaitsDeletion := t.Retention.Expired && t.IsVisitor() && !t.HasUncollectedPrize()
+	if h.Rules.Retain == 0 || (t.Retention.Expired && !awaitsDeletion) {
 		return fsm.Never
 	}
 	if !t.IsVisitor() && !t.Retention.Played && (h.end() == 0 || h.Rules.State == rules.Draft) {
@@ -56,9 +85,12 @@ func (h *Ruleset) ExpiresAt(t *Team, restored fsm.Time) fsm.Time {
 	// A question restarts the period only in a hunt without an end. Questions are also accepted after the end, where
 	// they would let any holder of the team's card postpone the expiry.
 	end := h.end()
-	if t.IsVisitor() { // a trail may be open for years
+	switch {
+	case awaitsDeletion:
+		end = t.lastCollection()
+	case t.IsVisitor(): // a trail may be open for years
 		end = 0
-	} else if end == 0 {
+	case end == 0:
 		end = t.Retention.Asked
 	}
 	since := min(max(end, t.Retention.since, restored), rules.MaxTime)

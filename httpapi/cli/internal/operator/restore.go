@@ -325,10 +325,19 @@ func warnMissingFiles(a *command.App, s *restore.Summary) {
 
 const revocationWarning = `Warning: tokens and team cards that were revoked after %s work again, and data
 that was erased since is back. Disqualifications, rejected photos and edits since the backup are undone.
-Check "cairn token list", and repeat those acts before players return. Prizes are suspended, and the
-periods of privacy.retain start again. Check each team that starts its clock after the restore.
+Check "cairn token list", and repeat those acts before players return. Prizes are suspended.
+Check each team that starts its clock after the restore.
 Cairn never deletes the old cluster's backups, or its files in --media. Delete them once it is replaced.
 `
+
+// retentionNotice says what the restore of a backup with a feature level does to privacy.retain.
+func retentionNotice(level uint32) string {
+	if level < 7 {
+		return "The periods of privacy.retain start again, because the backup predates the upgrade to version 2.2."
+	}
+	return "Personal data whose date has passed is kept for seven days. " +
+		`"cairn hunt erase HUNT --overdue" erases it sooner.`
+}
 
 func backupRestore(a *command.App) *cobra.Command {
 	var data server.DataDir
@@ -387,6 +396,7 @@ been run again.` + backupSources,
 			fmt.Fprintf(a.Stderr, "Warning: %s.\n", warning)
 		}
 		fmt.Fprintf(a.Stderr, revocationWarning, r.Removals.Until.UTC().Format(time.RFC3339))
+		fmt.Fprintln(a.Stderr, retentionNotice(r.Backup.Level))
 		return a.Print(r, func(p *term.Page) { restoreText(p, r, data) })
 	}
 	return cmd

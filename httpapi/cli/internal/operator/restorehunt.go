@@ -85,7 +85,10 @@ func restoreHunt(
 	if err != nil {
 		return err
 	}
-	return a.Print(r, func(p *term.Page) { restoredHuntText(p, r, backupTime(summary), inTrash) })
+	if err := a.Print(r, func(p *term.Page) { restoredHuntText(p, r, backupTime(summary), inTrash) }); err != nil {
+		return err
+	}
+	return a.OfferErasure(ctx, c, r.Hunt, r.OverdueTeams)
 }
 
 // extractHunt writes one hunt of the backup at path to out, and reports whether the backup has it in the trash.
@@ -154,7 +157,7 @@ func restoredHuntText(p *term.Page, r *rest.RestoredHunt, asOf string, inTrash b
 		p.Printf("  - The cards of these teams were revoked after the backup. Print their new ones: %s.\n",
 			strings.Trim(fmt.Sprint(teams), "[]"))
 	}
-	if r.Expires {
+	if r.Expires && !r.KeptDates {
 		p.Printf("  - privacy.retain has started again. To keep an earlier date, run \"cairn hunt erase\" then.\n")
 	}
 	p.Printf("  - Phones send lost play again, but a changed app can omit a hint or start again. Check new starts.\n")

@@ -202,13 +202,20 @@ func replayArchive(ctx context.Context, a *command.App, hunt fsm.HuntID, path st
 		return err
 	}
 	defer c.HTTP.CloseIdleConnections()
-	send := func(archive *io.SectionReader) (*rest.ArchiveImport, error) {
-		return client.Call(ctx, c, rest.ImportResults, rest.HuntPath{Hunt: hunt}, archive)
+
+	var imported *rest.ArchiveImport
+	send := func(archive *io.SectionReader) (_ *rest.ArchiveImport, err error) {
+		imported, err = client.Call(ctx, c, rest.ImportResults, rest.HuntPath{Hunt: hunt}, archive)
+		return imported, err
 	}
-	return sendArchive(a, path, send, func(p *term.Page, r *rest.ArchiveImport) {
+	err = sendArchive(a, path, send, func(p *term.Page, r *rest.ArchiveImport) {
 		p.Printf("Imported %s with %s (%s replayed) and %s.\n",
 			term.Count(r.Teams, "team"), term.Count(r.Events, "event"), term.Thousands(r.Replayed),
 			term.Count(r.Photos, "photo"))
 		printWarnings(a, r.Warnings)
 	})
+	if err != nil {
+		return err
+	}
+	return a.OfferErasure(ctx, c, hunt, imported.OverdueTeams)
 }

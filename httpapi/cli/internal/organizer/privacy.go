@@ -73,6 +73,10 @@ Close the hunt first: what teams send after the erasure is kept.`,
 				)
 			}
 
+			if in.Overdue {
+				return a.EraseOverdue(ctx, c, fsm.HuntID(args[0]))
+			}
+
 			// Without a flag for any kind of data, all kinds are erased.
 			if !slices.ContainsFunc([]string{"photos", "positions", "nicknames", "questions"}, cmd.Flags().Changed) {
 				in = rest.NewErasure{
@@ -109,6 +113,11 @@ Close the hunt first: what teams send after the erasure is kept.`,
 	in.Questions = cmd.Flags().Bool("questions", false, "erase questions and their replies")
 	cmd.Flags().StringArrayVar(&teams, "team", nil, "erase only the data of this `TEAM`; may be repeated")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm the erasure")
+	cmd.Flags().BoolVar(&in.Overdue, "overdue", false,
+		"erase only the data that an import or a restore has brought back after its date")
+	for _, other := range []string{"photos", "positions", "nicknames", "questions", "team"} {
+		cmd.MarkFlagsMutuallyExclusive("overdue", other)
+	}
 	return cmd
 }
 
@@ -123,6 +132,9 @@ has no date if the hunt keeps everything, or if it has not played and the hunt h
 	return c.Print(func(p *term.Page, r *rest.Retention) {
 		p.Printf("Expired:    %s\nScheduled:  %s\n",
 			term.Count(r.Expired, "team"), term.Count(r.Scheduled, "team"))
+		if r.Overdue > 0 {
+			p.Printf("Overdue:    %s, brought back after their date\n", term.Count(r.Overdue, "team"))
+		}
 		if r.Scheduled > 0 {
 			p.Printf("First:      %s\nLast:       %s\n", term.Time(show.Time(r.First)), term.Time(show.Time(r.Last)))
 		}

@@ -188,8 +188,14 @@ function isTaken(cause: unknown): boolean {
 }
 
 /** Shows the warnings of an archive's import, such as what it has dropped, and then opens the hunt. */
-function ImportWarnings({ hunt, warnings = [] }: Schemas['ArchiveImport']) {
+function ImportWarnings({ hunt, warnings = [], overdue_teams }: Schemas['ArchiveImport']) {
   const open = () => navigate(`h/${hunt}/build`);
+  const erasure = useAction();
+  async function eraseOverdue() {
+    await body(api.POST('/v1/hunts/{hunt}/erase', { params: { path: { hunt } }, body: { overdue: true } }));
+    open();
+  }
+
   // A warning about a file needs its path, such as clues[2].files[0]. A warning about prizes names its subject.
   const notes = warnings.map(({ path = '', detail }) => ({
     item: /[.[]/.test(path) ? path : '',
@@ -198,7 +204,13 @@ function ImportWarnings({ hunt, warnings = [] }: Schemas['ArchiveImport']) {
   return (
     <Dialog persistent className="wide" title={words.imported} onClose={open}>
       <Notes notes={notes} />
+      <Alert>{erasure.error}</Alert>
       <div className="dialog-actions">
+        {!!overdue_teams && (
+          <Button variant="danger" busy={erasure.busy} onClick={() => void erasure.run(eraseOverdue)}>
+            {words.eraseOverdue}
+          </Button>
+        )}
         <Button variant="primary" onClick={open}>
           {words.openImported}
         </Button>
