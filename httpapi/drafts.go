@@ -52,6 +52,7 @@ func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
 type draftRequest struct {
 	IsYAML   bool
 	Defaults document.Defaults // apply unless the document states its own
+	Margin   bool              // the document edits a hunt that needs document.Document.AllowMargin
 	Address  playerAddress
 	Now      fsm.Time
 	Body     []byte // last, because a field after it would double the encoder's buffer
@@ -85,9 +86,11 @@ func bindDraft[In, Out any](
 	return bind(undecoded, func(c *call, _ rest.None, body rest.Document) (*Out, error) {
 		// A proxy may replace the request's host by a local host. Links then have the origin of the organizer's page.
 		base := cmp.Or(c.api.site.LinkURL(), c.R.Header.Get("Origin"), c.api.site.BaseURL(c.R))
+		defaults, margin := c.termsOf(idInDraft(body))
 		return handle(c, &draftRequest{
 			Body:     body,
-			Defaults: c.defaultsOf(idInDraft(body)),
+			Defaults: defaults,
+			Margin:   margin,
 			Address: playerAddress{
 				LacksHTTPS: c.api.site.LacksHTTPS(c.R),
 				IsLocal:    reach.IsLocal(base),
@@ -112,13 +115,19 @@ func idInDraft(body []byte) fsm.HuntID {
 // defaultsOf returns the defaults that a document with an id would be saved with: those of the hunt with that id if
 // the caller organizes it, and otherwise those of a new hunt.
 func (c *call) defaultsOf(id fsm.HuntID) document.Defaults {
+	defaults, _ := c.termsOf(id)
+	return defaults
+}
+
+// termsOf is defaultsOf, and also reports whether the rules of that hunt exceed the limit for new hunts.
+func (c *call) termsOf(id fsm.HuntID) (_ document.Defaults, margin bool) {
 	_, exists := c.game.Metadata().State().Hunt(id)
 	if exists && c.session.WhoIn(id).Can(permission.Organize, id, "") {
 		if h, err := c.game.Cache.Get(c.Ctx, id); err == nil {
-			return h.Document.DefaultsInForce()
+			return h.Document.DefaultsInForce(), len(h.Rules) > document.MaxRules
 		}
 	}
-	return document.LatestDefaults
+	return document.LatestDefaults, false
 }
 
 func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
@@ -131,8 +140,8 @@ func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
 	}
 
 	// Only the task parses YAML, so the hunt's id was not known before.
-	if defaults := c.defaultsOf(idInDraft(out.Document)); defaults != r.Defaults {
-		r.Defaults = defaults
+	if defaults, margin := c.termsOf(idInDraft(out.Document)); defaults != r.Defaults || margin {
+		r.Defaults, r.Margin = defaults, margin
 		return validateTask.Run(c.Ctx, c.game.Workers, r, document.DraftOptions(r.Body))
 	}
 	return out, nil
@@ -140,7 +149,8 @@ func validateHunt(c *call, r *draftRequest) (_ *rest.Validation, err error) {
 
 // validate checks a hunt's document. The document's problems are part of the result, and are not an error.
 func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Validation, error) {
-	isYAML, address, defaults := r.IsYAML, r.Address, r.Defaults // so that the body is garbage once it has been parsed
+	// These are copied, so that the body is garbage once it has been parsed.
+	isYAML, address, defaults, margin := r.IsYAML, r.Address, r.Defaults, r.Margin
 	parse := document.ParseDraft
 	if isYAML {
 		parse = document.ParseDraftYAML
@@ -156,6 +166,9 @@ func validate(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Val
 	}
 
 	draft = draft.Editing(defaults)
+	if margin {
+		draft = draft.WithMargin()
+	}
 	doc, errs := draft.Check(ctx)
 	var warnings document.Problems
 	if doc != nil {
@@ -237,6 +250,9 @@ func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*reh
 	doc, err := r.Defaults.Parse(ctx, in.Document)
 	if err != nil {
 		return nil, err
+	}
+	if r.Margin {
+		doc.AllowMargin()
 	}
 
 	out, err := rehearsal.Run(ctx, doc, in.Teams)

@@ -41,7 +41,7 @@ func (s *Service) CreateHunt(ctx context.Context, session *access.Session, a *Ar
 	}
 
 	if err := retry(ctx, func(ctx context.Context) error {
-		stored, isNew, err := s.hunts.Create(ctx, session, a.Document)
+		stored, isNew, err := s.hunts.Import(ctx, session, a.Document)
 		if err != nil {
 			return err
 		}

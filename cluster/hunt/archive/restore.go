@@ -232,11 +232,7 @@ func (s *Service) checkLevel(ctx context.Context, x *extract) error {
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "this node cannot read the hunt's document: %v", err)
 	}
-	compiled, err := doc.Rules(rules.Open)
-	if err != nil {
-		return err
-	}
-	if err := s.meta.CheckLevel(ctx, []any{doc, compiled, x.Notices}); err != nil {
+	if err := s.meta.CheckLevel(ctx, []any{doc, doc.Compile(rules.Open), x.Notices}); err != nil {
 		return err
 	}
 	return x.Game.CheckContents(func(v any) error { return s.meta.CheckLevel(ctx, v) })

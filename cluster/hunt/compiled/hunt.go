@@ -2,7 +2,6 @@ package compiled
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -138,11 +137,7 @@ func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown state %q", entry.State)
 	}
-	rules, err := doc.Rules(state)
-	if err != nil {
-		// Not wrapped: TooLarge would blame the request for a document that was accepted earlier.
-		return nil, errors.New("compile the stored hunt: " + err.Error())
-	}
+	rules := doc.Compile(state)
 
 	h := &Hunt{
 		Hunt:     entry,

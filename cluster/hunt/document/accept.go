@@ -72,7 +72,7 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 			nudges.elems = slices.Delete(nudges.elems, i, i+1)
 		}
 	}
-	return ParseContext(ctx, writeJSON(root, nil))
+	return d.DefaultsInForce().ParseEdit(ctx, writeJSON(root, nil), stored)
 }
 
 // Mark returns a copy of a stored document in which one typed answer of a clue is right or wrong, or nil if nothing
@@ -121,7 +121,7 @@ func Mark(ctx context.Context, stored []byte, clue fsm.ClueID, mark answer.Mark)
 	case slices.Equal(before, c.Marks):
 		return nil, nil
 	}
-	return d.DefaultsInForce().Parse(ctx, d.JSON())
+	return d.DefaultsInForce().ParseEdit(ctx, d.JSON(), stored)
 }
 
 // DropStaleMarks removes the marks that make a text wrong which this edit has added to the key. They were decided

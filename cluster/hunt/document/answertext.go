@@ -18,7 +18,7 @@ const asciiPerUnit = 16
 
 // checkAnswerText applies MaxAnswerText.
 func (d *Document) checkAnswerText() error {
-	if d.answerText() <= MaxAnswerText {
+	if d.answerText() <= d.withMargin(MaxAnswerText) {
 		return nil
 	}
 	return Problems{{

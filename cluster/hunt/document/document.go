@@ -175,6 +175,9 @@ type Document struct {
 	inForce  Defaults  // the version that has filled the omitted fields; 0 if the document was not parsed
 	settings []setting // see fill.go
 
+	hasMargin        bool // see AllowMargin
+	inheritsProblems bool // see ParseEdit
+
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 	explicitClaims  bool // the document sets claims_accepted, so it does not keep the previous value
 
@@ -240,7 +243,7 @@ func (d *Document) FinishRequired() bool {
 
 // Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
 // state; the document holds only the initial one. It returns TooLarge if the encoded rules would not
-// fit in a log entry.
+// fit in a log entry. That is a limit for new data, so a stored document needs Compile instead.
 func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
 	compiled := d.Compile(state)
 	inflated := len(wire.Marshal(compiled))
@@ -252,8 +255,8 @@ func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
 	if inflated <= MaxRules/2 {
 		return compiled, nil
 	}
-	if n := len(compiled.Encode()); n > MaxRules {
-		return nil, errRulesTooLarge(n, MaxRules)
+	if n, limit := len(compiled.Encode()), d.withMargin(MaxRules); n > limit {
+		return nil, errRulesTooLarge(n, limit)
 	}
 	return compiled, nil
 }

@@ -19,6 +19,7 @@ import (
 type Draft struct {
 	root     *node
 	unstated Defaults // see reading
+	margin   bool     // see Document.AllowMargin
 }
 
 // ParseDraft parses JSON. The error is TooLarge, or an *Error with the syntax error.
@@ -42,7 +43,10 @@ func (d *Draft) ID() fsm.HuntID {
 }
 
 // Editing returns the draft as the edit of a hunt that has the given defaults. Otherwise a draft is that of a new hunt.
-func (d *Draft) Editing(defaults Defaults) *Draft { return &Draft{d.root, defaults} }
+func (d *Draft) Editing(defaults Defaults) *Draft { return &Draft{d.root, defaults, d.margin} }
+
+// WithMargin returns a draft that Check treats as [Document.AllowMargin] describes.
+func (d *Draft) WithMargin() *Draft { return &Draft{d.root, d.unstated, true} }
 
 // FilledJSON is [Document.FilledJSON] for as much of the draft as can be read.
 func (d *Draft) FilledJSON() []byte {
@@ -55,6 +59,7 @@ func (d *Draft) FilledJSON() []byte {
 func (d *Draft) Check(ctx context.Context) (doc *Document, errs Problems) {
 	doc, err := decode(ctx, d.root, reading{unstated: d.unstated})
 	if err == nil {
+		doc.hasMargin = d.margin
 		err = doc.checkStorable()
 	}
 

@@ -168,7 +168,12 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 //
 // before is the document being replaced, or nil.
 func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
-	if err := d.checkStorable(); err != nil {
+	err := d.checkStorable()
+	if err != nil && before != nil && before.checkStorable() != nil {
+		d.AllowMargin()
+		err = d.checkStorable()
+	}
+	if err != nil {
 		return nil, err
 	}
 	d.ChooseRanking(before)
@@ -189,7 +194,8 @@ func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error)
 	}
 
 	stored := d.JSON()
-	if _, err := FirstDefaults.Parse(ctx, stored); err != nil { // it may be longer than what was posted
+	again := reading{unstated: FirstDefaults, stored: d.inheritsProblems}
+	if _, err := parse(ctx, stored, readJSON, again); err != nil { // it may be longer than what was posted
 		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
 	return stored, nil

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -30,7 +31,7 @@ func (e *Editor) AcceptClaims(ctx context.Context, act audit.Act, h *compiled.Hu
 		return nil, err
 	}
 	act.Confirmed = true // a decision on late play is meant to change the results
-	result, err := e.Put(ctx, act, h.ID, h.Version, source)
+	result, err := e.put(ctx, act, h.Version, completeInput{Source: source, ID: h.ID, Provenance: fromStorage})
 	if err != nil {
 		return nil, err
 	}
@@ -56,8 +57,13 @@ func (e *Editor) PutKeys(
 	if declared != id {
 		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
 	}
+	return e.put(ctx, act, ifVersion, completeInput{Source: source, ID: id})
+}
+
+func (e *Editor) put(ctx context.Context, act audit.Act, ifVersion uint64, in completeInput) (*Result, error) {
+	id := in.ID
 	entry, _ := e.meta.State().Hunt(id)
-	p, err := e.prepareEdit(ctx, act, source, id, entry)
+	p, err := e.prepareEdit(ctx, act, in, entry)
 	if err != nil {
 		return nil, err
 	}
@@ -120,9 +126,8 @@ func (e *Editor) PutKeys(
 // A teacher may save the file of one class into another. With that file's code, pupils would be graded in the wrong
 // class, so the class keeps its own. Classes that version 2.0.0 gave the same code may go on sharing it.
 func (e *Editor) prepareEdit(
-	ctx context.Context, act audit.Act, source []byte, id fsm.HuntID, entry catalog.Hunt,
+	ctx context.Context, act audit.Act, in completeInput, entry catalog.Hunt,
 ) (*prepared, error) {
-	in := completeInput{Source: source, ID: id}
 	p, err := e.prepare(ctx, act, in, entry.Owner)
 	if err != nil || p.doc.Occasion != document.Lesson || !p.doc.HasGeneratedCode() {
 		return p, err
@@ -132,7 +137,7 @@ func (e *Editor) prepareEdit(
 	hasCode := func(run catalog.Hunt) bool { return run.Listing.CodeHash == hash }
 	keepsCode := hasCode(entry) || (p.previous.Document != nil &&
 		p.previous.Document.RegistrationCode == p.doc.RegistrationCode)
-	if keepsCode || !slices.ContainsFunc(e.meta.State().Runs(id), hasCode) {
+	if keepsCode || !slices.ContainsFunc(e.meta.State().Runs(in.ID), hasCode) {
 		return p, nil
 	}
 
@@ -179,9 +184,12 @@ func (e *Editor) prepare(ctx context.Context, act audit.Act, in completeInput, o
 	}
 	doc, stored, next := p.doc, p.Stored, p.rules
 
+	// An owner's quota and permissions may have shrunk since the hunt was stored. They limit only what is added.
+	addsNothing := bytes.Equal(stored, p.previous.JSON) || (in.Provenance == fromStorage && p.previous.Document != nil)
+
 	st := e.meta.State()
 	hasPage := func(clue document.Clue) bool { return clue.Page != "" }
-	if !st.MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
+	if !addsNothing && !st.MayRunPages(owner) && slices.ContainsFunc(doc.Clues, hasPage) {
 		return nil, ErrNoPages
 	}
 
@@ -190,7 +198,8 @@ func (e *Editor) prepare(ctx context.Context, act audit.Act, in completeInput, o
 		return nil, err
 	}
 	memory, err := game.CheckRules(next, e.ruleHistory(ctx, doc.ID))
-	if err == nil && (creator(act) != "" || act.Actor.Role == catalog.RoleCreator) { // an admin's document is exempt
+	hasQuota := creator(act) != "" || act.Actor.Role == catalog.RoleCreator // an admin's document is exempt
+	if err == nil && hasQuota && !addsNothing {
 		err = cmp.Or(
 			checkDocumentSize(st, owner, len(stored), len(p.previous.JSON)),
 			e.checkDocumentBudget(doc.ID, owner, compiled.ReservedBytes(len(stored), next), memory),

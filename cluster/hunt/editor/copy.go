@@ -43,7 +43,7 @@ func (e *Editor) CreateCopy(
 
 	// Under the id of an existing hunt, the document gets that hunt's codes, and a hunt that then equals it is taken
 	// for the result of an earlier attempt. The source and its runs would pass for a copy that way.
-	result, created, err := e.createFor(ctx, act, draft, owner)
+	result, created, err := e.createFor(ctx, act, draft, origin{owner: owner, provenance: fromStorage})
 	if err != nil {
 		return nil, created, err
 	}

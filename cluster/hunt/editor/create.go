@@ -16,6 +16,16 @@ import (
 // Create adds a hunt to the catalog. Each partition installs it on first
 // use. Repeating the call with the same document returns created false.
 func (e *Editor) Create(ctx context.Context, act audit.Act, source []byte) (result *Result, created bool, err error) {
+	return e.createAs(ctx, act, source, fromClient)
+}
+
+// Import is Create for the hunt of an archive.
+func (e *Editor) Import(ctx context.Context, act audit.Act, source []byte) (result *Result, created bool, err error) {
+	return e.createAs(ctx, act, source, fromArchive)
+}
+
+// createAs creates a hunt for the actor's owner, if it has any.
+func (e *Editor) createAs(ctx context.Context, act audit.Act, source []byte, p provenance) (*Result, bool, error) {
 	// A lagging catalog could supply the codes of a deleted hunt with this id.
 	if err := e.meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
@@ -26,7 +36,7 @@ func (e *Editor) Create(ctx context.Context, act audit.Act, source []byte) (resu
 		return nil, false, err
 	}
 
-	return e.createFor(ctx, act, source, owner)
+	return e.createFor(ctx, act, source, origin{owner: owner, provenance: p})
 }
 
 // Existing is Create for a caller who may only repeat it. It returns the hunt if that has the document, and otherwise
@@ -50,14 +60,14 @@ func (e *Editor) Existing(ctx context.Context, act audit.Act, ref fsm.HuntRef, s
 	return &Result{Hunt: h, Advice: p.Advice}, nil
 }
 
-// createFor is Create for the hunt of an owner, or of the admin if that is empty. This node's catalog must be current.
+// createFor is Create for a hunt with the given origin. This node's catalog must be current.
 func (e *Editor) createFor(
-	ctx context.Context, act audit.Act, source []byte, owner string,
+	ctx context.Context, act audit.Act, source []byte, from origin,
 ) (result *Result, created bool, err error) {
-	result, created, err = e.create(ctx, act, source, origin{owner: owner})
+	result, created, err = e.create(ctx, act, source, from)
 	if fsm.KindOf(err) == fsm.Conflict {
 		// A concurrent attempt may have stored the same document with another salt or suffix.
-		return e.create(ctx, act, source, origin{owner: owner})
+		return e.create(ctx, act, source, from)
 	}
 	return result, created, err
 }
@@ -101,7 +111,8 @@ func (e *Editor) create(
 		return nil, false, err
 	}
 	id, requested := e.chooseID(id, from)
-	p, codeHash, err := e.prepareNew(ctx, act, completeInput{Source: source, ID: id}, from)
+	in := completeInput{Source: source, ID: id, Provenance: from.provenance}
+	p, codeHash, err := e.prepareNew(ctx, act, in, from)
 	if err != nil {
 		return nil, false, err
 	}

@@ -1,6 +1,7 @@
 package editor
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -106,6 +107,8 @@ type completeInput struct {
 	Played   bool       // a team has played; is read with HasTeams
 	NewCode  bool       // replaces the registration code in Source with a generated one
 
+	Provenance provenance
+
 	Defaults document.Defaults // apply unless Source states its own
 	Level    feature.Level     // of the cluster
 
@@ -114,6 +117,15 @@ type completeInput struct {
 	Pauses   fsm.Pauses
 	Answered []fsm.ClueID // is read with HasTeams
 }
+
+// provenance says where the source of a document comes from.
+type provenance uint8
+
+const (
+	fromClient  provenance = iota
+	fromArchive            // a cluster has stored it, but it may have been edited since
+	fromStorage            // see Editor.rewrite
+)
 
 // completed is a posted document with its generated values, such as codes.
 type completed struct {
@@ -191,7 +203,7 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	posted.Outdated = outdated
 	posted.DropStaleMarks(previous)
 	errs, warnings := lint.Check(ctx, posted)
-	if len(errs) > 0 {
+	if isStored := in.Provenance == fromStorage || bytes.Equal(stored, in.Previous); len(errs) > 0 && !isStored {
 		return nil, &document.Error{Problems: errs}
 	}
 	return &completed{Stored: stored, Advice: Advice{
@@ -204,11 +216,22 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 // parse parses the posted document. Until an upgrade is finalized, older nodes must be able to read the stored form,
 // so a document that asks for the latest defaults gets those of their values that these nodes know.
 func (in *completeInput) parse(ctx context.Context) (*document.Document, error) {
-	doc, err := in.Defaults.Parse(ctx, in.Source)
-	if err == nil && in.Level < latestDefaultsLevel {
+	base := in.Previous
+	if in.Provenance == fromStorage {
+		base = in.Source
+	}
+	doc, err := in.Defaults.ParseEdit(ctx, in.Source, base)
+	if err != nil {
+		return nil, err
+	}
+
+	if in.Provenance != fromClient {
+		doc.AllowMargin()
+	}
+	if in.Level < latestDefaultsLevel {
 		doc.SpellOutDefaults(in.Level)
 	}
-	return doc, err
+	return doc, nil
 }
 
 // latestDefaultsLevel is the feature level from which a hunt can store document.LatestDefaults.
@@ -303,11 +326,8 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 	if err != nil {
 		return nil, err
 	}
-	return &p, e.parseStored(ctx, p.Stored, func(doc *document.Document) (err error) {
-		p.doc = doc
-		if p.rules, err = doc.Rules(rules.Open); err != nil {
-			return err
-		}
+	return &p, e.parseStored(ctx, p.Stored, func(doc *document.Document) error {
+		p.doc, p.rules = doc, doc.Compile(rules.Open)
 		return admission.Hold(ctx, cache.HeapSize(doc, p.rules))
 	})
 }

@@ -21,6 +21,8 @@ type origin struct {
 	owner  string         // empty for the admin
 	source *compiled.Hunt // the run that a new run continues, or nil
 	runKey string
+
+	provenance provenance
 }
 
 // ownerOf returns the owner of the hunts that an actor creates from a document.

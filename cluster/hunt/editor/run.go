@@ -54,7 +54,7 @@ func (e *Editor) CreateRun(
 	}
 
 	key := sha256.Sum256([]byte(run.Key))
-	from := origin{owner: source.Owner, source: source, runKey: hex.EncodeToString(key[:16])}
+	from := origin{owner: source.Owner, source: source, runKey: hex.EncodeToString(key[:16]), provenance: fromStorage}
 	result, created, err := e.create(ctx, act, draft, from)
 	if err != nil {
 		return nil, created, err

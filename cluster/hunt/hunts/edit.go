@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/message"
@@ -26,6 +27,20 @@ import (
 // Repeating it returns created false. It needs permission.Create.
 func (s *Service) Create(
 	ctx context.Context, session *access.Session, source []byte,
+) (view *View, created bool, err error) {
+	return s.create(ctx, session, source, s.editor.Create)
+}
+
+// Import is Create for the hunt of an archive.
+func (s *Service) Import(
+	ctx context.Context, session *access.Session, source []byte,
+) (view *View, created bool, err error) {
+	return s.create(ctx, session, source, s.editor.Import)
+}
+
+func (s *Service) create(
+	ctx context.Context, session *access.Session, source []byte,
+	store func(context.Context, audit.Act, []byte) (*editor.Result, bool, error),
 ) (view *View, created bool, err error) {
 	if err := session.Require(permission.Create); err != nil {
 		return nil, false, err
@@ -40,7 +55,7 @@ func (s *Service) Create(
 	var result *editor.Result
 	switch who := session.Who(); {
 	case who.CreatesHunts():
-		result, created, err = s.editor.Create(ctx, session.Act(), source)
+		result, created, err = store(ctx, session.Act(), source)
 	case who.Can(permission.Organize, id, ""):
 		// Its hunt may be deleted during the request. A new one would take the printed links, and have no owner.
 		result, err = s.editor.Existing(ctx, session.Act(), who.Hunt, source)
