@@ -103,6 +103,11 @@ func convertImport(ctx context.Context, request *importRequest, s worker.Streams
 	if err != nil {
 		return nil, err
 	}
+	if request.Options.ForMerge {
+		if err := r.CleanFilesLike(request.Hunt); err != nil {
+			return nil, err
+		}
+	}
 	uploads, err := r.Load(maxImport)
 	if err != nil {
 		return nil, err

@@ -56,13 +56,14 @@ func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, 
 
 	hevc := false
 	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
-		Picture:   p.Picture,
-		Clean:     p.Clean,
-		FoundHEVC: func() { hevc = true },
-		ClaimedAt: timeOrZero(p.ClaimedAt),
-		Team:      p.Team,
-		Size:      c.R.ContentLength,
-		Body:      in,
+		Picture:      p.Picture,
+		Clean:        p.Clean,
+		KeepMetadata: p.KeepMetadata,
+		FoundHEVC:    func() { hevc = true },
+		ClaimedAt:    timeOrZero(p.ClaimedAt),
+		Team:         p.Team,
+		Size:         c.R.ContentLength,
+		Body:         in,
 	})
 	if err != nil {
 		return nil, err

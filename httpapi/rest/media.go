@@ -15,7 +15,9 @@ var (
 		Summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
 		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and videos MP4, MOV or WebM. Both are stored " +
 			"without their metadata. A team needs an open clue that asks for one. Its upload is deleted unless a " +
-			"guess names it within 15 minutes. Newer uploads may replace it before that.",
+			"guess names it within 15 minutes. Newer uploads may replace it before that. A picture or a " +
+			"recording of the hunt loses its metadata too, and so gets another id, unless the hunt has " +
+			"`keep_metadata` or already names the file's hash.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
 			fsm.BudgetExceeded, fsm.Conflict, fsm.PreconditionFailed,
@@ -51,6 +53,8 @@ type UploadMediaParams struct {
 	// Whether a file of the hunt loses its metadata if it is a picture or a recording. One that cannot is rejected.
 	// Any other file is stored as it is.
 	Clean bool `query:"clean"`
+	// Whether a file of the hunt is stored byte for byte, whatever the hunt's `keep_metadata` says.
+	KeepMetadata bool `query:"keep_metadata"`
 	// Whether the file is the zip archive of an interactive page, whose pictures and recordings then lose their
 	// metadata.
 	Page bool `query:"page"`

@@ -58,6 +58,7 @@ func fillDefaults(f *filler, d *Document) {
 	hunt.set("solutions", "on_finish", // a trail is rarely closed
 		when(d.HasVisitors() && d.NoLeaderboard && len(d.Prizes) == 0,
 			"visitors play without a leaderboard or giveaways"))
+	hunt.set("keep_metadata", "false", always) // a photo's position would give away its station
 	hunt.set("photos.slideshow", "true", isOccasion(PhotoHunt))
 	hunt.set("photos.album", "true", isOccasion(PhotoHunt))
 	hunt.set("photos.size", "print", isOccasion(PhotoHunt))

@@ -145,6 +145,9 @@ type Document struct {
 	Privacy Privacy `field:"privacy"`
 	// Where accepted photos and videos are shown. By default only the team and the staff see them.
 	Photos Photos `field:"photos" use:"matcher"`
+	// Whether pictures and recordings that are linked or attached stay byte for byte, because their metadata is the
+	// puzzle. It may tell where they were made. Those that are shown or played lose it in any case.
+	CleansDownloads bool `field:"keep_metadata" as:"negated" use:"service" level:"7"`
 	// The groups of teams that have leaderboards of their own. Without them, only organizers can name divisions.
 	Divisions []Division `field:"divisions" items:"MaxDivisions"`
 	// Further lists of teams with ranks of their own, such as age classes. They do not affect play. Organizers assign

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/internal/display"
@@ -31,6 +32,20 @@ func init() {
 		schema: "anyOf: [{type: string, description: A relative path.}]",
 	})
 }
+
+// keepsMetadata is the setting of a document that writes keep_metadata: true.
+var keepsMetadata = setting{path: "keep_metadata"}
+
+// KeepMetadata writes keep_metadata: true. It must be called before the document is shared between goroutines.
+func (d *Document) KeepMetadata() {
+	d.CleansDownloads = false
+	if !d.WantsMetadata() {
+		d.settings = append(d.settings, keepsMetadata)
+	}
+}
+
+// WantsMetadata reports whether the author has asked to keep the metadata of downloads. An older hunt keeps it unasked.
+func (d *Document) WantsMetadata() bool { return slices.Contains(d.settings, keepsMetadata) }
 
 var mediaLink = regexp.MustCompile(`media:([0-9a-f]{64})`)
 

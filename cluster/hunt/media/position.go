@@ -47,7 +47,7 @@ func newPositionCache() positionCache {
 // byte for byte, by choice or by mistake. It is not changed, because it may be a puzzle, and its id is its hash.
 //
 // If the search reaches a limit, unsearched has one warning of that. Both results are empty unless the hunt exists
-// and the caller organizes it.
+// and the caller organizes it. So they are if the hunt asks to keep metadata.
 func (s *Service) WarnOfPositions(
 	ctx context.Context, who *access.Principal, id fsm.HuntID, refs []document.MediaRef,
 ) (warnings, unsearched document.Problems) {
@@ -63,6 +63,10 @@ func (s *Service) WarnOfPositions(
 		return nil, nil
 	}
 	if ofOtherHunt := who.Hunt.Incarnation != 0 && who.Hunt != h.Ref(); ofOtherHunt {
+		return nil, nil
+	}
+
+	if h.Document.WantsMetadata() {
 		return nil, nil
 	}
 

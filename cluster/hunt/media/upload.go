@@ -44,10 +44,13 @@ type Upload struct {
 	Team fsm.TeamID
 	Size int64 // announced by the client; negative if unknown
 	Body io.Reader
-	// Picture removes the metadata from a file of the hunt, which is otherwise kept byte for byte.
+	// Picture removes the metadata from a file of the hunt.
 	Picture bool
 	// Clean does the same if the file is a picture or a recording, and keeps any other.
 	Clean bool
+	// KeepMetadata stores a file of the hunt byte for byte. Without any of these three, the hunt's keep_metadata
+	// decides.
+	KeepMetadata bool
 	// FoundHEVC, if not nil, is called if a video that was cleaned has mediafile.Movie.HEVC.
 	FoundHEVC func()
 	// ClaimedAt is when a phone took a photo that it has queued, or 0; see view.CheckAnyClueOpen.
@@ -91,13 +94,26 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		return s.uploadPhoto(ctx, session.ForTeam(team), entry.Owner, u)
 	}
 
+	cleaning, err := s.cleaningHunt(ctx, session.Ref().ID, u)
+	if err != nil {
+		return partition.Blob{}, err
+	}
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
 	if err != nil {
 		return partition.Blob{}, err
 	}
 
-	needsCleaning := u.Clean && (mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType))
-	u.Picture = u.Picture || needsCleaning
+	hasMetadata := mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType)
+	if cleaning != nil && hasMetadata {
+		r, clean, err := s.receiveDownload(cleaning, body)
+		if err != nil {
+			return partition.Blob{}, err
+		}
+		defer r.close()
+		body, u.Clean = r.reader(), clean
+	}
+
+	u.Picture = u.Picture || (u.Clean && hasMetadata)
 	write := func(w io.Writer) error { return u.copyFile(w, body, mediaType) }
 	if u.Picture && mediaType == mediafile.SVG {
 		cleaned, err := s.receiveDrawing(ctx, body)

@@ -67,4 +67,6 @@ func (b *baselineRun) useFeatures(id string, finalized bool) (reads []string) {
 }
 
 // addedSettings are the settings of a hunt that the baseline lacks, each with its name in the rejection.
-var addedSettings = []struct{ feature, settings string }{}
+var addedSettings = []struct{ feature, settings string }{
+	{"the field keep_metadata", `"keep_metadata": false`},
+}

@@ -66,3 +66,27 @@ func TestArchivedPicturesAreCleaned(t *testing.T) {
 		t.Errorf("the original picture: %d", a.status)
 	}
 }
+
+func TestUploadedDownloadsAreCleaned(t *testing.T) {
+	tagged, scan := photo(1)+"GPS", "II*\x00\x08\x00\x00\x00\x00\x00"
+	for _, c := range []struct{ name, settings, query, file, want string }{
+		{"a new hunt", "", "", tagged, photo(1)},
+		{"a hunt that keeps it", `"keep_metadata":true,`, "", tagged, tagged},
+		{"an older hunt", `"defaults":1,`, "", tagged, tagged},
+		{"an older hunt that asks", `"defaults":1,"keep_metadata":false,`, "", tagged, photo(1)},
+		{"an upload that keeps it", "", "?keep_metadata=true", tagged, tagged},
+		{"a named file", `"intro":"[Map](media:` + mediaID(tagged) + `)",`, "", tagged, tagged},
+		{"a scan without a position", "", "", scan, scan},
+		{"a scan with a position", "", "", scan + "<exif:GPSLatitude>47,12N", ""},
+	} {
+		s := newServer(t)
+		hunt := `{"id":"h",` + c.settings + `"clues":[{"id":"a","answers":["x"]}]}`
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, hunt)
+
+		a := s.do(t, "POST", "/v1/hunts/h/media"+c.query, apitest.Organizer, c.file)
+		isRejected := c.want == "" && a.status == 400
+		if !isRejected && !strings.Contains(a.body, mediaID(c.want)) {
+			t.Errorf("%s: %d %s", c.name, a.status, a.body)
+		}
+	}
+}

@@ -86,6 +86,26 @@ func CleanFile(w io.Writer, file *io.SectionReader) (hevc bool, _ error) {
 	return movie.HEVC, Clean(w, movie.Reader(), mediaType)
 }
 
+// MustClean reports whether a download loses its metadata, in a hunt that does not keep that. It is true for a picture
+// or a recording, unless Clean rejects the file and it has no position. A scan in TIFF thus stays as it is, while a
+// phone's photo in HEIC is rejected. The error is that of file.
+func MustClean(file *io.SectionReader) (bool, error) {
+	head := make([]byte, SniffLen)
+	n, _ := file.ReadAt(head, 0) // the reads below report any error
+	switch mediaType := Type(head[:n]); {
+	case mediaType == SVG: // a trial would take too much of a node's memory
+		return true, nil
+	case !IsPicture(mediaType) && !IsRecording(mediaType):
+		return false, nil
+	}
+
+	_, err := CleanFile(io.Discard, file)
+	if IsRejection(err) {
+		return HasPosition(file)
+	}
+	return true, err
+}
+
 // explainRecording replaces ErrMalformed for a recording. That is more often unusual than damaged, and converting it
 // helps in both cases.
 func explainRecording(err error, mediaType string) error {

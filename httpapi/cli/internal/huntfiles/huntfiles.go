@@ -34,6 +34,8 @@ type Set struct {
 	dir   fs.FS
 	hunt  fsm.HuntID
 	files []file
+
+	cleansDownloads bool
 }
 
 type file struct {
@@ -44,11 +46,17 @@ type file struct {
 	mediaType string
 	hevc      bool // see mediafile.Movie
 	position  bool // see mediafile.HasPosition
+	named     bool // by its id, which must not change
+	cleaned   bool // it loses its metadata
 }
 
-// isCleaned reports whether the file loses its metadata.
-func (f *file) isCleaned() bool {
-	return f.use == document.UseImage || (f.use == document.UseRecording && mediafile.IsRecording(f.mediaType))
+// mustClean reports whether a file with that content loses its metadata.
+func (s *Set) mustClean(f *file, content *io.SectionReader) (bool, error) {
+	isShown := f.use == document.UseImage || (f.use == document.UseRecording && mediafile.IsRecording(f.mediaType))
+	if isShown || f.named || !s.cleansDownloads {
+		return isShown, nil
+	}
+	return mediafile.MustClean(content)
 }
 
 // HEVCWarning continues a sentence about a video in that format.
@@ -56,16 +64,15 @@ const HEVCWarning = "is in HEVC (H.265), which some browsers play without a pict
 	"or record it on an iPhone with Settings, Camera, Formats, Most Compatible"
 
 // Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the
-// directory of the hunt file; its files must implement io.ReaderAt. A file that is shown as an
-// image loses its metadata, which could give away the place; downloads are kept byte for byte,
-// with a warning if they have a position. The error is a *hunt.Error that lists every unusable path,
+// directory of the hunt file; its files must implement io.ReaderAt. Pictures and recordings lose their
+// metadata, which could give away the place, except for downloads in a hunt with keep_metadata. The error is a *hunt.Error that lists every unusable path,
 // including those of secrets.
 func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
-	s := &Set{dir: dir, hunt: doc.ID}
+	s := &Set{dir: dir, hunt: doc.ID, cleansDownloads: doc.CleansDownloads}
 	resolved := map[file]string{} // the id for each path and use
 	found := map[string]file{}    // by id
-	resolve := func(name string, use document.Use) (string, error) {
-		key := file{path: path.Clean(name), use: use}
+	resolve := func(name string, use document.Use, named bool) (string, error) {
+		key := file{path: path.Clean(name), use: use, named: named}
 		if id, ok := resolved[key]; ok {
 			return id, nil
 		}
@@ -78,10 +85,11 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 		return f.id, nil
 	}
 
-	if err := s.resolveUnpacked(doc, resolve); err != nil {
+	resolveNamed := func(name string, use document.Use) (string, error) { return resolve(name, use, true) }
+	if err := s.resolveUnpacked(doc, resolveNamed); err != nil {
 		return s, &document.Error{Problems: document.Problems{{Detail: message.Of(err)}}}
 	}
-	err := doc.ResolveMedia(resolve)
+	err := doc.ResolveMedia(func(name string, use document.Use) (string, error) { return resolve(name, use, false) })
 
 	for ref := range doc.Media() {
 		f, ok := found[ref.ID]
@@ -91,7 +99,7 @@ func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 		if !slices.Contains(s.files, f) {
 			s.files = append(s.files, f)
 		}
-		if f.position {
+		if f.position && !doc.WantsMetadata() {
 			s.Warnings = append(s.Warnings,
 				document.Problem{Path: ref.Path, Detail: message.Plain(media.PositionWarning)})
 		}
@@ -182,7 +190,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, _ io.Closer, _ error) {
 	f.mediaType = Type(content)
 	if f.use == document.UseImage && !mediafile.IsPicture(f.mediaType) {
 		err = errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
-	} else if f.isCleaned() {
+	} else if f.cleaned, err = s.mustClean(f, content); f.cleaned && err == nil {
 		content, f.hevc, err = Clean(content)
 	}
 	if err != nil {
@@ -253,7 +261,9 @@ func (s *Set) upload(ctx context.Context, c *client.Client, f *file, progress fu
 		return fmt.Errorf("the file %w", err)
 	}
 	defer closer.Close()
-	m, err := client.Call(ctx, c, rest.UploadMedia, rest.UploadMediaParams{Hunt: s.hunt},
+
+	// The file has been cleaned here if it needs that, and the document has its id.
+	m, err := client.Call(ctx, c, rest.UploadMedia, rest.UploadMediaParams{Hunt: s.hunt, KeepMetadata: true},
 		io.NewSectionReader(Observed{content, progress}, 0, content.Size()))
 	if err == nil && m.ID != f.id {
 		err = errors.New("the file changed while it was being read; repeat the command")

@@ -85,7 +85,7 @@ func TestUpload(t *testing.T) {
 	var plain bytes.Buffer
 	jpeg.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)), nil)
 	tagged := "\xff\xd8\xff\xfe\x00\x05GPS" + plain.String()[2:]
-	doc, set, err := resolve(t, `{id: h, description: "![](p.jpg) ![](p.jpg)", clues: [{id: a, answers: [x], files: [p.jpg]}]}`, map[string]string{"p.jpg": tagged})
+	doc, set, err := resolve(t, `{id: h, keep_metadata: true, description: "![](p.jpg) ![](p.jpg)", clues: [{id: a, answers: [x], files: [p.jpg]}]}`, map[string]string{"p.jpg": tagged})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,6 +141,29 @@ func TestLocalPicturesAreCleaned(t *testing.T) {
 	}
 	if _, _, err := resolve(t, withPrompt("![](p.avif)"), files); err == nil {
 		t.Error("a picture that cannot be cleaned was accepted")
+	}
+}
+
+func TestLocalDownloadsAreCleaned(t *testing.T) {
+	var plain bytes.Buffer
+	png.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)))
+	tagged := plain.String() + "<exif:GPSLatitude>47,12N"
+
+	for _, use := range []string{`files: [p.png]`, `prompt: "[A view](p.png)"`} {
+		for _, c := range []struct {
+			settings, want string
+			warnings       int
+		}{
+			{"", plain.String(), 0},
+			{"keep_metadata: true,", tagged, 0},
+			{"defaults: 1,", tagged, 1},
+		} {
+			hunt := fmt.Sprintf(`{id: h, %s clues: [{id: a, answers: [x], %s}]}`, c.settings, use)
+			_, set, err := resolve(t, hunt, map[string]string{"p.png": tagged})
+			if err != nil || set.files[0].id != id(c.want) || len(set.Warnings) != c.warnings {
+				t.Errorf("%s: got %+v, %v", hunt, set, err)
+			}
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ type Entry struct {
 
 func (s *Set) list(f file, audience string) {
 	e := Entry{Path: f.path, Size: f.size, VisibleTo: audience}
-	if f.isCleaned() {
+	if f.cleaned {
 		e.Metadata = "removed"
 	} else if mediafile.IsPicture(f.mediaType) || mediafile.IsRecording(f.mediaType) {
 		e.Metadata = "kept"

@@ -40,7 +40,14 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 		return err
 	}
 	defer os.RemoveAll(dir)
-	imported, files, err := readForMerge(ctx, a, source, dir, flags.options)
+	imported, err := readForMerge(ctx, a, source, dir, flags.options)
+	if err != nil {
+		return err
+	}
+	if err := imported.CleanFilesLike(hunt.Document); err != nil {
+		return err
+	}
+	files, err := huntfiles.Resolve(imported.Document, confinedDir(dir))
 	if err != nil {
 		return err
 	}
@@ -109,14 +116,14 @@ func (f importFlags) answers() (answers merge.Answers, _ error) {
 // readForMerge converts a source, prints its notes, and copies its attachments to dir.
 func readForMerge(
 	ctx context.Context, a *command.App, source, dir string, options importer.Options,
-) (imported *importer.Result, files *huntfiles.Set, _ error) {
+) (imported *importer.Result, _ error) {
 	options.ForMerge = true
 	err := withImport(ctx, a, source, options, func(r *importer.Result) error {
 		imported = r
 		return copyFiles(r.Files, dir, false)
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 
 	for _, column := range imported.Columns {
@@ -125,8 +132,7 @@ func readForMerge(
 		}
 	}
 	printNotes(a, imported.Notes)
-	files, err = huntfiles.Resolve(imported.Document, confinedDir(dir))
-	return imported, files, err
+	return imported, nil
 }
 
 // wordingOf returns the words of a question. The command does not ask those of kind clear, but only reports them.

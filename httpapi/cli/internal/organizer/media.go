@@ -77,7 +77,7 @@ directories, backups, hunt files, and files with a token or a key are rejected.`
 			progress, done := uploadProgress(a)
 			content := huntfiles.Observed{File: file, Progress: func(offset int64) { progress(offset, file.Size()) }}
 			m, err := client.Call(ctx, c, rest.UploadMedia,
-				rest.UploadMediaParams{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(team)},
+				rest.UploadMediaParams{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(team), KeepMetadata: keepMetadata},
 				io.NewSectionReader(content, 0, file.Size()))
 			done()
 			if err != nil {

@@ -36,7 +36,8 @@ export type Cleaning = 'picture' | 'clean' | 'page';
 
 /** Stores a file of a hunt. Without cleaning, it is kept byte for byte. */
 export function uploadMedia(hunt: string, file: Blob, onProgress: Progress, cleaning?: Cleaning) {
-  return postFile<Schemas['Media']>(`/v1/hunts/${hunt}/media`, cleaning && { [cleaning]: true }, file, onProgress);
+  const query = { [cleaning ?? 'keep_metadata']: true };
+  return postFile<Schemas['Media']>(`/v1/hunts/${hunt}/media`, query, file, onProgress);
 }
 
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);

@@ -215,9 +215,18 @@ type Upload struct {
 	Data []byte
 }
 
-// Load reads the files into memory, and replaces the paths in the document with media ids. As in a
-// hunt file, a file that is shown as an image or played in place loses its metadata. The error is TooLarge if the
-// files exceed limit bytes.
+// CleanFilesLike keeps the metadata of downloads if the stored hunt does into which the source is merged. They then get
+// the same ids as in an earlier import.
+func (r *Result) CleanFilesLike(stored []byte) error {
+	hunt, err := document.ParseStored(stored)
+	if err == nil && !hunt.CleansDownloads {
+		r.Document.CleansDownloads = false
+	}
+	return err
+}
+
+// Load reads the files into memory, and replaces the paths in the document with media ids. Pictures and recordings lose
+// their metadata as in a hunt file. The error is TooLarge if the files exceed limit bytes.
 func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 	type reference struct {
 		path string
@@ -248,7 +257,7 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 				"the attachments exceed %d MiB; use cairn hunt import, which has no such limit", limit>>20)
 			return "", failure
 		}
-		data, err := f.load(use)
+		data, err := f.load(use, r.Document.CleansDownloads)
 		if err != nil {
 			return "", message.Errorf("the file %s cannot be used: %w", decode.Quote(f.name), err)
 		}
@@ -268,7 +277,7 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 	return uploads, err
 }
 
-func (f File) load(use document.Use) ([]byte, error) {
+func (f File) load(use document.Use, cleansDownloads bool) ([]byte, error) {
 	in, err := f.Open()
 	if err != nil {
 		return nil, err
@@ -281,13 +290,18 @@ func (f File) load(use document.Use) ([]byte, error) {
 	data := content.Bytes()
 	mediaType := mediafile.Type(data[:min(len(data), mediafile.SniffLen)])
 	isRecording := use == document.UseRecording && mediafile.IsRecording(mediaType)
-	if err != nil || (use != document.UseImage && !isRecording) {
+	file := io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data)))
+	clean := use == document.UseImage || isRecording
+	if err == nil && !clean && cleansDownloads {
+		clean, err = mediafile.MustClean(file)
+	}
+	if err != nil || !clean {
 		return data, err
 	}
 
 	var stripped bytes.Buffer
 	stripped.Grow(len(data))
-	_, err = mediafile.CleanFile(&stripped, io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
+	_, err = mediafile.CleanFile(&stripped, file)
 	return stripped.Bytes(), err
 }
 

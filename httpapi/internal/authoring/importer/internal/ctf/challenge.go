@@ -19,6 +19,7 @@ import (
 // challenges. dynamic, which may be nil, overrides the fields of the value.
 func challenge(b *build.Builder, c *build.Clue, n, dynamic *decode.Node) {
 	b.Doc.Normalize = answer.Trim // CTFd strips a guess, and then compares it exactly
+	b.Doc.KeepMetadata()          // a flag may be hidden in it
 	c.Round = b.Round(n.Str("category"))
 	c.Prompt = build.Paragraphs(n.Raw("description"), connectionInfo(n.Str("connection_info")), n.Str("attribution"))
 	c.Attempts.Limit.Value = int(c.Integer("attempts", cmp.Or(n.Str("attempts"), n.Str("max_attempts"))))
