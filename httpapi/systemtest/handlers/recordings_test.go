@@ -58,7 +58,8 @@ func TestRecordingsLoseTheirPlace(t *testing.T) {
 		{apitest.Organizer, "?clean=true", recordingFile(t, "place.mp3"), "audio/mpeg", false, false},
 		{apitest.Organizer, "?page=true", page.String(), "application/zip", false, false},
 		{apitest.Organizer, "?clean=true", recordedPlace, "text/plain; charset=utf-8", true, false},
-		{apitest.Organizer, "", recordingFile(t, "place.mp4"), "video/mp4", true, false},
+		{apitest.Organizer, "", recordingFile(t, "place.mp4"), "video/mp4", false, false},
+		{apitest.Organizer, "?keep_metadata=true", recordingFile(t, "place.mp4"), "video/mp4", true, false},
 	} {
 		m, stored := upload(tt.token, tt.query, tt.file)
 		if m.Type != tt.mediaType || m.HEVC != tt.hevc || strings.Contains(stored, recordedPlace) != tt.keepsPlace {
@@ -138,7 +139,7 @@ func TestKeptPositionGetsWarnings(t *testing.T) {
 	}
 	doc := fmt.Sprintf(`{"id":"g","state":"draft","clues":[{"id":"a","answers":["x"],"prompt":"[](media:%s#video)",`+
 		`"files":[{"name":"a.mov","media":%q}]},{"id":"b","answers":["y"],"page":%q}]}`,
-		upload("?clean=true", clip), upload("", clip), upload("", page.String()))
+		upload("?clean=true", clip), upload("?keep_metadata=true", clip), upload("", page.String()))
 
 	archive := func() string {
 		return s.must(t, nil, "GET", "/v1/hunts/g/export", apitest.Organizer, "").body

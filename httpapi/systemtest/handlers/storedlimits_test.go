@@ -33,20 +33,19 @@ func (h *testHunt) storeUnchecked(t *testing.T, stored string) {
 	}
 }
 
-// huntWithConditions returns the stored form of a hunt whose rules hardly compress, and the size of those rules.
-func huntWithConditions(t *testing.T, clues int) (stored string, size int) {
+// huntWithRandomIDs returns the stored form of a hunt whose rules hardly compress, and the size of those rules.
+func huntWithRandomIDs(t *testing.T, clues int) (stored string, size int) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var list []string
-	for i := range clues {
-		unlock := ""
-		if i >= 200 {
-			var options []string
-			for _, j := range random.Perm(i)[:80] {
-				options = append(options, fmt.Sprintf(`"c%d"`, j))
-			}
-			unlock = `"unlock":{"any":[` + strings.Join(options, ",") + `]},`
+	id := func() string {
+		return fmt.Sprintf("x%x%x%x", random.Uint64(), random.Uint64(), random.Uint64())
+	}
+	list := []string{`{"id":"c0","points":1,"answers":["x"]}`}
+	for range clues {
+		var hints []string
+		for range 5 {
+			hints = append(hints, fmt.Sprintf(`{"id":%q,"text":"Look up."}`, id()))
 		}
-		list = append(list, fmt.Sprintf(`{"id":"c%d","points":1,%s"answers":["x"]}`, i, unlock))
+		list = append(list, fmt.Sprintf(`{"id":%q,"answers":["x"],"hints":[%s]}`, id(), strings.Join(hints, ",")))
 	}
 
 	doc, err := document.ParseStored([]byte(`{"id":"h","clues":[` + strings.Join(list, ",") + `]}`))
@@ -88,9 +87,8 @@ func (h *testHunt) useStoredHunt(t *testing.T, stored string) {
 
 // Go 1.27 compresses rules worse than Go 1.26, so a hunt of version 2.0.0 may exceed the limit now.
 func TestStoredHuntBeyondTheLimitOfRules(t *testing.T) {
-	_, sample := huntWithConditions(t, 1700)
-	const bytesPerClue = 150
-	stored, size := huntWithConditions(t, 1700+(document.MaxRules+3000-sample)/bytesPerClue)
+	_, sample := huntWithRandomIDs(t, 1400)
+	stored, size := huntWithRandomIDs(t, 1400*(document.MaxRules+3000)/sample)
 	if size <= document.MaxRules || size > document.MaxRules*1026/1000 {
 		t.Fatalf("the rules have %d bytes, want just over %d; the sample has %d", size, document.MaxRules, sample)
 	}
