@@ -31,7 +31,8 @@ func (e *Editor) AcceptClaims(ctx context.Context, act audit.Act, h *compiled.Hu
 		return nil, err
 	}
 	act.Confirmed = true // a decision on late play is meant to change the results
-	result, err := e.put(ctx, act, h.Version, completeInput{Source: source, ID: h.ID, Provenance: fromStorage})
+	in := completeInput{Source: source, ID: h.ID, Provenance: fromStorage}
+	result, err := e.put(ctx, act, h.Version, in, AskOrKeep)
 	if err != nil {
 		return nil, err
 	}
@@ -57,10 +58,12 @@ func (e *Editor) PutKeys(
 	if declared != id {
 		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", declared)
 	}
-	return e.put(ctx, act, ifVersion, completeInput{Source: source, ID: id})
+	return e.put(ctx, act, ifVersion, completeInput{Source: source, ID: id}, past)
 }
 
-func (e *Editor) put(ctx context.Context, act audit.Act, ifVersion uint64, in completeInput) (*Result, error) {
+func (e *Editor) put(
+	ctx context.Context, act audit.Act, ifVersion uint64, in completeInput, past PastGuesses,
+) (*Result, error) {
 	id := in.ID
 	entry, _ := e.meta.State().Hunt(id)
 	p, err := e.prepareEdit(ctx, act, in, entry)
