@@ -38,6 +38,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 		Name:          p.Name,
 		Course:        p.Course,
 		Choices:       choices,
+		Occasion:      p.Occasion,
 		Making:        p.Making,
 		Order:         p.Order,
 		Language:      p.Language,
@@ -47,6 +48,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 		DefaultPoints: p.DefaultPoints,
 		ForMerge:      p.Hunt != "",
 	}
+	request.IsUpgrading = c.game.Metadata().State().Level() < 7
 	if p.Hunt != "" {
 		// The result shows which tasks and answers that hunt has, so only its organizers may name it.
 		need := access.Request{Who: c.Principal, Level: permission.Organize, Hunt: p.Hunt, Fresh: true}
@@ -88,6 +90,8 @@ type importRequest struct {
 	Options importer.Options
 	Hunt    []byte // the stored document into which the source is merged, or nil
 	Answers merge.Answers
+
+	IsUpgrading bool // the caller may send the result to a node of version 2.1
 }
 
 // imported is the result of importTask. The content of the files is its output, so that a worker need not copy that.
@@ -130,6 +134,8 @@ func convertImport(ctx context.Context, request *importRequest, s worker.Streams
 		r.Document = merged.Document
 		out.Changes = merged.Changes
 		out.Questions = merged.Questions
+	} else if request.IsUpgrading {
+		r.Document.DropDefaultsVersion()
 	}
 
 	out.Format = r.Format

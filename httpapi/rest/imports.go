@@ -47,12 +47,14 @@ type ImportHuntParams struct {
 	// What divides the answers or the options in one cell, such as a comma, or none. By default a semicolon, a bar and
 	// a line break divide answers.
 	Separator string `query:"separator"`
-	// What is being made from a list or a table: riddles (with hiding places), quiz, photos or walk. It decides the
-	// hunt's settings, and what a row without an answer becomes. By default it is decided from the content.
+	// The hunt's occasion, which selects its defaults: party, lesson, photos or walk.
+	Occasion string `query:"occasion"`
+	// What is being made from a list or a table: riddles (with hiding places), quiz, photos or walk. It decides what a
+	// row without an answer becomes. By default it follows from the occasion, or else from the content.
 	Making string `query:"making"`
-	// With fixed, the rows open one after another, and with free all at once. The default is fixed for riddles, a
-	// walk and rows with time limits, and free otherwise. If making is absent too, any other table keeps the order that
-	// its columns give it.
+	// With fixed, the rows open one after another, and with free all at once. Rows with time limits have a fixed order by
+	// default, except in a lesson. Otherwise the occasion decides. Without one, riddles and a walk have a fixed order,
+	// unless they come from a table and making is absent.
 	Order string `query:"order"`
 	// The code of the language in which the answers are written, such as de. By default it is decided from the
 	// content.
@@ -63,11 +65,13 @@ type ImportHuntParams struct {
 	Kind string `query:"kind"`
 	// The points of all rows, in place of their own.
 	Points int `query:"points" max:"1000000"`
-	// The points of a row that states none. The default is 10, or 1 in a quiz whose other rows state fewer than 10.
+	// The points of a row that states none. The default is 10, 0 at a party, or 1 in a quiz whose other rows state
+	// fewer than 10.
 	DefaultPoints int `query:"default_points" max:"1000000"`
 	// The id of a hunt into which the source is merged, which needs the permission to edit that hunt. The response's
-	// document is then that hunt with only the fields changed that the source has, so order, language and young do not
-	// apply. Read the hunt's ETag first, answer the `questions`, upload `files`, and replace the hunt with `document`.
+	// document is then that hunt with only the fields changed that the source has, so occasion, order, language and
+	// young do not apply. Read the hunt's ETag first, answer the `questions`, upload `files`, and replace the hunt with
+	// `document`.
 	Hunt fsm.HuntID `query:"hunt"`
 	// With hunt, the questions to which the answer is yes: their ids or whole kinds, separated by commas. An id takes
 	// precedence over its kind.
@@ -80,7 +84,7 @@ type ImportHuntParams struct {
 type Import struct {
 	// Format is the format of the source: text, rows, gpx, kml, geojson, iof, csv, xlsx, ctfcli or ctfd.
 	Format string `json:"format"`
-	// Making is what a list or a table was made into: riddles, quiz, photos or walk. Document has all of its settings.
+	// Making is what a list or a table was made into: riddles, quiz, photos or walk.
 	Making string `json:"making,omitempty"`
 	// Title is the heading of a list, if it has one.
 	Title string `json:"title,omitempty"`

@@ -106,7 +106,7 @@ func fillClueDefaults(clue target, d *Document, c *Clue) {
 	clue.set("attempts.limit", "1", isChoice.and(!clue.huntSets("attempts.limit"), "the hunt sets no limit"))
 	goesOn := d.attemptLimit(c) > 0 && !clue.huntSets("attempts.then")
 	clue.set("attempts.then", "continue", isChoice.and(goesOn, "its attempts are limited"))
-	clue.set("shuffle", "false", when(d.Shuffle && c.keepsOrder(),
+	clue.set("shuffle", "false", when(d.Shuffle && c.KeepsOrder(),
 		"the choices have a natural order, or refer to each other"))
 
 	// The time of such a solve says only in which order staff have clicked.
@@ -137,8 +137,8 @@ func (c *Clue) onlyStaffAward() bool {
 	return len(c.Answers) > 0 && !slices.ContainsFunc(c.Answers, isPlayed)
 }
 
-// keepsOrder reports whether the clue has choices that should be shown as they are listed.
-func (c *Clue) keepsOrder() bool {
+// KeepsOrder reports whether the clue has choices that should be shown as they are listed.
+func (c *Clue) KeepsOrder() bool {
 	var texts []string
 	for _, choice := range c.Choices {
 		texts = append(texts, choice.Text)

@@ -145,7 +145,8 @@ func (w *writer) objectWithout(from any, settings []setting, keep ...string) nod
 // canWriteUnset reports whether the value that the field has without a default has a spelling, such as false or none.
 func (f *field) canWriteUnset() bool {
 	kind := f.codec.typ.Kind()
-	return f.none || f.initial.IsValid() || kind == reflect.Bool || kind == reflect.Int64
+	isCooldown := f.codec.typ == reflect.TypeFor[OrNone[Cooldown]]() // {} is the usual wait
+	return f.none || f.initial.IsValid() || isCooldown || kind == reflect.Bool || kind == reflect.Int64
 }
 
 // insert adds a field to the tree of a struct of type t, at its canonical position. The objects above it are added too.
@@ -172,6 +173,10 @@ func (d *Document) DefaultsInForce() Defaults { return cmp.Or(d.original().inFor
 // PinDefaults makes the document state the version of its defaults, so that a new hunt which is made from it plays as
 // this one does. It must be called before the document is shared between goroutines.
 func (d *Document) PinDefaults() { d.Defaults = d.DefaultsInForce() }
+
+// WriteField makes a document that a program builds state a field of the hunt even if its value is zero, so that no
+// default replaces that value.
+func (d *Document) WriteField(name string) { d.settings = append(d.settings, setting{path: name}) }
 
 // SameHuntDefaults reports whether the defaults of two documents have filled the same fields of the hunt with the same
 // values. It ignores clues and giveaways.
@@ -206,6 +211,18 @@ func (d *Document) SpellOutDefaults(level feature.Level) {
 		*settings = nil
 	})
 	d.Defaults, d.inForce = FirstDefaults, FirstDefaults
+}
+
+// DropDefaultsVersion is SpellOutDefaults for a document that may be sent to a node of version 2.1, which rejects the
+// field defaults. A newer node may get it too, so the hunt's zero values stay written if the older node can read them.
+func (d *Document) DropDefaultsVersion() {
+	const level = 6
+	zeros := slices.DeleteFunc(slices.Clone(d.settings), func(s setting) bool {
+		f, _ := lookUp(reflect.ValueOf(d).Elem(), s.path)
+		return s.filled != "" || f.none || limit(f.tag, "level") > level
+	})
+	d.SpellOutDefaults(level)
+	d.Defaults, d.settings = 0, zeros
 }
 
 // FilledJSON returns the values that the document has only by its defaults, in the form of a document. A clue or a

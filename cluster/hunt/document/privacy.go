@@ -14,9 +14,6 @@ import (
 
 const day = 24 * time.Hour
 
-// SuggestedRetain is the retention period that new hunts are written with.
-const SuggestedRetain = 90 * day
-
 // Privacy is the policy for players' photos, positions, nicknames and questions.
 type Privacy struct {
 	// Markdown. Players see it before they join. By default the player app uses its own words.

@@ -152,6 +152,9 @@ func isQuarantined(err error) bool {
 	return err != nil && *fsm.AsError(err) == *partition.ErrQuarantined
 }
 
+// codeLifetime is how long after its end the join codes of a hunt without a retention period work.
+const codeLifetime = 90 * 24 * time.Hour
+
 // codesLapsed reports whether a hunt without a retention period has been over for so long that its
 // join codes are rejected. Otherwise a discarded team card would open the team's photos forever.
 func codesLapsed(h *compiled.Hunt, now fsm.Time) bool {
@@ -169,7 +172,7 @@ func codesLapsed(h *compiled.Hunt, now fsm.Time) bool {
 		// A pause after the end, as by a suspension or the trash, must not make the cards work again.
 		over = max(h.Created, h.Opened, doc.EndsAt)
 	}
-	return now.Std().Sub(over.Std()) > document.SuggestedRetain
+	return now.Std().Sub(over.Std()) > codeLifetime
 }
 
 // recordJoinTimeout bounds the wait of RecordJoin.

@@ -22,7 +22,6 @@ ending:
 photos: {slideshow: true, feed: true}
 auto_check_in: true
 show_answers: true
-privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, elapsed]
 finish_clue: lighthouse
 clock: {start: team, limit: 2h, grace: 5m} # each team has two hours from pressing Start

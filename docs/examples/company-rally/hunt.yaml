@@ -44,7 +44,6 @@ ending:
     **Merci à la rédaction !** Rendez-vous devant le grand écran pour les photos et le palmarès.
 brand: {logo: logo.svg, cover: cover.svg, color: "#4338a8"}
 photos: {slideshow: true, feed: true}
-privacy: {retain: 90d}
 clock: {start: team, limit: 2h, grace: 5m}
 show_answers: true
 finish_clue: print

@@ -5,7 +5,6 @@ title: A First CTF
 description: Flags look like `flag{example}` and are case-sensitive. Do not attack the scoreboard.
 registration: open
 registration_code: generate
-privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, last_score]
 
 rounds:

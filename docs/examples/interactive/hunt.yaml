@@ -2,7 +2,6 @@
 id: night-signal
 title: The Night Signal
 description: Someone in the hotel across the street is sending you a message. Play it on two phones at once.
-privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 
 clues:
   - id: windows

@@ -42,7 +42,6 @@ leaderboard: none
 solutions: on_solve
 show_answers: true
 shuffle: true
-privacy: {retain: 7d}
 
 stations:
   - id: red

@@ -5,7 +5,6 @@ description: Every answer is an English word. Case, spaces and punctuation do no
 matching: strict # a plural is another answer
 registration: open
 max_teams: 100
-privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [finish, solves, last_solve]
 finish_clue: recipe
 attempts:

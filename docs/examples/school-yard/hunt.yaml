@@ -56,7 +56,6 @@ ending:
     **Vous avez sauvé la récré !** Rejoignez votre professeur et gardez le secret.
 brand: {logo: bell.svg, cover: cover.svg, color: "#1f7a5c"}
 map: {image: plan.svg}
-privacy: {retain: 30d}
 leaderboard: none # pupils do not see each other's scores
 show_answers: true
 on_typo: accept # a child's typo would cost a point

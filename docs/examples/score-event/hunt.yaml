@@ -6,7 +6,6 @@ description: |
   Visit as many controls as you can. Distant ones are worth more.
 
   Check in at the **finish** within an hour: each minute beyond that costs 2 points.
-privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, elapsed]
 finish_clue: finish
 clock:

@@ -182,8 +182,8 @@ func TestConsoleImports(t *testing.T) {
 		"Meet us at the boathouse: N 47° 12.180' E 8° 30.180'\n"
 
 	for _, tt := range []struct{ name, query, list string }{
-		{"quiz", "name=Science.csv&making=quiz&order=free", sheet},
-		{"rally", "making=walk&order=fixed", rally},
+		{"quiz", "name=Science.csv&making=quiz", sheet},
+		{"rally", "making=walk&occasion=walk", rally},
 	} {
 		s := newServer(t)
 		var first, second rest.Import
@@ -324,7 +324,7 @@ func TestConsolePubQuiz(t *testing.T) {
 		h.wantVerdict(research, "clue-3", "beatles", "correct")
 		h.wantVerdict(sales, "clue-1", h.choice(sales, "clue-1", "Canberra"), "correct")
 		h.wantVerdict(sales, "clue-2", "1989", "correct")
-		h.wantVerdict(sales, "clue-3", "the beatlees", "correct")
+		h.wantVerdict(sales, "clue-3", "the beatles", "correct")
 		h.wantBoard("1 "+sales+" 30", "2 "+research+" 10")
 	})
 }
@@ -491,7 +491,7 @@ func TestConsoleUpdatesOutdatedTranslations(t *testing.T) {
 	})
 }
 
-// withTemplate creates a hunt from a template, in all of its languages. It adds the settings that the console adds.
+// withTemplate creates a hunt from a template, in all of its languages.
 func withTemplate(t *testing.T, name string, test func(t *testing.T, h *consoleHunt)) {
 	var list rest.Templates
 	s := newServer(t, func(c *httpapi.Config) { c.Templates = os.DirFS(repository + "/docs/examples") })
@@ -499,10 +499,7 @@ func withTemplate(t *testing.T, name string, test func(t *testing.T, h *consoleH
 	isNamed := func(template rest.Template) bool { return template.Name == name }
 	template := list.Templates[slices.IndexFunc(list.Templates, isNamed)]
 
-	document := map[string]any{"matching": "forgiving", "on_typo": "ask", "shuffle": true, "show_answers": true}
-	if name == "school-yard" {
-		document["on_typo"] = "accept"
-	}
+	var document map[string]any
 	if err := json.Unmarshal(template.Document, &document); err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@ import type { Locator, Page } from '@playwright/test';
 import type { Cluster } from './cluster';
 import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
-import { button, createHunt, join, showAdvanced } from './player';
+import { button, choosePeriod, createHunt, join, showAdvanced } from './player';
 
 interface StoredClue {
   answers: { lon: number; radius_m: number }[];
@@ -107,6 +107,7 @@ test('a template comes with its files, and is edited by dragging, uploads and YA
   await test.step('the map shows the picture of the template', async () => {
     await page.getByRole('button', { name: /^City trail/ }).click();
     await field(page, 'Title').fill('From template');
+    await choosePeriod(page);
     await button(page, 'Create hunt').click();
     await expect(page.locator('.leaflet-image-layer')).toHaveJSProperty('naturalWidth', 1000);
   });

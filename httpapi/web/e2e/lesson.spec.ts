@@ -7,7 +7,7 @@ import type { Page } from '@playwright/test';
 import { LAN_HOST, type Device } from './device';
 import { expect, test } from './fixtures';
 import { print } from './paper';
-import { button, paste } from './player';
+import { button, choosePeriod, paste } from './player';
 
 // A teacher's laptop has no certificate, so its pages are not a secure context.
 test.use({ clusterOptions: { publicHost: LAN_HOST } });
@@ -142,6 +142,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await teacher.audit('lesson-pasted');
     clicks = 0;
     await inspect(teacher, 'new');
+    await choosePeriod(desk);
     await button(desk, 'Make my lesson').click();
   });
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { Page } from '@playwright/test';
 import type { Schemas } from '../src/data/model';
 import { expect, test } from './fixtures';
-import { button, paste } from './player';
+import { button, choosePeriod, paste } from './player';
 
 /** The key of question 6 is wrong, and question 7 has not been taught. */
 const TEST = `1. Translate into English: die Katzen
@@ -85,6 +85,7 @@ test('a teacher marks a class of 30 by answer, while the next class begins', asy
     await field(desk, 'Question 1').click();
     await paste(desk, TEST);
     await expect(desk.getByText('The text became 8 questions.')).toBeVisible();
+    await choosePeriod(desk);
     await button(desk, 'Make my lesson').click();
     await button(desk, 'Start now').click();
     await button(dialog, 'Start now').click();

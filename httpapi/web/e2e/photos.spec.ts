@@ -4,7 +4,7 @@ import type { Locator } from '@playwright/test';
 import { LAN_HOST, type Device } from './device';
 import { expect, test } from './fixtures';
 import { print } from './paper';
-import { button, chooseFile, noise, paste, picture } from './player';
+import { button, chooseFile, choosePeriod, noise, paste, picture } from './player';
 
 test.use({ clusterOptions: { publicHost: LAN_HOST } });
 
@@ -44,6 +44,7 @@ test('a wedding gets its slideshow and its album without a judge', async ({ clus
   await desk.getByRole('textbox').first().focus();
   await paste(desk, 'The cake\nThe first dance\nThe oldest guest');
   await expect(desk.getByRole('button', { name: /^Undo/ })).toBeVisible();
+  await choosePeriod(desk);
   await button(desk, 'Make my hunt').click();
   const printed = await print(button(desk, 'Print poster'), cluster.dir, (tab) =>
     tab.getByLabel('Name of the Wi-Fi').fill('Rose Garden'),

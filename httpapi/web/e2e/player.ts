@@ -84,3 +84,6 @@ export async function paste(page: Page, text: string) {
     document.activeElement!.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }));
   }, text);
 }
+
+/** Answers the question of a new hunt with photos or names. */
+export const choosePeriod = (page: Page) => page.getByLabel('Keep names and photos').selectOption('90d');

@@ -5,7 +5,7 @@ import type { Schemas } from '../src/data/model';
 import { binary, type Cluster } from './cluster';
 import type { Device } from './device';
 import { expect, test } from './fixtures';
-import { button, join, paste } from './player';
+import { button, choosePeriod, join, paste } from './player';
 
 /** The program of the last release, with its pages. TestBaselinePages builds it. */
 const baseline = process.env.BASELINE_BINARY!;
@@ -238,6 +238,7 @@ for (const api of ['the baseline', 'this tree']) {
       await page.getByRole('textbox').first().focus();
       await paste(page, 'The cake\nThe first dance');
       await expect(page.getByRole('button', { name: /^Undo/ })).toBeVisible();
+      await choosePeriod(page);
       await button(page, 'Make my hunt').click();
       await expect(button(page, 'Start now')).toBeVisible();
     });
@@ -247,6 +248,7 @@ for (const api of ['the baseline', 'this tree']) {
       await page.getByRole('textbox', { name: 'Question 1', exact: true }).click();
       await paste(page, '1. What has keys?\nAnswer: piano\n2. What has a neck?\nAnswer: bottle');
       await expect(page.getByText('The text became 2 questions.')).toBeVisible();
+      await choosePeriod(page);
       await button(page, 'Make my lesson').click();
       await button(page, 'Start now').click();
       await button(page.getByRole('dialog'), 'Start now').click();

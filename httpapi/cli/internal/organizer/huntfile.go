@@ -63,6 +63,10 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 
 	var created bool
 	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON(), client.SaveCreated(&created))
+	if rejectsDefaults(err) {
+		doc.DropDefaultsVersion()
+		h, err = client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON(), client.SaveCreated(&created))
+	}
 	if err != nil {
 		return err
 	}
@@ -83,6 +87,12 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 				h.ID, h.Version, describeState(h))
 		}
 	})
+}
+
+// rejectsDefaults reports whether a node of version 2.1 has rejected the field defaults, which every imported file has.
+// Such a node gives an unknown field no code of its own.
+func rejectsDefaults(err error) bool {
+	return err != nil && strings.Contains(err.Error(), `unknown field "defaults"`)
 }
 
 func huntUpdate(a *command.App) *cobra.Command {

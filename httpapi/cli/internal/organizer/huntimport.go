@@ -49,8 +49,8 @@ directory may be given as a zip archive, and - is standard input.
 
 For a list, stderr shows what each line was read as, such as a task, an option or an answer.
 For a list or a table, it shows what each row became. A row that may have been misread
-gets the field review, of which validation warns until you remove it. --making decides the
-hunt's settings, and what a row without an answer becomes.
+gets the field review, of which validation warns until you remove it. --occasion selects the
+hunt's defaults, and --making what a row without an answer becomes.
 
 A table whose headers are all known, as in the templates of Kahoot, Blooket and Quizizz, is
 read at once. For any other, the command prints the columns and fails, until --columns and
@@ -73,7 +73,7 @@ keep their play in rows that were moved, corrected, renamed or restored. The com
     --yes answers.
 
 Without a terminal, it changes nothing while a question is open.`,
-		Example: "  cairn hunt import riddles.txt --making riddles > hunt.yaml\n" +
+		Example: "  cairn hunt import riddles.txt --occasion party > hunt.yaml\n" +
 			"  cairn hunt import stations.kmz > hunt.yaml\n" +
 			"  cairn hunt import courses.xml --course Long > hunt.yaml\n" +
 			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml\n" +
@@ -100,6 +100,7 @@ Without a terminal, it changes nothing while a question is open.`,
 
 	f := cmd.Flags()
 	o := &flags.options
+	f.StringVar(&o.Occasion, "occasion", "", "the hunt's `OCCASION`: party, lesson, photos or walk")
 	f.StringVar(&o.Making, "making", "", "`WHAT` a list or a table becomes: riddles, quiz, photos or walk")
 	f.StringVar(&o.Order, "order", "", "the `ORDER` in which its rows open: fixed or free")
 	f.StringVar(&o.Language, "language", "", "the `CODE` of the language of its answers, such as de")
@@ -120,7 +121,7 @@ Without a terminal, it changes nothing while a question is open.`,
 		"`WHAT` to do with clues and values that the source lacks: keep, remove-clues or remove")
 	command.YesFlag(cmd)
 	command.RevokeFlag(cmd, &flags.revoke)
-	for _, setting := range []string{"order", "language", "young", "dir"} {
+	for _, setting := range []string{"occasion", "order", "language", "young", "dir"} {
 		cmd.MarkFlagsMutuallyExclusive("into", setting)
 	}
 	return cmd
@@ -214,7 +215,7 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 
 	summary := fmt.Sprintf("Imported %s from %s, with %s.",
 		term.Count(len(r.Document.Clues), "clue"), r.Format, term.Count(len(r.Notes), "note"))
-	if r.Making != "" && flags.options.Making == "" {
+	if r.Making != "" && flags.options.Making+flags.options.Occasion == "" {
 		summary += fmt.Sprintf(" The rows suggest --making %s, which was used.", r.Making)
 	}
 	if unsure > 0 {

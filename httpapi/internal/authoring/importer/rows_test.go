@@ -63,10 +63,15 @@ func TestDefaults(t *testing.T) {
 		{Options{Making: build.Riddles}, "code", true, false, true},
 		{Options{Making: build.Riddles, Young: true, Order: build.FreeOrder}, "code", false, false, false},
 		{Options{Making: build.Quiz}, "text no_answer", false, false, true},
-		{Options{Making: build.Quiz, Order: build.FixedOrder}, "text no_answer", true, true, true},
+		{Options{Making: build.Quiz, Order: build.FixedOrder}, "text no_answer", true, false, true},
 		{Options{Making: build.Photos}, "photo", false, false, true},
-		{Options{Making: build.Walk}, "geo no_place", true, true, true},
+		{Options{Making: build.Walk}, "geo no_place", true, false, true},
 		{Options{}, "code", false, false, true},
+		{Options{Occasion: document.Party, DefaultPoints: 10}, "code", true, false, false},
+		{Options{Occasion: document.Lesson}, "text no_answer", false, false, true},
+		{Options{Occasion: document.PhotoHunt}, "photo", false, false, true},
+		{Options{Occasion: document.Walk}, "geo no_place", true, true, true},
+		{Options{Occasion: document.Walk, Order: build.FreeOrder}, "geo no_place", false, false, true},
 	} {
 		tt.options.Language = "de"
 		r := mustReadWith(t, table, tt.options)
@@ -77,7 +82,8 @@ func TestDefaults(t *testing.T) {
 			t.Errorf("%+v: the last row is %q in\n%s", tt.options, last, d.YAML())
 		}
 		first := d.Clues[0]
-		if !d.Forgiving || !d.ShowAnswers || d.Languages[0] != "de" || first.Points != 10 || first.Title != "" {
+		if !d.Forgiving || d.Occasion != tt.options.Occasion || d.Languages[0] != "de" || first.Points != 10 ||
+			first.Title != "" {
 			t.Errorf("%+v: got\n%s", tt.options, d.YAML())
 		}
 
@@ -91,7 +97,7 @@ func TestDefaults(t *testing.T) {
 
 func TestUnknownOptions(t *testing.T) {
 	for _, o := range []Options{
-		{Making: "x"}, {Order: "x"}, {Kind: "x"}, {Points: -1}, {Language: "?"},
+		{Occasion: "x"}, {Making: "x"}, {Order: "x"}, {Kind: "x"}, {Points: -1}, {Language: "?"},
 	} {
 		if _, err := read([]byte("question,answer\nSky?,blue"), o); err == nil || fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%+v: got %v, want Invalid", o, err)
@@ -105,6 +111,46 @@ func TestOptionsAreShuffled(t *testing.T) {
 
 	if d := r.Document; !d.Shuffles(&d.Clues[0]) || !d.Shuffles(&d.Clues[1]) || d.Shuffles(&d.Clues[2]) {
 		t.Errorf("only the last clue should keep its order:\n%s", d.YAML())
+	}
+}
+
+func TestOptionsInVariedPositionsAreNotShuffled(t *testing.T) {
+	r := mustReadWith(t, "question,option 1,option 2,option 3,correct\n"+
+		"Sky?,blue,red,green,1\nBlood?,blue,red,green,2\nGrass?,blue,red,green,3", Options{})
+
+	if r.Document.Shuffle {
+		t.Errorf("got\n%s", r.Document.YAML())
+	}
+}
+
+func TestImportWritesNoDefault(t *testing.T) {
+	const quiz = "question,option 1,option 2,correct\nSky?,blue,red,1"
+	for _, occasion := range []string{document.Party, document.Lesson, document.PhotoHunt, document.Walk} {
+		r := mustReadWith(t, quiz, Options{Occasion: occasion, Points: 5})
+
+		want := `{"id":"hunt","defaults":2,"title":"hunt","occasion":"` + occasion + `","clues":[`
+		if got := string(r.Document.JSON()); !strings.HasPrefix(got, want) || strings.Contains(got, "attempts") {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
+// TestImportDuringUpgrade checks that the result means the same to a node with either version of the defaults.
+func TestImportDuringUpgrade(t *testing.T) {
+	const quiz = "question,option 1,option 2,correct\nSky?,blue,red,1"
+	d := mustReadWith(t, quiz, Options{Occasion: document.Walk, Order: build.FreeOrder, Young: true}).Document
+
+	d.DropDefaultsVersion()
+
+	for _, defaults := range []document.Defaults{document.FirstDefaults, document.LatestDefaults} {
+		got, err := defaults.Parse(t.Context(), d.JSON())
+		if err != nil {
+			t.Fatal(err)
+		}
+		attempts, _ := got.Allowance(&got.Clues[0])
+		if got.Defaults != 0 || got.Ordered || got.AskOnTypo || !got.Forgiving || !got.Shuffle || attempts != 1 {
+			t.Errorf("with version %d: got %s", defaults, d.JSON())
+		}
 	}
 }
 

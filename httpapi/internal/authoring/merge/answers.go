@@ -168,8 +168,9 @@ func selection(a object) (ids []string) {
 // option that stays keeps its picture and its translations.
 func (m *merger) mergeChoices(clue object, imported []object) (answers []object) {
 	// Without a limit, a team could try every option of what used to be a typed question.
-	if clue["choices"] == nil && clue["attempts"] == nil && get(m.hunt, "attempts.limit") == nil {
-		clue["attempts"] = object{"limit": number(1), "then": "continue"}
+	isUnlimited := clue["attempts"] == nil && get(m.hunt, "attempts.limit") == nil
+	if attempts := m.choiceAttempts[idOf(clue)]; attempts != nil && clue["choices"] == nil && isUnlimited {
+		clue["attempts"] = clone(attempts)
 	}
 
 	existing := byID(clue["choices"])

@@ -13,8 +13,10 @@ import (
 // object is a JSON object. Its numbers are of type json.Number, so that they keep their digits.
 type object = map[string]any
 
-func objectOf(d *document.Document) (root object) {
-	in := json.NewDecoder(bytes.NewReader(d.JSON()))
+func objectOf(d *document.Document) object { return decodeObject(d.JSON()) }
+
+func decodeObject(data []byte) (root object) {
+	in := json.NewDecoder(bytes.NewReader(data))
 	in.UseNumber()
 	_ = in.Decode(&root) // a document writes valid JSON
 	return root

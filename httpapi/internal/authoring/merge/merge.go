@@ -72,6 +72,8 @@ type merger struct {
 	before *document.Document // the hunt as it is stored
 	hunt   object             // the hunt as it is being changed
 	source object
+	// choiceAttempts has the attempts of the source's choices by the ids of their clues, if the hunt has no such default.
+	choiceAttempts map[string]object
 	// roundTags has the titles of the source's rounds by their ids, if the hunt has tags in their place.
 	roundTags map[string]string
 }
@@ -95,6 +97,7 @@ func Into(ctx context.Context, stored []byte, source Source, answers Answers) (*
 	}
 	m.hunt = objectOf(before)
 	m.source = objectOf(source.Document)
+	m.supplyChoiceSettings(source)
 
 	// The title is left alone: an importer takes it from the file's name, and organizers replace it at once.
 	for _, field := range []string{"description", "intro", "starts_at", "ends_at", "freeze_at", "map"} {

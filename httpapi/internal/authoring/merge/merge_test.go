@@ -135,6 +135,24 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
+func TestNewChoiceGetsOneAttempt(t *testing.T) {
+	const sheet = "id,question,option 1,option 2,correct\na,Sky?,blue,red,1\nb,Blood?,red,blue,1"
+	for version := 1; version <= 2; version++ {
+		hunt := parse(t, fmt.Sprintf(`defaults: %d, clues: [{id: a, prompt: "Sky?", answers: [blue]}]`, version))
+
+		d := must(into(t, hunt, sheet, merge.Answers{})).Document
+
+		for i := range d.Clues {
+			if attempts, _ := d.Allowance(&d.Clues[i]); attempts != 1 || d.Clues[i].Attempts.Then != "continue" {
+				t.Errorf("clue %d has %d attempts in %s", i, attempts, d.JSON())
+			}
+		}
+		if isWritten := strings.Contains(string(d.JSON()), "attempts"); isWritten != (version == 1) {
+			t.Errorf("got %s", d.JSON())
+		}
+	}
+}
+
 func TestRestoredWithAnotherKey(t *testing.T) {
 	hunt := parse(t, `clues: [{id: a, prompt: "Sky?", answers: [blue]}],
 		deleted_clues: [{id: b, prompt: "Capital of Australia?", answers: [sydney]}]`)

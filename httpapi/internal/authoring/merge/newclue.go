@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"maps"
 	"slices"
 
 	"cairn/cluster/hunt/document"
@@ -74,6 +75,37 @@ func majority(clues []object, path string) (value any, found bool) {
 		}
 	}
 	return nil, false
+}
+
+// supplyChoiceSettings gives the source's choices the settings that the hunt's defaults would not give them. They count
+// as the importer's defaults, so they change no clue that the hunt has.
+func (m *merger) supplyChoiceSettings(source Source) {
+	isOlder := m.before.DefaultsInForce() == document.FirstDefaults
+	filled := byID(decodeObject(source.Document.FilledJSON())["clues"])
+	m.choiceAttempts = map[string]object{}
+
+	for i, row := range objects(m.source["clues"]) {
+		origin := &source.Origins[i]
+		supply := func(path string) { origin.Defaults = append(slices.Clip(origin.Defaults), path) }
+		if source.Document.Clues[i].KeepsOrder() && (isOlder || !m.before.Shuffle) {
+			row["shuffle"] = false
+			supply("shuffle")
+		}
+
+		attempts, _ := filled[idOf(row)]["attempts"].(object)
+		for field := range attempts {
+			supply("attempts." + field)
+		}
+		if attempts == nil || !isOlder {
+			continue
+		}
+		m.choiceAttempts[idOf(row)] = attempts
+		if row["attempts"] == nil {
+			row["attempts"] = object{}
+			supply("attempts")
+		}
+		maps.Copy(row["attempts"].(object), attempts)
+	}
 }
 
 // newClue returns a row with the settings of its model in place of the importer's defaults. The caller then merges the

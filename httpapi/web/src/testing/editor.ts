@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { screen, within } from '@testing-library/preact/pure';
-import { expect, vi } from 'vitest';
+import { expect, onTestFinished, vi } from 'vitest';
 import type { Hunt, Schemas } from '../data/model';
 import { browser } from './browser';
 import { field, oldTown, openConsole, press, serveHunt } from './console';
@@ -18,6 +18,20 @@ export type HuntDocument = Schemas['HuntDocument'];
 /** Every version of the hunt's document that the server has stored, oldest first. */
 let versions: HuntDocument[] = [];
 
+/** The values that the server gives to the fields that a document omits. By default there are none. */
+let filled: object = {};
+
+/** Sets those values, for a document with the latest defaults. */
+export function serveDefaults(values: object): void {
+  filled = values;
+  onTestFinished(() => void (filled = {}));
+}
+
+/** A stored hunt without a version has the first defaults, and a document without an id is that of a new hunt. */
+function defaultsOf({ id, defaults = id ? 1 : 2 }: HuntDocument) {
+  return { defaults, ...(defaults === 2 && filled) } as Schemas['Validation']['defaults'];
+}
+
 export const stored = () => versions.at(-1)!;
 
 /** Stores a new version of the hunt, as the save of another editor does. It returns the server's response. */
@@ -26,12 +40,14 @@ export function store(document: HuntDocument, status = 200): Response {
   const { id, title, state = 'open', registration = 'closed', time_zone, occasion } = document;
   const version = versions.length;
   const fields = { id, title: typeof title === 'string' ? title : id, state, registration, time_zone, version };
-  return json(serveHunt(oldTown({ ...fields, occasion, document } as Partial<Hunt>)), status, { ETag: `"${version}"` });
+  const hunt = { ...fields, occasion, document, defaults: defaultsOf(document) };
+  return json(serveHunt(oldTown(hunt as Partial<Hunt>)), status, { ETag: `"${version}"` });
 }
 
 /** Returns the result of checking a document. Its file is in JSON, which is a form of YAML. */
 export function checked(document: HuntDocument, findings: Partial<Schemas['Validation']> = {}): Schemas['Validation'] {
-  return { document, yaml: JSON.stringify(document, null, 2), errors: [], warnings: [], ...findings };
+  const defaults = defaultsOf(document);
+  return { document, defaults, yaml: JSON.stringify(document, null, 2), errors: [], warnings: [], ...findings };
 }
 
 /** Sets what the server finds in a draft. */
@@ -54,7 +70,7 @@ export function rowsOf({ text }: { text: string }): ImportRow[] | undefined {
 
 /** A stand-in for the server's importer. It splits a text at line ends and at "|", and makes the simplest clues. */
 export function simpleImport(request: { text: string; query: Record<string, string> }): Schemas['Import'] {
-  const { making = 'riddles', order, kind: kindOfAll, points: pointsOfAll } = request.query;
+  const { making = 'riddles', order, occasion, kind: kindOfAll, points: pointsOfAll } = request.query;
   const split = (line: string, i: number): ImportRow => {
     const [task = '', answer] = line.split(' | ');
     return { line: i + 1, task, answers: answer ? [answer] : undefined };
@@ -75,7 +91,8 @@ export function simpleImport(request: { text: string; query: Record<string, stri
     review,
   }));
 
-  const settings = { order: order === 'fixed' ? order : undefined, matching: 'forgiving', languages: ['en'] };
+  const isFixed = order ? order === 'fixed' : rows.some(({ other }) => other?.time_limit);
+  const settings = { order: isFixed ? 'fixed' : order && occasion && 'any', languages: ['en'] };
   const document = { id: 'list', ...settings, clues: clues.length > 0 ? clues : undefined } as HuntDocument;
   const lines = request.text.split('\n').map((line, i) => ({
     role: 'task' as const,
@@ -174,6 +191,9 @@ export const pick = (label: string | RegExp, option: string) => user.selectOptio
 
 /** Selects a clue, or "Hunt settings", in the list beside the form. */
 export const select = (title: string) => user.click(within(screen.getByLabelText('Rounds and clues')).getByText(title));
+
+/** Answers the question of a new hunt with photos or names. */
+export const choosePeriod = () => pick('Keep names and photos', '30d');
 
 export const openSection = (title: string) => user.click(screen.getByText(title, { selector: 'summary > strong' }));
 

@@ -9,8 +9,9 @@ import { refresh } from './query';
 /** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
-/** The paths and texts with which a node of version 2.0 rejects the fields that this console has added. */
-const UNKNOWN_TO_OLD_NODE = /^(: unknown field "spelling"|photos: unknown field "size"|mark: is not a field)/;
+/** The paths and texts with which a node of an earlier version rejects the fields that this console has added. */
+const UNKNOWN_TO_OLD_NODE =
+  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|mark: is not a field)/;
 
 /** Reports whether an error in a request or a hunt's document only means that a node has not been upgraded yet. */
 export const isUnknownToOldNode = ({ path = '', detail }: { path?: string; detail: string }): boolean =>

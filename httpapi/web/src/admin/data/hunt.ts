@@ -6,7 +6,9 @@ import { useObservable } from '../../data/live';
 import type { Connection, Hunt, Live } from '../../data/model';
 import { EventStream } from '../../data/stream';
 import { hunts as text } from '../../i18n/console';
+import type { JsonObject } from '../editor/json';
 import { api, LONG_TIMEOUT, withTimeout } from './api';
+import { asWritten, inForce } from './inForce';
 import { NEVER, refresh, updates, useQuery } from './query';
 import { checkSession, session, type Staff } from './session';
 
@@ -14,7 +16,7 @@ export type HuntDocument = NonNullable<Hunt['document']>;
 
 export const CurrentHunt = createContext<Hunt | undefined>(undefined);
 
-/** Returns the current hunt, which is kept up to date. Its document is present unless the user is a judge. */
+/** Returns the current hunt, which is kept up to date. Its document is that in force, and a judge gets none. */
 export function useHunt(): Hunt {
   return use(CurrentHunt)!;
 }
@@ -53,7 +55,11 @@ export async function readHunts(filter: HuntFilter = {}, limit = MAX_HUNTS): Pro
   }
 }
 
-/** Returns a hunt with the ETag of its version. */
+/** Returns the document of a hunt with the values of its defaults. */
+export const documentInForce = ({ document, defaults }: Hunt) =>
+  document && (inForce(document as JsonObject, defaults as JsonObject) as HuntDocument);
+
+/** Returns a hunt as it is stored, with the ETag of its version. */
 export async function readHunt(id: string): Promise<{ hunt: Hunt; etag: string }> {
   const { data, response } = await api.GET('/v1/hunts/{hunt}', { params: { path: { hunt: id } } });
   const role = session.get().staff?.role;
@@ -79,15 +85,18 @@ export async function writeHunt(id: string, document: HuntDocument, etag: string
 const MAX_EDIT_ATTEMPTS = 5;
 
 /**
- * Applies a change to the latest document, in place, and saves it. If another editor saves first, the change is applied
- * again to that version, so neither edit is lost.
+ * Applies a change to the latest document in force, in place, and saves it. If another editor saves first, the change
+ * is applied again to that version, so neither edit is lost.
  */
 export async function editHunt(id: string, change: (document: HuntDocument) => unknown): Promise<Hunt> {
   for (let attempt = 1; ; attempt++) {
     const { hunt, etag } = await readHunt(id);
-    await change(hunt.document!);
+    const [written, defaults] = [hunt.document as JsonObject, hunt.defaults as JsonObject];
+    const shown = inForce(written, defaults);
+    const changed = structuredClone(shown);
+    await change(changed as HuntDocument);
     try {
-      return await writeHunt(id, hunt.document!, etag);
+      return await writeHunt(id, asWritten(written, defaults, shown, changed) as HuntDocument, etag);
     } catch (error) {
       if (asApiError(error).code !== 'precondition_failed' || attempt === MAX_EDIT_ATTEMPTS) throw error;
     }
@@ -127,6 +136,10 @@ export function useHuntSource(id: string): Live<Hunt | undefined> & { connection
       setConnection(undefined);
     };
   }, [id, role]);
-  const read = async () => (id ? (await readHunt(id)).hunt : undefined);
+  async function read() {
+    if (!id) return undefined;
+    const { hunt } = await readHunt(id);
+    return { ...hunt, document: documentInForce(hunt) };
+  }
   return { ...useQuery(`${id} ${role}`, read, { on: ['hunt'], spacing: 200, interval: NEVER }), connection };
 }

@@ -263,7 +263,13 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           )}
         </div>
         <AllProblems value={notes}>
-          <Workspace {...state} {...{ hunt, editor, problems, navigation }} saved={!dirty} />
+          <Workspace
+            {...state}
+            {...{ hunt, editor, problems, navigation }}
+            document={editor.inForce()}
+            written={document}
+            saved={!dirty}
+          />
         </AllProblems>
       </Page>
       {listing && (
@@ -287,7 +293,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         <ImportDialog
           hunt={hunt}
           version={state.base.etag}
-          onImport={(merged) => (editor.edit(() => merged), void save())}
+          onImport={(merged) => (editor.replace(merged), void save())}
           onClose={() => setImporting(false)}
         />
       )}

@@ -4,10 +4,12 @@ import { ArrowDown, ArrowLeft, ArrowUp, Copy, Trash2 } from 'lucide-preact';
 import { useId, useState } from 'preact/compat';
 import { editor as editorText } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
+import { FIRST_DEFAULTS, inForce, versionOf } from '../data/inForce';
 import { Menu, toast } from '../ui';
 import { DeleteDialog } from './dialogs';
 import { ClueForm } from './forms/ClueForm';
 import { IdField } from './forms/fields';
+import { OlderDefaults } from './forms/OlderDefaults';
 import { Review } from './forms/Review';
 import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
@@ -33,8 +35,19 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
 
   function form() {
     const offlineClues = props.check?.offlineClues;
-    if (!list || !item)
-      return <SettingsForm {...{ hunt, offlineClues, select }} saved={props.saved} stored={props.base.document} />;
+    if (!list || !item) {
+      const { saved, written, base, defaults } = props;
+      const isOlder = !!defaults && versionOf(written, defaults) === FIRST_DEFAULTS;
+      return (
+        <>
+          <SettingsForm
+            {...{ hunt, offlineClues, select, saved, written }}
+            stored={inForce(base.document, base.defaults)}
+          />
+          {isOlder && <OlderDefaults editor={editor} />}
+        </>
+      );
+    }
     // An upload may end after the item has moved, so it is looked up by its id.
     const at = new Cursor(item, [list, index], (change, source) =>
       editor.edit((latest) => {
@@ -95,6 +108,7 @@ function ItemMenu({
   editor,
   base,
   document,
+  written,
   select,
   list,
   item,
@@ -111,7 +125,8 @@ function ItemMenu({
     const named = withTranslation(item.title, [first, ...others], first, editorText.outline.copy({ title }));
     // The name of a clue without a title comes from its task. As a title, it would be shown where the task must not be.
     const untitled = list === 'clues' && !item.title;
-    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), untitled ? undefined : named);
+    const original = items.itemsOf(written, list)[items.indexOf(written, list, id)]!;
+    const copy = items.copyOf(original, items.newId(list === 'clues' ? 'clue' : 'round'), untitled ? undefined : named);
     editor.edit((latest) => {
       const added = items.insert(latest, list, copy, id);
       return hasOwnSheet(latest, item) ? withOwnSheet(added, copy) : added;

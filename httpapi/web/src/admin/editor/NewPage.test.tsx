@@ -19,7 +19,7 @@ function importFile(name: string, content: BlobPart = 'the content of the file')
 
 const clues = (...ids: string[]) => ids.map((id) => ({ id, answers: [id] }));
 
-test('a template becomes a forgiving draft in the chosen languages, and its files are uploaded', async () => {
+test('a template becomes a draft in the chosen languages, and its files are uploaded', async () => {
   const title = { en: 'The yard', de: 'Der Hof', es: 'El patio' };
   const oak = { id: 'oak', answers: [{ value: { en: 'oak', de: 'Eiche', es: 'roble' } }] };
   const document = { id: 'yard', languages: ['en', 'de', 'es'], title, clues: [oak] };
@@ -39,13 +39,8 @@ test('a template becomes a forgiving draft in the chosen languages, and its file
     title: { en: 'Class 4b', es: 'Class 4b' },
     state: 'draft',
     languages: ['en', 'es'],
-    matching: 'forgiving',
-    on_typo: 'accept',
-    shuffle: true,
-    show_answers: true,
-    leaderboard: 'none',
+    defaults: 2,
     time_zone: 'UTC',
-    privacy: { retain: '90d' },
     clues: [{ id: 'oak', answers: [{ value: { en: 'oak', es: 'roble' } }] }],
   });
   expect(server.requests('POST /v1/hunts/{hunt}/media')).toMatchObject([

@@ -15,14 +15,15 @@ import { awaitsUpgrade, UserError } from '../data/errors';
 import { Checkbox, FormDialog, Loaded, Page, Select, TextArea } from '../ui';
 import { Notes } from '../ui/imports';
 import { useAdvanced } from './advanced';
-import { withDefaults, withTemplateSettings } from './defaults';
 import './editor.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import { itemsOf, newId, nextId, slug, titleOf } from './items';
+import { asDraft } from './newHunt';
+import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { Scratch, type ListFile, type Making } from './Scratch';
-import { addTeams, createHunt, validate } from './server';
+import { addTeams, createHunt, validate, versionIn } from './server';
 import { SourceCard } from './SourceCard';
 import { forgetDraft } from './storage';
 import { languagesOf } from './languages';
@@ -72,7 +73,13 @@ export default function NewPage() {
       </Loaded>
       <h2>{words.import}</h2>
       <DropZone onRead={(read) => (read.list ? setListFile(read.list) : setSource(read))} />
-      <Scratch asksOrder asksTeams making={listFile?.making ?? 'riddles'} chosenFile={listFile} />
+      <Scratch
+        asksOrder
+        asksTeams
+        making={listFile?.making ?? 'riddles'}
+        order={listFile ? undefined : 'fixed'}
+        chosenFile={listFile}
+      />
       {source && <CreateDialog onWarnings={setWarned} source={source} onClose={() => setSource(undefined)} />}
       {warned && <ImportWarnings {...warned} />}
     </Page>
@@ -85,7 +92,7 @@ const FEATURED = ['school-yard', 'company-rally', 'museum'];
 function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; onSelect: (source: Source) => void }) {
   function card(template: Schemas['Template']) {
     const { name, files } = template;
-    const document = withTemplateSettings(name, template.document as JsonObject);
+    const document = template.document as JsonObject;
     const { title, help } = words.examples[name as keyof typeof words.examples] ?? { title: titleOf(document) };
     return (
       <SourceCard
@@ -113,9 +120,12 @@ async function readSource(file: File, onProgress: (fraction: number) => void): P
   if (exported) return { heading, archive: file, ...exported };
   if (/\.(ya?ml|json)$/i.test(file.name)) {
     // GeoJSON and a ctfcli challenge have the same extensions as a hunt file, but no clues.
-    const { document, errors } = await validate(await file.text());
+    const check = await validate(await file.text());
+    const { document, errors } = check;
     if ((document as JsonObject | undefined)?.clues) {
-      if (errors.length === 0) return { heading, document: document as JsonObject };
+      // The server leaves out values by the defaults with which it has read the file, which may be an older hunt's.
+      if (errors.length === 0)
+        return { heading, document: { ...(document as JsonObject), defaults: versionIn(check) } };
       throw new UserError(
         errors
           .slice(0, 3)
@@ -243,6 +253,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
   const isTemplate = !!source.offered;
   // Under open registration, players make their own teams.
   const hasTeams = isTemplate && !document.registration;
+  const [retain, setRetain] = useState('');
   const [results, setResults] = useState(false);
   const [progress, setProgress] = useState<{ name: string; fraction: number }>();
   /** The id that was asked for, and the one that the hunt got. The server adds a suffix to that of a creator. */
@@ -273,7 +284,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current?.requested !== id) {
       const hunt = {
-        ...withDefaults(document),
+        ...asDraft(withPeriod(document, retain)),
         title: typedTitle ? inEach(languages, typedTitle) : document.title,
       };
       created.current = { requested: id, id: await post(hunt) };
@@ -331,6 +342,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
       {!archive && <Field required label={editorText.form.title} value={title} onChange={setTitle} />}
       {hasTeams && <TextArea rows={2} label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />}
       {offered.length > 1 && <LanguageChoice offered={offered} value={languages} onChange={setLanguages} />}
+      {!archive && needsPeriod(document) && <PeriodChoice value={retain} onChange={setRetain} />}
       {asksForId && (
         <Field
           verbatim

@@ -7,11 +7,11 @@ import { firstWords } from '../data/title';
 import { SearchBox } from '../ui';
 import { asPartyClue } from '../hiding/party';
 import { AdvancedSwitch, type AdvancedState } from './advanced';
-import { DEFAULT_POINTS } from './defaults';
 import type { Editor } from './editor';
 import { ProblemIcon, type Problem } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import {
+  DEFAULT_POINTS,
   clueNumbers,
   groups,
   idOf,

@@ -15,8 +15,10 @@ import {
   user,
   within,
 } from '../../testing';
+import { json } from '../../testing/server';
 import { allowLivePage, button, field, press } from '../../testing/console';
 import {
+  choosePeriod,
   expectGoldenVersions,
   openNewHunt,
   openSection,
@@ -85,7 +87,7 @@ test('a pasted list becomes a hunt with two teams, whose editor shows only what 
   await expectAccessible();
 });
 
-test('a quiz is typed on a phone, and a new choice is shuffled and gets one attempt', async () => {
+test('a quiz is typed on a phone, and a new choice is left to the defaults', async () => {
   vi.spyOn(Math, 'random').mockReturnValue(0.5); // the right choice is the second of three
   await openNewHunt({ onPhone: true });
   await answer('Any order');
@@ -119,11 +121,8 @@ test('a quiz is typed on a phone, and a new choice is shuffled and gets one atte
   await save();
 
   expect(stored()).not.toHaveProperty('order');
-  expect(stored()).toMatchObject({
-    languages: ['en'],
-    matching: 'forgiving',
-    clues: [{ answers: ['star'] }, { attempts: { limit: 1, then: 'continue' }, shuffle: true }],
-  });
+  expect(stored()).toMatchObject({ languages: ['en'], clues: [{ answers: ['star'] }, { points: 10 }] });
+  expect(stored().clues![1]).not.toHaveProperty('attempts');
   await expectGoldenVersions('phone-quiz');
 });
 
@@ -165,11 +164,23 @@ test('several lines of teams are read as "Paste a list" reads them', async () =>
   expect(server.requests('POST /v1/hunts/{hunt}/teams')).toEqual([]);
 });
 
-test('a lesson has one attempt at each question, and Advanced brings back the whole console', async () => {
+test('a lesson asks how long names are kept, and Advanced brings back the whole console', async () => {
   await openNewHunt({ form: 'lesson' });
+  expect(field('Keep names and photos')).toHaveValue('');
+  await press('Make my lesson');
+  expect(stored()).toBeUndefined();
+
+  await pick('Keep names and photos', 'Keep until I erase them');
   await press('Make my lesson');
 
-  expect(stored()).toMatchObject({ occasion: 'lesson', attempts: { limit: 1, then: 'continue' } });
+  const own = {
+    id: expect.any(String),
+    title: expect.any(String),
+    state: 'draft',
+    time_zone: 'UTC',
+    languages: ['en'],
+  };
+  expect(stored()).toEqual({ ...own, defaults: 2, occasion: 'lesson', privacy: { retain: 'forever' } });
   expect(countInputs()).toBeLessThanOrEqual(10);
   expect(screen.queryByRole('link', { name: 'Pupils' })).toBeNull();
 
@@ -178,31 +189,34 @@ test('a lesson has one attempt at each question, and Advanced brings back the wh
   expect(screen.getByRole('link', { name: 'Pupils' })).toBeVisible();
 });
 
-test('until an upgrade is finalized, a new lesson says that spelling does not count', async () => {
+test('a node that is not upgraded yet gets the hunt without the version of its defaults', async () => {
   await openNewHunt({ form: 'lesson' });
-  server.on('POST /v1/hunts', ({ text }) =>
-    text.includes('"spelling"')
-      ? problem(409, 'conflict', { reason: 'upgrade_pending' })
-      : store(JSON.parse(text), 201),
-  );
+  server.on('POST /v1/hunts', async ({ text }) => {
+    const errors = [{ path: '', detail: 'unknown field "defaults"; known fields: id' }];
+    if (text.includes('"defaults"')) return problem(400, 'invalid', { errors });
+    return json({ ...(await store(JSON.parse(text)).json()), defaults: undefined }, 201);
+  });
+  await choosePeriod();
   await press('Make my lesson');
 
-  expect(stored()).not.toHaveProperty('spelling');
-  expect(screen.getByText(/accents and endings do not count yet/)).toBeVisible();
+  expect(stored()).not.toHaveProperty('defaults');
+  expect(screen.getByText(/may lack its usual settings/)).toBeVisible();
 });
 
 test.each([
-  { adults: true, photos: { slideshow: true, album: true, at_once: true } },
-  { adults: false, photos: { slideshow: true, album: true } },
+  { adults: true, photos: { at_once: true } },
+  { adults: false, photos: undefined },
 ])('photos are shared at once only among adults: $adults', async ({ adults, photos }) => {
   await openNewHunt({ form: 'photos' });
   await paste('The cake\nThe dance', 'Mission 1');
 
   allowLivePage();
   if (!adults) await user.click(screen.getByLabelText('Children too'));
+  await choosePeriod();
   await press('Make my hunt');
 
-  expect(stored().photos).toEqual({ ...photos, size: 'print' });
+  expect(stored().photos).toEqual(photos);
+  expect(stored().privacy).toEqual({ retain: '30d' });
 });
 
 test('a photo list is not explained with the answers of a quiz', async () => {
@@ -212,19 +226,6 @@ test('a photo list is not explained with the answers of a quiz', async () => {
 
   expect(await screen.findByText(/^Each line shows/)).not.toHaveTextContent('Answer');
   expect(screen.queryByPlaceholderText('Answer')).toBeNull();
-});
-
-test('until an upgrade is finalized, a new photo hunt says that it keeps smaller photos', async () => {
-  await openNewHunt({ form: 'photos' });
-  await paste('The cake\nThe dance', 'Mission 1');
-  allowLivePage();
-  server.on('POST /v1/hunts', ({ text }) =>
-    text.includes('"size"') ? problem(409, 'conflict', { reason: 'upgrade_pending' }) : store(JSON.parse(text), 201),
-  );
-  await press('Make my hunt');
-
-  expect(stored().photos).toEqual({ slideshow: true, album: true, at_once: true });
-  expect(screen.getByText(/keeps only 1,600 pixels/)).toBeVisible();
 });
 
 test('missions for a wedding are for adults, until a school trip is added', async () => {
@@ -248,6 +249,7 @@ test('kind and points are set for all rows, and one row can differ afterward', a
   await pick('Kind of all', 'Photo');
   await type('Points for each', '25');
   await pick('Kind of clue 3', 'Only to read');
+  await choosePeriod();
   await press('Make my hunt');
 
   expect(stored().clues).toMatchObject(
@@ -516,7 +518,7 @@ test('a workbook with pictures is made as it is, with its files', async () => {
   expect(field('Clue 1')).toBeDisabled();
   await press('Make my hunt');
 
-  expect(server.last('POST /v1/imports').query).toMatchObject({ name: 'birds.xlsx', order: 'fixed' });
+  expect(server.last('POST /v1/imports').query).toMatchObject({ name: 'birds.xlsx', making: 'riddles' });
   expect(server.requests('POST /v1/hunts/{hunt}/media')).toMatchObject([{ text: 'an owl' }]);
 });
 

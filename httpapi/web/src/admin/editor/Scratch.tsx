@@ -7,22 +7,25 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
 import { navigate } from '../../ui/router';
-import { asApiError, defaultMap, useAction, UserError, useStaff } from '../data';
-import { awaitsUpgrade } from '../data/errors';
+import { asApiError, defaultMap, useAction, useQuery, UserError, useStaff } from '../data';
+import { inForce } from '../data/inForce';
+import { NEVER } from '../data/query';
 import { usesMap } from '../data/uses';
-import { Select, TextArea, toast } from '../ui';
+import type { Occasion } from '../occasions/layouts';
+import { Select, TextArea } from '../ui';
 import { Notes, ReadingError } from '../ui/imports';
 import { ClueChoices } from './ClueChoices';
 import { ClueRows, COMMON_KINDS, kindOption } from './ClueRows';
-import { ONE_ATTEMPT, withDefaults, withForgiving } from './defaults';
 import { GrowingText } from './GrowingText';
 import { idOf, newId, slug } from './items';
-import { asObject, asText, type JsonObject } from './json';
+import { asText, type JsonObject } from './json';
 import { useClueList, type ClueList, type Import, type Split } from './list';
+import { asDraft, withLanguage } from './newHunt';
+import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { unanswerableClues } from './review';
 import { asChoice } from './RowOptions';
 import { isChoice, isEmpty, type Row } from './rows';
-import { addTeams, createHunt } from './server';
+import { addTeams, createHunt, validate } from './server';
 import { showsText, SourceSummary, SourceText } from './Sources';
 import { forgetFormDrafts, useFormDraft } from './storage';
 import { uploadFiles } from './upload';
@@ -39,6 +42,8 @@ interface Choices {
   /** Of all rows. */
   kind?: string;
   points?: string;
+  retain?: string;
+  background?: 'streets' | '';
 }
 
 /** A file with a list or a table, and what the server takes it for. */
@@ -56,36 +61,21 @@ export function newHuntId(title: string, isCreator: boolean): string {
   return isCreator ? `${newId(name, 5)}x0x` : newId(name, 4);
 }
 
-function documentOf(imported: Import, title: string, isCreator: boolean): JsonObject {
-  // If the tasks do not show their language, it is that of the console.
-  const document = withForgiving(imported.document as JsonObject);
-  const isOutdoors = imported.making === 'walk' || usesMap(document);
-  return withDefaults({
-    ...(isOutdoors && { map: defaultMap, clock: {} }),
-    ...(imported.making === 'quiz' && { attempts: ONE_ATTEMPT }),
-    ...document,
-    id: newHuntId(title, isCreator),
-    title,
-  });
+/** Returns whether the clues of a new hunt open in turn. Only the server knows that of a document without an order. */
+function useOrder(document: JsonObject, enabled: boolean): 'fixed' | 'free' {
+  const { occasion, order, rounds } = document;
+  const asked = { occasion, order, rounds };
+  const read = async () => (enabled ? ((await validate(asked)).defaults as JsonObject) : undefined);
+  const defaults = useQuery(JSON.stringify([asked, enabled]), read, { keep: true, interval: NEVER }).data;
+  return inForce(asked, defaults).order === 'fixed' ? 'fixed' : 'free';
 }
-
-/** Creates a hunt. Until an upgrade is finalized, it does without the settings that older nodes lack. */
-const createLatest = (document: JsonObject) =>
-  createHunt(document).catch(async (cause) => {
-    const { size, ...photos } = asObject(document.photos);
-    if (!(document.spelling || size) || !awaitsUpgrade(asApiError(cause).problem)) throw cause;
-    const created = await createHunt({ ...document, spelling: undefined, ...(size && { photos }) });
-    toast(size ? editorText.settings.photoSizePending : editorText.matching.spellingPending, { tone: 'bad' });
-    return created;
-  });
 
 interface Props {
   making: Making;
-  /** The players are small children, whose misspelled answers count. */
-  young?: boolean;
+  occasion?: Occasion;
   /** The points of a row that states none. */
   defaultPoints?: number;
-  /** By default it follows from the list. */
+  /** The first answer to the question about the order. By default that follows from the occasion or the list. */
   order?: Choices['order'];
   /** The kind with which all rows begin. The form then has no points, and no settings for all rows. */
   kind?: string;
@@ -94,7 +84,7 @@ interface Props {
   asksOrder?: boolean;
   asksTeams?: boolean;
   chosenFile?: ListFile;
-  /** Adds the occasion and its defaults to the document that the list has become. */
+  /** Adds the occasion's content and answers to the document that the list has become. */
   settings?: (document: JsonObject) => JsonObject;
   /** Completes the new hunt, and returns the section to open. After a failure it is called again. */
   onCreated?: (hunt: string, clues: number) => Promise<string>;
@@ -105,20 +95,20 @@ interface Props {
 }
 
 export function Scratch(props: Props) {
-  const { making, young = false, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
+  const { making, occasion, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
   const { settings = (document) => document } = props;
-  const [choices, setChoices] = useFormDraft<Choices>('choices', { order: props.order, kind: props.kind });
+  const [choices, setChoices] = useFormDraft<Choices>('choices', { kind: props.kind });
   const [teams, setTeams] = useFormDraft<string>('teams', words.defaultTeams);
   const [current, setCurrent] = useState<number>();
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
   const choose = (changed: Choices) => setChoices({ ...choices, ...changed });
 
-  const { kind } = choices;
+  const { kind, order: chosenOrder = props.order } = choices;
   const list = useClueList({
     making,
-    order: choices.order,
-    young,
+    order: chosenOrder,
+    occasion,
     kind,
     points: Number(choices.points) || undefined,
     default_points: props.defaultPoints,
@@ -126,6 +116,18 @@ export function Scratch(props: Props) {
   const { guide, title: defaultTitle, ...examples } = { ...words.list.making[making], ...props.texts };
   const title = choices.title ?? list.splits.map(titleOfSource).find(Boolean) ?? defaultTitle;
   const count = list.rows.filter((row) => !isEmpty(row)).length;
+
+  const { retain = '', background = 'streets' } = choices;
+  const preview = { ...list.document, occasion };
+  const isOutdoors = (document: JsonObject) => !document.map && (making === 'walk' || usesMap(document));
+  const order = useOrder(preview, !!asksOrder && !chosenOrder);
+
+  function documentOf(imported: Import): JsonObject {
+    // If the tasks do not show their language, it is that of the console.
+    const document = { ...withLanguage(imported.document as JsonObject), occasion };
+    const map = isOutdoors(document) && background ? { map: defaultMap } : {};
+    return withPeriod(asDraft({ ...document, ...map, id: newHuntId(title, isCreator), title }), retain);
+  }
 
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -138,16 +140,17 @@ export function Scratch(props: Props) {
   // A document has random ids. After a failure the same one is sent again, so that there is still only one hunt.
   const attempt = useRef<{ inputs: string; imported: Import; document: JsonObject }>(undefined);
   async function create() {
-    const inputs = JSON.stringify([choices, list.rows, list.intro, making, young, settings({})]);
+    const inputs = JSON.stringify([choices, list.rows, list.intro, making, settings({})]);
     if (attempt.current?.inputs !== inputs) {
       const imported = await list.read();
-      const document = settings(documentOf(imported, title, isCreator));
+      const document = settings(documentOf(imported));
+      if (needsPeriod(document)) throw new UserError(words.retainMissing);
       if (!list.isReadOnly) checkAnswerable(imported, document);
       attempt.current = { inputs, imported, document };
     }
 
     const { imported, document } = attempt.current;
-    const { data } = await createLatest(document).catch((cause) => {
+    const { data } = await createHunt(document).catch((cause) => {
       if (!asApiError(cause).transient) attempt.current = undefined;
       throw cause;
     });
@@ -248,8 +251,10 @@ export function Scratch(props: Props) {
             <TextArea rows={2} label={words.teams} hint={words.teamsHelp} value={teams} onChange={setTeams} />
           )}
         </div>
-        {asksOrder && <Choice {...words.order} value={list.order} onChange={(order) => choose({ order })} />}
+        {asksOrder && <Choice {...words.order} value={chosenOrder ?? order} onChange={(order) => choose({ order })} />}
         {children}
+        {isOutdoors(preview) && <MapChoice value={background} onChange={(background) => choose({ background })} />}
+        {needsPeriod(preview) && <PeriodChoice value={retain} onChange={(retain) => choose({ retain })} />}
         <Alert>{error}</Alert>
         <div className="row wrap">
           <Button type="submit" variant="primary" busy={busy || list.isSplitting}>
@@ -275,6 +280,13 @@ function checkAnswerable({ rows = [] }: Import, document: JsonObject) {
   const unanswerable = document.state === 'open' ? unanswerableClues(document).map(idOf) : [];
   const i = rows.findIndex(({ review, clue = '' }) => review === 'no_key' || unanswerable.includes(clue));
   if (i >= 0) throw new UserError(words.list.unanswerable({ n: rows[i]!.line ?? i + 1 }));
+}
+
+/** A street map comes from another server, so the organizer sees that choice. */
+function MapChoice(props: { value: 'streets' | ''; onChange: (to: 'streets' | '') => void }) {
+  const { map, backgrounds, backgroundHelp } = editorText.settings;
+  const options = (['streets', ''] as const).map((value) => ({ value, label: backgrounds[value] }));
+  return <Select label={map} hint={props.value && backgroundHelp.streets} options={options} {...props} />;
 }
 
 /** The kind and the points of all rows. */

@@ -3,15 +3,19 @@
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
 import { Cell } from '../../data/observable';
+import { asWritten, inForce, withValues } from '../data/inForce';
 import { CodeLists } from './codes';
 import { equal, isObject, type JsonObject, type Value } from './json';
 import { merge, type Conflict, type Side } from './merge';
+import { addsToOlderHunt, readAddedValues } from './olderHunt';
 
 export type DocumentProblem = Schemas['DocumentProblem'];
 
 /** A stored document. The ETag is kept as it arrived, because the server undoes what proxies do to it. */
 export interface Version {
   document: JsonObject;
+  /** The values of the fields that it omits. */
+  defaults?: JsonObject;
   etag: string;
 }
 
@@ -42,6 +46,8 @@ export interface Check {
 
 export interface EditorState extends Draft {
   check?: Check;
+  /** The values of the fields that the draft omits, as of the last check. */
+  defaults?: JsonObject;
   /** The last check did not reach the server. */
   offline?: boolean;
   /** Another editor has saved since the base. */
@@ -90,13 +96,14 @@ export class Editor {
   private closed = false;
   private saving = false;
   private lastSource?: string;
+  private lastInForce?: Pick<EditorState, 'document' | 'defaults'> & { shown: JsonObject };
 
   constructor(
     private readonly server: Server,
     private readonly storage: DraftStorage,
     draft: Draft,
   ) {
-    this.state = new Cell<EditorState>({ ...draft, undo: [], redo: [] });
+    this.state = new Cell<EditorState>({ ...draft, defaults: draft.base.defaults, undo: [], redo: [] });
     this.codes.abridge(draft.base.document); // unparsed YAML may have its markers
     void this.check();
   }
@@ -126,10 +133,25 @@ export class Editor {
     if (volatile !== !!this.state.get().volatile) this.set({ volatile });
   }
 
-  /** Changes the document. Consecutive changes with the same source are one step of the history. */
+  /** Returns the draft with the values of its defaults. The result is the same object until either changes. */
+  inForce(): JsonObject {
+    const { document, defaults } = this.state.get();
+    if (this.lastInForce?.document !== document || !equal(this.lastInForce.defaults, defaults)) {
+      this.lastInForce = { document, defaults, shown: inForce(document, defaults) };
+    }
+    return this.lastInForce.shown;
+  }
+
+  /** Changes the document in force. Consecutive changes with the same source are one step of the history. */
   edit(change: (document: JsonObject) => JsonObject, source?: string): void {
+    const { document, defaults } = this.state.get();
+    const shown = this.inForce();
+    this.replace(asWritten(document, defaults, shown, change(shown)), source);
+  }
+
+  /** Is like edit, for a document that has only what the organizer wrote. */
+  replace(changed: JsonObject, source?: string): void {
     const { document, undo } = this.state.get();
-    const changed = change(document);
     if (equal(changed, document)) return;
     const continued = source !== undefined && source === this.lastSource;
     this.setDraft({ document: changed, undo: continued ? undo : [...undo.slice(1 - MAX_UNDO), document], redo: [] });
@@ -156,7 +178,7 @@ export class Editor {
   /** Returns to the base. It can be undone. */
   discard(): void {
     this.editYaml(undefined);
-    this.edit(() => this.state.get().base.document);
+    this.replace(this.state.get().base.document);
   }
 
   /** Reads the current version, and adopts it unless that would need a merge. It never rejects. */
@@ -205,12 +227,21 @@ export class Editor {
 
   private async write(merged: boolean): Promise<SaveResult> {
     const { base, document: sent } = this.state.get();
-    const { warnings, rejudge, ...saved } = await this.server.write({ document: sent, etag: base.etag });
+    const added = addsToOlderHunt(base.document, sent) && (await this.addedValues());
+    const complete = added ? withValues(sent, added) : sent;
+    const { warnings, rejudge, ...saved } = await this.server.write({ document: complete, etag: base.etag });
+
     // The server fills in codes, and the organizer may have kept typing.
-    const { document } = this.state.get();
-    this.setDraft({ base: saved, document: merge(sent, document, saved.document).merged, behind: false });
+    const document = merge(sent, this.state.get().document, saved.document).merged;
+    this.setDraft({ base: saved, document, defaults: saved.defaults, behind: false });
     this.flush();
-    return { outcome: 'saved', before: base.document, after: saved.document, merged, warnings, rejudge };
+    const [before, after] = [inForce(base.document, base.defaults), inForce(saved.document, saved.defaults)];
+    return { outcome: 'saved', before, after, merged, warnings, rejudge };
+  }
+
+  private addedValues(): Promise<JsonObject> {
+    const { base, document } = this.state.get();
+    return readAddedValues(this.server, base.document, this.codes.abridge(document));
   }
 
   /** Shows the errors of a save, which include some that a check cannot find. */
@@ -224,14 +255,17 @@ export class Editor {
   /** The history is dropped if another editor changed the document, because undoing would revert that too. */
   private rebase(base: Version, document: JsonObject): void {
     const foreign = !equal(base.document, this.state.get().base.document);
-    this.setDraft({ base, document, behind: false, ...(foreign && { undo: [], redo: [] }) });
+    this.setDraft({ base, document, behind: false, ...(foreign && { defaults: base.defaults, undo: [], redo: [] }) });
   }
 
   private async check(): Promise<void> {
     clearTimeout(this.timer);
-    const { document, unparsed } = this.state.get();
+    const { base, document, unparsed } = this.state.get();
     const abridged = this.codes.abridge(document);
-    const result = await this.server.validate(unparsed ?? abridged).catch(() => undefined);
+    const [result, added] = await Promise.all([
+      this.server.validate(unparsed ?? abridged).catch(() => undefined),
+      addsToOlderHunt(base.document, document) ? this.addedValues().catch(() => undefined) : undefined,
+    ]);
     const now = this.state.get();
     if (now.document !== document || now.unparsed !== unparsed) return;
     if (!result) {
@@ -240,14 +274,15 @@ export class Editor {
     }
     const parsed = unparsed === undefined ? document : (result.document as Value);
     if (unparsed !== undefined && isObject(parsed)) {
-      this.edit(() => this.codes.restore(parsed), 'yaml');
+      this.replace(this.codes.restore(parsed), 'yaml');
       this.editYaml(undefined);
       clearTimeout(this.timer);
     }
     const { errors, warnings, yaml = '', offline: offlineClues, translations } = result;
     const checked = isObject(parsed) ? this.state.get().document : undefined;
     const check = { document: checked, yaml: unparsed ?? yaml, errors, warnings, offlineClues, translations };
-    this.set({ offline: false, check });
+    const defaults = added ?? (result.defaults as JsonObject | undefined) ?? (checked ? undefined : now.defaults);
+    this.set({ offline: false, check, defaults });
   }
 
   private checkAfter(ms: number): void {

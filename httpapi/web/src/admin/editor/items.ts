@@ -4,6 +4,9 @@ import { newKey } from '../../data/api';
 import { nameClue } from '../data/title';
 import { asList, asObject, asText, equal, isObject, moved, type Json, type JsonObject, type Value } from './json';
 
+/** The points of a clue that is added in the editor. */
+export const DEFAULT_POINTS = 10;
+
 export type List = 'clues' | 'rounds';
 
 /** What a form shows. */

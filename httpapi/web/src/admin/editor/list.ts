@@ -9,6 +9,7 @@ import { frame } from '../../i18n/console';
 import { errorMessage, UserError } from '../data';
 import { useReading, type Reading } from '../data/reading';
 import { choiceParameters, needsChoices, type Choices } from '../ui/TableChoices';
+import type { JsonObject } from './json';
 import { corrected, hasAnswer, isEmpty, isIncomplete, newKey, newRow, withEmptyRow, withReading } from './rows';
 import type { ImportRow, Row } from './rows';
 import { useFormDraft } from './storage';
@@ -21,7 +22,7 @@ export interface Settings {
   making: string;
   /** Absent until the organizer has chosen one. */
   order?: 'fixed' | 'free';
-  young: boolean;
+  occasion?: string;
   /** Of all rows. */
   kind?: string;
   points?: number;
@@ -114,12 +115,6 @@ async function readRows(rows: Row[], intro: string, settings: Settings) {
 
 export type ClueList = ReturnType<typeof useClueList>;
 
-/** Returns the order that the form shows until the organizer chooses one. Time limits work only in a fixed order. */
-function defaultOrder(making: string, rows: Row[]) {
-  const hasTimeLimits = rows.some(({ fields }) => fields.other?.time_limit);
-  return making === 'riddles' || making === 'walk' || hasTimeLimits ? 'fixed' : 'free';
-}
-
 /** Holds the rows of a new hunt, and keeps what the server makes of them up to date. No failure changes a row. */
 export function useClueList(chosen: Settings) {
   const [state, setState] = useFormDraft<State>('list', { rows: [newRow()], sources: [] }, (all) =>
@@ -158,18 +153,17 @@ export function useClueList(chosen: Settings) {
   const whole: Source | undefined = splits.findLast(({ imported }) => imported?.files?.length)?.source;
   const rows = state.rows.filter(({ origin, isRemoved }) => !isRemoved && (!whole || origin === whole.key));
   const intro = state.intro ?? splits.flatMap(({ imported }) => imported?.intro ?? []).join('\n\n');
-  const settings = { ...chosen, order: chosen.order ?? defaultOrder(chosen.making, rows) };
-  const { making, order, young, kind, points } = settings;
+  const { making, order, occasion, kind, points } = chosen;
   async function read() {
-    if (!whole) return readRows(rows, intro, settings);
+    if (!whole) return readRows(rows, intro, chosen);
 
-    const imported = await readSource(whole, settings);
+    const imported = await readSource(whole, chosen);
     const keys = new Map(rows.map(({ key, fields }) => [fields.line, key]));
     return { imported, became: new Map(imported.rows?.map((row) => [keys.get(row.line), row])) };
   }
   const reading = useReading(
     async () => (rows.every(isEmpty) ? undefined : read()),
-    [state.rows, intro, making, order, young, kind, points],
+    [state.rows, intro, making, order, occasion, kind, points],
   );
 
   const became = (row: Row): ImportRow => reading.data?.became.get(row.key) ?? row.fields;
@@ -189,7 +183,8 @@ export function useClueList(chosen: Settings) {
     /** What a row became. Until the server has responded, that is what the row says itself. */
     became,
     isMarked: (row: Row) => !!(row.conflict || became(row).unsure),
-    order,
+    /** The hunt that the rows last became. */
+    document: reading.data?.imported.document as JsonObject | undefined,
     kindOfAll: kind,
     intro,
     hasIntro: state.intro !== undefined || intro !== '',

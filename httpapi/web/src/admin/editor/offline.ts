@@ -1,25 +1,9 @@
 /** The edits that concern play without a signal. */
 
 import type { Schemas } from '../../data/model';
-import { parseDuration } from '../../data/time';
 import { idOf, itemsOf, mapItems } from './items';
-import { asList, asObject, asText, setIn, type JsonObject, type Value } from './json';
-import { OUTDOOR_GRACE } from './places';
+import { asList, asObject, type JsonObject } from './json';
 import { namesStation, stationsOf, withOwnSheet } from './stations';
-
-/**
- * Sets or removes the mode. Turning it on replaces the grace period of a new outdoor hunt with the longer default.
- * The mode `all` trusts players already, so it selects their times; otherwise the first team back would win.
- */
-export function withOffline(document: JsonObject, mode: Value): JsonObject {
-  const changed = asObject(setIn(document, ['offline'], mode));
-  // A new clock would make the finish end a team's play.
-  if (!document.clock && (mode !== 'all' || document.finish_clue)) return changed;
-  const clock = asObject(document.clock);
-  const isShort = !document.offline && parseDuration(asText(clock.grace)) === parseDuration(OUTDOOR_GRACE);
-  const grace = mode && isShort ? undefined : clock.grace;
-  return { ...changed, clock: { ...clock, grace, offline_times: mode === 'all' ? 'claimed' : undefined } };
-}
 
 /** Removes the codes of a clue and its stations. The server restores those that can seal a clue. */
 function withGeneratedCodes(document: JsonObject, clue: JsonObject): JsonObject {

@@ -3,7 +3,6 @@
 import type { Background } from '../../map/background';
 import type { Point } from '../../map/geometry';
 import { onGround, type PlanPoint } from '../../map/picture';
-import { itemsOf } from './items';
 import {
   asList,
   asNumber,
@@ -186,11 +185,3 @@ export const stationKinds = {
   question: (): Json[] => [''],
   photo: (): Json[] => [{ kind: 'photo' }],
 };
-
-export const OUTDOOR_GRACE = '5m';
-
-/** Returns the settings that a new clock starts with. Outdoors, a phone may have no signal when time runs out. */
-export function clockDefaults(document: JsonObject): JsonObject {
-  const outdoors = document.map || itemsOf(document, 'clues').some((clue) => clue.location);
-  return outdoors && !document.offline ? { grace: OUTDOOR_GRACE } : {};
-}

@@ -1,20 +1,39 @@
 import type { Schemas, Team } from '../../data/model';
-import { api, body, readHunt, refresh } from '../data';
+import { editor as editorText } from '../../i18n/console';
+import { api, asApiError, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
+import { awaitsUpgrade } from '../data/errors';
 import { firstTeams } from '../teams/FirstTeams';
+import { toast } from '../ui';
 import { CodeLists } from './codes';
 import type { Server } from './editor';
 import { rehearsedTeams, type Rehearsal } from './findings';
-import type { JsonObject } from './json';
+import { asObject, type JsonObject, type Value } from './json';
 
 export function validate(source: JsonObject | string): Promise<Schemas['Validation']> {
   const yaml = { headers: { 'Content-Type': 'application/yaml' }, bodySerializer: () => source };
   return body(api.POST('/v1/hunts:validate', { body: source as never, ...(typeof source === 'string' && yaml) }));
 }
 
-export function createHunt(document: JsonObject) {
-  return api.POST('/v1/hunts', { body: document as never, ...withTimeout(LONG_TIMEOUT) });
+/**
+ * Creates a hunt. Until an upgrade is finalized, a hunt gets the latest defaults only if it states their version, so
+ * the server is asked for that. A node that is not upgraded yet knows no versions, and rejects the field.
+ */
+export async function createHunt(document: JsonObject) {
+  const post = (defaults: Value) =>
+    api.POST('/v1/hunts', { body: { ...document, defaults } as never, ...withTimeout(LONG_TIMEOUT) });
+
+  const version = document.defaults ?? versionIn(await validate({}));
+  const created = await post(version).catch((cause) => {
+    if (version === undefined || !awaitsUpgrade(asApiError(cause).problem)) throw cause;
+    return post(undefined);
+  });
+  if (!created.data!.defaults) toast(editorText.create.defaultsPending, { tone: 'bad' });
+  return created;
 }
+
+/** Returns the version of the defaults with which the server has checked a document. */
+export const versionIn = ({ defaults }: Schemas['Validation']) => asObject(defaults as JsonObject).defaults;
 
 /**
  * Gives a new hunt its first teams, whose names are separated by commas. A second call adds none. Several lines can
@@ -71,7 +90,8 @@ export function serverOf(hunt: string): Server {
     validate,
     async read() {
       const current = await readHunt(hunt);
-      return { document: current.hunt.document as JsonObject, etag: current.etag };
+      const { document, defaults } = current.hunt;
+      return { document: document as JsonObject, defaults: defaults as JsonObject, etag: current.etag };
     },
     async write({ document, etag }) {
       const params = { path: { hunt }, header: { 'If-Match': etag } };
@@ -80,6 +100,7 @@ export function serverOf(hunt: string): Server {
       refresh();
       return {
         document: data!.document as JsonObject,
+        defaults: data!.defaults as JsonObject,
         etag: response.headers.get('ETag') ?? '',
         warnings: data!.warnings ?? [],
         rejudge: data!.rejudge,

@@ -11,6 +11,10 @@ export type Select = (selection: Selection | undefined, options?: { stay?: boole
 export interface ViewProps extends EditorState {
   hunt: string;
   editor: Editor;
+  /** The draft in force, with the values of its defaults. */
+  document: JsonObject;
+  /** The draft as it is saved. */
+  written: JsonObject;
   /** The draft equals the stored hunt. */
   saved: boolean;
   problems: Problem[];

@@ -15,7 +15,14 @@ async function addTeam(hunt: string, clues: number) {
 export function OwnRiddles() {
   return (
     <Page title={words.own.title} back={{ to: 'new/party', label: words.toPlaces }}>
-      <Scratch young making="riddles" kind="code" texts={words.own.list} settings={asParty} onCreated={addTeam} />
+      <Scratch
+        occasion="party"
+        making="riddles"
+        kind="code"
+        texts={words.own.list}
+        settings={asParty}
+        onCreated={addTeam}
+      />
     </Page>
   );
 }

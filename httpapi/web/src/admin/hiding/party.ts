@@ -16,14 +16,9 @@ export function asParty(document: JsonObject): JsonObject {
     ending: `**${editorText.hiding.ending}**`,
     ...mapItems(document, 'clues', asPartyClue),
     occasion: 'party',
-    order: 'fixed',
-    ranking: ['solves', 'last_solve'],
-    leaderboard: 'none',
-    attempts: { cooldown: 'none' }, // children scan every code that they come across
 
     // Only the start slip admits a phone, so the hunt can be open, and a parent need not return to the computer. The
     // player app starts the team's clock when it joins, which may be a day later.
     state: 'open',
-    clock: { start: 'team' },
   };
 }

@@ -6,9 +6,9 @@ import pictures from 'virtual:place-pictures';
 import { language } from '../../i18n';
 import { editor as editorText } from '../../i18n/console';
 import { HIDING_PREFIX } from '../data/uses';
-import { withDefaults, withForgiving } from '../editor/defaults';
 import { newHintId, newId } from '../editor/items';
 import type { JsonObject } from '../editor/json';
+import { asDraft, withLanguage } from '../editor/newHunt';
 import { KINDS, makePuzzle, taskOf, type Kind, type Puzzle } from '../editor/puzzles/puzzle';
 import { asParty } from './party';
 import { areas, CREDIT, PLACES, placesIn, TREASURE_PLACES, type Place } from './places';
@@ -116,14 +116,14 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
 
   const credit = `${words.credit} [${CREDIT.author}](${CREDIT.source}), [${CREDIT.license}](${CREDIT.terms})`;
   const treasure = `![${words.treasure}](media:${addFile(pictures.treasure)})`;
-  const hunt = withForgiving({
+  const hunt = withLanguage({
     title,
     ending: `${treasure}\n\n**${words.ending}**\n\n<small>${credit}</small>`,
     stations: trail.map(({ place }) => ({ id: HIDING_PREFIX + place, title: texts[place].spot })),
     clues,
   });
 
-  return { document: asParty(withDefaults(hunt)), files };
+  return { document: asParty(asDraft(hunt)), files };
 }
 
 /** The last hint gives the place away, because a trail cannot go on without each of its clues. */

@@ -183,3 +183,13 @@ test('Reopen counts the time since End as a pause', async () => {
   expect(server.bodies(PAUSES)).toEqual([{ from: at(-HOUR), until: expect.stringContaining('2026-01-02T03:0') }]);
   expect(hunt.state).toBe('open');
 });
+
+test('End offers the photos, and says when they are erased', async () => {
+  const photos = { id: 'old-town', clues: [{ id: 'cake', answers: [{ kind: 'photo' }] }] } as Hunt['document'];
+  await openLive({ document: photos, privacy: { retain: '30d' } });
+
+  await press('End');
+
+  expect(shown()).toContain('are erased 30 days after the end');
+  expect(document.querySelector('dialog a[download]')).toHaveAttribute('href', expect.stringContaining('/photos.zip'));
+});

@@ -27,6 +27,7 @@ import { RehearsalFindings } from '../editor/Rehearsal';
 import { cannotStart, ReviewNotice } from '../editor/ReviewNotice';
 import { reschedule } from '../editor/server';
 import { countUnjudged, listItems } from '../inbox/items';
+import { KeepDownloads } from '../results/downloads';
 import { SilentPhones, useLatePlay } from '../results/LatePlay';
 import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
@@ -388,6 +389,7 @@ export function EndDialog({ totals, onClose }: Props) {
       )}
       {!inbox.data && <Callout tone="warn">{t.inboxUnread}</Callout>}
       {staffClues > 0 && <Callout tone="info">{t.staffClues({ n: staffClues })}</Callout>}
+      <KeepDownloads />
       {canHold && <Checkbox label={t.hold} hint={t.holdHelp} value={hold} onChange={setChoice} />}
     </FormDialog>
   );

@@ -1,4 +1,4 @@
-/** The page "New hunt". Each occasion has a form of its own, which writes its defaults as ordinary settings. */
+/** The page "New hunt". Each occasion has a form of its own. */
 
 import { Camera, Ellipsis, Footprints, GraduationCap, PartyPopper } from 'lucide-preact';
 import { lazy } from 'preact/compat';

@@ -1,5 +1,5 @@
 import { editor as editorText } from '../../i18n/console';
-import type { JsonObject } from '../editor/json';
+import { asObject, type JsonObject } from '../editor/json';
 import { MissionsButton } from '../editor/library/buttons';
 import type { Occasion } from '../editor/library/missions';
 import { Choice, Scratch } from '../editor/Scratch';
@@ -10,14 +10,8 @@ const words = editorText.create;
 
 export default function NewPhotoHunt() {
   const [guests, setGuests] = useFormDraft<'adults' | 'children'>('guests', 'adults');
-  const settings = (document: JsonObject) => ({
-    ...document,
-    occasion: 'photos',
-    solo: true,
-    registration: 'open',
-    registration_code: 'generate',
-    photos: { slideshow: true, album: true, size: 'print', ...(guests === 'adults' && { at_once: true }) },
-  });
+  const settings = (document: JsonObject) =>
+    guests === 'adults' ? { ...document, photos: { ...asObject(document.photos), at_once: true } } : document;
 
   /** The occasion of missions tells who plays. */
   function followOccasions(occasions: Occasion[]) {
@@ -27,6 +21,7 @@ export default function NewPhotoHunt() {
   return (
     <Page title={words.occasions.photos.title} back={{ to: 'new', label: words.title }}>
       <Scratch
+        occasion="photos"
         making="photos"
         settings={settings}
         onCreated={async (_, missions) => (missions > 0 ? 'live' : 'build')}

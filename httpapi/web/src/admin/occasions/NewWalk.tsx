@@ -2,7 +2,6 @@ import { editor as editorText } from '../../i18n/console';
 import { useQuery } from '../data';
 import { mapItems } from '../editor/items';
 import { asList, asObject, equal, type JsonObject } from '../editor/json';
-import { withOffline } from '../editor/offline';
 import { Scratch } from '../editor/Scratch';
 import { validate } from '../editor/server';
 import { Page } from '../ui';
@@ -10,11 +9,8 @@ import { addressWarningOf, NeedsPublicAddress } from '../ui/AddressWarning';
 
 const words = editorText.create;
 
-function asWalk(document: JsonObject): JsonObject {
-  // The importer gives each check-in a code too. Only the mode "all" judges a check-in without a signal.
-  const withoutCodes = mapItems(document, 'clues', withoutSpareCode);
-  return withOffline({ ...withoutCodes, occasion: 'walk' }, 'all');
-}
+/** The importer gives each check-in a code too, which a walk has no sheet for. */
+const withoutSpareCodes = (document: JsonObject) => mapItems(document, 'clues', withoutSpareCode);
 
 function withoutSpareCode(clue: JsonObject): JsonObject {
   const answers = asList(clue.answers);
@@ -30,7 +26,7 @@ export default function NewWalk() {
   return (
     <Page title={words.occasions.walk.title} back={{ to: 'new', label: words.title }}>
       {warning && <NeedsPublicAddress warning={warning} />}
-      <Scratch asksOrder asksTeams making="walk" settings={asWalk} />
+      <Scratch asksOrder asksTeams occasion="walk" making="walk" settings={withoutSpareCodes} />
     </Page>
   );
 }

@@ -391,14 +391,6 @@ func (c *Clue) addChoices(options []string, right []int, t QuestionType) {
 			c.Note("has several right options, and any one of them solves it")
 		}
 	}
-
-	// Without a limit, a team could try every option. A wrong one must not hold up the rest of the quiz.
-	if c.Attempts.Limit.Value == 0 {
-		c.Attempts.Limit.Value = 1
-		c.Defaulted("attempts", "attempts.limit")
-	}
-	c.Attempts.Then = "continue"
-	c.Defaulted("attempts.then")
 }
 
 // inOrder returns the text of each cell with a meaning. Blank ones are included, because they count as positions.

@@ -94,6 +94,7 @@ func (c *Clue) HintCost(s string) int64 {
 
 // NewBuilder starts an import. tree has the attachments, and is nil for a single file.
 func NewBuilder(ctx context.Context, tree fs.FS, o Options) *Builder {
+	o.Making = cmp.Or(o.Making, makingOf[o.Occasion])
 	return &Builder{
 		Reader:     decode.NewReader(ctx),
 		Options:    o,
@@ -228,6 +229,9 @@ func (b *Builder) Finish(format string, err error) (*Result, error) {
 	name := path.Base(strings.ReplaceAll(cmp.Or(b.Options.Name, "hunt"), `\`, "/"))
 	b.Doc.Title = b.Title(decode.WholeSource, cmp.Or(b.Doc.Title, strings.TrimSuffix(name, path.Ext(name))))
 	b.Doc.ID = fsm.HuntID(Slug(cmp.Or(b.Doc.Title, "hunt"), "hunt"))
+	if !b.Options.ForMerge {
+		b.Doc.Occasion = b.Options.Occasion
+	}
 	if format != "iof" {
 		b.detectRace()
 	}

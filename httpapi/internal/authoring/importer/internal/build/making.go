@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"golang.org/x/text/language"
@@ -30,21 +29,23 @@ const (
 	FreeOrder  = "free"
 )
 
-// defaults are the settings that differ by what is being made.
-type defaults struct {
-	order string
-	// plain is how teams solve a row that has no answer, and plainReview why the organizer should then look at it.
-	plain       answer.Kind
-	plainReview string
-	// skip lets a team go on in a fixed order. On a trail of hiding places, that would lead to the treasure.
-	skip bool
+// makingOf says what the rows are for an occasion.
+var makingOf = map[string]string{
+	document.Party:     Riddles,
+	document.Lesson:    Quiz,
+	document.PhotoHunt: Photos,
+	document.Walk:      Walk,
 }
 
-var defaultsOf = map[string]defaults{
-	Riddles: {order: FixedOrder, plain: answer.Code},
-	Quiz:    {order: FreeOrder, plain: answer.Staff, plainReview: document.ReviewNoAnswer, skip: true},
-	Photos:  {order: FreeOrder, plain: answer.Photo, skip: true},
-	Walk:    {order: FixedOrder, plain: answer.Code, plainReview: document.ReviewNoPlace, skip: true},
+// plainRows says how teams solve a row that has no answer, and why the organizer should then look at it.
+var plainRows = map[string]struct {
+	kind   answer.Kind
+	review string
+}{
+	Riddles: {kind: answer.Code},
+	Quiz:    {kind: answer.Staff, review: document.ReviewNoAnswer},
+	Photos:  {kind: answer.Photo},
+	Walk:    {kind: answer.Code, review: document.ReviewNoPlace},
 }
 
 const (
@@ -52,8 +53,6 @@ const (
 	DefaultPoints = 10
 	// timedPoints replace DefaultPoints in a quiz with time limits. Between 10 and 5 points, the fastest teams tie.
 	timedPoints = 1000
-	// skipAfter is how long a team is stuck before it may go on.
-	skipAfter = 5 * time.Minute
 )
 
 // check returns Invalid if an option has an unknown value.
@@ -62,6 +61,7 @@ func (o Options) check() error {
 		name, value string
 		allowed     []string
 	}{
+		{"occasion", o.Occasion, []string{document.Party, document.Lesson, document.PhotoHunt, document.Walk}},
 		{"making", o.Making, []string{Riddles, Quiz, Photos, Walk}},
 		{"order", o.Order, []string{FixedOrder, FreeOrder}},
 		{"kind", o.Kind, Kinds},
@@ -80,44 +80,66 @@ func (o Options) check() error {
 	return nil
 }
 
-// applyDefaults gives the hunt the settings for what is being made. They are declared only here, for the console and
-// the command line alike. A hunt file has other defaults, which must never change.
-func (b *Builder) applyDefaults() {
+// applyOptions writes the settings that the options or the rows state. The hunt's defaults supply the others.
+func (b *Builder) applyOptions() {
 	d := b.Doc
-	d.Forgiving = true
-	d.AskOnTypo = !b.Options.Young
-	d.ShowAnswers = true
+	if b.Options.Young {
+		d.WriteField("on_typo")
+	}
 	if code := cmp.Or(b.Options.Language, b.guessLanguage()); code != "" {
 		d.Languages = []string{language.Make(code).String()}
 	}
 
-	// Many sheets list the right option first. The server also hides the ids of options that are shuffled.
-	for _, c := range b.Clues {
-		var options []string
-		for _, option := range c.Choices {
-			options = append(options, option.Text)
-		}
-		d.Shuffle = d.Shuffle || len(options) > 0
-		if document.KeepsOrder(options) {
-			c.Shuffle = new(false)
-			c.Defaulted("shuffle")
-		}
-	}
+	d.Shuffle = d.Occasion == "" && b.positionRevealsAnswers() // every occasion shuffles by default
 
-	// Time limits count from when a clue opens, so they need a fixed order.
-	order := b.Options.Order
-	if slices.ContainsFunc(b.Clues, func(c *Clue) bool { return c.timeLimit > 0 }) {
-		order = cmp.Or(order, FixedOrder)
-	}
-
-	// The rows of other tables were always open at once, and stay so for a program that says nothing about the hunt.
-	if b.Options.Making != "" || b.Columns == nil {
-		order = cmp.Or(order, defaultsOf[b.making].order)
-	}
-	if order == FixedOrder && !b.Options.ForMerge {
+	switch order := b.order(); {
+	case b.Options.ForMerge:
+	case order == FixedOrder:
 		b.fixOrder()
+	case order == FreeOrder && d.Occasion != "":
+		d.WriteField("order")
 	}
 	b.applyTimeLimits()
+}
+
+// order returns the order that the options or the rows state, or "" if they state none.
+func (b *Builder) order() string {
+	// Time limits count from when a clue opens. In a lesson, as on paper, speed earns nothing.
+	isTimed := func(c *Clue) bool { return c.timeLimit > 0 }
+	hasTimeLimits := b.Doc.Occasion != document.Lesson && slices.ContainsFunc(b.Clues, isTimed)
+
+	// Each riddle or stop leads to the next. The rows of a table are such a trail only if the caller says so.
+	isTrail := (b.making == Riddles || b.making == Walk) && (b.Options.Making != "" || b.Columns == nil)
+
+	if hasTimeLimits || (isTrail && b.Doc.Occasion == "") {
+		return cmp.Or(b.Options.Order, FixedOrder)
+	}
+	return b.Options.Order
+}
+
+// positionRevealsAnswers reports whether a team could score by always pressing the same option, as in the many sheets
+// that list the right option first.
+func (b *Builder) positionRevealsAnswers() bool {
+	questions, rightAt := 0, map[int]int{}
+	for _, c := range b.Clues {
+		if len(c.Choices) == 0 || c.KeepsOrder() {
+			continue
+		}
+		questions++
+		for position, option := range c.Choices {
+			isRight := func(a answer.Answer) bool { return slices.Contains(strings.Split(a.Value, ","), option.ID) }
+			if slices.ContainsFunc(c.Answers, isRight) {
+				rightAt[position]++
+			}
+		}
+	}
+
+	for position, n := range rightAt {
+		if 2*n > questions && (n > 1 || position == 0) {
+			return true
+		}
+	}
+	return false
 }
 
 // fixOrder makes the clues open one after another.
@@ -145,9 +167,6 @@ func (b *Builder) fixOrder() {
 	b.Doc.Rounds = nil
 
 	b.Doc.Ordered = true
-	if defaultsOf[b.making].skip {
-		b.Doc.Skip = &rules.Skip{After: skipAfter}
-	}
 }
 
 // PhotoWords matches a text that asks for a picture.

@@ -20,11 +20,14 @@ type Options struct {
 	// ForMerge means that the result goes to Result.MergeInto, so the hunt has its order and its settings already.
 	ForMerge bool
 
+	// Occasion is the hunt's occasion, which selects its defaults. It may be empty.
+	Occasion string
+
 	// The remaining options apply only to lists and tables.
 
-	// Making is Riddles, Quiz, Photos or Walk. If it is empty, it is decided from the rows.
+	// Making is Riddles, Quiz, Photos or Walk. If it is empty, Occasion or else the rows decide.
 	Making string
-	// Order is FixedOrder or FreeOrder. The default depends on Making, but is fixed for rows with time limits.
+	// Order is FixedOrder or FreeOrder. If it is empty, see Builder.order.
 	Order string
 	// Language is the code of the answers' language. If it is empty, it is decided from the rows.
 	Language string

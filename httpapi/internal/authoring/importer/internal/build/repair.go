@@ -76,7 +76,9 @@ func emptyDocument(normalize answer.Normalization) *document.Document {
 	doc := document.New()
 	doc.ID = "hunt"
 	doc.Normalize = normalize
-	doc.Privacy.Retain.Period = document.SuggestedRetain
+
+	// Without the version, a cluster whose upgrade is not finalized would give the hunt its earlier defaults.
+	doc.PinDefaults()
 	return doc
 }
 

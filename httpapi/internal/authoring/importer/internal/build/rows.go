@@ -359,12 +359,16 @@ func (b *Builder) completeRows() {
 	}
 
 	b.Doc.Intro = b.finalMarkdown(decode.WholeSource, layoutLines(Escape(b.Intro)))
-	b.applyDefaults()
+	b.applyOptions()
 }
 
 // unstatedPoints returns the points of a row that has none. On a test where only some questions say "(2 marks)", the
 // others are worth one mark.
 func (b *Builder) unstatedPoints() int64 {
+	if b.Options.Occasion == document.Party { // the children find a treasure together
+		return 0
+	}
+
 	hasFew := func(c *Clue) bool { return c.row.Points != nil && c.Points > 0 && c.Points < DefaultPoints }
 	if b.making == Quiz && slices.ContainsFunc(b.Clues, hasFew) {
 		return 1
@@ -372,7 +376,7 @@ func (b *Builder) unstatedPoints() int64 {
 
 	hasPoints := func(c *Clue) bool { return c.row.Points != nil }
 	isTimed := func(c *Clue) bool { return c.timeLimit > 0 }
-	pointsFall := b.Options.Order != FreeOrder && !b.Options.ForMerge && slices.ContainsFunc(b.Clues, isTimed)
+	pointsFall := b.order() == FixedOrder && !b.Options.ForMerge && slices.ContainsFunc(b.Clues, isTimed)
 	if pointsFall && !slices.ContainsFunc(b.Clues, hasPoints) {
 		return timedPoints
 	}
@@ -381,8 +385,8 @@ func (b *Builder) unstatedPoints() int64 {
 
 // answerPlainRow decides how teams solve a row that has no answer. mostAnswered says that most other rows have one.
 func (b *Builder) answerPlainRow(c *Clue, mostAnswered bool) {
-	kind := defaultsOf[b.making].plain
-	review := defaultsOf[b.making].plainReview
+	kind := plainRows[b.making].kind
+	review := plainRows[b.making].review
 
 	// A riddle for a hiding place may well be a question. Among questions with answers, it is one that lacks its own.
 	expectsAnswers := mostAnswered || b.making == Walk

@@ -8,7 +8,6 @@ import { CurrentHunt } from '../../data/hunt';
 import { usesMap } from '../../data/uses';
 import { Checkbox, CopyButton } from '../../ui';
 import { Advanced, IsAdvanced } from '../advanced';
-import { ONE_ATTEMPT } from '../defaults';
 import {
   asList,
   asObject,
@@ -76,7 +75,7 @@ function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, k
   if (typed && kind === 'text') answer.value = typed;
   if (typed && kind === 'number') answer.value = plainNumber(typed);
 
-  // Shuffling can be turned off, so the right choice must not always be the first.
+  // Not every hunt shuffles, so the right choice must not always be the first.
   const becomesChoice = typed && kind === 'choice' && list === 'answers' && !clue.choices;
   const ids = ['a', 'b', 'c'];
   if (becomesChoice) answer.value = ids[Math.floor(Math.random() * ids.length)];
@@ -118,14 +117,8 @@ function asOpenQuestion(clue: JsonObject, index: number): JsonObject {
 
 function withChoices(clue: JsonObject): JsonObject {
   if (hasChoice(clue) === (clue.choices !== undefined)) return clue;
-  if (hasChoice(clue))
-    return { ...clue, choices: [{ id: 'a' }, { id: 'b' }], attempts: clue.attempts ?? ONE_ATTEMPT, shuffle: true };
-  return {
-    ...clue,
-    choices: undefined,
-    shuffle: undefined,
-    attempts: equal(clue.attempts, ONE_ATTEMPT) ? undefined : clue.attempts,
-  };
+  if (hasChoice(clue)) return { ...clue, choices: [{ id: 'a' }, { id: 'b' }] };
+  return { ...clue, choices: undefined, shuffle: undefined };
 }
 
 export function Answers({ clue, document }: { clue: Cursor; document: JsonObject }) {

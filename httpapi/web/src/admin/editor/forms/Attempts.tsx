@@ -26,7 +26,7 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
   return (
     <Section title={editorText.attempts.title} of={[at]} summary={summary}>
       <GroupProblems at={at} />
-      {(typeof fallback === 'number' || limit.value === 'none') && (
+      {(typeof effective === 'number' || limit.value === 'none') && (
         <Checkbox
           label={editorText.attempts.noLimit}
           value={limit.value === 'none'}

@@ -20,10 +20,11 @@ function variantsOf(text: string): string[] {
  */
 export function Forgiven({ document, answer }: { document: JsonObject; answer: JsonObject }) {
   const text = asText(answer.value);
-  // Only what affects matching is sent, so that an error elsewhere in the draft does not hide the examples.
-  const { languages, matching, normalize, on_typo, spelling } = document;
+  const { on_typo, spelling } = document;
+
+  // The server reads only what affects matching. An error in a station or another clue must not hide the examples.
   const clues = [{ id: 'example', title: 'Example', answers: [{ ...answer, part: undefined, reply: undefined }] }];
-  const hunt = { id: 'example', title: 'Example', languages, matching, normalize, on_typo, spelling, clues };
+  const hunt = { ...document, stations: undefined, prizes: undefined, deleted_clues: undefined, clues };
   const key = JSON.stringify(hunt);
   const [found, setFound] = useState<{ key: string; guesses: string[] }>();
 

@@ -8,8 +8,8 @@ import { Button, IconButton } from '../../../ui/Button';
 import { Chip } from '../../../ui/Callout';
 import { titles } from '../conditions';
 import { subjectOf } from '../items';
-import { asObject, type Cursor } from '../json';
-import { hasRemedy, withOffline, withRemedy } from '../offline';
+import { asObject, type Cursor, type JsonObject, type Value } from '../json';
+import { hasRemedy, withRemedy } from '../offline';
 import type { Select } from '../view';
 import * as f from './fields';
 
@@ -20,6 +20,8 @@ type OfflineClue = Schemas['OfflineClue'];
 
 export interface OfflineProps {
   hunt: Cursor;
+  /** The draft without the values of its defaults. */
+  written: JsonObject;
   /** The server's analysis of the draft, unless that has errors. */
   offlineClues?: OfflineClue[];
   select: Select;
@@ -27,19 +29,21 @@ export interface OfflineProps {
 
 const works = ({ reachable, judged }: OfflineClue) => reachable && judged;
 
-export function OfflineSettings({ hunt, offlineClues, select }: OfflineProps) {
+export function OfflineSettings({ hunt, written, offlineClues, select }: OfflineProps) {
   const document = asObject(hunt.value);
   const mode = hunt.at('offline');
   const grace = hunt.at('clock').at('grace');
   const times = hunt.at('clock').at('offline_times');
   const chosen = mode.value === 'sealed' || mode.value === 'all' ? mode.value : '';
+
+  /** The choice of times was made for the previous mode. */
+  function setMode(to: Value) {
+    if (to !== 'all' && asObject(written.clock).offline_times === 'claimed') times.set(undefined);
+    mode.set(to);
+  }
   return (
     <f.Section title={words.title} of={chosen ? [mode, times, grace] : [mode]} summary={words.modes[chosen].label}>
-      <f.RadioField
-        at={mode.with(mode.value, (to) => hunt.update((latest) => withOffline(asObject(latest), to)))}
-        label={words.mode}
-        options={words.modes}
-      />
+      <f.RadioField at={mode.with(mode.value, setMode)} label={words.mode} options={words.modes} />
       {chosen && offlineClues && <Overview {...{ hunt, select }} clues={offlineClues} />}
       {(chosen || times.value === 'claimed') && (
         <f.RadioField

@@ -10,10 +10,9 @@ import { layoutOf } from '../../occasions/layouts';
 import { Checkbox } from '../../ui';
 import { Advanced, IsAdvanced, Offered, OfferedPaths } from '../advanced';
 import { useArchiveWarning } from '../archive';
-import { withForgiving } from '../defaults';
 import { asList, asObject, asText, type Cursor, type JsonObject, type Value } from '../json';
-import { withRegistration } from '../prizes';
-import { clockDefaults } from '../places';
+import { withLanguage } from '../newHunt';
+import { describePeriod, periods } from '../retention';
 import { Attempts } from './Attempts';
 import { Brand } from './Brand';
 import { Categories, Divisions } from './Divisions';
@@ -42,15 +41,15 @@ interface Props extends OfflineProps {
   stored: JsonObject;
 }
 
-export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Props) {
+export function SettingsForm({ hunt, written, saved, stored, offlineClues, select }: Props) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const document = asObject(hunt.value);
   const revoked = hunt.at('revoked_clues').optional;
   const registration = hunt.at('registration');
   function setRegistration(value: Value) {
-    if (value === 'visitors') of('registration_code', 'max_teams').forEach((field) => field.set(undefined));
-    hunt.update((latest) => withRegistration(asObject(latest), value));
+    const unused = value === 'visitors' && { registration_code: undefined, max_teams: undefined };
+    hunt.update((latest) => ({ ...asObject(latest), ...unused, registration: value }));
   }
   const asksOnTypo = document.on_typo === 'ask';
   const spellingCounts = document.spelling === 'strict';
@@ -63,7 +62,7 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
     if (!on && isLesson && stored.spelling === 'strict') hunt.at('on_typo').set(undefined);
   }
   function setForgiving(on: boolean) {
-    if (on) hunt.update((latest) => withForgiving(asObject(latest)));
+    if (on) hunt.update((latest) => withLanguage({ ...asObject(latest), matching: 'forgiving' }));
     else hunt.at('matching').set(undefined);
   }
   const isAdvanced = use(IsAdvanced);
@@ -131,7 +130,7 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
           <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
         </Advanced>
       </f.Section>
-      <Clock hunt={hunt} />
+      <Clock hunt={hunt} isRequired={!!document.clock && !written.clock} />
       {/* On a trail of hiding places, skipping would lead to the treasure. */}
       <Advanced of={of('skip')} used={!!document.skip || (document.order === 'fixed' && !usesSheets(document))}>
         <f.Section title={editorText.skip.huntTitle} of={of('skip')} summary={document.skip ? editorText.skip.on : ''}>
@@ -141,7 +140,7 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
         </f.Section>
       </Advanced>
       <Advanced of={of('offline')} used={!!document.offline || usesMap(document)}>
-        <OfflineSettings {...{ hunt, offlineClues, select }} />
+        <OfflineSettings {...{ hunt, written, offlineClues, select }} />
       </Advanced>
       <f.Section
         title={words.registration}
@@ -190,6 +189,7 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
           at={hunt.at('ranking').optional}
           precision={hunt.at('time_precision')}
           grace={hunt.at('release_grace')}
+          penalties={hunt.at('penalties_in')}
         />
       </Advanced>
       <Advanced of={of('attempts')}>
@@ -199,7 +199,7 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
         <KeySettings at={hunt.at('keys')} />
       </Advanced>
       <Advanced of={of('normalize')}>
-        <f.Section title={editorText.matching.title} of={of('normalize')}>
+        <f.Section title={editorText.matching.title} of={of('normalize', 'notation', 'misses')}>
           <f.SelectField
             at={hunt.at('normalize').view(
               (value) => value ?? 'loose',
@@ -208,6 +208,8 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
             label={editorText.matching.label}
             options={editorText.matching.modes}
           />
+          <f.Toggle at={hunt.at('notation')} label={editorText.matching.notation} on="natural" />
+          <f.Toggle at={hunt.at('misses')} label={editorText.matching.freeMisses} on="free" />
         </f.Section>
       </Advanced>
       <Advanced of={of('divisions')}>
@@ -231,22 +233,17 @@ export function SettingsForm({ hunt, saved, stored, offlineClues, select }: Prop
   );
 }
 
-const PERIODS = ['7d', '30d', '90d', '180d', '365d'];
-
 function Privacy({ hunt }: { hunt: Cursor }) {
   const privacy = hunt.at('privacy').optional;
   const retain = privacy.at('retain');
   const photos = hunt.at('photos').optional;
-  const describe = (period: string) =>
-    parseDuration(period) ? words.eraseAfter({ period: format.duration(parseDuration(period)) }) : words.keep;
-  const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
   return (
     <f.Section
       title={words.privacy}
       of={[privacy, photos, hunt.at('public'), hunt.at('leaderboard')]}
-      summary={describe(retain.text)}
+      summary={describePeriod(retain.text)}
     >
-      <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
+      <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={periods()} />
       <Advanced of={[photos]} used={!!photos.value || usesPhotos(hunt.value)}>
         <f.Toggle at={photos.at('at_once')} label={inboxText.gallery.sharing.atOnce} on={true} />
         <f.Toggle at={photos.at('album')} label={words.album} on={true} />
@@ -256,13 +253,15 @@ function Privacy({ hunt }: { hunt: Cursor }) {
       <Advanced of={[hunt.at('public'), hunt.at('leaderboard'), privacy.at('notice')]}>
         <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
         <f.Toggle at={hunt.at('leaderboard')} label={words.noLeaderboard} on="none" />
+        <f.Override at={hunt.at('keep_metadata')} label={words.keepMetadata} on off={false} byDefault />
         <PlayerText at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
       </Advanced>
     </f.Section>
   );
 }
 
-function Clock({ hunt }: { hunt: Cursor }) {
+/** `isRequired` means that the hunt has its clock by default, and would get it back. */
+function Clock({ hunt, isRequired }: { hunt: Cursor; isRequired: boolean }) {
   const [clock, finish] = [hunt.at('clock'), hunt.at('finish_clue')];
   const [limit, late] = [clock.at('limit'), clock.at('late_penalty')];
   const placeRequires = hunt.at('place_requires');
@@ -270,15 +269,9 @@ function Clock({ hunt }: { hunt: Cursor }) {
   const offline = !!hunt.at('offline').value;
   const own = offline ? [clock.at('start'), limit, late] : [clock];
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
-
-  // A limit needs a clock.
-  function setLimit(to: Value) {
-    if (clock.value !== undefined) limit.set(to);
-    else if (to !== undefined) clock.set({ ...clockDefaults(asObject(hunt.value)), limit: to });
-  }
   return (
     <f.Section title={words.clock} of={[...own, finish, placeRequires]} summary={summary}>
-      <f.DurationField at={limit.with(limit.value, setLimit)} label={words.limit} placeholder={words.noLimit} />
+      <f.DurationField at={limit} label={words.limit} placeholder={words.noLimit} />
       <f.SelectField
         at={finish}
         label={words.finish}
@@ -295,9 +288,11 @@ function Clock({ hunt }: { hunt: Cursor }) {
         />
       )}
       <GroupProblems at={placeRequires} />
-      <Advanced of={[clock]} used={clock.value !== undefined || !!finish.text || usesMap(asObject(hunt.value))}>
-        <f.Toggle at={clock} label={words.timed} on={{ start: 'team', ...clockDefaults(asObject(hunt.value)) }} />
-      </Advanced>
+      {!isRequired && (
+        <Advanced of={[clock]} used={clock.value !== undefined || !!finish.text || usesMap(asObject(hunt.value))}>
+          <f.Toggle at={clock} label={words.timed} on={{ start: 'team' }} />
+        </Advanced>
+      )}
       <GroupProblems at={clock} />
       {clock.value !== undefined && (
         <>
@@ -328,7 +323,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
   );
 }
 
-function Ranking({ at, precision, grace }: { at: Cursor; precision: Cursor; grace: Cursor }) {
+function Ranking({ at, precision, grace, penalties }: Record<'at' | 'precision' | 'grace' | 'penalties', Cursor>) {
   const sameDuration = (text: string) => parseDuration(text) === parseDuration(precision.text);
   const offered = Object.keys(words.precisions).find(sameDuration) ?? precision.text;
   const names: Record<string, string> = words.criteria;
@@ -336,7 +331,7 @@ function Ranking({ at, precision, grace }: { at: Cursor; precision: Cursor; grac
   const unused = Object.keys(names).filter((key) => !chosen.includes(key));
   const summary = chosen.map((key) => names[key] ?? key).join(' · ') || editorText.form.default;
   return (
-    <f.Section title={words.ranking} of={[at, precision, grace]} summary={summary}>
+    <f.Section title={words.ranking} of={[at, precision, grace, penalties]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>
       <f.Items
         at={at}
@@ -348,6 +343,7 @@ function Ranking({ at, precision, grace }: { at: Cursor; precision: Cursor; grac
       {(chosen.includes('release_time') || grace.value !== undefined) && (
         <f.DurationField at={grace} label={words.releaseGrace} hint={words.releaseGraceHelp} placeholder="0" />
       )}
+      <f.Toggle at={penalties} label={words.penaltiesInAll} on="all" />
       <Advanced of={[precision]}>
         <f.SelectField
           at={precision.with(offered, precision.set)}

@@ -67,10 +67,15 @@ export interface Codec {
   parse(text: string): Value;
 }
 
-/** Keeps the typed text while it stands for the value, so that "1." or "47.2," is not rewritten under the caret. */
-export function useTyped(at: Cursor, { format, parse }: Codec) {
+/**
+ * Keeps the typed text while it stands for the value, so that "1." or "47.2," is not rewritten under the caret. A field
+ * that was emptied shows its default only once `isEditing` has ended.
+ */
+export function useTyped(at: Cursor, { format, parse }: Codec, isEditing = false) {
   const [typed, setTyped] = useState<{ text: string; value: Value }>();
-  const text = typed && equal(typed.value, at.value) ? typed.text : format(at.value);
+  const isEmptied = typed?.text === '';
+  useEffect(() => void (isEmptied && !isEditing && setTyped(undefined)), [isEditing]);
+  const text = typed && (equal(typed.value, at.value) || (isEmptied && isEditing)) ? typed.text : format(at.value);
   function onChange({ currentTarget: { value: text } }: { currentTarget: { value: string } }) {
     const value = parse(text);
     setTyped({ text, value: value === null ? at.value : value });
@@ -94,8 +99,8 @@ type TextProps = Omit<InputProps, 'unreadable'> & { unreadable?: string | ((text
 
 export function TextField({ codec = plain, unreadable, verbatim, attributes, placeholder, ...frame }: TextProps) {
   const translation = useTranslation(frame.at);
-  const { unreadable: failed, ...typed } = useTyped(translation.at, codec);
   const [editing, setEditing] = useState(false);
+  const { unreadable: failed, ...typed } = useTyped(translation.at, codec, editing);
   const advice = typeof unreadable === 'function' ? unreadable(typed.value) : unreadable;
   return (
     <Frame
@@ -295,7 +300,7 @@ export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?:
   );
 }
 
-/** A checkbox for a field with a default. The field is written only if it differs from that. */
+/** A checkbox for a field with a default. Either choice is written, because the default can change with other fields. */
 export function Override({
   at,
   label,
@@ -305,10 +310,9 @@ export function Override({
   byDefault,
 }: FieldProps & { on: Json; off: Json; byDefault: boolean }) {
   const checked = at.value === undefined ? byDefault : equal(at.value, on);
-  const set = (checked: boolean) => at.set(checked === byDefault ? undefined : checked ? on : off);
   return (
     <Offered of={[at]}>
-      <Checkbox label={label} hint={hint} value={checked} onChange={set} />
+      <Checkbox label={label} hint={hint} value={checked} onChange={(checked) => at.set(checked ? on : off)} />
     </Offered>
   );
 }

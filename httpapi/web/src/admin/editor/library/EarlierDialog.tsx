@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/compat';
 import { editor as editorText } from '../../../i18n/console';
 import { readHunt, request, useQuery } from '../../data';
+import { documentInForce } from '../../data/hunt';
 import { HuntSelect } from '../../hunts/HuntSelect';
 import { FormDialog, Loaded } from '../../ui';
 import { idOf, itemsOf, titleOf } from '../items';
@@ -19,7 +20,7 @@ interface Props {
 }
 
 /** A judge of a hunt gets no document, and so has no clues to copy. */
-const readDocument = async (id: string) => ((id && (await readHunt(id)).hunt.document) || {}) as JsonObject;
+const readDocument = async (id: string) => ((id && documentInForce((await readHunt(id)).hunt)) || {}) as JsonObject;
 
 /** Takes clues from another hunt that the user may edit. */
 export default function EarlierDialog({ hunt, document, onAdd, onClose }: Props) {

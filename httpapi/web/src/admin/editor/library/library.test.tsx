@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import { expectAccessible, json, networkError, screen, server, user } from '../../../testing';
 import { allowLivePage, choose, field, oldTown, press } from '../../../testing/console';
-import { expectGoldenVersions, openEditor, openNewHunt, pick, save, stored } from '../../../testing/editor';
+import {
+  choosePeriod,
+  expectGoldenVersions,
+  openEditor,
+  openNewHunt,
+  pick,
+  save,
+  stored,
+} from '../../../testing/editor';
 import type { JsonObject } from '../json';
 import { copyClues, mediaOf } from './copies';
 import { MISSIONS } from './missions';
@@ -40,9 +48,10 @@ test('a school trip is made without typing, and staff see its photos first', asy
   await press('Pick 10 for me');
   await press('Add 10 missions');
   allowLivePage();
+  await choosePeriod();
   await press('Make my hunt');
 
-  expect(stored().photos).toEqual({ slideshow: true, album: true, size: 'print' });
+  expect(stored()).not.toHaveProperty('photos');
   expect(stored().clues!.map(({ answers }) => answers)).toEqual(Array.from({ length: 10 }, () => [{ kind: 'photo' }]));
 });
 

@@ -5,6 +5,7 @@ import { t } from '../../../i18n';
 import { editor as editorText } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { Empty } from '../../../ui/Empty';
+import { inForce } from '../../data/inForce';
 import { describe, titles } from '../conditions';
 import { Messages, ProblemIcon } from '../forms/problems';
 import { unlockGraph, type GraphEdge, type GraphNode } from '../graph';
@@ -69,9 +70,10 @@ function useSize() {
   return [ref, size] as const;
 }
 
-export default function GraphView({ document, check, problems, selection, select }: ViewProps) {
+export default function GraphView({ written, defaults, check, problems, selection, select }: ViewProps) {
   // The faults are those of the checked document, and a layout at each keystroke would be slow.
-  const checked = check?.document ?? document;
+  const draft = check?.document ?? written;
+  const checked = useMemo(() => inForce(draft, defaults), [draft, defaults]);
   const { nodes, edges, independent } = useMemo(() => unlockGraph(checked, check?.errors ?? []), [checked, check]);
   const shape = [...nodes.map(({ key }) => key), ...edges.map(({ from, to }) => `${from}>${to}`)].join();
   const [canvas, room] = useSize();

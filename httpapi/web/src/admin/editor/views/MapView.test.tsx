@@ -9,6 +9,7 @@ import {
   pick,
   save,
   select,
+  serveDefaults,
   stored,
   type,
 } from '../../../testing/editor';
@@ -33,6 +34,7 @@ async function addStation(kind: string, east: number) {
 }
 
 test('an outdoor hunt gets five stations of four kinds', async () => {
+  serveDefaults({ order: 'fixed' });
   await openNewHunt({ form: 'walk' });
   await user.click(screen.getByLabelText('Any order'));
   await type('Name of the hunt', 'School Trail');
@@ -59,7 +61,7 @@ test('an outdoor hunt gets five stations of four kinds', async () => {
   await type('Text', 'Lime');
   await save();
 
-  expect(stored().clock).toEqual({ offline_times: 'claimed' });
+  expect(stored().order).toBe('any');
   const center = { lat: expect.closeTo(47.2, 4), lon: expect.closeTo(8.5, 4) };
   expect(stored().clues![0]).toMatchObject({
     location: center,

@@ -10,17 +10,20 @@ import { validate } from '../server';
 import type { ViewProps } from '../view';
 
 /** The draft as a hunt file. Code editors for the web inject styles, which the page's policy forbids. */
-export default function YamlView({ hunt, editor, document, unparsed, check, problems }: ViewProps) {
+export default function YamlView({ hunt, editor, written, defaults, unparsed, check, problems }: ViewProps) {
   const area = useRef<HTMLTextAreaElement>(null);
   const text = unparsed ?? check?.yaml ?? '';
   // Typing into the text of an earlier document would revert the change since.
-  const outdated = unparsed === undefined && check?.document !== document;
+  const outdated = unparsed === undefined && check?.document !== written;
   const lines = text.split('\n');
 
   async function download() {
-    // The text has markers in place of long lists of codes.
-    const complete = allCodes(document).length > 0 ? (await validate(document)).yaml : undefined;
-    saveFile(`${hunt}.yaml`, new Blob([complete ?? text]));
+    // The text has markers in place of long lists of codes. And a new hunt that is made from the file of an older hunt
+    // plays like it only if the file states the version of its defaults.
+    const stated = { ...written, defaults: written.defaults ?? defaults?.defaults };
+    const isComplete =
+      unparsed !== undefined || (allCodes(written).length === 0 && stated.defaults === written.defaults);
+    saveFile(`${hunt}.yaml`, new Blob([isComplete ? text : ((await validate(stated)).yaml ?? text)]));
   }
 
   function goTo(line: number) {
