@@ -109,11 +109,8 @@ func keepsAnswers(before, after *match.Matchable) bool {
 	if containsAll(after.Units, before.Units) {
 		rest.Units = before.Units
 	}
-	if len(before.Languages) > 0 && slices.Index(after.Languages, before.Languages[0]) == 0 {
-		// A translated answer may come with a new language.
-		if containsAll(after.Languages, before.Languages) && (after.Forgiving == nil) == (before.Forgiving == nil) {
-			rest.Languages, rest.Forgiving = before.Languages, before.Forgiving
-		}
+	if keepsLanguages(&before.Guessable, &after.Guessable) {
+		rest.Languages, rest.Forgiving, rest.Notation = before.Languages, before.Forgiving, before.Notation
 	}
 	isOldNudge := func(a answer.Answer) bool {
 		return slices.ContainsFunc(before.Nudges, func(old answer.Answer) bool { return reflect.DeepEqual(a, old) })
@@ -122,6 +119,14 @@ func keepsAnswers(before, after *match.Matchable) bool {
 		rest.Nudges = before.Nudges // a nudge must go if it becomes an answer
 	}
 	return reflect.DeepEqual(&rest, before)
+}
+
+// keepsLanguages reports whether a clue's matching has got at most further languages, as with a translated answer.
+func keepsLanguages(before, after *answer.Guessable) bool {
+	sameFirst := len(before.Languages) > 0 && slices.Index(after.Languages, before.Languages[0]) == 0
+	sameSettings := (after.Forgiving == nil) == (before.Forgiving == nil) &&
+		(after.Notation == "") == (before.Notation == "")
+	return sameFirst && sameSettings && containsAll(after.Languages, before.Languages)
 }
 
 func containsAll[T comparable](list, wanted []T) bool {

@@ -284,3 +284,12 @@ func TestPlainRejudgeAsksAboutWrongAnswers(t *testing.T) {
 		h.wantScores(scores...)
 	}
 }
+
+func TestMovingToOtherDefaultsAsks(t *testing.T) {
+	const clues = `"clues":[{"id":"a","points":1,"answers":["x-1"]}]`
+	h := newTestHunt(t, `"defaults":1,"matching":"forgiving",`+clues, "red")
+	h.guess("red", "a", "x1")
+	moved := `"defaults":2,"matching":"forgiving",` + clues
+	h.wantKeyQuestion(h.putKeys("", moved), "red a unsolved")
+	h.wantSaved(h.putKeys("?revoke=true", moved), true, "red a unsolved")
+}
