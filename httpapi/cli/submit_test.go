@@ -40,7 +40,7 @@ func TestSubmitKinds(t *testing.T) {
 		{"team add trail red", 0, ``},
 		{"submit trail pier --team red", command.ExitUsage, `3 arg`},
 		{"submit trail pier --position north --team red", command.ExitUsage, `--position: write the latitude`},
-		{"submit trail pier --position -16.8,-179.9995 --team red", 0, `^incorrect: 107 m away\n`},
+		{"submit trail pier --position -16.8,-179.9995 --team red", command.ExitRejected, `you are 107 m from`},
 		{"submit trail pier --position -16.8,179.9995 --accuracy 80 --team red", command.ExitRejected, `accurate to 80 m`},
 		{"submit trail pier --position -16.8,179.9995 --team red", 0, `^correct`},
 		{"submit trail --code maple --team red", 0, `^not the code of an unlocked clue: incorrect\n`},

@@ -145,7 +145,7 @@ func TestTryGuess(t *testing.T) {
 		{"gate", `"answer":"steel"`, `{"verdict":"nudge","reply":"Almost."}`},
 		{"gate", at(47, 5), `"verdict":"invalid"`},
 		{"pier", at(47.0001, 5), `{"verdict":"correct"}`},
-		{"pier", at(47.001, 5), `"verdict":"not_there","reply":"you are 112 m from this clue's place; go there and try again","distance_m":111.171`},
+		{"pier", at(47.001, 5), `"verdict":"not_there","reply":"you are 111 m from this clue's place; go there and try again","distance_m":111.171`},
 		{"pier", at(47, 500), `"verdict":"poor_fix"`},
 		{"oak", `"answer":"a"`, `"verdict":"not_there"`},
 		{"oak", `"answer":"a",` + at(47, 5), `{"verdict":"partial"}`},

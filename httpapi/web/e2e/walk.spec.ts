@@ -75,7 +75,7 @@ test('teams walk from stop to stop, with and without a signal', async ({ cluster
     await phone.context.grantPermissions(['geolocation']);
     await phone.moveTo(...STOPS[1]!);
     await button(page, 'I am here').click();
-    await expect(page.locator('.verdict')).toContainText('Not right');
+    await expect(page.locator('.verdict')).toContainText('Not at the place');
     await expect(page.locator('.direction')).toBeInViewport({ ratio: 1 });
     await expect(page.getByRole('textbox')).toHaveCount(0);
 

@@ -378,6 +378,20 @@ func (p *preparedGuess) lacksNumberOf(words []token) bool {
 	})
 }
 
+// hasMoreLetters reports whether the words of the guess have more than limit bytes in each reading. Each letter is an
+// item, so such a guess need not be split into items to compare it with a shorter sequence.
+func (p *preparedGuess) hasMoreLetters(limit int) bool {
+	return !slices.ContainsFunc(p.variants(), func(v variant) bool {
+		bytes := 0
+		for _, t := range v.tokens {
+			if t.kind == wordToken {
+				bytes += len(t.text)
+			}
+		}
+		return bytes <= limit
+	})
+}
+
 func (g *guessReadings) under(entry *lenientText) *preparedGuess {
 	p := &g.shared[entry.normalize]
 	if entry.ignored != nil {
@@ -397,7 +411,7 @@ func (g *guessReadings) under(entry *lenientText) *preparedGuess {
 
 func (g *guessReadings) of(t *shapedText) []reading {
 	p := g.under(t.entry)
-	if p.lacksNumberOf(t.words) {
+	if p.lacksNumberOf(t.words) || (t.shape == sequenceShape && p.hasMoreLetters(len(t.key))) {
 		return nil
 	}
 

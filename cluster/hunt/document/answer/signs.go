@@ -85,6 +85,10 @@ func hasSigns(text string) bool {
 		return len(text) <= len("12x12") && bareTerm.MatchString(text)
 	}
 
+	if isSymbols(text) { // it has a shape in which every character counts
+		return false
+	}
+
 	// Unlike folding, this keeps the case, which tells the variable of "b-1" from the name "B-1".
 	text = strings.Map(plainDash, variants.Replace(norm.NFKC.String(withCarets(text))))
 	text = strings.ReplaceAll(text, `"`, "''")

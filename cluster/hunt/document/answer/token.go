@@ -85,6 +85,15 @@ func splitTokens(text []rune) []token {
 	gap := noGap
 	prefix := "" // the sign or the decimal point of the number that follows
 
+	// The tokens of an ASCII text share its bytes.
+	whole := string(text)
+	part := func(start, end int) string {
+		if len(whole) == len(text) {
+			return whole[start:end]
+		}
+		return string(text[start:end])
+	}
+
 	for i, end := 0, 0; i < len(text); i = end {
 		if isGap(text[i]) {
 			end = gaps.end(i)
@@ -99,7 +108,7 @@ func splitTokens(text []rune) []token {
 
 		var kind tokenKind
 		kind, end = scanToken(text, i)
-		tokens = append(tokens, token{text: prefix + string(text[i:end]), kind: kind, gap: gap})
+		tokens = append(tokens, token{text: prefix + part(i, end), kind: kind, gap: gap})
 		gap = noGap
 		prefix = ""
 	}

@@ -1,7 +1,6 @@
 package match
 
 import (
-	"math"
 	"slices"
 
 	"cairn/cluster/hunt/document/answer"
@@ -28,8 +27,7 @@ func (c *Matchable) isOnTheWay(p geo.Point, reachM float64) bool {
 
 func (c *Matchable) onTheWayReply(p geo.Point) message.Message {
 	if c.Pinned {
-		return message.New("you are %.0f m from this clue's place; go there and try again",
-			math.Ceil(geo.Distance(*c.Place, p)))
+		return message.New("you are %.0f m from this clue's place; go there and try again", geo.Distance(*c.Place, p))
 	}
 	return message.Plain("you are outside the area to search; go there and try again")
 }

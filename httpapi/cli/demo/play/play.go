@@ -301,7 +301,8 @@ func (p *player) answer(clue rest.Clue) string {
 		return def.TeamGuess(&chosen)
 	}
 
-	right := chosen.Value
+	example, _ := chosen.Example()
+	right := example.Text
 	if chosen.Kind != answer.Text || (clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1) {
 		return right
 	}
