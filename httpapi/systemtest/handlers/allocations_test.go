@@ -25,7 +25,7 @@ type guessCost struct{ allocations, bytes float64 }
 // lowers it must lower it here. "make bench ARGS=compare" shows the effect on speed.
 var guessCosts = map[string]guessCost{
 	"request":                {103, 10_200},
-	"batch":                  {59, 6_300},
+	"batch":                  {68, 6_700},   // forgiving matching, which is the default, splits the guess into words
 	"socket":                 {130, 13_800}, // the leader builds a delta, which also serves teammates and consoles
 	"socket with a teammate": {138, 14_200},
 }
