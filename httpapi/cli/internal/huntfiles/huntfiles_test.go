@@ -282,7 +282,7 @@ func TestDownloadWithPositionGetsWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, set, err := resolve(t, "{id: g, clues: [{id: a, answers: [x], prompt: '[](a.mp4)', files: [a.mp4]}]}",
+	_, set, err := resolve(t, "{id: g, defaults: 1, clues: [{id: a, answers: [x], prompt: '[](a.mp4)', files: [a.mp4]}]}",
 		map[string]string{"a.mp4": string(clip)})
 	if err != nil || len(set.Warnings) != 1 || !strings.HasPrefix(set.Warnings[0].Path, "clues[0].files[0]") {
 		t.Errorf("got %v, %v; want a warning about the download alone", set.Warnings, err)

@@ -116,7 +116,7 @@ func Into(ctx context.Context, stored []byte, source Source, answers Answers) (*
 	if err != nil {
 		return nil, err
 	}
-	after, err := before.DefaultsInForce().Parse(ctx, data)
+	after, err := before.DefaultsInForce().ParseEdit(ctx, data, stored)
 	if bad, ok := errors.AsType[*document.Error](err); ok {
 		first := bad.Problems[0]
 		return nil, fsm.Errorf(fsm.Invalid, "the source does not fit the hunt; correct either of them first: %s: %s",
