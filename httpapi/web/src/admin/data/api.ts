@@ -49,7 +49,7 @@ export function withTimeout(timeout: number) {
 
       return withConfirmation(request.url, async (url) => {
         if (url === request.url) return send(request, timeout).catch(fail);
-        const body = (await copy.text()) || undefined;
+        const body = (await copy.clone().text()) || undefined;
         return send(new Request(url, { method, headers, signal, body }), timeout).catch(fail);
       });
     },
