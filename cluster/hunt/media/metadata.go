@@ -5,25 +5,35 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
+	"time"
 
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/media/mediafile"
-	"cairn/fsm"
 )
 
-// cleaningHunt returns the current version of a hunt if that decides whether an upload loses its metadata, or nil.
-func (s *Service) cleaningHunt(ctx context.Context, id fsm.HuntID, u Upload) (*compiled.Hunt, error) {
+// freshTimeout bounds the wait of cleaningHunt for the controller.
+const freshTimeout = 2 * time.Second
+
+// cleaningHunt returns the current version of the session's hunt if that decides whether a picture or a recording loses
+// its metadata, or nil.
+func (s *Service) cleaningHunt(ctx context.Context, session *access.Session, u Upload) *compiled.Hunt {
 	// A file of an archive or of another run has its id already.
 	if u.Picture || u.Clean || u.KeepMetadata || u.Bulk != nil {
-		return nil, nil
+		return nil
 	}
 
-	// The client may just have saved the hunt through another node.
-	h, err := s.huntCache.Fresh(ctx, id)
-	if err != nil || !h.Document.CleansDownloads {
-		return nil, err
+	// The client may just have saved the hunt through another node. Without a controller, the upload still works.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), freshTimeout)
+	defer cancel()
+	h, err := s.huntCache.Fresh(ctx, session.Ref().ID)
+	if err != nil {
+		h = session.Hunt()
 	}
-	return h, nil
+	if h == nil || h.Document == nil || !h.Document.CleansDownloads {
+		return nil
+	}
+	return h
 }
 
 // receiveDownload reads a picture or a recording for a hunt that cleans its downloads, and reports whether the file

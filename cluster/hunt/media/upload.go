@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
@@ -94,17 +95,17 @@ func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload)
 		return s.uploadPhoto(ctx, session.ForTeam(team), entry.Owner, u)
 	}
 
-	cleaning, err := s.cleaningHunt(ctx, session.Ref().ID, u)
-	if err != nil {
-		return partition.Blob{}, err
-	}
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
 	if err != nil {
 		return partition.Blob{}, err
 	}
 
 	hasMetadata := mediafile.IsPicture(mediaType) || mediafile.IsRecording(mediaType)
-	if cleaning != nil && hasMetadata {
+	var cleaning *compiled.Hunt
+	if hasMetadata {
+		cleaning = s.cleaningHunt(ctx, session, u)
+	}
+	if cleaning != nil {
 		r, clean, err := s.receiveDownload(cleaning, body)
 		if err != nil {
 			return partition.Blob{}, err

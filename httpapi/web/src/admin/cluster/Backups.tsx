@@ -8,6 +8,7 @@ import { Field } from '../../ui/Field';
 import { api, body, request, saveFile, useQuery, UserError, type Schemas } from '../data';
 import { FormDialog, Loaded, Panel, Table, type Column } from '../ui';
 import { bytes } from './Health';
+import { shellWord } from './shell';
 
 const text = all.backups;
 
@@ -63,7 +64,7 @@ export function Backups() {
     },
     { header: text.size, kind: 'number', cell: ({ size }) => bytes(size) },
   ];
-  const source = saved ? fileName(saved) + (saved.encrypted ? ' --identity backup.key' : '') : 'FILE';
+  const source = saved ? shellWord(fileName(saved)) + (saved.encrypted ? ' --identity backup.key' : '') : 'FILE';
   return (
     <>
       <Panel
@@ -89,7 +90,8 @@ export function Backups() {
           <p>{text.restoreHunt}</p>
           <code className="backup-command">./cairn backup inspect {source}</code>
           <code className="backup-command">
-            ./cairn backup restore-hunt {source} HUNT <span>--token TOKEN</span> <span>--addr</span> {location.origin}
+            ./cairn backup restore-hunt {source} HUNT <span>--token TOKEN</span> <span>--addr</span>{' '}
+            {shellWord(location.origin)}
           </code>
           <p>{text.restore}</p>
           <code className="backup-command">

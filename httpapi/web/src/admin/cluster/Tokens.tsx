@@ -24,6 +24,7 @@ import {
   type Column,
 } from '../ui';
 import { addressProblem } from '../ui/AddressWarning';
+import { shellWord } from './shell';
 import { isUp, type Node } from './view';
 
 const text = all.tokens;
@@ -216,7 +217,10 @@ function Secret({ created, nodes, onClose }: { created: Created; nodes: Node[]; 
     .map(({ address }) => address);
   const values = [
     role === 'join'
-      ? ([text.command, `CAIRN_JOIN_TOKEN=${token} cairn join ${peers.join() || 'ADDR'} --data DIR`] as const)
+      ? ([
+          text.command,
+          `CAIRN_JOIN_TOKEN=${token} cairn join ${shellWord(peers.join() || 'ADDR')} --data DIR`,
+        ] as const)
       : ([text.link, link] as const),
     [text.token, token] as const,
   ];
