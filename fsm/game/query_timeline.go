@@ -46,11 +46,8 @@ func (r Reader) timeline(t *state.Team, asTeam bool) shownTimeline {
 		}
 	}
 	length := uint32(len(shown))
-	return shownTimeline{
-		length:        length,
-		after:         func(position uint32) iter.Seq[*view.Entry] { return slices.Values(shown[min(position, length):]) },
-		withheldUntil: until,
-	}
+	after := func(position uint32) iter.Seq[*view.Entry] { return slices.Values(shown[min(position, length):]) }
+	return shownTimeline{length: length, after: after, withheldUntil: until}
 }
 
 // entries returns up to limit entries, beginning after a position.

@@ -39,8 +39,8 @@ func (cmd *Submit) result(h *hunt, t *state.Team, rec *record) any {
 	return s
 }
 
-// hidesResult reports whether the response to cmd, whose record is rec, must have neither a verdict nor a score. It goes
-// by the record's time, so a retry after the hunt's end gets the same response as the first request.
+// hidesResult reports whether the response to cmd, whose record is rec, must have neither a verdict nor a score. It
+// goes by the record's time, so a retry after the hunt's end gets the same response as the first request.
 func (h *hunt) hidesResult(cmd Command, t *state.Team, rec *record) bool {
 	fromTeam := cmd.Header().Generation != 0
 	return fromTeam && h.WithholdsVerdicts(t, rec.at)

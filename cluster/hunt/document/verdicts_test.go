@@ -39,8 +39,8 @@ func TestLessonIsATestUnlessASettingRevealsVerdicts(t *testing.T) {
 		{`"order":"fixed",`, `"answers":[{"kind":"staff"}]`, "clues[1].answers"},
 	} {
 		source := func(verdicts string) []byte {
-			return fmt.Appendf(nil, `{"id":"h","occasion":"lesson",%s%s"clues":[{"id":"a","points":1,%s},{"id":"b",%s}]}`,
-				verdicts, tt.hunt, text, tt.clue)
+			const lesson = `{"id":"h","occasion":"lesson",%s%s"clues":[{"id":"a","points":1,%s},{"id":"b",%s}]}`
+			return fmt.Appendf(nil, lesson, verdicts, tt.hunt, text, tt.clue)
 		}
 
 		doc, err := document.Parse(source(""))
@@ -65,8 +65,10 @@ func TestLessonIsATestUnlessASettingRevealsVerdicts(t *testing.T) {
 }
 
 func TestPracticeAndOlderLessonsAnswerAtOnce(t *testing.T) {
-	for _, setting := range []string{`"verdicts":"at_once"`, `"defaults":1,"leaderboard":"none","attempts":{"limit":1}`} {
-		doc, err := document.Parse([]byte(`{"id":"h","occasion":"lesson",` + setting + `,"clues":[{"id":"a","answers":["x"]}]}`))
+	const lesson = `{"id":"h","occasion":"lesson",%s,"clues":[{"id":"a","answers":["x"]}]}`
+	const older = `"defaults":1,"leaderboard":"none","attempts":{"limit":1}`
+	for _, setting := range []string{`"verdicts":"at_once"`, older} {
+		doc, err := document.Parse(fmt.Appendf(nil, lesson, setting))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -59,8 +59,8 @@ var examQuestions = []examQuestion{
 	},
 	{
 		id: "number", keys: []string{"8", "6"}, guesses: []string{"eight", "six", "8 legs", "many"},
-		fields: `"answers":[{"kind":"number","value":"$key"}],"attempts":{"cost":1,"penalty":"1m","cooldown":{"after":1}},
-			"closes_at":"$closes"`,
+		fields: `"answers":[{"kind":"number","value":"$key"}],"closes_at":"$closes",
+			"attempts":{"cost":1,"penalty":"1m","cooldown":{"after":1}}`,
 	},
 	{
 		id: "choice", keys: []string{"a", "b"},
@@ -71,7 +71,7 @@ var examQuestions = []examQuestion{
 		id: "typo", keys: []string{"Iceland", "Ireland"}, guesses: []string{"Icelnad"},
 		fields: `"answers":["$key"],"solution":"![map](media:$solution)"`,
 	},
-	{id: "essay", keys: []string{"So"}, fields: `"answers":[{"kind":"open"}],"hints":[{"id":"h","text":"Why?","cost":1}]`},
+	{id: "essay", keys: []string{"So"}, fields: `"answers":[{"kind":"open"}],"hints":[{"id":"h","text":"?","cost":1}]`},
 	{id: "note", keys: []string{"Done"}, fields: `"round":"talk","answers":[{"kind":"open","review":"after"}]`},
 	{id: "drawing", keys: []string{"a photo"}, fields: `"answers":[{"kind":"photo"}]`},
 	{id: "oral", keys: []string{"Listen"}, fields: `"round":"talk","answers":[{"kind":"staff"}]`},
@@ -257,7 +257,8 @@ func (e *exam) useEveryRoute(except ...string) {
 	staffOnly := []permission.Level{permission.Admin, permission.Judge, permission.Organize, permission.Create}
 	except = append(except, "streamEvents", "openSocket") // see noteStreams
 	for _, op := range rest.Operations() {
-		if slices.Contains(staffOnly, op.Access) || slices.Contains(except, op.ID) || !strings.HasPrefix(op.Path, "/v1/") {
+		isForTeams := !slices.Contains(staffOnly, op.Access) && strings.HasPrefix(op.Path, "/v1/")
+		if !isForTeams || slices.Contains(except, op.ID) {
 			continue
 		}
 
@@ -330,7 +331,7 @@ func TestStaffSeeVerdictsAtOnce(t *testing.T) {
 		if got := h.guess("ada", "planet", "Jupiter"); got.Verdict != "saved" || got.Score != 0 {
 			t.Errorf("a pupil got %+v", got)
 		}
-		h.wantText(h.play("ada", "/submissions", `{"clue":"planet","answer":"Saturn"}`), "attempts_exhausted", "is saved")
+		h.wantText(h.play("ada", "/submissions", `{"clue":"planet","answer":"Saturn"}`), "is saved")
 		h.wantText(h.get(nil, "/teams/ada", h.tokens["ada"]), `"verdicts_withheld":true`, `"state":"saved"`, `"score":0`)
 
 		h.wantText(h.organize("GET", "/teams/ada", ""), `"state":"solved"`, `"score":1`)

@@ -32,6 +32,7 @@ const HUNT: OffValues = {
   penalties_in: 'elapsed',
   shuffle: false,
   show_answers: false,
+  verdicts: 'at_once',
   solutions: 'on_close',
   leaderboard: 'shown',
   'photos.slideshow': false,

@@ -13,6 +13,7 @@ import { OlderDefaults } from './forms/OlderDefaults';
 import { Review } from './forms/Review';
 import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
+import { WhyPractice } from './forms/Verdicts';
 import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
 import * as items from './items';
 import { LanguageBar } from './LanguageBar';
@@ -34,14 +35,14 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
   const firstId = firstIds.get(id) ?? id;
 
   function form() {
-    const offlineClues = props.check?.offlineClues;
+    const { offlineClues, revealsVerdicts } = props.check ?? {};
     if (!list || !item) {
       const { saved, written, base, defaults } = props;
       const isOlder = !!defaults && versionOf(written, defaults) === FIRST_DEFAULTS;
       return (
         <>
           <SettingsForm
-            {...{ hunt, offlineClues, select, saved, written }}
+            {...{ hunt, offlineClues, revealsVerdicts, select, saved, written }}
             stored={inForce(base.document, base.defaults)}
           />
           {isOlder && <OlderDefaults editor={editor} />}
@@ -73,6 +74,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
           lacksAnswer={lacksAnswer(item)}
           onNext={next && (() => select({ list: 'clues', id: items.idOf(next) }))}
         />
+        {revealsVerdicts?.path?.startsWith(`${list}[${index}]`) && <WhyPractice reason={revealsVerdicts} />}
         <Form
           hunt={hunt}
           at={at}

@@ -90,8 +90,8 @@ interface Props {
   onCreated?: (hunt: string, clues: number) => Promise<string>;
   /** Stands above the rows. */
   tools?: (list: ClueList) => ReactNode;
-  /** The occasion's own fields. */
-  children?: ReactNode;
+  /** The occasion's own fields. A function gets the document that the list has become so far. */
+  children?: ReactNode | ((document: JsonObject) => ReactNode);
 }
 
 export function Scratch(props: Props) {
@@ -252,7 +252,7 @@ export function Scratch(props: Props) {
           )}
         </div>
         {asksOrder && <Choice {...words.order} value={chosenOrder ?? order} onChange={(order) => choose({ order })} />}
-        {children}
+        {typeof children === 'function' ? children(preview) : children}
         {isOutdoors(preview) && <MapChoice value={background} onChange={(background) => choose({ background })} />}
         {needsPeriod(preview) && <PeriodChoice value={retain} onChange={(retain) => choose({ retain })} />}
         <Alert>{error}</Alert>

@@ -41,6 +41,7 @@ export interface Check {
   errors: DocumentProblem[];
   warnings: DocumentProblem[];
   offlineClues?: Schemas['OfflineClue'][];
+  revealsVerdicts?: Schemas['DocumentProblem'];
   translations?: Schemas['TranslationIssue'][];
 }
 
@@ -278,9 +279,24 @@ export class Editor {
       this.editYaml(undefined);
       clearTimeout(this.timer);
     }
-    const { errors, warnings, yaml = '', offline: offlineClues, translations } = result;
+    const {
+      errors,
+      warnings,
+      yaml = '',
+      offline: offlineClues,
+      translations,
+      reveals_verdicts: revealsVerdicts,
+    } = result;
     const checked = isObject(parsed) ? this.state.get().document : undefined;
-    const check = { document: checked, yaml: unparsed ?? yaml, errors, warnings, offlineClues, translations };
+    const check = {
+      document: checked,
+      yaml: unparsed ?? yaml,
+      errors,
+      warnings,
+      offlineClues,
+      translations,
+      revealsVerdicts,
+    };
     const defaults = added ?? (result.defaults as JsonObject | undefined) ?? (checked ? undefined : now.defaults);
     this.set({ offline: false, check, defaults });
   }

@@ -28,6 +28,7 @@ const LAYOUTS: Record<Occasion, Layout> = {
     settings: [
       'title',
       'intro',
+      'verdicts',
       'order',
       'matching',
       'on_typo',

@@ -29,6 +29,7 @@ import { Stations } from './Stations';
 import { Story } from './Story';
 import { PlayerText } from './text';
 import { optionsOf } from './Unlock';
+import { Verdicts, type RevealsVerdicts } from './Verdicts';
 
 const words = editorText.settings;
 
@@ -39,9 +40,10 @@ interface Props extends OfflineProps {
   saved: boolean;
   /** The hunt as the server has it. */
   stored: JsonObject;
+  revealsVerdicts?: RevealsVerdicts;
 }
 
-export function SettingsForm({ hunt, written, saved, stored, offlineClues, select }: Props) {
+export function SettingsForm({ hunt, written, saved, stored, offlineClues, revealsVerdicts, select }: Props) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
   const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const document = asObject(hunt.value);
@@ -79,6 +81,7 @@ export function SettingsForm({ hunt, written, saved, stored, offlineClues, selec
             placeholder={words.descriptionExample}
           />
         </Offered>
+        {isLesson && <Verdicts at={hunt.at('verdicts')} reason={revealsVerdicts} />}
         <Advanced of={of('order')} used={!document.rounds || !!document.order}>
           <f.SelectField at={hunt.at('order')} label={words.order} options={words.orders} />
         </Advanced>
