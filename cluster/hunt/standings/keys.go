@@ -52,6 +52,10 @@ func CheckKeys(
 	if needed {
 		c := other.Change
 		effect.WithoutRevoke = &show.OtherEffect{Teams: c.Teams, Places: c.Places, Warning: c.Warning || c.Unknown}
+		effect.Consequences = c.Consequences
+		if !slices.Contains(c.Consequences, otherConsequence) {
+			effect.Consequences = append(slices.Clip(c.Consequences), otherConsequence)
+		}
 		texts = append(texts, other.Err.Message())
 	}
 	return warnOf(texts, effect)

@@ -202,15 +202,22 @@ func (w *world) sendChange(c change) *httptest.ResponseRecorder {
 type refusal struct {
 	Reason  string
 	Results struct {
-		Teams   int
+		shownEffect
 		Unknown bool
-		Warning bool
 
-		Consequences []rest.Consequence
-		Places       []struct {
-			Team          fsm.TeamID
-			Before, After standing
-		}
+		Consequences  []rest.Consequence
+		Rejudge       *rest.Rejudged
+		WithoutRevoke shownEffect `json:"without_revoke"`
+	}
+}
+
+// shownEffect is what a refusal shows for one way to go on.
+type shownEffect struct {
+	Teams   int
+	Warning bool
+	Places  []struct {
+		Team          fsm.TeamID
+		Before, After standing
 	}
 }
 
@@ -256,6 +263,15 @@ func (w *world) checkChange(c change) (applied bool) {
 	// A hunt that is not opened again has no further play.
 	if c.subject != "state" && w.oneIn(3) {
 		return false
+	}
+
+	// An edit of a key shows two outcomes, and each must come true. Its consequences are those of keeping the verdicts.
+	if shown.Rejudge != nil && w.oneIn(2) {
+		c.path += "?revoke=true"
+		w.checkConfirmed(c, before, refused)
+		return true
+	} else if shown.Rejudge != nil {
+		refused.Results.shownEffect = shown.WithoutRevoke
 	}
 	w.checkConfirmed(c, before, refused)
 	w.checkConsequences(observed, w.observe(), shown.Consequences)
