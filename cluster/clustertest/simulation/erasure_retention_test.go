@@ -98,10 +98,10 @@ func TestRetentionSurvivesFaults(t *testing.T) {
 		restoredAt := time.Now()
 		r := s.restored(archive, 1)
 		defer r.stopNodes()
+		time.Sleep(70 * time.Second)
+		r.wantExpired(0)
 		if x := r.expiries(); x.Overdue != teams || x.First.Std().Sub(restoredAt).Round(time.Second) != 7*24*time.Hour {
 			t.Errorf("after a restore at %v, the expiries are %+v", restoredAt, x)
 		}
-		time.Sleep(70 * time.Second)
-		r.wantExpired(0)
 	})
 }
