@@ -63,9 +63,9 @@ func (s *Set) mustClean(f *file, content *io.SectionReader) (bool, error) {
 const HEVCWarning = "is in HEVC (H.265), which some browsers play without a picture; convert it to H.264, " +
 	"or record it on an iPhone with Settings, Camera, Formats, Most Compatible"
 
-// Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the
-// directory of the hunt file; its files must implement io.ReaderAt. Pictures and recordings lose their
-// metadata, which could give away the place, except for downloads in a hunt with keep_metadata. The error is a *hunt.Error that lists every unusable path,
+// Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the directory of the hunt
+// file; its files must implement io.ReaderAt. Pictures and recordings lose their metadata, which could give away the
+// place, except for downloads in a hunt with keep_metadata. The error is a *hunt.Error that lists every unusable path,
 // including those of secrets.
 func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 	s := &Set{dir: dir, hunt: doc.ID, cleansDownloads: doc.CleansDownloads}

@@ -85,7 +85,8 @@ func TestUpload(t *testing.T) {
 	var plain bytes.Buffer
 	jpeg.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)), nil)
 	tagged := "\xff\xd8\xff\xfe\x00\x05GPS" + plain.String()[2:]
-	doc, set, err := resolve(t, `{id: h, keep_metadata: true, description: "![](p.jpg) ![](p.jpg)", clues: [{id: a, answers: [x], files: [p.jpg]}]}`, map[string]string{"p.jpg": tagged})
+	doc, set, err := resolve(t, `{id: h, keep_metadata: true, description: "![](p.jpg) ![](p.jpg)",
+		clues: [{id: a, answers: [x], files: [p.jpg]}]}`, map[string]string{"p.jpg": tagged})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -282,8 +283,8 @@ func TestDownloadWithPositionGetsWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, set, err := resolve(t, "{id: g, defaults: 1, clues: [{id: a, answers: [x], prompt: '[](a.mp4)', files: [a.mp4]}]}",
-		map[string]string{"a.mp4": string(clip)})
+	const hunt = "{id: g, defaults: 1, clues: [{id: a, answers: [x], prompt: '[](a.mp4)', files: [a.mp4]}]}"
+	_, set, err := resolve(t, hunt, map[string]string{"a.mp4": string(clip)})
 	if err != nil || len(set.Warnings) != 1 || !strings.HasPrefix(set.Warnings[0].Path, "clues[0].files[0]") {
 		t.Errorf("got %v, %v; want a warning about the download alone", set.Warnings, err)
 	}
