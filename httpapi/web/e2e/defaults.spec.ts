@@ -44,7 +44,12 @@ const OCCASIONS = [
     clues: QUESTIONS,
     choose: (page: Page) => page.getByLabel('Map background').selectOption(''),
   },
-  { form: 'more', list: QUIZ, clues: QUESTIONS, choose: (page: Page) => page.getByText('Any order').click() },
+  {
+    form: 'more',
+    list: QUIZ,
+    clues: QUESTIONS,
+    choose: (page: Page) => page.getByText('Any order', { exact: true }).click(),
+  },
 ];
 
 /** The caller's own choices, the content, and the period, for which only the console asks. */
@@ -112,7 +117,7 @@ test('the console shows the defaults of a hunt from the API, and turns them off'
   await page.goto(`${cluster.url}/admin/h/test/build`);
   await showAdvanced(page);
   await page.getByText('Privacy', { exact: true }).click();
-  await page.getByRole('checkbox', { name: /leaderboard/i, checked: true }).click();
+  await page.getByRole('checkbox', { name: 'Hide all ranks f', checked: true }).click();
   await page.locator('[data-section=attempts]').click();
   await expect(page.locator('[data-path="attempts.limit"]')).toHaveValue('1');
   await page.locator('[data-path="attempts.limit"]').fill('3');
