@@ -28,7 +28,7 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
       <GroupProblems at={at} />
       {(typeof effective === 'number' || limit.value === 'none') && (
         <Checkbox
-          label={editorText.attempts.noLimit}
+          label={inherited ? editorText.attempts.noLimit : editorText.attempts.unlimited}
           value={limit.value === 'none'}
           onChange={(none) => limit.set(none ? 'none' : undefined)}
         />
