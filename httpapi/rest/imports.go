@@ -52,9 +52,9 @@ type ImportHuntParams struct {
 	// What is being made from a list or a table: riddles (with hiding places), quiz, photos or walk. It decides what a
 	// row without an answer becomes. By default it follows from the occasion, or else from the content.
 	Making string `query:"making"`
-	// With fixed, the rows open one after another, and with free all at once. Rows with time limits have a fixed order by
-	// default, except in a lesson. Otherwise the occasion decides. Without one, riddles and a walk have a fixed order,
-	// unless they come from a table and making is absent.
+	// With fixed, the rows open one after another, and with free all at once. Rows with time limits have a fixed order
+	// by default, except in a lesson. Otherwise the occasion decides. Without one, riddles and a walk have a fixed
+	// order, unless they come from a table and making is absent.
 	Order string `query:"order"`
 	// The code of the language in which the answers are written, such as de. By default it is decided from the
 	// content.

@@ -145,8 +145,7 @@ func (w *writer) objectWithout(from any, settings []setting, keep ...string) nod
 // canWriteUnset reports whether the value that the field has without a default has a spelling, such as false or none.
 func (f *field) canWriteUnset() bool {
 	kind := f.codec.typ.Kind()
-	isCooldown := f.codec.typ == reflect.TypeFor[OrNone[Cooldown]]() // {} is the usual wait
-	return f.none || f.initial.IsValid() || isCooldown || kind == reflect.Bool || kind == reflect.Int64
+	return f.none || f.initial.IsValid() || kind == reflect.Bool || kind == reflect.Int64
 }
 
 // insert adds a field to the tree of a struct of type t, at its canonical position. The objects above it are added too.

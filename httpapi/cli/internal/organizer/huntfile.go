@@ -182,6 +182,10 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 		return err
 	}
 	h, err := replaceHunt(ctx, c, hunt, doc.JSON(), etag, revoke)
+	if rejectsDefaults(err) {
+		doc.DropDefaultsVersion()
+		h, err = replaceHunt(ctx, c, hunt, doc.JSON(), etag, revoke)
+	}
 	if err != nil {
 		return err
 	}

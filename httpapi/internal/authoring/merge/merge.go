@@ -72,7 +72,7 @@ type merger struct {
 	before *document.Document // the hunt as it is stored
 	hunt   object             // the hunt as it is being changed
 	source object
-	// choiceAttempts has the attempts of the source's choices by the ids of their clues, if the hunt has no such default.
+	// choiceAttempts has the attempts of the source's choices by clue, if the hunt has no such default.
 	choiceAttempts map[string]object
 	// roundTags has the titles of the source's rounds by their ids, if the hunt has tags in their place.
 	roundTags map[string]string

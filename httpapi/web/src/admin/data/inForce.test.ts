@@ -58,6 +58,11 @@ test('what is off stays written when something else changes', () => {
   expect(edit(off, ['title'], 'Quiz', { defaults: 2 })).toEqual({ ...off, title: 'Quiz' });
 });
 
+test('a hunt without a cooldown by default can get one', () => {
+  const changed = edit({ defaults: 2 }, ['attempts'], undefined, { attempts: { cooldown: 'none' } });
+  expect(changed).toEqual({ defaults: 2, attempts: { cooldown: { after: 10 } } });
+});
+
 test('an older hunt turns a setting off by omitting it, and may have the code "none"', () => {
   const older = { registration: 'open', registration_code: 'none', offline: 'all' };
   expect(inForce(older)).toEqual(older);

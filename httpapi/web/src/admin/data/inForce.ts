@@ -28,7 +28,7 @@ const HUNT: OffValues = {
   spelling: 'loose',
   notation: 'basic',
   misses: 'charged',
-  'attempts.cooldown': {},
+  'attempts.cooldown': { after: 10 }, // an absent cooldown is the usual wait, which has no word of its own
   penalties_in: 'elapsed',
   shuffle: false,
   show_answers: false,
@@ -75,7 +75,7 @@ function fill(written: JsonObject, filled: JsonObject, off: OffValues): JsonObje
   let result = written;
   for (const path of pathsOf(filled))
     if (get(written, path) === undefined) result = put(result, path, get(filled, path));
-  for (const path in off) if (equal(get(written, path), off[path])) result = put(result, path, undefined);
+  for (const path in off) if (get(written, path) === off[path]) result = put(result, path, undefined);
   return result;
 }
 

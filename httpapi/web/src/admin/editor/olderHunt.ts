@@ -3,8 +3,8 @@
  * a draft adds to such a hunt gets the values that a new hunt would give it, and a save writes them out.
  */
 
+import type { Schemas } from '../../data/model';
 import { FIRST_DEFAULTS, versionOf } from '../data/inForce';
-import type { Server } from './editor';
 import { idOf, itemsOf } from './items';
 import { asList, asObject, type JsonObject } from './json';
 import { hasOpenRegistration } from './prizes';
@@ -32,6 +32,10 @@ export function addsToOlderHunt(base: JsonObject, draft: JsonObject): boolean {
   if (versionOf(base) !== FIRST_DEFAULTS || versionOf(draft) !== FIRST_DEFAULTS) return false;
   const { clues, prizes, isOffline } = additionsOf(base, draft);
   return clues.size + prizes.size > 0 || isOffline;
+}
+
+interface Server {
+  validate(document: JsonObject): Promise<Schemas['Validation']>;
 }
 
 /** Returns those values, in the form of a hunt's defaults. */
