@@ -337,6 +337,13 @@ func tryDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*rest.Tri
 	if err != nil {
 		return nil, err
 	}
+
+	// A test gives no nudge. Whether the hunt is a test depends on all of the draft, and not only on this clue.
+	if trial.Verdict == view.VerdictNudge.String() {
+		if whole, _, err := draft.Editing(r.Defaults).Preview(in.Clue); err == nil && whole.VerdictsAfterEnd {
+			trial = show.Trial{Verdict: view.VerdictIncorrect.String()}
+		}
+	}
 	return &trial, nil
 }
 

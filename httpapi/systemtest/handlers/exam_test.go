@@ -372,3 +372,16 @@ func TestValidationSaysWhyALessonIsPractice(t *testing.T) {
 		t.Errorf("the reason is %+v", p)
 	}
 }
+
+func TestTrialOfATestGivesNoNudge(t *testing.T) {
+	s := newServer(t)
+	for verdicts, want := range map[string]string{``: "incorrect", `"verdicts":"at_once",`: "nudge"} {
+		var out rest.Trial
+		s.must(t, &out, "POST", "/v1/hunts:try", apitest.Organizer, `{"clue":"a","answer":"Mars","document":{"id":"h",
+			"occasion":"lesson",`+verdicts+`
+			"clues":[{"id":"a","answers":["x"],"nudges":[{"value":"Mars","reply":"No"}]}]}}`)
+		if out.Verdict != want {
+			t.Errorf("with %q the verdict is %s, want %s", verdicts, out.Verdict, want)
+		}
+	}
+}
