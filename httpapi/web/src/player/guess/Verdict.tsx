@@ -78,7 +78,7 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
 function explainRejection({ problem, guess }: ClueEntry, clue?: Clue): string {
   const place = clue && placeOf(clue);
   const missedPin = problem?.code === 'not_there' && !problem.late && place && !place.area;
-  const isCheckIn = !guess.answer && !guess.photo && !guess.media;
+  const isCheckIn = !guess.answer && !guess.photo;
   if (!missedPin || !isCheckIn || !guess.position) return rejectionMessage(problem);
   return t.verdict.missed({ distance: format.distance(distance(guess.position, place)) });
 }
