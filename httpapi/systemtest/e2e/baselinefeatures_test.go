@@ -69,4 +69,8 @@ func (b *baselineRun) useFeatures(id string, finalized bool) (reads []string) {
 // addedSettings are the settings of a hunt that the baseline lacks, each with its name in the rejection.
 var addedSettings = []struct{ feature, settings string }{
 	{"the field keep_metadata", `"keep_metadata": false`},
+	{"the field notation", `"notation": "natural"`},
+	{"the field misses", `"misses": "free"`},
+	{"the field penalties_in", `"penalties_in": "all"`},
+	{"the field verdicts", `"verdicts": "after_end", "leaderboard": "none", "attempts": {"limit": 1, "then": "continue"}`},
 }
