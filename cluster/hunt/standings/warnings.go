@@ -16,8 +16,9 @@ import (
 	"cairn/fsm/message"
 )
 
-// Some changes leave the recorded results as they are, but erase data, or decide about play that is still on phones.
-// They need a confirmation too. A request has only one confirmation, so its rejection names all consequences at once.
+// Some changes leave the recorded results as they are, but erase data, reveal verdicts, or decide about play that is
+// still on phones. They need a confirmation too. A request has only one confirmation, so its rejection names all
+// consequences at once.
 
 // AddWarnings extends compared, a result of CheckChange, by the other consequences of replacing a hunt's rules.
 func AddWarnings(
@@ -31,6 +32,7 @@ func AddWarnings(
 	ctx, cancel := limitComparison(ctx)
 	defer cancel()
 	warnings := warnOfErasure(ctx, e, h.Ref(), before, after)
+	warnings = append(warnings, warnOfVerdicts(ctx, e, h.Ref(), before, after)...)
 	ofPhones, err := warnOfPhones(ctx, e, h, before, after)
 	if err != nil && !needed {
 		return afterFailedRead(err)
@@ -93,6 +95,25 @@ func warnOfErasure(
 			"so teams' photos, positions and nicknames would be erased at once")}
 	}
 	return nil
+}
+
+// warnOfVerdicts reports a change that turns a test into practice while pupils take it. A teacher need not intend that:
+// a lesson's default changes with any setting that would reveal verdicts, such as a second attempt at one question.
+func warnOfVerdicts(
+	ctx context.Context, e engine.Engine, hunt fsm.HuntRef, before, after *rules.Hunt,
+) []message.Message {
+	running := after.State == rules.Open || after.State == rules.Paused
+	if !before.VerdictsAfterEnd || after.VerdictsAfterEnd || !running {
+		return nil
+	}
+
+	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: hunt}, engine.Strong, view.GetStats{})
+	hasAnswers := func(s view.Stats) bool { return s.Submissions != [view.Verdicts]int{} }
+	if err == nil && !slices.ContainsFunc(parts, hasAnswers) {
+		return nil
+	}
+	return []message.Message{message.New("the test would become practice, " +
+		"so teams would see at once which of their answers are right")}
 }
 
 // warnOfPhones reports a change that decides about play which the server has not judged yet.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/document/answer"
 )
 
 // minRegistrationCode is the length below which a registration code gets a warning.
@@ -31,14 +30,9 @@ func warnOpenRegistration(w *report, d *document.Document) {
 
 func warnPrivacy(w *report, d *document.Document) {
 	warnStrayField(w, "privacy.notice", d.Privacy.Notice)
-	personal := func(c document.Clue) bool { return c.UsesPosition() || c.TakesUpload() || c.HasKind(answer.Open) }
-	switch retain := d.Privacy.Retain.String(); {
-	case retain == "" && slices.ContainsFunc(d.Clues, personal):
-		w.add("privacy.retain", "is not set, so players' photos and positions are kept until you erase them; "+
-			"choose how long to keep them")
-	case d.Privacy.Retain.Period > 0 && d.Privacy.Retain.Period < 24*time.Hour:
+	if retain := d.Privacy.Retain; retain.Period > 0 && retain.Period < 24*time.Hour {
 		w.add("privacy.retain", "%s is less than a day (m is minutes), so teams may be signed out "+
-			"and their photos erased before you have judged them", retain)
+			"and their photos erased before you have judged them", retain.String())
 	}
 }
 

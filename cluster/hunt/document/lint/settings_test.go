@@ -8,10 +8,7 @@ import (
 func TestRetainWarnings(t *testing.T) {
 	const photo = `"answers":[{"kind":"photo"}]`
 	for _, tt := range []struct{ privacy, clue, want string }{
-		{``, `"answers":["x"],"location":{"lat":1,"lon":2}`, ""},
-		{``, `"answers":["x"],"location":{"lat":1,"lon":2,"required_within_m":50}`, "is not set"},
-		{``, `"answers":[{"kind":"geo","lat":1,"lon":2}]`, "is not set"},
-		{``, photo, "is not set"},
+		{``, photo, ""},
 		{`"retain":"forever"`, photo, ""},
 		{`"retain":"90d"`, photo, ""},
 		{`"retain":"3m"`, photo, "less than a day"},

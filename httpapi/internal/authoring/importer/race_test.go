@@ -47,9 +47,7 @@ func TestPointCourses(t *testing.T) {
 func TestLoopHasNoWarning(t *testing.T) {
 	files, _ := example(t, "kml-maprun")
 	for _, w := range lint.Warnings(t.Context(), mustRead(t, string(files[0].Data)).Document) {
-		if w.Path != "privacy.retain" { // which only the organizer can choose
-			t.Errorf("%s %s", w.Path, w.Detail)
-		}
+		t.Errorf("%s %s", w.Path, w.Detail)
 	}
 }
 
