@@ -29,8 +29,10 @@ func TestRules(t *testing.T) {
 	solved := func(i uint16) rules.Cond { return rules.Cond{Op: rules.Solved, Clue: i} }
 	two := rules.Cond{Op: rules.AtLeast, K: 1, Of: []rules.Cond{solved(0)}}
 	want := &rules.Hunt{
-		State:        rules.Paused,
-		HuntSettings: rules.HuntSettings{StartsAt: 1e6, EndsAt: 2e6, UnrankedAfterEnd: true, FinishClue: "b"},
+		State: rules.Paused,
+		HuntSettings: rules.HuntSettings{
+			StartsAt: 1e6, EndsAt: 2e6, UnrankedAfterEnd: true, FinishClue: "b", PenaltiesInAllTimes: true,
+		},
 		Registration: true,
 		Ranking:      []rules.Criterion{rules.ByFinish, rules.BySolves},
 		Clues: []rules.Clue{

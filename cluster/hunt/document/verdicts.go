@@ -102,6 +102,6 @@ func (v *validator) checkVerdicts(d *Document) {
 		return
 	}
 	if p := d.RevealsVerdicts(); p != nil {
-		v.problem(p.Path, "%s, or set verdicts to at_once", p.Detail)
+		v.problem(p.Path, "%s, or show the verdicts at once", p.Detail)
 	}
 }

@@ -57,7 +57,7 @@ func TestLessonIsATestUnlessASettingRevealsVerdicts(t *testing.T) {
 		}
 
 		_, err = document.Parse(source(`"verdicts":"after_end",`))
-		advises := err != nil && strings.Contains(err.Error(), "or set verdicts to at_once")
+		advises := err != nil && strings.Contains(err.Error(), "or show the verdicts at once")
 		if (tt.path == "" && err != nil) || (tt.path != "" && !advises) {
 			t.Errorf("%s with after_end: %v", source(""), err)
 		}

@@ -137,8 +137,8 @@ func TestWithdrawalsAreOnlyForPhotoHunts(t *testing.T) {
 		wedding:                            true,
 		missions:                           false,
 		`"finish_clue":"dance",` + wedding: false,
-		`"clock":{"limit":"1h","late_penalty":{"points":5,"per":"1m"}},` + wedding: false,
-		`"attempts":{"cost":20,"only_if_solved":true},` + wedding:                  false,
+		`"clock":{"start":"hunt","late_penalty":{"points":5,"per":"1m"}},` + wedding: false,
+		`"attempts":{"cost":20,"only_if_solved":true},` + wedding:                    false,
 	} {
 		withRally(t, func(t *testing.T, h *testHunt) {
 			h.edit(fields)
