@@ -208,14 +208,14 @@ func checkETags(t *testing.T, proxy string) {
 	}
 	for i, want := range []int{http.StatusOK, http.StatusPreconditionFailed} { // the second time the tag is stale
 		doc := strings.Replace(twoClues, "friend", fmt.Sprint("foe", i), 1)
-		resp, body := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(doc), "If-Match", tag)
+		resp, body := send(t, "PUT", proxy+"/v1/hunts/maze?confirm=true", strings.NewReader(doc), "If-Match", tag)
 		if resp.StatusCode != want {
 			t.Errorf("PUT with If-Match %s: %s, want %d\n%s", tag, resp.Status, want, body)
 		}
 	}
 	resp, _ := send(t, "GET", proxy+"/v1/hunts/maze", nil)
 	unquoted := strings.ReplaceAll(resp.Header.Get("ETag"), `"`, "") // by a shell
-	mustRun(t, proxy, "hunt", "update", "-f", written(t, "maze.json", twoClues), "--if-match", unquoted)
+	mustRun(t, proxy, "hunt", "update", "-f", written(t, "maze.json", twoClues), "--if-match", unquoted, "--yes")
 }
 
 // send makes a request as an admin that accepts gzip. Headers are pairs.

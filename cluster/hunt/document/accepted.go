@@ -49,6 +49,6 @@ func (unstated Defaults) ParseEdit(ctx context.Context, data, base []byte) (*Doc
 
 // lacks reports whether p has no such problem, on any line.
 func (p Problems) lacks(problem Problem) bool {
-	same := func(q Problem) bool { return q.Path == problem.Path && q.Detail.Text == problem.Detail.Text }
+	same := func(q Problem) bool { return q.Path == problem.Path && q.Detail == problem.Detail }
 	return !slices.ContainsFunc(p, same)
 }

@@ -89,17 +89,31 @@ func readLatePenalty(in inputValue, p *LatePenalty) {
 	}
 }
 
-// SwitchesToTeamStart reports whether an edit of previous, which may be nil, makes teams start their own clocks,
-// although the document does not say so. That happens, for example, if the edit adds a time limit.
-func (d *Document) SwitchesToTeamStart(previous *Document) bool {
-	return previous != nil && !previous.Clock.TeamStart && d.Clock.TeamStart && slices.ContainsFunc(d.settings, isStart)
+// DefaultSwitchesStart reports whether an edit of previous, which may be nil, changes who starts the teams' clocks,
+// although the document does not say so. That happens, for example, if the edit adds a time limit, or starts_at.
+func (d *Document) DefaultSwitchesStart(previous *Document) bool {
+	if previous == nil || previous.Clock.TeamStart == d.Clock.TeamStart || d.DefaultsInForce() == FirstDefaults {
+		return false
+	}
+	if i := slices.IndexFunc(d.settings, isStart); i >= 0 {
+		return d.settings[i].filled != ""
+	}
+	return !d.Clock.TeamStart && d.timesTeams()
 }
 
-// KeepHuntStart writes `clock.start: hunt` in place of the default. Teams that have played cannot press Start, so
-// their clocks must go on as they are. It must be called before the document is shared between goroutines.
-func (d *Document) KeepHuntStart() {
-	d.Clock.TeamStart = false
-	d.settings[slices.IndexFunc(d.settings, isStart)].filled = ""
+// WriteStart states who starts the teams' clocks, in place of the default. It must be called before the document is
+// shared between goroutines.
+func (d *Document) WriteStart(byTeam bool) {
+	d.Clock.TeamStart = byTeam
+	d.Clock.Enabled = d.Clock.Enabled || byTeam
+	if d.DefaultsInForce() > FirstDefaults {
+		d.settings = append(slices.DeleteFunc(d.settings, isStart), setting{path: "clock.start"})
+	}
+}
+
+// timesTeams reports whether it matters when a team's clock starts.
+func (d *Document) timesTeams() bool {
+	return d.HasTimeLimit() || slices.Contains(d.Ranking, "elapsed")
 }
 
 func isStart(s setting) bool { return s.path == "clock.start" }

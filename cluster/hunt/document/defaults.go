@@ -78,8 +78,7 @@ func fillDefaults(f *filler, d *Document) {
 	// The clock. Any of its values gives the hunt a clock, with which the finish ends a team's play.
 	hunt.set("clock.start", "team", isOccasion(Party))
 	hunt.set("clock.start", "team", // otherwise a team's time would run from the evening on which staff enter it
-		when(d.StartsAt == 0, "there is no `starts_at`").
-			and(d.HasTimeLimit() || slices.Contains(d.Ranking, "elapsed"), "time is limited, or `elapsed` ranks"))
+		when(d.StartsAt == 0, "there is no `starts_at`").and(d.timesTeams(), "time is limited, or `elapsed` ranks"))
 	hunt.set("clock.offline_times", "claimed", // otherwise the first team to find a signal would win
 		when(d.Offline == OfflineAll, "`offline` is `all`").
 			and(d.Clock.Enabled || d.FinishClue == "", "there is a `clock` or no `finish_clue`"))

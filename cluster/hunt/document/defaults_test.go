@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cairn/fsm/feature"
+	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 )
 
@@ -213,5 +214,24 @@ func TestFilledJSON(t *testing.T) {
 	hasClue := len(got.Clues) == 1 && got.Clues[0].ID == "a" && got.Clues[0].Attempts.Limit == 1
 	if got.Defaults != 2 || got.Matching != "" || got.Clock.Start != "team" || !hasClue {
 		t.Errorf("got %s", d.FilledJSON())
+	}
+}
+
+func TestKeyWithoutItsEndingIsNotAccepted(t *testing.T) {
+	for _, tt := range []struct {
+		fields, key, guess string
+		want               game.Match
+	}{
+		{"", "Paris", "Pari", game.FreeTypo},
+		{"", "news", "new", game.FreeTypo},
+		{"languages: [de],", "Wien", "Wie", game.FreeTypo},
+		{"", "egg", "eggs", game.Correct},
+		{"occasion: party,", "eggs", "egg", game.Correct},
+		{"defaults: 1, matching: forgiving, on_typo: ask,", "eggs", "egg", game.Correct},
+	} {
+		d := parseHunt(t, LatestDefaults, tt.fields+"clues: [{id: a, answers: ["+tt.key+"]}]")
+		if got := matchText(NewMatcher(d), "a", tt.guess).Match; got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
 	}
 }

@@ -283,5 +283,14 @@ func (d *Document) InForceYAML() []byte {
 			d.settings = append(d.settings, setting{path: f.name})
 		}
 	}
+
+	// These values decide results too. A hunt without a clock gets none of its fields, which would give it one.
+	d.explicitRanking = true
+	d.Solutions = cmp.Or(d.Solutions, "on_close")
+	d.settings = append(d.settings, setting{path: "registration"})
+	if d.Clock.Enabled {
+		d.Clock.Grace = d.Grace()
+		d.settings = append(d.settings, setting{path: "clock.start"}, setting{path: "clock.grace"})
+	}
 	return d.YAML()
 }

@@ -51,6 +51,15 @@ func (d *Document) RevealsVerdicts() *Problem {
 	return nil
 }
 
+// PracticeByDefault returns why a lesson that says nothing about its verdicts is no test, and nil for any other hunt.
+func (d *Document) PracticeByDefault() *Problem {
+	isChosen := d.VerdictsAfterEnd || slices.Contains(d.settings, setting{path: "verdicts"})
+	if d.Occasion != Lesson || d.DefaultsInForce() == FirstDefaults || isChosen {
+		return nil
+	}
+	return d.RevealsVerdicts()
+}
+
 // clueRevealsVerdicts returns the name of a field of c that reveals verdicts, and why. The name is empty if c has no
 // such field. onRoute means that other clues wait for c.
 func (d *Document) clueRevealsVerdicts(c *Clue, onRoute bool) (field string, detail message.Message) {

@@ -31,6 +31,9 @@ func (e *Editor) CreateCopy(
 		doc.PrepareCopy()
 		if in.StartsAt != 0 {
 			doc.Reschedule(in.StartsAt, assumedStart(source))
+			if doc.Clock.TeamStart { // with a date, the default would start all clocks together
+				doc.WriteStart(true)
+			}
 		}
 	})
 	if err != nil {

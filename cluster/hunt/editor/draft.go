@@ -170,12 +170,12 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 		}
 	}
 	deleted := doc.KeepDeleted(previous, mayHavePlay)
-	switchesStart := doc.SwitchesToTeamStart(previous)
+	switchesStart := doc.DefaultSwitchesStart(previous)
 	if (renamed || deleted || switchesStart) && in.HasTeams == nil {
 		return &completed{DependsOnTeams: true}, nil
 	}
-	if switchesStart && in.Played {
-		doc.KeepHuntStart()
+	if switchesStart && in.Played { // the clocks of teams that have played, or wait to start, must go on as they are
+		doc.WriteStart(previous.Clock.TeamStart)
 	}
 
 	doc.ID = in.ID

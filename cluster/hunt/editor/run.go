@@ -47,6 +47,8 @@ func (e *Editor) CreateRun(
 		doc.Reschedule(newStart, assumedStart(source))
 		if startsByHand {
 			doc.StartsAt = 0
+		} else if doc.Clock.TeamStart { // with a date, the default would start all clocks together
+			doc.WriteStart(true)
 		}
 	})
 	if err != nil {

@@ -108,8 +108,7 @@ func warnOfVerdicts(
 	}
 
 	parts, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: hunt}, engine.Strong, view.GetStats{})
-	hasAnswers := func(s view.Stats) bool { return s.Submissions != [view.Verdicts]int{} }
-	if err == nil && !slices.ContainsFunc(parts, hasAnswers) {
+	if err == nil && !slices.ContainsFunc(parts, func(s view.Stats) bool { return s.Teams > 0 }) {
 		return nil
 	}
 	return []message.Message{message.New("the test would become practice, " +

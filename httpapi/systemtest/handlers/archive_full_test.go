@@ -51,8 +51,11 @@ func (p festivalPlay) document() string {
 	if extra == "" {
 		fields += pick(p, "", `"revoked_clues":["extra"],`)
 	}
-	fields += pick(p, "", `"offline":"sealed",`, `"offline":"all",`)
-	return fmt.Sprintf(festival, mediaID("a map"), fields, pick(p, "arrival", "claimed"), 1+p.IntN(20),
+	offline, times := pick(p, "", `"offline":"sealed",`, `"offline":"all",`), pick(p, "arrival", "claimed")
+	if offline == "" {
+		times = "arrival"
+	}
+	return fmt.Sprintf(festival, mediaID("a map"), fields+offline, times, 1+p.IntN(20),
 		pick(p, "a", "b"), pick(p, "word", "flag"), extra)
 }
 

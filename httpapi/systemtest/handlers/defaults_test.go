@@ -121,6 +121,31 @@ func TestOlderHuntKeepsItsDefaults(t *testing.T) {
 	}
 }
 
+func TestDateKeepsWhoStartsTheClocks(t *testing.T) {
+	const race = `"clock":{"limit":"1h"},"clues":[{"id":"a","answers":["x"]}]`
+	withTimedHunt(t, race, func(t *testing.T, h *timedHunt) {
+		h.add("early", "late")
+		h.start("early")
+		h.solve("a", "early")
+
+		var copied rest.Hunt
+		date := withTimes(`{"starts_at":"@24h"}`)
+		h.must(t, &copied, "POST", "/v1/hunts/h/copies", apitest.Organizer, date)
+		edited := h.update(`"starts_at":"@-3h",` + race)
+		again := h.update(`"starts_at":"@-3h",` + race)
+		for _, hunt := range []rest.Hunt{copied, edited, again} {
+			if !bytes.Contains(hunt.Document, []byte(`"start":"team"`)) {
+				t.Errorf("version %d of %s is %s", hunt.Version, hunt.ID, hunt.Document)
+			}
+		}
+	})
+
+	h := newTestHunt(t, race)
+	if run := h.runAgain(t, "h", `{"starts_at":"2031-02-03T10:00:00Z"}`); !bytes.Contains(run.Document, []byte(`"team"`)) {
+		t.Errorf("the run is %s", run.Document)
+	}
+}
+
 func TestMistakeRejectsANewHunt(t *testing.T) {
 	s := newServer(t)
 	file := testDocument(`"release_grace":"1h","clues":[{"id":"a","answers":["x"]}]`)

@@ -364,13 +364,12 @@ func TestReopenedTestWithholdsVerdictsAgain(t *testing.T) {
 func TestEditThatRevealsVerdictsAsks(t *testing.T) {
 	withTimedHunt(t, planetTest, func(t *testing.T, h *timedHunt) {
 		practice := testDocument(planetTest + `,"attempts":{"limit":2}`)
-		h.add("ada")
 		if a := h.try("PUT", "", practice); a.needsConfirmation() {
-			t.Errorf("an edit before the first answer got %s", a.body)
+			t.Errorf("an edit before the first pupil got %s", a.body)
 		}
 
 		h.update(planetTest)
-		h.guess("ada", "planet", "Mars")
+		h.add("ada")
 		h.wantText(h.try("PUT", "", practice), "changes_results", "the test would become practice")
 	})
 }

@@ -41,7 +41,7 @@ var mutableClues = []struct {
 	},
 	{
 		"choice",
-		[3]string{choiceAnswers + `"x"}]`, choiceAnswers + `"x"},{"kind":"choice","value":"y"}]`, choiceAnswers + `"z"}]`},
+		[3]string{anyChoice + `"x"}]`, anyChoice + `"x"},{"kind":"choice","value":"y"}]`, anyChoice + `"z"}]`},
 		[]string{`"answer":"x"`, `"answer":"y"`, `"answer":"z"`},
 	},
 	{
@@ -146,3 +146,6 @@ func TestRejudgeEqualsPlay(t *testing.T) {
 		}
 	})
 }
+
+// anyChoice is choiceAnswers for a clue at which a team can try every choice.
+const anyChoice = `"attempts":{"limit":"none"},` + choiceAnswers

@@ -215,7 +215,13 @@ func (r *textReader) compareWords(answer, guess []token, allowed tolerance) like
 	for i := range answer {
 		switch a, g := &answer[i], &guess[i]; {
 		case sameWord(a, g):
-		case r.isPlural(a, g) || r.isPlural(g, a):
+		case r.isPlural(a, g):
+			result = min(result, inflected)
+		case r.isPlural(g, a):
+			// No rule tells the plural "eggs" from the name "Paris", so a guess without the ending counts as a typo.
+			if r.notation.isNatural() {
+				result = misspelled
+			}
 			result = min(result, inflected)
 		case allowed != tolerance{} && r.areIrregularForms(a, g): // a quiz may ask for the plural, with `typos: 0`
 			result = min(result, inflected)

@@ -55,6 +55,27 @@ func limitsAttempts(d *document.Document, c *document.Clue) bool {
 	return attempts > 0
 }
 
+// warnChoice reports a choice that has more than one attempt only because the hunt sets a limit, which its author may
+// have meant for typed answers.
+func warnChoice(w *report, d *document.Document, path string, c *document.Clue) {
+	attempts, _ := d.Allowance(c)
+	price := d.WrongAnswer(c)
+	isInherited := c.Attempts.Limit == document.OrNone[int]{}
+	coversAll := attempts == 0 || int(attempts) >= len(c.Choices)
+	if len(c.Choices) > 1 && isInherited && coversAll && price.Cost == 0 && price.Penalty == 0 {
+		w.add(under(path, "attempts"),
+			"a team can try every choice; allow one attempt, and let teams continue after a wrong answer")
+	}
+}
+
+// warnPractice reports a lesson that is no test, although its author has not chosen that.
+func warnPractice(w *report, d *document.Document) {
+	if p := d.PracticeByDefault(); p != nil {
+		w.add(p.Path, "makes the lesson practice, in which pupils can try answers under a second name: "+
+			"%s, or show the verdicts at once", p.Detail)
+	}
+}
+
 // warnQuiz reports likely mistakes with clues that continue.
 func warnQuiz(w *report, d *document.Document) {
 	for i := range d.Clues {

@@ -60,6 +60,7 @@ func Warnings(ctx context.Context, d *document.Document) document.Problems {
 		warnInnerEmphasis(&w, under(path, "prompt"), c.Prompt)
 		warnInnerEmphasis(&w, under(path, "solution"), c.Solution)
 		warnAnswers(ctx, &w, d, path, c)
+		warnChoice(&w, d, path, c)
 		warnLocation(&w, path, c)
 		warnArrival(&w, path, c)
 	}
@@ -71,6 +72,7 @@ func Warnings(ctx context.Context, d *document.Document) document.Problems {
 	warnKeys(&w, d)
 	warnOrder(&w, d)
 	warnQuiz(&w, d)
+	warnPractice(&w, d)
 	warnTimeDecay(&w, d)
 	warnReleaseGrace(&w, d)
 	warnPlaces(ctx, &w, d)

@@ -65,3 +65,25 @@ func TestVisitorsCanShareWithoutACode(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestSettingsThatUndoADefault(t *testing.T) {
+	const (
+		choice = "choices: [{id: a, text: Oslo}, {id: b, text: Bergen}], answers: [{kind: choice, value: a}]"
+		parts  = "clues: [{id: a, require: all, answers: [red, white]}]"
+	)
+	for fields, want := range map[string]string{
+		"attempts: {limit: 3}, clues: [{id: a, " + choice + "}]":          "clues[0].attempts",
+		"attempts: {limit: 3, cost: 5}, clues: [{id: a, " + choice + "}]": "",
+		"clues: [{id: a, attempts: {limit: 3}, " + choice + "}]":          "",
+		"occasion: lesson, " + parts:                                      "clues[0].require",
+		"occasion: lesson, verdicts: at_once, " + parts:                   "",
+	} {
+		got := ""
+		for _, w := range Warnings(t.Context(), mustParse(t, "{id: h, "+fields+"}")) {
+			got += w.Path
+		}
+		if got != want {
+			t.Errorf("%s: got warnings at %q, want %q", fields, got, want)
+		}
+	}
+}

@@ -63,7 +63,7 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 
 	var created bool
 	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON(), client.SaveCreated(&created))
-	if rejectsDefaults(err) {
+	if rejectsDefaults(doc, err) {
 		doc.DropDefaultsVersion()
 		h, err = client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON(), client.SaveCreated(&created))
 	}
@@ -89,10 +89,11 @@ func createHunt(ctx context.Context, a *command.App, c *client.Client, file stri
 	})
 }
 
-// rejectsDefaults reports whether a node of version 2.1 has rejected the field defaults, which every imported file has.
-// Such a node gives an unknown field no code of its own.
-func rejectsDefaults(err error) bool {
-	return err != nil && strings.Contains(err.Error(), `unknown field "defaults"`)
+// rejectsDefaults reports whether a node of version 2.1 may have rejected the field defaults, which every imported file
+// has. Such a node gives an unknown field no code of its own. This program has found the document valid, so any other
+// reason to reject it also applies without that field.
+func rejectsDefaults(doc *document.Document, err error) bool {
+	return doc.Defaults != 0 && fsm.KindOf(err) == fsm.Invalid
 }
 
 func huntUpdate(a *command.App) *cobra.Command {
@@ -182,7 +183,7 @@ func updateHunt(ctx context.Context, a *command.App, c *client.Client, file, eta
 		return err
 	}
 	h, err := replaceHunt(ctx, c, hunt, doc.JSON(), etag, revoke)
-	if rejectsDefaults(err) {
+	if rejectsDefaults(doc, err) {
 		doc.DropDefaultsVersion()
 		h, err = replaceHunt(ctx, c, hunt, doc.JSON(), etag, revoke)
 	}
