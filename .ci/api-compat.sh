@@ -24,7 +24,8 @@ event_types httpapi/internal/openapi/openapi.json >"$dir/event-types"
 for released in "${releases[@]}"; do
 	echo "==> Comparing the API with $released"
 	jq -f .ci/oasdiff/normalize.jq "$released" >"$dir/released.json"
-	"${GO:-go}" tool -modfile=.ci/oasdiff/go.mod oasdiff breaking --fail-on WARN --err-ignore .ci/oasdiff/accepted.txt \
+	"${GO:-go}" tool -modfile=.ci/oasdiff/go.mod oasdiff breaking --fail-on WARN \
+		--err-ignore .ci/oasdiff/accepted.txt --warn-ignore .ci/oasdiff/accepted.txt \
 		--severity-levels .ci/oasdiff/severity-levels.txt "$dir/released.json" "$dir/current.json"
 
 	# To oasdiff, a response that loses one of its alternatives is compatible. But a client may wait for that event.
