@@ -6,6 +6,7 @@ import { editor as editorText } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { FIRST_DEFAULTS, inForce, versionOf } from '../data/inForce';
 import { Menu, toast } from '../ui';
+import { withChanged, withCopy, withMoved, without } from './changes';
 import { DeleteDialog } from './dialogs';
 import { ClueForm } from './forms/ClueForm';
 import { IdField } from './forms/fields';
@@ -14,13 +15,11 @@ import { Review } from './forms/Review';
 import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
 import { WhyPractice } from './forms/Verdicts';
-import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
+import { asObject, Cursor, type JsonObject } from './json';
 import * as items from './items';
 import { LanguageBar } from './LanguageBar';
-import { languagesOf, withTranslation } from './languages';
-import { cluesToReview, lacksAnswer, withoutSettledReview } from './review';
+import { cluesToReview, lacksAnswer } from './review';
 import { readStats } from './server';
-import { hasOwnSheet, withArrival, withOwnSheet } from './stations';
 import type { ViewProps } from './view';
 
 export function Inspector(props: ViewProps & { onBack: () => void }) {
@@ -51,13 +50,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
     }
     // An upload may end after the item has moved, so it is looked up by its id.
     const at = new Cursor(item, [list, index], (change, source) =>
-      editor.edit((latest) => {
-        const path = [list, items.indexOf(latest, list, id)];
-        if (path[1] === -1) return latest;
-
-        const before = asObject(getIn(latest, path));
-        return asObject(setIn(latest, path, withoutSettledReview(before, asObject(change(before)))));
-      }, source),
+      editor.edit((latest) => withChanged(latest, list, id, (before) => asObject(change(before))), source),
     );
     function rename(to: string) {
       firstIds.set(to, firstId);
@@ -119,21 +112,12 @@ function ItemMenu({
   const [asking, setAsking] = useState<{ solved?: number }>();
   const siblings = items.itemsOf(document, list).filter((other) => other.round === item.round);
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
-  const rearrange = (change: (latest: JsonObject) => JsonObject) =>
-    editor.edit((latest) => items.renumber(latest, change(latest), editorText.outline.newClue));
-  const moveTo = (other: JsonObject) => rearrange((latest) => items.move(latest, list, id, items.idOf(other)));
+  const moveTo = (other: JsonObject) => editor.edit((latest) => withMoved(latest, list, id, items.idOf(other)));
   function duplicate() {
-    const [first = 'und', ...others] = languagesOf(document);
-    const named = withTranslation(item.title, [first, ...others], first, editorText.outline.copy({ title }));
-    // The name of a clue without a title comes from its task. As a title, it would be shown where the task must not be.
-    const untitled = list === 'clues' && !item.title;
     const original = items.itemsOf(written, list)[items.indexOf(written, list, id)]!;
-    const copy = items.copyOf(original, items.newId(list === 'clues' ? 'clue' : 'round'), untitled ? undefined : named);
-    editor.edit((latest) => {
-      const added = items.insert(latest, list, copy, id);
-      return hasOwnSheet(latest, item) ? withOwnSheet(added, copy) : added;
-    });
-    select({ list, id: items.idOf(copy) });
+    const copy = items.newId(list === 'clues' ? 'clue' : 'round');
+    editor.edit((latest) => withCopy(latest, list, original, copy));
+    select({ list, id: copy });
   }
   async function askOrRemove() {
     if (list !== 'clues' || items.indexOf(base.document, list, id) < 0) return remove(false);
@@ -143,10 +127,7 @@ function ItemMenu({
     else setAsking({ solved });
   }
   function remove(revoke: boolean) {
-    rearrange((latest) => {
-      const tidied = item.arrive ? withArrival(latest, id) : latest;
-      return revoke ? items.revoke(tidied, id) : items.remove(tidied, list, id);
-    });
+    editor.edit((latest) => without(latest, list, id, revoke));
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
     toast(editorText.outline.deleted({ title }));

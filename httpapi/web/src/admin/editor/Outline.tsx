@@ -5,13 +5,12 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { firstWords } from '../data/title';
 import { SearchBox } from '../ui';
-import { asPartyClue } from '../hiding/party';
 import { AdvancedSwitch, type AdvancedState } from './advanced';
+import { newClue } from './changes';
 import type { Editor } from './editor';
 import { ProblemIcon, type Problem } from './forms/problems';
 import { asText, type JsonObject } from './json';
 import {
-  DEFAULT_POINTS,
   clueNumbers,
   groups,
   idOf,
@@ -51,11 +50,7 @@ export function Outline(props: ViewProps & { advanced: AdvancedState }) {
     const first = list === 'clues' ? 'prompt' : 'title';
     select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].${first}` });
   }
-  function addClue() {
-    const points = document.occasion === 'lesson' ? 1 : DEFAULT_POINTS;
-    const clue = { id: newId('clue'), round, points, answers: [''] };
-    add('clues', document.occasion === 'party' ? asPartyClue({ ...clue, answers: [{ kind: 'code' }] }) : clue);
-  }
+  const addClue = () => add('clues', newClue(document, round));
   const addRound = () =>
     add('rounds', {
       id: newId('round'),
