@@ -98,6 +98,7 @@ type StateStream struct {
 	// In a dynamic hunt, new standings mean that clues may have new values; see valuesDue.
 	lastStandings   *standings.Leaderboard
 	standingsSeenAt time.Time // when the stream first saw lastStandings
+	ownValuesAt     time.Time // from when the cached values are sure to include the team's last solve
 }
 
 // noticeRule is a notice that is addressed to the team. If clue is set, the notice is visible only while the team has
@@ -301,6 +302,12 @@ func (s *StateStream) isOutdated() bool {
 // clues. That is valuesInterval after the last read. If the values cannot have changed, it returns the time that is
 // maxSleep from now.
 func (s *StateStream) valuesDue() time.Time {
+	// The read that showed the team's own solve took its values from a cache, which may predate that solve. The team
+	// would then lack its bonus, so it is read again as soon as the cache has expired.
+	if s.readAt.Before(s.ownValuesAt) {
+		return s.ownValuesAt
+	}
+
 	// The last read took its values from a cache. The cache may have lacked the solves of the preceding cache.MaxAge,
 	// or any number of solves if it was outdated because a partition was unavailable.
 	outdated := s.state.dynamic && s.state.values.Outdated
@@ -413,6 +420,9 @@ func (s *StateStream) replaceState(ctx context.Context, c *Changes, r *teamRead)
 	}
 	old := s.state
 	s.state = newState(r, hunt, overview, shown, h)
+	if s.state.dynamic && old != nil && old.team.Solves != s.state.team.Solves {
+		s.ownValuesAt = time.Now().Add(cache.MaxAge)
+	}
 	had := s.sent.parts
 	has := digestsOf(s.state, overview, shown, h)
 

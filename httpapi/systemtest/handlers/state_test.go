@@ -717,6 +717,24 @@ func TestSolveInADynamicHuntHasItsValueAtOnce(t *testing.T) {
 	})
 }
 
+// The solves of other teams reach a phone only every 10 s, and the cached values predate the team's own solve.
+func TestOwnSolveBringsItsBonus(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		s.useBubbleTime()
+		s.organize("PUT", "", `{"id":"maze","clues":[{"id":"gate","answers":["friend"],"points":10,"first_solves":[5]}]}`)
+		f := s.phone("maze", "red", red).connect()
+		s.elapse(25 * time.Second) // until the values have settled
+		s.freshState(f)            // which leaves the values in the cache
+
+		f.send(guessMessage("k", `{"clue":"gate","answer":"friend"}`))
+		s.elapse(1500 * time.Millisecond)
+
+		if score, solves := f.state.Team.Score, f.state.Clues[0].Solved; score != 15 || solves != 1 {
+			t.Errorf("the phone shows %d points and %d solves, want 15 and 1", score, solves)
+		}
+	})
+}
+
 // An earlier end takes a solve away. The clue has no points, so the leaderboard does not show that counts have changed.
 func TestEditRefreshesTheCountsOfSolves(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
