@@ -215,7 +215,7 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	contains := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
 	matches := func(t *state.Team) bool {
 		if q.WholeName {
-			return strings.EqualFold(t.Name, q.Search)
+			return slices.EqualFunc(strings.Fields(t.Name), strings.Fields(q.Search), strings.EqualFold)
 		}
 		return contains(string(t.ID)) || contains(t.Name) || contains(t.Division)
 	}

@@ -285,7 +285,7 @@ type ListTeams struct {
 	Search string     `cbor:"1,keyasint,omitempty"` // a part of the id, name or division, in any case
 	After  fsm.TeamID `cbor:"2,keyasint,omitempty"`
 	Limit  int        `cbor:"3,keyasint,omitempty"`
-	// WholeName lists only the teams whose name equals Search, in any case.
+	// WholeName lists only the teams whose name has the words of Search, in any case and with any spacing.
 	WholeName bool `cbor:"215,keyasint,omitempty"`
 }
 

@@ -322,6 +322,7 @@ func TestRegistrationChecksTheName(t *testing.T) {
 		{"1", `{"name":"Night Owls","check_name":true}`, 201},
 		{"1", `{"name":"Night Owls","check_name":true}`, 200}, // a retry finds its own team
 		{"2", `{"name":"night owls","check_name":true}`, 409},
+		{"5", `{"name":" night \u00a0owls","check_name":true}`, 409},
 		{"3", `{"name":"Owls","check_name":true}`, 201},
 		{"4", `{"name":"Night Owls"}`, 201},
 	} {
