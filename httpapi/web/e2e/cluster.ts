@@ -82,6 +82,11 @@ export class Cluster {
     for (const log of logs) expect(log.match(/^panic: [^]{0,8000}/m)?.[0]).toBeUndefined();
   }
 
+  /** Returns the URL of the node that has a name. */
+  urlOf(name?: string): string | undefined {
+    return this.nodes.find((node) => node.name === name)?.http;
+  }
+
   /** Sends SIGKILL to the node at a URL. */
   async kill(http: string): Promise<void> {
     const { process } = this.nodes.find((node) => node.http === http)!;

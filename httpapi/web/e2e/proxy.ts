@@ -10,10 +10,12 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 export class Proxy {
   /** The nodes' base URLs, in order of preference. */
   upstreams: string[] = [];
+  /** By User-Agent, the order of the nodes for a device that has its own. */
+  readonly routes = new Map<string, string[]>();
   /** If set, the node that gets all requests to the API except sockets, whichever node has served the page. */
   apiUpstream?: string;
-  /** The method and path of every request that reached a node, by User-Agent. A guess on a socket counts as its POST. */
-  readonly log: { agent: string; request: string }[] = [];
+  /** The method and path of every request that reached a node, and that node. A guess on a socket counts as its POST. */
+  readonly log: { agent: string; request: string; upstream: string }[] = [];
   /** By User-Agent, the cookies cairn_node of its last WebSocket handshake. This proxy does not follow them. */
   readonly nodeCookies = new Map<string, string[]>();
   private readonly server = createServer((req, res) => void this.serve(req, res).catch(() => res.destroy()));
@@ -75,8 +77,8 @@ export class Proxy {
   }
 
   /** Connects to the first node that accepts a connection. */
-  private async dial(): Promise<{ upstream: string; node: Socket } | undefined> {
-    for (const upstream of this.upstreams) {
+  private async dial(agent: string): Promise<{ upstream: string; node: Socket } | undefined> {
+    for (const upstream of this.routes.get(agent) ?? this.upstreams) {
       const node = connect(Number(new URL(upstream).port), '127.0.0.1');
       if (await once(node, 'connect').catch(() => false)) return { upstream, node };
     }
@@ -91,9 +93,9 @@ export class Proxy {
     if (this.stalled.has(agent)) return;
     if (this.withoutSockets.has(agent)) return void client.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
 
-    const { upstream, node } = (await this.dial()) ?? {};
+    const { upstream, node } = (await this.dial(agent)) ?? {};
     if (!node || client.destroyed || this.cut.has(agent)) return void [client, node].map((end) => end?.destroy());
-    this.log.push({ agent, request: `GET ${req.url}` });
+    this.log.push({ agent, request: `GET ${req.url}`, upstream: upstream! });
     node.on('error', () => client.destroy()).on('end', () => client.end());
     client.on('close', () => node.destroy());
     const headers = Object.entries(req.headers).map(([name, value]) => `${name}: ${value}\r\n`);
@@ -104,7 +106,7 @@ export class Proxy {
     node.on('data', (chunk) => {
       if (this.stalled.has(agent)) return;
       // A result can be recognized, because a server does not mask its frames, and does not compress a small frame.
-      if (chunk.includes('{"result":')) this.log.push({ agent, request: guess });
+      if (chunk.includes('{"result":')) this.log.push({ agent, request: guess, upstream: upstream! });
       if (!chunk.includes('{"result":') || !this.trap?.pattern.test(guess)) return void client.write(chunk);
       this.trap.sprung(upstream!);
       this.trap = undefined;
@@ -122,7 +124,8 @@ export class Proxy {
     const body = await buffer(req);
     // Browsers send Fetch Metadata to loopback, but not to other hosts without HTTPS.
     if (req.url?.endsWith('?plain-http')) delete req.headers['sec-fetch-dest'];
-    for (const upstream of this.apiUpstream && line.includes('/v1/') ? [this.apiUpstream] : this.upstreams) {
+    const route = this.routes.get(agent) ?? this.upstreams;
+    for (const upstream of this.apiUpstream && line.includes('/v1/') ? [this.apiUpstream] : route) {
       const out = request(upstream + req.url, { method: req.method, headers: req.headers, agent: false }).end(body);
       res.on('close', () => out.destroy());
       const reply = await new Promise<IncomingMessage | NodeJS.ErrnoException>((resolve) =>
@@ -131,7 +134,7 @@ export class Proxy {
       if (reply instanceof Error && reply.code === 'ECONNREFUSED') continue;
       if (reply instanceof Error || this.failing?.test(line)) break;
 
-      this.log.push({ agent, request: line });
+      this.log.push({ agent, request: line, upstream });
       if (reply.statusCode === 200 && this.trap?.pattern.test(line)) {
         this.trap.sprung(upstream);
         this.trap = undefined;
