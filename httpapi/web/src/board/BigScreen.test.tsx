@@ -83,6 +83,15 @@ test('it keeps its division through a reload', async () => {
   expect(ranks()[0]).toContain('Team 2 ');
 });
 
+test('it says that a pause does not move the end', async () => {
+  await openScreen();
+
+  serveHunt({ state: 'paused', ends_at: new Date(Date.now() + 600 * SECOND).toISOString() });
+  await server.emit('hunt');
+
+  expect(screen.getByRole('banner')).toHaveTextContent(/The hunt still ends at .*Paused/);
+});
+
 test('it shows a pause and a lost connection, and catches up afterwards', async () => {
   await openScreen();
 

@@ -10,6 +10,15 @@ const FINAL_MINUTES = 5 * 60_000;
 export function Countdown({ hunt, deadline }: { hunt: Hunt; deadline?: string }) {
   const now = useNow();
   const phase = phaseOf(hunt, now);
+  if (phase === 'paused' && hunt.ends_at) {
+    return (
+      <p className="screen-clock">
+        <span className="eyebrow muted">{t.banner.stillEnds({ time: format.time(hunt.ends_at) })}</span>
+        <span className="screen-phase paused">{t.phase.paused}</span>
+      </p>
+    );
+  }
+
   const target = phase === 'upcoming' ? hunt.starts_at : phase === 'running' ? (deadline ?? hunt.ends_at) : undefined;
   if (!target) return <p className={`screen-phase ${phase}`}>{t.phase[phase]}</p>;
   const left = Math.max(Date.parse(target) - now, 0);

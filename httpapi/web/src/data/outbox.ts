@@ -59,6 +59,8 @@ export interface OutboxOptions {
   submit?(key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined;
   /** Resolves once a socket that has ended is replaced, or a guess should no longer wait for that. */
   awaitSocket?(): Promise<void>;
+  /** Called when the server has accepted an action, whose effect the state may lack. */
+  accepted?(): void;
   /** Whether a deadline is so near that a slow request could miss it. Then every guess claims its time. */
   nearDeadline?(): boolean;
   /** Whether the solve of a clue that the player has confirmed as the finish ends the team's play. */
@@ -193,6 +195,31 @@ export class Outbox {
     if (entry && (entry.status === 'accepted' || isLate(entry))) await this.table.modify(key, () => ({ hidden: true }));
     else await this.table.remove(key);
     await this.changed();
+  }
+
+  /**
+   * Stops the delivery of some photos, and returns those that the server may have recorded. It rejects with offline if
+   * that is unknown, and the entry then stays queued.
+   *
+   * Once a photo is uploaded, its submission may be on its way, and cannot be called back. A withdrawal that overtook
+   * it would find nothing to withdraw. So the outcome of the submission is awaited.
+   */
+  async recall(selected: (entry: Entry) => boolean): Promise<Entry[]> {
+    await this.forget((e) => selected(e) && needsUpload(e));
+
+    const isQueued = (e: Entry) => selected(e) && e.status === 'queued';
+    const isSettled = () => !this.state.get().entries.some(isQueued);
+    await new Promise<void>((resolve) => {
+      if (isSettled()) return resolve();
+      const unsubscribe = this.state.subscribe(() => isSettled() && resolve());
+      void this.sender.run().then(resolve).then(unsubscribe);
+    });
+
+    // A rule that holds a submission back, such as a pause, proves that the server has not recorded it.
+    await this.forget((e) => isQueued(e) && e.problem?.status === 409);
+    const entries = (await this.table.list()).filter(selected);
+    if (entries.some(isQueued)) throw asApiError(undefined);
+    return entries;
   }
 
   /** Records the outcome that the player was shown. */
@@ -427,6 +454,7 @@ export class Outbox {
 
   private async accept(entry: StoredEntry, acceptance: Acceptance, server: ServerState): Promise<void> {
     const { result } = acceptance;
+    this.options.accepted?.();
 
     // The later actions are marked first, so that closing the page between the two steps cannot skip that.
     const finishes = entry.guess.mayFinish && result?.verdict === 'correct' && this.options.endsPlay?.(result.clue);

@@ -33,6 +33,11 @@ export function huntPath(hunt = huntId): string {
 /** The object URLs of photos that wait on this phone, by the ids that offline play has given them. */
 export const localMedia = new Map<string, string>();
 
+/** Returns the id of an entry's photo in the provisional state. A key has half as many hex digits as a hash. */
+export function localMediaId(key: string): string {
+  return key + key;
+}
+
 /** Returns the URL of an uploaded file. The service worker keeps the files of unlocked clues for offline use. */
 export function mediaUrl(id: string, hunt = huntId): string {
   return localMedia.get(id) ?? `${prefix}/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`;

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { api } from './api';
 import type { Changes, GameState, Schemas } from './model';
 import { MAX_MOVE_ATTEMPTS, MAX_MOVES, MOVE_SPREAD } from './move';
 import { isBehind, type Snapshot } from './snapshot';
@@ -114,6 +115,19 @@ test('it starts offline from the stored state, and resumes from its version', as
   expect(server.socket.version).toBe('red 1');
   expect(seqs(store)).toEqual([1, 2]);
   expect(store.sync.connection.get()).toBe('live');
+});
+
+test('the end of an outage that another request has found ends the backoff', async () => {
+  const store = await open();
+  Object.assign(server, { offline: true, upgrades: 'fail' });
+  server.socket.onclose!();
+  await advance(10 * MAX_BACKOFF);
+
+  Object.assign(server, { offline: false, upgrades: 'work', events: 2 });
+  await api.GET('/v1/whoami');
+  await settle();
+
+  expect(seqs(store)).toEqual([1, 2]);
 });
 
 test('changes replace what they name, and cause no request', async () => {

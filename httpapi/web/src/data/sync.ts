@@ -57,7 +57,7 @@ export class Sync {
   private polling = false;
   /** Set from the end of a socket until the next is current or has failed, or a guess has waited for too long. */
   private reconnection?: AbortController;
-  /** Ends the backoff before the next handshake of a reconnection. */
+  /** Ends the backoff before the next handshake. */
   private pause?: AbortController;
   /** The guesses that await their result, by key. */
   private readonly guesses = new Map<string, (result?: Schemas['SubmitResult']) => void>();
@@ -71,7 +71,10 @@ export class Sync {
     private readonly stopped: AbortSignal,
   ) {
     onEnvironmentChange(() => this.restart(), stopped);
-    const unsubscribe = reachable.subscribe(() => this.showStatus());
+    const unsubscribe = reachable.subscribe(() => {
+      this.showStatus();
+      if (reachable.get()) this.endBackoff();
+    });
     stopped.addEventListener('abort', () => {
       unsubscribe();
       this.session.abort();
@@ -94,6 +97,11 @@ export class Sync {
     this.current.set(false);
     this.showStatus();
     if (this.team && isVisible() && !this.stopped.aborted) void this.run(this.team, this.session.signal);
+  }
+
+  /** Connects now if the page is waiting to try again. Call it when another request has shown that the server is back. */
+  endBackoff(): void {
+    this.pause?.abort();
   }
 
   /** Selects the leaderboard that sockets deliver. A size of 0 selects none. */
@@ -127,7 +135,7 @@ export class Sync {
    */
   async awaitSocket(): Promise<void> {
     if (!this.reconnection) return;
-    this.pause?.abort();
+    this.endBackoff();
     await sleep(SOCKET_WAIT, this.reconnection.signal);
     this.endReconnection();
   }
@@ -317,7 +325,7 @@ export class Sync {
       if (ended.aborted) return;
       this.current.set(false);
       this.listener.failed(asApiError(error));
-      await sleep(until - Date.now() + (asApiError(error).problem.retry_after_ms ?? 0), ended);
+      await this.pauseFor(until - Date.now() + (asApiError(error).problem.retry_after_ms ?? 0));
     }
   }
 

@@ -13,12 +13,18 @@ const errors: Partial<Record<string, string>> = {
   rate_limited: t.errors.rate_limited,
 };
 
-/** Takes a player who has only a team's code to the page that joins the team. */
+/** A link to a player app. Its host may differ from the page's, as when a server has a public and a local address. */
+const LINK = /^https?:\/\/[^#]*\/h\/([a-z0-9][a-z0-9._-]*)([/?#].*)?$/;
+
+/** Takes a player who has only a team's code, or has pasted its link, to the page that joins the team. */
 export function CodeForm() {
   const [code, setCode] = useState('');
   const [state, setState] = useState<{ busy?: boolean; error?: string }>({});
 
   async function find() {
+    const link = LINK.exec(code.trim());
+    if (link) return location.assign(huntPath(link[1]) + (link[2] ?? ''));
+
     setState({ busy: true });
     try {
       const { hunt } = await body(api.POST('/v1/hunts:find', { body: { code } }));

@@ -41,3 +41,16 @@ test('a team’s code leads to the page that joins the team', async () => {
   await user.click(screen.getByRole('button', { name: 'Continue' }));
   expect(browser.loads).toEqual([`${location.origin}/h/club/join#4qya%20wkrt%20b5bd`]);
 });
+
+test.each(['/join#4QYA-WKRT-B5BD', '#register=pub%207'])(
+  'a pasted link that ends in %s leads to its hunt',
+  async (end) => {
+    server.on('GET /v1/hunts', { hunts: [] });
+    await render(<Home />);
+
+    await fill(screen.getByLabelText('Your code'), ` https://example.org/games/h/club${end}`);
+    await user.click(screen.getByRole('button', { name: 'Continue' }));
+
+    expect(browser.loads).toEqual([`${location.origin}/h/club${end}`]);
+  },
+);

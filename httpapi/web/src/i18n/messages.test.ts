@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { messageUses } from '../../build/message-uses.ts';
 import * as messages from '../../build/messages.ts';
 import { parseGlossary } from './glossary';
-import { bind, setOccasion } from './message';
+import { bind, setOccasion, type Part } from './message';
 
 const { argumentsOf, NAMESPACES, compile, flatten, parseMessage, placeholders, read } = messages;
 
@@ -130,6 +130,53 @@ test('a lesson in German has the dative and the genitive of its nouns', () => {
   const texts = [...german].map(([path, text]) => german.get(`${path}@lesson`) ?? words(text));
   const broken = /(von \{[^}]*\} other \{#|(bei|vor|allen) anderen|jedes) Schüler\b|Stunde-[A-Z]/;
   expect(texts.filter((text) => broken.test(text))).toEqual([]);
+});
+
+/**
+ * What a pupil must not read: a word for a team, its members or the organizers, the plural of "you", and what a glossary
+ * makes of a sentence about a team, such as "create a pupil". A new language needs an entry.
+ */
+const TEAM_WORDS: Record<string, RegExp> = {
+  en: /\bteam|organizers|(create|join|your) (a |the )?pupil|pupil (card|code|name)/i,
+  de: /team|spielleitung|schulkind|\bprofil|\b(euch|euer|eure[mnrs]?|habt|könnt|seid|prüft|sprecht|fragt)\b|\bihr\b(?! (Name|Wert))/i,
+  es: /equipo|compañer|la organización|perfil|vuestr|\b(tu|mi|ese|del?|al|crea un) alumno\b/i,
+  fr: /équip|organisateurs|(votre|mon|une|cette|toute l’) ?élève\b|de votre session|la vôtre/i,
+  ja: /チーム|仲間|主催者|生徒(を作|に参加|の仲間|の誰か|全員|の動き|の質問|の回答|をリセット)/,
+  ar: /فريق|فرق|زميل|زملا|منظم(ون|ين)|حسابك|تلميذ[كي]|أنشئ تلميذ|كم(?!\p{L})/u,
+};
+
+/** The messages that no pupil gets: those of teams with several players, of visitors, and of pages without a hunt. */
+const NOT_IN_A_LESSON = [
+  /^(home|shell|sheets|visit|keepsake)\./,
+  /Glossary$/,
+  /^register\.(?!wrongCode|badName|full|chooseDivision|nameHint|yourCode)/,
+  /^join\.(joining|confirm|otherTeam)$/,
+  /^team\.(addPhone|addPhoneHelp|qr|test)$/,
+];
+
+test.each(messages.languagesOf('player'))('a lesson in %s speaks to one pupil, and never to a team', (language) => {
+  const source = read('player', language);
+  const words = parseGlossary(source.lessonGlossary as string);
+  const own = flatten(source);
+  const textOf = (parts: Part[]): string =>
+    parts
+      .map((part) =>
+        typeof part === 'string'
+          ? part
+          : Object.values(part[2] ?? {})
+              .map(textOf)
+              .join(' '),
+      )
+      .join(' ');
+
+  const shown = [...own]
+    .filter(([path]) => !path.includes('@') && !NOT_IN_A_LESSON.some((pattern) => pattern.test(path)))
+    .map(([path, message]) => {
+      const variant = own.get(`${path}@lesson`);
+      return [path, variant ? textOf(parseMessage(variant)) : words(textOf(parseMessage(message)))] as const;
+    });
+
+  expect(shown.filter(([, text]) => TEAM_WORDS[language]!.test(text))).toEqual([]);
 });
 
 // It would keep the words of the hunt that was open when the module was loaded.

@@ -11,6 +11,7 @@ import { isVisible, sleep } from '../data/browser';
 import type { Connection, Entry, GameState, Guess, Provisional } from '../data/model';
 import type { Observable } from '../data/observable';
 import { isMove, type Outbox } from '../data/outbox';
+import { localMediaId } from '../data/page';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { isOverruled } from './differences';
@@ -40,11 +41,6 @@ export interface OverlayOptions {
   /** Called after state or entries may have changed. */
   changed(): void;
   stopped: AbortSignal;
-}
-
-/** Returns the id of an entry's photo in the provisional state. A key has half as many hex digits as a hash. */
-export function localMediaId(key: string): string {
-  return key + key;
 }
 
 function toAction(key: string, at: number, guess: Guess, player?: string): Action {

@@ -4,14 +4,14 @@ import { newKey } from '../data/api';
 import { isVisible, onEnvironmentChange } from '../data/browser';
 import type { Entry, Guess, Origin } from '../data/model';
 import type { Outbox } from '../data/outbox';
-import { localMedia } from '../data/page';
+import { localMedia, localMediaId } from '../data/page';
 import { phaseOf } from '../data/phase';
 import type { GameStore } from '../data/store';
 import { stored } from '../data/stored';
 import { Task } from '../data/task';
 import { serverClock } from '../data/time';
 import { ClockGuard, type ClockReading } from './clock';
-import { localMediaId, Overlay } from './overlay';
+import { Overlay } from './overlay';
 import { Pack } from './pack';
 import { Reporter } from './reporter';
 

@@ -2,7 +2,7 @@ import { lazy, useEffect } from 'preact/compat';
 import { setOccasion } from '../i18n';
 import { followHuntLanguages } from '../i18n/choice';
 import { MediaUrl } from '../ui/Markdown';
-import { usePath } from '../ui/router';
+import { Redirect, usePath } from '../ui/router';
 import { useAppBrand } from './brand';
 import { ClueList } from './clues/ClueList';
 import { ClueScreen } from './clues/ClueScreen';
@@ -10,7 +10,8 @@ import { mediaUrl, useGameState } from './data';
 import { Boundary } from './frame/Boundary';
 import { Frame } from './frame/Frame';
 import { Connecting, Join } from './join/Join';
-import { openedCodes } from './openedLinks';
+import { useOwnLink } from './join/Returning';
+import { invitedCode, openedCodes } from './openedLinks';
 import { Lobby } from './screens/Lobby';
 import { Messages } from './screens/Messages';
 import { Results } from './screens/Results';
@@ -43,8 +44,12 @@ function Session() {
   useAppBrand(hunt);
   const languages = session === 'joined' && path !== 'join' ? hunt?.languages : undefined;
   useEffect(() => followHuntLanguages(languages), [languages]);
+  const isOwnLink = useOwnLink();
   if (session === 'loading') return <Connecting />;
-  if (session !== 'joined' || !hunt || !team || (path === 'join' && joinCode)) return <Join key={joinCode} />;
+
+  // A class may share a tablet, so the code on its board must not open the answers of the previous pupil.
+  const asksWho = path === 'join' && joinCode ? !isOwnLink : hunt?.occasion === 'lesson' && !!invitedCode();
+  if (session !== 'joined' || !hunt || !team || asksWho) return <Join key={joinCode} />;
 
   const screen = <Screen path={path} />;
   const isSimple = clues.some(({ meta }) => (meta as { screen?: unknown } | undefined)?.screen === 'simple');
@@ -52,7 +57,7 @@ function Session() {
 }
 
 function Screen({ path }: { path: string }) {
-  const { team, phase, finished } = usePlay();
+  const { hunt, team, phase, finished } = usePlay();
   const [section, id] = path.split('/');
   if (section === 'clues' && id) return <ClueScreen id={id} />;
   if (section === 'results' && finished) return <Results />;
@@ -63,9 +68,9 @@ function Screen({ path }: { path: string }) {
     case 'map':
       return <MapScreen focus={id} />;
     case 'leaderboard':
-      return <Leaderboard />;
+      return hunt.leaderboard === 'none' ? <Redirect to="" /> : <Leaderboard />;
     case 'album':
-      return <Album />;
+      return hunt.privacy?.album ? <Album /> : <Redirect to="" />;
     case 'messages':
       return <Messages />;
     case 'team':

@@ -157,6 +157,14 @@ class Backend {
     this.closeSockets();
   }
 
+  /** Delays what the app sends on its open sockets, as a weak signal does. The returned function delivers it. */
+  holdMessages(): () => void {
+    const held: (() => void)[] = [];
+    for (const socket of this.sockets)
+      socket.send = (data) => held.push(() => Socket.prototype.send.call(socket, data));
+    return () => held.splice(0).forEach((deliver) => deliver());
+  }
+
   closeSockets(): void {
     for (const socket of this.sockets) socket.onclose?.();
   }

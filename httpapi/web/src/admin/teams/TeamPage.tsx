@@ -11,7 +11,7 @@ import {
 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { categoryTitles, divisionTitle } from '../../data/divisions';
-import { phaseOf } from '../../data/phase';
+import { phaseOf, timeLeft } from '../../data/phase';
 import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { live, results, teams as text } from '../../i18n/console';
@@ -159,17 +159,18 @@ function Figures({ team }: { team: Team }) {
   const [hunt, now] = [useHunt(), useNow()];
   const alone = useIsAlone(team);
   const isLesson = hunt.occasion === 'lesson';
-  const { state: own = 'waiting', deadline, remaining, elapsed } = team.clock ?? {};
+  const { state: own = 'waiting', deadline, elapsed } = team.clock ?? {};
   // A hunt that allows unranked play keeps the clock running after its end.
   const state = own === 'running' && !deadline && phaseOf(hunt, now) === 'over' ? 'over' : own;
-  const left = remaining ? parseDuration(remaining) : deadline ? Date.parse(deadline) - now : undefined;
+  const time = timeLeft(hunt, team.clock, now);
   // The solves of deleted clues may exceed this.
   const total = clueCount(hunt, team.division);
 
   let clock = { label: text.clock.title, value: text.clock.states[state] };
   if (elapsed) clock = { label: text.clock.finishedIn, value: format.elapsed(parseDuration(elapsed)) };
-  else if (left !== undefined && (state === 'running' || state === 'paused' || state === 'late')) {
-    clock = { label: text.clock[state], value: format.clock(state === 'late' ? -left : left) };
+  else if (time && (state === 'running' || state === 'paused' || state === 'late')) {
+    const label = text.clock[state === 'paused' && !time.stopped ? 'running' : state];
+    clock = { label, value: format.clock(state === 'late' ? -time.left : time.left) };
   } else if (state === 'over' && finishedBeforeEnd(hunt, team.solves, total)) {
     clock.value = text.clock.states.finished;
   }
@@ -187,7 +188,7 @@ function Figures({ team }: { team: Team }) {
       <Stat label={text.fields.solved}>
         {format.number(team.solves)} {team.solves <= total && <small>{text.of({ total: format.number(total) })}</small>}
       </Stat>
-      {(!(isLesson || hunt.occasion === 'photos') || left !== undefined) && (
+      {(!(isLesson || hunt.occasion === 'photos') || time) && (
         <Stat label={clock.label} tone={state === 'late' ? 'bad' : undefined}>
           {clock.value}
         </Stat>

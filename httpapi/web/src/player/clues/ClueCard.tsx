@@ -30,7 +30,7 @@ import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
 import './clues.css';
 import { Direction } from './Direction';
-import { gotNoPoints, isOpen, isSpent, placeOf, solvers } from './summary';
+import { describeMissed, gotNoPoints, isOpen, isSpent, placeOf, solvers } from './summary';
 import { Worth } from './Worth';
 
 const kindIcons = {
@@ -90,7 +90,8 @@ export function ClueCards({ clues, position, numbers }: Props) {
   return (
     <ul className="plain clue-cards">
       {clues.map((clue) => {
-        const { icon: Icon, tone } = clueStyle(clue);
+        const expired = isOpen(clue) && phase === 'ended';
+        const { icon: Icon, tone } = expired ? { icon: Lock, tone: 'neutral' } : clueStyle(clue);
         const number = !clue.finish && numbers?.get(clue.id);
         const to = `clues/${clue.id}`;
         return (
@@ -98,7 +99,7 @@ export function ClueCards({ clues, position, numbers }: Props) {
             <Link
               to={to}
               className="clue-card"
-              data-open={isOpen(clue)}
+              data-open={isOpen(clue) && !expired}
               data-only={isOpen(clue) && onlyOneOpen}
               aria-current={to === path ? 'page' : undefined}
             >
@@ -114,7 +115,8 @@ export function ClueCards({ clues, position, numbers }: Props) {
                     clue.kinds.some((kind) => ['photo', 'video', 'open'].includes(kind)) &&
                     !queued.has(clue.id) &&
                     declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
-                  <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
+                  {expired && <span>{describeMissed(clue)}</span>}
+                  {!expired && <Facts clue={clue} position={position} solver={solver.get(clue.id)} />}
                   {hunt.dynamic && <span>{t.clues.solveCount({ n: clue.solved })}</span>}
                   {isOpen(clue) && !!clue.gives_keys && <span>{t.clues.givesKeys({ n: clue.gives_keys })}</span>}
                   <Bonus clue={clue} />
@@ -140,8 +142,8 @@ export function ClueCards({ clues, position, numbers }: Props) {
 /** The bonus that the team has earned, or the one that the next solve earns. */
 export function Bonus({ clue }: { clue: Clue }) {
   // During a freeze the count is old, so the bonus may be gone.
-  const { frozen } = usePlay().hunt;
-  const next = isOpen(clue) && !frozen ? clue.first_solves?.[clue.solved] : 0;
+  const { hunt, phase } = usePlay();
+  const next = isOpen(clue) && phase !== 'ended' && !hunt.frozen ? clue.first_solves?.[clue.solved] : 0;
   if (!clue.bonus && !next) return null;
   return (
     <Chip tone={clue.bonus ? 'good' : 'info'} icon={Medal}>

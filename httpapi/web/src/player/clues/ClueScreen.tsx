@@ -19,8 +19,9 @@ import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
 import { ReadAloud } from './ReadAloud';
+import { Solution } from './Solution';
 import { VisitorIntro } from './Story';
-import { gotNoPoints, hasPin, isOpen, placeOf, takesUpload } from './summary';
+import { gotNoPoints, hasPin, isOpen, isSpent, placeOf, takesUpload } from './summary';
 import { Worth } from './Worth';
 
 const PhotoFeed = lazy(() => import('./PhotoFeed'));
@@ -101,12 +102,7 @@ export function ClueBody({ clue, page }: { clue: Clue; page?: ReactNode }) {
       )}
       {hasPin(clue) && !arrived && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
       <Answer clue={clue} />
-      {clue.solution && (
-        <section className="card stack tight">
-          <h2>{t.clue.solution}</h2>
-          <Markdown text={clue.solution} />
-        </section>
-      )}
+      {!isSpent(clue) && <Solution clue={clue} />}
       <Guesses clue={clue} />
       <Feed clue={clue} />
       <Hints clue={clue} />

@@ -4,6 +4,7 @@ import type { ReactNode } from 'preact/compat';
 import { parseDuration } from '../../data/time';
 import { useNow, type Clue } from '../data';
 import { usePlay } from '../usePlay';
+import { isMissed } from './summary';
 
 /** How often falling points are shown anew. In a quiz, they may lose dozens in a second. */
 const FALLING_INTERVAL_MS = 250;
@@ -13,8 +14,9 @@ interface Props {
   children: (points: number) => ReactNode;
 }
 
-/** Renders its children with the clue's current worth. Only a clue whose time is running has a timer. */
+/** Renders its children with the clue's current worth, which is 0 once it is missed. Only a falling clue has a timer. */
 export function Worth({ clue, children }: Props) {
+  if (isMissed(clue, usePlay().phase === 'ended')) return children(0);
   return clue.time_decay?.counts_from ? <Falling clue={clue}>{children}</Falling> : children(clue.value);
 }
 

@@ -36,6 +36,17 @@ export function isSpent(clue: Clue): boolean {
   return clue.state === 'open' && !!clue.spent && clue.attempts_left === 0;
 }
 
+/** Whether the team has not solved the clue, and no longer can. `ended` means that its play is over. */
+export function isMissed(clue: Clue, ended: boolean): boolean {
+  return isOpen(clue) ? ended : ['open', 'skipped', 'closed'].includes(clue.state);
+}
+
+/** Returns the state of a clue that was still open when the team's play ended. */
+export function describeMissed({ attempts, kinds, parts }: Clue): string {
+  const isQuestion = kinds.some((kind) => ['text', 'number', 'choice', 'open'].includes(kind));
+  return isQuestion && attempts === 0 && !parts?.found ? t.clues.states.unanswered : t.clues.states.unsolved;
+}
+
 /** Whether a judge has given the team's answer 0 points. That settles the clue like any other mark. */
 export function gotNoPoints({ state, points, value, time_decay, kinds }: Clue): boolean {
   const judged = kinds.some((kind) => ['photo', 'video', 'open'].includes(kind));

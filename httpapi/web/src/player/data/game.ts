@@ -2,11 +2,11 @@
 
 import { api, ApiError, asApiError, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
 import { openChannel, sleep } from '../../data/browser';
-import type { GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
+import type { Entry, GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
 import { Cell } from '../../data/observable';
 import { deletePack, hasWorker, keepOffline, mediaOf } from '../../data/offline';
 import { Outbox } from '../../data/outbox';
-import { allowTiles } from '../../data/page';
+import { allowTiles, localMedia, localMediaId } from '../../data/page';
 import type { ServerState } from '../../data/restore';
 import { rememberRun } from '../../data/runs';
 import type { paths } from '../../data/schema';
@@ -201,18 +201,24 @@ export class Game {
   /** Takes back a photo. That needs a connection, unless the photo has not left this phone. */
   takeBack = async ({ clue, media, key }: SentPhoto) => {
     const outbox = this.current?.outbox;
-    if (media) {
-      const request = { params: this.teamParams(newKey()), body: { clue, media } };
+    const isThePhoto = (entry: Entry) =>
+      entry.key === key ||
+      localMediaId(entry.key) === media ||
+      (!!media && entry.media === media && (!clue || entry.guess.clue === clue));
+
+    // The upload may have ended since the photo was shown, so the outbox has the better id.
+    const [delivered] = (await outbox?.recall(isThePhoto)) ?? [];
+    const recorded = delivered?.media ?? (localMedia.has(media ?? '') ? undefined : media);
+    if (recorded) {
+      const request = { params: this.teamParams(newKey()), body: { clue, media: recorded } };
       await this.act(() => api.POST('/v1/hunts/{hunt}/teams/{team}/withdrawals', request)).catch((error) => {
-        // The photo is still queued, or another tab has taken it back.
+        // The server has rejected the photo, or another tab has taken it back.
         if (asApiError(error).code !== 'not_found') throw error;
       });
     }
 
     // The phone's copy must go too, or it would be sent again after a restore.
-    await outbox?.forget((entry) =>
-      media ? entry.media === media && (!clue || entry.guess.clue === clue) : entry.key === key,
-    );
+    await outbox?.forget(isThePhoto);
   };
 
   /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
@@ -388,6 +394,7 @@ export class Game {
       endsPlay: (clue) => this.endsPlay(clue),
       submit: (key, guess) => this.store.sync.submit(team, key, guess),
       awaitSocket: () => this.store.sync.awaitSocket(),
+      accepted: () => this.store.sync.endBackoff(),
       nearDeadline: () => this.nearDeadline(),
       verifySession: async () => {
         await this.store.load();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { advance, expectAccessible, MINUTE, problem, screen, server } from '../../testing';
+import { advance, at, expectAccessible, MINUTE, problem, screen, server, textOf } from '../../testing';
 import { backend, clue, conflict, openApp, phone, press, screenText, station } from '../../testing/player';
 
 test('a hunt in the trash looks paused, and the session and a queued guess outlast the trash', async () => {
@@ -18,6 +18,33 @@ test('a hunt in the trash looks paused, and the session and a queued guess outla
   await advance(MINUTE);
   expect(backend.guesses).toMatchObject([{ answer: '7KQ4-M9XD' }]);
   expect(screenText()).not.toMatch(/paused/i);
+});
+
+test('in a pause, the time runs on if the hunt’s end is the deadline', async () => {
+  const end = at(30 * MINUTE);
+  const clock = { state: 'paused', deadline: end, remaining: '30m0s' } as const;
+  await openApp('', { hunt: { state: 'paused', ends_at: end }, team: { clock }, clues: [clue('gate')] });
+
+  await advance(10 * MINUTE);
+
+  expect(textOf(screen.getByRole('timer'))).toMatch(/^19:5\d left$/);
+  expect(screenText()).toContain('The hunt still ends at');
+});
+
+test('in a pause, a team’s own limit stands still until the hunt’s end is nearer', async () => {
+  const clock = { state: 'paused', deadline: at(20 * MINUTE), remaining: '20m0s' } as const;
+  await openApp('', { hunt: { state: 'paused', ends_at: at(30 * MINUTE) }, team: { clock }, clues: [clue('gate')] });
+
+  await advance(5 * MINUTE);
+  expect(textOf(screen.getByRole('timer'))).toBe('20:00 paused');
+  await advance(10 * MINUTE);
+  expect(textOf(screen.getByRole('timer'))).toMatch(/^14:5\d left$/);
+});
+
+test('a hunt without a leaderboard has no such screen', async () => {
+  await openApp('leaderboard', { hunt: { occasion: 'lesson', leaderboard: 'none' }, clues: [clue('gate')] });
+
+  expect(screenText()).toContain('The gate');
 });
 
 test('the list of clues says what a team needs for a place', async () => {

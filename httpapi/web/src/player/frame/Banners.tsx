@@ -38,11 +38,7 @@ export function Banners() {
         </Callout>
       )}
       {phase === 'ended' && hunt.registration !== 'closed' && <NextRun />}
-      {phase === 'paused' && (
-        <Callout tone="warn" icon={Pause} title={t.banner.paused}>
-          {t.banner.pausedHelp}
-        </Callout>
-      )}
+      {phase === 'paused' && <Paused />}
       {clock.state === 'late' && late && (
         <Callout tone="bad" icon={Hourglass} title={t.banner.late}>
           {t.banner.lateHelp({
@@ -77,6 +73,16 @@ export function Banners() {
       )}
       <Offline />
     </div>
+  );
+}
+
+function Paused() {
+  const end = Date.parse(usePlay().hunt.ends_at ?? '');
+  const endIsAhead = useNow(1000) < end;
+  return (
+    <Callout tone="warn" icon={Pause} title={t.banner.paused}>
+      {t.banner.pausedHelp} {endIsAhead && t.banner.stillEnds({ time: format.time(end) })}
+    </Callout>
   );
 }
 

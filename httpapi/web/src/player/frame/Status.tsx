@@ -1,4 +1,4 @@
-import { parseDuration } from '../../data/time';
+import { timeLeft } from '../../data/phase';
 import { format, t } from '../../i18n';
 import { useNow } from '../data';
 import { standing, usePlay } from '../usePlay';
@@ -19,14 +19,12 @@ export function Score() {
 }
 
 export function TimeLeft() {
-  const { clock } = usePlay();
-  const now = useNow(1000);
-  const left = Date.parse(clock.deadline ?? '') - now;
-  if (clock.state === 'paused' && clock.remaining)
-    return <Timer ms={parseDuration(clock.remaining)} label={t.status.paused} />;
-  if (!clock.deadline) return null;
-  if (clock.state === 'late') return <Timer ms={-left} label={t.status.late} urgent />;
-  return clock.state === 'running' && <Timer ms={left} label={t.status.left} urgent={left < URGENT_MS} />;
+  const { hunt, clock } = usePlay();
+  const time = timeLeft(hunt, clock, useNow(1000));
+  if (!time || !['running', 'paused', 'late'].includes(clock.state)) return null;
+  if (time.stopped) return <Timer ms={time.left} label={t.status.paused} />;
+  if (clock.state === 'late') return <Timer ms={-time.left} label={t.status.late} urgent />;
+  return <Timer ms={time.left} label={t.status.left} urgent={time.left < URGENT_MS} />;
 }
 
 function Timer({ ms, label, urgent }: { ms: number; label: string; urgent?: boolean }) {

@@ -6,14 +6,14 @@ import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
 import { navigate } from '../../ui/router';
 import { NoLocation } from '../clues/Direction';
-import { describePrice, isOpen, isSpent, openedByPhoto, placeOf, takesUpload } from '../clues/summary';
+import { describeMissed, describePrice, isOpen, isSpent, openedByPhoto, placeOf, takesUpload } from '../clues/summary';
 import { useConnection, useNow, type Clue, type Position, type TeamEvent } from '../data';
 import { hasLocation, usePosition } from '../device/position';
 import { SharingNote } from '../join/PrivacyNotice';
 import { isAt } from '../map/pins';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, Continue, OpenForm, PhotoForm, TextForm, VideoForm } from './controls';
-import { describeGuess, isCode, isPastArrival, useEntries, type ClueEntry } from './entries';
+import { describeGuess, isCode, isPastArrival, useEntries, useQueuedAttempts, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
 import { Spent } from './Spent';
@@ -38,6 +38,7 @@ export function Answer({ clue }: { clue: Clue }) {
   const { fix } = usePosition(false);
   const solved = clue.state === 'solved';
   const playable = isOpen(clue) && phase !== 'ended';
+  const attemptsLeft = (clue.attempts_left ?? Infinity) - useQueuedAttempts(clue);
 
   /** A verdict is outdated once a teammate or an organizer has changed the clue's state, or the phone has moved. */
   function isCurrent({ result, problem, guess, clue: target }: ClueEntry): boolean {
@@ -56,8 +57,9 @@ export function Answer({ clue }: { clue: Clue }) {
   const current = entry && !sender.preparing && isCurrent(entry) ? entry : undefined;
 
   // In a quiz without a signal, the player need not wait for the verdict on a last attempt.
-  const isUnsent = useConnection() === 'offline' && current?.status === 'queued';
-  const canLeaveUnsent = playable && isUnsent && clue.attempts_left === 1 && clues.filter(isOpen).length > 1;
+  const isUnsent = useConnection() === 'offline' || !!current?.delayed;
+  const lastIsUnsent = playable && isUnsent && attemptsLeft <= 0;
+  const canLeaveUnsent = lastIsUnsent && clues.filter(isOpen).length > 1;
 
   // A step with nothing more to read leads on without a second press.
   const result = solved && current?.key === sender.lastKey ? current?.result : undefined;
@@ -68,15 +70,18 @@ export function Answer({ clue }: { clue: Clue }) {
   }, [leadsOn]);
 
   // When the controls disappear with the focus in them, a keyboard or screen reader continues from here.
+  const hasControls = playable && !lastIsUnsent;
   const section = useRef<HTMLElement>(null);
   useEffect(() => {
-    if (!playable && document.activeElement === document.body) section.current?.focus({ preventScroll: true });
-  }, [playable]);
+    if (!hasControls && document.activeElement === document.body) section.current?.focus({ preventScroll: true });
+  }, [hasControls]);
 
   return (
     <section ref={section} tabIndex={-1} className={playable ? 'card answer' : 'answer'}>
       {playable && !current && <Declined clue={clue} />}
-      {playable ? <Controls clue={clue} sender={sender} /> : <Unplayable clue={clue} />}
+      {lastIsUnsent && <p>{t.clue.lastQueued}</p>}
+      {hasControls && <Controls clue={clue} sender={sender} attemptsLeft={attemptsLeft} />}
+      {!playable && <Unplayable clue={clue} />}
       <Verdict entry={current} on={clue.id}>
         {solved && !current && <Solved clue={clue} />}
         {clue.state === 'pending' && !current && entry?.unconfirmed && <Unconfirmed />}
@@ -126,7 +131,8 @@ function Declined({ clue }: { clue: Clue }) {
   );
 }
 
-function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
+/** `attemptsLeft` leaves out the attempts that queued guesses will take. It is Infinity without a limit. */
+function Controls({ clue, sender, attemptsLeft }: { clue: Clue; sender: Sender; attemptsLeft: number }) {
   const { phase, hunt } = usePlay();
   const paused = phase === 'paused';
   const wait = Date.parse(clue.next_attempt_at ?? '') - useNow(1000);
@@ -145,7 +151,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       {shown.map(({ kinds, Control }, i) => (
         <Fragment key={kinds[0]}>
           {i > 0 && !clue.parts && <Or />}
-          <Control clue={clue} sender={sender} disabled={paused || wait > 0} />
+          <Control clue={clue} sender={sender} disabled={paused || wait > 0 || attemptsLeft <= 0} />
         </Fragment>
       ))}
       {clue.parts && usable.length < clue.kinds.length && <NoLocation />}
@@ -162,8 +168,8 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       {(wait > 0 || clue.attempts_left !== undefined) && !clue.kinds.includes('continue') && (
         <p className="row wrap numeric">
           {clue.attempts_left !== undefined && (
-            <Chip tone={clue.attempts_left === 1 ? 'bad' : 'neutral'}>
-              {t.clue.attemptsLeft({ n: clue.attempts_left })}
+            <Chip tone={attemptsLeft <= 1 ? 'bad' : 'neutral'}>
+              {t.clue.attemptsLeft({ n: Math.max(attemptsLeft, 0) })}
             </Chip>
           )}
           {wait > 0 && !paused && (
@@ -210,7 +216,8 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
 
 function Unplayable({ clue }: { clue: Clue }) {
   const { awaitsJudge } = usePlay();
-  if (clue.state === 'solved' || isOpen(clue) || isSpent(clue)) return null;
+  if (clue.state === 'solved' || isSpent(clue)) return null;
+  if (isOpen(clue)) return <Callout tone="neutral" icon={Lock} title={describeMissed(clue)} />;
   const { icon, title, text } = {
     pending: {
       icon: Hourglass,

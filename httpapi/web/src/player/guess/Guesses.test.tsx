@@ -105,3 +105,52 @@ test('a hunt without stations offers neither a scanner nor a field for codes', a
   expect(screen.queryByRole('button', { name: 'Scan a code' })).toBeNull();
   expect(screen.queryByLabelText('Station code')).toBeNull();
 });
+
+test('without a signal, a clue takes no more guesses than it has attempts', async () => {
+  await openApp('clues/organ', { clues: [clue('organ', { attempts_left: 2 })] });
+  await phone.setOnline(false);
+
+  await answer('liver');
+  expect(screenText()).toContain('1 attempt left');
+  await answer('heart');
+
+  expect(screen.queryByLabelText('Your answer')).toBeNull();
+  expect(screenText()).toContain('Your last attempt is waiting to be sent.');
+  await expectAccessible();
+});
+
+test('without a signal, one attempt is enough to send every missing part', async () => {
+  await openApp('clues/pair', { clues: [clue('pair', { attempts_left: 1, parts: { found: 0, needed: 2 } })] });
+  await phone.setOnline(false);
+
+  await answer('salt');
+  await answer('pepper');
+
+  expect(screen.getByRole('button', { name: 'Offline, 2 to send' })).toBeVisible();
+  expect(screen.queryByLabelText('Your answer')).toBeNull();
+});
+
+test('a guess cannot be sent again when no attempt is left', async () => {
+  await openApp('clues/organ', { clues: [clue('organ', { attempts_left: 1 })] });
+  await phone.setOnline(false);
+  await answer('heart');
+
+  backend.set({ clues: backend.cluesWith('organ', { attempts: 1, attempts_left: 0 }) }); // by a teammate
+  backend.willReject('attempts_exhausted');
+  await phone.setOnline(true);
+
+  expect(items('Your team’s guesses')).toEqual([expect.stringMatching(/heart .* Not counted Remove$/)]);
+});
+
+test('a guess that could not be read is not offered again, and is gone once the clue is solved', async () => {
+  await openApp('clues/dozen', { clues: [clue('dozen', { kinds: ['number'] }), clue('gate')] });
+  backend.willReject('invalid', { status: 400 });
+  await answer('twelve');
+  expect(screen.queryByRole('button', { name: 'Send again' })).toBeNull();
+
+  backend.willJudge('correct');
+  await answer('12');
+  await openTab('Clues');
+
+  expect(screenText()).not.toContain('twelve');
+});

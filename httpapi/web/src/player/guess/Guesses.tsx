@@ -3,7 +3,7 @@ import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
-import { gotNoPoints } from '../clues/summary';
+import { gotNoPoints, isOpen } from '../clues/summary';
 import { isMiss, isMove, mediaUrl, useGame, type Clue, type Entry } from '../data';
 import { rejectionMessage } from '../errors';
 import { usePlay } from '../usePlay';
@@ -19,15 +19,22 @@ import {
 } from './entries';
 import './guess.css';
 import { reviews } from './reviews';
+import { SentPhotos } from './SentPhotos';
 import { TakeBack } from './TakeBack';
 import { useSender } from './useSender';
 
 const SHOWN = 6;
 
-/** A guess that missed its place no longer matters once the team has solved the clue. */
+/**
+ * A rejected guess no longer matters once the team has solved the clue, unless it is a photo or the organizers have it.
+ * A guess that could not be read matters only while the team can correct it.
+ */
 function needsAttention(entry: Entry, clue?: Clue): boolean {
-  if (clue && isPastArrival(clue, entry.guess, rejection(entry))) return false;
-  return !isMiss(entry) || clue?.state !== 'solved';
+  if (!clue) return true;
+  if (isPastArrival(clue, entry.guess, rejection(entry))) return false;
+  if (isMiss(entry)) return clue.state !== 'solved';
+  if (entry.status !== 'rejected' || entry.guess.photo || entry.problem?.late) return true;
+  return entry.problem?.code === 'invalid' ? isOpen(clue) : clue.state !== 'solved';
 }
 
 /** What the team has sent for a clue. A list keeps teammates from trying an answer twice, which no scan or photo needs. */
@@ -38,43 +45,6 @@ export function Guesses({ clue }: { clue: Clue }) {
     <>
       <SentPhotos clue={clue} />
       <RejectedGuesses only={clue.id} />
-    </>
-  );
-}
-
-/** The team's latest photo or video, and the earlier photos that have solved a part of the clue. */
-function SentPhotos({ clue }: { clue: Clue }) {
-  const { hunt, timeline } = usePlay();
-  const sent = timeline.filter(({ type, clue: id, media }) => type === 'submission' && id === clue.id && media);
-
-  // If photos can be taken back, each needs its button, also a rejected one.
-  const shown = sent.filter((event) =>
-    hunt.privacy?.withdrawals
-      ? event === sent.findLast(({ media }) => media === event.media)
-      : event === sent.at(-1) || clue.accepted?.some(({ media }) => media === event.media),
-  );
-  const queued = useEntries().filter(
-    ({ status, guess, media }) =>
-      status === 'queued' && guess.photo && guess.clue === clue.id && !sent.some((event) => event.media === media),
-  );
-  return (
-    <>
-      {queued.map((entry) => (
-        <TakeBack key={entry.key} photo={entry} />
-      ))}
-      {shown.length > 0 && (
-        <section className="stack tight">
-          {hunt.privacy?.withdrawals && <h2>{clue.kinds.includes('photo') ? t.photo.preview : t.clues.kinds.video}</h2>}
-          <div className="photos">
-            {shown.map(({ seq, media, form }) => (
-              <div key={seq} className="stack tight">
-                <Thumbnail src={mediaUrl(media!)} alt={describeGuess({ media }, clue)} video={form === 'video'} />
-                <TakeBack photo={{ clue: clue.id, media }} form={form} />
-              </div>
-            ))}
-          </div>
-        </section>
-      )}
     </>
   );
 }
@@ -208,6 +178,8 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
   const sender = useSender();
   const clue = clues.find(({ id }) => id === entry.guess.clue);
   const discard = () => game.discard(entry.key);
+  const isUnreadable = entry.problem?.code === 'invalid' && !!entry.guess.answer;
+  const mayResend = phase === 'playing' && !isMove(entry) && !isUnreadable && (!clue || isOpen(clue));
   return (
     <li className="guess stack tight">
       <Summary
@@ -224,7 +196,7 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
         <>
           {sender.feedback}
           <div className="row">
-            {phase === 'playing' && !isMove(entry) && (
+            {mayResend && (
               <Button busy={sender.busy} onClick={() => sender.send(entry.guess, discard)}>
                 {t.outbox.resend}
               </Button>

@@ -20,7 +20,7 @@ test('a wrong choice in a quiz leads on, and the last question leads to the resu
     clues: [...backend.cluesWith('spider', spent), question('octopus')],
   }));
   await submit('Six');
-  expect(screenText()).toMatch(/Not right.*Count them\./);
+  expect(screenText()).toMatch(/Not right.*Count them\..*Next clue/);
   expect(screen.queryByRole('button', { name: 'Submit choice' }), 'a second attempt').toBeNull();
   await expectAccessible();
 
@@ -31,6 +31,17 @@ test('a wrong choice in a quiz leads on, and the last question leads to the resu
   expect(screenText()).toContain('Correct!');
   expect(screen.getAllByRole('link', { name: /results/i })[0]).toBeVisible();
   await expectAccessible();
+});
+
+test('after the end, only a solved question has points, and an open question was not answered', async () => {
+  const wrong = { spent: true, attempts: 1, attempts_left: 0 } as const;
+  const clues = [clue('ant', { state: 'solved' }), clue('bee', wrong), clue('cat'), clue('dog', { attempts: 1 })];
+  await openApp('', { hunt: { state: 'closed' }, team: { clock: { state: 'over' } }, clues });
+
+  expect(screenText()).toMatch(/The ant Solved 10 pts The bee Not right The cat Not answered The dog Not solved/);
+  await follow(/^The cat/);
+  expect(screenText()).toContain('Not answered');
+  expect(screenText()).not.toContain('10 points');
 });
 
 test('a skipped clue leads on', async () => {

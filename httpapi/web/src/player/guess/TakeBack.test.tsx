@@ -80,6 +80,54 @@ test('without a signal, a photo that the server has stays, and the guest is told
   expect(screen.getByRole('button', { name: 'Take back' })).toBeVisible();
 });
 
+test('a photo whose submission is on its way is withdrawn once that has arrived', async () => {
+  serveWithdrawals();
+  await openMission();
+  const deliver = backend.holdMessages();
+  await sendPhoto();
+
+  await takeBack();
+  expect(server.requests(WITHDRAW)).toEqual([]);
+  backend.willJudge('correct');
+  deliver();
+  await advance(5000);
+
+  expect(server.bodies(WITHDRAW)).toEqual([{ clue: 'cake', media: PHOTO }]);
+  expect(screen.queryByRole('button', { name: 'Take back' })).toBeNull();
+});
+
+test('a photo whose submission has an unknown outcome stays, and the guest is told', async () => {
+  await openMission();
+  backend.holdMessages();
+  await sendPhoto();
+  await phone.setOnline(false);
+
+  await takeBack();
+  await advance(10_000);
+
+  expect(within(screen.getByRole('dialog')).getByRole('alert')).toHaveTextContent(/connect|signal/i);
+  await press('Cancel');
+  expect(screenText()).toMatch(/Saved, not sent yet Take back/);
+});
+
+test('each queued photo has its picture, and a photo that did not count says so', async () => {
+  await openMission();
+  await phone.setOnline(false);
+  await sendPhoto();
+  await sendPhoto();
+  const pictures = screen.getAllByRole('button', { name: /^Enlarge picture/ });
+  expect(new Set(pictures.map((button) => button.querySelector('img')!.src)).size).toBe(2);
+  await expectAccessible();
+
+  const ids = [PHOTO, 'cd'.repeat(32)];
+  server.on('POST /v1/hunts/{hunt}/media', () => ({ id: ids.shift()!, type: 'image/jpeg', size: 4 }));
+  backend.willJudge('correct');
+  backend.willJudge('already_solved');
+  await phone.setOnline(true);
+
+  expect(screenText()).toContain('Your photos Take back Not counted Take back');
+});
+
 test('other hunts do not offer it', async () => {
   await openMission(false);
   backend.willJudge('correct');

@@ -22,6 +22,7 @@ import {
   isMiss,
   isMove,
   useConnection,
+  useGameState,
   useNow,
   useOutbox,
   type Clue,
@@ -73,8 +74,9 @@ export function useBlocker(): Entry | undefined {
   const now = useNow(1000);
   if (!first || !next || offline) return undefined;
 
-  const uploading = !!first.guess.photo && !first.problem && now - Date.parse(first.claimedAt) > SLOW_UPLOAD;
-  return uploading || (first.notBefore ?? 0) > now ? first : undefined;
+  const uploading = !!first.guess.photo && !first.media && !first.problem;
+  const slow = uploading && now - Date.parse(first.claimedAt) > SLOW_UPLOAD;
+  return slow || (first.notBefore ?? 0) > now ? first : undefined;
 }
 
 /** The error of the estimate of the server's time, in milliseconds. */
@@ -89,6 +91,20 @@ export function isRecordedBy(entry: Entry, event: TeamEvent): boolean {
   // A miss is known to be recorded, so it must match even if the phone's estimate of the time is wrong.
   if (entry.problem) return entry.problem.code === event.verdict;
   return entry.status === 'queued' && Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR;
+}
+
+/**
+ * Returns how many of a clue's attempts are taken by guesses that wait on this phone. In a clue with parts, only the
+ * guesses beyond the missing parts are sure to take one.
+ */
+export function useQueuedAttempts(clue: Clue): number {
+  const { timeline } = useGameState();
+  const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id);
+  const queued = useEntries()
+    .filter(({ status, guess }) => status === 'queued' && guess.clue === clue.id && (guess.answer || guess.photo))
+    .filter((entry) => !recorded.some((event) => isRecordedBy(entry, event) && event.media === entry.media));
+  const furtherParts = clue.parts ? Math.max(clue.parts.needed - clue.parts.found - 1, 0) : 0;
+  return Math.max(queued.length - furtherParts, 0);
 }
 
 /** Whether a scan or a check-in was made to arrive at a clue, and no longer matters because the team has the task. */

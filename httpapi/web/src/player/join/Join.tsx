@@ -7,7 +7,7 @@ import { Loading } from '../../ui/Empty';
 import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
-import { navigate, usePath } from '../../ui/router';
+import { usePath } from '../../ui/router';
 import { useConnection, useGame, useGameState, useNow, useOutbox } from '../data';
 import { useAction, UserError } from '../errors';
 import { Title } from '../frame/Title';
@@ -15,13 +15,14 @@ import { invitedCode, openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { CodeForm, ConfirmForm, RegisterForm, registerWords, type Invitation } from './forms';
 import './join.css';
+import { joinAtOnce, openGame, Returning } from './Returning';
 import { useOpenRun } from './runs';
 import { StartVisit } from './StartVisit';
 
 /** Joins a team by a link, a scan or a typed code, or registers a new one. */
 export function Join() {
   const game = useGame();
-  const { session, hunt, team, player } = useGameState();
+  const { session, hunt, team } = useGameState();
   const [linkCode, setLinkCode] = useCell(openedCodes.join);
   const [stationCode] = useCell(openedCodes.station);
   const [registrationCode, setRegistrationCode] = useState(invitedCode);
@@ -29,6 +30,10 @@ export function Join() {
   // Where each team is one person, no player comes to join an existing team.
   const invited = mayRegister && !team && !linkCode && (!!registrationCode || hunt?.solo);
   const [chosenStep, setStep] = useState<'code' | 'register' | Invitation>();
+  // The team that was signed in when the page was opened. A team that registers here is not taken for it.
+  const [firstTeam] = useState(team?.id);
+  const signedIn = session === 'joined' && team?.id === firstTeam ? team : undefined;
+  const [isOtherPlayer, setOtherPlayer] = useState(false);
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
   const words = registerWords(hunt);
   const path = usePath();
@@ -41,7 +46,7 @@ export function Join() {
 
   /** Goes on to the station that is waiting, or to the screen of a deep link. */
   function leave() {
-    if (path === 'join' || invitedCode()) navigate(stationCode ? 'c' : '', { replace: true, scroll: true });
+    if (path === 'join' || invitedCode()) openGame();
     setLinkCode('');
     setStep('code');
   }
@@ -49,17 +54,15 @@ export function Join() {
   async function found(invitation: Invitation) {
     // The stored state outlives a cookie that was cleared, so the phone's own team is joined again. At a party, the scan
     // of the start slip is enough, unless it would replace the phone's team.
-    const isParty = invitation.occasion === 'party';
-    const needsTap = session === 'joined' ? invitation.team.id !== team?.id : !isParty;
+    const needsTap = session === 'joined' ? invitation.team.id !== team?.id : invitation.occasion !== 'party';
     if (needsTap) return setStep(invitation);
 
-    await game.join(invitation.code, player);
-    if (isParty && game.state.get().team?.clock?.state === 'ready') await game.startClock();
+    await joinAtOnce(game, invitation.code);
     leave();
   }
 
   function register(code: string) {
-    if (ended) throw new UserError(t.join.ended);
+    if (ended && !signedIn) throw new UserError(t.join.ended);
     setRegistrationCode(code);
     setStep('register');
   }
@@ -68,6 +71,19 @@ export function Join() {
   if (ended && !stays) return <Loading />;
   if (hunt?.registration === 'visitors' && !linkCode) {
     return <Cover>{stays ? <StartVisit hunt={hunt} /> : <Loading />}</Cover>;
+  }
+  if (signedIn && registrationCode && !isOtherPlayer) {
+    const joinAsOther = () => {
+      setOtherPlayer(true);
+      setStep('register');
+    };
+    return (
+      <Cover>
+        <div className="card">
+          <Returning onContinue={leave} onOther={joinAsOther} />
+        </div>
+      </Cover>
+    );
   }
   return (
     <Cover huntTitle={typeof step === 'object' ? step.title : undefined}>
@@ -87,6 +103,7 @@ export function Join() {
             {t.join.stationKeptHelp}
           </Callout>
         )}
+        {signedIn && step === 'register' && <Callout tone="warn">{t.join.switching({ team: signedIn.name })}</Callout>}
         {step === 'code' && (
           <CodeForm initial={registrationCode ? '' : linkCode} onFound={found} onRegister={register} />
         )}
@@ -94,7 +111,9 @@ export function Join() {
           <RegisterForm code={registrationCode} onJoined={leave} onCancel={() => setStep('code')} />
         )}
         {typeof step === 'object' && <ConfirmForm {...step} onJoined={leave} onCancel={leave} />}
-        {step === 'code' && session === 'joined' && <Button onClick={leave}>{t.common.cancel}</Button>}
+        {signedIn && typeof step === 'string' && (
+          <Button onClick={leave}>{t.join.continueAs({ team: signedIn.name })}</Button>
+        )}
       </div>
       {step === 'code' && session !== 'joined' && mayRegister && !ended && (
         <div className="card row wrap">

@@ -6,7 +6,7 @@ import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { invitedBrand } from '../brand';
-import { asApiError, useGame, useGameState, type Hunt, type Privacy, type Team } from '../data';
+import { asApiError, useConnection, useGame, useGameState, type Hunt, type Privacy, type Team } from '../data';
 import { ScanButton } from '../device/ScanButton';
 import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
@@ -38,9 +38,14 @@ function codeErrors() {
   return { not_found: wrongCode, unauthenticated: wrongCode, forbidden: wrongCode, invalid: wrongCode };
 }
 
+/** Whether the texts address one person. A lesson's always do, even if pupils share their answers. */
+export function isPersonal(hunt?: Pick<Hunt, 'solo' | 'occasion'>): boolean {
+  return !!hunt?.solo || hunt?.occasion === 'lesson';
+}
+
 /** Returns the texts for registering a team, or a player who plays alone. */
 export function registerWords(hunt?: Hunt) {
-  return hunt?.solo ? t.registerSolo : t.register;
+  return isPersonal(hunt) ? t.registerSolo : t.register;
 }
 
 /** Asks for a team's code or the registration code. An initial code, from a link, is looked up at once. */
@@ -73,6 +78,14 @@ export function CodeForm({
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);
+
+  // A link that was opened without a signal goes on by itself when the signal returns.
+  const offline = useConnection() === 'offline';
+  const wasOffline = useRef(false);
+  useEffect(() => {
+    if (wasOffline.current && !offline && initial && text === initial && !action.busy) lookUp(initial);
+    wasOffline.current = offline;
+  }, [offline]);
 
   // A link needs no input unless its lookup fails, and anything typed meanwhile would be lost.
   const [fromLink, setFromLink] = useState(!!initial);
@@ -111,7 +124,9 @@ export function CodeForm({
   );
 }
 
-export function ConfirmForm({ code, team, privacy, solo, leaderboard, onJoined, onCancel }: Invitation & Outcome) {
+export function ConfirmForm({ code, team, onJoined, onCancel, ...hunt }: Invitation & Outcome) {
+  const { privacy, solo, leaderboard } = hunt;
+  const personal = isPersonal(hunt);
   const game = useGame();
   const state = useGameState();
   const [player, setPlayer] = useState(state.player);
@@ -121,7 +136,7 @@ export function ConfirmForm({ code, team, privacy, solo, leaderboard, onJoined, 
   return (
     <Form onSubmit={() => action.run(() => game.join(code, player.trim()).then(onJoined))}>
       <h2 ref={heading} className="invitation" tabIndex={-1}>
-        <span className="eyebrow muted">{solo ? t.join.joiningAs : t.join.joining}</span> <bdi>{team.name}</bdi>
+        <span className="eyebrow muted">{personal ? t.join.joiningAs : t.join.joining}</span> <bdi>{team.name}</bdi>
       </h2>
       {state.session === 'joined' && state.team && state.team.id !== team.id && (
         <Callout tone="warn">{t.join.switching({ team: state.team.name })}</Callout>
@@ -129,10 +144,10 @@ export function ConfirmForm({ code, team, privacy, solo, leaderboard, onJoined, 
       {!solo && <NicknameField value={player} onChange={setPlayer} />}
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
-        {solo ? t.registerSolo.submit : t.join.confirm}
+        {personal ? t.registerSolo.submit : t.join.confirm}
       </Button>
       <Button variant="quiet" onClick={onCancel}>
-        {solo ? t.join.otherPerson : t.join.otherTeam}
+        {personal ? t.join.otherPerson : t.join.otherTeam}
       </Button>
       <PrivacyNotice privacy={privacy} solo={solo} leaderboard={leaderboard} />
     </Form>

@@ -5,20 +5,19 @@ import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
 import { AsOf } from '../../ui/AsOf';
 import { Mark } from '../../ui/Mark';
-import { Thumbnail } from '../../ui/Picture';
 import { Link } from '../../ui/router';
 import { timesOf } from '../../ui/times';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
-import { mediaUrl, type Row } from '../data';
+import type { Row } from '../data';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
-import { TakeBack } from '../guess/TakeBack';
+import { AllPhotos } from '../guess/SentPhotos';
 import { finalStatus } from '../standing';
 import { useTeamValue } from '../storage';
-import { hasScored, useClueTitle, usePlay } from '../usePlay';
+import { hasScored, usePlay } from '../usePlay';
 import { useResult } from '../useResult';
 import { AwaitingResults } from './AwaitingResults';
 import './screens.css';
@@ -41,7 +40,7 @@ export function Results() {
       )}
       <RejectedGuesses />
       <DelayedGuesses />
-      <Photos />
+      <AllPhotos />
       <Timeline />
       {clues.length > 0 && (
         <section className="stack tight">
@@ -111,23 +110,4 @@ export function FirstCelebration() {
   const [first] = useState(!celebrated);
   useEffect(() => setCelebrated(true), []);
   return first ? <Celebration of="finish" /> : null;
-}
-
-function Photos() {
-  const titleOf = useClueTitle();
-  const photos = new Map(usePlay().timeline.flatMap((event) => (event.media ? [[event.media, event] as const] : [])));
-  if (photos.size === 0) return null;
-  return (
-    <section className="stack tight">
-      <h2>{t.results.photos}</h2>
-      <div className="photos">
-        {[...photos].map(([media, { clue, form }]) => (
-          <div key={media} className="stack tight">
-            <Thumbnail src={mediaUrl(media)} alt={titleOf(clue)} video={form === 'video'} />
-            <TakeBack photo={{ clue, media }} form={form} />
-          </div>
-        ))}
-      </div>
-    </section>
-  );
 }

@@ -17,6 +17,7 @@ import { Prizes } from '../frame/Prizes';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { PrivacyButton } from '../join/PrivacyNotice';
+import { openedCodes } from '../openedLinks';
 import { playsSound } from '../settings';
 import { forgetTeamValues, useCell } from '../storage';
 import { usePlay } from '../usePlay';
@@ -137,6 +138,7 @@ function SignOut() {
     : t.team;
   const signOut = () =>
     action.run(async () => {
+      openedCodes.join.set('');
       await game.leave();
       forgetTeamValues();
       navigate('', { replace: true, scroll: true });
