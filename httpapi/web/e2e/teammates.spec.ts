@@ -21,7 +21,9 @@ test('teammates on different nodes see each other’s play through the loss of t
 
   async function leaderOfTheTeam() {
     const { partitions } = await cluster.api<Schemas['Partitions']>('GET', '/cluster/partitions');
-    return cluster.urlOf(partitions.find(({ teams }) => teams > 0)?.leader);
+    const { nodes } = await cluster.api<Schemas['Nodes']>('GET', '/cluster/nodes');
+    const leader = partitions.find(({ teams }) => teams > 0)?.leader;
+    return cluster.urlOf(nodes.find(({ id }) => id === leader)?.name);
   }
   await expect.poll(leaderOfTheTeam).toBeDefined();
 
