@@ -109,3 +109,32 @@ test('a new team sees its code above its first clue', async ({ cluster, device }
   await expectOnScreen(page.getByRole('link', { name: 'The gate' }));
   await phone.audit('new-team');
 });
+
+test('a narrow phone shows a wrong answer’s solution, and breaks no word', async ({ cluster, device }) => {
+  const attempts = { limit: 1, then: 'continue' };
+  const clues = [
+    { id: 'cell', prompt: 'Was trägt den Sauerstoff?', answers: ['Blutkörperchen'], attempts },
+    { id: 'organ', prompt: 'Was pumpt das Blut?', answers: ['Herz'], solution: 'Das Herz', attempts },
+  ];
+  const code = await createHunt(cluster, { id: 'bio', occasion: 'lesson', solutions: 'on_solve', clues });
+  const phone = await device('pupil', { viewport: { width: 320, height: 568 }, locale: 'de-DE' });
+  const { page } = phone;
+  await phone.open(`/h/bio/join#${code}`);
+  await button(page, 'Mitspielen').click();
+  await expect(button(page, 'Verbunden')).toBeVisible();
+
+  for (const clue of ['cell', 'organ']) {
+    await phone.open(`/h/bio/clues/${clue}`);
+    await page.getByLabel('Deine Antwort', { exact: true }).fill('Blutkörperchen');
+    await button(page, 'Senden').click();
+    await expect(page.getByRole('list', { name: 'Deine Antworten' })).toContainText(/Richtig|Leider falsch/);
+
+    const lines = await page
+      .getByText('Blutkörperchen', { exact: true })
+      .evaluateAll((elements) => elements.map((element) => element.getClientRects().length));
+    expect(Math.max(...lines), `the lines of the word in ${clue}`).toBe(1);
+  }
+
+  await expect(page.getByRole('link', { name: 'Ergebnis zeigen' })).toBeVisible();
+  await expect(page.getByText('Das Herz', { exact: true })).toBeInViewport({ ratio: 1 });
+});
