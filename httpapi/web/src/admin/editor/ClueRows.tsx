@@ -121,7 +121,7 @@ export function ClueRows({ list, current, onCurrent, hidesPoints, examples, onKi
             aria-label={editorText.answers.name({ n })}
             placeholder={i === 0 && isEmpty(row) ? examples.answer : (unanswered[became.kind ?? ''] ?? words.answer)}
             value={fields.answers?.join('; ') ?? ''}
-            onChange={(event) => list.correct(key, withAnswer(fields, event.currentTarget.value))}
+            onChange={(event) => list.correct(key, withAnswer(fields, event.currentTarget.value, list.firstKind))}
             onKeyDown={advance}
           />
         )}
@@ -180,9 +180,12 @@ export function ClueRows({ list, current, onCurrent, hidesPoints, examples, onKi
   );
 }
 
-/** A new answer decides the row's kind. A model answer does not, nor does the hiding place of a QR code. */
-function withAnswer({ kind, answers }: ImportRow, text: string): Partial<ImportRow> {
-  const keepsKind = kind === 'open' || (kind === 'code' && !!answers?.length);
+/**
+ * A new answer decides the row's kind, unless the form gives all rows a first kind. A model answer does not, nor does
+ * the hiding place of a QR code.
+ */
+function withAnswer({ kind, answers }: ImportRow, text: string, firstKind?: string): Partial<ImportRow> {
+  const keepsKind = !!firstKind || kind === 'open' || (kind === 'code' && !!answers?.length);
   return {
     answers: text ? [text.replaceAll('\n', ' ')] : undefined,
     options: undefined,

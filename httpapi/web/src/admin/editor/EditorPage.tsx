@@ -26,6 +26,7 @@ import { Link } from '../../ui/router';
 import { api, body, downloadUrl, updates, useAction, useHunt, useQuery } from '../data';
 import { session } from '../data/session';
 import { usesSheets } from '../data/uses';
+import { useHidingProblems } from '../hiding/lazy';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { useRoute } from '../route';
 import { openSheets } from '../teams/shared';
@@ -83,7 +84,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const state = useObservable(editor.state);
   const { document, check, unparsed } = state;
   const dirty = isDirty(state);
-  const problems = useMemo(() => problemsOf(check), [check]);
+  const ofSlips = useHidingProblems(check?.document ?? document);
+  const problems = useMemo(() => [...problemsOf(check), ...ofSlips], [check, ofSlips]);
   const rehearsed = useRehearsal(hunt, check);
   const findings = rehearsed.rehearsal?.findings ?? [];
   // A finding is also shown at its setting, so that it is there to read when a link leads to it.

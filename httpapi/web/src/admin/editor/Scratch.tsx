@@ -83,6 +83,8 @@ interface Props {
   texts?: { guide: string; answer: string };
   asksOrder?: boolean;
   asksTeams?: boolean;
+  /** The team of a hunt that needs one from the start, unless the organizer names others. */
+  onlyTeam?: string;
   chosenFile?: ListFile;
   /** Adds the occasion's content and answers to the document that the list has become. */
   settings?: (document: JsonObject) => JsonObject;
@@ -97,8 +99,8 @@ interface Props {
 export function Scratch(props: Props) {
   const { making, occasion, asksOrder, asksTeams, chosenFile, onCreated, tools, children } = props;
   const { settings = (document) => document } = props;
-  const [choices, setChoices] = useFormDraft<Choices>('choices', { kind: props.kind });
-  const [teams, setTeams] = useFormDraft<string>('teams', words.defaultTeams);
+  const [choices, setChoices] = useFormDraft<Choices>('choices', {});
+  const [teams, setTeams] = useFormDraft<string>('teams', props.onlyTeam ?? words.defaultTeams);
   const [current, setCurrent] = useState<number>();
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
@@ -110,6 +112,7 @@ export function Scratch(props: Props) {
     order: chosenOrder,
     occasion,
     kind,
+    firstKind: props.kind,
     points: Number(choices.points) || undefined,
     default_points: props.defaultPoints,
   });
@@ -156,7 +159,7 @@ export function Scratch(props: Props) {
     });
     const hunt = data!.id; // the server adds a suffix to the id of a creator's hunt
     await uploadFiles(hunt, imported.files ?? []);
-    if (asksTeams) await addTeams(hunt, teams);
+    if (asksTeams) await addTeams(hunt, teams.trim() || (props.onlyTeam ?? ''));
 
     const section = (await onCreated?.(hunt, count)) ?? (count > 0 ? 'build?ready' : 'build');
     forgetFormDrafts(location.pathname);

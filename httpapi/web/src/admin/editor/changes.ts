@@ -1,7 +1,7 @@
 /** What the editor's buttons and menus do to the clues and rounds of a draft. */
 
 import { editor as editorText } from '../../i18n/console';
-import { asPartyClue, isParty, withoutAbandonedPlaces, withoutHidingPlace } from '../hiding/party';
+import { asPartyClue, isParty, withoutAbandonedPlaces, withOwnSlip } from '../hiding/party';
 import * as items from './items';
 import { asObject, setIn, type JsonObject } from './json';
 import { languagesOf, withTranslation } from './languages';
@@ -38,11 +38,11 @@ export function withCopy(document: JsonObject, list: items.List, original: JsonO
 
   // The name of a clue without a title comes from its task. As a title, it would be shown where the task must not be.
   const untitled = list === 'clues' && !original.title;
-  const same = items.copyOf(original, id, untitled ? undefined : named);
-  const copy = isParty(document) ? withoutHidingPlace(same) : same;
+  const copy = items.copyOf(original, id, untitled ? undefined : named);
 
   const added = items.insert(document, list, copy, items.idOf(original));
-  return hasOwnSheet(document, original) ? withOwnSheet(added, copy) : added;
+  const withSheet = hasOwnSheet(document, original) ? withOwnSheet(added, copy) : added;
+  return isParty(document) ? withOwnSlip(withSheet, id) : withSheet;
 }
 
 /** Moves an item to the place of another. */

@@ -83,19 +83,21 @@ function readSource({ file, text = '', choices }: Source, settings: Partial<Sett
 }
 
 /** The first step, unless `last` is still its result. What is being made can change how a text is split. */
-async function split(source: Source, { making, default_points }: Settings, last?: Split): Promise<Split> {
+async function split(source: Source, settings: Settings, last?: Split): Promise<Split> {
+  const { making, kind, default_points } = settings;
   if (last?.source === source && last.making === making && !last.error) return last;
   if (!source.file && !source.text?.trim()) return { source, making };
 
   try {
-    return { source, making, imported: await readSource(source, { making, default_points }), readText: source.text };
+    const imported = await readSource(source, { making, kind, default_points });
+    return { source, making, imported, readText: source.text };
   } catch (cause) {
     return { ...last, source, error: errorMessage(cause) };
   }
 }
 
 /** Returns the hunt that rows become, and what each row became, by its key. */
-async function readRows(rows: Row[], intro: string, settings: Settings) {
+async function readRows(rows: Row[], intro: string, settings: Settings, firstKind?: string) {
   const ids = new Set<string | undefined>();
   const sent = rows.flatMap((row, i) => {
     if (isEmpty(row)) return [];
@@ -106,7 +108,7 @@ async function readRows(rows: Row[], intro: string, settings: Settings) {
 
     // The server finds out itself whether a row is still incomplete. The line is the row's number on the page.
     const review = isIncomplete(row.fields) ? undefined : row.fields.review;
-    return { ...row.fields, line: i + 1, clue, review, unsure: undefined };
+    return { ...row.fields, kind: row.fields.kind ?? firstKind, line: i + 1, clue, review, unsure: undefined };
   });
   const imported = await post(new Blob([JSON.stringify({ rows: sent, intro: intro || undefined })]), settings);
 
@@ -115,8 +117,11 @@ async function readRows(rows: Row[], intro: string, settings: Settings) {
 
 export type ClueList = ReturnType<typeof useClueList>;
 
-/** Holds the rows of a new hunt, and keeps what the server makes of them up to date. No failure changes a row. */
-export function useClueList(chosen: Settings) {
+/**
+ * Holds the rows of a new hunt, and keeps what the server makes of them up to date. No failure changes a row. With
+ * `firstKind`, each row has that kind until the organizer chooses another for it.
+ */
+export function useClueList({ firstKind, ...chosen }: Settings & { firstKind?: string }) {
   const [state, setState] = useFormDraft<State>('list', { rows: [newRow()], sources: [] }, (all) =>
     storable(all, whole),
   );
@@ -128,7 +133,7 @@ export function useClueList(chosen: Settings) {
   // The first step.
   const lastSplit = ({ key }: Source) => splitting.data?.find(({ source }) => source.key === key);
   const splitting: Reading<Split[]> = useReading(
-    () => Promise.all(sources.map((source) => split(source, chosen, lastSplit(source)))),
+    () => Promise.all(sources.map((source) => split(source, { ...chosen, kind: firstKind }, lastSplit(source)))),
     [sources, chosen.making],
   );
   const splits = sources.map((source): Split => ({ ...lastSplit(source), source }));
@@ -155,9 +160,9 @@ export function useClueList(chosen: Settings) {
   const intro = state.intro ?? splits.flatMap(({ imported }) => imported?.intro ?? []).join('\n\n');
   const { making, order, occasion, kind, points } = chosen;
   async function read() {
-    if (!whole) return readRows(rows, intro, chosen);
+    if (!whole) return readRows(rows, intro, chosen, firstKind);
 
-    const imported = await readSource(whole, chosen);
+    const imported = await readSource(whole, { ...chosen, kind: kind ?? firstKind });
     const keys = new Map(rows.map(({ key, fields }) => [fields.line, key]));
     return { imported, became: new Map(imported.rows?.map((row) => [keys.get(row.line), row])) };
   }
@@ -186,6 +191,7 @@ export function useClueList(chosen: Settings) {
     /** The hunt that the rows last became. */
     document: reading.data?.imported.document as JsonObject | undefined,
     kindOfAll: kind,
+    firstKind,
     intro,
     hasIntro: state.intro !== undefined || intro !== '',
     setIntro: (typed: string) => update(() => ({ intro: typed })),

@@ -90,10 +90,10 @@ export function useFormDraft<T>(name: string, initial: T, toStore = (value: T) =
   return [value, setValue] as const;
 }
 
-/** Removes the state of the forms whose addresses begin with a path. */
+/** Removes the state of the form at a path, or of all forms if the path is empty. */
 export function forgetFormDrafts(path: string): void {
   try {
-    const keys = Object.keys(sessionStorage).filter((key) => key.startsWith(FORM_PREFIX + path));
+    const keys = Object.keys(sessionStorage).filter((key) => key.startsWith(FORM_PREFIX + (path && `${path} `)));
     for (const key of keys) sessionStorage.removeItem(key);
   } catch {
     // Without storage, there is none.

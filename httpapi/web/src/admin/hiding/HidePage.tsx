@@ -11,7 +11,11 @@ import { Callout } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { api, useHunt, useQuery, type Hunt, type Team } from '../data';
-import { HIDING_PREFIX, usesHidingPlaces } from '../data/uses';
+import { usesHidingPlaces } from '../data/uses';
+import { settingLink } from '../editor/findings';
+import { titleOf } from '../editor/items';
+import type { JsonObject } from '../editor/json';
+import { settingName } from '../editor/names';
 import { cannotStart, ReviewNotice } from '../editor/ReviewNotice';
 import { addTeams, readTeams } from '../editor/server';
 import { setState } from '../live/schedule';
@@ -19,7 +23,10 @@ import { joinLink } from '../teams/shared';
 import { attempt, ConfirmAction, Loaded, Page } from '../ui';
 import { addressProblem, AddressWarning } from '../ui/AddressWarning';
 import { Credit, Drawing } from './Drawing';
-import { PLACES } from './places';
+import { currentPlaceOf } from './hidingPlace';
+import { isParty } from './party';
+import { CREDIT } from './places';
+import { hidingProblems } from './problems';
 import { slipsOf } from './slips';
 
 const words = editorText.hiding.sheet;
@@ -55,6 +62,7 @@ export default function HidePage() {
   return (
     <Page title={words.title} subtitle={words.guide} actions={actions}>
       <AddressWarning hunt={hunt} />
+      <Problems hunt={hunt} />
       <Loaded query={teams}>
         {(all) => (
           <>
@@ -75,6 +83,24 @@ export default function HidePage() {
         </ConfirmAction>
       )}
     </Page>
+  );
+}
+
+const documentOf = (hunt: Hunt) => (hunt.document ?? {}) as JsonObject;
+
+/** Lists what to correct before printing. Each entry leads to its field in the editor. */
+function Problems({ hunt }: { hunt: Hunt }) {
+  const document = documentOf(hunt);
+  const problems = isParty(document) ? hidingProblems(document) : [];
+  if (problems.length === 0) return null;
+  return (
+    <Callout tone="warn" title={words.check}>
+      {problems.map(({ path, detail }) => (
+        <p key={path}>
+          <Link to={settingLink(hunt.id, document, path)}>{settingName(document, path)}</Link>: {detail}
+        </p>
+      ))}
+    </Callout>
   );
 }
 
@@ -101,7 +127,9 @@ interface SheetProps {
 }
 
 function Sheet({ hunt, teams }: SheetProps) {
-  const { start, slips } = slipsOf(hunt);
+  const document = documentOf(hunt);
+  const { start, slips } = slipsOf(document);
+  const showsPictures = usesHidingPlaces(document) || JSON.stringify(document.ending ?? '').includes(CREDIT.source);
   // Codes link to the first run, whose address works in every later run.
   const app = shareUrl(hunt).replace(/[^/]+$/, hunt.series ?? hunt.id);
   return (
@@ -109,36 +137,38 @@ function Sheet({ hunt, teams }: SheetProps) {
       <h2 dir="auto">{hunt.title}</h2>
       <ul>
         <li>{words.hide}</li>
-        <li>{words.treasure({ n: slips.length })}</li>
-        <li>{words.paper}</li>
+        {slips.length > 0 && <li>{words.treasure({ n: slips.length })}</li>}
+        <li>{words.paper({ teams: teams.length })}</li>
         <li>
-          {words.start} {words.tell}
+          {words.start({ teams: teams.length })} {words.tell}
         </li>
+        {teams.length > 1 && <li>{words.share}</li>}
         {addressProblem(app) === 'insecure' && <li>{words.wifi}</li>}
       </ul>
 
       <ol className="plain hiding-list" aria-label={words.title}>
-        {slips.map(({ code, spot, station }, i) => {
-          const place = PLACES.find((each) => HIDING_PREFIX + each === station);
+        {slips.map(({ code, spot, clue, station }, i) => {
+          const place = currentPlaceOf(station);
           return (
             <li key={code}>
               <strong>{i + 1}</strong>
               {place && <Drawing svg={pictures[place]} />}
               <span>
-                {spot} {i === slips.length - 1 && <strong>+&nbsp;{editorText.hiding.treasure}</strong>}
+                {spot || <em>{words.noPlace({ task: titleOf(clue, document) })}</em>}{' '}
+                {i === slips.length - 1 && <strong>+&nbsp;{editorText.hiding.treasure}</strong>}
               </span>
             </li>
           );
         })}
       </ol>
-      {usesHidingPlaces(hunt.document) && <Credit />}
+      {showsPictures && <Credit />}
 
       <p className="row">
         <Scissors /> {words.cut}
       </p>
       <div className="hiding-slips">
         {teams.map((team) => (
-          <PrintedSlip key={team.id} name={teams.length > 1 ? team.name : words.startSlip} texts={start}>
+          <PrintedSlip key={team.id} name={words.startSlip({ teams: teams.length, team: team.name })} texts={start}>
             <QrCode text={joinLink(hunt, team)} label={teamWords.invite.qr({ team: team.name })} />
             <code>{team.join_code}</code>
           </PrintedSlip>

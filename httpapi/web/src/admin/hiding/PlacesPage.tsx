@@ -15,36 +15,44 @@ import { asApiError, useAction, useStaff } from '../data';
 import '../editor/editor.css';
 import { Choice, newHuntId } from '../editor/Scratch';
 import { addTeams, createHunt } from '../editor/server';
+import { forgetFormDrafts, useFormDraft } from '../editor/storage';
 import { uploadMedia } from '../editor/upload';
 import { useRoute } from '../route';
-import { Page, Select } from '../ui';
+import { Page, Select, TextArea } from '../ui';
 import { Credit, Drawing } from './Drawing';
 import { OwnRiddles } from './OwnRiddles';
 import { areas, PLACES, placesIn, type Place } from './places';
-import { kindsFor, planTrail, puzzleOf, stopAt, texts, writeHunt, type Age, type Stop } from './trail';
+import { kindsFor, placesOf, puzzleOf, stopAt, stopsFor, texts, togglePlace, writeHunt } from './trail';
+import type { Age, Stop } from './trail';
 
 const words = editorText.hiding;
 
+/** All that the organizer has entered in both steps. */
+interface Plan {
+  age: Age;
+  trail: Stop[];
+  title: string;
+  teams: string;
+}
+
 export default function PlacesPage() {
-  const [age, setAge] = useState<Age>('readers');
-  const [trail, setTrail] = useState<Stop[]>([]);
-  const chosen = trail.map(({ place }) => place);
+  return useRoute().rest[1] === 'riddles' ? <OwnRiddles /> : <Places />;
+}
 
-  const step = useRoute().rest[1];
-  if (step === 'riddles') return <OwnRiddles />;
+function Places() {
+  const first: Plan = { age: 'readers', trail: [], title: words.defaultTitle, teams: words.team };
+  const [plan, setPlan] = useFormDraft('plan', first);
+  const change = (changed: Partial<Plan>) => setPlan((latest) => ({ ...latest, ...changed }));
+  const { age, trail } = plan;
+  const chosen = placesOf(trail);
 
-  // The second step has its own address, so that the browser's Back keeps the chosen places.
-  if (step === 'trail') {
-    return trail.length > 0 ? <Review trail={trail} onChange={setTrail} /> : <Redirect to="new/party" />;
+  // The second step has its own address for the browser's Back, but the same path, under which the draft is stored.
+  if (useRoute().query.has('trail')) {
+    return trail.length > 0 ? <Review plan={plan} onChange={change} /> : <Redirect to="new/party" />;
   }
 
-  function chooseAge(to: Age) {
-    setAge(to);
-    setTrail(planTrail(chosen, to));
-  }
-  function toggle(place: Place) {
-    setTrail(planTrail(chosen.includes(place) ? chosen.filter((other) => other !== place) : [...chosen, place], age));
-  }
+  const chooseAge = (to: Age) => change({ age: to, trail: stopsFor(chosen, to) });
+  const toggle = (place: Place) => change({ trail: togglePlace(trail, place, age) });
   return (
     <Page
       title={editorText.create.occasions.party.title}
@@ -78,7 +86,7 @@ export default function PlacesPage() {
         <p className="grow" role="status">
           {words.chosen({ n: chosen.length })}
         </p>
-        <Button variant="primary" disabled={chosen.length === 0} onClick={() => navigate('new/party/trail')}>
+        <Button variant="primary" disabled={chosen.length === 0} onClick={() => navigate('new/party?trail')}>
           {words.write}
         </Button>
       </div>
@@ -86,13 +94,8 @@ export default function PlacesPage() {
   );
 }
 
-interface TrailProps {
-  trail: Stop[];
-  onChange: (trail: Stop[]) => void;
-}
-
-function Review({ trail, onChange }: TrailProps) {
-  const [title, setTitle] = useState<string>(words.defaultTitle);
+function Review({ plan, onChange }: { plan: Plan; onChange: (changed: Partial<Plan>) => void }) {
+  const { trail, title, teams } = plan;
   const [progress, setProgress] = useState(0);
   const isCreator = useStaff().role === 'creator';
   const { busy, error, run } = useAction();
@@ -115,17 +118,27 @@ function Review({ trail, onChange }: TrailProps) {
     for (const [i, svg] of files.entries()) {
       await uploadMedia(hunt, new Blob([svg]), (sent) => setProgress((i + sent) / files.length));
     }
-    await addTeams(hunt, words.team);
+    await addTeams(hunt, teams.trim() || words.team);
+    forgetFormDrafts(location.pathname);
     navigate(`h/${hunt}/hide`);
   }
 
   return (
     <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/party', label: words.toPlaces }}>
       <Form onSubmit={() => busy || run(create)}>
-        <Field required label={editorText.create.name} value={title} onChange={setTitle} />
+        <div className="editor-names">
+          <Field required label={editorText.create.name} value={title} onChange={(title) => onChange({ title })} />
+          <TextArea
+            rows={2}
+            label={editorText.create.teams}
+            hint={editorText.create.teamsHelp}
+            value={teams}
+            onChange={(teams) => onChange({ teams })}
+          />
+        </div>
         <ol className="plain stack">
           {trail.map((_, index) => (
-            <StopCard key={index} index={index} trail={trail} onChange={onChange} />
+            <StopCard key={index} index={index} trail={trail} onChange={(trail) => onChange({ trail })} />
           ))}
         </ol>
         <div className="hiding-bar card stack tight">
@@ -145,7 +158,13 @@ const placeOptions = PLACES.map((value) => ({ value, label: texts[value].name })
   a.label.localeCompare(b.label),
 );
 
-function StopCard({ index, trail, onChange }: TrailProps & { index: number }) {
+interface StopProps {
+  index: number;
+  trail: Stop[];
+  onChange: (trail: Stop[]) => void;
+}
+
+function StopCard({ index, trail, onChange }: StopProps) {
   const stop = trail[index]!;
   const n = index + 1;
   const isLast = n === trail.length;

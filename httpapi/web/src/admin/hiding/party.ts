@@ -1,13 +1,13 @@
 /** What every party has, whether Cairn or the organizer writes its riddles. */
 
 import { editor as editorText } from '../../i18n/console';
-import { idOf, mapItems } from '../editor/items';
-import { asList, asObject, type JsonObject, type Value } from '../editor/json';
+import { idOf, mapItems, newId } from '../editor/items';
+import { asList, asObject, asText, type Json, type JsonObject, type Value } from '../editor/json';
 import { cluesAt, removeStation, stationsOf } from '../editor/stations';
 
 export const isParty = (document: JsonObject) => document.occasion === 'party';
 
-const isScan = (answer: Value) => asObject(answer).kind === 'code';
+export const isScan = (answer: Value) => asObject(answer).kind === 'code';
 
 /** Reports whether a clue is solved by finding a slip, and not by a typed answer, for example. */
 export const hasSlip = (clue: JsonObject) => asList(clue.answers).some(isScan);
@@ -31,12 +31,32 @@ export function asParty(document: JsonObject): JsonObject {
   };
 }
 
-/** Prepares the copy of a clue. It needs a slip and a place of its own, and the hints lead to the original's place. */
-export function withoutHidingPlace(clue: JsonObject): JsonObject {
-  if (!hasSlip(clue)) return clue;
+const COPY = /-copy-\w+$/;
 
-  const answers = asList(clue.answers).map((old) => (isScan(old) ? { ...asObject(old), station: undefined } : old));
-  return { ...clue, answers, hints: undefined, solution: undefined };
+/** Returns the id of the station from which a station was copied, or else its own id. */
+export const originalId = (station: Value) => asText(station).replace(COPY, '');
+
+/**
+ * Gives the copy of a clue a slip of its own, without a place, and without the hints that lead to the original's place.
+ * The id of its new station still says where the copied task leads.
+ */
+export function withOwnSlip(document: JsonObject, id: string): JsonObject {
+  const stations = stationsOf(document);
+  function separate(answer: Json): Json {
+    const { station } = asObject(answer);
+    if (!station) return answer;
+
+    const own = newId(`${originalId(station)}-copy`);
+    stations.push({ id: own });
+    return { ...asObject(answer), station: own };
+  }
+
+  const changed = mapItems(document, 'clues', (clue) =>
+    idOf(clue) === id && hasSlip(clue)
+      ? { ...clue, answers: asList(clue.answers).map(separate), hints: undefined, solution: undefined }
+      : clue,
+  );
+  return stations.length > 0 ? { ...changed, stations } : changed;
 }
 
 /** Removes the stations of a party that have lost their last clue in an edit. There, a station is a hiding place. */

@@ -7,7 +7,7 @@ import { language } from '../../i18n';
 import { editor as editorText } from '../../i18n/console';
 import { HIDING_PREFIX } from '../data/uses';
 import { newHintId, newId } from '../editor/items';
-import type { JsonObject } from '../editor/json';
+import { equal, type JsonObject } from '../editor/json';
 import { asDraft, withLanguage } from '../editor/newHunt';
 import { KINDS, makePuzzle, taskOf, type Kind, type Puzzle } from '../editor/puzzles/puzzle';
 import { asParty } from './party';
@@ -38,10 +38,7 @@ const LAST_HINT_DELAY = '2m';
 export type ClueKind = 'picture' | 'riddle' | Kind;
 
 /** A place, and the kind of the clue that leads to it. */
-export interface Stop {
-  place: Place;
-  kind: ClueKind;
-}
+export type Stop = { place: Place; kind: ClueKind };
 
 /** The kinds that the clues of a trail have in turn. Puzzles get harder, with a riddle between them for a rest. */
 const KINDS_BY_AGE = {
@@ -88,9 +85,34 @@ export function planTrail(chosen: Place[], age: Age): Stop[] {
     .flatMap((places) => interleave(places.filter((place) => chosen.includes(place) && place !== last)));
   if (last) ordered.push(last);
 
-  const kinds = KINDS_BY_AGE[age];
-  return ordered.map((place, i) => stopAt(place, kinds[i % kinds.length]!));
+  return stopsFor(ordered, age);
 }
+
+/** Returns the stops at places that are in order, with the kinds of clue for an age. */
+export function stopsFor(places: Place[], age: Age): Stop[] {
+  const kinds = KINDS_BY_AGE[age];
+  return places.map((place, i) => stopAt(place, kinds[i % kinds.length]!));
+}
+
+export const placesOf = (trail: Stop[]) => trail.map(({ place }) => place);
+
+/**
+ * Adds a place to a trail, or removes it. A trail that the organizer has changed keeps its order and its kinds, and
+ * a new place goes before that of the treasure.
+ */
+export function togglePlace(trail: Stop[], place: Place, age: Age): Stop[] {
+  const places = placesOf(trail);
+  const isPlanned = equal(trail, planTrail(places, age));
+  if (places.includes(place)) {
+    const rest = trail.filter((stop) => stop.place !== place);
+    return isPlanned ? planTrail(placesOf(rest), age) : rest;
+  }
+
+  if (isPlanned) return planTrail([...places, place], age);
+  return [...trail.slice(0, -1), stopsFor([...places, place], age).at(-1)!, ...trail.slice(-1)];
+}
+
+const fileId = (svg: string) => hex.encode(sha256(new TextEncoder().encode(svg)));
 
 /**
  * Returns a hunt's document without an id, and the SVG files that it refers to. Players see the ids of clues and
@@ -100,7 +122,7 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
   const files: string[] = [];
   function addFile(svg: string): string {
     files.push(svg);
-    return hex.encode(sha256(new TextEncoder().encode(svg)));
+    return fileId(svg);
   }
 
   const clues = trail.map((stop) => {
@@ -126,6 +148,8 @@ export function writeHunt(trail: Stop[], title: string): { document: JsonObject;
   return { document: asParty(asDraft(hunt)), files };
 }
 
+const withLineBreak = (riddle: string) => riddle.replace('\n', '  \n');
+
 /** The last hint gives the place away, because a trail cannot go on without each of its clues. */
 function writeClue(stop: Stop, addFile: (svg: string) => string): { prompt: string; hints: string[] } {
   const { name, riddle, hint } = texts[stop.place];
@@ -135,5 +159,29 @@ function writeClue(stop: Stop, addFile: (svg: string) => string): { prompt: stri
   const puzzle = puzzleOf(stop);
   if (puzzle)
     return { prompt: `${taskOf(puzzle, addFile(puzzle.svg))}\n\n${words.goThere}`, hints: [puzzle.hint, picture] };
-  return { prompt: riddle.replace('\n', '  \n'), hints: [hint, picture] };
+  return { prompt: withLineBreak(riddle), hints: [hint, picture] };
+}
+
+const leading = new Map<Place, { texts: Set<string>; files: string[] }>();
+
+/** Returns every task and hint that Cairn writes for a place, and the ids of their pictures. */
+export function textsLeadingTo(place: Place) {
+  if (!leading.has(place)) {
+    const files = new Set<string>();
+    function addFile(svg: string): string {
+      files.add(fileId(svg));
+      return fileId(svg);
+    }
+    const clues = kindsFor(place).map((kind) => writeClue({ place, kind }, addFile));
+
+    // The hunt may have been made while the console had another language.
+    const translated = Object.values(TEXTS).flatMap(({ [place]: its }) => [
+      its.name,
+      its.hint,
+      withLineBreak(its.riddle),
+    ]);
+    const all = [...clues.flatMap(({ prompt, hints }) => [prompt, ...hints]), ...translated];
+    leading.set(place, { texts: new Set(all), files: [...files] });
+  }
+  return leading.get(place)!;
 }

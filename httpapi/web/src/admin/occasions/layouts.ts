@@ -17,7 +17,7 @@ export interface Layout {
 
 const LAYOUTS: Record<Occasion, Layout> = {
   party: {
-    sections: ['build', 'hide'],
+    sections: ['build', 'hide', 'teams'],
     running: 'hide',
     settings: ['title', 'intro', 'ending', 'privacy.retain'],
   },

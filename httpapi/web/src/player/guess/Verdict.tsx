@@ -139,11 +139,11 @@ function Queued({ entry: { key, problem, judging, notBefore = 0 } }: { entry: Cl
 
 /** A solved clue. With a result, this phone solved it. */
 export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submission; elsewhere?: boolean }) {
-  const { hunt, clues, timeline } = usePlay();
+  const { hunt, team, clues, timeline } = usePlay();
   const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
   const solver = solvers(timeline).get(clue.id);
-  // A result has the initial value, or 0 if the solve does not count.
-  const points = result?.ranked === false ? 0 : clue.value + (clue.bonus ?? 0);
+  // A result has the initial value, or 0 if the solve does not count. A test team sees what it would have earned.
+  const points = result?.ranked === false && team.kind !== 'test' ? 0 : clue.value + (clue.bonus ?? 0);
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
   const step = clue.kinds.includes('continue');
   const answers = clue.accepted

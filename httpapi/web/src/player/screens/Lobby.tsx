@@ -81,9 +81,13 @@ function StartButton() {
   const game = useGame();
   const [asking, setAsking] = useState(false);
   const action = useAction();
+  const start = () => action.run(() => game.startClock());
+
+  // At a party, the scan of the start slip starts the clock without a question too.
+  const asks = usePlay().hunt.occasion !== 'party';
   return (
     <>
-      <Button variant="primary" icon={Play} busy={action.busy} onClick={() => setAsking(true)}>
+      <Button variant="primary" icon={Play} busy={action.busy} onClick={asks ? () => setAsking(true) : start}>
         {t.lobby.start}
       </Button>
       <Alert>{action.error}</Alert>
@@ -91,7 +95,7 @@ function StartButton() {
         <Confirm
           title={t.lobby.confirmTitle}
           action={t.lobby.confirm}
-          onConfirm={() => action.run(() => game.startClock())}
+          onConfirm={start}
           onClose={() => setAsking(false)}
         >
           <p>{t.lobby.confirmHelp}</p>

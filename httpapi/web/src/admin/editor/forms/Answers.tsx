@@ -6,6 +6,7 @@ import { editor as editorText, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { CurrentHunt } from '../../data/hunt';
 import { usesMap } from '../../data/uses';
+import { isParty } from '../../hiding/party';
 import { Checkbox, CopyButton } from '../../ui';
 import { Advanced, IsAdvanced } from '../advanced';
 import {
@@ -41,7 +42,7 @@ import {
 import { Forgiven } from './Forgiven';
 import { ChoicePicture } from './media';
 import { PointField } from './place';
-import { GroupProblems } from './problems';
+import { GroupProblems, useProblems } from './problems';
 import { PlayerText } from './text';
 
 /** Reads a plain string as a text answer, and writes one back where that is enough. */
@@ -212,6 +213,9 @@ function Answer({ clue, list, answer, document }: Props & { list: 'answers' | 'n
     ([other]) => isOffered(other) && (list === 'answers' || forms[other]?.nudge),
   );
   const stations = list === 'answers' ? stationsOf(document) : [];
+  // At a party, the field Hiding place says all about a code. A shared station would put two riddles on one slip.
+  const hasProblems = useProblems([answer]).length > 0;
+  const isSlip = isParty(document) && kind === 'code' && list === 'answers' && !advanced && !hasProblems;
   const shuffles = list === 'answers' ? document.shuffle === true : undefined;
   const rare = Object.keys(asObject(answer.value)).filter((field) => !COMMON_FIELDS.includes(field));
   const index = answer.path.at(-1) as number;
@@ -222,7 +226,7 @@ function Answer({ clue, list, answer, document }: Props & { list: 'answers' | 'n
   return (
     <>
       <SelectField bare at={kindField} label={editorText.answers.kind} options={kinds} />
-      {Form && <Form clue={clue} answer={answer} stations={stations} shuffles={shuffles} />}
+      {Form && !isSlip && <Form clue={clue} answer={answer} stations={stations} shuffles={shuffles} />}
       {list === 'nudges' && reply}
       <GroupProblems at={answer} />
       {(Options || list === 'answers') && kind !== 'staff' && (

@@ -4,6 +4,8 @@ import { editor as editorText } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { useStaff } from '../../data';
 import { usesMap } from '../../data/uses';
+import { HidingPlace } from '../../hiding/lazy';
+import { hasSlip, isParty } from '../../hiding/party';
 import { Advanced } from '../advanced';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newHintId, removeHint, titleOf } from '../items';
@@ -40,6 +42,7 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
   const last = document.finish_clue ?? itemsOf(document, 'clues').at(-1)?.id;
   const hasHuntSkip = !!document.skip && clue.at('id').value !== last;
+  const isHidden = isParty(document) && hasSlip(asObject(clue.value));
   const { withRound, inTurn, always } = editorText.unlock;
   const opening = clue.at('round').value ? withRound : document.order === 'fixed' ? inTurn : always;
   return (
@@ -53,8 +56,9 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
           placeholder={editorText.clue.promptExample}
           moreTools={<PuzzleTools clue={clue} shuffles={(clue.at('shuffle').value ?? document.shuffle) === true} />}
         />
+        {isHidden && <HidingPlace hunt={hunt} clue={clue} />}
         <f.Columns>
-          <Advanced of={of('points')} used={document.occasion !== 'party' || !!clue.at('points').value}>
+          <Advanced of={of('points')} used={!isParty(document) || !!clue.at('points').value}>
             <f.NumberField at={clue.at('points')} label={editorText.clue.points} placeholder="0" />
           </Advanced>
           {hasRounds && (
@@ -88,16 +92,19 @@ export function ClueForm({ hunt, at: clue, idField, offlineClues }: ItemFormProp
       <f.Section title={editorText.story.after} of={of('after')}>
         <MarkdownField bare at={clue.at('after')} label={editorText.story.after} hint={editorText.story.afterHelp} />
       </f.Section>
-      <Advanced of={of('solution')} used={!!(clue.at('solution').value || document.solutions)}>
-        <f.Section title={editorText.clue.solution} of={of('solution')}>
-          <MarkdownField
-            bare
-            at={clue.at('solution')}
-            label={editorText.clue.solution}
-            hint={editorText.clue.solutionHelp}
-          />
-        </f.Section>
-      </Advanced>
+      {/* The hiding place is the solution. */}
+      {!isHidden && (
+        <Advanced of={of('solution')} used={!!(clue.at('solution').value || document.solutions)}>
+          <f.Section title={editorText.clue.solution} of={of('solution')}>
+            <MarkdownField
+              bare
+              at={clue.at('solution')}
+              label={editorText.clue.solution}
+              hint={editorText.clue.solutionHelp}
+            />
+          </f.Section>
+        </Advanced>
+      )}
       <Advanced of={of('attempts')}>
         <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
       </Advanced>

@@ -25,6 +25,7 @@ export default function PlayView({ base, saved }: ViewProps) {
   const [code, setCode] = useState<string>();
   useEffect(() => void run(async () => setCode(await joinTrial(hunt.id))), [hunt.id]);
 
+  const [resets, setResets] = useState(0);
   const [sharing, setSharing] = useState(false);
   const [standing, setStanding] = useState<string>();
   const sheets = sheetsOf(base.document);
@@ -46,7 +47,14 @@ export default function PlayView({ base, saved }: ViewProps) {
       await api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params: params(key), body: adjustment });
       toast(words.waited({ time: format.duration(minutes * 60_000) }));
     });
-  const reset = () => run((key) => api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params: params(key) }));
+  const reset = () =>
+    run(async (key) => {
+      await api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params: params(key) });
+      setResets((n) => n + 1);
+    });
+
+  // A party begins with the link on the start slip, which also starts the clock.
+  const start = huntPath(hunt.id) + (hunt.occasion === 'party' ? `/join#${code}` : '');
 
   if (!code) return <div className="editor-preview">{error ? <Alert>{error}</Alert> : <Loading />}</div>;
   return (
@@ -93,8 +101,9 @@ export default function PlayView({ base, saved }: ViewProps) {
       <div className="editor-phone">
         {/* oxlint-disable-next-line react/iframe-missing-sandbox -- this is the player app, which needs its cookie */}
         <iframe
+          key={resets}
           title={words.frame}
-          src={huntPath(hunt.id)}
+          src={start}
           data-position={here && `${here.point.lat},${here.point.lon}`}
         />
       </div>
