@@ -77,7 +77,7 @@ type derivedTexts struct {
 	solution   string
 }
 
-// DerivedMemory returns the most bytes that ClueContent will cache, in all languages together.
+// DerivedMemory returns the most bytes that ClueContent will cache and In will copy, in all languages together.
 func (d *Document) DerivedMemory() int {
 	bytes := d.derivedMemory()
 	for _, code := range d.Languages[min(1, len(d.Languages)):] {
@@ -87,6 +87,7 @@ func (d *Document) DerivedMemory() int {
 }
 
 func (d *Document) derivedMemory() (bytes int) {
+	bytes = d.ownTextBytes
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		bytes += d.derivedSolutionSize(c)

@@ -187,6 +187,7 @@ type Document struct {
 	translations map[string]translated // by path, so the lists that contain them must not be rearranged
 	source       *Document             // of a result of In
 	language     string                // likewise
+	ownTextBytes int                   // likewise: the size of the texts that it does not share with its source
 
 	indexOnce    sync.Once
 	index        map[fsm.ClueID]int

@@ -191,6 +191,14 @@ func (d *Document) Language() string {
 	return d.language
 }
 
+// Retitle replaces the title in all languages, unless it is empty or the present one. It modifies the document.
+func (d *Document) Retitle(title string) {
+	if title != "" && title != d.Title {
+		d.Title = title
+		delete(d.translations, "title")
+	}
+}
+
 // original returns the document that has all languages.
 func (d *Document) original() *Document {
 	if d.source != nil {
@@ -200,7 +208,8 @@ func (d *Document) original() *Document {
 }
 
 // In returns the document with its texts in one of its languages, or else in the default one. A text without that
-// translation stays as it is, and so do answers and their replies; see Replies.
+// translation stays as it is, and so do answers and their replies; see Replies. A translation has the pictures of its
+// original; see withUploadsOf.
 //
 // The result shares memory with d, and must not be modified. Its JSON, YAML and Media are those of all languages.
 func (d *Document) In(code string) *Document {
@@ -220,9 +229,17 @@ func (d *Document) In(code string) *Document {
 
 	copied := map[string]bool{}
 	for path, t := range d.translations {
-		if text := t.in(code); text != "" && !isOfAnswer(path) {
-			unshare(root, path, copied).SetString(text)
+		text := t.in(code)
+		if text == "" || isOfAnswer(path) {
+			continue
 		}
+
+		field := unshare(root, path, copied)
+		shown := withUploadsOf(field.String(), text)
+		if shown != text {
+			out.ownTextBytes += len(shown)
+		}
+		field.SetString(shown)
 	}
 	return out
 }

@@ -121,6 +121,21 @@ func TestPictureOfAChoiceComesWithItsClue(t *testing.T) {
 	}
 }
 
+func TestTranslationHasThePictureOfItsOriginal(t *testing.T) {
+	s := newServer(t)
+	oak := mediaID(photo(1))
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","languages":["en","de"],"clues":[
+		{"id":"tree","prompt":{"en":"Which tree? ![](media:`+oak+`)","de":"Welcher Baum?"},"answers":["x"]}]}`)
+	s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, photo(1))
+	red := s.team(t, "g", "red")
+
+	a := s.must(t, nil, "GET", "/v1/hunts/g/teams/red/clues", red, "", "Accept-Language", "de")
+	if !strings.Contains(a.body, `Welcher Baum?\n\n![](media:`+oak) {
+		t.Errorf("the German task lacks the picture: %s", a.body)
+	}
+	s.must(t, nil, "GET", "/v1/hunts/g/media/"+oak, red, "", "Accept-Language", "de")
+}
+
 func TestFileOfAVersionThatTheNodeLacks(t *testing.T) {
 	s, red, _ := newGallery(t, "")
 	before := s.cluster.Metadata().State()

@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { described, embedsOf, withEmbeds, withMarkers } from './embeds';
+import { described, embedsOf, withEmbeds, withMarkers, withUploadsOf } from './embeds';
 
 const picture = `![A leaf](media:${'a'.repeat(64)})`;
 const link = `[Notes](media:${'b'.repeat(64)} "title")`;
@@ -14,4 +16,14 @@ test('markers hide uploads, and can be moved', () => {
 test('a description may have any characters', () => {
   const description = 'a [b] \\ $& ';
   expect(embedsOf(described(embedsOf(picture)[0]!, description))).toMatchObject([{ description }]);
+});
+
+test('a translation is previewed with the uploads that the server gives it', () => {
+  const file = join(import.meta.dirname, '../../../../../cluster/hunt/document/testdata/translated-uploads.json');
+  const text = readFileSync(file, 'utf8').replace(/(?<=media:)[ABC]/g, (letter) => letter.toLowerCase().repeat(64));
+  const cases: { name: string; original: string; translation: string; shown: string }[] = JSON.parse(text);
+
+  expect(cases.map(({ name, original, translation }) => [name, withUploadsOf(original, translation)])).toEqual(
+    cases.map(({ name, shown }) => [name, shown]),
+  );
 });

@@ -1,5 +1,6 @@
 /** The texts of a draft. Each is a string in the hunt's default language, or an object with strings by language. */
 
+import { withUploadsOf } from './embeds';
 import { asList, asObject, asText, getIn, isObject, isTranslations } from './json';
 import type { Json, JsonObject, Path, Value } from './json';
 
@@ -73,7 +74,10 @@ export function withTranslation(text: Value, languages: string[], language: stri
 
 /** Returns a draft as a player of one language sees it. */
 export function localized(document: JsonObject, language: string): JsonObject {
-  return mapTexts(document, (text) => asObject(text)[language] || asText(text));
+  return mapTexts(document, (text) => {
+    const translation = asText(asObject(text)[language]);
+    return translation ? withUploadsOf(asText(text), translation) : asText(text);
+  });
 }
 
 /** Changes a draft's languages. A text that has none of the new ones stays, in the default language. */

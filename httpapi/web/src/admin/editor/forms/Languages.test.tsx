@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { browser, screen, server, user } from '../../../testing';
+import { browser, screen, server, user, within } from '../../../testing';
 import { field, press } from '../../../testing/console';
 import {
   expectGoldenVersions,
@@ -95,4 +95,24 @@ test('outdated translations are marked until they are confirmed or changed', asy
 
   await save();
   await expectGoldenVersions('outdated-translations');
+});
+
+test('a translation shows the picture of its original, can place it, and loses it with the original', async () => {
+  const picture = `![An oak](media:${'a'.repeat(64)})`;
+  const clues = [{ ...TREE, prompt: `Which tree?\n\n${picture}` }];
+  await openEditor({ id: 'walk', languages: ['en', 'de'], clues }, 'clue=tree');
+
+  await pick('Language being edited', 'German (2 to do)');
+  await type('Task', 'Welcher Baum?');
+  expect(within(screen.getByLabelText('What teams see')).getByAltText('An oak')).toBeVisible();
+  expect(screen.getByText(/^This is shown as in the original/)).toBeVisible();
+
+  await type('Task', '[▣1] Welcher Baum?');
+  await save();
+  expect(stored().clues![0]!.prompt).toMatchObject({ de: `${picture} Welcher Baum?` });
+
+  await pick('Language being edited', 'English');
+  await press('Remove [▣1]');
+  await save();
+  expect(JSON.stringify(stored())).not.toContain('media:');
 });

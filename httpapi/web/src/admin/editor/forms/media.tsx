@@ -12,13 +12,23 @@ import { MediaUrl } from '../../../ui/MediaUrl';
 import { useAction, useHunt } from '../../data';
 import { UserError } from '../../data/errors';
 import { Checkbox } from '../../ui';
-import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
-import { asText, type Cursor } from '../json';
+import {
+  described,
+  embedsOfTranslation,
+  marker,
+  withEmbeds,
+  withMarkers,
+  withoutUpload,
+  withUploadsOf,
+  type Embed,
+} from '../embeds';
+import { asText, isObject, type Cursor } from '../json';
+import { fromLanguages, languagesOf } from '../languages';
 import { uploadMedia } from '../upload';
 import type { FieldProps } from './fields';
 import { GroupProblems } from './problems';
 import { FormattedArea } from './text';
-import { useTranslation } from './translation';
+import { EditedLanguage, useTranslation } from './translation';
 import { VoiceDialog } from './Voice';
 
 interface Props {
@@ -130,14 +140,20 @@ export function AddFiles({ onUploaded }: Pick<Props, 'onUploaded'>) {
   );
 }
 
-/** A text with pictures and recordings. It has a marker for each upload, which is shown below it. */
+/**
+ * A text with pictures and recordings. It has a marker for each upload, which is shown below it. A translation has the
+ * markers of its original too.
+ */
 export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?: ReactNode }) {
   const translation = useTranslation(props.at);
   const { at } = translation;
   const [speaking, setSpeaking] = useState(false);
   // Markers keep their numbers while the user types, so that one can be cut and pasted.
-  const typed = useRef({ text: '', embeds: [] as Embed[] });
-  if (typed.current.text !== at.text) typed.current = { text: at.text, embeds: embedsOf(at.text) };
+  const original = asText(translation.original);
+  const typed = useRef({ text: '', original: '', embeds: [] as Embed[] });
+  if (typed.current.text !== at.text || typed.current.original !== original) {
+    typed.current = { text: at.text, original, embeds: embedsOfTranslation(original, at.text) };
+  }
   const { embeds } = typed.current;
   const marked = at.view(
     (value) => value && withMarkers(asText(value), embeds),
@@ -150,6 +166,15 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
     at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
   const replace = ({ source }: Embed, by: string) =>
     at.type(at.text.replaceAll(source, () => by).trimEnd() || undefined);
+
+  // An upload that is removed from the original must not stay behind in the translations that have placed it.
+  const languages = languagesOf(use(EditedLanguage).document);
+  function remove(embed: Embed) {
+    if (original || !isObject(props.at.value)) return replace(embed, '');
+    const texts = Object.entries(props.at.value).map(([code, text]) => [code, withoutUpload(asText(text), embed)]);
+    props.at.set(fromLanguages(Object.fromEntries(texts), languages));
+  }
+  const shown = withUploadsOf(original, at.text);
 
   // Only a touch device has a camera app, and on a phone the labels of the buttons would take four lines.
   const touch = matchMedia('(pointer: coarse)').matches;
@@ -206,22 +231,26 @@ export function MarkdownField({ moreTools, ...props }: FieldProps & { moreTools?
       )}
       {embeds.map(
         (embed, i) =>
-          at.text.includes(embed.source) && (
+          shown.includes(embed.source) && (
             <div key={i} className="editor-embed">
               <Markdown text={embed.source} />
-              <Field
-                label={editorText.uploads.description({ marker: marker(i) })}
-                placeholder={editorText.uploads.descriptionExample}
-                value={embed.description}
-                onChange={(description) => replace(embed, described(embed, description))}
-              >
-                <IconButton
-                  variant="quiet"
-                  icon={X}
-                  label={editorText.form.remove({ name: marker(i) })}
-                  onClick={() => replace(embed, '')}
-                />
-              </Field>
+              {!at.text.includes(embed.source) ? (
+                <p className="muted small">{editorText.uploads.ofOriginal({ marker: marker(i) })}</p>
+              ) : (
+                <Field
+                  label={editorText.uploads.description({ marker: marker(i) })}
+                  placeholder={editorText.uploads.descriptionExample}
+                  value={embed.description}
+                  onChange={(description) => replace(embed, described(embed, description))}
+                >
+                  <IconButton
+                    variant="quiet"
+                    icon={X}
+                    label={editorText.form.remove({ name: marker(i) })}
+                    onClick={() => remove(embed)}
+                  />
+                </Field>
+              )}
             </div>
           ),
       )}

@@ -54,7 +54,7 @@ export function useTranslation(whole: Cursor): Translation {
   return { at, language, original: first === language ? undefined : translationOf(whole.value, languages, first) };
 }
 
-/** The text to translate from. A copy of it brings its pictures along. */
+/** The text to translate from. */
 export function Original({ at, original, language, display = String }: Translation) {
   const { issues, confirm } = use(EditedLanguage);
   if (!original) return null;
