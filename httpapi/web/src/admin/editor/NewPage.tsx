@@ -25,7 +25,7 @@ import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { Scratch, type ListFile, type Making } from './Scratch';
 import { addTeams, createHunt, validate, versionIn } from './server';
 import { SourceCard } from './SourceCard';
-import { forgetDraft } from './storage';
+import { forgetDrafts } from './storage';
 import { languagesOf } from './languages';
 import { coverOf, inEach, inLanguages } from './templates';
 import { inspectExport, postFile, uploadFiles } from './upload';
@@ -307,7 +307,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
     try {
       const imported = archive && (await createFromArchive(archive));
       const hunt = imported ? imported.hunt : await createFromDocument();
-      forgetDraft(hunt); // of a deleted hunt with this id
+      forgetDrafts(hunt); // of a deleted hunt with this id
       if (imported?.warnings) onWarnings(imported);
       else navigate(`h/${hunt}/build${isTemplate ? '?ready' : ''}`);
     } catch (cause) {

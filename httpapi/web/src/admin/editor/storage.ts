@@ -1,13 +1,23 @@
 import { useEffect, useState } from 'preact/compat';
+import { newKey } from '../../data/api';
 import { prefix } from '../../data/page';
 import type { Draft, DraftStorage } from './editor';
 
 const KEY_PREFIX = `cairn.draft ${prefix} `;
 const FORM_PREFIX = `cairn.form ${prefix} `;
 
+/** Returns the keys of drafts, oldest first. Without a hunt, they are those of all hunts. */
+function draftKeys(storage: Storage, hunt?: string): string[] {
+  const isDraft = (key: string) => key.startsWith(KEY_PREFIX) && (!hunt || huntOf(key) === hunt);
+  return Object.keys(storage).filter(isDraft).sort();
+}
+
+const huntOf = (key: string) => key.slice(KEY_PREFIX.length).split(' ')[0]!;
+
 /**
- * Keeps a hunt's draft twice. sessionStorage gives each tab its own draft back after a reload, and localStorage has
- * the latest of all tabs for when the browser was closed.
+ * Keeps a hunt's draft twice. sessionStorage gives each tab its own draft back after a reload. localStorage outlasts
+ * the tab, and has an entry for each draft, so that two tabs never overwrite each other. A tab without a draft of its
+ * own continues the newest entry, and a tab removes only the entry that it has continued.
  */
 export function draftStorage(hunt: string): DraftStorage {
   const key = KEY_PREFIX + hunt;
@@ -15,7 +25,8 @@ export function draftStorage(hunt: string): DraftStorage {
   return {
     load() {
       try {
-        own = sessionStorage.getItem(key) ?? localStorage.getItem(key);
+        const newest = draftKeys(localStorage, hunt).at(-1);
+        own = sessionStorage.getItem(key) ?? (newest ? localStorage.getItem(newest) : null);
         return own ? (JSON.parse(own) as Draft) : undefined;
       } catch {
         return undefined;
@@ -23,13 +34,17 @@ export function draftStorage(hunt: string): DraftStorage {
     },
     store(draft) {
       try {
-        // Removed first, so that a failure below does not leave an outdated draft. Another tab's draft stays.
+        // Removed first, so that a failure below does not leave an outdated draft.
         sessionStorage.removeItem(key);
-        if (localStorage.getItem(key) === own) localStorage.removeItem(key);
-        if (!draft) return true;
-        own = JSON.stringify(draft);
-        sessionStorage.setItem(key, own);
-        localStorage.setItem(key, own);
+        for (const entry of draftKeys(localStorage, hunt)) {
+          if (localStorage.getItem(entry) === own) localStorage.removeItem(entry);
+        }
+
+        own = draft ? JSON.stringify(draft) : null;
+        if (own) {
+          sessionStorage.setItem(key, own);
+          localStorage.setItem(`${key} ${Date.now()} ${newKey()}`, own);
+        }
         return true;
       } catch {
         return !draft;
@@ -38,29 +53,30 @@ export function draftStorage(hunt: string): DraftStorage {
   };
 }
 
-export function forgetDraft(hunt: string): void {
-  const storage = draftStorage(hunt);
-  storage.load();
-  storage.store(undefined);
+/** Removes the drafts of a hunt, or else of all hunts. */
+export function forgetDrafts(hunt?: string): void {
+  try {
+    for (const storage of [sessionStorage, localStorage]) {
+      for (const key of draftKeys(storage, hunt)) storage.removeItem(key);
+    }
+  } catch {
+    // Without storage, there is none.
+  }
 }
 
 /** Returns the ids of the hunts whose drafts this tab can read. */
 export function huntsWithDrafts(): string[] {
   try {
-    const keys = new Set([...Object.keys(sessionStorage), ...Object.keys(localStorage)]);
-    return [...keys].filter((key) => key.startsWith(KEY_PREFIX)).map((key) => key.slice(KEY_PREFIX.length));
+    return [...new Set([...draftKeys(sessionStorage), ...draftKeys(localStorage)].map(huntOf))];
   } catch {
     return [];
   }
 }
 
-/** Removes the drafts of all hunts, which contain answers that the next user of the browser must not read. */
+/** Removes the drafts of all hunts and forms, which contain answers that the next user of the browser must not read. */
 export function forgetAllDrafts(): void {
   forgetFormDrafts('');
-  for (const hunt of huntsWithDrafts()) {
-    sessionStorage.removeItem(KEY_PREFIX + hunt);
-    localStorage.removeItem(KEY_PREFIX + hunt);
-  }
+  forgetDrafts();
 }
 
 /**
