@@ -42,8 +42,7 @@ func ExplainReview(reason string) message.Message {
 	case ReviewAnswerShown:
 		return message.New("The task may give its answer away. Check what players will read.")
 	case ReviewNoPlace:
-		return message.New(
-			"The place is missing, so set the pin on the map. A short link does not say where its place is.")
+		return message.New("The place is missing, so set the pin on the map.")
 	case ReviewGuessedPlace:
 		return message.New("The pin is only the middle of the map that the link shows. Check that it is at the place.")
 	}

@@ -90,7 +90,12 @@ func Warnings(ctx context.Context, d *document.Document) document.Problems {
 }
 
 func warnReview(w *report, path string, c *document.Clue) {
-	if c.Review != "" {
+	isOnPlan := c.Location != nil && c.Location.Plan != nil
+	switch {
+	case c.Review == document.ReviewNoPlace && isOnPlan:
+		w.add(under(path, "review"), "Phones can check in here only once the drawing is aligned with a street map. "+
+			"Align it, or confirm that teams scan a printed QR code instead.")
+	case c.Review != "":
 		w.add(under(path, "review"), "%s", document.ExplainReview(c.Review))
 	}
 }

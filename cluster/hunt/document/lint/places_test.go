@@ -25,3 +25,19 @@ func TestPlacesOnMap(t *testing.T) {
 		}
 	}
 }
+
+func TestStopWithoutPlace(t *testing.T) {
+	for location, want := range map[string]string{
+		"":                         "The place is missing, so set the pin on the map.",
+		", location: {x: 0, y: 1}": "once the drawing is aligned",
+	} {
+		d := mustParse(t,
+			"id: h\nmap: {image: a.png}\nclues: [{id: a, review: no_place, answers: [{kind: code}]"+location+"}]")
+
+		var got report
+		warnReview(&got, "clues[0]", &d.Clues[0])
+		if text := fmt.Sprint(got); !strings.Contains(text, want) || strings.Contains(text, "link") {
+			t.Errorf("%q: got %v, want %q", location, got, want)
+		}
+	}
+}

@@ -31,6 +31,14 @@ export function onGround([origin, right, bottom]: Point[], { x, y }: PlanPoint):
   return { lat: along('lat'), lon: along('lon') };
 }
 
+/** The inverse of onGround. For a point beside the picture, a fraction is below 0 or above 1. */
+export function onPicture([origin, right, bottom]: Point[], point: Point): PlanPoint {
+  const cross = (a: Point, b: Point) =>
+    (a.lon - origin!.lon) * (b.lat - origin!.lat) - (a.lat - origin!.lat) * (b.lon - origin!.lon);
+  const area = cross(right!, bottom!);
+  return { x: cross(point, bottom!) / area, y: cross(right!, point) / area };
+}
+
 /** Whether three corners, in the order of onGround, flip a picture over. */
 export function isMirrored(corners: Point[]): boolean {
   const [origin, right, bottom] = corners as [Point, Point, Point];

@@ -3,8 +3,7 @@
 import { editor as editorText } from '../../i18n/console';
 import { asPartyClue, isParty, withoutAbandonedPlaces, withOwnSlip } from '../hiding/party';
 import * as items from './items';
-import { asObject, setIn, type JsonObject } from './json';
-import { languagesOf, withTranslation } from './languages';
+import { asObject, asText, isObject, setIn, type JsonObject, type Value } from './json';
 import { withoutSettledReview } from './review';
 import { hasOwnSheet, withArrival, withOwnSheet } from './stations';
 
@@ -26,15 +25,16 @@ export function withChanged(
   if (index < 0) return document;
 
   const before = items.itemsOf(document, list)[index]!;
-  const changed = setIn(document, [list, index], withoutSettledReview(before, change(before)));
+  const changed = setIn(document, [list, index], withoutSettledReview(document, before, change(before)));
   return withoutAbandonedPlaces(document, asObject(changed));
 }
 
 /** Adds a copy behind an item. `original` is the item as it is written, without the values of its defaults. */
 export function withCopy(document: JsonObject, list: items.List, original: JsonObject, id: string): JsonObject {
-  const [first = 'und', ...others] = languagesOf(document);
-  const title = editorText.outline.copy({ title: items.titleOf(original, document) });
-  const named = withTranslation(original.title, [first, ...others], first, title);
+  const asCopy = (title: Value) => editorText.outline.copy({ title: asText(title) });
+  const named = isObject(original.title)
+    ? Object.fromEntries(Object.entries(original.title).map(([language, title]) => [language, asCopy(title)]))
+    : asCopy(items.titleOf(original, document));
 
   // The name of a clue without a title comes from its task. As a title, it would be shown where the task must not be.
   const untitled = list === 'clues' && !original.title;

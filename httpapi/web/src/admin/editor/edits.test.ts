@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Team } from '../../data/model';
 import { distance } from '../../map/geometry';
+import { withCopy } from './changes';
 import { unlockGraph } from './graph';
 import { pathOf, rehearsedTeams, settingLink } from './findings';
 import { affectsVerdicts, copyOf, insert, nextId, remove, removeHint, rename, revoke, slug } from './items';
@@ -32,6 +33,14 @@ test('a copy gets a code of its own', () => {
     future: 1,
     answers: ['x', { kind: 'code', reply: 'Hi' }],
   });
+});
+
+test('a copy can be told from its original in each language', () => {
+  const clue = { id: 'a', title: { en: 'Gate', de: 'Tor' } };
+  expect(withCopy({ languages: ['en', 'de'], clues: [clue] }, 'clues', clue, 'b').clues).toEqual([
+    clue,
+    { id: 'b', title: { en: 'Gate (copy)', de: 'Tor (copy)' } },
+  ]);
 });
 
 const [a, b, c, d] = [

@@ -176,12 +176,3 @@ export function translation(from: Point, to: Point): (point: Point) => Point {
   const stretch = Math.cos((from.lat * Math.PI) / 180) / Math.cos((to.lat * Math.PI) / 180);
   return ({ lat, lon }) => rounded({ lat: to.lat + lat - from.lat, lon: to.lon + (lon - from.lon) * stretch });
 }
-
-/** The answers of a new station, by the way in which teams solve it. */
-export const stationKinds = {
-  checkIn: (point: Point): Json[] => [{ kind: 'geo', ...point }],
-  visit: (point: Point): Json[] => [{ kind: 'geo', ...point }, { kind: 'code' }],
-  code: (): Json[] => [{ kind: 'code' }],
-  question: (): Json[] => [''],
-  photo: (): Json[] => [{ kind: 'photo' }],
-};

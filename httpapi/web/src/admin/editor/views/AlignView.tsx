@@ -3,19 +3,22 @@ import { Move, Search } from 'lucide-preact';
 import { use, useState } from 'preact/compat';
 import { t } from '../../../i18n';
 import { editor as editorText } from '../../../i18n/console';
-import { boundsOf, type Background } from '../../../map/background';
+import { boundsOf } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer, Marker, TurnedPicture } from '../../../map/layers';
-import { aspectOf, isMirrored, onGround, planOf } from '../../../map/picture';
+import { aspectOf, isMirrored, onGround } from '../../../map/picture';
 import { Button } from '../../../ui/Button';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { defaultMap } from '../../data';
-import { mapItems } from '../items';
-import { asObject } from '../json';
-import { placeOnGround, translation, type Point } from '../places';
+import { Checkbox } from '../../ui';
+import { clueNumbers, idOf, itemsOf, titleOf } from '../items';
+import type { JsonObject } from '../json';
+import { backgroundOf, pinOf, pointOf, translation, type Point } from '../places';
+import { alignPicture, pictureCorners } from '../placing';
+import { stationsOf } from '../stations';
 import type { ViewProps } from '../view';
 import { FindPlace } from './FindPlace';
-import { moveByKey, toPoint } from './layers';
+import { MAX_LABELS, moveByKey, toPoint } from './layers';
 
 const CORNERS = ['topLeft', 'topRight', 'bottomLeft'] as const;
 const MIDDLE = { x: 0.5, y: 0.5 };
@@ -27,20 +30,21 @@ const cornersOf = (box: L.LatLngBounds) => [box.getNorthWest(), box.getNorthEast
 
 interface Props {
   editor: ViewProps['editor'];
-  background: Background;
+  document: JsonObject;
   /** The extent of the stations that have coordinates. */
   stations?: L.LatLngBounds;
   onClose: () => void;
 }
 
 /** Lays the hunt's picture over a street map, with a handle at three corners. The result is one edit of the draft. */
-export function AlignView({ editor, background, stations, onClose }: Props) {
+export function AlignView({ editor, document, stations, onClose }: Props) {
   const mediaUrl = use(MediaUrl);
-  const url = mediaUrl(background.image!);
-  const placed = planOf(background) ? undefined : boundsOf(background);
+  const url = mediaUrl(backgroundOf(document).image!);
+  const before = pictureCorners(document);
   const [map, setMap] = useState<L.Map>();
-  const [corners, setCorners] = useState(background.corners ?? (placed && cornersOf(placed)));
-  const [searching, setSearching] = useState(!placed && !stations);
+  const [corners, setCorners] = useState(before);
+  const [movesPins, setMovesPins] = useState(true);
+  const [searching, setSearching] = useState(!before && !stations);
 
   function fit(map: L.Map) {
     const bounds = boundsOf({ corners }) ?? stations;
@@ -67,10 +71,7 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
     void placeInView(map!.setView([lat, lon], PLACE_ZOOM, { animate: false }));
   }
   function apply(corners: Point[]) {
-    editor.edit((latest) => ({
-      ...mapItems(latest, 'clues', (clue) => placeOnGround(clue, corners)),
-      map: { ...asObject(latest.map), bounds: undefined, corners: corners.map((corner) => ({ ...corner })) },
-    }));
+    editor.edit((latest) => alignPicture(latest, corners, movesPins));
     onClose();
   }
 
@@ -93,6 +94,7 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
         {map && corners && (
           <>
             <TurnedPicture {...{ map, url, corners }} />
+            <Pins map={map} document={alignPicture(document, corners, movesPins)} />
             {CORNERS.map((name, i) => (
               <Handle
                 key={name}
@@ -112,8 +114,35 @@ export function AlignView({ editor, background, stations, onClose }: Props) {
         )}
         {searching && <FindPlace onFound={show} onClose={corners && (() => setSearching(false))} />}
       </div>
-      <p className="editor-map-status row small muted">{editorText.map.alignHelp}</p>
+      <div className="editor-map-status row wrap small">
+        <p className="grow muted">{editorText.map.alignHelp}</p>
+        {before && stations && <Checkbox label={editorText.map.movePins} value={movesPins} onChange={setMovesPins} />}
+      </div>
     </div>
+  );
+}
+
+/** Shows where the clues and shared stations of a draft are. They lie below the handles, and cannot be moved. */
+function Pins({ map, document }: { map: L.Map; document: JsonObject }) {
+  const numbers = clueNumbers(document);
+  const pins = [
+    ...itemsOf(document, 'clues').map((item) => ({ item, at: pinOf(item), number: numbers.get(idOf(item)) })),
+    ...stationsOf(document).map((item) => ({ item, at: pointOf(item), number: undefined })),
+  ].filter(({ at }) => at);
+
+  return (
+    <>
+      {pins.map(({ item, at, number }, i) => (
+        <Marker key={i} map={map} {...at!} layer={-1}>
+          <span className="pin" role="img" aria-label={editorText.map.pin({ title: titleOf(item, document) })}>
+            <span className="pin-head">
+              <span>{number}</span>
+            </span>
+            {pins.length <= MAX_LABELS && <span className="pin-label">{titleOf(item, document)}</span>}
+          </span>
+        </Marker>
+      ))}
+    </>
   );
 }
 

@@ -1,7 +1,9 @@
 import L from 'leaflet';
-import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import type { Point } from '../../../map/geometry';
+import { onGround } from '../../../map/picture';
 import { example, fireEvent, screen, server, settle, user } from '../../../testing';
-import { field, press } from '../../../testing/console';
+import { choose, field, press } from '../../../testing/console';
 import {
   expectGoldenVersions,
   openEditor,
@@ -140,4 +142,58 @@ test('the route follows the list through pins and shared stations, and a check-i
   expect(screen.getByText(/^Route: 1\.[67]\skm/)).toBeVisible();
   await save();
   expect(stored().clues!.at(-1)!.answers).toMatchObject([{ kind: 'geo' }]);
+});
+
+describe('on a drawing', () => {
+  const image = 'a'.repeat(64);
+  const stop = (id: string) => ({ id, title: id, review: 'no_place' as const, answers: [{ kind: 'code' as const }] });
+
+  // jsdom loads no pictures, so each has the default shape.
+  beforeEach(() => {
+    vi.spyOn(HTMLImageElement.prototype, 'src', 'set').mockImplementation(function (this: HTMLImageElement) {
+      queueMicrotask(() => this.onerror?.(''));
+    });
+  });
+
+  async function placeGate() {
+    await openEditor({ id: 'walk', occasion: 'walk', map: { image }, clues: [stop('gate')] }, 'clue=gate');
+    await choose('More map actions', 'Add a station at the center');
+    expect(screen.getByLabelText('Pin of gate')).toBeInTheDocument();
+    expect(screen.getByText('Phones can check in only once the picture is aligned.')).toBeVisible();
+  }
+
+  test('a stop becomes a check-in when the drawing is aligned, and moves with it', async () => {
+    await placeGate();
+    await press('Align the picture with a street map');
+    await user.type(screen.getByPlaceholderText(/^47\./), '47.2, 8.5{Enter}');
+    await press('Done');
+    await save();
+
+    const center = { lat: expect.closeTo(47.2, 3), lon: expect.closeTo(8.5, 4) };
+    expect(stored().clues).toEqual([
+      { id: 'gate', title: 'gate', location: center, answers: [{ kind: 'geo', ...center }] },
+    ]);
+
+    await choose('More map actions', 'Align the picture with a street map');
+    expect(screen.getByRole('img', { name: 'Pin of gate' })).toBeInTheDocument();
+    screen.getByRole('button', { name: 'Whole picture' }).focus();
+    await user.keyboard('{ArrowRight>20/}');
+    await press('Done');
+    await save();
+
+    const middle = onGround(stored().map!.corners as Point[], { x: 0.5, y: 0.5 });
+    expect(middle.lon).toBeGreaterThan(8.5002);
+    expect(stored().clues![0]!.answers).toMatchObject([{ lon: expect.closeTo(middle.lon, 5) }]);
+  });
+
+  test('a stop keeps its code if the organizer chooses that', async () => {
+    await placeGate();
+    await press('Use QR codes instead');
+    await save();
+
+    expect(stored().clues).toEqual([
+      { ...stop('gate'), review: undefined, location: { x: 0.5, y: expect.any(Number) } },
+    ]);
+    expect(screen.getByRole('button', { name: 'Print station sheets' })).toBeVisible();
+  });
 });

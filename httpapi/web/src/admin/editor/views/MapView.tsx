@@ -14,12 +14,14 @@ import { allowTiles, defaultMap } from '../../data';
 import { useArchiveWarning } from '../archive';
 import { usesSheets } from '../../data/uses';
 import { Menu, Select } from '../../ui';
+import { withChanged } from '../changes';
 import { UploadButton } from '../forms/media';
 import { useLocate } from '../forms/place';
-import { asList, asObject, type JsonObject } from '../json';
-import { DEFAULT_POINTS, clueNumbers, groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
+import type { JsonObject } from '../json';
+import { clueNumbers, groups, idOf, itemsOf, newId, titleOf } from '../items';
 import * as places from '../places';
-import { isAboutPlace, withoutSettledReview } from '../review';
+import { addStop, placeStop, stopKinds, type StopKind } from '../placing';
+import { hasGuessedPin } from '../review';
 import { routeOf } from '../route';
 import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
 import type { ViewProps } from '../view';
@@ -31,14 +33,12 @@ import { PlanView } from './PlanView';
 /** Below this zoom a tap is too coarse for a station, and zooms in instead. */
 const MIN_TAP_ZOOM = 13;
 
-type StationKind = keyof typeof places.stationKinds | 'shared';
-
 /**
  * A code that is never printed would still give players a scanner and a field for it. A new place therefore gets a code
  * only if the hunt already has sheets, or if phones cannot check in because the server has no HTTPS. A walk
  * needs HTTPS in any case, and its organizer may go online later.
  */
-function firstKind(document: JsonObject): StationKind {
+function firstKind(document: JsonObject): StopKind {
   if (document.occasion === 'walk') return 'checkIn';
   return usesSheets(document) || location.protocol !== 'https:' ? 'visit' : 'checkIn';
 }
@@ -72,7 +72,7 @@ export default function MapView(props: ViewProps) {
     setAligning(true);
   }
   if (aligning && background.image) {
-    return <AlignView {...{ editor, background }} stations={extentOf(document)} onClose={() => setAligning(false)} />;
+    return <AlignView {...{ editor, document }} stations={extentOf(document)} onClose={() => setAligning(false)} />;
   }
   return plan ? (
     <PlanView key={plan} {...props} plan={plan} onAlign={align} />
@@ -111,17 +111,13 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const placed = clues.filter((clue) => placesOf(clue).length > 0).length + stations.filter(places.pointOf).length;
   const pin = selected && (placesOf(selected)[0] ?? places.pointOf(placedStation(document, selected)));
   const unplaced = pin ? undefined : selected;
-  const isGuessed = !!pin && isAboutPlace(selected.review);
+  const isGuessed = !!pin && hasGuessedPin(selected);
   const target = unplaced && skipped !== idOf(unplaced) ? unplaced : undefined;
 
   const onSelect = useCallback((id: string) => select({ list: 'clues', id }, { stay: true }), [select]);
   const onChange = useCallback(
     (id: string, change: (clue: JsonObject) => JsonObject, source?: string) =>
-      editor.edit(
-        (latest) =>
-          mapItems(latest, 'clues', (clue) => (idOf(clue) === id ? withoutSettledReview(clue, change(clue)) : clue)),
-        source,
-      ),
+      editor.edit((latest) => withChanged(latest, 'clues', id, change), source),
     [editor],
   );
 
@@ -147,24 +143,10 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
 
   /** Adds a station, or places the selected clue. */
   function drop(point: places.Point) {
-    if (target) {
-      // An imported stop has a code in place of the check-in for which it lacked coordinates.
-      const hasOnlyCode = asList(target.answers).every((answer) => asObject(answer).kind === 'code');
-      const getsCheckIn = document.occasion === 'walk' && target.review === 'no_place' && hasOnlyCode;
-      const checkIn = getsCheckIn && { answers: places.stationKinds.checkIn(point) };
-      return onChange(idOf(target), (clue) => ({ ...places.placeClue(clue, point), ...checkIn }));
-    }
+    if (target) return editor.edit((latest) => placeStop(latest, idOf(target), point));
 
-    // A clue without a title is named by its task or its number, and that name follows later edits.
     const id = newId('clue');
-    const station = { id, title: editorText.map.station({ n: clues.length + 1 }), ...point };
-    const shared = kind === 'shared';
-    const location = shared ? { show: 'exact' } : { ...point };
-    const answers = shared ? [{ kind: 'code', station: id }] : places.stationKinds[kind](point);
-    editor.edit((latest) => ({
-      ...insert(latest, 'clues', { id, round, points: DEFAULT_POINTS, location, answers }),
-      ...(shared && { stations: [...asList(latest.stations), station] }),
-    }));
+    editor.edit((latest) => addStop(latest, { id, round }, kind, point));
     onSelect(id);
   }
   function show({ lat, lon }: places.Point) {
@@ -187,10 +169,7 @@ function WorldView(props: ViewProps & { onAlign: () => void }) {
   const tapHint = target ? editorText.map.tapToPlace({ title: titleOf(target, document) }) : editorText.map.tap;
   const hint = close ? tapHint : editorText.map.zoomIn;
   const bare = !background.tiles && !background.image && !background.pmtiles;
-  const options = Object.entries(editorText.map.kinds).map(([value, label]) => ({
-    value: value as StationKind,
-    label,
-  }));
+  const options = stopKinds(document, false).map((value) => ({ value, label: editorText.map.kinds[value] }));
   return (
     <div className="editor-map-view">
       <div className="editor-toolbar row">

@@ -10,21 +10,22 @@ import { Button } from '../../../ui/Button';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { Menu, Select } from '../../ui';
 import { UploadButton } from '../forms/media';
-import { clueNumbers, groups, idOf, insert, mapItems, newId, titleOf } from '../items';
-import { asObject } from '../json';
-import { backgroundOf, placeOnPlan, planPointOf, stationKinds } from '../places';
+import { clueNumbers, groups, idOf, mapItems, newId, titleOf } from '../items';
+import { asObject, type JsonObject } from '../json';
+import { backgroundOf, planPointOf } from '../places';
+import { addStop, placeStop, stopKinds, type StopKind } from '../placing';
+import { awaitsCheckIn } from '../review';
 import type { ViewProps } from '../view';
 import { MAX_LABELS, Pin, useTap } from './layers';
 
-/** The kinds of station that need no position of the phone. */
-const KINDS = ['code', 'question', 'photo'] as const;
+const waitsForAlignment = (clue: JsonObject) => awaitsCheckIn(clue) && !!planPointOf(clue);
 
 /** A drawing without coordinates, on which clues are placed by a tap. */
 export function PlanView(props: ViewProps & { plan: string; onAlign: () => void }) {
   const { editor, document, clue: selected, round, select, plan, onAlign } = props;
   const mediaUrl = use(MediaUrl);
   const [map, setMap] = useState<L.Map>();
-  const [kind, setKind] = useState<(typeof KINDS)[number]>('code');
+  const [kind, setKind] = useState<StopKind>('code');
   /** The selected clue that stays without a place, so that a tap adds a station. */
   const [skipped, setSkipped] = useState<string>();
   const background = backgroundOf(document);
@@ -40,27 +41,22 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
     setMap(map);
   }
   function move(id: string, to: L.LatLng, source?: string) {
-    editor.edit(
-      (latest) => mapItems(latest, 'clues', (clue) => (idOf(clue) === id ? placeOnPlan(clue, fromPlan(to)) : clue)),
-      source,
-    );
+    editor.edit((latest) => placeStop(latest, id, fromPlan(to)), source);
   }
   /** Adds a station, or places the selected clue. */
   function drop(at: L.LatLng) {
     if (target) return move(idOf(target), at);
     const id = newId('clue');
-    const clue = {
-      id,
-      round,
-      points: 10,
-      answers: stationKinds[kind](),
-    };
-    editor.edit((latest) => insert(latest, 'clues', placeOnPlan(clue, fromPlan(at))));
+    editor.edit((latest) => addStop(latest, { id, round }, kind, fromPlan(at)));
     onSelect(id);
+  }
+  function keepCodes() {
+    const confirmed = (clue: JsonObject) => (waitsForAlignment(clue) ? { ...clue, review: undefined } : clue);
+    editor.edit((latest) => mapItems(latest, 'clues', confirmed));
   }
   useTap(map, (at) => boundsOf(background)!.contains(at) && drop(at));
 
-  const options = KINDS.map((value) => ({ value, label: editorText.map.kinds[value] }));
+  const options = stopKinds(document, true).map((value) => ({ value, label: editorText.map.kinds[value] }));
   return (
     <div className="editor-map-view">
       <div className="editor-toolbar row">
@@ -120,6 +116,15 @@ export function PlanView(props: ViewProps & { plan: string; onAlign: () => void 
           </Button>
         )}
       </div>
+      {clues.some(waitsForAlignment) && (
+        <div className="editor-map-status row wrap small">
+          <strong className="grow">{editorText.map.needsAlignment}</strong>
+          <Button icon={Scaling} onClick={onAlign}>
+            {editorText.map.align}
+          </Button>
+          <Button onClick={keepCodes}>{editorText.map.useCodes}</Button>
+        </div>
+      )}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { Marker } from '../../../map/layers';
 import { asObject, getIn, setIn, type JsonObject } from '../json';
 import { idOf, titleOf } from '../items';
 import * as places from '../places';
-import { isAboutPlace } from '../review';
+import { hasGuessedPin } from '../review';
 
 const toLatLng = ({ lat, lon }: places.Point) => L.latLng(lat, lon);
 
@@ -56,7 +56,7 @@ interface PinProps extends Omit<Props, 'onChange'> {
 }
 
 export function Pin({ map, clue, title, number, selected, labeled, at, onSelect, onMove }: PinProps) {
-  const isGuessed = isAboutPlace(clue.review);
+  const isGuessed = hasGuessedPin(clue);
   return (
     <Marker map={map} {...at} layer={Number(selected)} onDrag={onMove}>
       <button
