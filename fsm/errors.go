@@ -32,6 +32,7 @@ const (
 	ReasonStarting       Reason = "starting"        // Unavailable: the node has not started yet
 	ReasonAdminAddress   Reason = "admin_address"   // Forbidden: only the --admin address serves the request
 	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
+	ReasonInTrash        Reason = "in_trash"        // NotFound: the caller can restore the hunt
 	ReasonChangesResults Reason = "changes_results" // Conflict: a change of the results needs a confirmation
 	ReasonStartClock     Reason = "start_clock"     // HuntNotOpen: the team must start its own clock first
 )

@@ -55,7 +55,7 @@ type NewRun struct {
 // NewCopy is a request to duplicate a hunt.
 type NewCopy struct {
 	ID    fsm.HuntID `json:"id,omitempty"`    // by default the hunt's id with a suffix, as in city-3fa91c
-	Title string     `json:"title,omitempty"` // in the hunt's first language; by default the hunt's title
+	Title string     `json:"title,omitempty"` // for all languages; by default the hunt's title
 	// StartsAt is the copy's start, with which all other times move. A hunt without a start counts from when it was
 	// opened. By default, the copy has the hunt's times.
 	StartsAt *fsm.Time `json:"starts_at,omitempty"`

@@ -17,7 +17,9 @@ func (s *Session) InTrash() error {
 	case who.IsTeam() && who.Hunt.ID == s.ref.ID:
 		return errTeamInTrash
 	case s.Organizes():
-		return fsm.Errorf(fsm.NotFound, "hunt %s is in the trash; restore it first", s.ref.ID)
+		err := fsm.Errorf(fsm.NotFound, "hunt %s is in the trash; restore it first", s.ref.ID)
+		err.Reason = fsm.ReasonInTrash
+		return err
 	}
 	return HiddenHunt(s.ref.ID)
 }

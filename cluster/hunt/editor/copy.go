@@ -27,7 +27,7 @@ func (e *Editor) CreateCopy(
 ) (h *compiled.Hunt, created bool, _ error) {
 	draft, err := e.rewrite(ctx, source, func(doc *document.Document) {
 		doc.ID = cmp.Or(in.ID, copyID(source, owner, in.Key))
-		doc.Title = cmp.Or(in.Title, doc.Title)
+		doc.Retitle(in.Title)
 		doc.PrepareCopy()
 		if in.StartsAt != 0 {
 			doc.Reschedule(in.StartsAt, assumedStart(source))

@@ -40,6 +40,12 @@ func TestUploadedPicturesAreCleaned(t *testing.T) {
 	if a := s.do(t, "POST", path, apitest.Organizer, "\x00\x00\x00\x18ftypavif"); a.code(t) != "invalid" {
 		t.Errorf("AVIF: got %d %s", a.status, a.body)
 	}
+
+	for _, damaged := range []string{"\x00PNG, but no longer", "\x89PNG\r\n\x1a\n\x00\x00"} {
+		if a := s.do(t, "POST", path, apitest.Organizer, damaged); !strings.Contains(a.body, "is damaged") {
+			t.Errorf("%q: got %d %s", damaged, a.status, a.body)
+		}
+	}
 }
 
 func TestArchivedPicturesAreCleaned(t *testing.T) {

@@ -52,13 +52,15 @@ func TestTrashAdmitsNothing(t *testing.T) {
 		if a := send(red); a.code(t) != "hunt_paused" {
 			t.Errorf("%s by a team: %d %s", op.ID, a.status, a.body)
 		}
-		if a := send(""); a.status < 400 || strings.Contains(a.body, "in the trash") {
+		if a := send(""); a.status < 400 || strings.Contains(a.body, "in the trash") ||
+			strings.Contains(a.body, "in_trash") {
 			t.Errorf("%s by a stranger: %d %s", op.ID, a.status, a.body)
 		}
 		if admitted[op.ID] || op.Access == permission.Register { // that reads its body first
 			continue
 		}
-		if a := send(apitest.Admin); !strings.Contains(a.body, "is in the trash") {
+		a := send(apitest.Admin)
+		if !strings.Contains(a.body, "is in the trash") || !strings.Contains(a.body, `"reason":"in_trash"`) {
 			t.Errorf("%s by an admin: %d %s", op.ID, a.status, a.body)
 		}
 	}
@@ -137,6 +139,24 @@ func TestTrashIsEmptiedByAConfirmedClock(t *testing.T) {
 			t.Errorf("the audit log has %+v", last)
 		}
 	})
+}
+
+func TestCopyHasItsTitleInAllLanguages(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer,
+		`{"id":"yard","languages":["en","de"],"title":{"en":"Yard","de":"Hof"}}`)
+
+	for request, want := range map[string]string{
+		`{"id":"renamed","title":"Park"}`: `"title":"Park"`,
+		`{"id":"same","title":"Yard"}`:    `"title":{"en":"Yard","de":"Hof"}`,
+		`{"id":"untitled"}`:               `"title":{"en":"Yard","de":"Hof"}`,
+	} {
+		var copied rest.Hunt
+		s.must(t, &copied, "POST", "/v1/hunts/yard/copies", apitest.Organizer, request)
+		if !strings.Contains(string(copied.Document), want) {
+			t.Errorf("%s: got %s, want %s", request, copied.Document, want)
+		}
+	}
 }
 
 func TestCopyHasNewCodes(t *testing.T) {

@@ -19,6 +19,9 @@ const MaxSVG = 16 << 20
 var ErrCannotClean = errors.New("its metadata, which may tell where it was taken, cannot be removed; " +
 	"convert it to JPEG or PNG, or a recording to MP3 or MP4")
 
+// ErrUnknownType means that a file does not begin as any picture or recording does.
+var ErrUnknownType = errors.New("it is damaged, or is neither a picture nor a recording")
+
 // IsPicture reports whether a media type is that of a picture, supported or not.
 func IsPicture(mediaType string) bool { return strings.HasPrefix(mediaType, "image/") }
 
@@ -36,7 +39,8 @@ func CanClean(mediaType string) bool {
 
 // IsRejection reports whether an error of Clean is about the file, not about reading or writing.
 func IsRejection(err error) bool {
-	return errors.Is(err, ErrCannotClean) || errors.Is(err, ErrMalformed) || errors.Is(err, ErrTooManyPixels)
+	return errors.Is(err, ErrCannotClean) || errors.Is(err, ErrUnknownType) ||
+		errors.Is(err, ErrMalformed) || errors.Is(err, ErrTooManyPixels)
 }
 
 // cleaners holds the types that Clean copies with a copier, besides those of strippers.
@@ -46,7 +50,8 @@ var cleaners = map[string]func(*copier){
 }
 
 // Clean is Strip for the pictures and recordings of a hunt. It keeps animations, allows any length, and also supports
-// GIF, SVG, BMP and sound. It returns ErrCannotClean for other types. Cleaning its result again changes nothing.
+// GIF, SVG, BMP and sound. It returns ErrCannotClean for other pictures and recordings, and ErrUnknownType for any
+// other file. Cleaning its result again changes nothing.
 func Clean(w io.Writer, r io.Reader, mediaType string) error {
 	format := strippers[mediaType]
 	if format == nil {
@@ -59,6 +64,8 @@ func Clean(w io.Writer, r io.Reader, mediaType string) error {
 		return err
 	case mediaType == SVG:
 		return cleanSVG(w, r)
+	case !IsPicture(mediaType) && !IsRecording(mediaType):
+		return ErrUnknownType
 	case format == nil:
 		return ErrCannotClean
 	}

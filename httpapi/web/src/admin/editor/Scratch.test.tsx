@@ -387,6 +387,23 @@ test('the rows of a file outlast a reload, and can still be taken out together',
   expect(values(/^Clue \d/)).toEqual(['']);
 });
 
+test('the title of a file outlasts a reload', async () => {
+  server.on('POST /v1/imports', (request) => {
+    const imported = simpleImport(request);
+    return { ...imported, document: { ...imported.document, title: request.query.name && 'Rivers' } };
+  });
+  await openNewHunt({ form: 'lesson' });
+  await upload(button('Choose a file'), new File(['The longest? | Nile'], 'rivers.txt'));
+  expect(screen.getByDisplayValue('Rivers')).toBeVisible();
+
+  for (let reloads = 0; reloads < 2; reloads++) {
+    cleanup();
+    await openNewHunt({ form: 'lesson' });
+    await advance(SECOND);
+    expect(screen.getByDisplayValue('Rivers')).toBeVisible();
+  }
+});
+
 test('a party, which is open at once, is not made with a clue that nobody can answer', async () => {
   server.on('POST /v1/imports', (request) => ({
     ...simpleImport({

@@ -18,8 +18,8 @@ import { ClueChoices } from './ClueChoices';
 import { ClueRows, COMMON_KINDS, kindOption } from './ClueRows';
 import { GrowingText } from './GrowingText';
 import { idOf, newId, slug } from './items';
-import { asText, type JsonObject } from './json';
-import { useClueList, type ClueList, type Import, type Split } from './list';
+import type { JsonObject } from './json';
+import { titleOfSource, useClueList, type ClueList, type Import } from './list';
 import { asDraft, withLanguage } from './newHunt';
 import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { unanswerableClues } from './review';
@@ -271,10 +271,6 @@ export function Scratch(props: Props) {
 }
 
 /** Returns the heading of a pasted list, or the title that a file has from its name. */
-function titleOfSource({ source, imported }: Split): string {
-  return imported?.title ?? (source.file ? asText((imported?.document as JsonObject | undefined)?.title) : '');
-}
-
 /**
  * Throws if a clue could not be answered, and this is the last moment to say so. A party is open as soon as it is made.
  * A choice without a right option would become a task with a list, whose options must be typed again in the editor.

@@ -6,10 +6,11 @@ import { Dialog } from '../../ui/Dialog';
 import { FormDialog } from '../ui';
 import { describe, titles } from './conditions';
 import { ProblemIcon, sentence, type Problem } from './forms/problems';
-import { isObject, type JsonObject, type Value } from './json';
+import type { JsonObject } from './json';
 import type { Conflict, Side } from './merge';
-import { titleOf, type List } from './items';
+import { idOf, itemsOf, titleOf, type List } from './items';
 import { fieldName, settingName } from './names';
+import { inWords } from './values';
 
 const isList = (field?: string): field is List => field === 'clues' || field === 'rounds';
 
@@ -76,14 +77,6 @@ export function DeleteDialog({ title, solved, onDelete, onClose }: DeleteProps) 
   );
 }
 
-/** Writes a value for comparison with another. */
-function outlineOf(value: Value): string {
-  if (Array.isArray(value)) return value.map(outlineOf).join('\n');
-  if (!isObject(value)) return String(value);
-  const entries = Object.entries(value).filter(([, field]) => field !== undefined);
-  return entries.map(([name, field]) => `${name}: ${outlineOf(field).replaceAll('\n', '; ')}`).join(', ');
-}
-
 interface ConflictsProps {
   mine: JsonObject;
   theirs: JsonObject;
@@ -106,12 +99,16 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
   }
   function show(conflict: Conflict, side: Side): string {
     const { path, [side]: value } = conflict;
-    const [first] = path;
+    const [first, id] = path;
     if (value === undefined) return editorText.conflicts.deleted;
-    if (isList(first) && path.length === 1) return (value as string[]).map((id) => title[side](first, id)).join(', ');
+    if (isList(first) && path.length === 1)
+      return (value as string[]).map((each) => title[side](first, each)).join(', ');
     if (isList(first) && path.length === 2)
       return editorText.conflicts.changed({ title: titleOf(value as JsonObject) });
-    return path.at(-1) === 'unlock' ? describe(value, title[side]) : outlineOf(value);
+    if (path.at(-1) === 'unlock') return describe(value, title[side]);
+
+    const clue = itemsOf({ mine, theirs }[side], 'clues').find((each) => idOf(each) === id);
+    return inWords(value, clue);
   }
   return (
     <FormDialog

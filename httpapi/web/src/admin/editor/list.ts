@@ -9,7 +9,7 @@ import { frame } from '../../i18n/console';
 import { errorMessage, UserError } from '../data';
 import { useReading, type Reading } from '../data/reading';
 import { choiceParameters, needsChoices, type Choices } from '../ui/TableChoices';
-import type { JsonObject } from './json';
+import { asText, type JsonObject } from './json';
 import { corrected, hasAnswer, isEmpty, isIncomplete, newKey, newRow, withEmptyRow, withReading } from './rows';
 import type { ImportRow, Row } from './rows';
 import { useFormDraft } from './storage';
@@ -37,6 +37,8 @@ interface Source {
   fileName?: string;
   /** It does not outlast a reload. Its rows do, and can still be taken out together. */
   file?: File;
+  /** The title that the file had, after a reload. */
+  title?: string;
   choices: Choices;
   /** The text was pasted as one line, and has not been edited. */
   isOneLine?: boolean;
@@ -61,11 +63,20 @@ interface State {
   undone?: State;
 }
 
+/** Returns the title of the hunt that a source states, or "". */
+export function titleOfSource({ source, imported }: Split): string {
+  const ofFile = source.file ? asText((imported?.document as JsonObject | undefined)?.title) : source.title;
+  return imported?.title ?? ofFile ?? '';
+}
+
 /** Returns the state without its files. The rows of `whole` are left out too, because they would lack their pictures. */
-function storable({ rows, sources, intro }: State, whole?: Source): State {
+function storable({ rows, intro }: State, splits: Split[], whole?: Source): State {
   const kept = rows.filter(({ origin }) => !whole || origin !== whole.key);
   const isOfUse = ({ key, fileName }: Source) => !fileName || kept.some(({ origin }) => origin === key);
-  return { rows: kept, sources: sources.filter(isOfUse).map((source) => ({ ...source, file: undefined })), intro };
+  const sources = splits.map((each) =>
+    each.source.file ? { ...each.source, file: undefined, title: titleOfSource(each) } : each.source,
+  );
+  return { rows: kept, sources: sources.filter(isOfUse), intro };
 }
 
 /** Lets the server decide again what a row without an answer is: a hiding place, a photo mission, and so on. */
@@ -123,7 +134,7 @@ export type ClueList = ReturnType<typeof useClueList>;
  */
 export function useClueList({ firstKind, ...chosen }: Settings & { firstKind?: string }) {
   const [state, setState] = useFormDraft<State>('list', { rows: [newRow()], sources: [] }, (all) =>
-    storable(all, whole),
+    storable(all, splits, whole),
   );
   const { sources } = state;
   const lastPasted = useRef<number>(undefined);
@@ -136,7 +147,7 @@ export function useClueList({ firstKind, ...chosen }: Settings & { firstKind?: s
     () => Promise.all(sources.map((source) => split(source, { ...chosen, kind: firstKind }, lastSplit(source)))),
     [sources, chosen.making],
   );
-  const splits = sources.map((source): Split => ({ ...lastSplit(source), source }));
+  const splits: Split[] = sources.map((source): Split => ({ ...lastSplit(source), source }));
   const isSplitting = sources.length > 0 && !splitting.current;
   const mustChoose = splits.some(({ imported }) => needsChoices(imported));
 

@@ -12,6 +12,7 @@ import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, staffIn, useHuntSource } from '../data/hunt';
 import { invitation } from '../data/invitation';
 import { session, type Staff } from '../data/session';
+import { InTrash } from '../hunts/InTrash';
 import type { Layout } from '../occasions/layouts';
 import { TimeWarning } from '../repair/TimeWarning';
 import { ConfirmResults } from '../results/ConfirmResults';
@@ -61,6 +62,8 @@ export function App() {
   );
 }
 
+const isInTrash = ({ error }: Live<unknown>) => error?.reason === 'in_trash';
+
 function Console() {
   const route = useRoute();
   const { connection, ...hunt } = useHuntSource(route.hunt);
@@ -73,6 +76,7 @@ function Console() {
     <CurrentHunt value={hunt.data}>
       <MediaUrl value={resolveMedia}>
         <Frame hunt={hunt.data} connection={connection}>
+          {isInTrash(hunt) && <InTrash hunt={route.hunt} />}
           {hunt.data && <LostPlay hunt={hunt.data} />}
           {hunt.data && staff.role !== 'judge' && (
             <TimeWarning hunt={hunt.data.id} title={hunt.data.title} className="console-time-warning" />
@@ -98,6 +102,7 @@ function content(route: Route, staff: Staff, hunt: Live<Hunt | undefined>, layou
     const Content = section ? pages[section] : NotFound;
     return <Content />;
   }
+  if (!hunt.data && isInTrash(hunt)) return null;
   if (!hunt.data && ['not_found', 'forbidden'].includes(hunt.error?.code ?? '')) return <NotFound />;
   if (!hunt.data) return <Loaded query={hunt}>{() => null}</Loaded>;
   // Other pages may lead to one that the navigation omits, such as the teams of a trail.

@@ -3,6 +3,7 @@ import { hunts } from '../../i18n/console';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, LONG_TIMEOUT, withTimeout, type Hunt } from '../data';
+import { UnsavedNotice } from '../editor/UnsavedNotice';
 import { FormDialog, toast } from '../ui';
 import { useNewStart } from './NewStart';
 
@@ -25,6 +26,7 @@ export function DuplicateDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => 
   return (
     <FormDialog title={text.title({ hunt: hunt.title })} action={text.action} onSubmit={create} onClose={onClose}>
       <p>{text.help}</p>
+      <UnsavedNotice hunt={hunt.id} />
       <Field label={text.name} value={title} onChange={setTitle} />
       {start.scheduled && start.field}
     </FormDialog>

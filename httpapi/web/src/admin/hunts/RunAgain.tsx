@@ -7,6 +7,7 @@ import { navigate } from '../../ui/router';
 import { api, body, editHunt, LONG_TIMEOUT, useStaff, withTimeout, type Hunt } from '../data';
 import { setJoining } from '../data/hunt';
 import { layoutOf } from '../occasions/layouts';
+import { UnsavedNotice } from '../editor/UnsavedNotice';
 import { FormDialog, toast } from '../ui';
 import { useNewStart } from './NewStart';
 
@@ -34,6 +35,7 @@ export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => v
   return (
     <FormDialog title={text.title({ hunt: hunt.title })} action={text.create} onSubmit={create} onClose={onClose}>
       <p>{text.help}</p>
+      <UnsavedNotice hunt={hunt.id} />
       <Field label={text.name} hint={text.nameHelp} value={name} onChange={setName} />
       {(start.scheduled || !isLesson) && start.field}
     </FormDialog>

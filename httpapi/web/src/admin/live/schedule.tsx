@@ -25,6 +25,7 @@ import { usesOpenAnswers, sharesPhotos } from '../data/uses';
 import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
 import { cannotStart, ReviewNotice } from '../editor/ReviewNotice';
+import { UnsavedNotice } from '../editor/UnsavedNotice';
 import { reschedule } from '../editor/server';
 import { countUnjudged, listItems } from '../inbox/items';
 import { KeepDownloads } from '../results/downloads';
@@ -127,6 +128,7 @@ function useOpening(chosen?: number, defaultZone?: string) {
   const isBlocked = cannotStart(hunt);
   const offers = (
     <>
+      <UnsavedNotice hunt={id} />
       <ReviewNotice hunt={hunt} />
       <ShiftStarts shift={shift} />
       {hasOtherTimes && (preview.data || preview.error) && (
