@@ -88,6 +88,8 @@ func markedByClue(list []organize.WrongAnswer) map[fsm.ClueID][]rest.MarkedAnswe
 				Differs:  !w.IsKey,
 				NearMiss: w.NearMiss,
 				Marked:   w.Marked,
+
+				MatchCase: w.MatchCase,
 			})
 		}
 	}

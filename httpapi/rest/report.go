@@ -79,6 +79,9 @@ type MarkedAnswer struct {
 	Differs  bool `json:"differs,omitempty"`   // it is not written like the key
 	NearMiss bool `json:"near_miss,omitempty"` // it is wrong only because of its spelling or a few extra words
 	Marked   bool `json:"marked,omitempty"`    // one of the clue's marks decides it
+
+	// MatchCase means that all of those teams wrote these capital letters, and that its mark needs match_case.
+	MatchCase bool `json:"match_case,omitempty"`
 }
 
 // ReportAnswer is a group of wrong guesses that a clue does not tell apart.

@@ -31,7 +31,8 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	case r.Match == game.Correct:
 		return nil, nil
 	case r.Marked: // a further answer would not prevail over the mark
-		return Mark(ctx, stored, clue, answer.Mark{Answer: text, Right: true})
+		matchCase := present.MarkOf()(text).MatchCase
+		return Mark(ctx, stored, clue, answer.Mark{Answer: text, Right: true, MatchCase: matchCase})
 	}
 	chosen := selected(c.Choices, text)
 	allowedSeveral := len(chosen) > 1 && present.Multiple()
@@ -99,8 +100,14 @@ func Mark(ctx context.Context, stored []byte, clue fsm.ClueID, mark answer.Mark)
 	}
 
 	before := slices.Clone(c.Marks)
-	form := d.Guessable(c).MarkForm()
-	c.Marks = slices.DeleteFunc(c.Marks, func(m answer.Mark) bool { return form(m.Answer) == form(mark.Answer) })
+	guessable := d.Guessable(c)
+	anyCase, sameCase := guessable.MarkForm(false), guessable.MarkForm(true)
+	c.Marks = slices.DeleteFunc(c.Marks, func(m answer.Mark) bool {
+		if m.MatchCase {
+			return sameCase(m.Answer) == sameCase(mark.Answer)
+		}
+		return !mark.MatchCase && anyCase(m.Answer) == anyCase(mark.Answer) // else m still applies to other guesses
+	})
 	for i := range c.Marks {
 		c.Marks[i].Solution = c.Marks[i].Solution && !mark.Solution
 	}
@@ -111,7 +118,7 @@ func Mark(ctx context.Context, stored []byte, clue fsm.ClueID, mark answer.Mark)
 	}
 	if mark.Solution || !holds() {
 		c.Marks = append(c.Marks, mark)
-		slices.SortFunc(c.Marks, func(a, b answer.Mark) int { return strings.Compare(a.Answer, b.Answer) })
+		slices.SortStableFunc(c.Marks, func(a, b answer.Mark) int { return strings.Compare(a.Answer, b.Answer) })
 	}
 
 	switch {
@@ -134,17 +141,20 @@ func (d *Document) DropStaleMarks(before *Document) {
 		}
 
 		earlier := before.Clue(c.ID)
-		form := d.Guessable(c).MarkForm()
-		added := map[string]bool{}
-		for _, text := range slices.Concat(d.Guessable(c).Key(), d.Guessable(c).ShownKey()) {
-			added[form(text)] = true
+		for _, matchCase := range []bool{false, true} {
+			form := d.Guessable(c).MarkForm(matchCase)
+			added := map[string]bool{}
+			for _, text := range slices.Concat(d.Guessable(c).Key(), d.Guessable(c).ShownKey()) {
+				added[form(text)] = true
+			}
+			for _, text := range slices.Concat(before.Guessable(earlier).Key(), before.Guessable(earlier).ShownKey()) {
+				delete(added, form(text))
+			}
+			c.Marks = slices.DeleteFunc(c.Marks, func(m answer.Mark) bool {
+				contradictsKey := m.MatchCase == matchCase && !m.Right && added[form(m.Answer)]
+				return contradictsKey && slices.Contains(earlier.Marks, m)
+			})
 		}
-		for _, text := range slices.Concat(before.Guessable(earlier).Key(), before.Guessable(earlier).ShownKey()) {
-			delete(added, form(text))
-		}
-		c.Marks = slices.DeleteFunc(c.Marks, func(m answer.Mark) bool {
-			return !m.Right && added[form(m.Answer)] && slices.Contains(earlier.Marks, m)
-		})
 	}
 }
 

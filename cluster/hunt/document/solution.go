@@ -50,21 +50,17 @@ func (d *Document) SolutionOf(c *Clue) string {
 	return strings.Join(lines, "  \n") // two spaces are a line break
 }
 
-// WrongMarks returns a function that reports whether a mark makes a text wrong. It reads each mark once, because a clue
-// can have a thousand marks and as many answers.
+// WrongMarks returns a function that reports whether a mark makes a text wrong.
 func (c *Clue) WrongMarks() func(text string) bool {
 	if len(c.Marks) == 0 {
 		return func(string) bool { return false }
 	}
 
-	form := (&answer.Guessable{Answers: c.Answers}).MarkForm()
-	wrong := map[string]bool{}
-	for _, mark := range c.Marks {
-		if !mark.Right {
-			wrong[form(mark.Answer)] = true
-		}
+	markOf := (&answer.Guessable{Answers: c.Answers, Marks: c.Marks}).MarkOf()
+	return func(text string) bool {
+		mark := markOf(text)
+		return mark != nil && !mark.Right
 	}
-	return func(text string) bool { return wrong[form(text)] }
 }
 
 // derivedSolutionSize returns at least the length of a solution that show_answers derives, and is quicker than that.

@@ -301,10 +301,10 @@ func (s source) matchTeam(
 
 // sentMarked reports whether a team has sent the marked answer to a clue.
 func (s source) sentMarked(t *view.TeamGuesses, clue fsm.ClueID) bool {
-	marked, _ := s.Matcher.Compare(clue, s.Mark.Answer, answer.Result{})
+	marked := s.Matcher.Compare(clue, s.Mark.Answer, answer.Result{})
 	return slices.ContainsFunc(t.Guesses, func(g view.RecordedGuess) bool {
-		form, _ := s.Matcher.Compare(g.Clue, g.Answer, answer.Result{})
-		return form == marked
+		sent := s.Matcher.Compare(g.Clue, g.Answer, answer.Result{})
+		return sent.Form == marked.Form && (!s.Mark.MatchCase || sent.CasedForm == marked.CasedForm)
 	})
 }
 

@@ -30,7 +30,7 @@ const (
 // WrongAnswer is a group of wrong guesses that their clue treats as duplicates.
 type WrongAnswer struct {
 	Clue         fsm.ClueID
-	Answer       string // the shortest guess of the group, and the last in byte order among those
+	Answer       string // a guess of the group; see wrongCounter.add
 	Teams, Count int
 	Uncounted    int  // those of Teams that do not count for statistics, such as test teams
 	NearMiss     bool // a guess of the group is wrong only because of a typo or extra words
@@ -38,6 +38,7 @@ type WrongAnswer struct {
 	// These are set only in WrongAnswers.Spellings.
 	Credited      int // those of Teams, apart from Uncounted, for which the answer counts
 	IsKey, Marked bool
+	MatchCase     bool // its mark must be limited to these capital letters
 }
 
 // WrongAnswers are the most common wrong answers, by the number of teams.
@@ -88,7 +89,7 @@ func (s source) countAnswers(ctx context.Context, scan view.ScanGuesses) (*Wrong
 				accepted := g.AcceptedFor != nil
 				r, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer)
 				if wrong && !accepted {
-					group := c.add(groupKey{g.Clue, r.Digest}, g.Answer)
+					group := c.add(groupKey{g.Clue, r.Digest}, g.Answer, 0)
 					group.NearMiss = group.NearMiss || r.NearMiss
 				}
 				if !scan.Accepted {
@@ -97,9 +98,11 @@ func (s source) countAnswers(ctx context.Context, scan view.ScanGuesses) (*Wrong
 
 				// The journal says whether an answer counts, because the key may have changed without a rejudge. But a
 				// right answer is not at fault if a rejudge has moved the solve to an earlier guess.
-				if form, isKey := s.Matcher.Compare(g.Clue, g.Answer, r); form != "" {
-					group := spellings.add(groupKey{g.Clue, maphash.String(seed, form)}, g.Answer)
-					group.IsKey, group.Marked, group.NearMiss = isKey, r.Marked, r.NearMiss
+				if written := s.Matcher.Compare(g.Clue, g.Answer, r); written.Form != "" {
+					digest := maphash.Comparable(seed, [2]string{written.Form, written.CasedForm})
+					group := spellings.add(groupKey{g.Clue, digest}, g.Answer, written.OddLetters)
+					group.IsKey, group.Marked, group.NearMiss = written.IsKey, r.Marked, r.NearMiss
+					group.MatchCase = written.CasedForm != ""
 					counts := accepted || (r.Match == game.Correct && hasCounted[g.Clue])
 					if counts && !t.Uncounted && group.lastCredited != c.team {
 						group.Credited++
@@ -139,6 +142,7 @@ type wrongGroup struct {
 	WrongAnswer
 	lastTeam     int // the last wrongCounter.team that was counted in Teams
 	lastCredited int // and in Credited
+	oddLetters   int // of Answer
 }
 
 // wrongCounter finds frequent items in bounded memory. Like Lossy Counting (Manku and Motwani, 2002),
@@ -152,21 +156,23 @@ type wrongCounter struct {
 }
 
 // add counts a guess, and returns its group. It copies what it retains, because the strings are parts of a large
-// response.
-func (c *wrongCounter) add(key groupKey, answer string) *wrongGroup {
+// response. The group shows the guess with the fewest odd letters (see answer.Comparison), then the shortest guess, and
+// then the last in byte order.
+func (c *wrongCounter) add(key groupKey, answer string, oddLetters int) *wrongGroup {
 	g := c.groups[key]
 	if g == nil {
 		if c.size >= c.limit {
 			c.prune()
 		}
 		key.clue = fsm.ClueID(strings.Clone(string(key.clue)))
-		g = &wrongGroup{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}}
+		g = &wrongGroup{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}, oddLetters: oddLetters}
 		c.groups[key] = g
 		c.size += groupOverhead + len(answer)
 	}
 
 	// The group's spelling must not depend on the order in which the partitions are read.
-	if len(answer) < len(g.Answer) || (len(answer) == len(g.Answer) && answer > g.Answer) {
+	if cmp.Or(oddLetters-g.oddLetters, len(answer)-len(g.Answer), strings.Compare(g.Answer, answer)) < 0 {
+		g.oddLetters = oddLetters
 		c.size += len(answer) - len(g.Answer)
 		g.Answer = strings.Clone(answer)
 	}

@@ -152,3 +152,40 @@ func TestMarkWithAnUnknownField(t *testing.T) {
 		h.wantText(response, "mark.correct")
 	})
 }
+
+func TestMarkingCapitalLetters(t *testing.T) {
+	clues := func(key, marks string) string {
+		return `"occasion":"lesson","clues":[{"id":"a","points":1,"answers":["` + key + `"]` + marks + `}]`
+	}
+	withTimedHunt(t, clues("CO", ""), func(_ *testing.T, h *timedHunt) {
+		h.add("ada", "ben", "cem", "dan", "eve")
+		for team, answer := range map[string]string{"ada": "CO", "ben": "Co", "cem": "co", "dan": "CO."} {
+			h.guess(team, "a", answer)
+		}
+		h.wantAnswers("CO 2/2, Co 1/1, co 1/1", 2)
+		h.wantText(h.try("GET", "/report", ""), `"answer":"Co","teams":1,"credited":1,"differs":true,"match_case":true`)
+
+		// The mark leaves the other capital letters alone, and applies to later guesses.
+		h.organize("POST", "/rejudge", `{"clue":"a","mark":{"answer":"Co","right":false,"match_case":true}}`)
+		h.guess("eve", "a", "Co.")
+		h.wantAnswers("CO 2/2, Co 0/2, co 1/1", 1)
+
+		// It does not outlast a key that is corrected to it.
+		h.update(clues("Co", `,"marks":[{"answer":"Co","match_case":true}]`))
+		h.organize("POST", "/rejudge", `{"clue":"a"}`)
+		h.wantAnswers("CO 2/2, Co 2/2, co 1/1", 2)
+	})
+}
+
+func TestOrdinaryCapitalLettersNeedNoLook(t *testing.T) {
+	const clues = `"show_answers":true,"clues":[{"id":"a","points":1,"answers":["Sydney","harbor"]}]`
+	withTimedHunt(t, clues, func(_ *testing.T, h *timedHunt) {
+		sent := []string{"Sydney", "sydney", "harbor", "Harbor", "canberra", "Canberra", "CANBERRA"}
+		for i, answer := range sent {
+			h.add(fmt.Sprint("pupil", i))
+			h.guess(fmt.Sprint("pupil", i), "a", answer)
+		}
+
+		h.wantAnswers("Canberra 0/3, harbor 2/2, Sydney 1/1, sydney 1/1", 0)
+	})
+}

@@ -19,6 +19,8 @@ type Mark struct {
 	InsteadOf string `field:"instead_of" as:"line"`
 	// Whether teams read this right answer as the solution, in place of any other.
 	Solution bool `field:"solution"`
+	// Whether it applies only to the same capital letters, to tell Co from CO. It then precedes the other marks.
+	MatchCase bool `field:"match_case" level:"7" json:",omitempty"`
 }
 
 // Key returns the texts, numbers and patterns that the clue accepts. A clue can have marks only if it has a key.
@@ -50,8 +52,9 @@ func (c *Guessable) shown(a *Answer) string {
 
 func (a *Answer) isKey() bool { return a.Kind == Text || a.Kind == Number || a.Kind == Regex }
 
-// MarkForm returns the function that gives two guesses the same form if one mark applies to both.
-func (c *Guessable) MarkForm() func(guess string) string {
+// MarkForm returns the function that gives two guesses the same form if one mark applies to both. matchCase is
+// that of the mark.
+func (c *Guessable) MarkForm(matchCase bool) func(guess string) string {
 	// Such an answer can tell "Fe" from "fe", and a mark must not join what the answers tell apart.
 	comparesCharacters := func(a Answer) bool {
 		return a.Kind == Regex || (a.Kind == Text && a.Normalize.strictness() > Loose.strictness())
@@ -59,14 +62,43 @@ func (c *Guessable) MarkForm() func(guess string) string {
 	if slices.ContainsFunc(c.Answers, comparesCharacters) {
 		return Exact.Apply
 	}
+	if matchCase {
+		return casedSpelling
+	}
 	return spelling
+}
+
+// MarkOf returns a function that finds the mark that applies to a guess, or nil. It reads each mark once, because a
+// clue can have a thousand marks and as many answers.
+func (c *Guessable) MarkOf() func(guess string) *Mark {
+	anyCase, sameCase := c.MarkForm(false), c.MarkForm(true)
+	byForm, byCase := map[string]*Mark{}, map[string]*Mark{}
+	for i, mark := range slices.Backward(c.Marks) {
+		if mark.MatchCase {
+			byCase[sameCase(mark.Answer)] = &c.Marks[i]
+		} else {
+			byForm[anyCase(mark.Answer)] = &c.Marks[i]
+		}
+	}
+
+	return func(guess string) *Mark {
+		if len(byCase) > 0 {
+			if mark := byCase[sameCase(guess)]; mark != nil {
+				return mark
+			}
+		}
+		return byForm[anyCase(guess)]
+	}
 }
 
 // marks holds a clue's marks and its key by their forms.
 type marks struct {
 	form   func(string) string
-	byForm map[string]*Mark
+	markOf func(string) *Mark
 	key    map[string]int // the index of the first answer with the form
+
+	casedForm func(string) string
+	casedKey  map[string]bool // the cased forms that are written like the key
 }
 
 // newMarks returns nil if the clue has no key.
@@ -75,14 +107,19 @@ func newMarks(c *Guessable) *marks {
 		return nil
 	}
 
-	m := &marks{form: c.MarkForm(), byForm: map[string]*Mark{}, key: map[string]int{}}
-	for i := range slices.Backward(c.Marks) {
-		m.byForm[m.form(c.Marks[i].Answer)] = &c.Marks[i]
+	m := &marks{
+		form:      c.MarkForm(false),
+		markOf:    c.MarkOf(),
+		key:       map[string]int{},
+		casedForm: c.MarkForm(true),
+		casedKey:  map[string]bool{},
 	}
 	for i, a := range slices.Backward(c.Answers) {
 		for _, text := range append([]string{a.Value, c.shown(&a)}, a.Translations...) {
 			if a.isKey() {
 				m.key[m.form(text)] = i
+				m.casedKey[m.casedForm(text)] = true
+				m.casedKey[m.casedForm(asOnAPhone(text))] = true
 			}
 		}
 	}
@@ -96,14 +133,13 @@ func (m *Matcher) applyMark(r Result, closest int, guess string) Result {
 	if marks == nil {
 		return r
 	}
-	form := marks.form(guess)
-	mark := marks.byForm[form]
+	mark := marks.markOf(guess)
 	if mark == nil {
 		return r
 	}
 
 	// A guess that is marked wrong is no duplicate of another spelling, which may be right.
-	marked := Result{Match: game.Wrong, Digest: digestf("spelling %s", form), Marked: true}
+	marked := Result{Match: game.Wrong, Digest: digestf("spelling %s", marks.form(guess)), Marked: true}
 	if !mark.Right {
 		return marked
 	}
@@ -121,19 +157,4 @@ func (m *Matcher) applyMark(r Result, closest int, guess string) Result {
 	marked.Index = closest
 	marked.Reply = message.Plain(m.clue.Answers[closest].Reply)
 	return marked
-}
-
-// Compare returns the form of a guess for marks, and whether the guess, whose result is r, is written like the key.
-// The form is empty if the clue has no key.
-func (m *Matcher) Compare(guess string, r Result) (form string, isKey bool) {
-	marks := m.marks()
-	if marks == nil {
-		return "", false
-	}
-	form = marks.form(guess)
-	_, listed := marks.key[form]
-
-	// A pattern or a code has no spelling from which a guess could differ.
-	kind := m.clue.Answers[r.Index].Kind
-	return form, listed || (r.Match == game.Correct && !r.Marked && kind != Text && kind != Number)
 }

@@ -21,8 +21,17 @@ var (
 // spelling returns a text without the differences that are no spelling mistakes: case, repeated spaces, the shape of
 // apostrophes, the composition of accents, and a final period. Unlike case folding, it keeps "ß" apart from "ss".
 func spelling(text string) string {
+	return spellingIn(text, func(s string) string {
+		return strings.ToLower(strings.ToUpper(s)) // Greek has two small sigmas
+	})
+}
+
+// casedSpelling is spelling with the text's own capital letters.
+func casedSpelling(text string) string { return spellingIn(text, func(s string) string { return s }) }
+
+func spellingIn(text string, changeCase func(string) string) string {
 	text = strings.Join(strings.FieldsFunc(trim(text), isSpace), " ")
-	text = strings.ToLower(strings.ToUpper(norm.NFC.String(text))) // Greek has two small sigmas
+	text = changeCase(norm.NFC.String(text))
 	return finalStop.ReplaceAllString(keyboardVariants.Replace(text), "$1")
 }
 

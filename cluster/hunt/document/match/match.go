@@ -194,11 +194,11 @@ func (m *Matcher) MatchAnywhere(clue fsm.ClueID, team fsm.TeamID, text string) g
 }
 
 // Compare is answer.Matcher.Compare for a result of WrongAnswer.
-func (m *Matcher) Compare(clue fsm.ClueID, text string, r answer.Result) (form string, isKey bool) {
+func (m *Matcher) Compare(clue fsm.ClueID, text string, r answer.Result) answer.Comparison {
 	if c := m.clues[clue]; c != nil {
 		return c.answers.Compare(text, r)
 	}
-	return "", false
+	return answer.Comparison{}
 }
 
 // IgnoresPosition reports whether a matched submission has a position that its clue does not use.

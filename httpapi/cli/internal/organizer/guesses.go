@@ -95,6 +95,7 @@ times and ranks.`,
 	f.StringVar(&mark.Answer, "wrong", "", "mark the answer `TEXT` of --clue as wrong, and take its solves away")
 	f.StringVar(&mark.InsteadOf, "instead-of", "", "with --right: the `ANSWER` that it stands for, if several are required")
 	f.BoolVar(&mark.Solution, "solution", false, "with --right: show it to teams as the solution")
+	f.BoolVar(&mark.MatchCase, "match-case", false, "with --right or --wrong: mark only these capital letters")
 	cmd.MarkFlagsMutuallyExclusive("accept", "right", "wrong")
 	f.BoolVar(&in.DryRun, "dry-run", false, "show the changes without making them or adding the answer")
 	f.BoolVar(&in.Revoke, "revoke", false, "also take away solves whose guesses are now wrong or out of order")
