@@ -79,6 +79,7 @@ func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 		DoneAt:     show.Time(c.DoneAt),
 		OpenFor:    wholeSeconds(c.OpenFor),
 		Attempts:   c.Attempts,
+		Excused:    c.Excused,
 		Exhausted:  c.Exhausted,
 		Spent:      c.State == view.ClueSpent,
 		Hints:      c.Hints,

@@ -123,6 +123,8 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 			Submission: c.restSubmission(&row.Submission),
 			Team:       row.Position.Team,
 			TeamName:   row.TeamName,
+			Accepted:   row.Accepted,
+			Revoked:    row.Revoked,
 		}
 	})}
 	if page.Next != nil {

@@ -199,6 +199,7 @@ func restRow(r *view.Row, rank int) rest.Row {
 		Name:            r.Name,
 		Score:           r.Score,
 		Solves:          r.Solves,
+		ZeroMarks:       r.ZeroMarks,
 		FinishedAt:      show.Time(r.FinishedAt),
 		LastSolve:       show.Time(r.LastSolve),
 		Division:        r.Division,

@@ -18,7 +18,7 @@ func TestEveryTextIsRedactedOrShown(t *testing.T) {
 		submitted.reply submitted.answer submitted.player submitted.media hintTaken.hint hintTaken.player
 		skipped.player purchased.player adjusted.reason undone.reason asked.text asked.player decided.text
 		lateRecorded.answer lateRecorded.player lateRecorded.media
-		prizeRecorded.prize prizeRecorded.list registered.categories patched.categories`)
+		prizeRecorded.prize prizeRecorded.list registered.categories patched.categories patched.reason`)
 	h := populated(t, 1, 1).hunt("h", 1)
 	var check func(event, field string, v reflect.Value)
 	check = func(event, field string, v reflect.Value) {

@@ -58,10 +58,33 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
 		if selected {
 			stored := head.T.Journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			page.Rows = append(page.Rows, view.FeedRow{Position: last, TeamName: head.T.Name, Submission: s})
+			row := view.FeedRow{Position: last, TeamName: head.T.Name, Submission: s}
+			row.Accepted, row.Revoked = h.verdictChange(head.T, e, head.Seq)
+			page.Rows = append(page.Rows, row)
 			size += len(s.Answer) + len(s.Player) + len(s.Reply)
 		}
 	}
+}
+
+// verdictChange compares the verdict of the guess at a journal position with what counts now; see view.FeedRow.
+func (h *hunt) verdictChange(t *state.Team, e *submitted, seq uint32) (accepted, revoked bool) {
+	switch e.verdict {
+	case view.VerdictCorrect, view.VerdictPartial:
+		p := h.EffectiveProgress(t, e.clue)
+		lostSolve := e.verdict == view.VerdictCorrect && !p.Solved
+		return false, lostSolve || !p.HasAccepted(seq)
+	case view.VerdictPending: // the inbox has the judge's decision
+		return false, false
+	default:
+	}
+
+	if !e.implicit {
+		return h.EffectiveProgress(t, e.clue).HasAccepted(seq), false
+	}
+
+	// A scan names no clue, so any clue that was corrected may have accepted it.
+	countsFor := func(c state.Correction) bool { return h.EffectiveProgress(t, uint32(c.Clue)).HasAccepted(seq) }
+	return slices.ContainsFunc(t.Corrections(), countsFor), false
 }
 
 // maxPageText bounds the bytes of players' text in a page of submissions. JSON

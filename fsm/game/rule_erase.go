@@ -26,7 +26,7 @@ type Erase struct {
 	// Photos includes videos, open answers, the references to the files, and the judges' comments.
 	Photos    bool `cbor:"1,keyasint,omitempty"`
 	Positions bool `cbor:"2,keyasint,omitempty"` // with the distances
-	Nicknames bool `cbor:"3,keyasint,omitempty"` // of the players, with the hashes of their addresses
+	Nicknames bool `cbor:"3,keyasint,omitempty"` // with the hashes of addresses, and each PatchTeam.Reason
 	Questions bool `cbor:"4,keyasint,omitempty"` // with the staff's replies
 	// Typed lists, for Positions, the clues whose typed answers are positions.
 	Typed []fsm.ClueID `cbor:"5,keyasint,omitempty"`

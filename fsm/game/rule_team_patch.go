@@ -28,7 +28,7 @@ type PatchTeam struct {
 	Status             *view.TeamStatus `cbor:"3,keyasint,omitempty"`
 	Division           *string          `cbor:"4,keyasint,omitempty"`
 	Meta               *string          `cbor:"5,keyasint,omitempty"` // a JSON object; not interpreted here
-	Reason             string           `cbor:"6,keyasint,omitempty"` // kept only in the Raft log
+	Reason             string           `cbor:"6,keyasint,omitempty"` // shown to the team; recorded from level 7 on
 
 	// A StartsAt of 0 removes the team's own start, so it may start its clock again unless it has played.
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
@@ -77,6 +77,14 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 
 	e := cmd.event()
 	e.ignoresDates = deref(cmd.Kind) == view.Test
+	if h.level() >= 7 {
+		// validate must not reject a longer reason, because version 2.1 accepts that command.
+		if err := checkLengths(textLimit{"reason", cmd.Reason, MaxReason}); err != nil {
+			return record{}, err
+		}
+		e.reason = cmd.Reason
+	}
+
 	rec := newRecord(now, e)
 	if cmd.Division == nil || *cmd.Division == t.Division {
 		return rec, nil
@@ -96,6 +104,9 @@ func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	recorded := deref(find[*patched](rec))
 	e.ignoresDates = recorded.ignoresDates
 	e.divisionOnly = recorded.divisionOnly
+	if recorded.reason != "" { // it may have been erased, or sent below feature level 7
+		e.reason = cmd.Reason
+	}
 	return bytes.Equal(marshal(e), marshal(rec.events[0]))
 }
 
@@ -114,6 +125,8 @@ type patched struct {
 	ignoresDates bool // applies if kind is set
 	divisionOnly bool // the team moves to another division; see state.Team.DivisionOnly
 	categories   *rules.CategorySet
+
+	reason string `level:"7"`
 }
 
 func (e *patched) code(c *wire.Codec) {
@@ -131,6 +144,7 @@ func (e *patched) code(c *wire.Codec) {
 	wire.Added(c, 3, &e.categories, func(c *wire.Codec, set **rules.CategorySet) {
 		wire.Optional(c, set, codeCategories)
 	})
+	wire.Added(c, 4, &e.reason, wire.String)
 }
 
 func (*patched) points() int64 { return 0 }
@@ -194,7 +208,13 @@ func (h *hunt) assignStart(t *state.Team, startsAt, at fsm.Time) {
 	h.RescoreSolves(t)
 }
 
-func (*patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = view.EntryUpdated }
+func (e *patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
+	entry.Type = view.EntryUpdated
+	entry.Text = e.reason
+	if e.status != nil {
+		entry.Detail = e.status.Name()
+	}
+}
 
 func (e *patched) fields(f *field.Walker) {
 	field.ChangedText[field.Label](f, "name", &e.name, rules.MaxName)
@@ -207,6 +227,7 @@ func (e *patched) fields(f *field.Walker) {
 	field.ChangedRange(f, "starts_at", &e.startsAt, rules.MaxTime)
 	field.ChangedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)
 	f.Visit("ignores_dates", &e.ignoresDates)
+	field.Bounded(f, "reason", &e.reason, MaxReason)
 }
 
 func setString(field, value *string) {
@@ -218,5 +239,8 @@ func setString(field, value *string) {
 func (e *patched) erase(cmd *Erase, _ *hunt, _ *state.Team) {
 	if cmd.Name && e.name != nil {
 		e.name = new(ErasedName)
+	}
+	if cmd.Nicknames { // the reason for a disqualification often names a player
+		e.reason = ""
 	}
 }

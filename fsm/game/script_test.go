@@ -337,7 +337,7 @@ func digest(answer string) uint64 {
 func (s *script) patch(w words, inc fsm.Incarnation) *PatchTeam {
 	c := &PatchTeam{
 		Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1))},
-		Reason:   "script",
+		Reason:   w.opt["reason"],
 	}
 	for k, v := range w.opt {
 		switch k {

@@ -93,6 +93,8 @@ type ClueProgress struct {
 	Spent      bool      `json:"spent,omitempty"`     // whether it is exhausted and the team has gone on, as in a quiz
 	Hints      uint32    `json:"hints,omitempty"`     // the number of hints taken
 	Away       bool      `json:"away,omitempty"`      // the team has yet to arrive, and does not have the task
+
+	Excused uint32 `json:"excused,omitempty"` // how many of the attempts count as right since a rejudge
 }
 
 // CheckIn is the latest evidence of a team's location.

@@ -107,6 +107,8 @@ type AnswerMark struct {
 	InsteadOf string `json:"instead_of,omitempty"`
 	// Solution makes a right answer the solution that teams read.
 	Solution bool `json:"solution,omitempty"`
+	// MatchCase limits the mark to the teams that wrote the same capital letters.
+	MatchCase bool `json:"match_case,omitempty"`
 }
 
 // Rejudge is one step of a rejudge.
@@ -140,12 +142,17 @@ type HuntSubmission struct {
 	Submission
 	Team     fsm.TeamID `json:"team"`      // The team's id.
 	TeamName string     `json:"team_name"` // The team's current name.
+
+	// Accepted means that the guess counts for its clue now, although its verdict says otherwise, as after a rejudge.
+	Accepted bool `json:"accepted,omitempty"`
+	// Revoked means that the solve or the part that the guess earned was taken away, or has moved to another guess.
+	Revoked bool `json:"revoked,omitempty"`
 }
 
 // HuntSubmissions is a page of the submissions of all teams.
 type HuntSubmissions struct {
 	// Submissions are ordered by time, newest first. Each has the verdict that the
-	// team received, which a rejudge does not change.
+	// team received, which a rejudge does not change; see accepted and revoked.
 	Submissions []HuntSubmission `json:"submissions"`
 	// NextPageToken is present while there may be more. If the filters match few
 	// submissions, a page that has it can be short or empty.

@@ -155,6 +155,8 @@ type Row struct {
 
 	Categories []string `json:"categories,omitempty"` // the sorted ids of the hunt's categories that the team is in
 
+	ZeroMarks uint32 `json:"zero_marks,omitempty"` // how many of the solves are answers that a judge gave 0 points
+
 	// Status says why the team has no rank. Such rows follow the others.
 	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest"`
 

@@ -49,6 +49,7 @@ func fillDefaults(f *filler, d *Document) {
 	hunt.set("attempts.cooldown", "none", isOccasion(Party)) // children scan every code that they come across
 
 	// Ranking.
+	hunt.set("ranking", `["points"]`, isOccasion(Lesson)) // a pupil's speed is no part of the grade
 	hunt.set("penalties_in", "all", always)
 
 	// What players see.

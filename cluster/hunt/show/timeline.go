@@ -56,6 +56,9 @@ type Event struct {
 	Prize string `json:"prize,omitempty"` // the id of the prize that it concerns
 
 	AnswerText string `json:"answer_text,omitempty"` // for staff: the texts of the choices that the answer selects
+
+	// Status is the team's new status, if an update has set it.
+	Status string `json:"status,omitempty" enum:"active,hidden,disqualified"`
 }
 
 // EventOf returns an entry of a timeline.
@@ -106,6 +109,9 @@ func EventOf(e *view.Entry) Event {
 		out.Kind = e.Detail
 		out.Answer = e.Text
 		out.Media = e.Media
+	case view.EntryUpdated:
+		out.Status = e.Detail
+		out.Reason = e.Text
 	case view.EntryPurchase:
 		out.KeyCost = e.Value
 	case view.EntryHint:

@@ -79,6 +79,7 @@ type Row struct {
 	Times      `cbor:"10,keyasint,omitempty"`
 
 	ClaimedSolves uint32 `cbor:"11,keyasint,omitempty"` // see Team
+	ZeroMarks     uint32 `cbor:"12,keyasint,omitempty"` // the Solves for which a judge has given no points
 
 	Categories rules.CategorySet `cbor:"120,keyasint,omitempty"` // see Team
 }

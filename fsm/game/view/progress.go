@@ -112,6 +112,8 @@ type ClueProgress struct {
 
 	Away      bool     `cbor:"15,keyasint,omitempty"` // see UnlockedClue
 	ArrivedAt fsm.Time `cbor:"16,keyasint,omitempty"` // of the team's own scan or check-in; zero without either
+
+	Excused uint32 `cbor:"17,keyasint,omitempty"` // the Attempts that count as right since a rejudge
 }
 
 // ClueState is a team's state of an unlocked clue.

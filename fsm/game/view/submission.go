@@ -144,6 +144,10 @@ type FeedRow struct {
 	Position   FeedPosition `cbor:"1,keyasint,omitempty"`
 	TeamName   string       `cbor:"2,keyasint,omitempty"`
 	Submission Submission   `cbor:"3,keyasint,omitempty"`
+
+	// A submission keeps the verdict that its team received. These fields say that the verdict no longer holds.
+	Accepted bool `cbor:"4,keyasint,omitempty"` // it did not count, and counts now
+	Revoked  bool `cbor:"5,keyasint,omitempty"` // it solved its clue or found a part, and no longer counts
 }
 
 // FeedPage is a range of the feed.

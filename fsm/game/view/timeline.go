@@ -15,7 +15,7 @@ type Entry struct {
 	Seq        uint32     `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
 	At         fsm.Time   `cbor:"2,keyasint,omitempty"`
 	Type       EntryType  `cbor:"3,keyasint,omitempty"`
-	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, a hint's or prize's id, or a kind of adjustment or action
+	Detail     string     `cbor:"4,keyasint,omitempty"` // a verdict, a status, a hint's or prize's id, or a kind of adjustment or action
 	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`
 	Text       string     `cbor:"6,keyasint,omitempty"`  // the abbreviated answer, or the organizer's reason
 	Player     string     `cbor:"7,keyasint,omitempty"`  // abbreviated

@@ -9,7 +9,7 @@ import (
 // statusIdle is the status of a team that has neither a solve nor a score.
 const statusIdle = "no_solves"
 
-// withIdleTeamsLast returns the results as the pages show them. The standings give the teams that have solved nothing
+// withIdleTeamsLast returns the results for a table. The standings give the teams that have solved nothing
 // a shared rank, which may be first place. Here those teams have no rank, and follow the ranked teams. A team with a
 // negative score therefore moves up.
 func withIdleTeamsLast(teams []standings.Result) []standings.Result {

@@ -153,6 +153,7 @@ func TestZeroIsAMark(t *testing.T) {
 		}
 		h.wantText(h.play("ann", "/submissions", `{"clue":"e","answer":"Now I know"}`), "already_solved")
 		h.wantReport("ann 0%: wrong 0")
+		h.wantText(h.try("GET", "/leaderboard?consistency=strong", ""), `"solves":1`, `"zero_marks":1`)
 		h.wantInCopy("", "1 ann 0")
 	})
 }

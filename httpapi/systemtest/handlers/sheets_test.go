@@ -3,11 +3,13 @@ package handlers
 import (
 	"fmt"
 	"html"
+	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
 	"testing"
 
+	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -113,5 +115,32 @@ func TestCardsArePaged(t *testing.T) {
 	}
 	if fmt.Sprint(sizes) != "[300 5]" || len(seen) != 305 {
 		t.Errorf("the pages have %v cards, of %d teams", sizes, len(seen))
+	}
+}
+
+func TestPosterNamesTheWiFiAtAPrivateAddress(t *testing.T) {
+	for _, c := range []struct {
+		origin, publicURL string
+		wifi              bool
+	}{
+		{origin: "http://192.168.1.20:8080", wifi: true},
+		{origin: "http://localhost:8080", publicURL: "http://10.0.0.5:8080", wifi: true},
+		{origin: "http://192.168.1.20:8080", publicURL: "https://example.org"},
+		{origin: "http://localhost:8080"},
+	} {
+		s := newServer(t, func(config *httpapi.Config) { config.Site.PublicURL = c.publicURL })
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, park)
+
+		r := httptest.NewRequest("GET", c.origin+"/v1/hunts/park/sheets/cards?poster=true", nil)
+		r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, r)
+
+		page := w.Body.String()
+		hasLine := strings.Contains(page, `<p class="wifi needed">`) && strings.Contains(page, "First join this Wi-Fi")
+		asksForName := strings.Contains(page, `<input id="wifi"`)
+		if w.Code != 200 || hasLine != c.wifi || asksForName != c.wifi {
+			t.Errorf("%+v: status %d, line %t, field %t", c, w.Code, hasLine, asksForName)
+		}
 	}
 }

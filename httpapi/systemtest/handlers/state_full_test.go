@@ -138,7 +138,7 @@ func playTangle(t *testing.T, s *pipeServer, seed uint64) {
 			steady.send(guessMessage(fmt.Sprint("own-", step), wrong))
 		}
 		a := s.doConfirming(t, r[0], r[1], apitest.Organizer, r[2], "If-Match", "*")
-		outsidePlay := strings.Contains(a.body, `"at: is `)
+		outsidePlay := strings.Contains(a.body, `"that time is `)
 		if (a.status == 400 && !outsidePlay) || a.status == 422 {
 			t.Fatalf("%s %s: %s", r[0], r[1], a.body)
 		}

@@ -295,6 +295,16 @@ func (t *Team) Withheld() map[uint32]view.Fraction {
 	return withheld
 }
 
+// zeroMarks counts the ranked solves for which a judge has given no points.
+func (t *Team) zeroMarks() (n uint32) {
+	for _, withheld := range t.Withheld() {
+		if withheld == view.WholeFraction {
+			n++
+		}
+	}
+	return n
+}
+
 // keepsCharges reports whether a solve was moved by an adjustment that leaves all charges of its clue due, even the
 // charges that now follow the solve. Only archives have such adjustments, with which version 1.1 accepted a late guess.
 func (t *Team) keepsCharges(solves *ProgressTable, solve *ProgressRow) bool {
@@ -342,11 +352,32 @@ func (p *cluePrices) searchHint(id string) (int, bool) {
 // Excuse marks the wrong answers to a clue that a rejudge has accepted for that clue, so that they cost nothing.
 func (t *Team) Excuse(clue uint32, accepted []Acceptance) {
 	for _, a := range accepted {
-		i, wrong := slices.BinarySearchFunc(t.Wrong, a.Seq, func(w WrongAnswer, seq uint32) int {
-			return cmp.Compare(w.Seq, seq)
-		})
-		if wrong && uint32(t.Wrong[i].Clue) == clue {
-			t.Wrong[i].Excused = true
+		if w := t.wrongAnswer(clue, a.Seq); w != nil {
+			w.Excused = true
 		}
 	}
+}
+
+// excusedAttempts counts the wrong answers to p's clue that a rejudge has accepted, and that still count.
+func (t *Team) excusedAttempts(p *Progress) (n uint32) {
+	if p.Attempts == 0 {
+		return 0
+	}
+	for _, a := range p.Accepted.List() {
+		if t.wrongAnswer(p.Clue, a.Seq) != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// wrongAnswer returns the wrong answer to a clue at a journal position, or nil if that record is anything else.
+func (t *Team) wrongAnswer(clue, seq uint32) *WrongAnswer {
+	i, found := slices.BinarySearchFunc(t.Wrong, seq, func(w WrongAnswer, seq uint32) int {
+		return cmp.Compare(w.Seq, seq)
+	})
+	if !found || uint32(t.Wrong[i].Clue) != clue {
+		return nil
+	}
+	return &t.Wrong[i]
 }

@@ -176,6 +176,7 @@ func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
 		LastSolve:     t.lastSolve,
 		Elapsed:       Duration(h.elapsed(t)),
 		ClaimedSolves: t.claimedSolves(),
+		ZeroMarks:     t.zeroMarks(),
 	}
 
 	// A team whose only solves break no tie ranks last by solve time, so it must not be shown with a time of 0.

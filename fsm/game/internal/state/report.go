@@ -109,6 +109,7 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	rule := &u.H.Rules.Clues[i]
 	p := u.H.EffectiveProgress(u.T, u.H.Numbers[i])
 	c := view.ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.Attempts}
+	c.Excused = u.T.excusedAttempts(&p)
 	c.Away = u.T.Away(rule, &p)
 	if p.Arrival != 0 {
 		c.ArrivedAt = u.T.PlayedTime(p.Arrival)

@@ -90,15 +90,15 @@ func (h *Ruleset) checkOpen(t *Team, timing Timing, now fsm.Time) *fsm.Error {
 func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 	switch {
 	case at > now:
-		return fsm.Errorf(fsm.Invalid, "at: is in the future; the current time is %v", now)
+		return fsm.Errorf(fsm.Invalid, "that time is in the future; the current time is %v", now)
 	case h.Start(t) == fsm.Never:
 		return fsm.Errorf(fsm.Conflict, "team %s has not started; set its start first", t.ID)
 	case at < h.notBefore(t):
-		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
+		return fsm.Errorf(fsm.Invalid, "that time is before the team's start at %v", h.notBefore(t))
 	case h.Rules.Ended(at):
-		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.EndsAt)
+		return fsm.Errorf(fsm.Invalid, "that time is not before the hunt's end at %v", h.Rules.EndsAt)
 	case h.FinishedPlay(t) && at > h.finishTime(&t.Clues):
-		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finishTime(&t.Clues))
+		return fsm.Errorf(fsm.Invalid, "that time is after the team's finish at %v", h.finishTime(&t.Clues))
 	}
 	return nil
 }
