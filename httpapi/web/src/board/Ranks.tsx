@@ -2,11 +2,12 @@ import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-prea
 import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { divisionTitle } from '../data/divisions';
 import type { Hunt, Leaderboard, Row } from '../data/model';
+import { hasScored, shownSolves } from '../data/standing';
 import { format, t } from '../i18n';
 import { IconButton } from '../ui/Button';
 import { Empty } from '../ui/Empty';
 import { timesOf } from '../ui/times';
-import { hasScored, PAGE_SIZE, pagesInCycle } from './pages';
+import { PAGE_SIZE, pagesInCycle } from './pages';
 
 /** Milliseconds for which a page is shown. The leaders get twice as long. */
 const PAGE_TIME = 8000;
@@ -139,7 +140,7 @@ function Line({ hunt, row, position, best, alone, showDivision }: LineProps) {
         <span className="row">
           {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
           {row.finished_at && <Flag role="img" aria-label={t.bigScreen.finished} />}
-          {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves({ n: row.solves })}
+          {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves({ n: shownSolves(hunt, row) })}
         </span>
         {time && <span>{t.leaderboard.times[time[0]]({ time: time[1] })}</span>}
       </span>

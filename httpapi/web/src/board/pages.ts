@@ -1,10 +1,9 @@
 import type { Row } from '../data/model';
+import { hasScored } from '../data/standing';
 
 export const PAGE_SIZE = 10;
 
 type Result = Pick<Row, 'score' | 'solves'>;
-
-export const hasScored = ({ score, solves }: Result) => solves > 0 || score !== 0;
 
 /**
  * Returns how many pages turn by themselves. Once a team has scored, the cycle ends with the last one that has, so that

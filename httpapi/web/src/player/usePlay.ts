@@ -61,8 +61,3 @@ export function standing(hunt: Hunt, { score, solves }: Pick<Team, 'score' | 'so
     ? { value: format.number(score), unit: t.common.pointsUnit({ n: score }) }
     : { value: format.number(solves), unit: t.common.solvesUnit };
 }
-
-/** Whether a team's rank means anything. All teams that have not scored share one, which may be first place. */
-export function hasScored({ score, solves }: Pick<Team, 'score' | 'solves'>): boolean {
-  return solves > 0 || score !== 0;
-}

@@ -1,7 +1,8 @@
 import { useState } from 'preact/compat';
 import { divisionOf } from '../data/divisions';
+import { hasScored } from '../data/standing';
 import { useStandings } from './data';
-import { hasScored, usePlay } from './usePlay';
+import { usePlay } from './usePlay';
 
 /** Only a team's row has its ranked times, so a team with at most this rank reads that many rows. */
 const MAX_ROWS = 100;

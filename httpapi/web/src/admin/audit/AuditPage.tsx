@@ -8,27 +8,16 @@ import { Empty } from '../../ui/Empty';
 import { api, body, useQuery, useStaff, type Schemas } from '../data';
 import { HuntSelect } from '../hunts/HuntSelect';
 import { Loaded, Page, Select, Table, type Column } from '../ui';
+import { Act, useNames, type Names } from './Act';
 import './audit.css';
 
 type AuditRecord = Schemas['AuditRecord'];
 
 const PAGE_SIZE = 50;
 
-const columns: Column<AuditRecord>[] = [
+const columns = (names: Names): Column<AuditRecord>[] => [
   { header: text.columns.time, cell: ({ at }) => <time dateTime={at}>{format.time(at)}</time> },
-  {
-    header: text.columns.act,
-    cell: ({ action, hunt, target, detail, count }) => (
-      <>
-        <strong>{action}</strong>
-        <span className="facts">
-          {[hunt, target, detail, count > 1 && text.changes({ count: format.number(count) })].map(
-            (fact, i) => fact && <bdi key={i}>{fact}</bdi>,
-          )}
-        </span>
-      </>
-    ),
-  },
+  { header: text.columns.act, cell: (record) => <Act record={record} names={names} /> },
   {
     header: text.columns.actor,
     cell: ({ actor: { role, name, token, node } }) => (
@@ -52,6 +41,7 @@ export default function AuditPage() {
     page_token: tokens.at(-1),
   };
   const page = useQuery(JSON.stringify(query), () => body(api.GET('/v1/audit', { params: { query } })));
+  const names = useNames(page.data?.records ?? []);
   const next = page.data?.next_page_token;
   const subjects = { ...text.subjects, ...(staff.role === 'admin' && text.clusterSubjects) };
   return (
@@ -97,7 +87,7 @@ export default function AuditPage() {
             <div className="panel flush audit-log">
               <Table
                 label={text.title}
-                columns={columns}
+                columns={columns(names)}
                 rows={records}
                 rowKey={({ id }) => id}
                 empty={<Empty icon={ScrollText} title={text.empty} />}

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { format } from '../../i18n';
 import { errorMessage } from './errors';
 
 test('a feature that awaits finalizing is told apart from other conflicts', () => {
@@ -11,6 +12,15 @@ test('a feature that awaits finalizing is told apart from other conflicts', () =
 test('the server’s translation is preferred to its detail', () => {
   const problem = { code: 'conflict', detail: 'clue c7 has closed', localized_detail: 'clue “Tower” has closed' };
   expect(errorMessage(problem)).toBe('Clue “Tower” has closed.');
+});
+
+test('the times in an error are shown as on the pages, with seconds only if they have any', () => {
+  const detail = 'the time 2020-05-08T02:00:00.000000Z is before the team was added at 2020-05-08T13:56:15.574693Z';
+  format.setZone('Europe/Berlin');
+  const shown = errorMessage({ code: 'invalid', detail });
+  format.setZone(undefined);
+
+  expect(shown).toMatch(/^The time May 8, 2020\D+4:00\sAM.* is before the team was added at May 8, 2020\D+3:56:15\sPM/);
 });
 
 test('in another language, an untranslated detail is below a sentence for its code', async () => {

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/compat';
 import { ApiError, newKey } from '../../data/api';
 import type { Problem } from '../../data/model';
-import { language, reworded } from '../../i18n';
+import { format, language, reworded } from '../../i18n';
 import { frame as text } from '../../i18n/console';
 import { Canceled, IncompleteCorrection } from './confirmation';
 import { refresh } from './query';
@@ -11,7 +11,7 @@ export class UserError extends Error {}
 
 /** The paths and texts with which a node of an earlier version rejects the fields that this console has added. */
 const UNKNOWN_TO_OLD_NODE =
-  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|mark: is not a field)/;
+  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|mark(\.match_case)?: is not a field)/;
 
 /** Reports whether an error in a request or a hunt's document only means that a node has not been upgraded yet. */
 export const isUnknownToOldNode = ({ path = '', detail }: { path?: string; detail: string }): boolean =>
@@ -21,8 +21,18 @@ export const isUnknownToOldNode = ({ path = '', detail }: { path?: string; detai
 export const awaitsUpgrade = ({ reason, errors = [] }: Partial<Problem>): boolean =>
   reason === 'upgrade_pending' || errors.some(isUnknownToOldNode);
 
+/** A time as the server writes it. */
+const SERVER_TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z/g;
+
+/** Returns a text of the server with a capital letter, the words of the occasion, and times as the pages show them. */
+export function readable(detail: string): string {
+  const show = (time: string) => (Date.parse(time) % 60_000 < 1000 ? format.time(time) : format.exactTime(time));
+  return reworded(detail.charAt(0).toUpperCase() + detail.slice(1)).replace(SERVER_TIME, show);
+}
+
 export function sentence(detail: string): string {
-  return reworded(detail.charAt(0).toUpperCase() + detail.slice(1)) + (/[.?!]$/.test(detail) ? '' : '.');
+  const words = readable(detail);
+  return /[.?!]$/.test(words) ? words : `${words}.`;
 }
 
 /**

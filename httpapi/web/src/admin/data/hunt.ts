@@ -115,6 +115,10 @@ export function setJoining(id: string, isOpen: boolean): Promise<Hunt> {
 export const nameOfRun = ({ run = 1, run_name }: { run?: number; run_name?: string }) =>
   run_name ?? text.runs.number({ n: run });
 
+/** Returns a hunt's title with the name of its run, because all runs of a hunt have the same title. */
+export const titleWithRun = (hunt: Hunt) =>
+  hunt.run || hunt.run_name ? `${hunt.title} · ${nameOfRun(hunt)}` : hunt.title;
+
 /** Reads a hunt and opens its event stream. Only the frame calls it, so that a tab has one stream. */
 export function useHuntSource(id: string): Live<Hunt | undefined> & { connection?: Connection } {
   const [connection, setConnection] = useState<Connection>();

@@ -253,7 +253,7 @@ describe('after teams have played', () => {
     await openEditor(park(), 'clue=gate');
 
     await choose('Actions for this clue', 'Delete');
-    expect(dialog().getByText('1 team solved this. Keep or remove its points?')).toBeVisible();
+    expect(dialog().getByText('1 team has a result for this. Keep or remove its points?')).toBeVisible();
     await press('Delete and remove the points');
     await save();
     expect(stored()).toEqual({ id: 'park', clues: [WELL], revoked_clues: ['gate'] });

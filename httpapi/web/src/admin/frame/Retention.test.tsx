@@ -36,3 +36,12 @@ test('an erasure whose date has passed is called overdue', async () => {
 
   expect(shown()).toMatch(/Erasure is overdue: .*Jan 1/);
 });
+
+test('the warning of a lesson says that the pupils’ names are erased', async () => {
+  allowResultsPage();
+  server.allow('GET /v1/hunts/{hunt}/report');
+
+  await openConsole('h/old-town/results', { hunt: { ...hunt(), occasion: 'lesson', solo: true } });
+
+  expect(shown()).toMatch(/Pupils’ names and any remaining photos and personal data will be erased from .*Jan 9/);
+});

@@ -34,7 +34,8 @@ function useImminentErasure(hunt: Hunt): { warning: string; short: string } | un
   const date = format.time(at);
   if (isOverdue(at)) return { warning: text.retention.overdue({ date }), short: text.retention.overdueShort };
   if (hunt.registration === 'visitors') return undefined; // some visitor is always about to be deleted
-  return { warning: text.retention.warning({ date }), short: text.retention.short({ date }) };
+  const warning = hunt.solo ? text.retention.warningWithNames : text.retention.warning;
+  return { warning: warning({ date }), short: text.retention.short({ date }) };
 }
 
 /** The warning above each page of a hunt. */

@@ -76,6 +76,7 @@ export default function HidePage() {
           danger
           title={words.reset}
           action={words.reset}
+          phrase={hunt.id}
           onSubmit={reset}
           onClose={() => setResetting(false)}
         >

@@ -1,7 +1,7 @@
 import { useState } from 'preact/compat';
 import { hunts as text } from '../../i18n/console';
 import { useQuery } from '../data';
-import { readHunts } from '../data/hunt';
+import { readHunts, titleWithRun } from '../data/hunt';
 import { SearchBox, Select } from '../ui';
 
 const CHOICES = 50;
@@ -25,7 +25,7 @@ export function HuntSelect({ none, except, ...select }: Props) {
   const hunts = useQuery(search.trim(), read, { keep: true, interval: 60_000 }).data ?? [];
   const options = hunts
     .filter(({ id }) => id !== except)
-    .map(({ id, title }) => ({ value: id, label: `${title} (${id})` }));
+    .map((hunt) => ({ value: hunt.id, label: `${titleWithRun(hunt)} (${hunt.id})` }));
 
   // The chosen hunt stays an option when a search no longer finds it.
   const { value } = select;

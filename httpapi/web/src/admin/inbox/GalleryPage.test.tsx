@@ -125,3 +125,16 @@ test('a late photo waits in the gallery, and one press takes it in, even where p
   expect(decisions).toEqual([{ decision: 'accept', actions: [3, 4] }, 'ben.2']);
   expect(screen.queryByRole('region', { name: /arrived late/ })).toBeNull();
 });
+
+test('an answer that got a part of the points shows that part', async () => {
+  const marked = (team: string, points?: number) => {
+    const decision = { judge: 'Ada', at: at(0), mine: true, points, out_of: 10 };
+    return item(`${team}.1`, team, 'The essay', { form: 'text', text: 'Text.', state: 'accepted', decision });
+  };
+  server.on('GET /v1/hunts/{hunt}/gallery', { gallery: [marked('Ann'), marked('Ben', 7), marked('Cem', 10)] });
+
+  await openGallery();
+
+  const tiles = within(screen.getByRole('region', { name: 'The essay' })).getAllByRole('listitem');
+  expect(tiles.map(textOf)).toEqual(['Text. Ann Points: 0 of 10', 'Text. Ben Points: 7 of 10', 'Text. Cem Accepted']);
+});

@@ -1,10 +1,9 @@
 import { Check, Download, Images, X } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { format, locale } from '../../i18n';
+import { locale } from '../../i18n';
 import { frame, inbox as text } from '../../i18n/console';
 import { PHOTO_SIDES } from '../../player/device/photo';
 import { Button } from '../../ui/Button';
-import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Field } from '../../ui/Field';
 import { Thumbnail } from '../../ui/Picture';
@@ -17,7 +16,7 @@ import { MAX_MESSAGE } from './forms';
 import './gallery.css';
 import { awaitsJudge, fileUrl, overrule, readGallery, type Decision, type Item } from './items';
 import { LatePhotos } from './LatePhotos';
-import { describe, subjectOf, tones } from './Queue';
+import { describe, StateChip, subjectOf } from './Queue';
 import { PhotoSharing, SharingSwitches } from './Sharing';
 
 type Grouping = 'clue' | 'team';
@@ -184,9 +183,7 @@ function Tile({ item, caption, selected, onSelect }: TileProps) {
         />
         <bdi>{caption}</bdi>
       </label>
-      <Chip tone={tones[state]}>
-        {text.states[state]} {item.decision?.bonus && format.signed(item.decision.bonus)}
-      </Chip>
+      <StateChip item={item} state={state} />
       {item.media && <PhotoSharing item={item} />}
     </li>
   );

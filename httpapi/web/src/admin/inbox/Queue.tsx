@@ -16,6 +16,24 @@ export const tones: Record<Item['state'], Tone> = {
   obsolete: 'neutral',
 };
 
+/** An item's state. An answer that got only a part of the points shows that part, because "Accepted" would hide it. */
+export function StateChip({ item: { decision, state: ownState }, state = ownState }: StateProps) {
+  const { points = 0, out_of: outOf = 0, bonus } = decision ?? {};
+  const isPartial = state === 'accepted' && points < outOf;
+  const partialTone = points > 0 ? 'warn' : 'bad';
+  return (
+    <Chip tone={isPartial ? partialTone : tones[state]}>
+      {isPartial ? text.pointsGiven({ points, outOf }) : text.states[state]} {bonus && format.signed(bonus)}
+    </Chip>
+  );
+}
+
+interface StateProps {
+  item: Item;
+  /** Replaces the item's own state. */
+  state?: Item['state'];
+}
+
 const icons = { question: MessageCircleQuestion, photo: Camera, video: Video, text: PenLine };
 
 export function subjectOf(item: Item): string {
@@ -74,7 +92,7 @@ export function Queue({ view, page, current, onSelect, onMore }: Props) {
                       <bdi>{claim.judge}</bdi>
                     </Chip>
                   )}
-                  {item.state !== 'open' && <Chip tone={tones[item.state]}>{text.states[item.state]}</Chip>}
+                  {item.state !== 'open' && <StateChip item={item} />}
                 </span>
               </button>
             </li>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { example, expectAccessible, problem, server } from '../../testing';
-import { allowLivePage, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
+import { example, expectAccessible, fill, problem, server } from '../../testing';
+import { allowLivePage, button, field, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
 
 test('a trial goes back to draft, which discards its guesses and its open question', async () => {
   let hunt = oldTown();
@@ -21,8 +21,10 @@ test('a trial goes back to draft, which discards its guesses and its open questi
 
   await press('Back to draft');
   expect(shown()).toContain('teams have sent 2 guesses');
+  expect(button('Back to draft')).toBeDisabled();
   await expectAccessible();
 
+  await fill(field('Type old-town to confirm'), 'old-town');
   await press('Back to draft');
   expect(server.bodies('POST /v1/hunts/{hunt}/state')).toEqual([{ state: 'draft' }]);
   expect(shown()).toContain('All play was discarded.');

@@ -6,9 +6,6 @@ import { ConfirmAction, toast } from '../ui';
 
 const t = live.reset;
 
-/** With more guesses than this, the play may be real, and the organizer has to type the hunt's id. */
-const MAX_TRIAL_GUESSES = 50;
-
 /** Makes the hunt a draft, and discards all play. In a draft it finishes an attempt that was interrupted. */
 export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
   // The hunt becomes a draft while the dialog is open, which must not change its words.
@@ -42,7 +39,7 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
       title={state === 'draft' ? t.ofDraft : t.title}
       action={state === 'draft' ? t.ofDraft : t.action}
       danger
-      phrase={!stats.data || guesses > MAX_TRIAL_GUESSES ? id : undefined}
+      phrase={id}
       onSubmit={reset}
       onClose={onClose}
     >

@@ -35,7 +35,9 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
   const { id: hunt } = useHunt();
   const [action, setAction] = useState<Kind | 'message'>();
   const params = { path: { hunt }, query: { team: team.team, clue: clue.id, page_size: 50 } };
-  const guesses = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/submissions', { params })), { on: ['submission'] });
+  const guesses = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/submissions', { params })), {
+    on: ['submission', 'progress'],
+  });
   const { state, progress } = cell;
   const offered = {
     unlock: state === 'locked',

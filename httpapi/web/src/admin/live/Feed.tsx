@@ -42,7 +42,7 @@ export function Feed() {
   const page = useQuery(
     JSON.stringify(query),
     () => body(api.GET('/v1/hunts/{hunt}/submissions', { params: { path: { hunt }, query } })),
-    { on: page_token ? [] : ['submission'], spacing: 1000, keep: true },
+    { on: page_token ? [] : ['submission', 'progress'], spacing: 1000, keep: true },
   );
   const next = page.data?.next_page_token;
 

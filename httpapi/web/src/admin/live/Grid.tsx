@@ -7,7 +7,16 @@ import { Link } from '../../ui/router';
 import { useHunt } from '../data';
 import { clueCount } from '../teams/divisions';
 import { Abbreviated } from '../ui/Abbreviated';
-import { cellsOf, endedAs, finishedBeforeEnd, heatOf, type Cell, type CellState, type TeamProgress } from './cells';
+import {
+  cellsOf,
+  endedAs,
+  finishedBeforeEnd,
+  heatOf,
+  wrongGuesses,
+  type Cell,
+  type CellState,
+  type TeamProgress,
+} from './cells';
 import './grid.css';
 import { shortTime } from './shortTime';
 
@@ -176,7 +185,8 @@ function CellContent({ state, progress, compact }: Cell & { compact: boolean }) 
   const Icon = icons[state];
   if (Icon) return <Icon />;
   if (!progress) return null;
-  const { attempts, hints, open_for } = progress;
+  const { hints, open_for } = progress;
+  const attempts = wrongGuesses(progress);
   if (compact) return <>{attempts ? Math.min(attempts, 99) : hints ? <Lightbulb /> : null}</>;
   return (
     <>
@@ -198,7 +208,8 @@ function CellContent({ state, progress, compact }: Cell & { compact: boolean }) 
 
 /** Returns a cell in words: its state, followed by what applies of its time, guesses and hints. */
 export function describe({ state, progress }: Cell): string[] {
-  const { open_for, attempts, hints, exhausted } = progress ?? {};
+  const { open_for, hints, exhausted } = progress ?? {};
+  const attempts = progress && wrongGuesses(progress);
   return [
     t.states[state],
     progress?.away && progress.state === 'open' && t.away,

@@ -57,6 +57,17 @@ function describe({ media, distance_m }: Guess): string {
   return media ? t.photo : distance_m ? t.missedBy({ distance: format.distance(distance_m) }) : t.checkIn;
 }
 
+/** What counts now. If that differs from the verdict that the team received, that verdict follows. */
+function VerdictChip({ verdict, accepted, revoked }: Pick<Guess, 'accepted' | 'revoked'> & { verdict: Verdict }) {
+  if (!accepted && !revoked) return <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>;
+  return (
+    <div className="stack tight">
+      <Chip tone={accepted ? 'good' : 'warn'}>{accepted ? t.accepted : t.revoked}</Chip>
+      <span className="facts">{t.atFirst({ verdict: t.verdicts[verdict] })}</span>
+    </div>
+  );
+}
+
 interface Props {
   label: string;
   guesses: Guess[];
@@ -73,9 +84,10 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
     <>
       <ol className={`live-list plain divided ${className}`} aria-label={label}>
         {guesses.map((guess) => {
-          const { team, team_name: name, clue = '', answer, answer_text, verdict } = guess;
+          const { team, team_name: name, clue = '', answer, answer_text, verdict, accepted, revoked } = guess;
           const { typed, canAccept } = byId.get(clue) ?? {};
-          const repairable = answer && (typed || canAccept) && (verdict === 'incorrect' || verdict === 'duplicate');
+          const isWrong = (verdict === 'incorrect' || verdict === 'duplicate') && !accepted;
+          const repairable = answer && (typed || canAccept) && isWrong;
           const claim = delayedClaim(guess);
           return (
             <li key={`${team} ${guess.submission}`} className="row">
@@ -93,7 +105,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                 <CountedTime of={guess} />
                 {claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
               </div>
-              {verdict !== 'saved' && <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>}
+              {verdict !== 'saved' && <VerdictChip {...{ verdict, accepted, revoked }} />}
               <div className="live-answer-actions">
                 {repairable && (
                   <Menu

@@ -183,6 +183,32 @@ test('the list of guesses follows play, and is filtered by verdict', async () =>
   expect(items('All guesses')).toEqual([expect.stringMatching(/^weed /), expect.stringMatching(/^algae /)]);
 });
 
+test('after a rejudge, the guesses say what counts now', async () => {
+  server.allow('GET /v1/hunts/{hunt}/wrong_answers');
+  await openLive('guesses');
+
+  const submissions = [
+    { ...guess('Seals', '1889'), accepted: true },
+    { ...guess('Otters', '1887', 'correct'), revoked: true },
+  ];
+  server.on(GUESSES, { submissions });
+  await server.emit('progress', { team: 'seals' });
+
+  expect(items('All guesses')).toEqual([
+    expect.stringMatching(/^1889 .* Counts now At first: Wrong$/),
+    expect.stringMatching(/^1887 .* No longer counts At first: Correct$/),
+  ]);
+  expect(screen.queryByRole('button', { name: /Accept “1889”/ })).toBeNull();
+});
+
+test('the grid does not call a guess wrong that a rejudge has accepted', async () => {
+  report = [playing('Seals', { state: 'solved', open_for: undefined, attempts: 1, excused: 1 })];
+
+  await openLive();
+
+  expect(rowOf('Seals').getByRole('button', { name: 'Signal flags: Solved' })).toBeVisible();
+});
+
 test('the map groups the check-ins, and a team that finishes is back', async () => {
   const check_in = { at: at(-MINUTE), source: 'position', clue: 'pier', ...pier } as const;
   report = [playing('Otters', {}, { check_in }), playing('Gulls', {}, { check_in }), playing('Seals')];

@@ -20,6 +20,9 @@ export function heatOf(duration: string | undefined, threshold: number): Heat {
   return ms >= 2 * threshold ? 'stuck' : ms >= threshold ? 'slow' : 'fresh';
 }
 
+/** An attempt that a rejudge has accepted stays used, but is no wrong guess. */
+export const wrongGuesses = ({ attempts = 0, excused = 0 }: ClueProgress) => attempts - excused;
+
 export interface Cell {
   state: CellState;
   progress?: ClueProgress;

@@ -8,6 +8,7 @@ import { Callout } from '../../ui/Callout';
 import { api, body, LONG_TIMEOUT, useHunt, withTimeout, type Team } from '../data';
 import { useRetention } from '../frame/Retention';
 import { Checkbox, ConfirmAction, Panel, toast } from '../ui';
+import { NamedResultsLink } from './downloads';
 
 const t = results.erase;
 const KINDS = ['photos', 'positions', 'nicknames', 'questions'] as const;
@@ -19,9 +20,10 @@ interface Props {
 }
 
 export function Erasure({ running, team }: Props) {
+  const { solo } = useHunt();
   const [open, setOpen] = useState(false);
   return (
-    <Panel title={t.title} hint={t.help}>
+    <Panel title={t.title} hint={solo ? t.helpWithNames : t.help}>
       {!team && <Schedule />}
       <Button variant="danger" icon={Eraser} onClick={() => setOpen(true)}>
         {t.open}
@@ -36,6 +38,10 @@ function Schedule() {
   const retain = parseDuration(hunt.privacy?.retain);
   const { first_at: first, last_at: last, expired = 0 } = useRetention(hunt) ?? {};
   if (!retain) return <Callout tone={hunt.privacy?.retain ? 'neutral' : 'warn'}>{t.kept}</Callout>;
+
+  const period = format.period(retain);
+  const erases = hunt.solo ? t.retainedWithNames : t.retained;
+  const describe = hunt.registration === 'visitors' ? t.retainedVisitors : erases;
   return (
     <Callout
       tone="info"
@@ -45,13 +51,13 @@ function Schedule() {
         t.dates({ first: format.time(first), last: format.time(last), same: format.time(first) === format.time(last) })
       }
     >
-      {expired > 0 && t.expired({ teams: expired })} {t.retained({ period: format.period(retain) })}
+      {expired > 0 && t.expired({ teams: expired })} {describe({ period })}
     </Callout>
   );
 }
 
 function EraseDialog({ running, team, onClose }: Props & { onClose: () => void }) {
-  const { id: hunt } = useHunt();
+  const { id: hunt, solo } = useHunt();
   const [kinds, setKinds] = useState({ photos: true, positions: true, nicknames: true, questions: true });
   const [teams, setTeams] = useState(0);
 
@@ -83,11 +89,16 @@ function EraseDialog({ running, team, onClose }: Props & { onClose: () => void }
       onSubmit={erase}
       onClose={onClose}
     >
+      {solo && kinds.nicknames && (
+        <Callout tone="warn" title={t.losesNames}>
+          <NamedResultsLink />
+        </Callout>
+      )}
       <div>
         {KINDS.map((kind) => (
           <Checkbox
             key={kind}
-            {...t.kinds[kind]}
+            {...t.kinds[kind === 'nicknames' && solo ? 'names' : kind]}
             value={kinds[kind]}
             onChange={(value) => setKinds({ ...kinds, [kind]: value })}
           />

@@ -143,12 +143,18 @@ interface RowProps {
   marking: Marking;
 }
 
-function Row({ clue, answer: { answer, teams, differs, near_miss, ...read }, parts, solution, marking }: RowProps) {
+function Row({
+  clue,
+  answer: { answer, teams, differs, near_miss, match_case, ...read },
+  parts,
+  solution,
+  marking,
+}: RowProps) {
   const pressed = marking.pressed(clue, answer);
   const credited = pressed ? (pressed.right ? teams : 0) : read.credited;
   const right = credited === teams;
   const isSolution = pressed ? !!pressed.solution : solution?.toLowerCase() === answer.toLowerCase();
-  const press = (mark: Omit<Mark, 'answer'>) => marking.press(clue, { answer, ...mark });
+  const press = (mark: Omit<Mark, 'answer'>) => marking.press(clue, { answer, match_case, ...mark });
 
   const toggle = (shownRight: boolean, to: boolean) => (
     <Button

@@ -89,6 +89,28 @@ test('the grades say how many answers need a look, and one press changes a mark 
   ]);
 });
 
+test('an answer that differs from the key only in its capital letters gets a mark of its own', async () => {
+  const cobalt = { answer: 'Co', teams: 1, credited: 1, differs: true, match_case: true };
+  server.on(REPORT, { ...report, clues: [clue('easy', { first: 1, key: ['CO'], answers: [cobalt] })] });
+  server.on(REJUDGE, example(REJUDGE, { changes: [], done: true, next_page_token: undefined }));
+  await openLesson('results/report', {});
+
+  await press('Right: “Co”');
+
+  expect(marksSent()).toEqual([{ answer: 'Co', right: false, match_case: true }]);
+});
+
+test.each(['inbox', 'progress'])('the grades follow a colleague’s marks at the event %s', async (event) => {
+  await openLesson('results/report', {});
+  const ada = () => textOf(screen.getByRole('row', { name: /Ada/ }));
+  expect(ada()).toContain('50%');
+
+  server.on(REPORT, { ...report, teams: [{ ...report.teams[0]!, score: 8, percent: 80 }] });
+  await server.emit(event, { team: 'ada' });
+
+  expect(ada()).toContain('80%');
+});
+
 test('until an upgrade is finalized, a mark says why it must wait, in a teacher’s words', async () => {
   const detail = 'the field clues.marks needs feature level 6, but the cluster is at level 5';
   server.on(REPORT, toMark);

@@ -3,6 +3,7 @@ import type { Hunt, Row, Schemas } from '../../data/model';
 import {
   advance,
   at,
+  dialog,
   example,
   expectAccessible,
   fill,
@@ -111,6 +112,35 @@ test('personal data is erased only after the hunt’s id is typed', async () => 
   const everything = { photos: true, positions: true, nicknames: true, questions: true };
   expect(server.bodies('POST /v1/hunts/{hunt}/erase')).toEqual([everything]);
   expect(shown()).toContain('Erased 0 photos, and the personal data in 1 record.');
+});
+
+test('a teacher is told that an erasure takes the names from the grades, and is offered the grades first', async () => {
+  server.allow('GET /v1/hunts/{hunt}/report');
+  const hunt = oldTown({ state: 'closed', occasion: 'lesson', solo: true, privacy: { retain: '90d' } });
+  await openConsole('h/old-town/results/standings', { hunt });
+  expect(shown()).toContain('The results stay, without the names.');
+  expect(shown()).toMatch(/Pupils’ names, photos, .* are erased 90\sdays after/);
+
+  await press('Erase…');
+  expect(dialog().getByRole('link', { name: 'Grades (CSV)' })).toHaveAttribute('download', 'old-town-report.csv');
+  expect(shown()).toContain('The grades lose their names for good.');
+  await expectAccessible();
+
+  await user.click(dialog().getByRole('checkbox', { name: /^Pupils’ names/ }));
+  expect(shown()).not.toContain('The grades lose their names');
+});
+
+test('an answer with 0 points is not counted as solved, and a team that has only lost points has no place', async () => {
+  const leaderboard = [
+    row('Ada', { rank: 1, score: 4, solves: 3, zero_marks: 1 }),
+    row('Ben', { rank: 2, score: 0, solves: 0 }),
+    row('Cem', { rank: 3, score: -5, solves: 0 }),
+  ];
+  server.on(BOARD, example(BOARD, { leaderboard, divisions: undefined, next_page_token: undefined }));
+
+  await openResults({ ranking: ['points'], frozen: false });
+
+  expect(rows()).toEqual(['1 Ada 2 4', '– Ben Nothing solved 0 0', '– Cem Nothing solved 0 −5']);
 });
 
 test('a webhook is added with its secret shown once, and deleted', async () => {

@@ -1,6 +1,7 @@
 import { ArrowDown, ArrowUp, Smartphone, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { categoryOptions, divisionTitle } from '../../data/divisions';
+import { shownSolves } from '../../data/standing';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
 import { AsOf } from '../../ui/AsOf';
@@ -148,7 +149,7 @@ export function Standings({ division, setDivision, category, setCategory }: Prop
       header: t.solves,
       kind: 'number',
       optional: !leadsBySolves,
-      cell: (row) => figure(row, row.solves),
+      cell: (row) => figure(row, shownSolves(hunt, row)),
     },
     ...(isPhotoHunt ? [] : timeCriteria(hunt)).map((by, i): Column<Result> => ({
       header: results.times[by],

@@ -17,17 +17,26 @@ export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`,
 export const hasGrades = ({ occasion, document }: Pick<Hunt, 'occasion' | 'document'>) =>
   occasion === 'lesson' || (occasion !== 'walk' && usesQuestions(document));
 
-export function GradesLink() {
+/** The table that has each name beside its result: the grades if the hunt has any, and otherwise the standings. */
+export function NamedResultsLink() {
   const hunt = useHunt();
   const { id, run_name } = hunt;
-  if (!hasGrades(hunt)) return null;
+  const [title, file, query] = hasGrades(hunt)
+    ? [report.grades, 'report', { format: 'report', labels: language }]
+    : [results.exports.csv, 'results', { format: 'csv' }];
+  const url = downloadUrl(`/v1/hunts/${id}/results`, { ...query, bom: true });
+  return (
+    <a className="button secondary" href={url} download={`${run_name ?? id}-${file}.csv`}>
+      <Download /> {title}
+    </a>
+  );
+}
 
-  const url = downloadUrl(`/v1/hunts/${id}/results`, { format: 'report', bom: true, labels: language });
+export function GradesLink() {
+  if (!hasGrades(useHunt())) return null;
   return (
     <>
-      <a className="button secondary" href={url} download={`${run_name ?? id}-report.csv`}>
-        <Download /> {report.grades}
-      </a>
+      <NamedResultsLink />
       <AnswersToCheck />
     </>
   );

@@ -75,7 +75,8 @@ test('every team has a rank or a status', () => {
   const rows = [
     row('A', { rank: 1 }),
     row('B', { rank: 2, ...idle }),
-    row('C', { rank: 3, score: -5 }),
+    row('C', { rank: 3, score: -5, solves: 1 }),
+    row('I', { rank: 4, score: -6, solves: 0 }),
     row('D', { status: 'over_time' }),
     row('E', { status: 'guest', ...idle }),
     row('H', { status: 'not_finished', ...idle }),
@@ -91,6 +92,7 @@ test('every team has a rank or a status', () => {
     'C 2',
     'D over_time',
     'B no_solves',
+    'I no_solves',
     'E guest',
     'H not_finished',
     'F disqualified',

@@ -1,6 +1,7 @@
 /** The rows of the results, and the reason for their order. */
 
 import type { Hunt, Row, Team } from '../../data/model';
+import { hasScored } from '../../data/standing';
 import { parseDuration } from '../../data/time';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
@@ -14,15 +15,18 @@ export type Result = Omit<Row, 'status'> & { status?: Status };
 
 /**
  * Returns the results, from a leaderboard that includes the teams without a solve. Those have no place on the
- * leaderboard that players see, so they follow the others and count for no rank.
+ * leaderboard that players see, so they follow the others and count for no rank. A team that has only lost points
+ * follows them.
  */
 export function resultsOf(rows: Row[]): Result[] {
   const isIdle = (row: Row) => row.solves === 0 && row.score === 0;
   const idle = rows.filter(isIdle);
   const idleAbove = (rank: number) => idle.filter((row) => row.rank !== undefined && row.rank < rank).length;
   return [
-    ...rows.filter((row) => !isIdle(row)).map((row) => ({ ...row, rank: row.rank && row.rank - idleAbove(row.rank) })),
-    ...idle.map((row): Result => ({ ...row, rank: undefined, status: row.status ?? 'no_solves' })),
+    ...rows.filter(hasScored).map((row) => ({ ...row, rank: row.rank && row.rank - idleAbove(row.rank) })),
+    ...rows
+      .filter((row) => !hasScored(row))
+      .map((row): Result => ({ ...row, rank: undefined, status: row.status ?? 'no_solves' })),
   ];
 }
 

@@ -1,10 +1,14 @@
+import type { Live } from '../../data/model';
+import type { Update } from '../../data/stream';
 import { report as t } from '../../i18n/console';
 import { api, asApiError, body, refresh, useHunt, useQuery, type Schemas } from '../data';
 import { awaitsUpgrade } from '../data/errors';
 import { runSteps } from '../repair/rejudge';
 
-/** A report scans all teams, so it follows the clock and not each guess. */
+/** A report scans all teams, so in a large hunt it follows play at this interval, and not each guess. */
 export const POLL_MS = 30_000;
+/** Up to this many teams, a scan is cheap enough to follow every change of a result. */
+const MAX_FOLLOWED_TEAMS = 500;
 /** A node reuses its count of answers for a while. For this long after a mark, it is asked for a new count. */
 const RECOUNT_MS = 5_000;
 /** How often a mark is sent while others edit the hunt. */
@@ -24,7 +28,14 @@ export async function readReport(hunt: string, limit: number): Promise<TimedRepo
 /** Reads the current hunt's report, with at most `limit` teams. */
 export function useReport(limit: number) {
   const { id } = useHunt();
-  return useQuery(id, () => readReport(id, limit), { on: ['hunt'], interval: POLL_MS });
+  const query: Live<TimedReport> = useQuery(id, () => readReport(id, limit), { on, spacing: 1000, interval: POLL_MS });
+
+  // A colleague's mark edits the hunt before it changes the teams, so the event "hunt" alone comes too early.
+  function on({ type }: Update): boolean {
+    const changesResult = type === 'progress' || type === 'leaderboard';
+    return type === 'hunt' || type === 'inbox' || (changesResult && (query.data?.counted ?? 0) <= MAX_FOLLOWED_TEAMS);
+  }
+  return query;
 }
 
 /** Gives an answer a mark, for all teams that sent it. Repeating that changes no team twice. */

@@ -4,7 +4,7 @@ import { FileUp, X } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { categoryTitles, divisionTitle } from '../../data/divisions';
 import { parseDuration, serverClock } from '../../data/time';
-import { format } from '../../i18n';
+import { format, reworded } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { WITH_DATE } from '../../i18n/format';
 import { Button, IconButton } from '../../ui/Button';
@@ -307,8 +307,8 @@ function Preview({ rows, rejected, warningOf, leaveOut }: PreviewProps) {
               <tr key={i}>
                 <td className="number muted">{row.line}</td>
                 <td>
-                  <bdi>{row.team.name}</bdi> {problemOf(row) && <Chip tone="bad">{problemOf(row)}</Chip>}
-                  {row.unsure && <Chip tone="warn">{row.unsure}</Chip>}
+                  <bdi>{row.team.name}</bdi> {problemOf(row) && <Chip tone="bad">{reworded(problemOf(row)!)}</Chip>}
+                  {row.unsure && <Chip tone="warn">{reworded(row.unsure)}</Chip>}
                 </td>
                 {details.map((field) => (
                   <td key={field}>

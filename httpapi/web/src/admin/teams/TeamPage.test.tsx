@@ -125,6 +125,21 @@ test('an edit sends only the changed fields, and Undo restores them', async () =
   ]);
 });
 
+test('a disqualification is in the timeline with its reason', async () => {
+  server.on(EDIT, ({ body }) => {
+    record({ type: 'updated', status: body.status, reason: body.reason });
+    return (kim = { ...kim, ...body } as Team);
+  });
+  await openTeam();
+
+  await press('Edit');
+  await user.selectOptions(field('Status'), 'Disqualified');
+  await fill(field('Reason (optional)'), 'Took a taxi');
+  await press('Save');
+
+  expect(items('Timeline')).toEqual([expect.stringMatching(/^New status: Disqualified .* Took a taxi$/)]);
+});
+
 test('a team gets a category', async () => {
   await openTeam(oldTown({ categories: [{ id: 'vet', title: 'Veterans' }] }));
 

@@ -3,6 +3,7 @@ import type { Schemas, Team } from '../../data/model';
 import {
   advance,
   at,
+  example,
   expectAccessible,
   fill,
   MINUTE,
@@ -149,6 +150,17 @@ test('the teams of an earlier text are not added if the present one could not be
   expect(field('One team on each line')).toHaveValue('Owls\nFoxes');
   expect(button('Add 1 team')).toBeDisabled();
   expect(button('Read it again')).toBeVisible();
+});
+
+test('the warnings of a class list speak of pupils', async () => {
+  const unsure = 'Line 1 has the same name. Check that these are two teams.';
+  server.on('POST /v1/team-imports', example('POST /v1/team-imports', { rows: [{ ...rowOf(2, 'Ada'), unsure }] }));
+  await openConsole('h/old-town/teams', { hunt: oldTown({ occasion: 'lesson' }) });
+
+  await press('Paste a class list');
+  await fill(field('One pupil on each line'), 'Ada\nAda');
+
+  expect(shown()).toContain('Check that these are two pupils.');
 });
 
 test('a long list has pages', async () => {

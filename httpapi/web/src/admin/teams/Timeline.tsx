@@ -81,7 +81,7 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
 };
 
 function describe(
-  { type, verdict, kind, value, key_cost = 0, form, after = 'solved' }: TeamEvent,
+  { type, verdict, kind, value, key_cost = 0, form, after = 'solved', status }: TeamEvent,
   clue: string,
   prize: string,
 ): string {
@@ -90,6 +90,7 @@ function describe(
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
   const values = { clue, prize, hasClue: !!clue, amount, n: key_cost, form: form ?? 'photo', kind };
   if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
+  if (status) return text.timeline.status({ status: text.statuses[status] });
   if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
   if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);
   const sentence = fill(adjustments[kind!] ?? type, values);

@@ -101,6 +101,7 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
   const [reason, setReason] = useState('');
   const form = { ...profileOf(team), ...edits };
   const set = (field: keyof Profile) => (value: string) => setEdits({ ...edits, [field]: value });
+  const changesStatus = form.status !== team.status;
   const changesCourse = needsDivision(hunt) && form.division !== (team.division ?? '');
 
   async function submit() {
@@ -109,7 +110,7 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
       api.PATCH('/v1/hunts/{hunt}/teams/{team}', { params, body: fields as Schemas['TeamPatch'] });
     const before = Object.entries(profileOf(team)).filter(([field]) => field in edits);
     if (before.length === 0) return;
-    await patch({ ...edits, reason: reason.trim() || undefined });
+    await patch({ ...edits, reason: (changesStatus && reason.trim()) || undefined });
     toast(text.edit.done, { undo: () => patch(Object.fromEntries(before)) });
     if (changesCourse) onMoved();
   }
@@ -148,7 +149,7 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
         value={form.status}
         onChange={set('status')}
       />
-      {form.status !== team.status && (
+      {changesStatus && (
         <Field label={text.edit.reason} hint={text.adjust.reasonHint} value={reason} onChange={setReason} />
       )}
       <KindSelect value={form.kind as Kind} onChange={set('kind')} />

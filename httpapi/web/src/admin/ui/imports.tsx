@@ -2,6 +2,7 @@
 
 import { useId, type ReactNode } from 'preact/compat';
 import type { Schemas } from '../../data/model';
+import { reworded } from '../../i18n';
 import { frame } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
@@ -19,7 +20,7 @@ export function Notes({ notes }: { notes: Schemas['ImportNote'][] }) {
         {notes.map(({ item, detail }, i) => (
           <li key={i}>
             {item && <strong>{item}: </strong>}
-            {detail}
+            {reworded(detail)}
           </li>
         ))}
       </ul>

@@ -1,11 +1,12 @@
 import { divisionOf } from '../../data/divisions';
+import { hasScored } from '../../data/standing';
 import { format, locale, t } from '../../i18n';
 import { knownZone } from '../../i18n/zone';
 import { BrandCover } from '../../ui/Brand';
 import { Mark } from '../../ui/Mark';
 import { timesOf } from '../../ui/times';
 import { finalStatus } from '../standing';
-import { hasScored, usePlay } from '../usePlay';
+import { usePlay } from '../usePlay';
 import { useResult } from '../useResult';
 
 /** One sheet of paper. Without a name, a visitor's has a line to write on. */

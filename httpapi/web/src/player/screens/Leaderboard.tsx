@@ -3,6 +3,7 @@ import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
 import { divisionOf, divisionTitle } from '../../data/divisions';
 import { resultsHeld } from '../../data/phase';
+import { hasScored, shownSolves } from '../../data/standing';
 import { format, t } from '../../i18n';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
@@ -14,7 +15,7 @@ import { useHistory, useNow, useStandings, type Row } from '../data';
 import { DivisionSelect } from '../DivisionSelect';
 import { problemMessage } from '../errors';
 import { Title } from '../frame/Title';
-import { hasScored, standing, usePlay } from '../usePlay';
+import { standing, usePlay } from '../usePlay';
 import './screens.css';
 
 /** The numbers of rows that "Show more" steps through. The last is the API's limit. */
@@ -114,7 +115,7 @@ function RankRow({ row, own, showDivision, alone }: RowProps) {
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
         <p className="facts">
           {row.status && <Chip tone={row.status === 'guest' ? 'info' : 'warn'}>{t.place.statuses[row.status]}</Chip>}
-          {hunt.ranking.includes('points') && <span>{t.leaderboard.solves({ n: row.solves })}</span>}
+          {hunt.ranking.includes('points') && <span>{t.leaderboard.solves({ n: shownSolves(hunt, row) })}</span>}
           {timesOf(hunt, row).map(([criterion, time]) => (
             <span key={criterion}>{t.leaderboard.times[criterion]({ time })}</span>
           ))}

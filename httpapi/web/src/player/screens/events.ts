@@ -3,7 +3,8 @@ import type { TeamEvent } from '../data';
 
 /**
  * Returns the timeline's sentence for an event at the clue with the given title. Events that changed neither progress,
- * score nor time, such as wrong guesses without a price, have none.
+ * score nor time, such as wrong guesses without a price, have none, unless they concern the team's right to play or have a
+ * reason.
  */
 export function describeEvent(event: TeamEvent, clue: string): string | undefined {
   const words = t.timeline;
@@ -15,6 +16,9 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
         return event.after === 'solved' ? words.rejudged.moved({ clue }) : words.rejudged.parts({ clue });
       if (event.after === 'solved') return words.rejudged.solved({ clue });
       return event.before === 'solved' ? words.rejudged.revoked({ clue }) : words.rejudged.parts({ clue });
+    case 'updated':
+      if (event.status === 'disqualified' || event.status === 'active') return words.statuses[event.status];
+      return event.reason && words.statuses.changed;
     case 'adjustment':
       return fill(words.adjustments[event.kind as keyof typeof words.adjustments] ?? words.corrected, { clue });
     case 'submission':

@@ -2,9 +2,8 @@
 
 import { CircleAlert, TriangleAlert } from 'lucide-preact';
 import { createContext, use } from 'preact/compat';
-import { reworded } from '../../../i18n';
 import { frame } from '../../../i18n/console';
-import { isUnknownToOldNode } from '../../data/errors';
+import { isUnknownToOldNode, readable } from '../../data/errors';
 import type { Check } from '../editor';
 import { formatPath, getIn, parsePath, within, type Cursor } from '../json';
 
@@ -41,7 +40,7 @@ export function useProblems(cursors: Cursor[], exact = false): Problem[] {
 
 /** The server's details continue a sentence about the field. */
 export function sentence(detail: string): string {
-  return reworded(detail.charAt(0).toUpperCase() + detail.slice(1));
+  return readable(detail);
 }
 
 export function ProblemIcon({ tone, label }: { tone: Problem['tone']; label?: string }) {
