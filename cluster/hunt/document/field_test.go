@@ -146,6 +146,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 }
 
 var validTag = regexp.MustCompile(`^( ?(field:"[a-z_]*(,required|,always|,none|,inline)*"|use:"(matcher|service)"|` +
+	`json:",omitempty"|` + // keeps the offline packs of hunts without the field as they were
 	`(as|enum|min|max|items|advice|missing|default|with|follows|kinds|schema|cbor|level):"(\\.|[^"\\])+"))+$`)
 
 func TestDeclarations(t *testing.T) {
