@@ -96,6 +96,7 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
 
   // After Start over, the same slip starts the time again.
   await button(desk, 'Start over').click();
+  await desk.getByLabel(/^Type .* to confirm/).fill(/\/h\/([^/]+)/.exec(desk.url())![1]!);
   await button(desk.getByRole('dialog'), 'Start over').click();
   await expect.poll(team).toMatchObject({ solves: 0, clock: { state: 'ready' } });
   await phone.goto(start!);

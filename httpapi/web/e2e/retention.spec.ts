@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from './fixtures';
-import { button } from './player';
 
 test('a teacher is warned before the names are erased, and saves the grades', async ({ cluster, organizer }) => {
   async function teach(id: string, retain: string) {
@@ -25,7 +24,7 @@ test('a teacher is warned before the names are erased, and saves the grades', as
 
   // Its link leads to the grades, which still have the names.
   await page.getByRole('link', { name: 'Save what you need' }).click();
-  const grades = page.getByRole('link', { name: 'Grades (CSV)' }).or(button(page, 'Grades (CSV)'));
+  const grades = page.getByRole('link', { name: 'Grades (CSV)' });
   const [file] = await Promise.all([page.waitForEvent('download'), grades.click()]);
   expect(readFileSync(await file.path(), 'utf8')).toContain('Ada Stone');
 });
