@@ -178,14 +178,14 @@ func TestMarkingCapitalLetters(t *testing.T) {
 }
 
 func TestOrdinaryCapitalLettersNeedNoLook(t *testing.T) {
-	const clues = `"show_answers":true,"clues":[{"id":"a","points":1,"answers":["Sydney","harbor"]}]`
+	const clues = `"show_answers":true,"clues":[{"id":"a","points":1,"answers":["Sydney","harbor","où"]}]`
 	withTimedHunt(t, clues, func(_ *testing.T, h *timedHunt) {
-		sent := []string{"Sydney", "sydney", "harbor", "Harbor", "canberra", "Canberra", "CANBERRA"}
+		sent := []string{"Sydney", "sydney", "harbor", "Harbor", "canberra", "Canberra", "CANBERRA", "Où"}
 		for i, answer := range sent {
 			h.add(fmt.Sprint("pupil", i))
 			h.guess(fmt.Sprint("pupil", i), "a", answer)
 		}
 
-		h.wantAnswers("Canberra 0/3, harbor 2/2, Sydney 1/1, sydney 1/1", 0)
+		h.wantAnswers("Canberra 0/3, harbor 2/2, Où 1/1, Sydney 1/1, sydney 1/1", 0)
 	})
 }

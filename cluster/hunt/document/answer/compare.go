@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -49,31 +50,19 @@ func (m *Matcher) Compare(guess string, r Result) Comparison {
 	// A pattern or a code has no spelling from which a guess could differ.
 	kind := m.clue.Answers[r.Index].Kind
 	hasNoSpelling := r.Match == game.Correct && !r.Marked && kind != Text && kind != Number
-	changesMeaning := otherCase && caseHasMeaning(key)
+	changesMeaning := otherCase && symbolic.MatchString(key)
 	c.IsKey = (listed && !changesMeaning) || hasNoSpelling
 	return c
 }
 
-// caseHasMeaning reports whether a key looks like a symbol or an abbreviation, such as "Co", "mm" or "NaCl": it has at
-// most two letters, or a capital letter inside a word.
-func caseHasMeaning(key string) bool {
-	letters, inWord := 0, false
-	for _, r := range key {
-		if inWord && unicode.IsUpper(r) {
-			return true
-		}
-		if unicode.IsLetter(r) {
-			letters++
-		}
-		inWord = unicode.IsLetter(r) || unicode.IsDigit(r)
-	}
-	return letters <= 2
-}
+// symbolic matches a key that looks like a symbol or an abbreviation: one letter, two letters of which the first is a
+// capital, or a word with a capital inside. Examples are "m", "Co" and "NaCl".
+var symbolic = regexp.MustCompile(`^\PL*(\pL|\p{Lu}\pL)\PL*$|[\pL\pN]\p{Lu}`)
 
-// asOnAPhone returns a key as a keyboard writes it that begins each answer with a capital letter, unless that could
-// change its meaning.
+// asOnAPhone returns a key as a keyboard writes it that begins each answer with a capital letter. It leaves a key
+// alone whose meaning that could change, such as "pH" or "mm".
 func asOnAPhone(key string) string {
-	if caseHasMeaning(key) {
+	if utf8.RuneCountInString(key) <= 2 || symbolic.MatchString(key) {
 		return key
 	}
 	_, size := utf8.DecodeRuneInString(key)
