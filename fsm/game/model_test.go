@@ -331,7 +331,11 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	if c.StartsAt != nil {
 		t.correctedAt = now
 	}
-	t.record(view.Entry{At: now, Type: "updated"})
+	entry := view.Entry{At: now, Type: "updated"}
+	if c.Status != nil {
+		entry.Detail = c.Status.Name()
+	}
+	t.record(entry)
 	if moves {
 		h.move(t, now)
 	}

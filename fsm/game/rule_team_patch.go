@@ -28,7 +28,7 @@ type PatchTeam struct {
 	Status             *view.TeamStatus `cbor:"3,keyasint,omitempty"`
 	Division           *string          `cbor:"4,keyasint,omitempty"`
 	Meta               *string          `cbor:"5,keyasint,omitempty"` // a JSON object; not interpreted here
-	Reason             string           `cbor:"6,keyasint,omitempty"` // shown to the team; recorded from level 7 on
+	Reason             string           `cbor:"6,keyasint,omitempty"` // shown to the team, except with Meta
 
 	// A StartsAt of 0 removes the team's own start, so it may start its clock again unless it has played.
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
@@ -77,7 +77,8 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 
 	e := cmd.event()
 	e.ignoresDates = deref(cmd.Kind) == view.Test
-	if h.level() >= 7 {
+	isPrivate := cmd.Meta != nil // the reason may concern the organizers' notes, which the team must not learn
+	if h.level() >= 7 && !isPrivate {
 		// validate must not reject a longer reason, because version 2.1 accepts that command.
 		if err := checkLengths(textLimit{"reason", cmd.Reason, MaxReason}); err != nil {
 			return record{}, err
@@ -104,7 +105,7 @@ func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	recorded := deref(find[*patched](rec))
 	e.ignoresDates = recorded.ignoresDates
 	e.divisionOnly = recorded.divisionOnly
-	if recorded.reason != "" { // it may have been erased, or sent below feature level 7
+	if recorded.reason != "" { // decide may have left it out, or an erasure removed it
 		e.reason = cmd.Reason
 	}
 	return bytes.Equal(marshal(e), marshal(rec.events[0]))

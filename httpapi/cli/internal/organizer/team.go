@@ -117,7 +117,7 @@ the command says so and asks. Without a terminal, it applies such a change only 
 	f.StringSliceVar(&categories, "categories", nil, "the `IDS` of all its categories, separated by commas; empty for none")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage+"; empty for none")
-	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
+	f.StringVar(&reason, "reason", "", "`TEXT` that the team sees")
 
 	// An empty value removes a field, so only the flags that were given become part of the patch.
 	c.Cmd.Before = func([]string) error {
