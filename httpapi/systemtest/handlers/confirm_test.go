@@ -371,7 +371,8 @@ func (h *timedHunt) tryEdit(fields string) response { return h.try("PUT", "", te
 const twoQuestions = `"clues":[{"id":"a","points":1,"answers":["x"]},{"id":"b","points":1,"answers":["x"]}`
 
 func TestChangedGradesNeedConfirmation(t *testing.T) {
-	const lesson, third = `"occasion":"lesson","verdicts":"at_once",`, `,{"id":"c","points":2,"answers":["x"]}]`
+	const lesson = `"occasion":"lesson","verdicts":"at_once","ranking":["points","last_score"],` // as in other hunts
+	const third = `,{"id":"c","points":2,"answers":["x"]}]`
 	withTimedHunt(t, lesson+twoQuestions+"]", func(t *testing.T, h *timedHunt) {
 		h.add("red", "absent")
 		h.at("1m").solve("a", "red")
