@@ -109,3 +109,42 @@ test('a parent prints a hunt without typing, and children follow its pictures', 
   await expect(desk.getByRole('code')).toHaveCount(1 + PLACES.length);
   await expect(button(desk, 'Get the hunt ready')).toBeHidden();
 });
+
+test('a parent adds a hiding place for two teams, and plays to the treasure', async ({ organizer }) => {
+  const { page } = await organizer('/new/party');
+  for (const name of ['Fridge', 'Bed', 'Write the clues']) await button(page, name).click();
+  await page.reload();
+  await page.getByLabel('Teams').fill('Foxes, Owls');
+  await button(page, 'Make my hunt').click();
+
+  await page.getByRole('link', { name: 'Build', exact: true }).click();
+  await page.getByRole('button', { name: /I hum in the kitchen/ }).click();
+  await button(page, 'Actions for this clue').click();
+  await page.getByRole('menuitem', { name: 'Duplicate' }).click();
+  await page.getByLabel('Task', { exact: true }).fill('I spin your socks.');
+  await page.getByLabel('Hiding place').fill('On the washing machine');
+
+  // The trial begins at the first task, as the children's game does.
+  await button(page, 'Play it yourself').click();
+  await expect(button(page, 'Saved')).toBeVisible();
+  const app = page.frameLocator('iframe');
+  for (const [task, place] of [
+    ['I hum in the kitchen', /fridge/],
+    ['I spin your socks', /washing machine/],
+    ['At night', /pillow/],
+  ] as const) {
+    await expect(app.locator('.simple-task')).toContainText(task);
+    await button(page, 'Scan a sheet').click();
+    await page.getByRole('menuitem', { name: place }).click();
+  }
+  await expect(app.getByRole('img', { name: 'Treasure' })).toBeVisible();
+  await expect(app.locator('.stat.score')).toContainText('3 solved');
+
+  await button(page, 'More for the test team').click();
+  await page.getByRole('menuitem', { name: 'Start over' }).click();
+  await expect(app.locator('.simple-task')).toContainText('I hum in the kitchen');
+
+  await page.getByRole('link', { name: 'Hide', exact: true }).click();
+  await expect(page.locator('.hiding-list li').nth(1)).toContainText('On the washing machine');
+  await expect(page.locator('figcaption')).toHaveText(['Start: Foxes', 'Start: Owls', '1', '2', '3']);
+});

@@ -29,6 +29,12 @@ test('the results count the solves', async () => {
   expect(screen.getAllByRole('definition').map(textOf).slice(0, 2)).toEqual(['12', '2']);
 });
 
+test('a party without points counts its solves', async () => {
+  await openApp('', { hunt: { occasion: 'party' }, team: { kind: 'test' }, clues: [solved(0), gate] });
+
+  expect(score()).toContain('1 solved');
+});
+
 test('a real team has only the score that the server reports', async () => {
   await openApp('', { team: { score: 0, solves: 0 }, clues: [solved(5), gate] });
 

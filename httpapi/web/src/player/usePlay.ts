@@ -55,9 +55,14 @@ export function useClueTitle(): (id?: string) => string {
   return (id = '') => clues.find((clue) => clue.id === id)?.title ?? (GENERATED_ID.test(id) ? t.clue.removed : id);
 }
 
-/** Returns the figure that stands for a team: its points, or its solves in a hunt that does not rank by points. */
+/** Whether a team's points mean anything. The clues of a party have none, unless the organizer has added some. */
+export function showsPoints(hunt: Hunt, score: number): boolean {
+  return hunt.ranking.includes('points') && (hunt.occasion !== 'party' || score !== 0);
+}
+
+/** Returns the figure that stands for a team: its points, or else its solves. */
 export function standing(hunt: Hunt, { score, solves }: Pick<Team, 'score' | 'solves'>) {
-  return hunt.ranking.includes('points')
+  return showsPoints(hunt, score)
     ? { value: format.number(score), unit: t.common.pointsUnit({ n: score }) }
     : { value: format.number(solves), unit: t.common.solvesUnit };
 }

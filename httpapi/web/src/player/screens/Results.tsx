@@ -18,7 +18,7 @@ import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { AllPhotos } from '../guess/SentPhotos';
 import { finalStatus } from '../standing';
 import { useTeamValue } from '../storage';
-import { usePlay } from '../usePlay';
+import { showsPoints, usePlay } from '../usePlay';
 import { useResult } from '../useResult';
 import { AwaitingResults } from './AwaitingResults';
 import './screens.css';
@@ -63,7 +63,7 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
   const division = divisionOf(hunt, team.division);
   const times = timesOf(hunt, { ...row, finished_at: team.finished_at, elapsed: clock.elapsed });
   const figures = [
-    ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
+    ...(showsPoints(hunt, team.score) ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
     ...times.map(([criterion, time]) => [t.results.times[criterion], time]),
   ];
