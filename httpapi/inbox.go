@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/show"
+	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
@@ -182,7 +183,7 @@ func answerQuestion(c *call, p rest.ItemPath, in rest.NewReply) (*rest.InboxItem
 }
 
 func acceptPhoto(c *call, p rest.ItemPath, in rest.NewAcceptance) (*rest.InboxItem, error) {
-	cmd := game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus}
+	cmd := game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus, Replaces: decisionTime(in.Replaces)}
 	if in.Points != nil {
 		if *in.Points < 0 {
 			return nil, problem.Invalid("points", "must be at least 0")
@@ -193,7 +194,15 @@ func acceptPhoto(c *call, p rest.ItemPath, in rest.NewAcceptance) (*rest.InboxIt
 }
 
 func rejectInboxItem(c *call, p rest.ItemPath, in rest.NewRejection) (*rest.InboxItem, error) {
-	return decide(c, p, game.Decide{Action: game.ActionReject, Text: in.Reason})
+	return decide(c, p, game.Decide{Action: game.ActionReject, Text: in.Reason, Replaces: decisionTime(in.Replaces)})
+}
+
+// decisionTime returns the time that a request's `replaces` names, or 0.
+func decisionTime(replaces *fsm.Time) fsm.Time {
+	if replaces == nil {
+		return 0
+	}
+	return *replaces
 }
 
 func reopenInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxItem, error) {

@@ -18,6 +18,7 @@ var gated = map[string][]string{
 	"taking back a photo":             {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
 	"a reason for a change of a team": {"game.patched.reason"},
 	"a corrected key":                 {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
+	"replacing a decision":            {"game.Decide.Replaces"},
 
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
 	"keeping the date of an erasure": {

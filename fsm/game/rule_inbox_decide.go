@@ -57,6 +57,8 @@ type Decide struct {
 	Points int64 `cbor:"240,keyasint,omitempty"`
 	// NoPoints makes ActionAccept give 0 points. As with any part, the clue is solved and takes no further answer.
 	NoPoints bool `cbor:"241,keyasint,omitempty" level:"6"`
+	// Replaces is the time of a decision. If that decision is still in effect, the command first reverses it.
+	Replaces fsm.Time `cbor:"242,keyasint,omitempty" level:"7"`
 }
 
 func (cmd *Decide) validate() *fsm.Error {
@@ -103,6 +105,10 @@ func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if err != nil {
 		return record{}, err
 	}
+	if cmd.replaces(it) {
+		return cmd.decideReversal(h, t, now)
+	}
+
 	outcome, err := cmd.Action.outcome(it.Kind)
 	if err != nil {
 		return record{}, err
@@ -281,7 +287,14 @@ func (h *hunt) partsOf(clue uint32) rules.Parts {
 	return rules.Parts{}
 }
 
-func (cmd *Decide) matches(_ *hunt, rec *record) bool {
+func (cmd *Decide) matches(h *hunt, rec *record) bool {
+	if cmd.isReversal(rec) {
+		rec = cmd.replacement(h)
+	}
+	if rec == nil || find[*decided](rec) == nil { // the key is that of a plain reversal
+		return false
+	}
+
 	e := find[*decided](rec)
 	question, _ := cmd.Action.outcome(view.KindQuestion)
 	photo, _ := cmd.Action.outcome(view.KindPhoto)

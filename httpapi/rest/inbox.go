@@ -66,7 +66,7 @@ var (
 		Doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the team " +
 			"nothing." +
 			decisionDoc,
-		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Errors: []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.TooLarge, fsm.BudgetExceeded},
 		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
 	})
 	RejectInboxItem = declare[ItemPath, NewRejection, InboxItem](Operation{
@@ -74,7 +74,7 @@ var (
 		Summary: "Reject a photo, or close a question without an answer",
 		Doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." +
 			decisionDoc,
-		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Errors: []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.TooLarge, fsm.BudgetExceeded},
 		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
 	})
 	ReopenInboxItem = declare[ItemPath, None, InboxItem](Operation{
@@ -232,11 +232,17 @@ type NewAcceptance struct {
 	// Points gives only a part of the clue's points. If the clue's value changes, the team keeps the same share of it.
 	// With 0 too the clue is solved, so the team cannot answer again. The default is all points.
 	Points *int64 `json:"points,omitempty"`
+	// Replaces is the `at` of the item's decision. The request then reverses that decision and makes the new one, or
+	// changes nothing. If the item has another decision by now, the error is `conflict`.
+	Replaces *fsm.Time `json:"replaces,omitempty"`
 }
 
 // NewRejection is a request to reject a photo or to dismiss a question.
 type NewRejection struct {
 	Reason string `json:"reason,omitempty"` // plain text of at most 1,000 characters, which the team sees
+	// Replaces is the `at` of the item's decision. The request then reverses that decision and makes the new one, or
+	// changes nothing. If the item has another decision by now, the error is `conflict`.
+	Replaces *fsm.Time `json:"replaces,omitempty"`
 }
 
 // InboxEvent reports that one of a team's items was added, claimed, released, decided or reopened.

@@ -167,6 +167,45 @@ func TestInboxFollowsResets(t *testing.T) {
 	h.wantInbox("state=closed", 0)
 }
 
+// TestReplacingADecision: one request reverses a decision and makes another, or changes nothing.
+func TestReplacingADecision(t *testing.T) {
+	h := newTestHunt(t, photoClues, "red")
+	ada := h.judge(t, "h", "Ada").Secret
+	path := "/v1/hunts/h/inbox/" + h.sendPhoto("red", "pose", 1)
+	var first, second rest.InboxItem
+	h.must(t, &first, "POST", path+"/accept", ada, `{"bonus":1}`)
+	later := h.cluster.Now() + fsm.Time(time.Minute.Microseconds())
+	h.cluster.Clock = func() fsm.Time { return later }
+	replacing := func(item rest.InboxItem, fields string) string {
+		return fmt.Sprintf(`{"replaces":"%v"%s}`, item.Decision.At, fields)
+	}
+
+	for _, rejected := range []string{`,"bonus":-2`, `,"bonus":2.5`, `,"bonus":999`, `,"points":11`} {
+		if a := h.do(t, "POST", path+"/accept", ada, replacing(first, rejected)); a.status/100 != 4 {
+			t.Errorf("%s: %d %s", rejected, a.status, a.body)
+		}
+		h.wantBoard("1 red 11")
+	}
+
+	for range 2 { // the second request is a retry
+		h.must(t, &second, "POST", path+"/accept", ada, replacing(first, `,"bonus":3`), "Idempotency-Key", "k")
+		h.wantBoard("1 red 13")
+	}
+	if a := h.do(t, "POST", path+"/accept", ada, replacing(first, `,"bonus":4`), "Idempotency-Key", "k"); a.status < 400 {
+		t.Errorf("another bonus under the same key: %d %s", a.status, a.body)
+	}
+	if a := h.do(t, "POST", path+"/reject", apitest.Organizer, replacing(first, "")); a.status != 409 {
+		t.Errorf("replacing a decision that is no longer in effect: %d %s", a.status, a.body)
+	}
+	h.wantBoard("1 red 13")
+
+	h.must(t, nil, "POST", path+"/reject", apitest.Organizer, replacing(second, ""))
+	h.wantInbox("state=closed", 0, first.ID+" rejected")
+	if score := h.lastEvent("red").Score; score != 0 {
+		t.Errorf("the score after the rejection is %d", score)
+	}
+}
+
 // TestFreezeHidesBonus: the bonus of a photo that was sent during the freeze is hidden with its solve.
 func TestFreezeHidesBonus(t *testing.T) {
 	h := newTestHunt(t, photoClues, "red", "blue")
