@@ -87,6 +87,10 @@ export class Device {
       if (protocol.startsWith('http') && !isOwn) this.problems.push(request.url());
     });
     await this.context.exposeFunction('reportViolation', (what: string) => this.problems.push(what));
+    // A test presses a control as soon as it appears, which the pages would take for half of a double press. After
+    // typing they do not.
+    await this.context.addInitScript(`for (const type of ['pointerdown', 'keydown'])
+      addEventListener(type, () => dispatchEvent(new Event('beforeinput')), true)`);
     await this.context.addInitScript(
       `addEventListener('securitypolicyviolation', (e) => reportViolation(e.violatedDirective + ' ' + e.blockedURI))`,
     );

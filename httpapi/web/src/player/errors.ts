@@ -1,6 +1,6 @@
-import { useState } from 'preact/compat';
 import type { Problem } from '../data/model';
 import { t } from '../i18n';
+import { useActionState, type ActionOptions } from '../ui/action';
 import { asApiError } from './data';
 
 /** An error whose message is translated and says what to do. */
@@ -18,19 +18,9 @@ export function rejectionMessage(problem?: Problem): string {
   return problem?.late ? t.offline.reasons.kept : problemMessage(problem?.code);
 }
 
-/** Tracks an operation that a tap starts. The overrides replace the general messages for some of the API's codes. */
-export function useAction(overrides?: Messages) {
-  const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
-
-  async function run(operation: () => unknown): Promise<void> {
-    setState({ busy: true });
-    try {
-      await operation();
-      setState({ busy: false });
-    } catch (cause) {
-      const error = cause instanceof UserError ? cause.message : problemMessage(asApiError(cause).code, overrides);
-      setState({ busy: false, error });
-    }
-  }
-  return { ...state, run };
+/** Tracks the actions of a component. The overrides replace the general messages for some of the API's codes. */
+export function useAction(overrides?: Messages, options?: Pick<ActionOptions, 'savesNothing'>) {
+  const describe = (cause: unknown) =>
+    cause instanceof UserError ? cause.message : problemMessage(asApiError(cause).code, overrides);
+  return useActionState({ describe, ...options });
 }

@@ -8,6 +8,9 @@ export const browser = {
   loads: [] as string[],
   /** The files that the page has offered for saving. */
   downloads: [] as { name: string; blob: globalThis.Blob }[],
+  /** The questions that the page has asked with confirm(), and the user's answer to them. */
+  questions: [] as string[],
+  confirms: true,
   /** The media queries that match, such as "(prefers-reduced-motion: reduce)". */
   media: new Set<string>(),
 };
@@ -23,11 +26,12 @@ function ignore() {}
 
 /** Gives a test a browser that has done nothing yet. vi.unstubAllGlobals removes it. */
 export function stubBrowser(): void {
-  Object.assign(browser, { loads: [], downloads: [], media: new Set() });
+  Object.assign(browser, { loads: [], downloads: [], questions: [], confirms: true, media: new Set() });
   localStorage.clear();
   sessionStorage.clear();
   history.replaceState(null, '', '/');
 
+  vi.stubGlobal('confirm', (question: string) => (browser.questions.push(question), browser.confirms));
   stubLayout();
   stubStyles();
   stubDialogs();

@@ -6,8 +6,10 @@ import { App } from '../admin/frame/App';
 import { reachable } from '../data/api';
 import { fallback } from '../data/credentials';
 import type { Hunt, Schemas, Team } from '../data/model';
+import { guardPresses } from '../ui/presses';
 import { startRouter } from '../ui/router';
 import { clearToasts } from '../ui/Toasts';
+import { guardUnsaved } from '../ui/unsaved';
 import { at, HOUR } from './clock';
 import { press, render, user } from './page';
 import { example, json, problem, server } from './server';
@@ -105,6 +107,8 @@ export async function openConsole(path: string, { staff = ADMIN, hunt }: Options
   clearToasts();
 
   history.replaceState(null, '', `/admin/${path}`);
+  guardPresses();
+  guardUnsaved();
   startRouter('/admin');
   if (!sessionStarted) startSession();
   sessionStarted = true;

@@ -5,4 +5,4 @@ export { expectAccessible } from './accessibility';
 export { browser } from './browser';
 export { advance, at, DAY, HOUR, MINUTE, SECOND, settle, START } from './clock';
 export { dialog, fill, render, rows, textOf, user } from './page';
-export { example, json, networkError, problem, server, type Reply, type Route, type Sent } from './server';
+export { example, held, json, networkError, problem, server, type Reply, type Route, type Sent } from './server';

@@ -51,6 +51,12 @@ export function problem(status: number, code: string, fields: Partial<Problem> =
   return json({ type: `urn:cairn:problem:${code}`, title: code, status, code, ...fields }, status);
 }
 
+/** Returns a promise with the function that resolves it, for a response that a test holds back. */
+export function held<T = void>() {
+  let resolve!: (value: T) => void;
+  return { promise: new Promise<T>((settle) => (resolve = settle)), resolve };
+}
+
 /** A handler for a request that gets no response. */
 export function networkError(): never {
   throw new NetworkError('Failed to fetch');
@@ -59,7 +65,11 @@ export function networkError(): never {
 class NetworkError extends TypeError {}
 
 interface OpenApi {
-  paths: Record<string, Record<string, { responses: Record<string, { content?: Record<string, Example> }> }>>;
+  paths: Record<string, Record<string, OpenApiOperation>>;
+}
+interface OpenApiOperation {
+  parameters?: unknown[];
+  responses: Record<string, { content?: Record<string, Example> }>;
 }
 type Example = { example?: unknown };
 
@@ -79,6 +89,12 @@ export function example<R extends Route>(route: R, changes?: Partial<Reply<R>>):
   const recorded = (responses[201] ?? responses[200])?.content?.['application/json']?.example;
   if (!recorded) throw new Error(`${route} has no example in JSON`);
   return { ...structuredClone(recorded), ...changes } as Reply<R>;
+}
+
+/** Reports whether the OpenAPI document gives a route the header Idempotency-Key. */
+export function takesKey(route: Route): boolean {
+  const [method, path] = route.split(' ') as [string, string];
+  return /Idempotency-?Key/.test(JSON.stringify(openApi.paths[path]![method.toLowerCase()]!.parameters ?? []));
 }
 
 /** Returns the parameters of a request's path, or undefined if the request is for another route. */
@@ -105,6 +121,27 @@ class FakeServer {
   /** Responds to routes with their examples, unless the test has already set their responses. */
   allow(...routes: Route[]): void {
     for (const route of routes) this.fallBack(route, () => example(route));
+  }
+
+  /** Responds to every route that has an example with that example, as its last page. It replaces earlier responses. */
+  allowExamples(): void {
+    for (const [path, operations] of Object.entries(openApi.paths)) {
+      for (const [method, { responses }] of Object.entries(operations)) {
+        const route = `${method.toUpperCase()} ${path}` as Route;
+        const hasExample = (responses[201] ?? responses[200])?.content?.['application/json']?.example;
+        if (hasExample || responses[204]) this.on(route, () => example(route, { next_page_token: undefined } as never));
+      }
+    }
+  }
+
+  /** Takes back the responses to routes, so that `fallBack` can set them. */
+  forget(...routes: Route[]): void {
+    for (const route of routes) this.handlers.delete(route);
+  }
+
+  /** Returns the function that responds to a route now. */
+  handlerOf(route: Route) {
+    return this.handlers.get(route) as ((request: Sent) => unknown) | undefined;
   }
 
   /** Like `on`, but keeps a response that the test has already set. It is for setup that several tests share. */

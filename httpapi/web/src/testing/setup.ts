@@ -29,6 +29,8 @@ configure({
     return new Error(`${reason}\n\nShown: ${textOf(container).slice(0, 3000)}`);
   },
   async asyncWrapper(action) {
+    // jsdom puts every control in the same place. As after typing, this press is not taken for a repetition.
+    dispatchEvent(new Event('beforeinput'));
     const result = await action();
     await advance(SECOND);
     return result;

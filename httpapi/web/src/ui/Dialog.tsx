@@ -2,7 +2,9 @@ import { X } from 'lucide-preact';
 import { createPortal, useLayoutEffect, useRef, type ReactNode } from 'preact/compat';
 import { t } from '../i18n';
 import { Button, IconButton } from './Button';
+import { noteNewControls } from './presses';
 import './surfaces.css';
+import { mayDiscardText } from './unsaved';
 
 interface Props {
   title: string;
@@ -24,6 +26,7 @@ export function Dialog({ title, full, noHeading, className = '', persistent, onC
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
+    noteNewControls();
     return () => dialog?.close();
   }, []);
   // The portal keeps the dialog from inheriting the styles of the place that opened it.
@@ -32,8 +35,9 @@ export function Dialog({ title, full, noHeading, className = '', persistent, onC
       ref={ref}
       className={`dialog ${full ? 'full' : className}`}
       aria-label={title}
+      onCancel={(event) => event.target === ref.current && !mayDiscardText(ref.current!) && event.preventDefault()}
       onClose={(event) => event.target === ref.current && !event.currentTarget.open && onClose()}
-      onClick={(event) => event.target === ref.current && !persistent && onClose()}
+      onClick={(event) => event.target === ref.current && !persistent && mayDiscardText(ref.current!) && onClose()}
     >
       <div className="dialog-body stack">
         <div className="row">

@@ -2,19 +2,29 @@
 
 import { useEffect, useSyncExternalStore, type ComponentProps, type MouseEvent } from 'preact/compat';
 import { Cell } from '../data/observable';
+import { mayDiscardText } from './unsaved';
 
 let root = '';
 const current = new Cell({ path: '', search: '' });
 
+const pathInBar = () => location.pathname.slice(root.length).replace(/^\/|\/$/g, '');
+
 function readLocation() {
-  current.set({ path: location.pathname.slice(root.length).replace(/^\/|\/$/g, ''), search: location.search });
+  current.set({ path: pathInBar(), search: location.search });
+}
+
+/** Back and Forward cannot be canceled, so the address is put back if the user wants to keep what was typed. */
+function followHistory() {
+  const { path, search } = current.get();
+  if (pathInBar() === path || mayDiscardText()) readLocation();
+  else history.pushState({ from: pathInBar() }, '', href(path + search));
 }
 
 /** Follows the address bar below the page's root, such as "/admin". */
 export function startRouter(pageRoot: string): void {
   root = pageRoot;
   readLocation();
-  addEventListener('popstate', readLocation);
+  addEventListener('popstate', followHistory);
 }
 
 export function useLocation() {
@@ -49,7 +59,7 @@ export function Link({ to, ...rest }: Omit<ComponentProps<'a'>, 'href' | 'role'>
   function follow(event: MouseEvent) {
     if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return; // a new tab or window
     event.preventDefault();
-    navigate(to);
+    if (mayDiscardText()) navigate(to);
   }
   // oxlint-disable-next-line jsx-a11y/anchor-has-content -- the children are in rest
   return <a href={href(to)} onClick={follow} {...rest} />;

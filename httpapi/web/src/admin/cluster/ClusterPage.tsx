@@ -8,7 +8,7 @@ import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useQuery, type Problem } from '../data';
 import { useRoute } from '../route';
-import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
+import { ActionButton, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
 import { Activity } from './Activity';
 import { Backups } from './Backups';
 import { BackupWarnings } from './BackupWarnings';
@@ -173,7 +173,7 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
   async function toggle({ id, admin_state }: Node) {
     const post = (verb: 'drain' | 'undrain') =>
       api.POST(`/v1/cluster/nodes/{node}/${verb}`, { params: { path: { node: id } } });
-    if (!(await attempt(() => post(admin_state ? 'undrain' : 'drain')))) return;
+    await post(admin_state ? 'undrain' : 'drain');
     if (admin_state) toast(text.undrained({ node: name(id) }));
     else toast(text.drained({ node: name(id) }), { undo: () => post('undrain') });
   }
@@ -229,13 +229,13 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
         const label = node.admin_state ? text.undrain : text.drain;
         return (
           (node.admin_state || (isUp(node) && nodes.length > 1)) && (
-            <Button
+            <ActionButton
               icon={node.admin_state ? Play : Pause}
               aria-label={`${label} ${name(node.id)}`}
-              onClick={() => toggle(node)}
+              action={() => toggle(node)}
             >
               <span className="optional">{label}</span>
-            </Button>
+            </ActionButton>
           )
         );
       },

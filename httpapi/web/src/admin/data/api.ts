@@ -30,10 +30,32 @@ export function mediaUrl(hunt: string, id: string): string {
   return apiUrl(`/v1/hunts/${hunt}/media/${encodeURIComponent(id)}`);
 }
 
-function fail(cause: unknown): never {
+/** A change got no response, so it may have been saved. */
+export class Unconfirmed extends ApiError {}
+
+/** The paths that take a POST, but change no hunt: signing in, previews and checks. */
+const NO_CHANGE = /\/v1\/(session|hunts:|imports|team-imports)|\/results\/preview/;
+
+function fail(cause: unknown, url: string, method = 'GET'): never {
   const error = asApiError(cause);
+  if (error.code === 'offline' && method !== 'GET' && !NO_CHANGE.test(url)) throw new Unconfirmed(error.problem);
   if (error.code === 'unauthenticated') rejections.set(rejections.get() + 1);
   throw error;
+}
+
+/** The URLs of the deletions whose outcome is unknown. */
+const doubtfulDeletions = new Set<string>();
+
+/** Sends a DELETE. If it repeats one whose response was lost, finding nothing means that the first has succeeded. */
+async function remove(url: string, sending: Promise<Response>): Promise<Response> {
+  const isRepeated = doubtfulDeletions.delete(url);
+  try {
+    return await sending;
+  } catch (cause) {
+    if (cause instanceof ApiError && cause.transient) doubtfulDeletions.add(url);
+    if (isRepeated && asApiError(cause).code === 'not_found') return new Response('{}');
+    throw cause;
+  }
 }
 
 /** Asks the server for its warnings, findings and errors in the console's language. */
@@ -46,12 +68,14 @@ export function withTimeout(timeout: number) {
       request.headers.set(...languageHeader);
       const { method, headers, signal } = request;
       const copy = request.clone(); // a body can be read only once
+      const failed = (cause: unknown) => fail(cause, request.url, method);
 
-      return withConfirmation(request.url, async (url) => {
-        if (url === request.url) return send(request, timeout).catch(fail);
+      const sending = withConfirmation(request.url, async (url) => {
+        if (url === request.url) return send(request, timeout).catch(failed);
         const body = (await copy.clone().text()) || undefined;
-        return send(new Request(url, { method, headers, signal, body }), timeout).catch(fail);
+        return send(new Request(url, { method, headers, signal, body }), timeout).catch(failed);
       });
+      return method === 'DELETE' ? remove(request.url, sending) : sending;
     },
   };
 }
@@ -79,7 +103,7 @@ async function fetchAny(url: string, init: RequestInit): Promise<Response> {
     if (response.status !== 413) throw new Error(response.statusText);
     throw new ApiError({ type: 'about:blank', title: 'Too large', status: 413, code: 'too_large' });
   } catch (cause) {
-    return fail(cause);
+    return fail(cause, url, init.method);
   }
 }
 

@@ -1,17 +1,24 @@
-import { useRef, useState } from 'preact/compat';
-import { ApiError, newKey } from '../../data/api';
+import { ApiError } from '../../data/api';
 import type { Problem } from '../../data/model';
 import { format, language, reworded } from '../../i18n';
 import { frame as text } from '../../i18n/console';
+import { Unconfirmed } from './api';
 import { Canceled, IncompleteCorrection } from './confirmation';
-import { refresh } from './query';
 
 /** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
+/** Ends an action of which only the first steps are saved. Its cause is the error of the step that failed. */
+export class Incomplete extends Error {
+  /** An error that the console has worded itself already says what has been saved. Cancel is no error. */
+  static after(cause: unknown): unknown {
+    return cause instanceof ApiError ? new Incomplete(cause.message, { cause }) : cause;
+  }
+}
+
 /** The paths and texts with which a node of an earlier version rejects the fields that this console has added. */
 const UNKNOWN_TO_OLD_NODE =
-  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|mark(\.match_case)?: is not a field)/;
+  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|(mark(\.match_case)?|replaces): is not a field)/;
 
 /** Reports whether an error in a request or a hunt's document only means that a node has not been upgraded yet. */
 export const isUnknownToOldNode = ({ path = '', detail }: { path?: string; detail: string }): boolean =>
@@ -45,6 +52,8 @@ export function errorMessage(cause: unknown): string {
   if (cause instanceof Canceled) return '';
   if (cause instanceof IncompleteCorrection) return text.incompleteCorrection;
   if (cause instanceof UserError) return cause.message;
+  if (cause instanceof Incomplete) return `${errorMessage(cause.cause)} ${text.incomplete}`;
+  if (cause instanceof Unconfirmed) return `${text.errors.offline} ${text.maybeSaved}`;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;
 
@@ -60,30 +69,4 @@ export function errorMessage(cause: unknown): string {
 
   const summary = (text.rejections as Partial<Record<string, string>>)[problem.code] ?? text.rejections.conflict;
   return problem.detail ? `${summary}\n${sentence(problem.detail)}` : summary;
-}
-
-/**
- * Tracks an operation that the user starts. `run` resolves to whether it succeeded, and then all queries are read
- * again. The operation gets an idempotency key, which stays the same while its outcome is unknown, so a retry counts
- * once.
- */
-export function useAction() {
-  const [state, setState] = useState<{ busy: boolean; error?: string }>({ busy: false });
-  const key = useRef<string | undefined>(undefined);
-
-  async function run(operation: (key: string) => unknown): Promise<boolean> {
-    setState({ busy: true });
-    try {
-      await operation((key.current ??= newKey()));
-      key.current = undefined;
-      setState({ busy: false });
-      refresh();
-      return true;
-    } catch (cause) {
-      if (!(cause instanceof ApiError && cause.transient)) key.current = undefined;
-      setState({ busy: false, error: errorMessage(cause) });
-      return false;
-    }
-  }
-  return { ...state, run };
 }

@@ -12,7 +12,7 @@ import { inForce } from '../data/inForce';
 import { NEVER } from '../data/query';
 import { usesMap } from '../data/uses';
 import type { Occasion } from '../occasions/layouts';
-import { Select, TextArea } from '../ui';
+import { NumberInput, Select, TextArea } from '../ui';
 import { Notes, ReadingError } from '../ui/imports';
 import { ClueChoices } from './ClueChoices';
 import { ClueRows, COMMON_KINDS, kindOption } from './ClueRows';
@@ -304,14 +304,12 @@ function ForAll({
         value={kind}
         onChange={(to) => onChange({ kind: to || undefined })}
       />
-      <Field
-        type="number"
+      <NumberInput
         min={1}
-        inputMode="numeric"
         label={words.list.pointsOfAll}
         placeholder={words.list.asListed}
-        value={points}
-        onChange={(to) => onChange({ points: to })}
+        initial={Number(points) || undefined}
+        onChange={(to) => onChange({ points: String(to ?? '') })}
       />
     </div>
   );

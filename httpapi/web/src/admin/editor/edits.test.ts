@@ -8,7 +8,7 @@ import { affectsVerdicts, copyOf, insert, nextId, remove, removeHint, rename, re
 import type { JsonObject } from './json';
 import { settingName } from './names';
 import { merge } from './merge';
-import { localNumber, plainNumber } from './numbers';
+import { localNumber, plainNumber } from '../data/numbers';
 import { movePoint, parsePoint, placeClue, translation } from './places';
 import { moveAllPlaces, moveStation, removeStation, renameStation } from './stations';
 

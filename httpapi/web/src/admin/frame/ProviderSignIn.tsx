@@ -13,7 +13,7 @@ const text = frame.sso;
 /** Signs in at the identity provider, accepts the invitation if there is one, and returns to this page. */
 export function ProviderButton({ invitation }: { invitation?: string }) {
   const { path, search } = useLocation();
-  const { busy, error, run } = useAction();
+  const { busy, error, run } = useAction({ savesNothing: true });
   const start = () => run(() => startSignIn({ path: path + search, invitation }));
   return (
     <>
@@ -32,7 +32,7 @@ const enter = (path: string) => location.replace(href(path));
 export function ProviderCallback() {
   const [attempt] = useState(takeAttempt);
   const [choice, setChoice] = useState<Schemas['SignedIn']>();
-  const { error, run } = useAction();
+  const { error, run } = useAction({ savesNothing: true });
 
   async function finish() {
     const staff = await finishSignIn(attempt);

@@ -3,10 +3,9 @@ import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { storage as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
-import { Field } from '../../ui/Field';
 import { Progress } from '../../ui/Progress';
 import { api, body, useQuery, useStaff } from '../data';
-import { FormDialog, Panel, toast } from '../ui';
+import { FormDialog, NumberInput, Panel, toast } from '../ui';
 
 const MIB = 1 << 20;
 
@@ -43,22 +42,24 @@ export function StorageWarning({ hunt }: { hunt: string }) {
 }
 
 function ChangeBudget({ hunt, bytes }: { hunt: string; bytes: number }) {
-  const [typed, setTyped] = useState<string>();
+  const [open, setOpen] = useState(false);
+  const [size, setSize] = useState<number>();
+  const current = Math.ceil(bytes / MIB);
   if (useStaff().role !== 'admin') return <span>{t.askAdmin}</span>;
 
   async function save() {
-    const request = { params: { path: { hunt } }, body: { bytes: Math.round(Number(typed) * MIB) } };
+    const request = { params: { path: { hunt } }, body: { bytes: size! * MIB } };
     await api.PUT('/v1/hunts/{hunt}/budget', request);
     toast(t.saved);
   }
   return (
     <>
-      <Button icon={Database} onClick={() => setTyped(String(Math.ceil(bytes / MIB)))}>
+      <Button icon={Database} onClick={() => (setSize(current), setOpen(true))}>
         {t.change}
       </Button>
-      {typed !== undefined && (
-        <FormDialog title={t.change} action={t.save} onSubmit={save} onClose={() => setTyped(undefined)}>
-          <Field type="number" min={1} label={t.field} hint={t.fieldHelp} value={typed} onChange={setTyped} />
+      {open && (
+        <FormDialog title={t.change} action={t.save} onSubmit={save} onClose={() => setOpen(false)}>
+          <NumberInput required min={1} label={t.field} hint={t.fieldHelp} initial={current} onChange={setSize} />
         </FormDialog>
       )}
     </>

@@ -10,7 +10,7 @@ import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
-import { api, useHunt, useQuery, type Hunt, type Team } from '../data';
+import { api, inSteps, useHunt, useQuery, type Hunt, type Team } from '../data';
 import { usesHidingPlaces } from '../data/uses';
 import { settingLink } from '../editor/findings';
 import { titleOf } from '../editor/items';
@@ -20,7 +20,7 @@ import { cannotStart, ReviewNotice } from '../editor/ReviewNotice';
 import { addTeams, readTeams } from '../editor/server';
 import { setState } from '../live/schedule';
 import { joinLink } from '../teams/shared';
-import { attempt, ConfirmAction, Loaded, Page } from '../ui';
+import { ActionButton, ConfirmAction, Loaded, Page } from '../ui';
 import { addressProblem, AddressWarning } from '../ui/AddressWarning';
 import { Credit, Drawing } from './Drawing';
 import { currentPlaceOf } from './hidingPlace';
@@ -40,10 +40,11 @@ export default function HidePage() {
   // A parent who has tried the slips with the children's phone needs a way back to the first clue.
   const [resetting, setResetting] = useState(false);
   async function reset(key: string) {
-    for (const team of teams.data ?? []) {
+    const steps = (teams.data ?? []).map((team) => {
       const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
-      await api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params });
-    }
+      return () => api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params });
+    });
+    await inSteps(...steps);
   }
 
   const actions = (
@@ -115,9 +116,9 @@ function NotOpen({ hunt, teams }: SheetProps) {
   if (cannotStart(hunt)) return <ReviewNotice hunt={hunt} />;
   return (
     <Callout tone="info" title={words.notOpen}>
-      <Button variant="primary" onClick={() => void attempt(open)}>
+      <ActionButton variant="primary" action={open}>
         {words.open}
-      </Button>
+      </ActionButton>
     </Callout>
   );
 }

@@ -125,7 +125,7 @@ function Review({ plan, onChange }: { plan: Plan; onChange: (changed: Partial<Pl
 
   return (
     <Page title={words.trail} subtitle={words.trailGuide} back={{ to: 'new/party', label: words.toPlaces }}>
-      <Form onSubmit={() => busy || run(create)}>
+      <Form onSubmit={() => run(create)}>
         <div className="editor-names">
           <Field required label={editorText.create.name} value={title} onChange={(title) => onChange({ title })} />
           <TextArea

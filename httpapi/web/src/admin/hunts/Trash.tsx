@@ -9,7 +9,7 @@ import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useNow, useQuery, type Hunt, type Schemas } from '../data';
 import { isOverdue } from '../frame/Retention';
-import { attempt, ConfirmAction, Panel, toast } from '../ui';
+import { ActionButton, ConfirmAction, Panel, toast } from '../ui';
 
 type Trashed = Schemas['TrashedHunt'];
 
@@ -94,7 +94,8 @@ export function Trash() {
   const { data } = useQuery(`trash ${pages}`, () => readTrash(pages), { keep: true });
 
   async function restoreAndReport(hunt: Trashed) {
-    if (await attempt(() => restore(hunt))) toast(text.restored({ hunt: hunt.title }));
+    await restore(hunt);
+    toast(text.restored({ hunt: hunt.title }));
   }
   return (
     <>
@@ -112,9 +113,9 @@ export function Trash() {
                   <p className="facts">{text.keptUntil({ time: format.time(hunt.delete_at, now) })}</p>
                 </div>
                 <div className="row wrap" role="group" aria-label={hunt.title}>
-                  <Button icon={ArchiveRestore} onClick={() => void restoreAndReport(hunt)}>
+                  <ActionButton icon={ArchiveRestore} action={() => restoreAndReport(hunt)}>
                     {text.restore}
-                  </Button>
+                  </ActionButton>
                   <Button onClick={() => setDeleting(hunt)}>{text.deleteNow}</Button>
                 </div>
               </li>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { at, expectAccessible, screen, server, textOf, user, within } from '../../testing';
+import { at, expectAccessible, fill, problem, screen, server, textOf, user, within } from '../../testing';
 import { field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
 import type { Item } from './items';
 
@@ -30,7 +30,6 @@ test('a judge accepts all that waits at once, and then rejects one photo', async
   server.on('GET /v1/hunts/{hunt}/gallery', () => ({ gallery }));
   server.on(`POST ${ITEM}/accept`, ({ params }) => decide(params.item, 'accepted'));
   server.on(`POST ${ITEM}/reject`, ({ params }) => decide(params.item, 'rejected'));
-  server.on(`POST ${ITEM}/reopen`, ({ params }) => decide(params.item, 'open'));
   const tiles = (team: string) =>
     within(screen.getByRole('region', { name: team }))
       .getAllByRole('listitem')
@@ -46,7 +45,38 @@ test('a judge accepts all that waits at once, and then rejects one photo', async
   await user.click(screen.getByRole('checkbox', { name: /The deal/ }));
   await press('Reject');
   expect(tiles('Research')).toEqual(['The cover Accepted', 'The deal Rejected']);
-  expect(decisions.slice(3), 'an accepted photo is reopened first').toEqual(['research.2 open', 'research.2 rejected']);
+  expect(decisions.slice(3)).toEqual(['research.2 rejected']);
+  expect(server.last(`POST ${ITEM}/reject`).body, 'one request replaces the acceptance').toEqual({ replaces: at(0) });
+});
+
+async function selectAccepted() {
+  const decision = { judge: 'Ada', at: at(0), mine: true };
+  const gallery = [item('owls.1', 'Owls', 'The cover', { ...PHOTO, state: 'accepted', decision })];
+  server.on('GET /v1/hunts/{hunt}/gallery', { gallery });
+  await openGallery();
+  await user.click(screen.getByRole('checkbox', { name: /The cover/ }));
+}
+
+test.each(['2.5', '-2', '2+'])('the bonus %s is an error, and no request is sent', async (bonus) => {
+  await selectAccepted();
+
+  await fill(field(/^Bonus/), bonus);
+  await press('Accept');
+
+  expect(screen.getByRole('alert')).toHaveTextContent('Enter a whole number of at least 0.');
+  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+});
+
+test('a bonus that the server rejects was the only request, and its error is beside the button', async () => {
+  server.on(`POST ${ITEM}/accept`, problem(422, 'invalid', { detail: 'a judge can give at most 10 points' }));
+  await selectAccepted();
+
+  await fill(field(/^Bonus/), '50');
+  await press('Accept');
+
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ bonus: 50, replaces: at(0) }]);
+  expect(screen.getByRole('alert')).toHaveTextContent('A judge can give at most 10 points.');
+  expect(field(/^Bonus/)).toHaveValue('50');
 });
 
 test('an empty gallery says what will appear in it', async () => {

@@ -4,17 +4,28 @@ import { locale } from '../../i18n';
 import { frame, inbox as text } from '../../i18n/console';
 import { PHOTO_SIDES } from '../../player/device/photo';
 import { Button } from '../../ui/Button';
+import { Alert } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Field } from '../../ui/Field';
 import { Thumbnail } from '../../ui/Picture';
 import { Progress } from '../../ui/Progress';
 import { Segmented } from '../../ui/Segmented';
-import { asApiError, downloadUrl, errorMessage, refresh, useHunt, useQuery, useStaff, type Hunt } from '../data';
+import {
+  asApiError,
+  downloadUrl,
+  errorMessage,
+  useAction,
+  useHunt,
+  useQuery,
+  UserError,
+  useStaff,
+  type Hunt,
+} from '../data';
 import { usesPhotos, sharesPhotos } from '../data/uses';
-import { Loaded, Page, Panel, Select, toast } from '../ui';
+import { Loaded, NumberInput, Page, Panel, Select, toast } from '../ui';
 import { MAX_MESSAGE } from './forms';
 import './gallery.css';
-import { awaitsJudge, fileUrl, overrule, readGallery, type Decision, type Item } from './items';
+import { awaitsJudge, fileUrl, overrule, readGallery, type Item, type Verdict } from './items';
 import { LatePhotos } from './LatePhotos';
 import { describe, StateChip, subjectOf } from './Queue';
 import { PhotoSharing, SharingSwitches } from './Sharing';
@@ -193,50 +204,74 @@ function Tile({ item, caption, selected, onSelect }: TileProps) {
 function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: Item[]) => void }) {
   const hunt = useHunt().id;
   const [note, setNote] = useState('');
-  const [bonus, setBonus] = useState('');
-  const [progress, setProgress] = useState<{ value: number; max: number }>();
-  if (items.length === 0 && !progress) return null;
+  const [bonus, setBonus] = useState<number>();
+  const [progress, setProgress] = useState({ value: 0, max: 0 });
+  const { busy, error, run } = useAction();
+  const [shownError, setShownError] = useState(false);
+  const isEmpty = items.length === 0;
+  if (isEmpty && !busy && !(error && shownError)) {
+    if (Number.isNaN(bonus)) setBonus(undefined); // the field goes away with its text
+    return null;
+  }
 
-  async function send(decision: Decision) {
+  async function decideAll(verdict: Verdict, key: string) {
     let left = items.length;
-    let reason = '';
+    let cause: unknown;
+    setShownError(true);
     for (const [value, item] of items.entries()) {
       setProgress({ value, max: items.length });
       try {
-        await overrule(hunt, item, decision);
+        await overrule(hunt, item, verdict, key);
         onDeselect([item]);
         left--;
-      } catch (cause) {
-        reason = errorMessage(cause);
+      } catch (failure) {
+        cause = failure;
         if (asApiError(cause).transient) break;
       }
     }
-    setProgress(undefined);
-    refresh();
-    if (left > 0) return toast(words.failed({ n: left, reason }), { tone: 'bad' });
-    toast(words.done({ accepted: decision.action === 'accept', n: items.length }));
+    if (left > 0) throw new UserError(words.failed({ n: left, reason: errorMessage(cause) }), { cause });
+
+    toast(words.done({ accepted: verdict.action === 'accept', n: items.length }));
     setNote('');
-    setBonus('');
+    setBonus(undefined);
   }
+  const send = (verdict: Verdict) => void run((key) => decideAll(verdict, key));
+  function clear() {
+    onDeselect(items);
+    setShownError(false);
+  }
+
   const message = note.trim() || undefined;
-  const accept = () => send({ action: 'accept', text: message, bonus: bonus ? Number(bonus) : undefined });
   return (
-    <div className="gallery-verdicts panel">
+    <div className="gallery-verdicts panel" data-unsent>
       <div className="row">
         <strong role="status">{words.selected({ n: items.length })}</strong>
-        <Button variant="quiet" disabled={!!progress} onClick={() => onDeselect(items)}>
+        <Button variant="quiet" disabled={busy} onClick={clear}>
           {words.clear}
         </Button>
       </div>
       <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
-      <Field label={text.bonus} type="number" min={0} placeholder="0" value={bonus} onChange={setBonus} />
-      <Button variant="danger" icon={X} busy={!!progress} onClick={() => send({ action: 'reject', reason: message })}>
+      <NumberInput label={text.bonus} placeholder="0" initial={bonus} onChange={setBonus} />
+      <Button
+        variant="danger"
+        icon={X}
+        busy={busy}
+        disabled={isEmpty}
+        onClick={() => send({ action: 'reject', reason: message })}
+      >
         {text.reject}
       </Button>
-      <Button variant="primary" icon={Check} busy={!!progress} onClick={accept}>
+      <Button
+        variant="primary"
+        icon={Check}
+        busy={busy}
+        disabled={isEmpty || Number.isNaN(bonus)}
+        onClick={() => send({ action: 'accept', text: message, bonus })}
+      >
         {text.accept}
       </Button>
-      {progress && <Progress {...progress} />}
+      {busy && <Progress {...progress} />}
+      {shownError && <Alert>{error}</Alert>}
     </div>
   );
 }

@@ -1,7 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Schemas } from '../../data/model';
 import {
+  advance,
   at,
+  browser,
   expectAccessible,
   fill,
   fireEvent,
@@ -142,11 +144,69 @@ test.each([2, 0])('a judge gives %i of the points', async (given) => {
   const points = screen.getByLabelText(/^Points, of/);
 
   await fill(points, '0.5');
-  expect(textOf(document.body)).toContain('Give a whole number from 0 to');
+  expect(textOf(document.body)).toContain('Enter a whole number from 0 to 5.');
   await fill(points, String(given));
   await press('Accept');
 
   expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: given }]);
+});
+
+const writeAnswer = (team: string) =>
+  send('photo', { form: 'text', text: `By ${team}`, team_name: team, reference: reference({ points: 4 }) });
+
+test.each(['2+', '2,5', 'two', '5', '-1'])('the points %s are an error, and never all points', async (typed) => {
+  writeAnswer('Cleo');
+  await openConsole('h/old-town/inbox');
+
+  await fill(field('Points, of 4'), typed);
+  await press('Accept');
+  await user.click(screen.getByRole('blockquote'));
+  await user.keyboard('a');
+
+  expect(screen.getByRole('alert')).toHaveTextContent('Enter a whole number from 0 to 4.');
+  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+});
+
+test.each([
+  ['click', () => fireEvent.click(button('Accept'), { detail: 1 })],
+  ['key', () => fireEvent.keyDown(document.body, { key: 'a' })],
+])('a double %s decides one answer, and not the answer that takes its place', async (_, pressOnce) => {
+  for (const team of ['Cleo', 'Dev']) writeAnswer(team);
+  await openConsole('h/old-town/inbox');
+  await fill(field('Points, of 4'), '0');
+
+  pressOnce();
+  await advance(250);
+  expect(question()).toBe('By Dev');
+  pressOnce();
+  await advance(1000);
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 0 }]);
+
+  pressOnce();
+  await settle();
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 0 }, {}]);
+});
+
+test('a reply that is typed is not left without a question: by Skip, a link, Back or a reload', async () => {
+  for (const text of ['First?', 'Second?']) ask(text);
+  await openConsole('h/old-town/inbox');
+  await fill(field('Your answer'), 'Look up.');
+  browser.confirms = false;
+
+  await press('Skip');
+  await user.click(screen.getByRole('link', { name: 'Otters' }));
+  history.replaceState(null, '', '/admin/h/old-town/live');
+  dispatchEvent(new Event('popstate'));
+  await settle();
+
+  expect(browser.questions).toHaveLength(3);
+  expect(location.pathname).toBe('/admin/h/old-town/inbox');
+  expect(field('Your answer')).toHaveValue('Look up.');
+  expect(dispatchEvent(new Event('beforeunload', { cancelable: true }))).toBe(false);
+
+  browser.confirms = true;
+  await press('Skip');
+  expect(question()).toBe('Second?');
 });
 
 test.each([
@@ -158,8 +218,8 @@ test.each([
   const item = sendPhoto({ state: 'accepted', decision, reference: { points: current, hints: [] } });
   await openConsole('h/old-town/inbox');
 
-  await Promise.all([overrule('old-town', { ...item }, { action: 'accept', bonus: 5 }), settle()]);
-  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points, bonus: 5 }]);
+  await Promise.all([overrule('old-town', { ...item }, { action: 'accept', bonus: 5 }, 'key'), settle()]);
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points, bonus: 5, replaces: at(0) }]);
 });
 
 test('an item that another judge has claimed cannot be decided, and follows what happens to it', async () => {

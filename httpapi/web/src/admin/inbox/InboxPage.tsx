@@ -1,10 +1,11 @@
 import { CheckCheck, Inbox, Undo2 } from 'lucide-preact';
-import { useEffect, useState } from 'preact/compat';
+import { useEffect, useRef, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
 import { Empty } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
+import { mayDiscardText } from '../../ui/unsaved';
 import { useHunt, useNow, useQuery, type Schemas } from '../data';
-import { attempt, Loaded, Page, Select } from '../ui';
+import { Loaded, Page, Select, useToastedAction } from '../ui';
 import './inbox.css';
 import { ItemView } from './ItemView';
 import { decide, fileUrl, foreignClaim, listItems, type Item, type Kind, type View } from './items';
@@ -36,6 +37,7 @@ export default function InboxPage() {
   const filter =
     <T,>(set: (value: T) => void) =>
     (value: T) => {
+      if (!mayDiscardText()) return;
       set(value);
       setSize(PAGE_SIZE);
       setSelection(undefined);
@@ -46,7 +48,9 @@ export default function InboxPage() {
     setView('open');
     setSelection({ item, chosen: true });
   }
-  const undo = () => attempt(async (key) => reopened(await decide(hunt, last!.id, { action: 'reopen' }, key)));
+  const undoing = useToastedAction();
+  const undo = () =>
+    mayDiscardText() && undoing.run(async (key) => reopened(await decide(hunt, last!.id, { action: 'reopen' }, key)));
 
   const subtitle = (
     <p className="inbox-subtitle">
@@ -62,7 +66,7 @@ export default function InboxPage() {
       <div className="inbox-toolbar">
         <Segmented label={text.view} options={options(text.views)} value={view} onChange={filter(setView)} />
         <Select compact label={text.kind} options={options(text.kinds)} value={kind} onChange={filter(setKind)} />
-        <KeyButton shortcut="u" className="inbox-undo" icon={Undo2} disabled={!last} onClick={undo}>
+        <KeyButton shortcut="u" className="inbox-undo" icon={Undo2} disabled={!last} busy={undoing.busy} onClick={undo}>
           <span>{text.undo}</span>
         </KeyButton>
       </div>
@@ -110,7 +114,9 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
     [next?.id],
   );
 
+  const hasLeft = useRef(false);
   function leave(skip = false) {
+    hasLeft.current = true;
     const { id } = selection!.item;
     if (skip) setSkipped([...skipped, id]);
     else setOutdated({ page, ids: [...unavailable, id] });
@@ -132,7 +138,8 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
         <ItemView
           key={`${selection.item.id} ${selection.item.state}`}
           listed={selection.item}
-          onNext={() => leave(true)}
+          follows={hasLeft.current}
+          onNext={() => mayDiscardText() && leave(true)}
           onClaim={(held) => selection.chosen || (held ? onSelect({ ...selection, chosen: true }) : leave())}
           onDecided={(item) => {
             leave();
@@ -152,7 +159,7 @@ function Workspace({ view, page, selection, onSelect, onDecided, onMore }: Works
       <Queue
         {...{ view, page, onMore }}
         current={selection?.item.id}
-        onSelect={(item) => onSelect({ item, chosen: true })}
+        onSelect={(item) => (item.id === selection?.item.id || mayDiscardText()) && onSelect({ item, chosen: true })}
       />
     </div>
   );

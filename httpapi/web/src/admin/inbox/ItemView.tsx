@@ -1,5 +1,5 @@
 import { ArrowRight, Eye, ImageOff, RotateCcw } from 'lucide-preact';
-import { useCallback, useId, useState } from 'preact/compat';
+import { useCallback, useEffect, useId, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
@@ -7,11 +7,12 @@ import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { MediaUrl } from '../../ui/MediaUrl';
 import { Lightbox } from '../../ui/Picture';
+import { REACTION_TIME } from '../../ui/presses';
 import { Link } from '../../ui/router';
-import { refresh, useAction, useHunt, useNow, useQuery, useStaff } from '../data';
+import { useAction, useHunt, useNow, useQuery, useStaff } from '../data';
 import { sharesPhotos } from '../data/uses';
 import { firstWords } from '../data/title';
-import { attempt } from '../ui';
+import { ActionButton } from '../ui';
 import { PhotoForm, ReplyForm } from './forms';
 import { useClaim, usePresence } from './hooks';
 import { claim, decide, fileUrl, foreignClaim, readItem, type Decision, type Item } from './items';
@@ -23,13 +24,15 @@ import { PhotoSharing } from './Sharing';
 interface Props {
   /** The item as the list had it. It is shown until its details arrive. */
   listed: Item;
+  /** It takes the place of another item, for which a press that is under way was meant. */
+  follows: boolean;
   onClaim: (held: boolean) => void;
   onDecided: (item: Item) => void;
   onNext: () => void;
 }
 
 /** One item with its clue and controls. It holds the item's claim while the judge is present. */
-export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
+export function ItemView({ listed, follows, onClaim, onDecided, onNext }: Props) {
   const { id: hunt, privacy } = useHunt();
   const organizer = useStaff().role !== 'judge';
   const { id, team } = listed;
@@ -49,10 +52,13 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
 
   const action = useAction();
   const [seen, setSeen] = useState(false);
-  async function send(decision: Decision) {
-    if (action.busy) return;
-    if (!(await action.run(async (key) => onDecided(await decide(hunt, id, decision, key))))) refresh();
-  }
+  const [isNew, setNew] = useState(follows);
+  useEffect(() => {
+    const timer = setTimeout(setNew, REACTION_TIME, false);
+    return () => clearTimeout(timer);
+  }, []);
+  const send = (decision: Decision) => action.run(async (key) => onDecided(await decide(hunt, id, decision, key)));
+  const form = { disabled: isNew || !!taken, busy: action.busy, onSend: send };
   const heading = useId();
   const mediaUrl = useCallback((media: string) => fileUrl(hunt, id, media), [hunt, id]);
 
@@ -74,7 +80,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           </p>
         </div>
         {open && item.review === 'after' && <Chip tone="info">{text.counted}</Chip>}
-        <KeyButton shortcut="n" variant="quiet" icon={ArrowRight} onClick={onNext}>
+        <KeyButton shortcut="n" variant="quiet" icon={ArrowRight} disabled={action.busy} onClick={onNext}>
           {open ? text.skip : text.next}
         </KeyButton>
       </header>
@@ -108,7 +114,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
         {gone && <Callout tone="neutral">{text.gone}</Callout>}
         {open && taken && (
           <Callout tone="warn" icon={Eye} title={text.claimedBy({ judge: taken.judge })}>
-            {organizer && <Button onClick={() => attempt(() => claim(hunt, id, true))}>{text.takeOver}</Button>}
+            {organizer && <ActionButton action={() => claim(hunt, id, true)}>{text.takeOver}</ActionButton>}
           </Callout>
         )}
         {item.state !== 'open' && (
@@ -122,8 +128,8 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           <PhotoForm
             reasons={!item.form}
             outOf={detail.data?.reference?.points}
-            disabled={(!!item.media && !item.form && !seen) || !!taken}
-            onSend={send}
+            {...form}
+            disabled={form.disabled || (!!item.media && !item.form && !seen)}
           />
         )}
         {item.media && sharesPhotos(privacy) && (
@@ -132,7 +138,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
             <PhotoSharing item={item} />
           </div>
         )}
-        {open && item.kind === 'question' && <ReplyForm disabled={!!taken} busy={action.busy} onSend={send} />}
+        {open && item.kind === 'question' && <ReplyForm {...form} />}
       </div>
       <MediaUrl value={mediaUrl}>{detail.data && <Reference detail={detail.data} />}</MediaUrl>
     </section>

@@ -6,7 +6,7 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { Link } from '../../ui/router';
-import { mediaUrl, refresh, useAction, useHunt, type Schemas } from '../data';
+import { inSteps, mediaUrl, useAction, useHunt, type Schemas } from '../data';
 import { takesVideo } from '../data/uses';
 import { decideLatePlay, useLatePlay } from '../results/LatePlay';
 import { clueTitle } from '../teams/shared';
@@ -53,28 +53,28 @@ export function LatePhotos() {
 
   async function add(chosen: LatePhoto[]) {
     let rejected = 0;
-    for (const team of new Set(chosen.map(({ team }) => team))) {
+    const steps = [...new Set(chosen.map(({ team }) => team))].flatMap((team) => {
       const own = chosen.filter((photo) => photo.team === team);
-      rejected += (await decideLatePlay(hunt.id, team, 'accept', [...new Set(own.flatMap(({ ids }) => ids))])).rejected;
-      // Where photos need a judge, the organizer has just looked at these.
-      await acceptWaiting(
-        hunt,
-        team,
-        own.map(({ media }) => media),
-      );
-    }
+      const actions = [...new Set(own.flatMap(({ ids }) => ids))];
+      const files = own.map(({ media }) => media);
+      return [
+        async () => (rejected += (await decideLatePlay(hunt.id, team, 'accept', actions)).rejected),
+        // Where photos need a judge, the organizer has just looked at these.
+        () => acceptWaiting(hunt, team, files),
+      ];
+    });
+    await inSteps(...steps);
     if (rejected > 0) toast(words.rejected({ n: rejected }), { tone: 'bad' });
     else toast(words.added({ n: chosen.length }));
   }
   const leaveOut = ({ team, id }: LatePhoto) => decideLatePlay(hunt.id, team, 'dismiss', [id]);
-  const act = (operation: () => Promise<unknown>) => void run(() => operation().finally(refresh));
 
   return (
     <Panel
       title={words.title({ n: photos.length })}
       actions={
         waiting.length > 1 && (
-          <Button variant="primary" icon={ImagePlus} busy={busy} onClick={() => act(() => add(waiting))}>
+          <Button variant="primary" icon={ImagePlus} busy={busy} onClick={() => run(() => add(waiting))}>
             {words.addAll({ n: waiting.length })}
           </Button>
         )
@@ -109,12 +109,12 @@ export function LatePhotos() {
                   <Button
                     variant={waiting.length === 1 && !dismissed ? 'primary' : 'secondary'}
                     disabled={busy}
-                    onClick={() => act(() => add([photo]))}
+                    onClick={() => run(() => add([photo]))}
                   >
                     {words.add}
                   </Button>
                   {!dismissed && (
-                    <Button variant="quiet" disabled={busy} onClick={() => act(() => leaveOut(photo))}>
+                    <Button variant="quiet" disabled={busy} onClick={() => run(() => leaveOut(photo))}>
                       {words.leaveOut}
                     </Button>
                   )}

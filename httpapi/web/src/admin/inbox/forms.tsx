@@ -2,11 +2,11 @@ import { Check, Send, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
-import { Alert, Callout } from '../../ui/Callout';
+import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
 import { useHunt } from '../data';
-import { TextArea } from '../ui';
+import { NumberInput, TextArea } from '../ui';
 import { useKeys } from './hooks';
 import type { Decision } from './items';
 import { KeyButton } from './KeyButton';
@@ -15,27 +15,28 @@ export const MAX_MESSAGE = 1000;
 
 interface Props {
   disabled: boolean;
+  busy: boolean;
   onSend: (decision: Decision) => void;
 }
 
 /** The prepared reasons for a rejection suit only photos. `outOf` is the clue's points, once they are known. */
-export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { reasons: boolean; outOf?: number }) {
+export function PhotoForm({ reasons, outOf = 0, onSend, ...button }: Props & { reasons: boolean; outOf?: number }) {
   const { occasion, state } = useHunt();
   const [note, setNote] = useState('');
-  const [bonus, setBonus] = useState('');
-  const [typedPoints, setPoints] = useState('');
-  const points = typedPoints === '' || Number(typedPoints) === outOf ? undefined : Number(typedPoints);
-  const validPoints = points === undefined || (Number.isInteger(points) && points >= 0 && points < outOf);
+  const [bonus, setBonus] = useState<number>();
+  const [typedPoints, setPoints] = useState<number>();
+  const points = typedPoints === outOf ? undefined : typedPoints;
+  const canAccept = !button.disabled && !Number.isNaN(points) && !Number.isNaN(bonus);
   const message = note.trim() || undefined;
-  const accept = () => onSend({ action: 'accept', text: message, bonus: Number(bonus) || undefined, points });
+  const accept = () => onSend({ action: 'accept', text: message, bonus: bonus || undefined, points });
   const reject = (reason?: string) => onSend({ action: 'reject', reason });
   return (
     <>
       <div className="inbox-verdicts">
-        <KeyButton shortcut="r" variant="danger" icon={X} disabled={disabled} onClick={() => reject(message)}>
+        <KeyButton shortcut="r" variant="danger" icon={X} {...button} onClick={() => reject(message)}>
           {text.reject}
         </KeyButton>
-        <KeyButton shortcut="a" variant="primary" icon={Check} disabled={disabled || !validPoints} onClick={accept}>
+        <KeyButton shortcut="a" variant="primary" icon={Check} {...button} disabled={!canAccept} onClick={accept}>
           {text.accept}
         </KeyButton>
       </div>
@@ -45,58 +46,32 @@ export function PhotoForm({ reasons, outOf = 0, disabled, onSend }: Props & { re
         <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
           <span className="muted small">{text.rejectAs}</span>
           {Object.values(text.reasons).map((reason, i) => (
-            <KeyButton
-              key={i}
-              shortcut={String(i + 1)}
-              title={reason}
-              disabled={disabled}
-              onClick={() => reject(reason)}
-            >
+            <KeyButton key={i} shortcut={String(i + 1)} title={reason} {...button} onClick={() => reject(reason)}>
               {Object.values(text.reasonLabels)[i]}
             </KeyButton>
           ))}
         </div>
       )}
-      <div className="inbox-extras">
+      <div className="inbox-extras" data-unsent>
         <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
         {outOf > 0 && (
-          <Field
-            label={text.points({ outOf })}
-            type="number"
-            inputMode="numeric"
-            min={0}
-            max={outOf}
-            placeholder={String(outOf)}
-            value={typedPoints}
-            onChange={setPoints}
-          />
+          <NumberInput label={text.points({ outOf })} max={outOf} placeholder={String(outOf)} onChange={setPoints} />
         )}
         {/* Marks that are typed here by mistake would raise a grade above 100 %. */}
-        {occasion !== 'lesson' && (
-          <Field
-            label={text.bonus}
-            type="number"
-            inputMode="numeric"
-            min={0}
-            placeholder="0"
-            value={bonus}
-            onChange={setBonus}
-          />
-        )}
+        {occasion !== 'lesson' && <NumberInput label={text.bonus} placeholder="0" onChange={setBonus} />}
       </div>
-      <Alert>{validPoints ? undefined : text.pointsRange({ outOf })}</Alert>
     </>
   );
 }
 
-export function ReplyForm({ disabled, busy, onSend }: Props & { busy: boolean }) {
+export function ReplyForm({ disabled, busy, onSend }: Props) {
   const [reply, setReply] = useState('');
   const form = useRef<HTMLDivElement>(null);
   const ready = !disabled && reply.trim() !== '';
   const send = () => ready && onSend({ action: 'answer', text: reply });
   useKeys({ a: () => form.current?.querySelector('textarea')?.focus() });
   return (
-    <div ref={form}>
+    <div ref={form} data-unsent>
       <Form onSubmit={send}>
         <TextArea
           label={text.reply}

@@ -7,11 +7,9 @@ export type Detail = Schemas['InboxDetail'];
 export type View = 'open' | 'closed';
 export type Kind = Item['kind'] | 'all';
 
-export type Decision =
-  | { action: 'accept'; bonus?: number; points?: number; text?: string }
-  | { action: 'reject'; reason?: string }
-  | { action: 'answer'; text: string }
-  | { action: 'reopen' };
+export type Verdict =
+  ({ action: 'accept' } & Schemas['NewAcceptance']) | ({ action: 'reject' } & Schemas['NewRejection']);
+export type Decision = Verdict | { action: 'answer'; text: string } | { action: 'reopen' };
 
 export function listItems(hunt: string, state: View, kind: Kind, size: number) {
   const query = { state, kind: kind === 'all' ? undefined : kind, page_size: size };
@@ -65,8 +63,11 @@ export function decide(hunt: string, item: string, { action, ...fields }: Decisi
   return body(api.POST(path, { params, body: action === 'reopen' ? undefined : (fields as never) }));
 }
 
-/** Accepts or rejects an item, and first reverses a decision that differs. Repeating it changes nothing. */
-export async function overrule(hunt: string, item: Item, decision: Decision): Promise<void> {
+/**
+ * Accepts or rejects an item. The same request reverses the decision that the item shows, if that differs, so a failure
+ * changes nothing. The key is that of the whole selection.
+ */
+export async function overrule(hunt: string, item: Item, decision: Verdict, key: string): Promise<void> {
   const same =
     decision.action === 'accept'
       ? item.state === 'accepted' && (decision.bonus === undefined || decision.bonus === (item.decision?.bonus ?? 0))
@@ -75,8 +76,8 @@ export async function overrule(hunt: string, item: Item, decision: Decision): Pr
 
   // A new bonus leaves a judge's part of the points as it is.
   const kept = decision.action === 'accept' ? { points: await givenPoints(hunt, item), ...decision } : decision;
-  if (item.decision) await decide(hunt, item.id, { action: 'reopen' }, newKey());
-  await decide(hunt, item.id, kept, newKey());
+  // A key belongs to a team, so the item's number within its team makes it unique.
+  await decide(hunt, item.id, { ...kept, replaces: item.decision?.at }, `${key}-${item.id.split('.').at(-1)}`);
 }
 
 /** Keeps a photo from other teams and the big screen, or shares it again. */
@@ -109,6 +110,6 @@ export async function acceptWaiting(hunt: Hunt, team: string, media: (string | u
   const { gallery } = await body(api.GET('/v1/hunts/{hunt}/gallery', { params }));
   for (const item of gallery) {
     const isNamed = item.media && media.includes(item.media);
-    if (isNamed && awaitsJudge(hunt, item)) await overrule(hunt.id, item, { action: 'accept' });
+    if (isNamed && awaitsJudge(hunt, item)) await overrule(hunt.id, item, { action: 'accept' }, newKey());
   }
 }

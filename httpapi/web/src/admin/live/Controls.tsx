@@ -26,7 +26,7 @@ import { useIsPhotoHunt, useLayout } from '../frame/sections';
 import { RunAgainButton } from '../hunts/RunAgain';
 import { GradesLink } from '../results/downloads';
 import { ShiftDialog } from '../teams/ShiftStarts';
-import { attempt, Menu, toast } from '../ui';
+import { ActionButton, Menu, toast } from '../ui';
 import { BackToDraftDialog } from './BackToDraft';
 import { endedAs, presentTotals } from './cells';
 import { PausesDialog } from './PausesDialog';
@@ -65,7 +65,6 @@ export function Controls({ report }: { report?: Progress }) {
   const totals = report && presentTotals(report);
   const [hunt, now] = [useHunt(), useNow()];
   const [open, setOpen] = useState<keyof typeof dialogs>();
-  const [resuming, setResuming] = useState(false);
   const phase = phaseOf(hunt, now);
   const started = phase !== 'draft' && phase !== 'upcoming';
   const unscheduled = phase === 'draft' && Date.parse(hunt.starts_at ?? '') > now;
@@ -76,9 +75,8 @@ export function Controls({ report }: { report?: Progress }) {
   const Open = open && dialogs[open];
 
   async function resume() {
-    setResuming(true);
-    if (await attempt(() => setState(hunt.id, 'open'))) toast(live.resume.done);
-    setResuming(false);
+    await setState(hunt.id, 'open');
+    toast(live.resume.done);
   }
 
   // During play it takes the place of Freeze, so that End does not move under the pointer.
@@ -117,9 +115,9 @@ export function Controls({ report }: { report?: Progress }) {
           </Button>
         )}
         {hunt.state === 'paused' && (
-          <Button variant={phase === 'paused' ? 'primary' : 'secondary'} icon={Play} busy={resuming} onClick={resume}>
+          <ActionButton variant={phase === 'paused' ? 'primary' : 'secondary'} icon={Play} action={resume}>
             {live.resume.action}
-          </Button>
+          </ActionButton>
         )}
         {hunt.state === 'closed' && (
           <Button icon={Play} onClick={() => setOpen('reopen')}>

@@ -11,6 +11,7 @@ import { Link } from '../../ui/router';
 import {
   api,
   editHunt,
+  inSteps,
   useHunt,
   useNow,
   useQuery,
@@ -33,7 +34,7 @@ import { SilentPhones, useLatePlay } from '../results/LatePlay';
 import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
-import { Checkbox, FormDialog, TimeInput, toast } from '../ui';
+import { Checkbox, FormDialog, NumberInput, TimeInput, toast } from '../ui';
 import { announce } from './Notices';
 
 const MAX_MINUTES = 7 * 24 * 60;
@@ -103,13 +104,14 @@ function useOpening(chosen?: number, defaultZone?: string) {
 
   // The hunt's times come first. They may need a confirmation, and after Cancel no team's start must have moved.
   async function open(setsStart: boolean) {
-    if (setsStart || movesTimes) {
-      await editHunt(id, async (document) => Object.assign(document, await withSchedule(document as JsonObject)));
-    }
-    await shift.apply();
-
-    const savedTimes = setsStart || movesTimes || teamsMove !== 0;
-    if (state === 'draft') await openAfter(id, savedTimes && live.schedule.stillDraft);
+    const saveTimes = () =>
+      editHunt(id, async (document) => Object.assign(document, await withSchedule(document as JsonObject)));
+    const savesTimes = setsStart || movesTimes || teamsMove !== 0;
+    await inSteps(
+      (setsStart || movesTimes) && saveTimes,
+      shift.isDue() && shift.apply,
+      state === 'draft' && (() => openAfter(id, savesTimes && live.schedule.stillDraft)),
+    );
   }
 
   // A hunt that is opened without a start is rehearsed with one too, because its teams start at that time.
@@ -209,8 +211,10 @@ export function PauseDialog({ onClose }: Props) {
   const [announcing, setAnnouncing] = useState(true);
   async function pause(key: string) {
     const text = reason.trim();
-    await setState(hunt.id, 'paused', text);
-    if (announcing && text) await announce(hunt.id, { text }, key);
+    await inSteps(
+      () => setState(hunt.id, 'paused', text),
+      announcing && !!text && (() => announce(hunt.id, { text }, key)),
+    );
     toast(t.done);
   }
   return (
@@ -240,11 +244,9 @@ export function ReopenDialog({ onClose }: Props) {
 
   // The pause comes first, so that no team is over its limit when play continues.
   async function reopen() {
-    if (hasGap && asPause) {
-      const pause = { from: stopped_at!, until: timestamp(until()) };
-      await api.POST('/v1/hunts/{hunt}/pauses', { params: { path: { hunt: id } }, body: pause });
-    }
-    await openAfter(id, hasGap && asPause && t.stillEnded);
+    const request = () => ({ params: { path: { hunt: id } }, body: { from: stopped_at!, until: timestamp(until()) } });
+    const addPause = () => api.POST('/v1/hunts/{hunt}/pauses', request());
+    await inSteps(hasGap && asPause && addPause, () => openAfter(id, hasGap && asPause && t.stillEnded));
     toast(live.resume.done);
   }
   return (
@@ -269,10 +271,10 @@ export function ExtendDialog({ onClose }: Props) {
   const [now] = useState(serverClock.now());
   const limit = parseDuration(clock?.limit);
   const extending = !!ends_at || limit > 0;
-  const [text, setText] = useState(extending ? '15' : '60');
+  const [typed, setTyped] = useState<number | undefined>(extending ? 15 : 60);
   const [movesEnd, setMovesEnd] = useState(!!ends_at || !limit);
   const [movesLimit, setMovesLimit] = useState(limit > 0);
-  const minutes = /^\d+$/.test(text.trim()) && Number(text) <= MAX_MINUTES ? Number(text) : 0;
+  const minutes = typed || 0;
   const end = Math.max(now, Date.parse(ends_at ?? starts_at ?? timestamp(now))) + minutes * MINUTE;
   const newLimit = limit + minutes * MINUTE;
 
@@ -291,12 +293,13 @@ export function ExtendDialog({ onClose }: Props) {
       onSubmit={save}
       onClose={onClose}
     >
-      <Field
+      <NumberInput
         label={extending ? t.minutes : t.remaining}
-        hint={minutes ? undefined : t.invalid}
-        inputMode="numeric"
-        value={text}
-        onChange={setText}
+        required
+        min={1}
+        max={MAX_MINUTES}
+        initial={typed}
+        onChange={setTyped}
       />
       {limit === 0 ? (
         <p>{t.newEnd({ time: format.time(end) })}</p>
@@ -316,8 +319,10 @@ export function ExtendDialog({ onClose }: Props) {
 }
 
 async function freeze(hunt: string, document: HuntDocument | undefined, reveal: 'manual' | 'at_end'): Promise<void> {
-  if ((document?.reveal ?? 'manual') !== reveal) await editHunt(hunt, (latest) => (latest.reveal = reveal));
-  await api.POST('/v1/hunts/{hunt}/freeze', { params: { path: { hunt } }, body: {} });
+  const setReveal = () => editHunt(hunt, (latest) => (latest.reveal = reveal));
+  await inSteps((document?.reveal ?? 'manual') !== reveal && setReveal, () =>
+    api.POST('/v1/hunts/{hunt}/freeze', { params: { path: { hunt } }, body: {} }),
+  );
 }
 
 export function FreezeDialog({ onClose }: Props) {
@@ -368,8 +373,7 @@ export function EndDialog({ totals, onClose }: Props) {
   const hold = canHold && (choice ?? (photos > 0 || staffClues > 0));
 
   async function end() {
-    if (hold) await freeze(id, document, 'manual');
-    await setState(id, 'closed');
+    await inSteps(hold && (() => freeze(id, document, 'manual')), () => setState(id, 'closed'));
     toast(hold || held ? t.doneHeld : t.done);
   }
   return (

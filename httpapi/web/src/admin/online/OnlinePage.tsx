@@ -151,7 +151,7 @@ function Tunnel({ site }: { site: Site }) {
             {site.noticed_more && <Callout tone="warn">{text.tunnel.flood}</Callout>}
           </div>
           <Form onSubmit={chooseTyped}>
-            <Field verbatim required label={text.tunnel.type} value={typed} onChange={setTyped}>
+            <Field verbatim required data-unsent label={text.tunnel.type} value={typed} onChange={setTyped}>
               <Button type="submit">{text.tunnel.next}</Button>
             </Field>
           </Form>

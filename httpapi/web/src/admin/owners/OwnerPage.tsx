@@ -8,7 +8,7 @@ import { Link, navigate } from '../../ui/router';
 import { api, body, LONG_TIMEOUT, useQuery, withTimeout, type Hunt, type Schemas } from '../data';
 import { readHunts } from '../data/hunt';
 import { statusOf } from '../frame/ColleaguesDialog';
-import { attempt, ConfirmAction, Loaded, Page, Panel, PhaseChip, Table, toast, type Column } from '../ui';
+import { ActionButton, ConfirmAction, Loaded, Page, Panel, PhaseChip, Table, toast, type Column } from '../ui';
 import { InviteDialog, MEGABYTE, PERMISSIONS, QuotaDialog, TransferDialog } from './dialogs';
 import './owners.css';
 
@@ -61,9 +61,9 @@ function Actions({ owner: { id, name, suspended_at, use } }: { owner: Details })
   return (
     <>
       {suspended_at ? (
-        <Button icon={CirclePlay} onClick={() => void attempt(() => update(id, { suspended: false }))}>
+        <ActionButton icon={CirclePlay} action={() => update(id, { suspended: false })}>
           {text.suspend.lift}
-        </Button>
+        </ActionButton>
       ) : (
         <Button icon={Ban} onClick={() => setDialog('suspend')}>
           {text.suspend.action}
@@ -207,7 +207,7 @@ function Trash({ owner }: { owner: Details }) {
     {
       header: hunts.trash.restore,
       kind: 'actions',
-      cell: (hunt) => <Button onClick={() => void attempt(() => restore(hunt))}>{hunts.trash.restore}</Button>,
+      cell: (hunt) => <ActionButton action={() => restore(hunt)}>{hunts.trash.restore}</ActionButton>,
     },
   ];
   return (

@@ -6,7 +6,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { api, body, useQuery, type Hunt, type Schemas } from '../data';
 import { HuntSelect } from '../hunts/HuntSelect';
-import { Checkbox, CopyButton, FormDialog, SearchBox, Select, toast } from '../ui';
+import { Checkbox, CopyButton, FormDialog, NumberInput, SearchBox, Select, toast } from '../ui';
 
 export type Owner = Schemas['Owner'];
 
@@ -86,12 +86,12 @@ interface QuotaProps {
 
 /** Only the fields that were edited are saved, so the others keep following the defaults. */
 export function QuotaDialog({ title, help, quota, resettable, save, onClose }: QuotaProps) {
-  const [typed, setTyped] = useState<Partial<Record<(typeof AMOUNTS)[number][0], string>>>({});
+  const [typed, setTyped] = useState<Partial<Record<(typeof AMOUNTS)[number][0], number>>>({});
   const [checked, setChecked] = useState<Schemas['QuotaPatch']>({});
   function submit() {
     const patch = { ...checked };
     for (const [key, unit] of AMOUNTS) {
-      if (typed[key] !== undefined) patch[key] = Math.round(Number(typed[key]) * unit);
+      if (typed[key] !== undefined) patch[key] = typed[key] * unit;
     }
     return save(patch);
   }
@@ -105,14 +105,13 @@ export function QuotaDialog({ title, help, quota, resettable, save, onClose }: Q
     >
       {help && <p>{help}</p>}
       {AMOUNTS.map(([key, unit]) => (
-        <Field
+        <NumberInput
           key={key}
           required
-          type="number"
           min={1}
           label={text.quota[key]}
           hint={text.quota.hints[key]}
-          value={typed[key] ?? String(Math.round(quota[key] / unit))}
+          initial={Math.round(quota[key] / unit)}
           onChange={(value) => setTyped({ ...typed, [key]: value })}
         />
       ))}

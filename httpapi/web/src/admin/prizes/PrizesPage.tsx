@@ -4,10 +4,9 @@ import { format } from '../../i18n';
 import { frame, prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { Field } from '../../ui/Field';
 import { api, body, updates, useHunt, useQuery, useStaff, type Schemas } from '../data';
 import { clueTitle } from '../teams/shared';
-import { FormDialog, Loaded, Page, Panel, Stat, Stats } from '../ui';
+import { FormDialog, Loaded, NumberInput, Page, Panel, Stat, Stats } from '../ui';
 import { GiveDialog } from './Give';
 import { FOLLOW_PRIZES, Held } from './Held';
 import './prizes.css';
@@ -94,27 +93,24 @@ function Suspension({ prize }: { prize: Prize }) {
   const params = { path: { hunt: useHunt().id, prize: prize.id } };
   const [open, setOpen] = useState(false);
   // It has no default, because zero may give one code to two teams.
-  const [skip, setSkip] = useState('');
-  const resume = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/resume', { params, body: { skip: Number(skip) } });
+  const [skip, setSkip] = useState<number>();
+  const resume = () => api.POST('/v1/hunts/{hunt}/prizes/{prize}/resume', { params, body: { skip: skip! } });
   return (
     <Callout tone="warn" title={words.suspended}>
       <p>{prize.by_staff ? words.whyByStaff : words.why}</p>
-      <Button onClick={() => setOpen(true)}>{words.action}</Button>
+      <Button onClick={() => (setSkip(undefined), setOpen(true))}>{words.action}</Button>
       {open && (
         <FormDialog
           title={prize.title}
           action={words.action}
-          disabled={!/^\d+$/.test(skip)}
+          disabled={!Number.isInteger(skip)}
           onSubmit={resume}
           onClose={() => setOpen(false)}
         >
-          <Field
-            type="number"
-            min={0}
+          <NumberInput
             max={prize.left}
             label={words.skip}
             hint={prize.has_codes ? words.codesHelp : words.countHelp}
-            value={skip}
             onChange={setSkip}
           />
         </FormDialog>

@@ -3,6 +3,7 @@ import { useState, type ReactNode } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
 import Viewfinder from '../../player/device/Viewfinder';
+import { perform } from '../../ui/action';
 import { Button } from '../../ui/Button';
 import { Alert, type Tone } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -31,16 +32,12 @@ type Collection = Schemas['Collection'];
 /** The keys of tickets whose outcome is unknown. With a new key, a retry would say that the prize was already collected. */
 const unsettled = new Map<string, string>();
 
-async function redeem(hunt: string, ticket: string): Promise<{ collection?: Collection; error?: ApiError }> {
-  const key = unsettled.get(ticket) ?? newKey();
+async function redeem(hunt: string, ticket: string): Promise<Collection> {
+  if (!unsettled.has(ticket)) unsettled.set(ticket, newKey());
+  const params = { path: { hunt }, header: { 'Idempotency-Key': unsettled.get(ticket)! } };
+  const collection = await body(api.POST('/v1/hunts/{hunt}/prizes:redeem', { params, body: { ticket } }));
   unsettled.delete(ticket);
-  try {
-    const params = { path: { hunt }, header: { 'Idempotency-Key': key } };
-    return { collection: await body(api.POST('/v1/hunts/{hunt}/prizes:redeem', { params, body: { ticket } })) };
-  } catch (cause) {
-    unsettled.set(ticket, key);
-    return { error: asApiError(cause) };
-  }
+  return collection;
 }
 
 const focus = (element: HTMLElement | null) => element?.focus();
@@ -54,7 +51,8 @@ export function Scanner({ onClose }: { onClose: () => void }) {
 
   async function submit(ticket: string) {
     setScan({ ticket });
-    setScan({ ticket, ...(await redeem(hunt.id, ticket)) });
+    const redeemed = async () => setScan({ ticket, collection: await redeem(hunt.id, ticket) });
+    await perform(redeemed, (cause) => setScan({ ticket, error: asApiError(cause) }));
     setTyped((text) => text && '');
     refresh();
   }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/compat';
 import { live } from '../../i18n/console';
 import { editHunt, useHunt, UserError } from '../data';
+import { toMarkdown } from '../data/typed';
 import { useClues } from '../live/clues';
 import { FormDialog, TextArea, toast } from '../ui';
 import { Quoted } from './RejudgeDialog';
@@ -19,7 +20,7 @@ export function NudgeDialog({ clue, answer, onClose }: { clue: string; answer: s
       if (!target) throw new UserError(t.clueGone);
       // An earlier attempt may have been saved without a response.
       const others = (target.nudges ?? []).filter((nudge) => typeof nudge !== 'object' || nudge.value !== answer);
-      target.nudges = [...others, { value: answer, reply: reply.trim() }];
+      target.nudges = [...others, { value: answer, reply: toMarkdown(reply.trim()) }];
     });
     toast(t.nudged);
   }

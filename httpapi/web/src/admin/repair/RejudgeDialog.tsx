@@ -79,8 +79,6 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
     if (changesNothing) return toast(t.doubtful.kept);
     let steps = 0;
     setApplied(notStarted);
-    const askBeforeLeaving = (event: Event) => event.preventDefault();
-    addEventListener('beforeunload', askBeforeLeaving);
     try {
       const report = (outcome: Outcome) => (steps++, setApplied(outcome));
       const made = await runSteps((token) => step(false, revoke, token), report, new AbortController().signal);
@@ -90,8 +88,6 @@ export function RejudgeDialog({ clue: initial = '', accept, acceptText, team, on
       if (steps === 0) throw cause;
       toast(t.interrupted, { tone: 'bad' });
       throw new UserError(`${errorMessage(cause)} ${t.interrupted}`);
-    } finally {
-      removeEventListener('beforeunload', askBeforeLeaving);
     }
   }
 

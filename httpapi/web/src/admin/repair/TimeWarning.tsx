@@ -4,7 +4,7 @@ import { format } from '../../i18n';
 import { time as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { api, body, LONG_TIMEOUT, refresh, useQuery, withTimeout } from '../data';
+import { api, body, LONG_TIMEOUT, useQuery, withTimeout } from '../data';
 import { FormDialog, toast } from '../ui';
 
 /** The milliseconds by which this device and the server may differ without a warning. */
@@ -48,7 +48,6 @@ function RepairDialog({ hunt, now, onClose }: { hunt: string; now: number; onClo
   async function repair() {
     await body(api.POST('/v1/hunts/{hunt}/time/repair', { params: { path: { hunt } }, ...withTimeout(LONG_TIMEOUT) }));
     toast(text.done);
-    refresh();
   }
   return (
     <FormDialog title={text.question} action={text.action} onSubmit={repair} onClose={onClose}>

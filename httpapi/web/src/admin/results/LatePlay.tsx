@@ -7,7 +7,7 @@ import { results } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, NEVER, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
+import { api, body, inSteps, NEVER, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
 import { GuessText } from '../live/GuessText';
 import { clueTitle } from '../teams/shared';
 import { Checkbox, FormDialog, toast } from '../ui';
@@ -158,12 +158,14 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
   });
 
   async function decide() {
-    if (claimedTimes) await acceptClaimedTimes(hunt);
-
     let rejected = 0;
-    for (const { team, actions } of accepted)
-      rejected += (await decideLatePlay(hunt, team, 'accept', actions)).rejected;
-    for (const { team, actions } of dismissed) await decideLatePlay(hunt, team, 'dismiss', actions);
+    const accept = async ({ team, actions }: Schemas['LateActions']) =>
+      (rejected += (await decideLatePlay(hunt, team, 'accept', actions)).rejected);
+    await inSteps(
+      claimedTimes && (() => acceptClaimedTimes(hunt)),
+      ...accepted.map((late) => () => accept(late)),
+      ...dismissed.map((late) => () => decideLatePlay(hunt, late.team, 'dismiss', late.actions)),
+    );
 
     const withoutLatePlay = claimedTimes ? t.claimed.done : t.dismissedAll;
     const done = accepted.length > 0 ? t.accepted({ n: accepted.length }) : withoutLatePlay;

@@ -6,11 +6,11 @@ import { format } from '../../i18n';
 import { frame, live, report as t } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
-import { asApiError, errorMessage, useHunt, type Schemas } from '../data';
+import { asApiError, useHunt, UserError, type Schemas } from '../data';
 import { awaitsUpgrade } from '../data/errors';
 import { useClues } from '../live/clues';
 import { useRepair } from '../live/Guesses';
-import { Menu, Panel, toast } from '../ui';
+import { attempt, Menu, Panel } from '../ui';
 import { saveMark, type TimedReport } from './reportQuery';
 
 type Answer = Schemas['MarkedAnswer'];
@@ -22,17 +22,19 @@ const FIRST_ANSWERS = 30;
 /** An answer that is marked stays in the list, so that the press can be undone. */
 const needsLook = (answer: Answer) => answer.near_miss || answer.marked || (answer.differs && answer.credited > 0);
 
-/** Saves marks in the order of the presses, and shows each at once, until the report has it. */
+/** Saves marks in the order of the presses, and shows each from when it is saved until the report has it. */
 function useMarking(report: TimedReport) {
   const { id } = useHunt();
   const { open, dialog } = useRepair();
   const [presses, setPresses] = useState<{ clue: string; mark: Mark; savedAt?: number }[]>([]);
-  const queue = useRef(Promise.resolve());
+  const queue = useRef<Promise<unknown>>(Promise.resolve());
 
   function press(clue: string, mark: Mark) {
     const made = { clue, mark };
     setPresses((all) => [...all, made]);
-    queue.current = queue.current.then(async () => {
+    const earlier = queue.current;
+    queue.current = attempt(async () => {
+      await earlier;
       try {
         await saveMark(id, clue, mark);
         setPresses((all) => all.map((each) => (each === made ? { ...made, savedAt: performance.now() } : each)));
@@ -42,14 +44,17 @@ function useMarking(report: TimedReport) {
         const mustWait = awaitsUpgrade(asApiError(cause).problem);
         const canAdd = mustWait && mark.right && !mark.solution && !mark.instead_of;
         if (canAdd) open({ kind: 'accept', clue, answer: mark.answer });
-        else toast(mustWait ? frame.upgradePending : errorMessage(cause), { tone: 'bad' });
+        else throw mustWait ? new UserError(frame.upgradePending) : cause;
       }
     });
   }
 
   const unread = presses.filter(({ savedAt = Infinity }) => savedAt > report.readAt);
-  const pressed = (clue: string, answer: string) =>
-    unread.findLast((each) => each.clue === clue && each.mark.answer === answer)?.mark;
+  function pressed(clue: string, answer: string) {
+    const own = unread.filter((each) => each.clue === clue && each.mark.answer === answer);
+    const isSaved = ({ savedAt }: (typeof own)[number]) => savedAt !== undefined;
+    return { saving: !own.every(isSaved), saved: own.findLast(isSaved)?.mark };
+  }
   return { press, pressed, dialog };
 }
 
@@ -150,24 +155,26 @@ function Row({
   solution,
   marking,
 }: RowProps) {
-  const pressed = marking.pressed(clue, answer);
+  const { saving, saved: pressed } = marking.pressed(clue, answer);
   const credited = pressed ? (pressed.right ? teams : 0) : read.credited;
   const right = credited === teams;
   const isSolution = pressed ? !!pressed.solution : solution?.toLowerCase() === answer.toLowerCase();
   const press = (mark: Omit<Mark, 'answer'>) => marking.press(clue, { answer, match_case, ...mark });
 
+  const labelOf = (shownRight: boolean) => (saving ? frame.saving : shownRight ? t.marks.right : t.marks.wrong);
   const toggle = (shownRight: boolean, to: boolean) => (
     <Button
-      className={`report-toggle tone-${shownRight ? 'good' : 'bad'}`}
+      className={`report-toggle tone-${saving ? 'neutral' : shownRight ? 'good' : 'bad'}`}
       icon={shownRight ? Check : X}
-      aria-label={t.marks.label({ mark: shownRight ? t.marks.right : t.marks.wrong, answer })}
+      busy={saving}
+      aria-label={t.marks.label({ mark: labelOf(shownRight), answer })}
       onClick={() => press({ right: to })}
     >
-      {shownRight ? t.marks.right : t.marks.wrong}
+      {labelOf(shownRight)}
     </Button>
   );
   const isMixed = credited > 0 && !right;
-  const needsPart = parts && credited === 0 && differs && !near_miss && !read.marked;
+  const needsPart = !saving && parts && credited === 0 && differs && !near_miss && !read.marked;
   const asPart = (part: string) => ({
     label: t.marks.insteadOf({ answer: part }),
     onSelect: () => press({ right: true, instead_of: part }),
@@ -190,6 +197,7 @@ function Row({
           icon={Star}
           label={t.marks.asSolution({ answer })}
           aria-pressed={isSolution}
+          busy={saving}
           onClick={() => press({ right: true, solution: !isSolution })}
         />
       )}

@@ -1,5 +1,17 @@
-import { expect, test } from 'vitest';
-import { at, example, expectAccessible, HOUR, problem, screen, server, textOf, user } from '../../testing';
+import { expect, test, vi } from 'vitest';
+import {
+  at,
+  example,
+  expectAccessible,
+  held,
+  HOUR,
+  problem,
+  screen,
+  server,
+  settle,
+  textOf,
+  user,
+} from '../../testing';
 import { allowLivePage, allowResultsPage, oldTown, openConsole, press } from '../../testing/console';
 import type { Hunt, Schemas } from '../data';
 
@@ -109,6 +121,27 @@ test.each(['inbox', 'progress'])('the grades follow a colleague’s marks at the
   await server.emit(event, { team: 'ada' });
 
   expect(ada()).toContain('80%');
+});
+
+test.each([
+  ['is saved', true],
+  ['fails', false],
+])('a mark says that it is being saved, and a download waits until it %s', async (_, succeeds) => {
+  const response = held<Schemas['Rejudge'] | Response>();
+  server.on(REPORT, toMark);
+  server.on(REJUDGE, () => response.promise);
+  await openLesson('results/report', {});
+  const download = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {});
+
+  await press('Wrong: “about 8”');
+  await user.click(screen.getByRole('link', { name: 'Grades (CSV)' }));
+  expect(screen.getByRole('button', { name: 'Saving…: “about 8”' })).toBeVisible();
+  expect(screen.getByRole('link', { name: 'Grades (CSV)' })).toHaveAttribute('aria-busy');
+  expect(download).not.toHaveBeenCalled();
+
+  response.resolve(succeeds ? example(REJUDGE, { changes: [], done: true }) : problem(400, 'invalid'));
+  await settle();
+  expect(download).toHaveBeenCalledTimes(succeeds ? 1 : 0);
 });
 
 test('until an upgrade is finalized, a mark says why it must wait, in a teacher’s words', async () => {

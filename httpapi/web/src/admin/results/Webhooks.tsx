@@ -104,8 +104,11 @@ function AddDialog({ onAdded, onClose }: { onAdded: (secret?: string) => void; o
   const { id: hunt } = useHunt();
   const [url, setUrl] = useState('');
   const [events, setEvents] = useState(types);
-  async function add() {
-    const request = { params: { path: { hunt } }, body: { url: url.trim(), events } };
+  async function add(key: string) {
+    const request = {
+      params: { path: { hunt }, header: { 'Idempotency-Key': key } },
+      body: { url: url.trim(), events },
+    };
     onAdded((await body(api.POST('/v1/hunts/{hunt}/webhooks', request))).secret);
   }
   return (

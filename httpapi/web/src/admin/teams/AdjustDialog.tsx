@@ -4,7 +4,7 @@ import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, type Schemas } from '../data';
 import { RepairEffect } from '../repair/RepairEffect';
-import { FormDialog, Select, toast } from '../ui';
+import { FormDialog, NumberInput, Select, toast } from '../ui';
 import type { TeamDialogProps } from './forms';
 import { timestamp } from './starts';
 import { When } from './When';
@@ -55,7 +55,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const hunt = useHunt();
   const [{ kind, clue = '' }, setTarget] = useState(preset);
   const [sign, setSign] = useState<'1' | '-1'>('1');
-  const [amount, setAmount] = useState('');
+  const [amount, setAmount] = useState<number>();
   const [reason, setReason] = useState('');
   const [at, setAt] = useState<number>();
 
@@ -69,7 +69,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const solvedAt = kind === 'solve' ? states.get(clue)?.solved_at : undefined;
 
   async function submit(key: string) {
-    const n = Number(amount) * (signed ? Number(sign) : 1);
+    const n = amount! * (signed ? Number(sign) : 1);
     const value = kind === 'time' ? `${Math.round(n * 60)}s` : hasAmount(kind) ? n : undefined;
     const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
     const adjustment = { kind, clue: clue || undefined, value, reason, at: timed && at ? timestamp(at) : undefined };
@@ -125,13 +125,12 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
         />
       )}
       {hasAmount(kind) && (
-        <Field
+        <NumberInput
+          key={kind}
           label={text.adjust.units[kind]}
-          type="number"
           required
           min={kind === 'time' ? 0.1 : 1}
-          step={kind === 'time' ? 'any' : 1}
-          value={amount}
+          fractions={kind === 'time'}
           onChange={setAmount}
         />
       )}

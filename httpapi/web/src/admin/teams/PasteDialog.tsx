@@ -11,7 +11,7 @@ import { Button, IconButton } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
 import { Progress } from '../../ui/Progress';
-import { api, defaultZone, errorMessage, refresh, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
+import { api, defaultZone, errorMessage, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
 import { useReading } from '../data/reading';
 import { FormDialog, TextArea, toast } from '../ui';
 import { Difference, Notes, Questions, ReadingError, type Answers } from '../ui/imports';
@@ -129,7 +129,6 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
     } finally {
       setSent(undefined);
       setRejected(errors);
-      refresh();
     }
 
     if (errors.size > 0) throw new UserError(words.partly({ added: rows.length - errors.size, failed: errors.size }));

@@ -5,10 +5,9 @@ import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { WITH_DATE } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
-import { Field } from '../../ui/Field';
 import { Progress } from '../../ui/Progress';
-import { refresh, useHunt, useQuery, type Team } from '../data';
-import { FormDialog, Loaded, Select, Table, TimeInput, toast } from '../ui';
+import { useHunt, useQuery, type Team } from '../data';
+import { FormDialog, Loaded, NumberInput, Select, Table, TimeInput, toast } from '../ui';
 import { asAdded, MAX_PLANNED_TEAMS } from './order';
 import { saveStarts } from './plan';
 import { byDivisionAndName, readTeams } from './shared';
@@ -24,8 +23,8 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const [now] = useState(serverClock.now());
   const query = useQuery(hunt.id, () => readTeams(hunt.id, MAX_PLANNED_TEAMS));
-  const [size, setSize] = useState('1');
-  const [minutes, setMinutes] = useState('5');
+  const [size, setSize] = useState<number | undefined>(1);
+  const [minutes, setMinutes] = useState<number | undefined>(5);
   const [first, setFirst] = useState(Math.max(timeOf(hunt.starts_at) || 0, nextMultiple(now, 5 * MINUTE)));
   const [division, setDivision] = useState('');
   const [order, setOrder] = useState<keyof typeof t.orders>('added');
@@ -43,9 +42,9 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
     name: byDivisionAndName,
     random: (a, b) => draws.get(a.id)! - draws.get(b.id)!,
   };
-  const plan = { first, size: Number(size), interval: Math.round(Number(minutes) * 60) * 1000 };
-  const valid = !isNaN(first) && Number.isInteger(plan.size) && plan.size > 0 && plan.interval > 0;
-  const groups = valid && plan.interval <= MAX_INTERVAL ? planStarts(teams.sort(orders[order]), plan) : [];
+  const plan = { first, size: size ?? NaN, interval: Math.round((minutes ?? NaN) * 60) * 1000 };
+  const valid = !isNaN(first) && plan.size > 0 && plan.interval > 0;
+  const groups = valid ? planStarts(teams.sort(orders[order]), plan) : [];
 
   const last = groups.at(-1)?.at ?? NaN;
   const problem = groups[0] && (startProblem(first, hunt, now) ?? startProblem(last, hunt, now));
@@ -59,7 +58,6 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
       await saveStarts(hunt.id, starts, setSent);
     } finally {
       setSent(undefined);
-      refresh(); // the list may have been read while starts were saved that Cancel has taken back
     }
     toast(t.done({ n: starts.length }));
   }
@@ -74,15 +72,14 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
       onClose={onClose}
     >
       <div className="plan-fields">
-        <Field label={t.size} type="number" required min={1} value={size} onChange={setSize} />
-        <Field
+        <NumberInput label={t.size} required min={1} initial={size} onChange={setSize} />
+        <NumberInput
           label={t.interval}
-          type="number"
           required
           min={0.1}
           max={MAX_INTERVAL / MINUTE}
-          step="any"
-          value={minutes}
+          fractions
+          initial={minutes}
           onChange={setMinutes}
         />
         <TimeInput label={t.first} required initial={first} onChange={setFirst} />

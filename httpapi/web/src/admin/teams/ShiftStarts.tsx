@@ -4,10 +4,9 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
-import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, newKey, useHunt, useNow, useQuery, type Schemas } from '../data';
-import { Checkbox, FormDialog, toast } from '../ui';
+import { Checkbox, FormDialog, NumberInput, toast } from '../ui';
 import { MINUTE, shiftFor, startProblem, timeOf, type Move } from './starts';
 
 const t = text.shift;
@@ -35,7 +34,8 @@ export function useShift(distance: (first: number) => number) {
       await api.POST('/v1/hunts/{hunt}/teams:shift', { params, body: { by: `${by / 1000}s` } });
     }
   }
-  return { loading: !starts && !query.error, starts, by, wanted, setWanted, apply };
+  const isDue = () => (wanted && by !== 0) || requests.current.length > 0;
+  return { loading: !starts && !query.error, starts, by, wanted, setWanted, isDue, apply };
 }
 
 export type Shift = ReturnType<typeof useShift>;
@@ -86,8 +86,8 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const now = useNow(10_000);
   const [sign, setSign] = useState<'1' | '-1'>('1');
-  const [minutes, setMinutes] = useState('15');
-  const shift = useShift(() => Number(sign) * Math.min(Math.round(Number(minutes)), MAX_MINUTES) * MINUTE || 0);
+  const [minutes, setMinutes] = useState<number | undefined>(15);
+  const shift = useShift(() => Number(sign) * (minutes ?? 0) * MINUTE || 0);
   if (shift.loading) return null;
   const { starts, by } = shift;
   const problem =
@@ -110,14 +110,13 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
             value={sign}
             onChange={setSign}
           />
-          <Field
+          <NumberInput
             label={t.minutes}
             hint={by === 0 ? undefined : effect(shift)}
-            type="number"
             required
             min={1}
             max={MAX_MINUTES}
-            value={minutes}
+            initial={minutes}
             onChange={setMinutes}
           />
         </>

@@ -21,13 +21,14 @@ import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useNow, useQuery, type Team } from '../data';
 import { finishedBeforeEnd } from '../live/cells';
+import { AnnounceDialog } from '../live/Notices';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
 import { clueCount } from './divisions';
-import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
+import { EditDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
 import { clueTitle, followTeam, nextClockChange, TeamChips } from './shared';
 import { TeamClues } from './TeamClues';
@@ -136,7 +137,7 @@ export default function TeamPage() {
       {dialog === 'edit' ? (
         <EditDialog {...props} onMoved={offerRejudge} />
       ) : dialog === 'message' ? (
-        <MessageDialog {...props} />
+        <AnnounceDialog {...props} />
       ) : typeof dialog === 'object' ? (
         <AdjustDialog preset={dialog} {...props} />
       ) : (

@@ -33,7 +33,7 @@ import { Thumbnail } from '../../ui/Picture';
 import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { hidesRanks } from '../results/changes';
 import { ClaimedTimesDialog } from '../results/LatePlay';
-import { attempt, Checkbox, Loaded, Panel } from '../ui';
+import { ActionButton, Checkbox, Loaded, Panel } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
 import { delayedClaim, describeClaim, isSolve } from './claims';
 import { CountedTime } from './CountedTime';
@@ -186,9 +186,7 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
       {accepting && <ClaimedTimesDialog onClose={() => setAccepting(false)} />}
     </>
   );
-  async function undo() {
-    await attempt((key) => undoAdjustment(hunt.id, team.id, event.adjustment!, key));
-  }
+  const undo = (key: string) => undoAdjustment(hunt.id, team.id, event.adjustment!, key);
   return (
     <Item
       {...{ icon, tone, title, note }}
@@ -201,9 +199,9 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
       )}
       {undone && <Chip>{text.timeline.undone}</Chip>}
       {event.type === 'adjustment' && event.kind !== 'fast_forward' && !undone && (
-        <Button aria-label={text.timeline.undoLabel({ what: title })} onClick={undo}>
+        <ActionButton aria-label={text.timeline.undoLabel({ what: title })} action={undo}>
           {text.timeline.undo}
-        </Button>
+        </ActionButton>
       )}
       {(event.points !== 0 || time !== 0) && (
         <strong className={`team-effect numeric tone-${event.points < 0 || time > 0 ? 'bad' : 'good'}`}>

@@ -1,11 +1,11 @@
-/** The dialogs that add a team, edit it, and send it a message. */
+/** The dialogs that add a team and edit it. */
 
 import { useState } from 'preact/compat';
 import { parseDuration } from '../../data/time';
 import { teams as text } from '../../i18n/console';
 import { Field } from '../../ui/Field';
 import { api, body, useHunt, useQuery, type Schemas, type Team } from '../data';
-import { Checkbox, FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
+import { Checkbox, FormDialog, NumberInput, Select, TimeInput, toast } from '../ui';
 import { needsDivision } from './divisions';
 import { MINUTE, timeOf, timestamp } from './starts';
 
@@ -97,7 +97,6 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
   const hunt = useHunt();
   // Only edited fields are sent, so that another organizer's changes of the others are kept.
   const [edits, setEdits] = useState<Partial<Profile>>({});
-  const [minutes, setMinutes] = useState(team.time_limit ? String(parseDuration(team.time_limit) / 60_000) : '');
   const [reason, setReason] = useState('');
   const form = { ...profileOf(team), ...edits };
   const set = (field: keyof Profile) => (value: string) => setEdits({ ...edits, [field]: value });
@@ -131,13 +130,12 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
             initial={timeOf(team.starts_at)}
             onChange={(at) => set('starts_at')(isNaN(at) ? '' : timestamp(at))}
           />
-          <Field
+          <NumberInput
             label={text.edit.limit}
-            type="number"
             min={0.1}
-            step="any"
-            value={minutes}
-            onChange={(value) => (setMinutes(value), set('time_limit')(value && `${Math.round(Number(value) * 60)}s`))}
+            fractions
+            initial={parseDuration(team.time_limit) / MINUTE || undefined}
+            onChange={(minutes) => set('time_limit')(minutes ? `${Math.round(minutes * 60)}s` : '')}
           />
         </div>
         <p className="muted small">{text.edit.clockHint}</p>
@@ -153,33 +151,6 @@ export function EditDialog({ team, onClose, onMoved }: TeamDialogProps & { onMov
         <Field label={text.edit.reason} hint={text.adjust.reasonHint} value={reason} onChange={setReason} />
       )}
       <KindSelect value={form.kind as Kind} onChange={set('kind')} />
-    </FormDialog>
-  );
-}
-
-export function MessageDialog({ team, onClose }: TeamDialogProps) {
-  const hunt = useHunt();
-  const [message, setMessage] = useState('');
-  async function submit(key: string) {
-    const params = { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } };
-    await body(api.POST('/v1/hunts/{hunt}/notices', { params, body: { text: message, teams: [team.id] } }));
-    toast(text.message.done);
-  }
-  return (
-    <FormDialog
-      title={text.message.title({ team: team.name })}
-      action={text.message.action}
-      onSubmit={submit}
-      onClose={onClose}
-    >
-      <TextArea
-        label={text.message.open}
-        hint={text.message.hint}
-        required
-        rows={4}
-        value={message}
-        onChange={setMessage}
-      />
     </FormDialog>
   );
 }

@@ -5,6 +5,7 @@ import { language } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
+import { afterSaving } from '../../ui/unsaved';
 import { api, body, downloadUrl, textOf, type Hunt, type Team } from '../data';
 import { nameClue } from '../data/title';
 import './teams.css';
@@ -21,7 +22,8 @@ export function openSheets(
 ): void {
   const zone = kind === 'cards' ? (hunt.time_zone ?? browserZone()) : undefined;
   const lang = hunt.languages?.length ? undefined : language;
-  open(downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone, lang }), '_blank', 'noopener');
+  const url = downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone, lang });
+  void afterSaving(() => open(url, '_blank', 'noopener'));
 }
 
 /** Names any clue of a hunt, even a deleted one. */

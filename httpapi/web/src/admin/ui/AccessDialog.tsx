@@ -59,8 +59,8 @@ export function AccessDialog({
   return (
     <Dialog title={text.title} onClose={onClose}>
       {children}
-      <Form onSubmit={() => !busy && run(invite)}>
-        <Field label={text.name} required maxLength={40} value={name} onChange={setName}>
+      <Form onSubmit={() => run(invite)}>
+        <Field label={text.name} required maxLength={40} data-unsent value={name} onChange={setName}>
           <Button type="submit" variant="primary" busy={busy}>
             {text.invite}
           </Button>

@@ -39,6 +39,7 @@ export function TimeInput({ label, initial, seconds, onChange, ...rest }: Props)
       label={timeInput.label(label, timeInput.parse(typed))}
       type="datetime-local"
       step={seconds ? 1 : undefined}
+      error={typed && isNaN(timeInput.parse(typed)) ? text.unreadable : undefined}
       value={typed}
       onChange={change}
       {...rest}

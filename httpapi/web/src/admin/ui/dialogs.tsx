@@ -26,14 +26,14 @@ interface Props {
 /** A dialog with a form. It is open while it is mounted, and calls onClose after a success. */
 export function FormDialog({ title, action, danger, disabled, wide, onSubmit, alternative, onClose, children }: Props) {
   const { busy, error, run } = useAction();
-  const submit = async (operation: Props['onSubmit']) => !busy && (await run(operation)) && onClose();
+  const submit = async (operation: Props['onSubmit']) => (await run(operation)) && onClose();
   const content = useRef<HTMLDivElement>(null);
   // A dialog would focus its close button.
   useLayoutEffect(() => content.current?.querySelector<HTMLElement>('input, textarea, select')?.focus(), []);
   return (
     <Dialog persistent title={title} className={wide ? 'wide' : ''} onClose={onClose}>
       <Form onSubmit={() => !disabled && submit(onSubmit)}>
-        <div ref={content} className="stack">
+        <div ref={content} className="stack" data-unsent>
           {children}
         </div>
         <div className="dialog-footer stack tight">

@@ -73,10 +73,17 @@ export function TextArea({ label, hint, onChange, className = '', ...rest }: Tex
   );
 }
 
-export function Checkbox({ label, hint, value, onChange }: Labeled<boolean>) {
+/** While it is busy, it ignores clicks but keeps the focus. */
+export function Checkbox({ label, hint, value, busy, onChange }: Labeled<boolean> & { busy?: boolean }) {
   return (
     <label className="checkbox">
-      <input type="checkbox" checked={value} onChange={(event) => onChange(event.currentTarget.checked)} />
+      <input
+        type="checkbox"
+        checked={value}
+        aria-disabled={busy || undefined}
+        onClick={(event) => busy && event.preventDefault()}
+        onChange={(event) => onChange(event.currentTarget.checked)}
+      />
       <span>
         {label}
         {hint && <span className="muted small">{hint}</span>}

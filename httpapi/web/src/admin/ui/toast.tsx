@@ -2,9 +2,11 @@ import { CircleAlert, CircleCheck, X } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { frame as text } from '../../i18n/console';
+import { perform, type Operation } from '../../ui/action';
 import { Button, IconButton } from '../../ui/Button';
 import { showToast } from '../../ui/Toasts';
 import { errorMessage, newKey, refresh } from '../data';
+import { lateError } from '../data/action';
 
 interface Options {
   tone?: 'good' | 'bad';
@@ -13,7 +15,7 @@ interface Options {
   /** Set if `undo` shows its own toast. */
   undoReports?: boolean;
   /** Adds a button that reverts the action. It gets an idempotency key. */
-  undo?: (key: string) => unknown;
+  undo?: Operation;
 }
 
 /** Reports the outcome of an action for a few seconds. */
@@ -34,16 +36,15 @@ export function toast(message: string, { tone = 'good', detail, undo, undoReport
   );
 }
 
-/** Runs an action that has no place for its error, which becomes a toast. It resolves to whether it succeeded. */
-export async function attempt(operation: (key: string) => unknown): Promise<boolean> {
-  try {
-    await operation(newKey());
-    return true;
-  } catch (cause) {
+/** Runs an action whose control goes away, such as an item of a menu. Its error becomes a toast. */
+export async function attempt(operation: Operation): Promise<boolean> {
+  function report(cause: unknown) {
     const message = errorMessage(cause);
     if (message) toast(message, { tone: 'bad' });
-    return false;
-  } finally {
-    refresh();
   }
+  const succeeded = await perform(() => operation(newKey()), report);
+  refresh();
+  return succeeded;
 }
+
+lateError.subscribe(() => toast(lateError.get()!.message, { tone: 'bad' }));

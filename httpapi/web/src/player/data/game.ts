@@ -59,10 +59,8 @@ export class Game {
   private readonly store: GameStore;
   private readonly sessionChanged: (left: boolean) => void;
   private current?: { identity: string; outbox: Outbox; stop: AbortController };
-  /** The key of each registration that was attempted, so that trying again cannot create a second team. */
-  private readonly registrations = new Map<string, string>();
-  /** The last question that failed, with its key. */
-  private unsent?: { question: string; key: string };
+  /** The idempotency keys of the requests that have not succeeded, by their content; see `once`. */
+  private readonly keys = new Map<string, string>();
   /** Identifies the team's data for offline play, or is empty if there must be none. */
   private packOwner?: string;
   private stopOffline = new AbortController();
@@ -126,13 +124,13 @@ export class Game {
    * another team has the name.
    */
   register = async (team: { name?: string; division?: string; registration_code?: string }, player: string) => {
-    const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
-    this.registrations.set(JSON.stringify(team), key);
-    const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
-    const request = { params, body: { ...team, check_name: team.name ? true : undefined } };
-    const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', request)));
-    await this.join(created.team.join_code ?? '', player);
-    this.registrations.clear();
+    await this.once(['teams', team], async (key) => {
+      const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
+      const request = { params, body: { ...team, check_name: team.name ? true : undefined } };
+      const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', request)));
+      await this.join(created.team.join_code ?? '', player);
+    });
+    this.keys.clear();
   };
 
   /** Ends the session and forgets the team's data. Queued guesses are kept, and sent if the same team joins again. */
@@ -171,16 +169,18 @@ export class Game {
    */
   move = async <Name extends MoveName>(name: Name, fields: MoveBody<Name>, kept?: Guess) => {
     if (!this.current) throw new Error('no team has joined');
-    const key = newKey();
+    const { outbox } = this.current;
     const { player } = this.state.get();
-    const entry = kept && { key, guess: kept, player, origin: this.offline.get()?.origin() };
 
-    await this.current.outbox.sendInTurn((header) => {
-      // The client cannot relate a path to a body if both are generic, so they pass as those of one move.
-      const path = `${TEAM_PATH}/${name}` as `${typeof TEAM_PATH}/start`;
-      const request = { params: this.teamParams(key, header), body: { ...fields, player: player || undefined } };
-      return this.act(() => body<unknown>(api.POST(path, request)));
-    }, entry);
+    await this.once([name, fields], (key) => {
+      const entry = kept && { key, guess: kept, player, origin: this.offline.get()?.origin() };
+      return outbox.sendInTurn((header) => {
+        // The client cannot relate a path to a body if both are generic, so they pass as those of one move.
+        const path = `${TEAM_PATH}/${name}` as `${typeof TEAM_PATH}/start`;
+        const request = { params: this.teamParams(key, header), body: { ...fields, player: player || undefined } };
+        return this.act(() => body<unknown>(api.POST(path, request)));
+      }, entry);
+    });
   };
 
   startClock = () => this.move('start', {}, { start: true });
@@ -221,15 +221,13 @@ export class Game {
     await outbox?.forget(isThePhoto);
   };
 
-  /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
+  /** Sends a question to the organizers. */
   ask = async (text: string, clue?: string) => {
-    const id = JSON.stringify([text, clue]);
-    if (this.unsent?.question !== id) this.unsent = { question: id, key: newKey() };
-
     const question = { clue, text, player: this.state.get().player || undefined };
-    const params = this.teamParams(this.unsent.key);
-    await this.act(() => body(api.POST('/v1/hunts/{hunt}/teams/{team}/requests', { params, body: question })));
-    this.unsent = undefined;
+    await this.once(['requests', question], (key) => {
+      const request = { params: this.teamParams(key), body: question };
+      return this.act(() => body(api.POST('/v1/hunts/{hunt}/teams/{team}/requests', request)));
+    });
   };
 
   /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
@@ -261,6 +259,14 @@ export class Game {
   private teamParams(key: string, header = {}) {
     const path = { hunt: this.hunt, team: this.state.get().team?.id ?? '' };
     return { path, header: { 'Idempotency-Key': key, ...header } };
+  }
+
+  /** Gives a request the same idempotency key until it succeeds, so that a press after a lost response counts once. */
+  private async once(content: unknown, send: (key: string) => Promise<unknown>): Promise<void> {
+    const id = JSON.stringify(content);
+    if (!this.keys.has(id)) this.keys.set(id, newKey());
+    await send(this.keys.get(id)!);
+    this.keys.delete(id);
   }
 
   /** Sends a command of the team that has an idempotency key, and waits for its effects. */

@@ -61,7 +61,7 @@ export function CodeForm({
   const game = useGame();
   const bases = useLinkBases();
   const [text, setText] = useState(initial);
-  const action = useAction(codeErrors());
+  const action = useAction(codeErrors(), { savesNothing: true }); // the code of another run loads that run's page
 
   function lookUp(input: string) {
     setText(input);

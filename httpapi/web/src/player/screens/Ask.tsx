@@ -42,7 +42,7 @@ function AskDialog({ clue, onClose }: { clue?: Clue; onClose: () => void }) {
   }
   return (
     <Dialog title={t.questions.ask} onClose={onClose}>
-      <Form onSubmit={() => !busy && run(send)}>
+      <Form onSubmit={() => run(send)}>
         <div className="field">
           <label htmlFor={id}>{clue ? t.questions.about({ clue: clue.title }) : t.questions.label}</label>
           <textarea

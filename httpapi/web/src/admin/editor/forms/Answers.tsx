@@ -22,7 +22,7 @@ import {
 } from '../json';
 import { idOf, itemsOf, newId, titleOf } from '../items';
 import { languagesOf, translationOf } from '../languages';
-import { plainNumber } from '../numbers';
+import { plainNumber } from '../../data/numbers';
 import * as places from '../places';
 import { stationsOf } from '../stations';
 import {

@@ -4,7 +4,7 @@ import { describePrice } from '../../../player/clues/summary';
 import { Checkbox } from '../../ui';
 import { Advanced } from '../advanced';
 import { asNumber, asObject, asText, type Cursor } from '../json';
-import { localNumber } from '../numbers';
+import { localNumber } from '../../data/numbers';
 import { Columns, DurationField, NumberField, Override, Section, Toggle } from './fields';
 import { GroupProblems } from './problems';
 

@@ -3,7 +3,7 @@ import { screen, textOf, user } from '../../../testing';
 import { field } from '../../../testing/console';
 import { expectGoldenVersions, openEditor, openSection, save, stored, type } from '../../../testing/editor';
 
-// The editor reads the browser's decimal separator when its modules are loaded. In this file, the browser is German.
+// In this file, the browser is German.
 beforeEach(() => {
   const { NumberFormat } = Intl;
   vi.spyOn(Intl, 'NumberFormat').mockImplementation(function (locales = 'de-DE', options) {

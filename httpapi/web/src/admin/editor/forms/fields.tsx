@@ -4,12 +4,12 @@ import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { parseDuration } from '../../../data/time';
 import { format } from '../../../i18n';
-import { editor as editorText, inSentence } from '../../../i18n/console';
+import { editor as editorText, inSentence, time } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
+import { localNumber, plainNumber } from '../../data/numbers';
 import { Checkbox, timeInput } from '../../ui';
 import { Offered } from '../advanced';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
-import { localNumber, plainNumber } from '../numbers';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 import { Original, useTranslation, type Translation } from './translation';
 
@@ -76,8 +76,9 @@ export function useTyped(at: Cursor, { format, parse }: Codec, isEditing = false
   const isEmptied = typed?.text === '';
   useEffect(() => void (isEmptied && !isEditing && setTyped(undefined)), [isEditing]);
   const text = typed && (equal(typed.value, at.value) || (isEmptied && isEditing)) ? typed.text : format(at.value);
-  function onChange({ currentTarget: { value: text } }: { currentTarget: { value: string } }) {
-    const value = parse(text);
+  function onChange({ currentTarget }: { currentTarget: { value: string; validity?: ValidityState } }) {
+    const { value: text, validity } = currentTarget;
+    const value = validity?.badInput ? null : parse(text);
     setTyped({ text, value: value === null ? at.value : value });
     if (value !== null) at.type(value);
   }
@@ -101,12 +102,14 @@ export function TextField({ codec = plain, unreadable, verbatim, attributes, pla
   const translation = useTranslation(frame.at);
   const [editing, setEditing] = useState(false);
   const { unreadable: failed, ...typed } = useTyped(translation.at, codec, editing);
+  // A browser reports a date that is only partly filled in as empty.
+  const [partial, setPartial] = useState(false);
   const advice = typeof unreadable === 'function' ? unreadable(typed.value) : unreadable;
   return (
     <Frame
       {...frame}
       translation={translation}
-      error={failed && !editing ? advice : undefined}
+      error={(failed || partial) && !editing ? advice : undefined}
       control={(common) => (
         <input
           className="input grow"
@@ -115,7 +118,7 @@ export function TextField({ codec = plain, unreadable, verbatim, attributes, pla
           autoComplete="off"
           placeholder={placeholder}
           onFocus={() => setEditing(true)}
-          onBlur={() => setEditing(false)}
+          onBlur={({ currentTarget }) => (setEditing(false), setPartial(currentTarget.validity.badInput))}
           {...(verbatim && { autoCorrect: 'off', autoCapitalize: 'none', spellcheck: false })}
           {...(attributes as object)}
           {...common}
@@ -187,7 +190,14 @@ export function TimeField(props: FieldProps) {
   const label = timeInput.label(props.label, Date.parse(props.at.text));
   // The key discards the typed text when the zone changes.
   return (
-    <TextField key={format.zone()} codec={localTime} attributes={{ type: 'datetime-local' }} {...props} label={label} />
+    <TextField
+      key={format.zone()}
+      codec={localTime}
+      unreadable={time.unreadable}
+      attributes={{ type: 'datetime-local' }}
+      {...props}
+      label={label}
+    />
   );
 }
 

@@ -64,7 +64,7 @@ export default function PuzzleDialog({ clue, onClose }: { clue: Cursor; onClose:
         <Alert>{error}</Alert>
         <div className="puzzle-kinds" aria-busy={busy}>
           {puzzles.map(({ kind, puzzle }) => (
-            <button key={kind} type="button" className="card" onClick={() => busy || run(() => add(kind, puzzle))}>
+            <button key={kind} type="button" className="card" onClick={() => run(() => add(kind, puzzle))}>
               <img src={`data:image/svg+xml,${encodeURIComponent(puzzle.svg)}`} alt="" />
               <strong>{words.kinds[kind]}</strong>
             </button>
