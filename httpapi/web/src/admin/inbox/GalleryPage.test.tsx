@@ -168,3 +168,22 @@ test('an answer that got a part of the points shows that part', async () => {
   const tiles = within(screen.getByRole('region', { name: 'The essay' })).getAllByRole('listitem');
   expect(tiles.map(textOf)).toEqual(['Text. Ann Points: 0 of 10', 'Text. Ben Points: 7 of 10', 'Text. Cem Accepted']);
 });
+
+test('accepting a marked answer again says that its points stay, and sends only a note that is new', async () => {
+  const decision = { judge: 'Ada', at: at(0), mine: true, out_of: 10, bonus: 2 };
+  const zero = item('ann.1', 'Ann', 'The essay', { form: 'text', text: 'Text.', state: 'accepted', decision });
+  server.on('GET /v1/hunts/{hunt}/gallery', { gallery: [zero] });
+  server.on(`POST ${ITEM}/accept`, zero);
+  await openGallery();
+
+  await user.click(screen.getByRole('checkbox', { name: /Ann/ }));
+  await press('Accept');
+  expect(shown()).toContain('Already decided, and left with the same points: 1');
+  expect(shown()).not.toContain('Accepted: 1');
+  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+
+  await user.click(screen.getByRole('checkbox', { name: /Ann/ }));
+  await user.type(screen.getByPlaceholderText(/optional/i), 'See me');
+  await press('Accept');
+  expect(server.bodies(`POST ${ITEM}/accept`)).toMatchObject([{ text: 'See me', points: 0, bonus: 2 }]);
+});

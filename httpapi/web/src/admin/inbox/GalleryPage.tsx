@@ -216,12 +216,13 @@ function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: It
 
   async function decideAll(verdict: Verdict, key: string) {
     let left = items.length;
+    let unchanged = 0;
     let cause: unknown;
     setShownError(true);
     for (const [value, item] of items.entries()) {
       setProgress({ value, max: items.length });
       try {
-        await overrule(hunt, item, verdict, key);
+        if (!(await overrule(hunt, item, verdict, key))) unchanged++;
         onDeselect([item]);
         left--;
       } catch (failure) {
@@ -231,7 +232,12 @@ function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: It
     }
     if (left > 0) throw new UserError(words.failed({ n: left, reason: errorMessage(cause) }), { cause });
 
-    toast(words.done({ accepted: verdict.action === 'accept', n: items.length }));
+    const n = items.length - unchanged;
+    const report = [
+      n > 0 && words.done({ accepted: verdict.action === 'accept', n }),
+      unchanged > 0 && words.unchanged({ n: unchanged }),
+    ];
+    toast(report.filter(Boolean).join(' · '));
     setNote('');
     setBonus(undefined);
   }

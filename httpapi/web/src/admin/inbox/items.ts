@@ -65,19 +65,20 @@ export function decide(hunt: string, item: string, { action, ...fields }: Decisi
 
 /**
  * Accepts or rejects an item. The same request reverses the decision that the item shows, if that differs, so a failure
- * changes nothing. The key is that of the whole selection.
+ * changes nothing. The key is that of the whole selection. It returns false if the item already had the decision.
  */
-export async function overrule(hunt: string, item: Item, decision: Verdict, key: string): Promise<void> {
-  const same =
-    decision.action === 'accept'
-      ? item.state === 'accepted' && (decision.bonus === undefined || decision.bonus === (item.decision?.bonus ?? 0))
-      : item.state === 'rejected';
-  if (same) return;
+export async function overrule(hunt: string, item: Item, decision: Verdict, key: string): Promise<boolean> {
+  const accepts = decision.action === 'accept';
+  const earlier = item.state === (accepts ? 'accepted' : 'rejected') ? item.decision : undefined;
+  const text = (accepts ? decision.text : decision.reason) ?? earlier?.text;
+  const bonus = accepts ? (decision.bonus ?? earlier?.bonus) : undefined;
+  if (earlier && text === earlier.text && (bonus ?? 0) === (earlier.bonus ?? 0)) return false;
 
-  // A new bonus leaves a judge's part of the points as it is.
-  const kept = decision.action === 'accept' ? { points: await givenPoints(hunt, item), ...decision } : decision;
+  // A new bonus or note leaves the rest of a judge's decision as it is, including a part of the points.
+  const kept = accepts ? { points: await givenPoints(hunt, item), ...decision, text, bonus } : decision;
   // A key belongs to a team, so the item's number within its team makes it unique.
   await decide(hunt, item.id, { ...kept, replaces: item.decision?.at }, `${key}-${item.id.split('.').at(-1)}`);
+  return true;
 }
 
 /** Keeps a photo from other teams and the big screen, or shares it again. */
