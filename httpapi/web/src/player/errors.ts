@@ -1,3 +1,5 @@
+import { useEffect, useState } from 'preact/compat';
+import { reachable } from '../data/api';
 import type { Problem } from '../data/model';
 import { t } from '../i18n';
 import { useActionState, type ActionOptions } from '../ui/action';
@@ -22,5 +24,14 @@ export function rejectionMessage(problem?: Problem): string {
 export function useAction(overrides?: Messages, options?: Pick<ActionOptions, 'savesNothing'>) {
   const describe = (cause: unknown) =>
     cause instanceof UserError ? cause.message : problemMessage(asApiError(cause).code, overrides);
-  return useActionState({ describe, ...options });
+  const action = useActionState({ describe, ...options });
+
+  // "There is no connection" is no longer true once the server has responded again.
+  const foundNoConnection = action.error === t.errors.offline;
+  const [reconnected, setReconnected] = useState(false);
+  useEffect(() => {
+    setReconnected(false);
+    return foundNoConnection ? reachable.subscribe(() => reachable.get() && setReconnected(true)) : undefined;
+  }, [foundNoConnection]);
+  return foundNoConnection && reconnected ? { ...action, error: undefined } : action;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { example, screen, server } from '../../testing';
-import { backend, clue, openApp, press, screenText } from '../../testing/player';
+import { advance, example, screen, SECOND, server } from '../../testing';
+import { backend, clue, openApp, phone, press, screenText } from '../../testing/player';
 
 const HINTS = 'POST /v1/hunts/{hunt}/teams/{team}/hints';
 
@@ -32,4 +32,16 @@ test('a free skip still asks, because it gives up the points', async () => {
   await press('Skip');
 
   expect(screen.getByRole('dialog', { name: 'Skip this clue?' })).toBeVisible();
+});
+
+test('the error that there is no connection goes when the connection returns', async () => {
+  await openApp('clues/tree', { clues: [clue('tree', { hints: [{ id: 'first', cost: 0, taken: false }] })] });
+  await phone.setOnline(false);
+  await press('Reveal hint 1');
+  await advance(10 * SECOND);
+  expect(screenText()).toContain('There is no connection');
+
+  await phone.setOnline(true);
+
+  expect(screenText()).not.toContain('There is no connection');
 });

@@ -4,6 +4,7 @@ import {
   answer,
   backend,
   clue,
+  conflict,
   follow,
   items,
   openApp,
@@ -153,4 +154,18 @@ test('a guess that could not be read is not offered again, and is gone once the 
   await openTab('Clues');
 
   expect(screenText()).not.toContain('twelve');
+});
+
+test('the first verdict after an outage brings the new state, without waiting for a backoff', async () => {
+  await openApp('clues/gate', { clues: [clue('gate')] });
+  backend.rejection = conflict('unavailable', { status: 503, retry_after_ms: 10 * MINUTE });
+  backend.closeSockets();
+  await advance(MINUTE);
+
+  backend.rejection = undefined;
+  backend.willJudge('correct');
+  await answer('friend');
+
+  expect(screen.getByText('Score').parentElement).toHaveTextContent('10 pts');
+  expect(screen.queryByLabelText('Your answer')).toBeNull();
 });
