@@ -721,7 +721,8 @@ func TestSolveInADynamicHuntHasItsValueAtOnce(t *testing.T) {
 func TestOwnSolveBringsItsBonus(t *testing.T) {
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
 		s.useBubbleTime()
-		s.organize("PUT", "", `{"id":"maze","clues":[{"id":"gate","answers":["friend"],"points":10,"first_solves":[5]}]}`)
+		s.organize("PUT", "", `{"id":"maze",
+			"clues":[{"id":"gate","answers":["friend"],"points":10,"first_solves":[5]}]}`)
 		f := s.phone("maze", "red", red).connect()
 		s.elapse(25 * time.Second) // until the values have settled
 		s.freshState(f)            // which leaves the values in the cache
