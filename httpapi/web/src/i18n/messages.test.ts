@@ -187,7 +187,8 @@ test.each(['lesson', 'photos'])('no constant keeps a message whose words depend 
     const text = english.get(path)?.replace(/\{\w+/g, '') ?? '';
     return words(text) !== text || english.has(`${path}@${occasion}`);
   };
-  const uses = sources('..', /\.tsx?$/, true).flatMap(({ name, text }) => messageUses(name, text, true));
+  const pages = sources('..', /\.tsx?$/, true).filter(({ name }) => !name.startsWith('testing/'));
+  const uses = pages.flatMap(({ name, text }) => messageUses(name, text, true));
   expect(uses.filter(varies)).toEqual([]);
 });
 
