@@ -145,7 +145,10 @@ test('clues are added once all of their files have been copied', async () => {
   server.on('POST /v1/hunts/{hunt}/media', networkError);
   await openEditor({ id: 'old-town', languages: ['en', 'de'], clues: [{ id: 'gate', answers: ['oak'] }] });
   await choose('Library', 'Clues from your other hunts');
-  server.on('GET /v1/hunts/{hunt}', json(spring));
+  const edited = server.handlerOf('GET /v1/hunts/{hunt}')!;
+  server.on('GET /v1/hunts/{hunt}', (sent) =>
+    sent.params.hunt === 'spring' ? json(spring) : (edited(sent) as Response),
+  );
   await pick('Take clues from', 'Spring (spring)');
   await press('Select all');
   await expectAccessible();
