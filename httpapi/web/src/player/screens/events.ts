@@ -18,7 +18,8 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
       return event.before === 'solved' ? words.rejudged.revoked({ clue }) : words.rejudged.parts({ clue });
     case 'updated':
       if (event.status === 'disqualified' || event.status === 'active') return words.statuses[event.status];
-      return event.reason && words.statuses.changed;
+      if (event.reason) return words.statuses.changed;
+      break;
     case 'adjustment':
       return fill(words.adjustments[event.kind as keyof typeof words.adjustments] ?? words.corrected, { clue });
     case 'submission':
