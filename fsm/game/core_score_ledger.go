@@ -29,6 +29,9 @@ type scoreLedger struct {
 	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 for no cutoff
 	seq    uint32        // of the record that is being applied
 
+	// ignoresJudges makes the score that a new record stores the one that nodes below feature level 7 compute.
+	ignoresJudges bool
+
 	solves  state.ProgressTable
 	charges map[uint32]*clueCharges
 	excused map[clueGuess]bool
@@ -239,6 +242,7 @@ func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 // charges it loads only what rec can reprice.
 func (h *hunt) ledgerAfter(t *state.Team, rec *record) *scoreLedger {
 	l := newScoreLedger(h, t, nil)
+	l.ignoresJudges = h.level() < 7
 	l.resume(t)
 	if clue := rec.changedClue(); clue != state.NoClue {
 		for c := range h.Scoring.Charges(t) {

@@ -264,6 +264,9 @@ func (e *solved) rescore(l *scoreLedger, at fsm.Time) {
 		released = l.t.SolveRelease(e.clue)
 	}
 	p := e.apply(state.Progress{Clue: e.clue}, at)
+	if !l.ignoresJudges { // a finish that has awaited a judge follows later solves, and the late penalty with it
+		p.PendingAt = l.t.Clues.Get(e.clue).PendingAt
+	}
 	l.h.ScoreSolve(&l.t, &p, released)
 
 	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {

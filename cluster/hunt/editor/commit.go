@@ -63,6 +63,12 @@ func (e *Editor) store(
 	return e.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
 }
 
+// hasHash reports whether store would give a document this hash.
+func (e *Editor) hasHash(doc []byte, hash [32]byte) bool {
+	sealed, err := compiled.SealDocument(e.cipher, doc)
+	return err == nil && sha256.Sum256(sealed) == hash
+}
+
 // commitDocument is commit for a command that refers to a new document.
 //
 // Nobody should confirm a change that is then refused, so the prizes are checked before the results. A change that is

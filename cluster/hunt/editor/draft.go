@@ -288,13 +288,14 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 	p := prepared{previous: new(compiled.Hunt)}
 	in.Level = max(st.Level(), feature.Oldest)
 	in.Defaults = document.FirstDefaults
-	if entry, exists := st.Hunt(in.ID); exists {
+	entry, exists := st.Hunt(in.ID)
+	if exists {
 		p.salt = entry.Salt
 		if p.previous, err = e.replaced(ctx, st, entry); err != nil {
 			return nil, err
 		}
 		in.Previous = p.previous.JSON
-		if p.previous.Document != nil { // a copy of a lost document states any other defaults
+		if p.previous.Document != nil {
 			in.Defaults = p.previous.Document.DefaultsInForce()
 		}
 		options.Small = options.Small && p.previous.Memory() <= smallPrevious
@@ -315,6 +316,13 @@ func (e *Editor) complete(ctx context.Context, in *completeInput) (_ *prepared, 
 	p.secret = in.Secret
 
 	p.completed, err = completeTask.Run(ctx, e.workers, in, options)
+
+	// The defaults of a lost document are unknown. They were the first ones if those make the file into that document.
+	isLost := exists && p.previous.Document == nil
+	if isLost && in.Level >= latestDefaultsLevel && (err != nil || !e.hasHash(p.Stored, entry.Hash)) {
+		in.Defaults = document.LatestDefaults
+		p.completed, err = completeTask.Run(ctx, e.workers, in, options)
+	}
 	if err == nil && p.DependsOnTeams {
 		in.HasTeams = new(e.mayHaveTeams(ctx, p.previous))
 		in.Played = *in.HasTeams && e.mayHavePlay(ctx, p.previous)

@@ -95,7 +95,7 @@ func changeDocument(t *testing.T, c *cluster) {
 		put := c.at(by, c.AdminToken())
 		var tag string
 		h, err := client.Call(t.Context(), put, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.id()},
-			next.json(), client.IfMatch(etag), client.SaveETag(&tag))
+			next.json(), client.IfMatch(etag), client.SaveETag(&tag), client.Confirm())
 		if err != nil || h.Version != uint64(n+2) || tag == etag {
 			t.Fatalf("round %d: PUT answers %s, ETag %s (%v)", n, show(h), tag, err)
 		}

@@ -179,8 +179,13 @@ func (w *world) drawChange(hunt object) change {
 // interrupt closes the hunt or makes it a draft, and returns the change that opens it again a little later.
 func (w *world) interrupt() change {
 	if w.oneIn(2) {
-		response := w.sendChange(change{method: "POST", path: "/state", body: object{"state": "closed"}})
-		w.requireEqual("closing now, which never asks", response.Code, http.StatusOK)
+		closing := change{method: "POST", path: "/state", body: object{"state": "closed"}}
+		response := w.sendChange(closing)
+		if response.Code == http.StatusConflict && w.document.Grace() > 0 {
+			closing.path += "?confirm=true"
+			response = w.sendChange(closing)
+		}
+		w.requireEqual("closing now, which asks only about a grace period", response.Code, http.StatusOK)
 	} else {
 		w.checkChange(change{subject: "state", method: "POST", path: "/state", body: object{"state": "draft"}})
 	}

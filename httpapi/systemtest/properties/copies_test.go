@@ -266,6 +266,9 @@ func (f *followers) playOnce() {
 		reads++
 	}
 	after, _ := f.steady[0].copy()
+	if _, known := f.outcomes[a.at]; !known && len(after.Timeline) > len(before.Timeline) {
+		f.outcomes[a.at] = outcome{} // the guess on the socket has left a record
+	}
 	if len(after.Timeline) == len(before.Timeline) || f.cluster.Calls("Read") > reads {
 		return
 	}
