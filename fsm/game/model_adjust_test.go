@@ -123,7 +123,8 @@ func (t *modelTeam) playedAfter(at fsm.Time) bool {
 	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		isDecision := e.Item != "" && e.Type != "question"
 		isMove := e.Type == "started" || e.Type == "skip" || e.Type == "purchase"
-		return (e.Detail != "" || isDecision || isMove) && at < e.At
+		hasOutcome := e.Detail != "" && e.Type != "updated" // a new status is no play
+		return (hasOutcome || isDecision || isMove) && at < e.At
 	})
 }
 

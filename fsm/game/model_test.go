@@ -660,6 +660,11 @@ func (h *modelHunt) row(v view.Team) view.Row {
 	if h.rules.PenaltiesInAllTimes {
 		row.Penalty = v.Penalty
 	}
+	for _, c := range h.rules.Clues {
+		if t.withheld(c.ID) == view.WholeFraction {
+			row.ZeroMarks++
+		}
+	}
 	return row
 }
 

@@ -49,6 +49,9 @@ func (unstated Defaults) ParseEdit(ctx context.Context, data, base []byte) (*Doc
 
 // lacks reports whether p has no such problem, on any line.
 func (p Problems) lacks(problem Problem) bool {
-	same := func(q Problem) bool { return q.Path == problem.Path && q.Detail == problem.Detail }
+	same := func(q Problem) bool {
+		q.Line = problem.Line
+		return q == problem
+	}
 	return !slices.ContainsFunc(p, same)
 }

@@ -118,6 +118,7 @@ func (w *world) requireSameExports(before, after observation) {
 		switch {
 		case at.column == "percent" && !hasGrades(before, after):
 		case at.column == "possible", at.column == "started_at": // settings, from which the results follow
+		case at.column == "penalty": // it is a result only as a part of a ranked time, which has a column of its own
 		case at.column == "deleted_points": // a deleted clue's points move here from its own column
 		case isClue && unplayed(was) && unplayed(is): // the team has got or lost a clue
 		case isClue && at.format == "clues" && seesNoSolve: // it has no clues in a draft, or before the team's start

@@ -24,7 +24,7 @@ const (
 		{"id": "statue", "answers": [{"kind": "photo"}]}]}`
 	documentAfterEdit = `{"id": "$hunt", "title": "New title", "offline": "sealed", "attempts": {"cooldown": "none"},
 		"divisions": [{"id": "old"}, {"id": "new"}], "categories": [{"id": "new"}],
-		"registration": "open", "brand": {"logo": "$media"},
+		"registration": "open", "registration_code": "none", "brand": {"logo": "$media"},
 		"photos": {"slideshow": true, "feed": true, "album": true},
 		"prizes": [{"id": "mug", "title": "New prize", "clue": "tower", "count": 1}],
 		"clues": [{"id": "gate", "answers": ["steel"], "hints": [{"id": "rust", "text": "New hint"}]},

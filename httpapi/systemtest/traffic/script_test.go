@@ -139,6 +139,9 @@ func (r *scriptRun) request(node int, st step) *http.Request {
 			query.Set(p.Name, values[p.Name])
 		}
 	}
+	if confirm := st.with[rest.ConfirmParam]; confirm != "" {
+		query.Set(rest.ConfirmParam, confirm)
+	}
 
 	target := r.client(node, "").Addrs[0] + path + "?" + query.Encode()
 	req, err := http.NewRequestWithContext(r.t.Context(), st.op.Method, target, strings.NewReader(body))
