@@ -93,7 +93,10 @@ const documentOf = (hunt: Hunt) => (hunt.document ?? {}) as JsonObject;
 /** Lists what to correct before printing. Each entry leads to its field in the editor. */
 function Problems({ hunt }: { hunt: Hunt }) {
   const document = documentOf(hunt);
-  const problems = isParty(document) ? hidingProblems(document) : [];
+  const all = isParty(document) ? hidingProblems(document) : [];
+  // The hints of a clue have one name here, so a warning about several of them is listed once.
+  const lineOf = ({ path, detail }: (typeof all)[number]) => `${path.replace(/\.hints\[.*/, '.hints')} ${detail}`;
+  const problems = all.filter((problem, i) => all.findIndex((other) => lineOf(other) === lineOf(problem)) === i);
   if (problems.length === 0) return null;
   return (
     <Callout tone="warn" title={words.check}>

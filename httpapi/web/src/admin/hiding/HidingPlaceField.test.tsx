@@ -25,7 +25,7 @@ async function printFor(...teams: string[]) {
   return within(screen.getByRole('list', { name: 'What to hide where' })).getAllByRole('listitem');
 }
 
-test('a clue that is rewritten for another place loses the picture and the hints of the first place', async () => {
+test('a clue that is rewritten for another place loses the picture, and keeps its hints with one warning', async () => {
   await openClue(2);
   expect(field('Hiding place')).toHaveValue('Inside a shoe');
 
@@ -37,9 +37,9 @@ test('a clue that is rewritten for another place loses the picture and the hints
 
   expect(textOf(second!)).toMatch(/^2\s*In the \*red\* mailbox$/);
   expect(second!.querySelector('img')).toBeNull();
-  expect(stored().clues![1]).not.toHaveProperty('hints');
+  expect(stored().clues![1]!.hints).toHaveLength(2);
   expect(stored().stations![1]!.code).toBe('CODE-hiding-shoe');
-  expect(screen.queryByText('Check this before you print')).toBeNull();
+  expect(screen.getAllByText(/This still leads to the earlier hiding place/)).toHaveLength(1);
 });
 
 test('a new task for the same place is confirmed, and a more exact place keeps the picture and the hints', async () => {

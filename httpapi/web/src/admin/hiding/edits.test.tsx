@@ -7,7 +7,7 @@ import { idOf, itemsOf, subjectOf } from '../editor/items';
 import { asList, asObject, asText, type JsonObject } from '../editor/json';
 import { languagesOf, withTranslation } from '../editor/languages';
 import { cluesAt, stationsOf } from '../editor/stations';
-import { withHidingPlace, withoutOldHints } from './hidingPlace';
+import { withHidingPlace } from './hidingPlace';
 import { asParty } from './party';
 import type { Place } from './places';
 import { hidingProblems } from './problems';
@@ -43,7 +43,7 @@ const CAIRNS_TEXTS = new Map(
 /** Types a hiding place. The clue's field `meant` is only for this test: it is where the parent's own task leads. */
 function hide(document: JsonObject, id: string, place: string): JsonObject {
   const typed = withHidingPlace(document, id, (spot) => withTranslation(spot, languagesOf(document), 'en', place));
-  return withChanged(withoutOldHints(typed, id), 'clues', id, (clue) => ({ ...clue, meant: place }));
+  return withChanged(typed, 'clues', id, (clue) => ({ ...clue, meant: place }));
 }
 
 const edits: Record<string, Edit> = {

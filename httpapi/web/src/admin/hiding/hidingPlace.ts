@@ -6,8 +6,8 @@
 
 import { toMarkdown } from '../data/typed';
 import { HIDING_PREFIX } from '../data/uses';
-import { idOf, itemsOf, mapItems, removeHint } from '../editor/items';
-import { asList, asObject, asText, equal, type JsonObject, type Value } from '../editor/json';
+import { idOf, itemsOf, mapItems } from '../editor/items';
+import { asText, equal, type JsonObject, type Value } from '../editor/json';
 import { stationsOf } from '../editor/stations';
 import { originalId } from './party';
 import { PLACES, type Place } from './places';
@@ -60,18 +60,4 @@ export function withHidingPlace(document: JsonObject, id: string, change: (spot:
   if (!station) return changed;
 
   return { ...changed, stations: stationsOf(document).map((old) => (old === station ? { ...old, title: spot } : old)) };
-}
-
-/** Removes Cairn's hints from a clue that has both another task and another place. The organizer's own hints stay. */
-export function withoutOldHints(document: JsonObject, id: string): JsonObject {
-  return mapItems(document, 'clues', (clue) => {
-    const station = stationOf(document, clue);
-    const place = firstPlaceOf(station);
-    if (idOf(clue) !== id || !place || currentPlaceOf(station) || leadsTo(place, clue.prompt)) return clue;
-
-    const isOld = (hint: Value) => textsLeadingTo(place).texts.has(asText(asObject(hint).text));
-    let hints = asList(clue.hints);
-    while (hints.some(isOld)) hints = removeHint(hints, hints.findIndex(isOld));
-    return { ...clue, hints: hints.length > 0 ? hints : undefined };
-  });
 }
