@@ -92,6 +92,11 @@ export function ClueCards({ clues, position, numbers }: Props) {
       {clues.map((clue) => {
         const expired = isOpen(clue) && phase === 'ended';
         const { icon: Icon, tone } = expired ? { icon: Lock, tone: 'neutral' } : clueStyle(clue);
+        const declined =
+          isOpen(clue) &&
+          clue.kinds.some((kind) => ['photo', 'video', 'open'].includes(kind)) &&
+          !queued.has(clue.id) &&
+          !!declinedBy(timeline, clue.id);
         const number = !clue.finish && numbers?.get(clue.id);
         const to = `clues/${clue.id}`;
         return (
@@ -111,11 +116,8 @@ export function ClueCards({ clues, position, numbers }: Props) {
                 <span className="facts">
                   {isOpen(clue) && queued.has(clue.id) && <Chip tone="warn">{t.clues.states.queued}</Chip>}
                   {isOpen(clue) && isNew(clue) && <Chip tone="accent">{t.clues.states.new}</Chip>}
-                  {isOpen(clue) &&
-                    clue.kinds.some((kind) => ['photo', 'video', 'open'].includes(kind)) &&
-                    !queued.has(clue.id) &&
-                    declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
-                  {expired && <span>{describeMissed(clue)}</span>}
+                  {declined && <Chip tone="bad">{t.verdict.declined}</Chip>}
+                  {expired && !declined && <span>{describeMissed(clue)}</span>}
                   {!expired && <Facts clue={clue} position={position} solver={solver.get(clue.id)} />}
                   {hunt.dynamic && <span>{t.clues.solveCount({ n: clue.solved })}</span>}
                   {isOpen(clue) && !!clue.gives_keys && <span>{t.clues.givesKeys({ n: clue.gives_keys })}</span>}

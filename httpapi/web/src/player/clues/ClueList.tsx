@@ -19,7 +19,7 @@ import { usePlay } from '../usePlay';
 import { ClueCards } from './ClueCard';
 import { Excerpt } from './Excerpt';
 import { Story } from './Story';
-import { groupByRound, isOpen, matches, placeOf, type Group } from './summary';
+import { countSolves, groupByRound, isOpen, matches, placeOf, type Group } from './summary';
 
 const Offers = lazy(() => import('./Offers'));
 
@@ -116,6 +116,7 @@ function RoundSection({
   const solved = round?.solved ?? outsideRounds.filter(({ state }) => state === 'solved' || state === 'saved').length;
   const total = round?.total ?? hunt.ordered_clues ?? outsideRounds.length;
   const needed = round?.needed && round.needed > solved ? round.needed : undefined;
+  const shown = countSolves(hunt, solved, round ? all.filter((clue) => clue.round === round.id) : outsideRounds);
   const locked = total - clues.length;
   const progress = team.verdicts_withheld ? t.clues.answered : t.clues.progress;
   return (
@@ -124,10 +125,10 @@ function RoundSection({
         <div className="round-head">
           <h2 dir="auto">{title}</h2>
           <span className="muted small">
-            {needed ? t.clues.needed({ solved, needed }) : progress({ solved, total })}
+            {needed ? t.clues.needed({ solved, needed }) : progress({ solved: shown, total })}
           </span>
         </div>
-        <Progress value={solved} max={needed ?? total} />
+        <Progress value={needed ? solved : shown} max={needed ?? total} />
         {round?.description && !brief && clues.some(isOpen) && <Excerpt text={round.description} />}
       </div>
       <ClueCards clues={clues} position={position} />

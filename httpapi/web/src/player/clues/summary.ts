@@ -1,9 +1,10 @@
 /** What the lists and the map derive from the team's clues. */
 
+import { shownSolves } from '../../data/standing';
 import { parseDuration } from '../../data/time';
 import { format, t } from '../../i18n';
 import type { Point } from '../../map/geometry';
-import type { Clue, Hint, Round, TeamEvent } from '../data';
+import type { Clue, Hint, Hunt, Round, TeamEvent } from '../data';
 
 /** A pin, or the circle in which to search. The radius is in meters, and 0 for a pin without one. */
 export interface Place extends Point {
@@ -98,3 +99,8 @@ export function openedByPhoto(clues: Clue[], timeline: TeamEvent[], clue: string
 }
 
 export const takesUpload = ({ kinds }: Clue) => kinds.includes('photo') || kinds.includes('video');
+
+/** Returns the number to show for the solves among some clues. As in the results, a mark of 0 is none. */
+export function countSolves(hunt: Pick<Hunt, 'ranking'>, solves: number, clues: Clue[]): number {
+  return Math.max(0, shownSolves(hunt, { solves, zero_marks: clues.filter(gotNoPoints).length }));
+}

@@ -215,9 +215,12 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
 }
 
 function Unplayable({ clue }: { clue: Clue }) {
-  const { awaitsJudge } = usePlay();
+  const { awaitsJudge, timeline } = usePlay();
   if (clue.state === 'solved' || isSpent(clue)) return null;
-  if (isOpen(clue)) return <Callout tone="neutral" icon={Lock} title={describeMissed(clue)} />;
+  if (isOpen(clue)) {
+    const outcome = declinedBy(timeline, clue.id) ? t.verdict.declined : describeMissed(clue);
+    return <Callout tone="neutral" icon={Lock} title={outcome} />;
+  }
   const { icon, title, text } = {
     pending: {
       icon: Hourglass,

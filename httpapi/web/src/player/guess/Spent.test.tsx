@@ -66,3 +66,27 @@ test('after a corrected key, the list of guesses shows which one counts now', as
   await screen.findByText('No longer counts');
   expect(screenText()).toMatch(/Six.*No longer counts.*Eight.*Correct!/);
 });
+
+test('after the end, an answer that was rejected does not read as unanswered', async () => {
+  const answer = { clue: 'ant', item: 'otters.2', form: 'text' } as const;
+  backend.set({ timeline: backend.timelineWith({ ...answer, type: 'submission', verdict: 'pending' }) });
+  backend.set({ timeline: backend.timelineWith({ ...answer, type: 'photo_rejected' }) });
+  const clues = [clue('ant', { kinds: ['open'] })];
+  await openApp('', { hunt: { state: 'closed' }, team: { clock: { state: 'over' } }, clues });
+
+  expect(screen.getByRole('link', { name: /^The ant/ })).toHaveTextContent(/Not accepted$/);
+  await follow(/^The ant/);
+  expect(screenText()).toContain('Not accepted');
+  expect(screenText()).not.toContain('Not answered');
+});
+
+test('the results do not count a mark of 0 as solved', async () => {
+  const marked = (id: string, value: number) => clue(id, { kinds: ['open'], state: 'solved', points: 3, value });
+  await openApp('', {
+    hunt: { state: 'closed', ranking: ['points'] },
+    team: { clock: { state: 'over' }, solves: 2, score: 1 },
+    clues: [marked('ant', 0), marked('bee', 1)],
+  });
+
+  expect(screen.getByText('Solved', { selector: 'dt' }).parentElement).toHaveTextContent(/^Solved\s*1$/);
+});

@@ -5,6 +5,7 @@ import { knownZone } from '../../i18n/zone';
 import { BrandCover } from '../../ui/Brand';
 import { Mark } from '../../ui/Mark';
 import { timesOf } from '../../ui/times';
+import { countSolves } from '../clues/summary';
 import { finalStatus } from '../standing';
 import { usePlay } from '../usePlay';
 import { useResult } from '../useResult';
@@ -18,7 +19,7 @@ export function Certificate({ names }: { names: string }) {
   const day = new Date(team.finished_at ?? solves.at(-1) ?? hunt.starts_at ?? team.created_at);
   const figures = [
     ...(hunt.ranking.includes('points') && team.score > 0 ? [[t.results.score, format.number(team.score)]] : []),
-    [t.results.solved, format.number(team.solves)],
+    [t.results.solved, format.number(countSolves(hunt, team.solves, clues))],
     ...timesOf(hunt, { elapsed: clock.elapsed }).map(([criterion, time]) => [t.results.times[criterion], time]),
   ];
   return (

@@ -95,3 +95,12 @@ test('a rejudge is an unread message if it gives or takes a solve', async () => 
     expect.stringMatching(/^New .*now solves “The word” 10 points$/),
   ]);
 });
+
+test('a photo that counted at once is accepted with all of its points, and not only its bonus', async () => {
+  const photo = { clue: 'pose', item: 'otters.2', media: 'ab'.repeat(32) };
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'submission', verdict: 'correct', points: 10 }) });
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'photo_accepted', points: 5, bonus: 5 }) });
+  await openApp('messages', { clues: [clue('pose', { kinds: ['photo'], state: 'solved' })] });
+
+  expect(screenText()).toContain('was accepted 15 points Includes a bonus of 5 points');
+});

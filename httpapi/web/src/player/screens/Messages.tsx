@@ -36,6 +36,12 @@ function verdictsOf(timeline: TeamEvent[]): Verdict[] {
   });
 }
 
+/** Returns all that an accepted photo has earned. One that counted at once had its points before the decision. */
+function earnedBy(timeline: TeamEvent[], decision: TeamEvent): number {
+  const events = decision.item ? timeline.filter(({ item }) => item === decision.item) : [decision];
+  return events.reduce((sum, { points = 0 }) => sum + points, 0);
+}
+
 /** Returns the events in which a rejudge has given or taken a solve. */
 function rejudgesOf(timeline: TeamEvent[]) {
   return timeline
@@ -83,8 +89,11 @@ export function Messages() {
         </Message>
       ),
     })),
-    ...verdictsOf(timeline).map(({ id, outcome, form, by: { at, clue, reason, text, points = 0 } }) => {
+    ...verdictsOf(timeline).map(({ id, outcome, form, by }) => {
+      const { at, clue, reason, text, bonus = 0 } = by;
       const accepted = outcome === 'accepted';
+      const isSolved = clues.some((each) => each.id === clue && each.state === 'solved');
+      const points = accepted && isSolved ? earnedBy(timeline, by) : (by.points ?? 0);
       const noPoints = accepted && points <= 0 && clues.some((each) => each.id === clue && gotNoPoints(each));
       const describe = noPoints ? t.toast.noPoints : accepted ? t.toast.accepted : t.toast.declined;
       const title = describe({ form, clue: titleOf(clue) });
@@ -96,6 +105,7 @@ export function Messages() {
           <Callout tone={accepted && !noPoints ? 'good' : 'bad'} title={title}>
             {(reason || text) && <p dir="auto">{reason || text}</p>}
             {(accepted ? points > 0 : points < 0) && <p>{t.common.points({ n: points })}</p>}
+            {bonus > 0 && <p>{t.timeline.bonus({ points: t.common.points({ n: bonus }) })}</p>}
             {mayRetry && <p>{t.photo.declinedHelp}</p>}
           </Callout>
         </Message>

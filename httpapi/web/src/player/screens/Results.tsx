@@ -10,6 +10,7 @@ import { Link } from '../../ui/router';
 import { timesOf } from '../../ui/times';
 import { ClueCards } from '../clues/ClueCard';
 import { Story } from '../clues/Story';
+import { countSolves } from '../clues/summary';
 import type { Row } from '../data';
 import { Celebration } from '../frame/Celebration';
 import { Prizes } from '../frame/Prizes';
@@ -57,14 +58,14 @@ export function Results() {
 }
 
 function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean }) {
-  const { hunt, team, clock, finished } = usePlay();
+  const { hunt, team, clock, clues, finished } = usePlay();
   const status = finalStatus(hunt, team);
   const placed = !!rank && !status && hasScored(team);
   const division = divisionOf(hunt, team.division);
   const times = timesOf(hunt, { ...row, finished_at: team.finished_at, elapsed: clock.elapsed });
   const figures = [
     ...(showsPoints(hunt, team.score) ? [[t.results.score, format.number(team.score)]] : []),
-    [t.results.solved, format.number(team.solves)],
+    [t.results.solved, format.number(countSolves(hunt, team.solves, clues))],
     ...times.map(([criterion, time]) => [t.results.times[criterion], time]),
   ];
   return (

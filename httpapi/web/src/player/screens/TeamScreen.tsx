@@ -10,6 +10,7 @@ import { Markdown } from '../../ui/Markdown';
 import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { theme, themes } from '../../ui/theme';
+import { countSolves } from '../clues/summary';
 import { shareUrl, useConnection, useGame, useOutbox } from '../data';
 import { useAction } from '../errors';
 import { Boundary } from '../frame/Boundary';
@@ -28,7 +29,7 @@ const QrCode = lazy(async () => ({ default: (await import('../../charts/QrCode')
 
 export function TeamScreen() {
   const game = useGame();
-  const { hunt, team, player } = usePlay();
+  const { hunt, team, player, clues } = usePlay();
   const [nickname, setNickname] = useState(player);
   const [currentTheme, setTheme] = useCell(theme);
   const [sound, setSound] = useCell(playsSound);
@@ -46,7 +47,7 @@ export function TeamScreen() {
           {hasScore && hunt.ranking.includes('points') && (
             <Chip tone="accent">{t.common.points({ n: team.score })}</Chip>
           )}
-          {hasScore && <Chip>{t.leaderboard.solves({ n: team.solves })}</Chip>}
+          {hasScore && <Chip>{t.leaderboard.solves({ n: countSolves(hunt, team.solves, clues) })}</Chip>}
           {team.division && <Chip>{divisionTitle(hunt, team.division)}</Chip>}
           {team.place_status && <Chip tone="info">{t.place.statuses[team.place_status]}</Chip>}
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
