@@ -187,6 +187,30 @@ test.each([
   expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 0 }, {}]);
 });
 
+test('Enter in the points accepts a valid mark, once', async () => {
+  for (const team of ['Cleo', 'Dev']) writeAnswer(team);
+  await openConsole('h/old-town/inbox');
+
+  await user.type(field('Points, of 4'), '5{Enter}');
+  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+
+  await user.keyboard('{Backspace}3{Enter}{Enter}');
+  await advance(1000);
+  fireEvent.keyDown(field('Points, of 4'), { key: 'Enter', repeat: true });
+  await settle();
+  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points: 3 }]);
+});
+
+test.each([
+  ['a test', 'after_end', /Reject gives 0 points/],
+  ['practice', undefined, /Reject lets the pupil answer again/],
+] as const)('in %s, Marking says what Reject does', async (_, verdicts, expected) => {
+  writeAnswer('Cleo');
+  await openConsole('h/old-town/inbox', { hunt: oldTown({ occasion: 'lesson', verdicts }) });
+
+  expect(screen.getByText(/Reject (gives|lets)/)).toHaveTextContent(expected);
+});
+
 test('a reply that is typed is not left without a question: by Skip, a link, Back or a reload', async () => {
   for (const text of ['First?', 'Second?']) ask(text);
   await openConsole('h/old-town/inbox');

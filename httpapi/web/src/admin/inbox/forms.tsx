@@ -21,7 +21,8 @@ interface Props {
 
 /** The prepared reasons for a rejection suit only photos. `outOf` is the clue's points, once they are known. */
 export function PhotoForm({ reasons, outOf = 0, onSend, ...button }: Props & { reasons: boolean; outOf?: number }) {
-  const { occasion, state } = useHunt();
+  const { occasion, state, verdicts } = useHunt();
+  const isTest = verdicts === 'after_end';
   const [note, setNote] = useState('');
   const [bonus, setBonus] = useState<number>();
   const [typedPoints, setPoints] = useState<number>();
@@ -29,6 +30,7 @@ export function PhotoForm({ reasons, outOf = 0, onSend, ...button }: Props & { r
   const canAccept = !button.disabled && !Number.isNaN(points) && !Number.isNaN(bonus);
   const message = note.trim() || undefined;
   const accept = () => onSend({ action: 'accept', text: message, bonus: bonus || undefined, points });
+  const onEnter = canAccept ? accept : undefined;
   const reject = (reason?: string) => onSend({ action: 'reject', reason });
   return (
     <>
@@ -40,8 +42,9 @@ export function PhotoForm({ reasons, outOf = 0, onSend, ...button }: Props & { r
           {text.accept}
         </KeyButton>
       </div>
-      {/* A judge's rejection spends no attempt. */}
-      {occasion === 'lesson' && state !== 'closed' && <Callout tone="warn">{text.mayAnswerAgain}</Callout>}
+      {/* A judge's rejection spends no attempt, but a test takes only one answer. */}
+      {isTest && <Callout tone="neutral">{text.rejectGivesZero}</Callout>}
+      {!isTest && occasion === 'lesson' && state !== 'closed' && <Callout tone="warn">{text.mayAnswerAgain}</Callout>}
       {reasons && (
         <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
           <span className="muted small">{text.rejectAs}</span>
@@ -55,10 +58,18 @@ export function PhotoForm({ reasons, outOf = 0, onSend, ...button }: Props & { r
       <div className="inbox-extras" data-unsent>
         <Field label={text.note} placeholder={text.optional} maxLength={MAX_MESSAGE} value={note} onChange={setNote} />
         {outOf > 0 && (
-          <NumberInput label={text.points({ outOf })} max={outOf} placeholder={String(outOf)} onChange={setPoints} />
+          <NumberInput
+            label={text.points({ outOf })}
+            max={outOf}
+            placeholder={String(outOf)}
+            onChange={setPoints}
+            onEnter={onEnter}
+          />
         )}
         {/* Marks that are typed here by mistake would raise a grade above 100 %. */}
-        {occasion !== 'lesson' && <NumberInput label={text.bonus} placeholder="0" onChange={setBonus} />}
+        {occasion !== 'lesson' && (
+          <NumberInput label={text.bonus} placeholder="0" onChange={setBonus} onEnter={onEnter} />
+        )}
       </div>
     </>
   );

@@ -43,7 +43,7 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
     unlock: state === 'locked',
     arrive: !!progress?.away,
     attempts: !!progress?.exhausted,
-    solve: state !== 'solved',
+    solve: progress?.state !== 'solved',
   };
   const [name, ...facts] = describe(cell);
   const back = () => setAction(undefined);

@@ -96,6 +96,12 @@ test('a draft that was planned for later is started now, and keeps its end', asy
   expect(button('Pause')).toBeVisible();
 });
 
+test('a draft whose start has come, as that of the next class has, says how to start it', async () => {
+  await openLive({ state: 'draft', starts_at: at(-MINUTE) });
+
+  expect(shown()).toMatch(/This draft is planned for .*\. Press Start now when you are ready\./);
+});
+
 test('a pause announces its reason, and play is resumed', async () => {
   server.allow('POST /v1/hunts/{hunt}/notices');
   await openLive();

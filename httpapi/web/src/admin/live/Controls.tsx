@@ -201,7 +201,7 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
       <p className="muted small">{facts.filter(Boolean).join(' · ')}</p>
       {phase === 'draft' && starts_at && (
         <p className="live-controls-unscheduled small">
-          {(Date.parse(starts_at) > now ? t.willNotStart : t.didNotStart)({ time: format.time(starts_at) })}
+          {(Date.parse(starts_at) > now ? t.willNotStart : t.awaitsStart)({ time: format.time(starts_at) })}
         </p>
       )}
     </div>

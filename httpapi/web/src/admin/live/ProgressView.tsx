@@ -15,6 +15,7 @@ import { useClues } from './clues';
 import { Grid } from './Grid';
 import { Lobby } from './Lobby';
 import { DivisionSelect, type DivisionProps, type Progress } from './progress';
+import { useZeroMarks } from './zeroMarks';
 
 const t = live.grid;
 
@@ -35,6 +36,7 @@ interface Props extends DivisionProps {
 export function ProgressView({ progress, division, setDivision, rows, setRows, lobby }: Props) {
   const hunt = useHunt();
   const { clues, byId } = useClues();
+  const withZeroMarks = useZeroMarks();
   const slowAfter = stored(`slow after ${hunt.id}`, thresholds[1]!);
   const chosenThreshold = useObservable(slowAfter);
   // Guests take a photo now and then, so an hour without one is no reason to help them. Nor is a test a race.
@@ -73,7 +75,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
       );
     }
 
-    const teams = presentFirst(report.progress);
+    const teams = presentFirst(report.progress).map(withZeroMarks);
     return (
       <>
         <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />
@@ -111,7 +113,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
         <CellDialog
           team={team.current}
           clue={clue}
-          cell={cellsOf(team.current, [clue], threshold)[0]!}
+          cell={cellsOf(withZeroMarks(team.current), [clue], threshold)[0]!}
           onClose={() => setSelected(undefined)}
         />
       )}

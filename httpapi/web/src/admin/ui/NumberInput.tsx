@@ -22,13 +22,15 @@ interface Props extends Range, Pick<ComponentProps<typeof Field>, 'label' | 'hin
   initial?: number;
   /** Gets undefined while the field is empty, and NaN while it shows an error. */
   onChange: (value: number | undefined) => void;
+  /** For a field outside a form. A key that is held down calls it once. */
+  onEnter?: () => void;
 }
 
 /**
  * A field for a number, which shows an error and blocks its form while its text is anything else. A browser's own number
  * field would report "2+" as empty, and may turn "2,5" into 25.
  */
-export function NumberInput({ min = 0, max, fractions, initial, onChange, ...field }: Props) {
+export function NumberInput({ min = 0, max, fractions, initial, onChange, onEnter, ...field }: Props) {
   const [text, setText] = useState(localNumber(String(initial ?? '')));
   const range = { min, max, fractions };
   const value = readNumber(text, range);
@@ -38,7 +40,9 @@ export function NumberInput({ min = 0, max, fractions, initial, onChange, ...fie
     setText(next);
     onChange(readNumber(next, range));
   }
-  function step(event: KeyboardEvent) {
+  function press(event: KeyboardEvent) {
+    if (event.key === 'Enter' && !event.repeat && !event.isComposing) onEnter?.();
+
     const by = { ArrowUp: 1, ArrowDown: -1 }[event.key];
     if (!by || Number.isNaN(value)) return;
     event.preventDefault();
@@ -55,7 +59,7 @@ export function NumberInput({ min = 0, max, fractions, initial, onChange, ...fie
       error={Number.isNaN(value) ? expected : undefined}
       value={text}
       onChange={type}
-      onKeyDown={step}
+      onKeyDown={press}
     />
   );
 }
