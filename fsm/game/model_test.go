@@ -660,11 +660,14 @@ func (h *modelHunt) row(v view.Team) view.Row {
 	if h.rules.PenaltiesInAllTimes {
 		row.Penalty = v.Penalty
 	}
-	for _, c := range h.rules.Clues {
-		if t.withheld(c.ID) == view.WholeFraction {
-			row.ZeroMarks++
+
+	t, withoutPoints := h.teams[v.ID], map[fsm.ClueID]bool{}
+	for _, c := range t.charges {
+		if t.withheld(c.clue) == view.WholeFraction {
+			withoutPoints[c.clue] = true
 		}
 	}
+	row.ZeroMarks = uint32(len(withoutPoints))
 	return row
 }
 

@@ -81,7 +81,8 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 
-	source := &huntFileSource{Stored: session.Hunt().JSON, Variant: variant, StatesDefaults: s.meta.State().Level() >= 7}
+	source := &huntFileSource{Stored: session.Hunt().JSON, Variant: variant}
+	source.StatesDefaults = s.meta.State().Level() >= 7
 	if variant == AsCopy {
 		source.Origin = s.originOf(session.Hunt())
 	}

@@ -155,7 +155,8 @@ func (n *node) insert(t reflect.Type, path string, value node) {
 	position := func(key string) int { return slices.IndexFunc(fields, func(f *field) bool { return f.name == key }) }
 
 	if n.child(name) == nil {
-		i, _ := slices.BinarySearchFunc(n.keys, position(name), func(key string, p int) int { return position(key) - p })
+		compare := func(key string, wanted int) int { return position(key) - wanted }
+		i, _ := slices.BinarySearchFunc(n.keys, position(name), compare)
 		n.keys = slices.Insert(n.keys, i, name)
 		n.elems = slices.Insert(n.elems, i, node{kind: objectNode})
 	}

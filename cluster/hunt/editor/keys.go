@@ -187,7 +187,7 @@ func (e *Editor) rejudge(ctx context.Context, act audit.Act, h *compiled.Hunt, e
 			return nil, errNotJudged
 		} else if err != nil { // a repetition would fail too
 			return nil, fsm.Errorf(fsm.KindOf(err),
-				"the edit is saved, but not all guesses have been judged again: %w", err)
+				"the edit is saved, but not all guesses have been judged again: %v", err)
 		}
 		return made, nil
 	}

@@ -63,8 +63,8 @@ var sourceFiles = []string{
 	"httpapi/internal/results/report.go",
 }
 
-// skippedFile matches the files among them that are tests, lists of words or of number formats, or whose texts are for the
-// documents.
+// skippedFile matches the files among them that are tests, lists of words or of number formats, or whose texts are
+// for the documents.
 var skippedFile = regexp.MustCompile(
 	`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin|/document/defaults|/document/fill)\.go$`)
 

@@ -93,11 +93,13 @@ func TestPerTeamSharing(t *testing.T) {
 	want("clue=a", 2, "red (Team red) from idle (Team idle)", "blue (Team blue) from red (Team red)")
 	want("page_size=1", 2, "red (Team red) from idle (Team idle)")
 
-	h.post(nil, "/submissions:batch", apitest.Organizer, batchLine("k", "idle", "a", teamFlag("the-first-long-secret", "idle")))
+	h.post(nil, "/submissions:batch", apitest.Organizer,
+		batchLine("k", "idle", "a", teamFlag("the-first-long-secret", "idle")))
 	h.wantRejudge(`{"revoke":true}`)
 	h.edit(perTeamClues(`"secret":"the-second-long-secret",`))
 	h.wantRejudge(`{"revoke":true}`,
-		"blue a unsolved solved "+teamFlag("the-second-long-secret", "blue")+" 0", "idle a solved unsolved  0", "red a solved unsolved  0")
+		"blue a unsolved solved "+teamFlag("the-second-long-secret", "blue")+" 0",
+		"idle a solved unsolved  0", "red a solved unsolved  0")
 }
 
 func TestPerTeamTexts(t *testing.T) {

@@ -156,7 +156,7 @@ test('an admin’s pages show a real node, have enough contrast, and fit on a ph
     for (const [screen, path, text] of [
       ['hunts', '', /Harbor Walk.*Hill School/],
       ['owner', `owners/${owner}`, /Limits.*Harbor Walk/],
-      ['audit', 'audit', 'hunt.create'],
+      ['audit', 'audit', 'Hunt created'],
       ['online', 'online', 'Do you need this?'],
     ] as const) {
       await visit(desk, path, text);

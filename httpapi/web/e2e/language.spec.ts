@@ -73,6 +73,7 @@ test('a German console shows the server’s warnings, findings and errors in Ger
   const de = messagesIn('de', 'console');
   await cluster.api('POST', '/hunts', {
     id: 'hof',
+    defaults: 1, // a new hunt would be rejected for what is only a warning here
     title: 'Hofrallye',
     finish_clue: 'c2',
     clock: { offline_times: 'claimed' },

@@ -80,7 +80,7 @@ async function startTileServer() {
 }
 
 test('the map works without a background and with every source of tiles', async ({ cluster, device, organizer }) => {
-  const code = await createHunt(cluster, { id: 'maps', clues });
+  const code = await createHunt(cluster, { id: 'maps', defaults: 1, clues }); // which may have a placeholder
   // Playwright cannot intercept the requests of a service worker.
   const phone = await device('maps', { serviceWorkers: 'block' });
   const { page } = phone;

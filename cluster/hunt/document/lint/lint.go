@@ -1,5 +1,5 @@
-// Package lint finds mistakes in a valid hunt document, such as a hint that comes after the hunt's end, or a place whose
-// latitude and longitude are swapped.
+// Package lint finds mistakes in a valid hunt document, such as a hint that comes after the hunt's end, or a place
+// whose latitude and longitude are swapped.
 //
 // Package document rejects what cannot be played, also in a stored hunt. This package examines only what an author
 // posts, so any release may change it. Before you add a finding, look for a default that makes it needless. Otherwise:

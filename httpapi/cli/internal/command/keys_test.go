@@ -21,7 +21,8 @@ func TestQuestionAboutAKey(t *testing.T) {
 			Stdin: strings.NewReader(typed), Stdout: io.Discard, Stderr: io.Discard,
 			Getenv: func(string) string { return "" }, Interactive: true,
 		}
-		err := a.confirmResults(&cobra.Command{}, &rest.Problem{Results: &rest.ResultsChange{Rejudge: &rest.Rejudged{}}})
+		question := &rest.Problem{Results: &rest.ResultsChange{Rejudge: &rest.Rejudged{}}}
+		err := a.confirmResults(&cobra.Command{}, question)
 
 		got := "keep"
 		if errors.Is(err, client.ErrKeyWasWrong) {

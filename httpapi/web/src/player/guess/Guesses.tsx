@@ -179,7 +179,9 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
   const clue = clues.find(({ id }) => id === entry.guess.clue);
   const discard = () => game.discard(entry.key);
   const isUnreadable = entry.problem?.code === 'invalid' && !!entry.guess.answer;
-  const mayResend = phase === 'playing' && !isMove(entry) && !isUnreadable && (!clue || isOpen(clue));
+  // A check-in has nothing to keep but the position that has missed.
+  const isMissedPlace = isMiss(entry) && !entry.guess.answer && !entry.guess.photo;
+  const mayResend = phase === 'playing' && !isMove(entry) && !isUnreadable && !isMissedPlace && (!clue || isOpen(clue));
   return (
     <li className="guess stack tight">
       <Summary
