@@ -33,11 +33,11 @@ func TestBaselineFeatures(t *testing.T) {
 	backup := filepath.Join(t.TempDir(), "pending.backup")
 	c.mustCLI("backup", "create", backup)
 	restored := b.restoreWithOld(backup)
-	want.compare(restored, everyPath, "version", "restored_at")
+	want.compare(restored, everyPath, addedField, "version", "restored_at")
 	restored.Terminate(0)
 
 	u.replace(b.old, 0, 1, 2)
-	want.compare(c, everyPath)
+	want.compare(c, everyPath, addedField)
 
 	u.replace(b.newer, 2, 1, 0)
 	c.mustCLI("operator", "finalize")
@@ -65,6 +65,9 @@ func (b *baselineRun) useFeatures(id string, finalized bool) (reads []string) {
 	}
 	return reads
 }
+
+// addedField is in the responses about a hunt, and the baseline lacks it.
+const addedField = "defaults"
 
 // addedSettings are the settings of a hunt that the baseline lacks, each with its name in the rejection.
 var addedSettings = []struct{ feature, settings string }{
