@@ -239,7 +239,7 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 		spare := slices.IndexFunc([]int{0, 1, 2, 3}, func(i int) bool { return s.group(i) == nil })
 		lead, others := s.leader()
 		newcomer := s.NodeAt(spare).ID()
-		s.nodes[spare].disk.Slow(5 * time.Second)
+		s.nodes[spare].disk.Slow(4 * time.Second) // a write with two syncs must not count as hung
 		s.Kill([]int{others[0]}, false)
 		s.until("the table assigns a replica to the spare node", func() bool {
 			return hasTarget(s.NodeAt(lead).Meta.State(), newcomer)

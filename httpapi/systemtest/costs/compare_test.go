@@ -61,7 +61,7 @@ func TestComparisonOfManyTeams(t *testing.T) {
 		// Beyond the limit the effect is unknown, unless a team's own row shows that there is none.
 		forTeams("/teams:batch", players, standings.MaxComparedTeams, `{"id":"p%d","name":"P"}`)
 		want(edit, "too large to compare")
-		want(request{"PATCH", h.path("/teams/p2000"), apitest.Organizer,
-			`{"time_limit":"1h","starts_at":"2100-01-01T00:00:00Z"}`}, `"id":"p2000"`)
+		const ownLimit = `{"time_limit":"1h","starts_at":"2100-01-01T00:00:00Z"}`
+		want(request{"PATCH", h.path("/teams/p2000"), apitest.Organizer, ownLimit}, `"id":"p2000"`)
 	})
 }
