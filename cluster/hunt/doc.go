@@ -7,6 +7,7 @@
 //
 //	document   a hunt's definition: its format, its validation and warnings, and the matching of answers
 //	input      validation of the texts and guesses that clients send
+//	plaintext  the bytes of users' files as text
 //	show       what a viewer sees of a team, as the types of the API
 //
 // What all services build on:

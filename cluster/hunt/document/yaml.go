@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cairn/cluster/hunt/document/internal/display"
+	"cairn/cluster/hunt/plaintext"
 	"cairn/fsm/message"
 )
 
@@ -28,7 +29,7 @@ func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
 	}
 
 	var b yamlBuilder
-	for line := range strings.Lines(strings.TrimPrefix(string(data), "\ufeff")) {
+	for line := range strings.Lines(string(plaintext.Unicode(data))) {
 		b.lines = append(b.lines, []rune(line))
 	}
 	var root node

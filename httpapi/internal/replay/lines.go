@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/plaintext"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
@@ -42,24 +43,19 @@ type Reader struct {
 }
 
 // NewReader reads NDJSON, which may be gzipped. It detects gzip by content, because standard input
-// has no file name, and it skips a byte order mark.
+// has no file name.
 func NewReader(r io.Reader) (*Reader, error) {
-	in := bufio.NewReaderSize(r, MaxLine+2) // the longest line and its CRLF
-	if magic, _ := in.Peek(2); bytes.Equal(magic, []byte{0x1f, 0x8b}) {
-		unzipped, err := gzip.NewReader(in)
+	raw := bufio.NewReader(r)
+	r = raw
+	if magic, _ := raw.Peek(2); bytes.Equal(magic, []byte{0x1f, 0x8b}) {
+		unzipped, err := gzip.NewReader(raw)
 		if err != nil {
 			return nil, fmt.Errorf("read gzip: %w", err)
 		}
-		in = bufio.NewReaderSize(unzipped, MaxLine+2)
+		r = unzipped
 	}
-
-	if start, _ := in.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
-		in.Discard(len(byteOrderMark)) // cannot fail after Peek
-	}
-	return &Reader{in: in}, nil
+	return &Reader{in: bufio.NewReaderSize(plaintext.UnicodeReader(r), MaxLine+2)}, nil // the longest line and its CRLF
 }
-
-const byteOrderMark = "\ufeff"
 
 // Next returns the next line, or io.EOF at the end. Reading can continue after a *LineError, but
 // not after any other error.

@@ -14,6 +14,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/internal/display"
+	"cairn/cluster/hunt/plaintext"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 )
@@ -159,13 +160,12 @@ func Import(ctx context.Context, d *document.Document, file []byte) (*Imported, 
 
 // openTexts reads the first row, and returns the columns after the key: languages, and perhaps statusColumn.
 func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
-	if !utf8.Valid(file) {
+	if file = plaintext.Unicode(file); !utf8.Valid(file) {
 		return nil, nil, fsm.Errorf(fsm.Invalid, `the file is in another format; save it as "CSV UTF-8"`)
 	}
 
 	// Spreadsheets separate cells by commas, semicolons or tabs. The first of these in the file follows the heading
 	// of the first column.
-	file = bytes.TrimPrefix(file, []byte(byteOrderMark))
 	rows = csv.NewReader(bytes.NewReader(file))
 	if i := bytes.IndexAny(file, ",;\t"); i >= 0 {
 		rows.Comma = rune(file[i])

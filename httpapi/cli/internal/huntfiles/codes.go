@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/plaintext"
 	"cairn/fsm/message"
 )
 
@@ -76,9 +77,8 @@ func readCodes(dir fs.FS, name string) ([]string, error) {
 	}
 
 	var codes []string
-	lines := map[string]int{}                          // the line number of each code
-	text := strings.TrimPrefix(string(data), "\ufeff") // spreadsheets write a byte order mark
-	for i, line := range strings.Split(text, "\n") {
+	lines := map[string]int{} // the line number of each code
+	for i, line := range strings.Split(string(plaintext.Unicode(data)), "\n") {
 		code := strings.TrimSpace(line)
 		switch {
 		case code == "":

@@ -1,7 +1,6 @@
 package organizer
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/lint"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/plaintext"
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/shell"
 	"cairn/fsm"
@@ -357,7 +357,7 @@ func readEdit(
 	if err != nil {
 		return nil, nil, err
 	}
-	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
+	data = plaintext.Unicode(data)
 	parse := document.ParseDraftYAML
 	ext := strings.ToLower(filepath.Ext(path))
 	if ext == ".json" || (ext == "" && document.LooksLikeJSON(data)) {

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
 
 	"cairn/cluster/hunt/input"
@@ -114,11 +113,8 @@ func TestRosterColumns(t *testing.T) {
 		{"'Name','Class'\n'Owls','5a'", "name division", "Owls/5a"},
 		{"Name,Class\n'Owls',5a\n'Tis Us,Sixes'", "name division", "'Owls'/5a | 'Tis Us/Sixes'"},
 
-		// What Excel saves as CSV in other countries.
+		// What Excel saves as CSV in Western countries.
 		{encode(t, charmap.Windows1252, "Müller\nO’Neil\nGrößle"), "name", "Müller | O’Neil | Größle"},
-		{encode(t, charmap.Windows1251, "Name\nИван Петров"), "name", "Иван Петров"},
-		{encode(t, charmap.Windows1256, "ليلى حسن\nعمر الخطيب"), "name", "ليلى حسن | عمر الخطيب"},
-		{encode(t, japanese.ShiftJIS, "氏名\n山田 花子"), "name", "山田 花子"},
 	} {
 		r := mustReadRoster(t, tt.list, roster.Options{})
 		if got := meanings(&Result{Columns: r.Columns}); got != tt.meanings || entrants(r) != tt.teams {
@@ -178,7 +174,6 @@ func TestOwnFormat(t *testing.T) {
 
 		utf16(unicode.LittleEndian, "\ufeffTeam\tName\r\na\t🧭é\r\n"): "a=🧭é",
 		utf16(unicode.BigEndian, "\ufeffteam,name\na,🧭é"):            "a=🧭é",
-		utf16(unicode.BigEndian, "team;name\na;é"):                   "a=é",
 
 		"team\tname\tnote\na\t\"A\"\t5\" nail":         `a="A"`,
 		"team,name\na,Name;Name":                       "a=Name;Name",

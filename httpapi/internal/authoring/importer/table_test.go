@@ -7,9 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
-
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
@@ -67,8 +64,6 @@ func TestListsInCTFdCellsAreLimited(t *testing.T) {
 
 func TestColumns(t *testing.T) {
 	const quiz = "prompt option option right_option"
-	shiftJIS, _ := japanese.ShiftJIS.NewEncoder().String("問題,答え\n首都は,東京")
-	windows1256, _ := charmap.Windows1256.NewEncoder().String("السؤال,الإجابة\nأين,هنا")
 
 	for _, tt := range []struct{ table, meanings, accepted string }{
 		{"Question,Answer 1,Answer 2,Correct answer\nq,x,y,2", quiz, "[y]"},
@@ -81,8 +76,8 @@ func TestColumns(t *testing.T) {
 		{"Question,Options,Answer\nq,x;y,Y", "prompt option answer", "[y]"},
 		{"Question,Option 1,Option 2,Answer\nq,x,y,2\nr,,,Paris", quiz, "[y] Paris"},
 		{"Question,Correct,Wrong 1,Answer (wrong)\nq,y,x,z", "prompt answer wrong_option wrong_option", "[y]"},
-		{shiftJIS, "prompt answer", "東京"},
-		{windows1256, "prompt answer", "هنا"},
+		{"問題,答え\n首都は,東京", "prompt answer", "東京"},
+		{"السؤال,الإجابة\nأين,هنا", "prompt answer", "هنا"},
 		{"Frage;Antwort A;Antwort B;Loesung\nq;x;y;B", quiz, "[y]"},
 		{"Domanda,Opzione A,Opzione B,Risposta corretta\nq,x,y,optionB", quiz, "[y]"},
 

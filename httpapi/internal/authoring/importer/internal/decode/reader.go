@@ -3,7 +3,10 @@ package decode
 import (
 	"context"
 	"errors"
+	"regexp"
+	"strings"
 
+	"cairn/cluster/hunt/plaintext"
 	"cairn/fsm"
 )
 
@@ -26,6 +29,23 @@ type Reader struct {
 // NewReader returns a reader that stops when ctx ends.
 func NewReader(ctx context.Context) *Reader {
 	return &Reader{Ctx: ctx, Notes: Notes{index: map[subject]*group{}}}
+}
+
+// xmlEncoding matches the declaration of an encoding in XML. Programs declare UTF-8 and UTF-16 whatever they write.
+var xmlEncoding = regexp.MustCompile(`^(?:\s*<\?xml[^>]{0,100}encoding=["']([^uU"'][\w.:-]+))?`)
+
+// DecodeText converts a file to UTF-8, with a note if letters may have changed.
+func (rd *Reader) DecodeText(data []byte) string {
+	declared := string(xmlEncoding.FindSubmatch(data)[1])
+	text, encoding := plaintext.Decode(data, declared)
+	if encoding == "windows-1252" && declared == "" && len(text) != len(data) {
+		rd.Notes.Add(WholeSource, "the text is not UTF-8, and was read as %s; "+
+			"if letters look wrong, save the file as UTF-8", Named("Windows-1252"))
+	} else if strings.Contains(text, "�") {
+		rd.Notes.Add(WholeSource, "the text is not valid UTF-8, so some characters were replaced with �; "+
+			"check them, or save the file as UTF-8")
+	}
+	return text
 }
 
 // Invalid returns an error of the kind Invalid.
