@@ -72,10 +72,17 @@ export class Cluster {
     if (nodes > 1) await expect.poll(() => this.toleratesFailure(), { ...STARTING, intervals: [250] }).toBe(true);
   }
 
+  /** Returns what each node has logged, by the node's name. */
+  logs(): Record<string, string> {
+    return Object.fromEntries(
+      this.nodes.map(({ name }) => [name, readFileSync(join(this.dir, `${name}.log`), 'utf8')]),
+    );
+  }
+
   async stop(): Promise<void> {
     this.proxy.close();
     await Promise.all(this.nodes.map((node) => this.kill(node.http)));
-    const logs = this.nodes.map((node) => readFileSync(join(this.dir, `${node.name}.log`), 'utf8'));
+    const logs = Object.values(this.logs());
     rmSync(this.dir, { recursive: true, force: true });
 
     // The pages fail over to another node, so a test could pass although a node has crashed.

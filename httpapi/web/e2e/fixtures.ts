@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { test as base, chromium, expect, type BrowserContextOptions } from '@playwright/test';
 import { Camera } from './camera';
 import { Cluster, type ClusterOptions } from './cluster';
@@ -44,11 +45,14 @@ export const test = base.extend<Fixtures, { camera: Camera }>({
 
   clusterOptions: [{}, { option: true }],
 
-  cluster: async ({ clusterOptions }, use) => {
+  cluster: async ({ clusterOptions }, use, info) => {
     const cluster = new Cluster(clusterOptions);
     try {
       await cluster.start();
       await use(cluster);
+      if (info.errors.length > 0) {
+        for (const [name, log] of Object.entries(cluster.logs())) writeFileSync(info.outputPath(`${name}.log`), log);
+      }
     } finally {
       await cluster.stop();
     }
