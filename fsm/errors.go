@@ -35,6 +35,8 @@ const (
 	ReasonInTrash        Reason = "in_trash"        // NotFound: the caller can restore the hunt
 	ReasonChangesResults Reason = "changes_results" // Conflict: a change of the results needs a confirmation
 	ReasonStartClock     Reason = "start_clock"     // HuntNotOpen: the team must start its own clock first
+
+	ReasonUnconfirmedClues Reason = "unconfirmed_clues" // Conflict: an open hunt would have clues with the field review
 )
 
 func (e *Error) Error() string { return e.Msg }

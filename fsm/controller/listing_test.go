@@ -52,3 +52,20 @@ func TestListings(t *testing.T) {
 		t.Errorf("the hunts before the third: %+v", older)
 	}
 }
+
+// The editor checks this too, but an import can be committed between its check and its command.
+func TestUnconfirmedHuntIsNotOpened(t *testing.T) {
+	m := bootstrapped(t)
+	hash := sha256.Sum256([]byte("a document"))
+	marked := catalog.Listing{Unconfirmed: true}
+	apply(t, m, &catalog.CreateHunt{Now: 2, Hunt: "h", Hash: hash, File: smallFile, State: "draft", Listing: marked})
+
+	wantKind(t, apply(t, m, &catalog.SetHuntState{Now: 3, Hunt: "h", State: "open"}), fsm.Conflict)
+	wantKind(t, apply(t, m, &catalog.SetHuntState{Now: 3, Hunt: "h", State: "paused"}), fsm.Conflict)
+
+	apply(t, m, &catalog.PutHunt{Now: 4, Hunt: "h", IfVersion: 1, Hash: hash})
+	apply(t, m, &catalog.SetHuntState{Now: 5, Hunt: "h", State: "open"})
+	if h, _ := m.State().Hunt("h"); h.State != "open" {
+		t.Errorf("the confirmed hunt is %s", h.State)
+	}
+}

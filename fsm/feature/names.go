@@ -14,11 +14,12 @@ var gated = map[string][]string{
 	"a deleted clue that keeps its share of the total": {"rules.Clue.DeletedAt"},
 	"a clue that counts from an edit":                  {"rules.Clue.Released", "state.gate.Released"},
 
-	"a miss that costs nothing":       {"game.Match"},
-	"taking back a photo":             {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
-	"a reason for a change of a team": {"game.patched.reason"},
-	"a corrected key":                 {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
-	"replacing a decision":            {"game.Decide.Replaces"},
+	"a miss that costs nothing":        {"game.Match"},
+	"taking back a photo":              {"game.WithdrawPhoto", "game.photoWithdrawn", "game.submitted.hidden"},
+	"a reason for a change of a team":  {"game.patched.reason"},
+	"a corrected key":                  {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
+	"a mark that needs a confirmation": {"catalog.Listing.Unconfirmed"},
+	"replacing a decision":             {"game.Decide.Replaces"},
 
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
 	"keeping the date of an erasure": {

@@ -67,13 +67,21 @@ const (
 	petRow     = "Which pet purrs?,cat\n"
 )
 
-func TestChoiceWithoutAKeyDoesNotStartUnnoticed(t *testing.T) {
+func TestMarkedRowsAreConfirmedBeforeOpening(t *testing.T) {
 	const list = "1. Which is a fish?\na) Cod\nb) Cow\n2. Capital of Peru?\nAnswer: Lima\n"
-	const warning = "players cannot answer 1 clue: row-"
 	h := newImportedHunt(t, list)
-	h.run(0, "api getHunt -f hunt=q", `"state":"draft"`)
-	h.run(0, "hunt import -o json "+h.file(list), `"state": ?"draft".*`+warning)
-	h.run(0, "hunt open q", "Hunt q is open.*"+warning)
+	h.run(0, "hunt import -o json "+h.file(list), `"state": ?"draft".*cairn hunt confirm`)
+	h.run(command.ExitRejected, "hunt open q", `row-\w+ "Which is a fish.*cairn hunt confirm`)
+
+	h.run(0, "hunt confirm q", "Confirmed 0 clues; 1 left.*Which is a fish.*No answer was found")
+	h.run(command.ExitNotFound, "hunt confirm q typo", "no clue typo")
+	h.run(0, "hunt confirm q --all", "Confirmed 1 clue; 0 left")
+	h.run(0, "hunt open q", `^Hunt q is open\.\n$`)
+
+	// An import into the open hunt adds a marked row only with a confirmation.
+	into := "hunt import --into q " + h.file(list+"3. Capital of Chad?\n")
+	h.run(command.ExitRejected, into, "Capital of Chad.*--force")
+	h.run(0, into+" --force", "added.*open")
 
 	// Without the mark, staff are meant to award the clue.
 	newImportedHunt(t, list, "review: no_answer", "").run(0, "hunt open q", `^Hunt q is open\.\n$`)

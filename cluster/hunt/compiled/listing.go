@@ -25,7 +25,13 @@ func searchedTitle(title string) string {
 // ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads.
 func ListingOf(cipher *atrest.Cipher, doc *document.Document, codeHash uint32) catalog.Listing {
 	sealed := cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
-	return catalog.Listing{Public: doc.Public, Title: sealed, Starts: doc.StartsAt, CodeHash: codeHash}
+	return catalog.Listing{
+		Public:      doc.Public,
+		Title:       sealed,
+		Starts:      doc.StartsAt,
+		CodeHash:    codeHash,
+		Unconfirmed: len(doc.UnconfirmedClues()) > 0,
+	}
 }
 
 // isFoundByCode reports whether the registration code alone leads players to a hunt. It must be a generated one,

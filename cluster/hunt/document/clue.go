@@ -74,8 +74,10 @@ type Clue struct {
 	Tags []string `field:"tags" as:"title" items:"32" use:"service"`
 	// Up to 4 KiB of any data for your own apps. Teams can read it.
 	Meta string `field:"meta" as:"json" use:"service"`
-	// Why an import asks the organizer to look at the clue. Remove it afterward. It has no effect on play.
+	// Why an import asks the organizer to look at the clue. Remove it to confirm the clue, or the hunt cannot open.
 	Review string `field:"review" as:"review" use:"service"`
+	// The server sets it beside review, except for a mark that version 2.1 has stored, which counts as confirmed.
+	Unconfirmed bool `field:"unconfirmed" use:"service" level:"7"`
 
 	settings []setting // see fill.go
 }

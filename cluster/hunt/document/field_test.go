@@ -135,7 +135,7 @@ func TestFieldsAreDocumentedAndCompiled(t *testing.T) {
 		inTable := d.use != "" && strings.Contains(reference, "| `"+d.name+": ")
 		switch {
 		case d.name == "part_id", d.name == "center", d.parent.Name() == "Point": // the server sets them
-		case d.name == "review" && d.parent.Name() == "Clue": // likewise; an example would have its warning
+		case (d.name == "review" || d.name == "unconfirmed") && d.parent.Name() == "Clue": // likewise; it would warn
 		case strings.HasPrefix(d.parent.Name(), "Deleted"): // likewise
 		case !documented[d.field] && !inTable:
 			t.Errorf("%v is in no example of docs/organize/hunt-file.md", d)

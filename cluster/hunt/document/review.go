@@ -1,11 +1,6 @@
 package document
 
-import (
-	"slices"
-
-	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/message"
-)
+import "cairn/fsm/message"
 
 // The values of Clue.Review: why an import is not sure of a clue.
 const (
@@ -23,11 +18,30 @@ func init() {
 	}))
 }
 
-// LacksAnswer reports whether players have no way to answer the clue. An import leaves a row without an answer to
-// staff, and marks it. Without a mark, the organizer has chosen that staff award the clue.
-func (c *Clue) LacksAnswer() bool {
-	isForPlayers := func(a answer.Answer) bool { return a.Kind != answer.Staff }
-	return c.Review != "" && !slices.ContainsFunc(c.Answers, isForPlayers)
+// TrackReviews sets Clue.Unconfirmed in a document that a client has sent. previous is the version that it replaces, or
+// nil. Every mark is unconfirmed, unless previous has it as confirmed: version 2.1 played marked clues, so the marks
+// that it has stored must not keep a hunt from being opened, edited or repeated. canStore is false until
+// an upgrade from that version is finalized.
+func (d *Document) TrackReviews(previous *Document, canStore bool) {
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		var old *Clue
+		if previous != nil {
+			old = previous.Clue(c.ID)
+		}
+		wasConfirmed := old != nil && old.Review == c.Review && !old.Unconfirmed
+		c.Unconfirmed = canStore && c.Review != "" && (c.Unconfirmed || !wasConfirmed)
+	}
+}
+
+// UnconfirmedClues returns the clues whose marks keep the hunt from opening.
+func (d *Document) UnconfirmedClues() (clues []*Clue) {
+	for i := range d.Clues {
+		if c := &d.Clues[i]; c.Unconfirmed && c.Review != "" {
+			clues = append(clues, c)
+		}
+	}
+	return clues
 }
 
 // ExplainReview returns a sentence for the organizer about a value of Clue.Review. It is empty for any other value.

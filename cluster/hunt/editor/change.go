@@ -71,7 +71,11 @@ func (e *Editor) put(
 		return nil, err
 	}
 
+	// A change of the state raises the version, so the edit fails if the hunt is opened after this check.
 	doc := p.doc
+	if err := checkReviews(entry.State, doc); err != nil && entry.Version == ifVersion {
+		return nil, err
+	}
 	if err := e.checkSchedule(ctx, act, id, "", doc); err != nil {
 		return nil, err
 	}
@@ -247,10 +251,14 @@ func (e *Editor) SetFreeze(
 func (e *Editor) Change(
 	ctx context.Context, act audit.Act, id fsm.HuntID, cmd controller.Command,
 ) (*compiled.Hunt, error) {
-	if _, err := e.cache.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
+	current, err := e.cache.Load(ctx, fsm.HuntRef{ID: id})
+	if err != nil {
 		return nil, err
 	}
 	if set, ok := cmd.(*catalog.SetHuntState); ok {
+		if err := checkReviews(set.State, current.Document); err != nil {
+			return nil, err
+		}
 		if err := e.checkSchedule(ctx, act, id, set.State, nil); err != nil {
 			return nil, err
 		}

@@ -117,7 +117,14 @@ func (e *Editor) create(
 		return nil, false, err
 	}
 
-	doc := p.doc
+	// The state in an archive's document is the one with which its hunt was created, maybe long before an import.
+	doc, state := p.doc, p.doc.State
+	if err := checkReviews(state, doc); err != nil && from.provenance == fromArchive {
+		state = "draft"
+	} else if err != nil {
+		return nil, false, err
+	}
+
 	res, err := e.store(ctx, act, doc.ID, p.Stored, nil, func(stored storedDocument) controller.Command {
 		cmd := &catalog.CreateHunt{
 			Now:       e.meta.Now(),
@@ -125,7 +132,7 @@ func (e *Editor) create(
 			Hash:      stored.hash,
 			File:      stored.file,
 			Salt:      p.salt,
-			State:     doc.State,
+			State:     state,
 			Creator:   creator(act),
 			Spread:    e.spread,
 			RunKey:    from.runKey,

@@ -161,6 +161,9 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	doc.DropStaleMarks(previous)
+	if in.Provenance == fromClient {
+		doc.TrackReviews(previous, in.Level >= unconfirmedLevel)
+	}
 
 	mayHavePlay := previous != nil && (in.HasTeams == nil || *in.HasTeams)
 	var renamed bool
@@ -236,6 +239,9 @@ func (in *completeInput) parse(ctx context.Context) (*document.Document, error) 
 
 // latestDefaultsLevel is the feature level from which a hunt can store document.LatestDefaults.
 const latestDefaultsLevel feature.Level = 7
+
+// unconfirmedLevel is the feature level from which a hunt can store document.Clue.Unconfirmed.
+const unconfirmedLevel feature.Level = 7
 
 // dateEdit records in doc when this edit has deleted or released clues. The teams that come afterwards depend on those
 // times, and neither a partition without teams nor an archive has the earlier versions.

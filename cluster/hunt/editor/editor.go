@@ -5,7 +5,7 @@
 //  1. Prepare: a worker parses the posted document, and fills in generated values such as codes (draft.go).
 //  2. Check: the hunt must fit into its budget (budget.go), take no scans from another run (run.go), share no voucher
 //     with another run (vouchers.go), alter no result without a confirmation (confirm.go), and take no prize from
-//     its winner (prizes.go).
+//     its winner (prizes.go). An open hunt must have no clue that awaits a review (review.go).
 //  3. Commit: the encrypted document is stored, and the controller records the new version (commit.go).
 //  4. Publish: the leader of each of the hunt's partitions installs that version ([Editor.Publish]).
 //  5. Rejudge: if the edit corrects a key that was wrong, the past guesses are judged again (keys.go).

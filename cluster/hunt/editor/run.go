@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
 )
 
 // NewRun describes the next run of a hunt.
@@ -100,9 +101,6 @@ func periodOf(startsAt, endsAt, now fsm.Time) period {
 func (p period) contains(q period) bool { return p.from <= q.from && q.until <= p.until }
 func (p period) overlaps(q period) bool { return max(p.from, q.from) < min(p.until, q.until) }
 
-// receivesScans reports whether a run in some state does so during its period.
-func receivesScans(state string) bool { return state != "draft" && state != "closed" }
-
 // organizesOneHunt reports whether an actor's token is for a single hunt.
 func organizesOneHunt(st *controller.State, actor audit.Actor) bool {
 	if token, stored := st.Token(actor.Token); stored {
@@ -130,8 +128,8 @@ func (e *Editor) checkSchedule(
 
 	now := e.meta.Now()
 	wanted := periodOf(sum.StartsAt, sum.EndsAt, now)
-	wasOpen := receivesScans(entry.State) && !entry.InTrash()
-	gainsTime := !wasOpen && receivesScans(cmp.Or(state, entry.State))
+	wasOpen := catalog.IsUnderWay(entry.State) && !entry.InTrash()
+	gainsTime := !wasOpen && catalog.IsUnderWay(cmp.Or(state, entry.State))
 	if doc != nil {
 		// The schedule of a draft is checked too, because a concurrent request may be opening it.
 		edited := periodOf(doc.StartsAt, doc.EndsAt, now)

@@ -29,7 +29,8 @@ type Problem struct {
 	// Reason distinguishes a few errors from the others with their code: starting (the node has not started yet),
 	// admin_address (the node serves this only at its admin address), upgrade_pending (a feature cannot be used until
 	// an upgrade is finalized), changes_results (the request needs confirm=true), start_clock (the team must call
-	// startClock first) and in_trash (the hunt's organizers can restore it). Later versions may add reasons.
+	// startClock first), unconfirmed_clues (an open hunt would have clues with the field review) and in_trash (the
+	// hunt's organizers can restore it). Later versions may add reasons.
 	Reason string `json:"reason,omitempty"`
 	// Results is present with the reason changes_results.
 	Results *ResultsChange `json:"results,omitempty"`

@@ -256,6 +256,11 @@ func (c *SetHuntState) apply(t *Tx) Result {
 	if old.InTrash() {
 		return rejected(errInTrash(old.ID))
 	}
+	if old.Listing.Unconfirmed && IsUnderWay(c.State) {
+		return rejected(&fsm.Error{
+			Kind: fsm.Conflict, Reason: fsm.ReasonUnconfirmedClues, Msg: "the hunt has clues that an import has marked",
+		})
+	}
 
 	h := *old
 	if len(c.Pauses) > 0 {
@@ -280,6 +285,9 @@ func (c *SetHuntState) apply(t *Tx) Result {
 	t.storeHunt(&h)
 	return huntResult(&h, true)
 }
+
+// IsUnderWay reports whether a hunt in some state is open or paused.
+func IsUnderWay(state string) bool { return state != "draft" && state != "closed" }
 
 // EditPauses adds a past interval to a hunt's pauses, or removes it from them. It increments the version unless
 // that changes nothing.

@@ -25,6 +25,9 @@ type Listing struct {
 	// for a code that was generated for another series, and 0 for any other. Version 2.0.0 stores the hash of every
 	// generated code while registration is open, and otherwise 0.
 	CodeHash uint32 `cbor:"3,keyasint,omitempty"`
+	// Unconfirmed means that the organizer has yet to confirm a clue that an import has marked. No list uses it. It keeps
+	// the hunt from being opened, also by a request that is concurrent with the import.
+	Unconfirmed bool `cbor:"129,keyasint,omitempty" level:"7"`
 }
 
 // ForeignCode is the Listing.CodeHash of a hunt whose registration code was copied from another series.
@@ -33,7 +36,8 @@ const ForeignCode = 1
 func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle }
 
 func (l Listing) clone() Listing {
-	return Listing{l.Public, slices.Clone(l.Title), l.Starts, l.CodeHash}
+	l.Title = slices.Clone(l.Title)
+	return l
 }
 
 var errListing = fsm.Errorf(fsm.Invalid, "the hunt's listing is not valid")

@@ -21,6 +21,7 @@ var excluded = map[string]string{
 	"Hunt.claims_accepted":       setByServer,
 	"Hunt.deleted_clues":         setByServer,
 	"Clue.deleted_choices":       setByServer,
+	"Clue.unconfirmed":           setByServer,
 	"Clue.released":              setByServer,
 	"Clue.choices.reworded":      "it describes one edit, and is not stored",
 	"Hunt.outdated_translations": setByServer,

@@ -19,7 +19,7 @@ import (
 
 func huntCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("hunt", "Create, change and list hunts", command.GroupHunt,
-		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a),
+		huntCreate(a), huntList(a), huntShow(a), huntUpdate(a), huntConfirm(a),
 		huntState(a,
 			"draft", "draft", "Make a hunt a draft: clues are hidden, and recorded play is kept"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
@@ -166,9 +166,6 @@ func huntState(a *command.App, verb, state, short string) *cobra.Command {
 				"or with \"cairn api sendNotice -f hunt=%s -f text=TEXT\".\n", h.ID)
 		}
 		printWarnings(a, h.Warnings)
-		if doc, err := document.ParseStored(h.Document); err == nil && state == "open" {
-			warnUnanswerable(a, doc)
-		}
 		return nil
 	}
 	return c.Print(func(p *term.Page, h *rest.Hunt) { p.Printf("Hunt %s is %s.\n", h.ID, describeState(h)) })
@@ -178,22 +175,6 @@ func printWarnings(a *command.App, warnings []rest.FieldError) {
 	for _, w := range warnings {
 		fmt.Fprintf(a.Stderr, "warning: %s: %s\n", term.Printable(w.Path), term.Printable(w.Detail))
 	}
-}
-
-// warnUnanswerable names the clues that players cannot answer, and reports whether there are any.
-func warnUnanswerable(a *command.App, doc *document.Document) bool {
-	var ids []string
-	for i := range doc.Clues {
-		if c := &doc.Clues[i]; c.LacksAnswer() {
-			ids = append(ids, string(c.ID))
-		}
-	}
-	if len(ids) > 0 {
-		fmt.Fprintf(a.Stderr, "warning: players cannot answer %s: %s. Add the answers to the source and import it "+
-			"again, or remove the field review if staff are to award the points.\n",
-			term.Count(len(ids), "clue"), strings.Join(ids, ", "))
-	}
-	return len(ids) > 0
 }
 
 // describeState returns a hunt's state with its schedule, which makes time zone mistakes visible.

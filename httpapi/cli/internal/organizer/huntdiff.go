@@ -151,7 +151,8 @@ func listDifferences(field string, before, after, deletedClues map[string]map[st
 
 func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
 	for _, k := range slices.Sorted(maps.Keys(union(a, b))) {
-		if !bytes.Equal(a[k], b[k]) && k != "deleted_choices" && k != "released" { // the server maintains these
+		isSetByServer := k == "deleted_choices" || k == "released" || k == "unconfirmed"
+		if !bytes.Equal(a[k], b[k]) && !isSetByServer {
 			out = append(out, k)
 		}
 	}

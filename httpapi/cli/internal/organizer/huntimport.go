@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -49,12 +50,11 @@ directory may be given as a zip archive, and - is standard input.
 
 For a list, stderr shows what each line was read as, such as a task, an option or an answer.
 For a list or a table, it shows what each row became. A row that may have been misread
-gets the field review, of which validation warns until you remove it. --occasion selects the
+gets the field review, and the hunt cannot open until you remove it. --occasion selects the
 hunt's defaults, and --making what a row without an answer becomes.
 
-A table whose headers are all known, as in the templates of Kahoot, Blooket and Quizizz, is
-read at once. For any other, the command prints the columns and fails, until --columns and
---header-row say what they are.
+A column with an unknown header is left out. If it may hold the tasks or the answers, the
+command prints the columns and fails, until --columns and --header-row say what they are.
 
 The hunt file goes to stdout, and everything that could not be carried over is listed on
 stderr. A note names up to 10 items, and all of them with -o json. Attachments and pictures
@@ -67,7 +67,8 @@ keep their play in rows that were moved, corrected, renamed or restored. The com
 
   - whether a row or a right option in other words is a correction; --changed answers;
   - before it removes a clue that the source lacks; --missing answers;
-  - before it imports a row that may have been misread; --force answers;
+  - before it imports a row that may have been misread; --force answers. In an open hunt,
+    that also confirms the row;
   - before it changes results, or takes clues from teams; --yes answers;
   - whether a key was wrong or has changed, if past guesses depend on that; --revoke or
     --yes answers.
@@ -200,12 +201,10 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	for _, c := range r.Columns {
 		fmt.Fprintln(a.Stderr, term.Printable(describeColumn(c)))
 	}
-	unsure := 0
 	for _, row := range r.Rows {
 		fmt.Fprintln(a.Stderr, term.Printable(describeRow(row)))
 		if row.Unsure != "" {
 			fmt.Fprintf(a.Stderr, "  unsure: %s\n", row.Unsure)
-			unsure++
 		}
 	}
 	printNotes(a, r.Notes)
@@ -218,8 +217,9 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	if r.Making != "" && flags.options.Making+flags.options.Occasion == "" {
 		summary += fmt.Sprintf(" The rows suggest --making %s, which was used.", r.Making)
 	}
-	if unsure > 0 {
-		summary += fmt.Sprintf(" Check %s with the field review.", term.Count(unsure, "clue"))
+	if n := countMarks(r.Document); n > 0 {
+		summary += fmt.Sprintf(` Check %s with the field review. The hunt is a draft that cannot open until you `+
+			`remove that field, in the file or with "cairn hunt confirm".`, term.Count(n, "clue"))
 	}
 	files := term.Count(len(r.Files), "file")
 	to := filepath.Join(flags.dir, "files")
@@ -235,18 +235,21 @@ func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
 	}
 	fmt.Fprintln(a.Stderr, summary)
 
-	// Otherwise "hunt create" would start the hunt.
-	if warnUnanswerable(a, r.Document) {
-		r.Document.State = "draft"
-		fmt.Fprintln(a.Stderr, `The hunt is therefore a draft, which needs "cairn hunt open".`)
-	}
-
 	if a.WantsJSON() {
 		body.Document = r.Document.JSON()
 		return a.PrintJSON(body)
 	}
 	_, err := a.Stdout.Write(r.Document.YAML())
 	return err
+}
+
+func countMarks(doc *document.Document) (n int) {
+	for i := range doc.Clues {
+		if doc.Clues[i].Review != "" {
+			n++
+		}
+	}
+	return n
 }
 
 // printNotes prints the notes of an import of clues or teams on stderr.

@@ -7,7 +7,9 @@ import (
 	"os"
 	"slices"
 
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/huntfiles"
 	"cairn/httpapi/cli/internal/term"
@@ -71,8 +73,14 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if len(merged.Changes) == 0 && !flags.revoke { // with it, the command may complete an interrupted correction
 		return printMerge(a, hunt, merged, false)
 	}
-	if reportMisread(a, imported.Rows, merged) && !flags.force && !a.Ask("Import these rows as they were read?") {
+	misread := reportMisread(a, imported.Rows, merged)
+	if len(misread) > 0 && !flags.force && !a.Ask("Import these rows as they were read?") {
 		return fsm.Errorf(fsm.Conflict, "nothing was changed; check these rows, then add --columns or --force")
+	}
+	if catalog.IsUnderWay(hunt.State) { // a draft keeps the marks for a closer look
+		for _, clue := range misread {
+			clue.Review, clue.Unconfirmed = "", false
+		}
 	}
 
 	if err := uploadFiles(ctx, a, c, files); err != nil {
@@ -187,17 +195,25 @@ func reportOpen(a *command.App, questions []rest.ImportQuestion) error {
 	return nil
 }
 
-// reportMisread prints the rows that change the hunt and may have been misread, and reports whether there are any.
-func reportMisread(a *command.App, rows []rest.ImportRow, merged *merge.Result) (found bool) {
-	for _, row := range rows {
-		isOfRow := func(change rest.ImportChange) bool { return change.Clue == row.Clue }
-		isMarked := row.Unsure != "" && merged.Document.Clue(row.Clue).Review != ""
-		if isMarked && slices.ContainsFunc(merged.Changes, isOfRow) {
-			fmt.Fprintf(a.Stderr, "%s\n  unsure: %s\n", term.Printable(describeRow(row)), row.Unsure)
-			found = true
+// reportMisread prints and returns the marked clues that an import changes. Only a list or a table has rows.
+func reportMisread(a *command.App, rows []rest.ImportRow, merged *merge.Result) (misread []*document.Clue) {
+	for i := range merged.Document.Clues {
+		clue := &merged.Document.Clues[i]
+		isOfClue := func(change rest.ImportChange) bool { return change.Clue == clue.ID }
+		if clue.Review == "" || !slices.ContainsFunc(merged.Changes, isOfClue) {
+			continue
+		}
+
+		line, reason := describeClue(clue), document.ExplainReview(clue.Review).Text
+		if n := slices.IndexFunc(rows, func(r rest.ImportRow) bool { return r.Clue == clue.ID }); n >= 0 {
+			line, reason = describeRow(rows[n]), rows[n].Unsure
+		}
+		if reason != "" {
+			fmt.Fprintf(a.Stderr, "%s\n  unsure: %s\n", term.Printable(line), reason)
+			misread = append(misread, clue)
 		}
 	}
-	return found
+	return misread
 }
 
 // printMerge lists the changes of an import.

@@ -27,7 +27,8 @@ func changesOf(before, after *document.Document) (changes []rest.ImportChange) {
 		fields := maps.Clone(old)
 		maps.Copy(fields, now)
 		for _, field := range slices.Sorted(maps.Keys(fields)) {
-			isListed := field != "clues" && field != "review" && !strings.HasPrefix(field, "deleted_")
+			isMark := field == "review" || field == "unconfirmed"
+			isListed := field != "clues" && !isMark && !strings.HasPrefix(field, "deleted_")
 			if isListed && encode(old[field]) != encode(now[field]) {
 				subject.Kind = Changed
 				subject.Field = field

@@ -123,6 +123,11 @@ func (m *merger) mergeClue(clue, row object, origin Origin) {
 		}
 	}
 	if content() != reviewed {
+		if row["review"] == nil {
+			delete(clue, "unconfirmed")
+		} else if row["review"] == clue["review"] { // the server would take it for the mark that it has stored
+			clue["unconfirmed"] = true
+		}
 		put(clue, "review", row["review"])
 	}
 }

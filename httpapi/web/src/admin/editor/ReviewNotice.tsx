@@ -4,23 +4,24 @@ import { Link } from '../../ui/router';
 import type { Hunt } from '../data';
 import { idOf } from './items';
 import type { JsonObject } from './json';
-import { cluesToReview, unanswerableClues } from './review';
+import { cluesToReview } from './review';
 
 const words = editorText.review;
 
-export const cannotStart = ({ state, document }: Hunt) =>
-  state === 'draft' && unanswerableClues((document ?? {}) as JsonObject).length > 0;
+/** Returns the clues whose marks keep a hunt from opening. The server says which they are. */
+const unconfirmedClues = ({ document }: Hunt) =>
+  cluesToReview((document ?? {}) as JsonObject).filter((clue) => clue.unconfirmed);
 
-/** Says that clues are still marked, and leads to the first. Those that prevent the start come first. */
+export const cannotStart = (hunt: Hunt) => hunt.state === 'draft' && unconfirmedClues(hunt).length > 0;
+
+/** Says that marked clues prevent the start, and leads to the first. */
 export function ReviewNotice({ hunt }: { hunt: Hunt }) {
-  const isBlocked = cannotStart(hunt);
-  const clues = (isBlocked ? unanswerableClues : cluesToReview)((hunt.document ?? {}) as JsonObject);
+  const clues = unconfirmedClues(hunt);
   if (clues.length === 0) return null;
 
   return (
-    <Callout tone={isBlocked ? 'bad' : 'warn'}>
-      {(isBlocked ? words.unanswerable : words.banner)({ n: clues.length })}{' '}
-      <Link to={`h/${hunt.id}/build?clue=${idOf(clues[0]!)}`}>{words.show}</Link>
+    <Callout tone="bad">
+      {words.banner({ n: clues.length })} <Link to={`h/${hunt.id}/build?clue=${idOf(clues[0]!)}`}>{words.show}</Link>
     </Callout>
   );
 }

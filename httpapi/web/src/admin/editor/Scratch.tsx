@@ -17,14 +17,14 @@ import { Notes, ReadingError } from '../ui/imports';
 import { ClueChoices } from './ClueChoices';
 import { ClueRows, COMMON_KINDS, kindOption } from './ClueRows';
 import { GrowingText } from './GrowingText';
-import { idOf, newId, slug } from './items';
+import { newId, slug } from './items';
 import type { JsonObject } from './json';
 import { titleOfSource, useClueList, type ClueList, type Import } from './list';
 import { asDraft, withLanguage } from './newHunt';
 import { needsPeriod, PeriodChoice, withPeriod } from './retention';
-import { unanswerableClues } from './review';
+import { isAboutPlace } from './review';
 import { asChoice } from './RowOptions';
-import { isChoice, isEmpty, type Row } from './rows';
+import { isChoice, isEmpty, isIncomplete, type Row } from './rows';
 import { addTeams, createHunt, validate } from './server';
 import { showsText, SourceSummary, SourceText } from './Sources';
 import { forgetFormDrafts, useFormDraft } from './storage';
@@ -148,7 +148,7 @@ export function Scratch(props: Props) {
       const imported = await list.read();
       const document = settings(documentOf(imported));
       if (needsPeriod(document)) throw new UserError(words.retainMissing);
-      if (!list.isReadOnly) checkAnswerable(imported, document);
+      if (!list.isReadOnly) checkRows(imported, document);
       attempt.current = { inputs, imported, document };
     }
 
@@ -272,13 +272,16 @@ export function Scratch(props: Props) {
 
 /** Returns the heading of a pasted list, or the title that a file has from its name. */
 /**
- * Throws if a clue could not be answered, and this is the last moment to say so. A party is open as soon as it is made.
- * A choice without a right option would become a task with a list, whose options must be typed again in the editor.
+ * Throws if a row must be corrected or confirmed, and this is the last moment to say so. A party is open as soon as it is
+ * made. A choice without a right option would become a task with a list, whose options must be typed again in the editor.
  */
-function checkAnswerable({ rows = [] }: Import, document: JsonObject) {
-  const unanswerable = document.state === 'open' ? unanswerableClues(document).map(idOf) : [];
-  const i = rows.findIndex(({ review, clue = '' }) => review === 'no_key' || unanswerable.includes(clue));
-  if (i >= 0) throw new UserError(words.list.unanswerable({ n: rows[i]!.line ?? i + 1 }));
+function checkRows({ rows = [] }: Import, document: JsonObject) {
+  const i = rows.findIndex(
+    ({ review }) => review === 'no_key' || (document.occasion === 'party' && review && !isAboutPlace(review)),
+  );
+  const row = rows[i];
+  if (!row) return;
+  throw new UserError((isIncomplete(row) ? words.list.unanswerable : words.list.unconfirmed)({ n: row.line ?? i + 1 }));
 }
 
 /** A street map comes from another server, so the organizer sees that choice. */

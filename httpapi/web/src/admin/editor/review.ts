@@ -22,11 +22,6 @@ export function lacksAnswer({ review, answers }: JsonObject): boolean {
   return !!review && asList(answers).every((answer) => asObject(answer).kind === 'staff');
 }
 
-/** Returns the clues that keep an occasion from starting. A hunt without an occasion only gets a warning. */
-export function unanswerableClues(document: JsonObject): JsonObject[] {
-  return document.occasion ? itemsOf(document, 'clues').filter(lacksAnswer) : [];
-}
-
 /** Reports whether a reason for a mark is about the clue's place, which only a map can show. */
 export const isAboutPlace = (reason: unknown) => reason === 'no_place' || reason === 'guessed_place';
 

@@ -3,6 +3,7 @@
 import { editor as editorText } from '../../i18n/console';
 import { idOf, mapItems, newId } from '../editor/items';
 import { asList, asObject, asText, type Json, type JsonObject, type Value } from '../editor/json';
+import { cluesToReview } from '../editor/review';
 import { cluesAt, removeStation, stationsOf } from '../editor/stations';
 
 export const isParty = (document: JsonObject) => document.occasion === 'party';
@@ -26,8 +27,8 @@ export function asParty(document: JsonObject): JsonObject {
     occasion: 'party',
 
     // Only the start slip admits a phone, so the hunt can be open, and a parent need not return to the computer. The
-    // player app starts the team's clock when it joins, which may be a day later.
-    state: 'open',
+    // player app starts the team's clock when it joins, which may be a day later. A marked clue keeps it a draft.
+    state: cluesToReview(document).length > 0 ? 'draft' : 'open',
   };
 }
 

@@ -19,37 +19,22 @@ test.each([
   expect(shown().includes('the first team to get a signal wins')).toBe(warns);
 });
 
-test('the start of a hunt says that a marked clue has not been looked at', async () => {
-  server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
-  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
-  server.allow('POST /v1/hunts:rehearse');
-  allowLivePage();
-  const hunt = oldTown({ state: 'draft' }, { clues: [{ id: 'gate', answers: ['iron'], review: 'guessed_answer' }] });
-  await openConsole('h/old-town/live', { hunt });
-
-  await press('Start now');
-
-  expect(shown()).toContain('1 clue needs a look before teams play.');
-});
-
 test.each([
-  { occasion: 'lesson', review: 'no_answer', starts: false },
-  { occasion: 'walk', review: 'unclear', starts: false },
-  { occasion: 'lesson', review: undefined, starts: true },
-  { occasion: undefined, review: 'no_answer', starts: true },
-] as const)('the occasion $occasion starts with a clue for staff that is marked $review: $starts', async (given) => {
-  const { occasion, review, starts } = given;
+  { mark: { review: 'guessed_answer', unconfirmed: true }, starts: false },
+  { mark: { review: 'guessed_answer' }, starts: true }, // as version 2.1 has stored it
+  { mark: {}, starts: true },
+] as const)('a hunt with the mark $mark starts: $starts', async ({ mark, starts }) => {
   server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
   server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
   server.allow('POST /v1/hunts:rehearse');
   allowLivePage();
-  const clues = [{ id: 'fish', answers: [{ kind: 'staff' as const }], review }];
-  await openConsole('h/old-town/live', { hunt: oldTown({ state: 'draft', occasion }, { occasion, clues }) });
+  const clues = [{ id: 'fish', answers: ['cod'], ...mark }];
+  await openConsole('h/old-town/live', { hunt: oldTown({ state: 'draft' }, { clues }) });
 
   for (const action of [/^Start now/, /^Schedule/]) {
     await press(action);
     expect(dialog().getByRole<HTMLButtonElement>('button', { name: action }).disabled).toBe(!starts);
-    expect(!!dialog().queryByText(/^Nobody can answer 1/)).toBe(!starts);
+    expect(!!dialog().queryByText(/^1 clue needs a look/)).toBe(!starts);
     await press('Cancel');
   }
 });

@@ -251,6 +251,10 @@ func (b *Builder) Finish(format string, err error) (*Result, error) {
 		return nil, err
 	}
 
+	if slices.ContainsFunc(doc.Clues, func(c document.Clue) bool { return c.Review != "" }) {
+		doc.State = "draft" // the server would not create it as an open hunt
+	}
+
 	result := &Result{
 		Format:   format,
 		Document: doc,
