@@ -35,6 +35,10 @@ func (s *Service) Patch(ctx context.Context, session *access.Session, patch game
 		return nil, err
 	}
 
+	if patch.Division != nil {
+		s.spellNewDivision(ctx, session, patch.Division)
+	}
+
 	patch.Envelope = session.Envelope("", "team.update", describePatch(&patch))
 	if err := s.checkResults(ctx, session, patch); err != nil {
 		return nil, err

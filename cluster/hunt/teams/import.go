@@ -66,6 +66,12 @@ func (im *Import) PrepareTeam(t NewTeam, key string) (*ImportedTeam, error) {
 // CreateTeams creates prepared teams, which must have different ids. If an earlier import created
 // one, the result is its current state and token: the original token may have been revoked.
 func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
+	divisions := make([]*string, len(teams))
+	for i, t := range teams {
+		divisions[i] = &t.cmd.Division
+	}
+	im.service.spellDivisions(ctx, im.session, divisions...)
+
 	act := im.session.BulkAct("import.teams", "")
 	cmds := make([]*partition.Command, len(teams))
 	for i, t := range teams {

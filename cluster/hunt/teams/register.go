@@ -148,6 +148,7 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		return nil, invalid
 	}
 
+	s.spellDivisions(ctx, session, &r.Division)
 	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if by == byOrganizer {
 		warnings := warnOwnClock(session.Hunt(), r.Kind, r.StartsAt, r.TimeLimit)
