@@ -1,6 +1,9 @@
 package httpapi
 
 import (
+	"context"
+	"io"
+
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/show"
 	"cairn/httpapi/internal/problem"
@@ -10,6 +13,7 @@ import (
 var prizeRoutes = []route{
 	bind(rest.ListPrizes, listPrizes),
 	bind(rest.ListPrizeWinners, listPrizeWinners),
+	bindWriter(rest.ExportPrizeWinners, exportPrizeWinners),
 	bind(rest.RedeemPrizeTicket, redeemPrizeTicket),
 	bind(rest.CollectPrize, collectPrize),
 	bind(rest.UnredeemPrizeTicket, unredeemPrizeTicket),
@@ -69,6 +73,56 @@ func listPrizeWinners(c *call, p rest.WinnersParams, _ rest.None) (*rest.Winners
 		out.NextPageToken = l.numberToken(uint32(list[p.PageSize-1].Number))
 	}
 	return &out, nil
+}
+
+func exportPrizeWinners(c *call, p rest.ExportWinnersParams, _ rest.None) error {
+	sheet, err := sheetOf(p.Type, p.Lang, p.BOM)
+	if err != nil {
+		return err
+	}
+	if err := c.BeginTransfer(); err != nil {
+		return err
+	}
+	c.Extend(archiveTimeout)
+
+	// readPage also reserves the memory for the page, and for the file up to its end.
+	readPage := func(after int) ([]rest.Winner, error) {
+		ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
+		defer cancel()
+		page, err := c.game.Prizes.Winners(ctx, c.session, p.Prize, uint32(after), rest.MaxPage)
+		if err != nil {
+			return nil, err
+		}
+		const winnerBytes = 1 << 10
+		memory := c.session.Hunt().Memory() + len(page)*winnerBytes + sheet.Memory(after+len(page), 0)
+		return page, c.ReserveResponse(memory)
+	}
+	page, err := readPage(0)
+	if err != nil {
+		return err
+	}
+	if err := c.game.Archives.AuditExport(c.R.Context(), c.session, "winners"); err != nil {
+		return err
+	}
+
+	winners := func(each func(*rest.Winner) error) error {
+		for {
+			for i := range page {
+				if err := each(&page[i]); err != nil {
+					return err
+				}
+			}
+			if len(page) < rest.MaxPage {
+				return nil
+			}
+			if page, err = readPage(page[len(page)-1].Number); err != nil {
+				return err
+			}
+		}
+	}
+	return c.serveSheet(sheet, string(p.Hunt)+"-"+p.Prize+"-winners", func(w io.Writer) error {
+		return sheet.WriteWinners(w, c.session.Hunt().Document, winners)
+	})
 }
 
 func redeemPrizeTicket(c *call, _ rest.HuntPath, in rest.Ticket) (*rest.Collection, error) {

@@ -4,7 +4,11 @@ import (
 	"bufio"
 	"cmp"
 	"io"
+	"regexp"
 
+	"golang.org/x/text/language"
+
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -15,23 +19,20 @@ import (
 
 const csvMedia = "text/csv; charset=utf-8; header=present"
 
-// resultFiles are the media type of each format of results, and the end of its file's name.
-var resultFiles = map[string]attachment{
-	"csv":    {media: csvMedia, name: "-results.csv"},
-	"clues":  {media: csvMedia, name: "-clues.csv"},
-	"report": {media: csvMedia, name: "-report.csv"},
-	"iof":    {media: "application/xml", name: "-results.xml"},
-}
+// resultNames are the ends of the names of the files with results, by format.
+var resultNames = map[string]string{"csv": "results", "clues": "clues", "report": "report", "iof": "results"}
+
+// notInFileName matches what a division may have, but the header Content-Disposition or a file system may not.
+var notInFileName = regexp.MustCompile(`[^\w.-]+`)
 
 func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	format := cmp.Or(p.Format, "csv")
-	file, known := resultFiles[format]
-	if !known {
-		return problem.Invalid("format", "must be csv, report, clues or iof")
+	sheet, err := resultsSheet(format, p)
+	if err != nil {
+		return err
 	}
-	labels := results.LabelsIn(p.Labels)
-	if p.Labels != "" && (labels == nil || format != "report") {
-		return problem.Invalid("labels", "must be a language of the console, such as de, and needs format=report")
+	if err := input.CleanDivision(&p.Division); err != nil {
+		return err
 	}
 
 	if err := c.BeginTransfer(); err != nil {
@@ -39,8 +40,14 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	}
 	c.Extend(archiveTimeout)
 	ctx := c.R.Context()
+	h := c.session.Hunt()
 
-	teams, err := c.game.Standings.Results(ctx, c.session, p.Category)
+	clues := 0 // that have cells
+	if format != "csv" {
+		clues = len(h.Document.Clues)
+	}
+	of := standings.Selection{Division: p.Division, Category: p.Category}
+	teams, err := c.game.Standings.Results(ctx, c.session, of, func(teams int) int { return sheet.Memory(teams, clues) })
 	if err != nil {
 		return err
 	}
@@ -48,39 +55,80 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 		return err
 	}
 
-	h := c.session.Hunt()
 	plays := func(teams []standings.Result, each func(*standings.Play) error) error {
 		scans := format == "iof" && h.Document.FinishClue != ""
 		return c.game.Standings.ReadPlay(ctx, c.session, teams, scans, each)
 	}
-
-	file.call = c
-	if p.Category != "" {
-		file.name = "-" + p.Category + file.name
+	outcomes := func(ids []fsm.TeamID, each func(*view.TeamOutcomes) error) error {
+		return c.game.Standings.ReadOutcomes(ctx, c.session, ids, each)
 	}
-	file.name = string(h.ID) + file.name
+
+	name := notInFileName.ReplaceAllString(string(h.ID)+" "+p.Division+" "+p.Category+" "+resultNames[format], "-")
+	if format == "iof" {
+		return serveFile(&attachment{call: c, media: "application/xml", name: name + ".xml"}, func(w io.Writer) error {
+			return results.WriteIOF(w, h.Document, h.Document.Category(p.Category), h.Pauses, teams, plays)
+		})
+	}
+	return c.serveSheet(sheet, name, func(w io.Writer) error {
+		switch format {
+		case "report":
+			return sheet.WriteReport(w, h.Document, teams, outcomes)
+		case "clues":
+			return sheet.WriteClues(w, h.Document, teams, plays)
+		}
+		return sheet.WriteTeams(w, h.Document, teams)
+	})
+}
+
+// resultsSheet checks the parameters that say how results are written.
+func resultsSheet(format string, p rest.ResultsParams) (results.Sheet, error) {
+	sheet, err := sheetOf(p.Type, p.Lang, p.BOM)
+	sheet.Labels = results.LabelsIn(p.Labels)
+	switch {
+	case resultNames[format] == "":
+		return sheet, problem.Invalid("format", "must be csv, report, clues or iof")
+	case p.Labels != "" && (sheet.Labels == nil || format != "report"):
+		return sheet, problem.Invalid("labels", "must be a language of the console, such as de, and needs format=report")
+	case p.Type != "" && format == "iof":
+		return sheet, problem.Invalid("type", "cannot be combined with format=iof")
+	}
+	return sheet, err
+}
+
+// sheetOf parses the parameters that the downloads of tables share.
+func sheetOf(fileType, lang string, bom bool) (sheet results.Sheet, err error) {
+	sheet = results.Sheet{Workbook: fileType == "xlsx", BOM: bom}
+	if !sheet.Workbook && fileType != "" && fileType != "csv" {
+		return sheet, problem.Invalid("type", "must be csv or xlsx")
+	}
+	sheet.Language, err = spreadsheetLanguage(lang)
+	return sheet, err
+}
+
+// spreadsheetLanguage parses the parameter lang of a download. A script may send Accept-Language without knowing it,
+// so that header never changes a file.
+func spreadsheetLanguage(lang string) (language.Tag, error) {
+	tag, err := language.Parse(cmp.Or(lang, "und"))
+	if err != nil {
+		return tag, problem.Invalid("lang", "must be the code of a language, such as de or pt-BR")
+	}
+	return tag, nil
+}
+
+// serveSheet responds with the table that write generates. name lacks the file's extension.
+func (c *call) serveSheet(sheet results.Sheet, name string, write func(io.Writer) error) error {
+	if sheet.Workbook {
+		return serveFile(&attachment{call: c, media: rest.WorkbookMedia, name: name + ".xlsx"}, write)
+	}
+	return serveFile(&attachment{call: c, media: csvMedia, name: name + ".csv"}, write)
+}
+
+// serveFile responds with the file that write generates.
+func serveFile(file *attachment, write func(io.Writer) error) error {
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	// The encoders would flush a bufio.Writer that they are given, so they get only its Write.
-	buffer := bufio.NewWriterSize(&file, 64<<10)
-	out := struct{ io.Writer }{buffer}
-	if p.BOM && file.media == csvMedia {
-		_, _ = buffer.WriteString("\ufeff") // an error recurs in Flush
-	}
-
-	switch format {
-	case "csv":
-		err = results.WriteTeams(out, h.Document, teams)
-	case "report":
-		rows := func(ids []fsm.TeamID, each func(*view.TeamOutcomes) error) error {
-			return c.game.Standings.ReadOutcomes(ctx, c.session, ids, each)
-		}
-		err = results.WriteReport(out, h.Document, teams, rows, labels)
-	case "clues":
-		err = results.WriteClues(out, h.Document, teams, plays)
-	default:
-		err = results.WriteIOF(out, h.Document, h.Document.Category(p.Category), h.Pauses, teams, plays)
-	}
-	if err != nil {
+	buffer := bufio.NewWriterSize(file, 64<<10)
+	if err := write(struct{ io.Writer }{buffer}); err != nil {
 		return err
 	}
 	return buffer.Flush()

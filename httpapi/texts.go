@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/document/translation"
 	"cairn/cluster/hunt/show"
+	"cairn/cluster/hunt/spreadsheet"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
@@ -15,7 +16,11 @@ var textRoutes = []route{
 }
 
 func exportTexts(c *call, p rest.HuntPath, _ rest.None) error {
-	texts, err := c.game.Hunts.ExportTexts(c.Ctx, c.session)
+	lang, err := spreadsheetLanguage(c.R.URL.Query().Get("lang"))
+	if err != nil {
+		return err
+	}
+	texts, err := c.game.Hunts.ExportTexts(c.Ctx, c.session, spreadsheet.Delimiter(lang))
 	if err != nil {
 		return err
 	}

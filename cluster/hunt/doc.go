@@ -9,6 +9,7 @@
 //	input      validation of the texts and guesses that clients send
 //	plaintext  the bytes of users' files as text
 //	show       what a viewer sees of a team, as the types of the API
+//	spreadsheet  the delimiter of a CSV file, and the escaping of texts that would be formulas
 //
 // What all services build on:
 //

@@ -126,7 +126,7 @@ func TestImportRoundTrip(t *testing.T) {
 	for _, row := range rows {
 		got = append(got, row[1]+"|"+row[4])
 	}
-	if want := []string{"name|division", "'=CMD()|'@home", "' +1|", `x,=1;"y"|`, "''=x|", "reversed|"}; err != nil || !slices.Equal(got, want) {
+	if want := []string{"name|division", "'=CMD()|'@home", "' +1|", `x,'=1;"y"|`, "''=x|", "reversed|"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("printed %q, %v; want %q", got, err, want)
 	}
 	code, again, errs := runCairn(t, addr, "team", "import", "maze", written(t, "tokens.tsv", out))

@@ -24,6 +24,12 @@ var (
 		Summary: "List a prize's winners in the order in which they won",
 		Fresh:   true,
 	})
+	ExportPrizeWinners = declare[ExportWinnersParams, None, Raw](Operation{
+		ID: "exportPrizeWinners", Method: "GET", Path: prizePath + "/winners:export", Access: permission.Organize,
+		Summary: "Download a prize's winners and their codes, as CSV or .xlsx",
+		Doc:     "The rows are those of listPrizeWinners. Times are in the hunt's `time_zone`, or else in UTC.",
+		Media:   "text/csv, " + WorkbookMedia, Fresh: true,
+	})
 	RedeemPrizeTicket = declare[HuntPath, Ticket, Collection](Operation{
 		ID: "redeemPrizeTicket", Method: "POST", Path: huntPath + "/prizes:redeem", Access: permission.Judge,
 		Summary: "Mark the prize of a team's ticket as collected",
@@ -129,6 +135,18 @@ type WinnersParams struct {
 	PageToken string     `query:"page_token"`
 	// Whether the list is saved as a file. Its first page then adds an export to the audit log.
 	Export bool `query:"export"`
+}
+
+// ExportWinnersParams are the parameters of ExportPrizeWinners.
+type ExportWinnersParams struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Prize string     `path:"prize"`
+	// The type of the file. The default is csv.
+	Type string `query:"type" enum:"csv,xlsx"`
+	// Whether a CSV file begins with a byte order mark, without which some spreadsheets misread accented letters.
+	BOM bool `query:"bom"`
+	// The language of the spreadsheet, such as de or es-MX. CSV then has semicolons if Excel expects them there.
+	Lang string `query:"lang"`
 }
 
 // Prizes are the prizes of a hunt.

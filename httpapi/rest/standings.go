@@ -5,6 +5,9 @@ import (
 	"cairn/fsm"
 )
 
+// WorkbookMedia is the media type of an .xlsx file.
+const WorkbookMedia = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+
 // Endpoints for standings.
 var (
 	GetLeaderboard = declare[LeaderboardParams, None, Leaderboard](Operation{
@@ -21,13 +24,14 @@ var (
 	})
 	GetResults = declare[ResultsParams, None, Raw](Operation{
 		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: permission.Organize,
-		Summary: "Download the results of every team, as CSV or IOF XML",
-		Doc: "It includes hidden, disqualified and test teams, and ignores a freeze. Times are in the hunt's " +
+		Summary: "Download the results of every team, as CSV, .xlsx or IOF XML",
+		Doc: "It includes disqualified teams, and except for `iof` hidden and test teams, and ignores a freeze. " +
+			"With `type=xlsx`, `lang` or `labels`, the rows are in the order of the console. Times are in the hunt's " +
 			"`time_zone`, or else in UTC. Teams are read one after another, so pause or close the hunt to get the " +
 			"results of one instant. The hunt may have 200,000 teams, and except for `csv` 20,000,000 teams " +
 			"times clues.",
 		Errors: []fsm.Kind{fsm.TooLarge},
-		Media:  "text/csv, application/xml", Fresh: true,
+		Media:  "text/csv, application/xml, " + WorkbookMedia, Fresh: true,
 	})
 	GetStats = declare[HuntRead, None, Stats](Operation{
 		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: permission.Organize,
@@ -86,13 +90,19 @@ type CTFtimeParams struct {
 // ResultsParams are the parameters of GetResults.
 type ResultsParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
-	// csv: each team's rank or status, score and times. clues: the time of each team's solve of each clue, as CSV.
-	// iof: an IOF XML 3.0 ResultList with split times. report: the rows of getReport for all teams, by name, as CSV.
+	// csv: each team's rank or status, score and times. clues: the time of each team's solve of each clue.
+	// iof: an IOF XML 3.0 ResultList with split times. report: the rows of getReport for all teams, by name.
 	Format string `query:"format" enum:"csv,clues,iof,report" default:"csv"`
+	// The type of the file, except for iof. The default is csv. A workbook (xlsx) may have 4,000,000 cells.
+	Type string `query:"type" enum:"csv,xlsx"`
+	// Only teams of this division, ranked among themselves.
+	Division string `query:"division"`
 	// Only teams of this category, ranked among themselves. In IOF XML they are one class, whatever their divisions.
 	Category string `query:"category"`
 	// Whether a CSV file begins with a byte order mark, without which some spreadsheets misread accented letters.
 	BOM bool `query:"bom"`
+	// The language of the spreadsheet, such as de or es-MX. CSV then has semicolons if Excel expects them there.
+	Lang string `query:"lang"`
 	// Only for report: a language of the console, such as de. The headers, statuses and outcomes are then words of
 	// that language, which may change between versions, instead of the API's names.
 	Labels string `query:"labels"`

@@ -13,9 +13,9 @@ var (
 		ID: "exportTexts", Method: "GET", Path: huntPath + "/texts", Access: permission.Organize,
 		Summary: "Get a hunt's texts and text answers as CSV, with a column for each language",
 		Doc: "If translations are outdated or answers lack a language, a last column `status` marks them. " +
-			"A hunt without `languages` is a conflict.",
+			"A hunt without `languages` is a conflict. `lang` only selects the delimiter, as in getResults.",
 		Errors: []fsm.Kind{fsm.TooLarge, fsm.Conflict},
-		Media:  "text/csv", Fresh: true,
+		Media:  "text/csv", Fresh: true, Localized: true,
 	})
 	ImportTexts = declare[HuntPath, *io.SectionReader, ImportedTexts](Operation{
 		ID: "importTexts", Method: "POST", Path: huntPath + "/texts", Access: permission.Organize,

@@ -17,12 +17,18 @@ var (
 	importTextsTask = worker.Define("import-texts", importTexts)
 )
 
-func exportTexts(_ context.Context, stored *[]byte, _ worker.Streams) (*[]byte, error) {
-	doc, err := document.ParseStored(*stored)
+// textsRequest is the argument of exportTextsTask.
+type textsRequest struct {
+	Stored    []byte // the hunt's document
+	Delimiter rune
+}
+
+func exportTexts(_ context.Context, request *textsRequest, _ worker.Streams) (*[]byte, error) {
+	doc, err := document.ParseStored(request.Stored)
 	if err != nil {
 		return nil, err
 	}
-	table, err := translation.Export(doc)
+	table, err := translation.Export(doc, request.Delimiter)
 	return &table, err
 }
 
@@ -39,11 +45,12 @@ func importTexts(ctx context.Context, stored *[]byte, s worker.Streams) (*transl
 }
 
 // ExportTexts returns the hunt's texts as CSV; see translation.Export. It needs permission.Organize.
-func (s *Service) ExportTexts(ctx context.Context, session *access.Session) ([]byte, error) {
+func (s *Service) ExportTexts(ctx context.Context, session *access.Session, delimiter rune) ([]byte, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	table, err := exportTextsTask.Run(ctx, s.workers, &session.Hunt().JSON, worker.Options{})
+	request := &textsRequest{Stored: session.Hunt().JSON, Delimiter: delimiter}
+	table, err := exportTextsTask.Run(ctx, s.workers, request, worker.Options{})
 	if err != nil {
 		return nil, err
 	}

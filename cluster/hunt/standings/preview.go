@@ -55,7 +55,7 @@ func (s *Service) Preview(ctx context.Context, session *access.Session, change C
 	if len(change.Teams) > MaxPreviewTeams {
 		return nil, ErrPreviewTooLarge
 	}
-	if err := s.checkResultTeams(ctx, session); err != nil {
+	if err := s.checkResultTeams(ctx, session, func(int) int { return 0 }); err != nil {
 		return nil, err
 	}
 	return preview(ctx, s.engine, session.Hunt(), change)

@@ -38,26 +38,31 @@ type Result struct {
 	DivisionRank int // 0 also without a division
 	// Status is why the team has no rank: the name of a view.Placing, or hidden, test or disqualified.
 	Status string
+
+	OffBoard    bool // it is hidden, disqualified or a test team, and so on no leaderboard
+	Unpublished bool // it is hidden or a test team, even a disqualified one
 }
 
-// Results returns every team: those of the leaderboard in its order, and then the others by id. Unless category is
-// empty, it returns only the teams of that, with their ranks in it. A freeze does not apply. ctx needs no deadline.
-// It needs permission.Organize.
-func (s *Service) Results(ctx context.Context, session *access.Session, category string) ([]Result, error) {
+// Results returns every team of a selection, with its rank in the selection: those of the leaderboard in its order, and
+// then the others by id. A freeze does not apply. fileMemory returns the bytes that the caller needs to write so many
+// teams, which are reserved too. ctx needs no deadline. It needs permission.Organize.
+func (s *Service) Results(
+	ctx context.Context, session *access.Session, of Selection, fileMemory func(teams int) int,
+) ([]Result, error) {
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	if err := checkCategory(session.Hunt().Document, category); err != nil {
+	if err := checkCategory(session.Hunt().Document, of.Category); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, resultStep)
 	defer cancel()
 
-	if err := s.checkResultTeams(ctx, session); err != nil {
+	if err := s.checkResultTeams(ctx, session, fileMemory); err != nil {
 		return nil, err
 	}
 	board, _, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
-		BoardQuery{Category: category, Unlisted: true, Consistency: engine.Strong})
+		BoardQuery{Category: of.Category, Unlisted: true, Consistency: engine.Strong})
 	if err != nil {
 		return nil, err
 	}
@@ -69,14 +74,15 @@ func (s *Service) Results(ctx context.Context, session *access.Session, category
 	// A team that was disqualified or hidden between the two reads is in both lists.
 	others = slices.DeleteFunc(others, func(r Result) bool {
 		listed := board.rowOf(r.Team) != nil
-		otherCategory := category != "" && !r.Categories.Has(category)
-		return listed || otherCategory
+		otherCategory := of.Category != "" && !r.Categories.Has(of.Category)
+		otherDivision := of.Division != "" && r.Division != of.Division
+		return listed || otherCategory || otherDivision
 	})
-	return append(board.Results(Selection{Category: category}), others...), nil
+	return append(board.Results(of), others...), nil
 }
 
 // checkResultTeams enforces MaxResultTeams. Results are held in memory, so teams are counted before any row is read.
-func (s *Service) checkResultTeams(ctx context.Context, session *access.Session) error {
+func (s *Service) checkResultTeams(ctx context.Context, session *access.Session, fileMemory func(int) int) error {
 	stats, _, err := call.ReadAll(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
 	if err != nil {
 		return err
@@ -93,7 +99,7 @@ func (s *Service) checkResultTeams(ctx context.Context, session *access.Session)
 	// The caller keeps the rows, and one chunk of ReadPlay, until its client has read them.
 	const teamBytes, cellBytes = 512, 256
 	cells := min(teams*len(session.Hunt().Document.Clues), maxQueryCells)
-	return admission.Reserve(ctx, session.Hunt().Memory()+teams*teamBytes+cells*cellBytes)
+	return admission.Reserve(ctx, session.Hunt().Memory()+teams*teamBytes+cells*cellBytes+fileMemory(teams))
 }
 
 // Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.
@@ -137,7 +143,8 @@ func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ err
 				continue
 			}
 
-			found = append(found, Result{Status: status, Row: &view.Row{
+			unpublished := t.Kind == view.Test || t.Status == view.Hidden
+			found = append(found, Result{Status: status, OffBoard: true, Unpublished: unpublished, Row: &view.Row{
 				Place:         view.Place{Team: t.ID},
 				Name:          t.Name,
 				Division:      t.Division,

@@ -1,6 +1,7 @@
 package results
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/cluster/hunt/standings"
@@ -9,10 +10,13 @@ import (
 // statusIdle is the status of a team that has neither a solve nor a score.
 const statusIdle = "no_solves"
 
-// withIdleTeamsLast returns the results for a table. The standings give the teams that have solved nothing
-// a shared rank, which may be first place. Here those teams have no rank, and follow the ranked teams. A team with a
-// negative score therefore moves up.
-func withIdleTeamsLast(teams []standings.Result) []standings.Result {
+// rankedRows returns the results for a table. The standings give the teams that have solved nothing a shared rank,
+// which may be first place. Here those teams have no rank, and follow the ranked teams. A team with a negative score
+// therefore moves up.
+//
+// The console (admin/results/places.ts) also gives no rank to a team that has only lost points, and lists a guest that
+// has scored before the idle teams.
+func (s Sheet) rankedRows(teams []standings.Result) []standings.Result {
 	var ranked, idle, unranked []standings.Result
 	var idleRanks []int // in ascending order, as the teams are
 	idleDivisionRanks := map[string][]int{}
@@ -21,14 +25,20 @@ func withIdleTeamsLast(teams []standings.Result) []standings.Result {
 		return n
 	}
 
+	followsConsole := s.followsConsole()
 	for _, r := range teams {
-		switch {
-		case r.Rank == 0:
-			unranked = append(unranked, r)
-		case r.Solves == 0 && r.Score == 0:
+		isIdle := r.Solves == 0 && r.Score == 0
+		hasScored := r.Solves > 0 || r.Score > 0
+		if isIdle && r.Rank != 0 {
 			idleRanks = append(idleRanks, r.Rank)
 			idleDivisionRanks[r.Division] = append(idleDivisionRanks[r.Division], r.DivisionRank)
-			idle = append(idle, standings.Result{Row: r.Row, Status: statusIdle})
+		}
+
+		switch {
+		case r.OffBoard, r.Rank == 0 && !followsConsole:
+			unranked = append(unranked, r)
+		case isIdle, !hasScored && followsConsole:
+			idle = append(idle, standings.Result{Row: r.Row, Status: cmp.Or(r.Status, statusIdle)})
 		default:
 			r.Rank -= countBetter(idleRanks, r.Rank)
 			r.DivisionRank -= countBetter(idleDivisionRanks[r.Division], r.DivisionRank)

@@ -18,7 +18,7 @@ func TestIdleTeamsHaveNoRank(t *testing.T) {
 	teams := []standings.Result{team("ada", 1, 10, 1), team("bo", 2, 0, 0), team("cy", 2, 0, 0), team("di", 4, -5, 0)}
 
 	var out strings.Builder
-	if err := WriteTeams(&out, new(document.Document), teams); err != nil {
+	if err := (Sheet{}).WriteTeams(&out, new(document.Document), teams); err != nil {
 		t.Fatal(err)
 	}
 

@@ -73,7 +73,8 @@ type iofWriter struct {
 	key      view.RankKey // of that team, to recognize a tie
 }
 
-// WriteIOF writes an IOF XML 3.0 ResultList with a class for each division that has teams. It sorts teams.
+// WriteIOF writes an IOF XML 3.0 ResultList with a class for each division that has teams. It overwrites teams.
+// The list is for publishing, so it leaves out hidden and test teams.
 // If category is not nil, the teams are its members in order of rank, and form one class in which each has its course.
 func WriteIOF(
 	out io.Writer, doc *document.Document, category *document.Category, pauses fsm.Pauses,
@@ -88,6 +89,8 @@ func WriteIOF(
 		resolution: min(cmp.Or(doc.TimePrecision, time.Second), time.Second),
 		courses:    map[string]*course{"": newCourse(doc, nil)},
 	}
+
+	teams = slices.DeleteFunc(teams, func(r standings.Result) bool { return r.Unpublished })
 
 	// Declared divisions get negative numbers. The others have the map's zero value, and follow by name.
 	order := map[string]int{}

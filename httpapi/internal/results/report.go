@@ -1,11 +1,13 @@
 package results
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
+
+	"golang.org/x/text/collate"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
@@ -82,10 +84,10 @@ func (l Labels) forLesson() Labels {
 	return lesson
 }
 
-// WriteReport writes a line for each team, by name. The points of all clues are adjacent, so that a spreadsheet can sum
-// them, and the outcomes follow. It reorders teams.
-func WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, rows Outcomes, labels Labels) error {
-	t := newTable(w, doc)
+// WriteReport writes a line for each team; see reportOrder. The points of all clues are adjacent, so that a spreadsheet
+// can sum them, and the outcomes follow.
+func (s Sheet) WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, outcomes Outcomes) error {
+	labels := s.Labels
 	columns := []string{"name", "percent", "score", "possible", "status", "division", "team"}
 	if labels != nil && doc.Occasion == document.Lesson { // programs read the file without labels, which is unchanged
 		labels = labels.forLesson()
@@ -107,23 +109,48 @@ func WriteReport(w io.Writer, doc *document.Document, teams []standings.Result, 
 	for _, title := range titles {
 		header = append(header, title+" ("+labels.of("outcome")+")")
 	}
-	if err := t.Write(header); err != nil {
-		return err
+
+	rows := func(add func(row) error) error {
+		return outcomes(s.reportOrder(teams), func(team *view.TeamOutcomes) error {
+			return add(reportLine(doc, team, labels, len(columns)))
+		})
+	}
+	return s.write(w, table{header: header, length: len(teams), rows: rows})
+}
+
+// reportOrder returns the teams by name. The console (byDivisionAndName in admin/teams/shared.tsx) sorts by division
+// first, and by the rules of its language: Émile is between Dev and Fay, and "Team 2" precedes "Team 10".
+func (s Sheet) reportOrder(teams []standings.Result) []fsm.TeamID {
+	type entry struct {
+		division, name []byte // collation keys
+		lowerName      string
+		team           fsm.TeamID
+	}
+	entries := make([]entry, len(teams))
+	collator := collate.New(s.Language, collate.Numeric)
+	var buffer collate.Buffer
+	key := func(text string) []byte {
+		buffer.Reset()
+		return bytes.Clone(collator.KeyFromString(&buffer, text))
+	}
+	for i, r := range teams {
+		entries[i] = entry{lowerName: strings.ToLower(r.Name), team: r.Team}
+		if s.followsConsole() {
+			entries[i].division, entries[i].name = key(r.Division), key(r.Name)
+		}
 	}
 
-	slices.SortFunc(teams, func(a, b standings.Result) int {
-		return cmp.Or(cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), cmp.Compare(a.Team, b.Team))
+	slices.SortFunc(entries, func(a, b entry) int {
+		return cmp.Or(
+			bytes.Compare(a.division, b.division), bytes.Compare(a.name, b.name),
+			cmp.Compare(a.lowerName, b.lowerName), cmp.Compare(a.team, b.team),
+		)
 	})
-	ids := make([]fsm.TeamID, len(teams))
-	for i := range teams {
-		ids[i] = teams[i].Team
+	ids := make([]fsm.TeamID, len(entries))
+	for i := range entries {
+		ids[i] = entries[i].team
 	}
-
-	writeLine := func(row *view.TeamOutcomes) error { return t.Write(reportLine(doc, row, labels, len(columns))) }
-	if err := rows(ids, writeLine); err != nil {
-		return err
-	}
-	return t.close()
+	return ids
 }
 
 // hasDeletedPoints reports whether a team may have points from a clue that has no column.
@@ -134,43 +161,39 @@ func hasDeletedPoints(doc *document.Document) bool {
 }
 
 // reportLine returns the first of the columns about a team, followed by those of the clues.
-func reportLine(doc *document.Document, row *view.TeamOutcomes, labels Labels, columns int) []string {
+func reportLine(doc *document.Document, team *view.TeamOutcomes, labels Labels, columns int) row {
 	// An absent team gets empty cells, because a zero would be taken for a grade.
-	present := row.Uncounted != view.TeamAbsent
-	number := func(n int64) string {
-		if !present {
-			return ""
-		}
-		return strconv.FormatInt(n, 10)
-	}
+	present := team.Uncounted != view.TeamAbsent
+	number := func(n int64) any { return cellIf(present, n) }
 
-	cells := make(map[fsm.ClueID]view.OutcomeCell, len(row.Cells))
-	for _, cell := range row.Cells {
+	cells := make(map[fsm.ClueID]view.OutcomeCell, len(team.Cells))
+	for _, cell := range team.Cells {
 		cells[cell.Clue] = cell
 	}
-	status := labels.of(row.Uncounted)
-	points := make([]string, len(doc.Clues))
-	outcomes := make([]string, len(doc.Clues))
+	status := labels.of(team.Uncounted)
+	pending := labels.of(view.OutcomePending.String())
+	points := make(row, len(doc.Clues))
+	outcomes := make(row, len(doc.Clues))
 	for i := range doc.Clues {
 		if cell, assigned := cells[doc.Clues[i].ID]; assigned && present {
-			points[i] = number(cell.Points)
+			points[i] = cell.Points
 			outcomes[i] = labels.of(cell.Outcome.String())
 			if cell.Outcome == view.OutcomePending { // the percentage is not final
-				points[i] = ""
-				status = cmp.Or(status, outcomes[i])
+				points[i] = nil
+				status = cmp.Or(status, pending)
 			}
 		}
 	}
-	if row.DeletedPending {
-		status = cmp.Or(status, labels.of(view.OutcomePending.String()))
+	if team.DeletedPending {
+		status = cmp.Or(status, pending)
 	}
 	if hasDeletedPoints(doc) {
-		points = append(points, number(row.DeletedPoints))
+		points = append(points, number(team.DeletedPoints))
 	}
 
-	team := []string{
-		textCell(row.Name), number(row.Percent), number(row.Score), number(row.Possible),
-		status, textCell(row.Division), string(row.Team),
+	about := row{
+		team.Name, number(team.Percent), number(team.Score), number(team.Possible),
+		status, team.Division, string(team.Team),
 	}
-	return slices.Concat(team[:columns], points, outcomes)
+	return slices.Concat(about[:columns], points, outcomes)
 }

@@ -163,6 +163,9 @@ func (n *node) urlsOf(op *rest.Operation) (urls []string) {
 		case p.Name == "labels": // only the report has them
 			variants = append(variants, url.Values{"labels": {"de"}, "format": {"report"}})
 			continue
+		case p.Name == "type" && op == rest.GetResults.Operation: // the report is the widest table
+			variants = append(variants, url.Values{"type": {"xlsx"}, "format": {"report"}})
+			values = p.Enum
 		case kind == reflect.Int:
 			base.Set(p.Name, strconv.Itoa(p.Max))
 			continue

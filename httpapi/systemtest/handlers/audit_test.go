@@ -259,6 +259,7 @@ func TestDownloadsAreAudited(t *testing.T) {
 			"/leaderboard/ctftime":            "leaderboard as ctftime",
 			"/sheets/cards":                   "cards",
 			"/prizes/mug/winners?export=true": "winners",
+			"/prizes/mug/winners:export":      "winners",
 
 			"/export":                          "",
 			"/leaderboard":                     "",

@@ -178,6 +178,7 @@ POST H/prizes/mug/resume {"skip": 2}
 POST /hunts/fair/prizes/ride/winners/owls/collect
 POST /hunts/fair/prizes/ride/winners/owls/uncollect
 POST /hunts/fair/prizes/ride/winners/owls/revoke
+-GET /hunts/fair/prizes/ride/winners:export
 GET /hunts/fair/prizes/ride/held
 POST /hunts/fair/prizes/ride/approve {"team": "owls"}
 -POST /hunts/fair/teams {"id": "larks", "name": "The Larks"}

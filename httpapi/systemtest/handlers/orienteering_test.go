@@ -190,8 +190,6 @@ mp 10:00:00+02:00 10:04:00+02:00 240 MissingPunch 0 [31 60] [Missing 32] [31 120
 dsq 10:00:00+02:00 10:05:00+02:00 300 Disqualified 0 [31 60] [32 120] [31 180] [33 240]
 w21 W21 loop Loop 2450.5 85
 guest 10:00:00+02:00 10:05:00+02:00 300 NotCompeting 0 [31 60] [32 120] [31 180] [33 240]
-hidden 10:00:00+02:00 NotCompeting 0 [Missing 31] [Missing 32] [Missing 31] [Missing 33]
-test 10:00:00+02:00 NotCompeting 0 [Missing 31] [Missing 32] [Missing 31] [Missing 33]
 short Short short Short
 kid 10:00:00+02:00 10:03:00+02:00 180 #1 OK 0 [33 60] [32 120]
 lost 10:00:00+02:00 10:05:00+02:00 300 MissingPunch 0 [33 240] [Missing 32]
@@ -242,11 +240,11 @@ func TestResultsOfManyTeams(t *testing.T) {
 		fmt.Fprintf(&lines, `{"id":"t%d","name":"Runner","kind":%q}`+"\n", i, []string{"normal", "test"}[i%2])
 	}
 	s.must(t, nil, "POST", "/v1/hunts/secret/teams:batch", apitest.Organizer, lines.String())
-	for _, format := range []string{"csv", "clues", "iof"} {
+	for format, want := range map[string]int{"csv": teams, "clues": teams, "iof": teams / 2} {
 		body := s.must(t, nil, "GET", "/v1/hunts/secret/results?format="+format, apitest.Organizer, "").body
 		ids := regexp.MustCompile(`\bt\d+`).FindAllString(body, -1)
 		slices.Sort(ids)
-		if n := len(ids); n != teams || len(slices.Compact(ids)) != teams {
+		if n := len(ids); n != want || len(slices.Compact(ids)) != want {
 			t.Errorf("%s has %d lines of teams, or repeats one", format, n)
 		}
 	}

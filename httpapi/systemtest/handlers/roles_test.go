@@ -129,6 +129,7 @@ POST   /v1/hunts/maze/teams/red/requests                a    f     y    f    f  
 GET    /v1/hunts/maze/teams/red/requests                a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/prizes                            y    y     y    y    y        y    y      y     y
 GET    /v1/hunts/maze/prizes/mug/winners                a    f     f    f    f        n    n      n     f
+GET    /v1/hunts/maze/prizes/mug/winners:export         a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/prizes/mug/resume                 a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/prizes/mug/winners/red/collect    a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/prizes/mug/winners/red/revoke     a    f     f    f    f        n    n      n     f

@@ -90,7 +90,7 @@ test('a parent pastes six clues, and the first team at the treasure wins', async
     await expect(standings).toHaveText([/Rank/, /^1.*Owls.*60$/, /^2.*Foxes.*60$/]);
 
     const download = desk.waitForEvent('download');
-    await desk.getByRole('link', { name: /^Results as CSV/ }).click();
+    await desk.getByRole('link', { name: 'Results (CSV)' }).click();
     expect(readFileSync(await (await download).path(), 'utf8')).toMatch(/\n1,.*Owls.*,60,.*\r\n2,.*Foxes.*,60,/);
 
     await button(desk, 'Present').click();

@@ -248,10 +248,7 @@ test('a teacher pastes a quiz, and gets the grades that marking on paper would g
     await inspectAll(desk, 'grades', 'Next class');
 
     const download = desk.waitForEvent('download');
-    await desk
-      .getByRole('main')
-      .getByRole('link', { name: /^Grades/ })
-      .click();
+    await desk.getByRole('main').getByRole('link', { name: 'Grades (CSV)' }).click();
     const csv = readFileSync(await (await download).path(), 'utf8');
     expect(csv.match(FOREIGN)).toBeNull();
     for (const row of ['Ada,88,7,8,', 'Ben,13,1,8,', 'Cleo,38,3,8,']) expect(csv).toContain(row);

@@ -89,7 +89,7 @@ func TestOutdatedTranslationIsConfirmed(t *testing.T) {
 
 func TestOutdatedTranslationsInCSV(t *testing.T) {
 	marked := storeTranslated(t, storeTranslated(t, nil, "title: {de: Hoff, en: Yard}"), "title: {de: Hof, en: Yard}")
-	exported, _ := translation.Export(marked)
+	exported, _ := translation.Export(marked, ',')
 	if !bytes.HasSuffix(exported, []byte("key,de,en,status\r\ntitle,Hof,Yard,outdated: en\r\n")) {
 		t.Fatalf("the export is %q", exported)
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -15,6 +14,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/plaintext"
+	"cairn/cluster/hunt/spreadsheet"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 )
@@ -25,21 +25,13 @@ const (
 	statusColumn  = "status"
 )
 
-// A spreadsheet can start a formula at the start of a cell. If it expects semicolons, it does not notice the
-// quotes, and cells also start after those and after line breaks. An apostrophe there prevents the formula
-// (https://owasp.org/www-community/attacks/CSV_Injection). Existing ones get another, so that it can be removed.
-var (
-	formula        = regexp.MustCompile(`(^|[;\n\r])('*[ \t"]*[-=+@＝＋－＠])`)
-	escapedFormula = regexp.MustCompile(`(^|[;\n\r])'('*[ \t"]*[-=+@＝＋－＠])`)
-)
-
 var errNoLanguages = fsm.Errorf(fsm.Conflict,
 	"the hunt lists no languages; first add the one that it is written in, and those to translate it into")
 
 // Export returns a CSV file (RFC 4180) with a row for each text and text answer, and a column for each
 // language. If there are Issues, a last column marks them, as in "outdated: en fr". The error is Conflict
 // if the hunt has no languages.
-func Export(d *document.Document) ([]byte, error) {
+func Export(d *document.Document, delimiter rune) ([]byte, error) {
 	if len(d.Languages) == 0 {
 		return nil, errNoLanguages
 	}
@@ -47,6 +39,7 @@ func Export(d *document.Document) ([]byte, error) {
 	keys := d.TextKeys()
 	out := bytes.NewBufferString(byteOrderMark)
 	w := csv.NewWriter(out)
+	w.Comma = delimiter
 	w.UseCRLF = true
 
 	issues := map[string][]Issue{}
@@ -62,7 +55,7 @@ func Export(d *document.Document) ([]byte, error) {
 	for _, t := range d.Texts() {
 		row := []string{keys[t.Path]}
 		for _, code := range d.Languages {
-			row = append(row, formula.ReplaceAllString(t.In(code), "$1'$2"))
+			row = append(row, spreadsheet.Escape(t.In(code), delimiter))
 		}
 		if len(issues) > 0 {
 			row = append(row, statusOf(issues[t.Path]))
@@ -228,7 +221,7 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 	row := map[string]string{}
 	changes := map[string]string{}
 	for i, code := range im.columns {
-		cell := escapedFormula.ReplaceAllString(cells[i], "$1$2")
+		cell := spreadsheet.Unescape(cells[i])
 		row[code] = cell
 		if code != statusColumn && strings.TrimSpace(cell) != "" && !sameCell(cell, t.In(code)) {
 			changes[code] = cell

@@ -61,7 +61,7 @@ clues/elm/title;Ulme;Olmo;
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, _ := translation.Export(d)
+	got, _ := translation.Export(d, ',')
 	want := "\ufeff" + `key,de,es,id,fr,status
 title,Hof,Patio,,Cour,outdated: fr
 description,Neu,Solo español,,,
@@ -92,7 +92,7 @@ func TestTextsCSVKeepsAnyText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text, _ := json.Marshal(rapid.StringMatching(`[-=;,'" \n\tä]{0,12}x`).Draw(t, "text"))
 		d, _ := document.Parse(fmt.Appendf(nil, hunt, text))
-		file, _ := translation.Export(d)
+		file, _ := translation.Export(d, ',')
 		result, err := translation.Import(t.Context(), bare, file)
 		if err != nil || !bytes.Equal(result.JSON, d.JSON()) {
 			t.Fatalf("%q is not read back: %v", file, err)
@@ -102,7 +102,7 @@ func TestTextsCSVKeepsAnyText(t *testing.T) {
 
 func FuzzImportTexts(f *testing.F) {
 	d := mustParse(f, yardHunt)
-	file, _ := translation.Export(d)
+	file, _ := translation.Export(d, ',')
 	f.Add(file)
 	f.Fuzz(func(t *testing.T, file []byte) {
 		if result, err := translation.Import(t.Context(), d, file); err == nil && !json.Valid(result.JSON) {

@@ -21,36 +21,12 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func huntResults(a *command.App) *cobra.Command {
-	var format, category string
-	cmd := &cobra.Command{
-		Use:   "results HUNT",
-		Short: "Print the results of every team, as CSV or IOF XML",
-		Long: `Print the results of every team, with hidden, disqualified and test teams, and without a
-freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
-
-  csv     each team's rank or status, score and times
-  report  each team's percentage, and its points and outcome at each clue, without test teams
-  clues   the time of each team's solve of each clue, as CSV
-  iof     an IOF XML 3.0 ResultList with split times, for orienteering software`,
-		Example: `  cairn hunt results spring > results.csv
-  cairn hunt results spring --format iof > results.xml`,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			if format != "csv" && format != "report" && format != "clues" && format != "iof" {
-				return command.Usagef("--format must be csv, report, clues or iof")
-			}
-			return client.Download(ctx, c, rest.GetResults,
-				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format, Category: category}, a.Stdout)
-		}),
+// saveDownload writes a download to file. The default is standard output, or fallback if that is a terminal.
+func saveDownload(a *command.App, file, fallback string, download func(io.Writer) error) error {
+	if file == "-" && term.NewScreen(a.Stdout, a.Getenv).TTY { // a status line would overwrite the text
+		return download(a.Stdout)
 	}
 
-	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, report, clues or iof")
-	cmd.Flags().StringVar(&category, "category", "", categoryUsage+"; in IOF XML they are one class")
-	return cmd
-}
-
-// saveZip downloads an archive to file. The default is standard output, or fallback if that is a terminal.
-func saveZip(a *command.App, file, fallback string, download func(io.Writer) error) error {
 	line := a.StatusLine()
 	out := &command.CountingWriter{Progress: func(n int64) {
 		line.Update(func(int) string { return "Exporting: " + term.ByteSize(n) })
@@ -101,7 +77,7 @@ A copy goes to hunt-copy.zip instead.`,
 			if asCopy {
 				name = "hunt-copy" // the id would lead the recipient to the original
 			}
-			return saveZip(a, file, name+".zip", func(w io.Writer) error {
+			return saveDownload(a, file, name+".zip", func(w io.Writer) error {
 				return client.Download(ctx, c, rest.ExportHunt, params, w)
 			})
 		}),

@@ -132,7 +132,7 @@ Without -f, the archive goes to standard output, or to HUNT-photos.zip if that i
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			params.Hunt = fsm.HuntID(args[0])
 			download := func(w io.Writer) error { return client.Download(ctx, c, rest.ExportPhotos, params, w) }
-			if err := saveZip(a, file, args[0]+"-photos.zip", download); err != nil {
+			if err := saveDownload(a, file, args[0]+"-photos.zip", download); err != nil {
 				return err
 			}
 			warnOfLatePhotos(ctx, a, c, params)

@@ -9,7 +9,8 @@ import (
 )
 
 func prizeCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("prize", "Resume a prize after a restore", command.GroupHunt, prizeResume(a)))
+	return a.Online(command.Group("prize", "List the winners of a prize, or resume it", command.GroupHunt,
+		prizeWinners(a), prizeResume(a)))
 }
 
 func prizeResume(a *command.App) *cobra.Command {

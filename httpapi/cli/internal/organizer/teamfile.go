@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/spreadsheet"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -93,14 +94,11 @@ func printTeamList(p *term.Page, list *rest.TeamImport) {
 }
 
 // writeRow writes a line of tab-separated values that a spreadsheet reads as text. Unlike
-// csv.Writer it also quotes commas and semicolons: import dialogs may split at those too,
-// and what follows one could be a formula.
+// csv.Writer it also quotes commas and semicolons: import dialogs may split at those too.
 func writeRow(w io.Writer, cells ...string) error {
 	out := make([]string, len(cells))
 	for i, cell := range cells {
-		if roster.Formula.MatchString(cell) {
-			cell = "'" + cell
-		}
+		cell = spreadsheet.Escape(cell, '\t')
 		if strings.ContainsAny(cell, "\",;\t\r\n") || cell != strings.TrimSpace(cell) {
 			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
 		}

@@ -49,7 +49,7 @@ as it is written. It may also have "division", "categories", "starts_at" (as in
 
 The output has one line of tab-separated values per team: team, name, token, status,
 division (if any team has one), join_code and join_link. Cells are quoted where needed,
-and a cell that a spreadsheet would evaluate as a formula gets a leading apostrophe.
+and an apostrophe precedes whatever a spreadsheet could evaluate as a formula.
 Importing this output yields the same names; -o json prints them unescaped.
 
 The import is safe to repeat: a team from an earlier import keeps its token and has the

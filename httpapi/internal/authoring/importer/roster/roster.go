@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media/zipfs"
+	"cairn/cluster/hunt/spreadsheet"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/message"
@@ -339,10 +340,6 @@ func (r *rosterReader) settleDates() {
 	}
 }
 
-// Formula matches a cell that a spreadsheet may evaluate, also behind apostrophes, so that escaping it with one more is
-// reversible.
-var Formula = regexp.MustCompile(`^'*[\s\pZ\p{Cf}]*[-=+@－＝＋＠]`)
-
 // raw returns the text of the first column with a meaning, as it was written.
 func (r *rosterReader) raw(source tables.Row, meaning schema.Meaning) string {
 	columns := r.byMeaning[meaning]
@@ -350,8 +347,8 @@ func (r *rosterReader) raw(source tables.Row, meaning schema.Meaning) string {
 		return ""
 	}
 	text := source.Cells[columns[0]]
-	if r.escaped && Formula.MatchString(text) { // in any other file, the apostrophe belongs to the name
-		return strings.TrimPrefix(text, "'")
+	if r.escaped { // in any other file, the apostrophe belongs to the name
+		return spreadsheet.Unescape(text)
 	}
 	return text
 }

@@ -3,7 +3,6 @@ import type { Schemas } from '../../data/model';
 import {
   advance,
   at,
-  browser,
   example,
   expectAccessible,
   fill,
@@ -114,7 +113,7 @@ test('wins from the same address are approved together', async () => {
   expect(screen.getByRole('link', { name: 'Cy' })).toBeVisible();
 });
 
-test('a voucher is taken back, and the list of winners says so', async () => {
+test('a voucher is taken back, and the winners are offered as a workbook first', async () => {
   prize.has_codes = true;
   win('Otters', { code: 'COFFEE-100000' });
   server.on(`GET ${PRIZE}/candidates`, { candidates: [] });
@@ -126,8 +125,9 @@ test('a voucher is taken back, and the list of winners says so', async () => {
   expect(shown()).toContain('No team to propose.');
   await press('Cancel');
 
-  await press('Winners (CSV)');
-  expect(await browser.downloads[0]!.blob.text()).toMatch(/^1,otters,Otters,.+,COFFEE-100000,,true\r$/m);
+  const links = screen.getAllByRole<HTMLAnchorElement>('link', { name: /^Winners/ });
+  expect(links.map(({ download }) => download.split('.')[1])).toEqual(['xlsx', 'csv']);
+  expect(links[0]!.href).toContain('/winners:export?type=xlsx');
   await expectAccessible();
 });
 

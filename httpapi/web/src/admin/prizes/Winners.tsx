@@ -1,13 +1,13 @@
-import { Check, Download, RotateCcw, Undo2 } from 'lucide-preact';
+import { Check, RotateCcw, Undo2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { prizes as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, saveFile, useHunt, useQuery, UserError, type Schemas } from '../data';
-import { attempt, ConfirmAction, Loaded, Menu, SearchBox, Table, type Column } from '../ui';
-import { winnersCsv } from './csv';
+import { api, body, useHunt, useQuery, UserError, type Schemas } from '../data';
+import { SheetLinks } from '../results/SheetLinks';
+import { ConfirmAction, Loaded, Menu, SearchBox, Table, type Column } from '../ui';
 
 type Prize = Schemas['Prize'];
 type Winner = Schemas['Winner'];
@@ -17,17 +17,12 @@ const MORE_ROWS = 90;
 
 const nameOf = (winner: Winner) => winner.team_name ?? winner.team;
 
-/** Reads pages of winners until there are no more, or until `enough` says so. The audit log records an export. */
-async function readWinners(
-  hunt: string,
-  prize: string,
-  enough: (count: number) => boolean | void,
-  isExport?: true,
-): Promise<Winner[]> {
+/** Reads pages of winners until there are no more, or until `enough` says so. */
+async function readWinners(hunt: string, prize: string, enough: (count: number) => boolean): Promise<Winner[]> {
   const winners: Winner[] = [];
   let token: string | undefined;
   do {
-    const params = { path: { hunt, prize }, query: { page_size: 1000, page_token: token, export: isExport } };
+    const params = { path: { hunt, prize }, query: { page_size: 1000, page_token: token } };
     const page = await body(api.GET('/v1/hunts/{hunt}/prizes/{prize}/winners', { params }));
     winners.push(...page.winners);
     token = page.next_page_token;
@@ -37,17 +32,8 @@ async function readWinners(
 
 export function DownloadWinners({ prize }: { prize: Prize }) {
   const hunt = useHunt();
-  const [progress, setProgress] = useState<number>();
-  async function download() {
-    setProgress(0);
-    const winners = await readWinners(hunt.id, prize.id, setProgress, true).finally(() => setProgress(undefined));
-    saveFile(`${hunt.id}-${prize.id}-winners.csv`, new Blob([winnersCsv(winners)], { type: 'text/csv' }));
-  }
-  return (
-    <Button icon={Download} busy={progress !== undefined} onClick={() => attempt(download)}>
-      {progress ? format.number(progress) : text.download}
-    </Button>
-  );
+  const path = `/v1/hunts/${hunt.id}/prizes/${prize.id}/winners:export`;
+  return <SheetLinks title={text.winners} name={`${hunt.id}-${prize.id}-winners`} path={path} />;
 }
 
 interface Props {

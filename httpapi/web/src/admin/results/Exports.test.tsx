@@ -8,7 +8,8 @@ test('each download leads to its export, with the proof that the console has mad
   await openConsole('h/old-town/results', { staff: { ...ADMIN, proof: 'p' } });
   await user.click(screen.getByText('Other systems and storage'));
 
-  expect(target(/^Grades.*percentage/)).toBe('results?format=report&bom=true&labels=en&proof=p&session=staff');
+  expect(target(/^Grades.*percentage/)).toMatch(/^results\?format=report&labels=en&type=xlsx&lang=en[\w-]*&proof=p&/);
+  expect(target(/^Results \(CSV/)).toMatch(/^results\?format=csv&bom=true&lang=en[\w-]*&proof=p&/);
   expect(target(/^Photos/)).toBe('photos.zip?proof=p&session=staff');
   expect(target(/^The hunt with its results/)).toBe('export?results=true&proof=p&session=staff');
   expect(target(/^Give a copy/)).toBe('export?copy=true&proof=p&session=staff');

@@ -10,45 +10,35 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { categoryTitle, divisionTitle } from '../../data/divisions';
-import { language } from '../../i18n';
 import { hunts, report, results } from '../../i18n/console';
-import { downloadUrl, useHunt } from '../data';
+import { downloadUrl, useHunt, type Hunt } from '../data';
 import { usesOpenAnswers, usesPhotos } from '../data/uses';
 import { useLayout } from '../frame/sections';
 import { Panel } from '../ui';
-import { COPY_FILE, copyUrl, hasGrades } from './downloads';
+import { COPY_FILE, copyUrl, hasGrades, resultsSheet, type Selection } from './downloads';
+import { CsvLink, workbookOf, type Sheet } from './SheetLinks';
 
 const t = results.exports;
 
-/** Returns what the downloads of a category's results have in common. For '' they have every team. */
-function useResults(category: string) {
-  const hunt = useHunt();
-  return {
-    url: (query: { format: string; bom?: boolean; labels?: string }) =>
-      downloadUrl(`/v1/hunts/${hunt.id}/results`, { ...query, category: category || undefined }),
-    stem: category ? `${hunt.id}-${category}` : hunt.id,
-    note: category && ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}`,
-  };
+/** Returns the sentences that say which teams a file has. */
+function noteOn(hunt: Hunt, { division, category }: Selection): string {
+  const ofDivision = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
+  return ofDivision + (category ? ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}` : '');
 }
 
-export function Exports({ category }: { category: string }) {
+const sheetFile = (icon: LucideIcon, sheet: Sheet, help: string) => ({ icon, help, sheet, ...workbookOf(sheet) });
+
+export function Exports(selection: Selection) {
   const hunt = useHunt();
   const { id, document } = hunt;
   const showsAll = !useLayout(hunt);
   const hasUploads = usesPhotos(document) || usesOpenAnswers(document);
-  const { url, stem, note } = useResults(category);
-  // Without a byte order mark, some spreadsheets read UTF-8 in a legacy code page.
-  const csv = url({ format: 'csv', bom: true });
+  const note = noteOn(hunt, selection);
   const archive = `/v1/hunts/${id}/export`;
   const files = [
-    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + note, name: `${stem}-results.csv`, url: csv },
-    (showsAll || hasGrades(hunt)) && {
-      icon: Grid3x3,
-      title: report.grades,
-      help: report.gradesHelp + note,
-      name: `${stem}-report.csv`,
-      url: url({ format: 'report', bom: true, labels: language }),
-    },
+    sheetFile(FileSpreadsheet, resultsSheet(hunt, 'csv', selection), t.standingsHelp + note),
+    (showsAll || hasGrades(hunt)) &&
+      sheetFile(Grid3x3, resultsSheet(hunt, 'report', selection), report.gradesHelp + note),
     (showsAll || hasUploads) && {
       icon: Images,
       title: t.photos({ photos: usesPhotos(document), open: usesOpenAnswers(document) }),
@@ -69,28 +59,23 @@ export function Exports({ category }: { category: string }) {
 }
 
 /** The results for other programs, such as orienteering software and CTFtime. */
-export function Feeds({ division, category }: { division: string; category: string }) {
+export function Feeds(selection: Selection) {
   const hunt = useHunt();
-  const { url, stem, note } = useResults(category);
-  const feed = downloadUrl(`/v1/hunts/${hunt.id}/leaderboard`, {
-    format: 'ctftime',
-    division: division || undefined,
-    category: category || undefined,
-  });
-  const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
-  const times = url({ format: 'clues', bom: true });
-  const feedName = division ? `${stem}-${division}.json` : `${stem}.json`;
+  const note = noteOn(hunt, selection);
+  const { name, path, query } = resultsSheet(hunt, 'csv', selection);
+  const iof = downloadUrl(path, { ...query, format: 'iof' });
+  const feed = downloadUrl(`/v1/hunts/${hunt.id}/leaderboard`, { ...query, format: 'ctftime' });
   const files = [
-    { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${stem}-results.xml`, url: url({ format: 'iof' }) },
-    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only + note, name: feedName, url: feed },
-    { icon: Grid3x3, title: t.clues, help: t.cluesHelp + note, name: `${stem}-clues.csv`, url: times },
+    { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${name}.xml`, url: iof },
+    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + note, name: `${name}.json`, url: feed },
+    sheetFile(Grid3x3, resultsSheet(hunt, 'clues', selection), t.cluesHelp + note),
   ];
   return <Downloads title={t.feeds} files={files} />;
 }
 
 interface DownloadsProps {
   title: string;
-  files: { icon: LucideIcon; title: string; help: string; name: string; url: string }[];
+  files: { icon: LucideIcon; title: string; help: string; name: string; url: string; sheet?: Sheet }[];
 }
 
 /** Plain links, so that the browser streams a large archive to disk. */
@@ -98,9 +83,9 @@ function Downloads({ title, files }: DownloadsProps) {
   return (
     <Panel title={title} flush>
       <ul className="results-list plain">
-        {files.map(({ icon: Icon, title, help, name, url }) => (
-          <li key={title}>
-            <a className="row" href={url} download={name}>
+        {files.map(({ icon: Icon, title, help, name, url, sheet }) => (
+          <li key={title} className="results-file">
+            <a className="row grow" href={url} download={name}>
               <Icon />
               <span className="grow">
                 <strong>{title}</strong>
@@ -108,6 +93,7 @@ function Downloads({ title, files }: DownloadsProps) {
               </span>
               <Download />
             </a>
+            {sheet && <CsvLink {...sheet} />}
           </li>
         ))}
       </ul>

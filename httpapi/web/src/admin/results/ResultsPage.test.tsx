@@ -73,7 +73,7 @@ test('a category has its own ranks, on the page and in the export', async () => 
 
   expect(rows()).toEqual(['1 Otters 1 100', '2 Élans 1 100']);
   const { pathname, searchParams } = new URL(
-    screen.getByRole<HTMLAnchorElement>('link', { name: /^Results as CSV/ }).href,
+    screen.getByRole<HTMLAnchorElement>('link', { name: 'Results (CSV)' }).href,
   );
   expect(pathname).toBe('/v1/hunts/old-town/results');
   expect(Object.fromEntries(searchParams)).toMatchObject({ format: 'csv', bom: 'true', category: 'vet' });

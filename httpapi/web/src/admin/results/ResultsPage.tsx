@@ -85,7 +85,7 @@ export default function ResultsPage() {
             </Button>
           )}
           {tab === 'report' || isLesson ? (
-            <GradesLink />
+            <GradesLink {...(tab === 'standings' && { division, category })} />
           ) : (
             <Button variant="primary" icon={Presentation} busy={opening.busy} onClick={() => void opening.run(present)}>
               {t.reveal.action}
@@ -123,7 +123,7 @@ export default function ResultsPage() {
         <div className="results-layout">
           <Standings {...{ division, setDivision, category, setCategory }} />
           <div className="stack">
-            <Exports category={category} />
+            <Exports {...{ division, category }} />
             <Erasure running={!over} />
             <details className="disclosure">
               <summary>{t.technical}</summary>

@@ -8,6 +8,7 @@ import { Link } from '../../ui/router';
 import { downloadUrl, useHunt, type Hunt } from '../data';
 import { usesOpenAnswers, usesPhotos, usesQuestions } from '../data/uses';
 import { answersToCheck, useReport } from './reportQuery';
+import { SheetLinks, type Sheet } from './SheetLinks';
 
 /** The name of a copy's file. It omits the hunt's id, which would lead the recipient to the original. */
 export const COPY_FILE = 'hunt-copy.zip';
@@ -17,26 +18,40 @@ export const copyUrl = (hunt: string) => downloadUrl(`/v1/hunts/${hunt}/export`,
 export const hasGrades = ({ occasion, document }: Pick<Hunt, 'occasion' | 'document'>) =>
   occasion === 'lesson' || (occasion !== 'walk' && usesQuestions(document));
 
-/** The table that has each name beside its result: the grades if the hunt has any, and otherwise the standings. */
-export function NamedResultsLink() {
-  const hunt = useHunt();
-  const { id, run_name } = hunt;
-  const [title, file, query] = hasGrades(hunt)
-    ? [report.grades, 'report', { format: 'report', labels: language }]
-    : [results.exports.csv, 'results', { format: 'csv' }];
-  const url = downloadUrl(`/v1/hunts/${id}/results`, { ...query, bom: true });
-  return (
-    <a className="button secondary" href={url} download={`${run_name ?? id}-${file}.csv`}>
-      <Download /> {title}
-    </a>
-  );
+/** The teams that the standings show. An empty or absent field admits all. */
+export interface Selection {
+  division?: string;
+  category?: string;
 }
 
-export function GradesLink() {
+const titles = { csv: results.exports.standings, report: report.grades, clues: results.exports.clues };
+
+/** Returns a table of results, with the teams of a selection. */
+export function resultsSheet(hunt: Hunt, table: keyof typeof titles, { division, category }: Selection): Sheet {
+  return {
+    title: titles[table],
+    name: [hunt.run_name ?? hunt.id, division, category, table === 'csv' ? 'results' : table].filter(Boolean).join('-'),
+    path: `/v1/hunts/${hunt.id}/results`,
+    query: {
+      format: table,
+      labels: table === 'report' ? language : undefined,
+      division: division || undefined,
+      category: category || undefined,
+    },
+  };
+}
+
+/** The table that has each name beside its result: the grades if the hunt has any, and otherwise the standings. */
+export function NamedResultsLink(selection: Selection) {
+  const hunt = useHunt();
+  return <SheetLinks {...resultsSheet(hunt, hasGrades(hunt) ? 'report' : 'csv', selection)} />;
+}
+
+export function GradesLink(selection: Selection) {
   if (!hasGrades(useHunt())) return null;
   return (
     <>
-      <NamedResultsLink />
+      <NamedResultsLink {...selection} />
       <AnswersToCheck />
     </>
   );

@@ -1,7 +1,7 @@
 import type { TeamEvent } from '../../data/model';
 import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
-import { language } from '../../i18n';
+import { language, locale } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
@@ -67,9 +67,9 @@ export function nextClockChange(hunt: Hunt, teams: Team[]): number {
   return Math.min(...times.filter((time) => time !== undefined).map(Date.parse));
 }
 
-const collator = new Intl.Collator(undefined, { numeric: true });
+const collator = new Intl.Collator(locale, { numeric: true });
 
-/** Sorts "Team 2" before "Team 10". */
+/** Sorts "Team 2" before "Team 10". The server sorts the grades of a download in the same way. */
 export const byDivisionAndName = (a: Pick<Team, 'division' | 'name'>, b: typeof a) =>
   collator.compare(a.division ?? '', b.division ?? '') || collator.compare(a.name, b.name);
 

@@ -93,7 +93,8 @@ function Spreadsheet({ saved }: { saved: boolean }) {
   const { run, busy, error } = useAction();
   const [result, setResult] = useState<Schemas['ImportedTexts']>();
   const [rejudging, setRejudging] = useState(false);
-  const download = async () => saveFile(`${id}-texts.csv`, await (await request(path)).blob());
+  const download = async () =>
+    saveFile(`${id}-texts.csv`, await (await request(path, { query: { lang: locale } })).blob());
   async function upload(body: File) {
     setResult(undefined);
     setResult(await (await request(path, { method: 'POST', body })).json());

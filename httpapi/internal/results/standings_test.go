@@ -16,7 +16,7 @@ func TestClueHeaders(t *testing.T) {
 		{ID: "e", Title: "=1+1"},
 		{ID: "f", Prompt: "Who *hoots*?"},
 	}})
-	want := []string{"The gate", "b", "Post (c)", "Post (d)", "'=1+1", "Who hoots?"}
+	want := []string{"The gate", "b", "Post (c)", "Post (d)", "=1+1", "Who hoots?"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
