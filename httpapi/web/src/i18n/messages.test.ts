@@ -134,15 +134,16 @@ test('a lesson in German has the dative and the genitive of its nouns', () => {
 
 /**
  * What a pupil must not read: a word for a team, its members or the organizers, the plural of "you", and what a glossary
- * makes of a sentence about a team, such as "create a pupil". A new language needs an entry.
+ * makes of a sentence about a team, such as "create a pupil". Japanese and Arabic also list the words for
+ * playing and judging. A new language needs an entry.
  */
 const TEAM_WORDS: Record<string, RegExp> = {
   en: /\bteam|organizers|(create|join|your) (a |the )?pupil|pupil (card|code|name)/i,
   de: /team|spielleitung|schulkind|\bprofil|\b(euch|euer|eure[mnrs]?|habt|könnt|seid|prüft|sprecht|fragt)\b|\bihr\b(?! (Name|Wert))/i,
   es: /equipo|compañer|la organización|perfil|vuestr|\b(tu|mi|ese|del?|al|crea un) alumno\b/i,
   fr: /équip|organisateurs|(votre|mon|une|cette|toute l’) ?élève\b|de votre session|la vôtre/i,
-  ja: /チーム|仲間|主催者|生徒(を作|に参加|の仲間|の誰か|全員|の動き|の質問|の回答|をリセット)/,
-  ar: /فريق|فرق|زميل|زملا|منظم(ون|ين)|حسابك|تلميذ[كي]|أنشئ تلميذ|كم(?!\p{L})/u,
+  ja: /チーム|仲間|主催者|プレイ|遊|審査|スタッフ|生徒(を作|に参加|の仲間|の誰か|全員|の動き|の質問|の回答|をリセット)/,
+  ar: /فريق|فرق|زميل|زملا|منظم|معلم(ون|ين)|لا?عب|تحكيم|الدرس|ة[كي]|حسابك|تلميذ[كي]|أنشئ تلميذ|كم(?!\p{L})/u,
 };
 
 /** The messages that no pupil gets: those of teams with several players, of visitors, and of pages without a hunt. */
