@@ -49,6 +49,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		h.scratch.usage = tx.Usage()
 		h.scratch.journal = tx.Journal()
 		h.scratch.level = tx.Level()
+		h.scratch.unusedUpload = withdrawsUnusedUpload(tx, cmd)
 		rec := &h.scratch.record
 		if *rec, err = cmd.decide(h, t, now); err != nil {
 			return nil, err

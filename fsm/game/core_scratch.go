@@ -26,6 +26,8 @@ type scratch struct {
 	guesses guessDecoder
 	result  view.Submission
 
+	unusedUpload bool // see withdrawsUnusedUpload
+
 	steps int // work besides unlocks, which limits a preview; see applyPlan
 }
 

@@ -40,6 +40,9 @@ const MaxWithdrawals = 100
 // Its solve and a judge's bonus are revoked, as by a rejection, so the team can send another photo. The file is removed
 // unless the team has also sent it for another clue.
 //
+// On a weak signal, a withdrawal can overtake the photo's submission. From feature level 7 on, it then removes the
+// upload, so that the submission is rejected and the photo is never shown.
+//
 // The rules do not say which hunts allow this. The serving node checks that.
 type WithdrawPhoto struct {
 	partition.Envelope `cbor:"-"`
@@ -117,7 +120,7 @@ func (h *hunt) keepRejection(w *rewrite, t *state.Team, seq uint32, now fsm.Time
 
 // erasePhoto returns a copy of t's journal without the photo and the judges' comments on it, and an event that says
 // where in the journal the photo was. The copy also removes the file, unless the team has sent it for another clue. It
-// returns NotFound if the journal has no such photo.
+// returns NotFound if the journal has no such photo, and the file awaits no submission either.
 func (cmd *WithdrawPhoto) erasePhoto(h *hunt, t *state.Team) (*rewrite, *photoWithdrawn, *fsm.Error) {
 	w, found := new(rewrite), new(photoWithdrawn)
 	fileInUse := false
@@ -155,7 +158,9 @@ func (cmd *WithdrawPhoto) erasePhoto(h *hunt, t *state.Team) (*rewrite, *photoWi
 		}
 	}
 
-	if w.changed == 0 {
+	// Such a withdrawal counts toward MaxWithdrawals too. Beyond that limit, the submission is rejected in any case.
+	precedesSubmission := h.scratch.unusedUpload && h.level() >= 7 && checkWithdrawals(t) == nil
+	if w.changed == 0 && !precedesSubmission {
 		return nil, nil, fsm.Errorf(fsm.NotFound,
 			"the team has no such photo for this clue; it may have been taken back already")
 	}
@@ -163,6 +168,18 @@ func (cmd *WithdrawPhoto) erasePhoto(h *hunt, t *state.Team) (*rewrite, *photoWi
 		w.removeFile = &hash
 	}
 	return w, found, nil
+}
+
+// withdrawsUnusedUpload reports whether cmd is a WithdrawPhoto of a file that its team has uploaded, and that no record
+// names yet.
+func withdrawsUnusedUpload(tx *partition.Tx, cmd Command) bool {
+	withdrawal, ok := cmd.(*WithdrawPhoto)
+	if !ok {
+		return false
+	}
+	hash, isFile := mediaHash(withdrawal.Media)
+	upload, found := tx.Blob(hash)
+	return isFile && found && upload.Expires != 0
 }
 
 // mediaHash returns the hash of the file that a media id names. ok is false unless the id is a SHA-256 in hex.

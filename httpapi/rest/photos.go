@@ -61,7 +61,8 @@ var (
 		Summary: "Take back a photo or video that a team has sent, and its points",
 		Doc: "It needs a hunt with `privacy.withdrawals`, and also works after the end. The file is erased, unless " +
 			"the team has also sent it for another clue. The team can send another photo, which is judged as a new " +
-			"one, and is hidden if staff had hidden the first.",
+			"one, and is hidden if staff had hidden the first. An upload that has not been submitted yet is erased " +
+			"too, so a submission that is still on its way fails.",
 		Errors: []fsm.Kind{fsm.Conflict, fsm.KeyReused}, Keyed: true,
 		Sample: `{"clue": "$open_clue", "media": "5f70bf18a086007016e948b04aed3b82103a36bea41755b6cddfaf10ace3c6ef"}`,
 	})

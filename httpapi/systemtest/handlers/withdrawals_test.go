@@ -76,6 +76,29 @@ func TestWithdrawnPhotoLeavesEverything(t *testing.T) {
 	})
 }
 
+func TestWithdrawalOvertakesItsSubmission(t *testing.T) {
+	withRally(t, func(t *testing.T, h *testHunt) {
+		const team = "/v1/hunts/h/teams/red"
+		red := h.tokens["red"]
+		h.edit(wedding)
+		h.post(nil, "/media", red, photo(1))
+
+		for range 2 { // the second request is a retry
+			h.wantStatus(t, 204, "POST", team+"/withdrawals", red, withdrawal("cake", 1), "Idempotency-Key", "k")
+		}
+
+		delayed := fmt.Sprintf(`{"clue":"cake","media":%q,"album":true,"shared":true}`, mediaID(photo(1)))
+		h.wantStatus(t, 400, "POST", team+"/submissions", red, delayed, "Idempotency-Key", "s")
+		h.wantShared("display", "")
+		h.wantAlbum("blue", "")
+		h.wantFile(1, false)
+
+		// The guest can still send the same picture later.
+		h.sendForAlbum("red", "cake", photo(1))
+		h.wantShared("display", "1")
+	})
+}
+
 func TestWithdrawalKeepsAFileThatIsStillUsed(t *testing.T) {
 	withRally(t, func(_ *testing.T, h *testHunt) {
 		h.edit(wedding)

@@ -99,6 +99,8 @@ export interface Entry {
   delayed?: boolean;
   /** The server had accepted it, and lost it in a restore from a backup. It was then queued again. */
   resent?: boolean;
+  /** The player has taken its photo back, and the server has not confirmed that yet. */
+  recalled?: boolean;
   provisional?: Provisional;
   /** The phone is still computing its provisional outcome. This is not stored. */
   judging?: boolean;

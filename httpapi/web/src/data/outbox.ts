@@ -102,8 +102,9 @@ function needsUpload({ status, guess, media }: StoredEntry): boolean {
   return status === 'queued' && !!guess.photo && !media;
 }
 
+/** A recalled photo waits for its withdrawal, even if a response to its submission has arrived since. */
 function firstQueued(entries: StoredEntry[]): StoredEntry | undefined {
-  return entries.find((e) => e.status === 'queued');
+  return entries.find((e) => e.status === 'queued' || e.recalled);
 }
 
 /** Runs work under a lock. After `wait` milliseconds the lock is taken from its holder, which may be frozen. */
@@ -198,28 +199,22 @@ export class Outbox {
   }
 
   /**
-   * Stops the delivery of some photos, and returns those that the server may have recorded. It rejects with offline if
-   * that is unknown, and the entry then stays queued.
-   *
-   * Once a photo is uploaded, its submission may be on its way, and cannot be called back. A withdrawal that overtook
-   * it would find nothing to withdraw. So the outcome of the submission is awaited.
+   * Stops the delivery of some photos, and returns the entries of those that were uploaded. The outbox withdraws the
+   * entries that are `recalled`, now or once it has a signal. The caller withdraws the others.
    */
   async recall(selected: (entry: Entry) => boolean): Promise<Entry[]> {
+    for (const { key } of (await this.table.list()).filter(selected)) {
+      await this.table.modify(key, ({ status }) => (status === 'queued' ? { recalled: true } : undefined));
+    }
     await this.forget((e) => selected(e) && needsUpload(e));
 
-    const isQueued = (e: Entry) => selected(e) && e.status === 'queued';
-    const isSettled = () => !this.state.get().entries.some(isQueued);
-    await new Promise<void>((resolve) => {
-      if (isSettled()) return resolve();
-      const unsubscribe = this.state.subscribe(() => isSettled() && resolve());
-      void this.sender.run().then(resolve).then(unsubscribe);
-    });
-
-    // A rule that holds a submission back, such as a pause, proves that the server has not recorded it.
-    await this.forget((e) => isQueued(e) && e.problem?.status === 409);
-    const entries = (await this.table.list()).filter(selected);
-    if (entries.some(isQueued)) throw asApiError(undefined);
-    return entries;
+    // A submission may be on its way, and holds back the queue. The withdrawal must overtake it, so it has no turn.
+    const uploaded = (await this.reload()).filter(selected);
+    for (const entry of uploaded.filter(({ recalled }) => recalled)) {
+      if (await this.withdraw(entry).catch(() => false)) await this.table.remove(entry.key);
+    }
+    await this.changed();
+    return uploaded;
   }
 
   /** Records the outcome that the player was shown. */
@@ -373,7 +368,8 @@ export class Outbox {
       this.early = false;
 
       try {
-        if (needsUpload(entry)) await this.uploadPhoto(entry, server);
+        if (entry.recalled) await this.completeRecall(entry, server);
+        else if (needsUpload(entry)) await this.uploadPhoto(entry, server);
         else await this.accept(entry, await this.send(entry, server), server);
         this.failures = 0;
       } catch (error) {
@@ -422,6 +418,33 @@ export class Outbox {
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', { params, body: sent })));
     if (result.key !== key) throw new Error('the response is not from a node'); // a captive portal may send JSON
     return { result, receipt: result.receipt };
+  }
+
+  /** Withdraws the photo of an entry, or its upload. It returns false if the server has found neither. */
+  private async withdraw({ key, guess, media }: StoredEntry): Promise<boolean> {
+    const { hunt, team } = this.options;
+    const params = { path: { hunt, team }, header: { 'Idempotency-Key': `${key}-withdrawal` } };
+    const request = { params, body: { clue: guess.clue, media: media! } };
+    try {
+      await api.POST('/v1/hunts/{hunt}/teams/{team}/withdrawals', request);
+    } catch (error) {
+      if (asApiError(error).code === 'not_found') return false;
+      throw error;
+    }
+    this.options.accepted?.();
+    return true;
+  }
+
+  private async completeRecall(entry: StoredEntry, server: ServerState): Promise<void> {
+    // The server keeps an upload that the team has also sent for another clue, so the submission could still arrive.
+    // Only a response to that submission ends the doubt.
+    if (entry.media && !(await this.withdraw(entry))) {
+      await this.send(entry, server).catch((error) => {
+        if (asApiError(error).transient) throw error;
+      });
+      await this.withdraw(entry);
+    }
+    await this.table.remove(entry.key);
   }
 
   private async uploadPhoto({ key, guess, claimedAt, afterFinish }: StoredEntry, server: ServerState): Promise<void> {
@@ -510,7 +533,10 @@ export class Outbox {
     return backoff(this.failures++, problem.retry_after_ms);
   }
 
-  private async reject({ key }: StoredEntry, problem: Problem, server: ServerState): Promise<void> {
+  private async reject({ key, recalled }: StoredEntry, problem: Problem, server: ServerState): Promise<void> {
+    // The hunt no longer allows withdrawals. If the photo was recorded, the timeline shows it.
+    if (recalled) return this.table.remove(key);
+
     await this.table.update(key, { status: 'rejected', problem, notBefore: undefined });
     if (!problem.late) return;
 

@@ -198,7 +198,7 @@ export class Game {
   /** Spends keys on a clue. */
   buy = (clue: string) => this.move('purchases', { clue }, { clue, buy: true });
 
-  /** Takes back a photo. That needs a connection, unless the photo has not left this phone. */
+  /** Takes back a photo. That needs a connection, unless the photo is still queued. */
   takeBack = async ({ clue, media, key }: SentPhoto) => {
     const outbox = this.current?.outbox;
     const isThePhoto = (entry: Entry) =>
@@ -207,8 +207,9 @@ export class Game {
       (!!media && entry.media === media && (!clue || entry.guess.clue === clue));
 
     // The upload may have ended since the photo was shown, so the outbox has the better id.
-    const [delivered] = (await outbox?.recall(isThePhoto)) ?? [];
-    const recorded = delivered?.media ?? (localMedia.has(media ?? '') ? undefined : media);
+    const uploaded = (await outbox?.recall(isThePhoto)) ?? [];
+    if (uploaded.some(({ recalled }) => recalled)) return;
+    const recorded = uploaded[0]?.media ?? (localMedia.has(media ?? '') ? undefined : media);
     if (recorded) {
       const request = { params: this.teamParams(newKey()), body: { clue, media: recorded } };
       await this.act(() => api.POST('/v1/hunts/{hunt}/teams/{team}/withdrawals', request)).catch((error) => {

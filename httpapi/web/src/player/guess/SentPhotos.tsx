@@ -26,12 +26,12 @@ export function SentPhotos({ clue }: { clue: Clue }) {
   const queued = useEntries()
     .filter(({ status, guess }) => status === 'queued' && guess.photo && guess.clue === clue.id)
     .filter(({ media }) => !sent.some((event) => event.media === media))
-    .map(({ key, guess, media }) => ({
+    .map(({ key, guess, media, recalled }) => ({
       id: key,
       photo: { clue: clue.id, key, media },
       file: guess.photo,
       form: guess.photo!.type.startsWith('video/') ? 'video' : 'photo',
-      verdict: 'queued',
+      verdict: recalled ? 'recalled' : 'queued',
     }));
 
   const tiles = [...shown.map(tileOf), ...queued];

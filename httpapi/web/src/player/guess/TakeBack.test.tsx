@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { advance, expectAccessible, screen, server, user, within } from '../../testing';
+import { advance, expectAccessible, problem, screen, server, user, within } from '../../testing';
 import { backend, clue, openApp, openTab, phone, PHOTO, press, screenText, sendPhoto } from '../../testing/player';
 
 const WITHDRAW = 'POST /v1/hunts/{hunt}/teams/{team}/withdrawals';
@@ -80,23 +80,40 @@ test('without a signal, a photo that the server has stays, and the guest is told
   expect(screen.getByRole('button', { name: 'Take back' })).toBeVisible();
 });
 
-test('a photo whose submission is on its way is withdrawn once that has arrived', async () => {
-  serveWithdrawals();
+test('a withdrawal overtakes the submission that is on its way, and the photo is not uploaded again', async () => {
+  server.allow(WITHDRAW);
+  await openMission();
+  backend.holdMessages();
+  await sendPhoto();
+
+  await takeBack();
+  expect(server.bodies(WITHDRAW)).toEqual([{ clue: 'cake', media: PHOTO }]);
+  expect(screen.queryByRole('button', { name: 'Take back' })).toBeNull();
+
+  // The backend fails the test if it gets a guess that it does not expect.
+  await phone.setOnline(false);
+  await phone.setOnline(true);
+  expect(server.requests('POST /v1/hunts/{hunt}/media')).toHaveLength(1);
+});
+
+test('if the withdrawal finds nothing, it is repeated once the submission has arrived', async () => {
+  server.on(WITHDRAW, problem(404, 'not_found'));
   await openMission();
   const deliver = backend.holdMessages();
   await sendPhoto();
 
   await takeBack();
-  expect(server.requests(WITHDRAW)).toEqual([]);
+  expect(screenText()).toContain('Being taken back');
+  serveWithdrawals();
   backend.willJudge('correct');
   deliver();
   await advance(5000);
 
-  expect(server.bodies(WITHDRAW)).toEqual([{ clue: 'cake', media: PHOTO }]);
+  expect(server.requests(WITHDRAW)).toHaveLength(2);
   expect(screen.queryByRole('button', { name: 'Take back' })).toBeNull();
 });
 
-test('a photo whose submission has an unknown outcome stays, and the guest is told', async () => {
+test('without a signal, the withdrawal takes the place of a submission whose outcome is unknown', async () => {
   await openMission();
   backend.holdMessages();
   await sendPhoto();
@@ -104,10 +121,12 @@ test('a photo whose submission has an unknown outcome stays, and the guest is to
 
   await takeBack();
   await advance(10_000);
+  expect(screenText()).toMatch(/Being taken back This needs a signal/);
 
-  expect(within(screen.getByRole('dialog')).getByRole('alert')).toHaveTextContent(/connect|signal/i);
-  await press('Cancel');
-  expect(screenText()).toMatch(/Saved, not sent yet Take back/);
+  server.allow(WITHDRAW);
+  await phone.setOnline(true);
+  expect(server.bodies(WITHDRAW).at(-1)).toEqual({ clue: 'cake', media: PHOTO });
+  expect(screenText()).not.toContain('Being taken back');
 });
 
 test('each queued photo has its picture, and a photo that did not count says so', async () => {

@@ -107,11 +107,19 @@ function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string 
   }
 }
 
-function Queued({ entry: { key, problem, judging, notBefore = 0 } }: { entry: ClueEntry }) {
+function Queued({ entry: { key, problem, judging, recalled, notBefore = 0 } }: { entry: ClueEntry }) {
   const offline = useConnection() === 'offline';
   const wait = notBefore - useNow(1000);
   const blocker = useBlocker();
   const behind = !!blocker && blocker.key !== key;
+  if (recalled) {
+    const { label, ...style } = verdictStyle('recalled');
+    return (
+      <Callout {...style} title={label}>
+        {t.verdict.recalledHelp}
+      </Callout>
+    );
+  }
   if (judging || (!problem && !offline && !behind)) {
     return (
       <p className="row muted">
@@ -143,7 +151,7 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
   const [recent] = useState(() => serverClock.now() - Date.parse(result?.at ?? clue.solved_at ?? '') < RECENT_MS);
   const solver = solvers(timeline).get(clue.id);
   // A result has the initial value, or 0 if the solve does not count. A test team sees what it would have earned.
-  const points = result?.ranked === false && team.kind !== 'test' ? 0 : clue.value + (clue.bonus ?? 0);
+  const points = result?.ranked === false && !team.trial ? 0 : clue.value + (clue.bonus ?? 0);
   const unlocked = clues.filter(({ id }) => result?.unlocked.includes(id));
   const step = clue.kinds.includes('continue');
   const answers = clue.accepted

@@ -130,6 +130,7 @@ const styles = {
   poor_fix: { tone: 'warn', icon: MapPin },
   not_there: { tone: 'warn', icon: MapPin },
   queued: { tone: 'warn', icon: CloudUpload },
+  recalled: { tone: 'warn', icon: CloudUpload },
   kept: { tone: 'info', icon: Hourglass },
   late: { tone: 'info', icon: Hourglass },
   rejected: { tone: 'bad', icon: TriangleAlert },
@@ -137,6 +138,7 @@ const styles = {
 
 /** Returns what stands for the verdict of a guess without a result. */
 export function rejection(entry: Entry): string {
+  if (entry.recalled) return 'recalled';
   if (entry.status === 'rejected' && entry.problem?.late) return 'late';
 
   // Offline play sends such a hint again when its clue opens.
