@@ -28,7 +28,7 @@ type PatchTeam struct {
 	Status             *view.TeamStatus `cbor:"3,keyasint,omitempty"`
 	Division           *string          `cbor:"4,keyasint,omitempty"`
 	Meta               *string          `cbor:"5,keyasint,omitempty"` // a JSON object; not interpreted here
-	Reason             string           `cbor:"6,keyasint,omitempty"` // shown to the team, except with Meta
+	Reason             string           `cbor:"6,keyasint,omitempty"` // shown to the team; see decide
 
 	// A StartsAt of 0 removes the team's own start, so it may start its clock again unless it has played.
 	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
@@ -77,7 +77,10 @@ func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 
 	e := cmd.event()
 	e.ignoresDates = deref(cmd.Kind) == view.Test
-	isPrivate := cmd.Meta != nil // the reason may concern the organizers' notes, which the team must not learn
+
+	// A reason that comes with the organizers' notes may repeat them, and the team must not learn those. With a status,
+	// such as a disqualification, it is the reason for that status.
+	isPrivate := cmd.Meta != nil && cmd.Status == nil
 	if h.level() >= 7 && !isPrivate {
 		// validate must not reject a longer reason, because version 2.1 accepts that command.
 		if err := checkLengths(textLimit{"reason", cmd.Reason, MaxReason}); err != nil {

@@ -167,7 +167,7 @@ type TeamPatch struct {
 	Status   *string          `json:"status,omitempty" enum:"active,hidden,disqualified"` // a hidden team plays unranked, and a disqualified one cannot play
 	Division *string          `json:"division,omitempty"`                                 // an empty string removes it
 	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers see
-	Reason   string           `json:"reason,omitempty"`                                   // shown in the team's timeline, unless the request sets meta
+	Reason   string           `json:"reason,omitempty"`                                   // shown in the team's timeline, unless the request sets meta and no status
 
 	// Categories replace all that the team has; an empty list removes them. At most 10 of the hunt's.
 	Categories *[]string `json:"categories,omitempty"`

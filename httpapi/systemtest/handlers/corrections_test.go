@@ -17,7 +17,7 @@ func TestReasonOfADisqualification(t *testing.T) {
 		const shown = `"reason":"Max took a taxi","points":0,"score":0,"status":"disqualified"`
 		h.add("red")
 
-		h.organize("PATCH", "/teams/red", `{"status":"disqualified","reason":"Max took a taxi"}`)
+		h.organize("PATCH", "/teams/red", `{"status":"disqualified","meta":{"car":7},"reason":"Max took a taxi"}`)
 
 		h.wantText(h.get(nil, "/teams/red/timeline", h.tokens["red"]), shown)
 		archive := h.get(nil, "/export?results=true", apitest.Organizer).body
