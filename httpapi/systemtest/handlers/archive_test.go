@@ -178,7 +178,7 @@ func TestLeaderboardFormats(t *testing.T) {
 		first := fmt.Sprintf(`1,red,"'=SUM(A1), ""x"";' @y",north,10,1,,,%s,,1,%d:%s,,`+"\r\n",
 			nextDay.Std().UTC().Format(time.DateTime), played/time.Hour, nextDay.Std().UTC().Format("04:05"))
 		for query, want := range map[string]string{
-			"csv":                   header + first + "2,blue,Team blue,,-2,0,,,,,,,,\r\n",
+			"csv":                   header + first + ",blue,Team blue,,-2,0,,,,no_solves,,,,\r\n",
 			"csv&division=north":    header + first,
 			"ctftime":               `{"standings":[{"pos":1,"team":"=SUM(A1), \"x\"; @y","score":10},{"pos":2,"team":"Team blue","score":-2}]}` + "\n",
 			"ctftime&division=none": `{"standings":[]}` + "\n",

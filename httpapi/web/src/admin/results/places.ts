@@ -19,14 +19,11 @@ export type Result = Omit<Row, 'status'> & { status?: Status };
  * follows them.
  */
 export function resultsOf(rows: Row[]): Result[] {
-  const isIdle = (row: Row) => row.solves === 0 && row.score === 0;
-  const idle = rows.filter(isIdle);
+  const idle = rows.filter((row) => !hasScored(row));
   const idleAbove = (rank: number) => idle.filter((row) => row.rank !== undefined && row.rank < rank).length;
   return [
     ...rows.filter(hasScored).map((row) => ({ ...row, rank: row.rank && row.rank - idleAbove(row.rank) })),
-    ...rows
-      .filter((row) => !hasScored(row))
-      .map((row): Result => ({ ...row, rank: undefined, status: row.status ?? 'no_solves' })),
+    ...idle.map((row): Result => ({ ...row, rank: undefined, status: row.status ?? 'no_solves' })),
   ];
 }
 
