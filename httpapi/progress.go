@@ -80,6 +80,7 @@ func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 		OpenFor:    wholeSeconds(c.OpenFor),
 		Attempts:   c.Attempts,
 		Excused:    c.Excused,
+		ZeroMark:   c.ZeroMark,
 		Exhausted:  c.Exhausted,
 		Spent:      c.State == view.ClueSpent,
 		Hints:      c.Hints,

@@ -99,11 +99,14 @@ func reportTeam(u *state.Unlocks, now fsm.Time) view.TeamProgress {
 	row.Absent = t.Absent()
 	row.Done = u.Done(clock)
 
-	for i := range h.Numbers {
+	zeroMarks := h.ZeroMarkedClues(t)
+	for i, n := range h.Numbers {
 		at := u.At(i)
 		row.NextChange = view.Sooner(row.NextChange, at, now)
 		if at <= now && !h.IsDraftFor(t) {
-			row.Clues = append(row.Clues, u.ReportClue(i, at, clock.Playing() && !clock.Finished, now))
+			clue := u.ReportClue(i, at, clock.Playing() && !clock.Finished && !zeroMarks[n], now)
+			clue.ZeroMark = zeroMarks[n]
+			row.Clues = append(row.Clues, clue)
 			row.NextChange = view.Sooner(row.NextChange, h.Rules.Clues[i].ClosesAt, now)
 		}
 	}

@@ -95,6 +95,9 @@ type ClueProgress struct {
 	Away       bool      `json:"away,omitempty"`      // the team has yet to arrive, and does not have the task
 
 	Excused uint32 `json:"excused,omitempty"` // how many of the attempts count as right since a rejudge
+
+	// ZeroMark means that a judge has accepted the answer with 0 points or, in a test, has rejected it.
+	ZeroMark bool `json:"zero_mark,omitempty"`
 }
 
 // CheckIn is the latest evidence of a team's location.

@@ -114,6 +114,8 @@ type ClueProgress struct {
 	ArrivedAt fsm.Time `cbor:"16,keyasint,omitempty"` // of the team's own scan or check-in; zero without either
 
 	Excused uint32 `cbor:"17,keyasint,omitempty"` // the Attempts that count as right since a rejudge
+
+	ZeroMark bool `cbor:"18,keyasint,omitempty"` // a judge has given no points, and the team has no other try
 }
 
 // ClueState is a team's state of an unlocked clue.

@@ -154,8 +154,28 @@ func TestZeroIsAMark(t *testing.T) {
 		h.wantText(h.play("ann", "/submissions", `{"clue":"e","answer":"Now I know"}`), "already_solved")
 		h.wantReport("ann 0%: wrong 0")
 		h.wantText(h.try("GET", "/leaderboard?consistency=strong", ""), `"solves":1`, `"zero_marks":1`)
+		h.wantText(h.try("GET", "/progress", ""), `"zero_mark":true`)
 		h.wantInCopy("", "1 ann 0")
 	})
+}
+
+func TestRejectionIsAZeroOnlyInATest(t *testing.T) {
+	for verdicts, want := range map[string]bool{"after_end": true, "at_once": false} {
+		hunt := `"verdicts":"` + verdicts + `","occasion":"lesson",` +
+			`"clues":[{"id":"e","points":2,"answers":[{"kind":"open"}]}]`
+		withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+			h.add("ann")
+			h.at("1m").guess("ann", "e", "No idea")
+
+			h.post(nil, "/inbox/ann.2/reject", apitest.Organizer, `{}`)
+
+			var report rest.Progress
+			h.get(&report, "/progress", apitest.Organizer)
+			if got := report.Progress[0].Clues[0]; got.ZeroMark != want {
+				t.Errorf("with verdicts %s, the progress is %+v", verdicts, got)
+			}
+		})
+	}
 }
 
 func TestClueCountsFromTheEditThatReleasedIt(t *testing.T) {

@@ -139,3 +139,24 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	}
 	return c
 }
+
+// ZeroMarkedClues returns the numbers of the clues for which a judge has given t no points. In a test, that includes a
+// rejected answer, because the pupil does not learn of the rejection, and cannot answer again.
+func (h *Ruleset) ZeroMarkedClues(t *Team) map[uint32]bool {
+	clues := map[uint32]bool{}
+	for clue, withheld := range t.Withheld() {
+		clues[clue] = withheld == view.WholeFraction
+	}
+	if !h.Rules.VerdictsAfterEnd {
+		return clues
+	}
+
+	for i := range t.Items {
+		if it := &t.Items[i]; it.Kind == view.KindPhoto && it.Outcome == view.ItemRejected {
+			if p := t.Progress(it.Clue); !p.Solved && p.Pending == 0 {
+				clues[it.Clue] = true
+			}
+		}
+	}
+	return clues
+}

@@ -25,33 +25,20 @@ test('a row follows its team’s solves, and a photo that waits leads to the inb
   expect(dialog().getByRole('link', { name: 'Judge the photo' })).toHaveAttribute('href', '/admin/h/old-town/inbox');
 });
 
-test.each([
-  ['a test', 'after_end', 'Wrong'],
-  ['practice', undefined, 'Open'],
-] as const)('the grid of %s shows which marked answers have got 0 for good', async (_, verdicts, rejected) => {
+test('the grid shows which marked answers have got 0 for good', async () => {
   const clues = ['ant', 'bee', 'cat'].map((id) => ({ id, title: `The ${id}`, answers: [{ kind: 'open' as const }] }));
   const played: ClueProgress[] = [
-    { clue: 'ant', state: 'solved', unlocked_at: at(0) },
+    { clue: 'ant', state: 'solved', zero_mark: true, unlocked_at: at(0) },
     { clue: 'bee', state: 'solved', unlocked_at: at(0) },
-    { clue: 'cat', state: 'open', unlocked_at: at(0) },
+    { clue: 'cat', state: 'open', zero_mark: true, unlocked_at: at(0) },
   ];
   const cleo = { ...example(PROGRESS).progress[0]!, name: 'Cleo', clues: played };
-  const item = { kind: 'photo', form: 'text', team: cleo.team, team_name: 'Cleo', at: at(0) } as const;
-  const decision = { judge: 'Organizer', at: at(0), mine: true };
   allowLivePage();
   server.on(PROGRESS, example(PROGRESS, { progress: [cleo] }));
-  server.on('GET /v1/hunts/{hunt}/inbox', {
-    open: 0,
-    inbox: [
-      { ...item, id: 'cleo.2', clue: 'ant', state: 'accepted', decision: { ...decision, out_of: 3 } },
-      { ...item, id: 'cleo.3', clue: 'bee', state: 'accepted', decision: { ...decision, points: 1, out_of: 3 } },
-      { ...item, id: 'cleo.4', clue: 'cat', state: 'rejected', decision },
-    ],
-  });
-  await openConsole('h/old-town/live', { hunt: oldTown({ occasion: 'lesson', verdicts }, { clues }) });
+  await openConsole('h/old-town/live', { hunt: oldTown({}, { clues }) });
 
   const row = within(screen.getByRole('row', { name: /Cleo/ }));
-  for (const name of ['The ant: Wrong', 'The bee: Solved', `The cat: ${rejected}`]) {
+  for (const name of ['The ant: Wrong', 'The bee: Solved', 'The cat: Wrong']) {
     expect(row.getByRole('button', { name })).toBeVisible();
   }
 });

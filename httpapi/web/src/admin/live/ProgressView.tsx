@@ -15,7 +15,6 @@ import { useClues } from './clues';
 import { Grid } from './Grid';
 import { Lobby } from './Lobby';
 import { DivisionSelect, type DivisionProps, type Progress } from './progress';
-import { useZeroMarks } from './zeroMarks';
 
 const t = live.grid;
 
@@ -36,7 +35,6 @@ interface Props extends DivisionProps {
 export function ProgressView({ progress, division, setDivision, rows, setRows, lobby }: Props) {
   const hunt = useHunt();
   const { clues, byId } = useClues();
-  const withZeroMarks = useZeroMarks();
   const slowAfter = stored(`slow after ${hunt.id}`, thresholds[1]!);
   const chosenThreshold = useObservable(slowAfter);
   // Guests take a photo now and then, so an hour without one is no reason to help them. Nor is a test a race.
@@ -75,7 +73,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
       );
     }
 
-    const teams = presentFirst(report.progress).map(withZeroMarks);
+    const teams = presentFirst(report.progress);
     return (
       <>
         <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />
@@ -113,7 +111,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows, l
         <CellDialog
           team={team.current}
           clue={clue}
-          cell={cellsOf(withZeroMarks(team.current), [clue], threshold)[0]!}
+          cell={cellsOf(team.current, [clue], threshold)[0]!}
           onClose={() => setSelected(undefined)}
         />
       )}

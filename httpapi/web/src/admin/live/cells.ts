@@ -4,8 +4,7 @@ import type { Hunt, Schemas } from '../../data/model';
 import { parseDuration } from '../../data/time';
 
 export type TeamProgress = Schemas['TeamProgress'];
-/** `zero` means that a teacher has marked the answer with 0. */
-export type ClueProgress = Schemas['ClueProgress'] & { zero?: boolean };
+export type ClueProgress = Schemas['ClueProgress'];
 
 /** slow: open for at least the threshold. stuck: for twice as long, or without attempts left. */
 export type Heat = 'fresh' | 'slow' | 'stuck';
@@ -42,7 +41,7 @@ export function cellsOf(
   const focused = team.clues.filter(({ state, spent }) => state === 'open' && !spent).length <= MAX_FOCUS;
   function stateOf(progress?: ClueProgress): CellState {
     if (!progress) return 'locked';
-    if (progress.zero) return 'spent';
+    if (progress.zero_mark) return 'spent';
     if (progress.state !== 'open') return progress.state;
     if (progress.spent) return 'spent';
     if (!threshold) return 'untouched';
