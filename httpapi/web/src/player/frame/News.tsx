@@ -5,7 +5,7 @@ import { Link, usePath } from '../../ui/router';
 import { clearToasts, showToast, Toasts } from '../../ui/Toasts';
 import { gotNoPoints } from '../clues/summary';
 import { describeEntry, rejection, useEntries, verdictStyle } from '../guess/entries';
-import { declinedBy } from '../guess/reviews';
+import { declinedBy, earnedBy } from '../guess/reviews';
 import { useClueTitle, usePlay } from '../usePlay';
 
 const VISIBLE_MS = 6000;
@@ -57,8 +57,10 @@ export function News() {
     }
     if (type === 'photo_accepted' && clues.some((each) => each.id === clue && gotNoPoints(each)))
       show({ icon: X, text: t.toast.noPoints({ clue: titleOf(clue) }), to: `clues/${clue}` });
-    else if (type === 'photo_accepted')
-      show({ icon: Sparkles, text: t.toast.accepted({ form, clue: titleOf(clue) }), to: `clues/${clue}`, points });
+    else if (type === 'photo_accepted') {
+      const text = t.toast.accepted({ form, clue: titleOf(clue) });
+      show({ icon: Sparkles, text, to: `clues/${clue}`, points: earnedBy(timeline, timeline[index]!) });
+    }
     if (type === 'question_answered') show({ icon: MessageCircleQuestion, text: t.toast.answered, to: 'messages' });
     const rejudged = after === 'solved' && before !== 'solved';
     const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || rejudged;

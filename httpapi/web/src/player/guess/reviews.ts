@@ -62,3 +62,9 @@ export function declinedBy(timeline: TeamEvent[], clue?: string): TeamEvent | un
   const review = photo && reviews(timeline).get(photo.seq);
   return review?.outcome === 'declined' ? review.by : undefined;
 }
+
+/** Returns all that an accepted photo has earned. One that counted at once had its points before the decision. */
+export function earnedBy(timeline: TeamEvent[], decision: TeamEvent): number {
+  const events = decision.item ? timeline.filter(({ item }) => item === decision.item) : [decision];
+  return events.reduce((sum, { points = 0 }) => sum + points, 0);
+}

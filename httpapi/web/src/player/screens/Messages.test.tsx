@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { at, expectAccessible, fill, screen, server, textOf, user, within } from '../../testing';
+import { advance, at, expectAccessible, fill, screen, server, textOf, user, within } from '../../testing';
 import { backend, clue, openApp, press, screenText } from '../../testing/player';
 
 const ASK = 'POST /v1/hunts/{hunt}/teams/{team}/requests';
@@ -94,6 +94,17 @@ test('a rejudge is an unread message if it gives or takes a solve', async () => 
     expect.stringMatching(/^New .*no longer solves “The word”/),
     expect.stringMatching(/^New .*now solves “The word” 10 points$/),
   ]);
+});
+
+test('the toast about a bonus has all the points of the photo', async () => {
+  const photo = { clue: 'pose', item: 'otters.2', media: 'ab'.repeat(32) };
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'submission', verdict: 'correct', points: 10 }) });
+  await openApp('', { clues: [clue('pose', { kinds: ['photo'], state: 'solved', value: 10 }), clue('oak')] });
+
+  backend.set({ timeline: backend.timelineWith({ ...photo, type: 'photo_accepted', points: 5, bonus: 5 }) });
+  await advance(1000);
+
+  expect(screenText()).toMatch(/was accepted ?\+15/);
 });
 
 test('a photo that counted at once is accepted with all of its points, and not only its bonus', async () => {

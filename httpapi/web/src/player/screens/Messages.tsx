@@ -8,7 +8,7 @@ import { Link } from '../../ui/router';
 import { gotNoPoints, isOpen } from '../clues/summary';
 import type { Clue, TeamEvent } from '../data';
 import { Title } from '../frame/Title';
-import { reviews, type Review } from '../guess/reviews';
+import { earnedBy, reviews, type Review } from '../guess/reviews';
 import { useTeamValue } from '../storage';
 import { useClueTitle, usePlay } from '../usePlay';
 import { AskButton, Exchange } from './Ask';
@@ -34,12 +34,6 @@ function verdictsOf(timeline: TeamEvent[]): Verdict[] {
     const isVerdict = review?.outcome === 'accepted' || review?.outcome === 'declined';
     return isVerdict ? [{ ...review, form, id: `${review.by.at} ${seq}` }] : [];
   });
-}
-
-/** Returns all that an accepted photo has earned. One that counted at once had its points before the decision. */
-function earnedBy(timeline: TeamEvent[], decision: TeamEvent): number {
-  const events = decision.item ? timeline.filter(({ item }) => item === decision.item) : [decision];
-  return events.reduce((sum, { points = 0 }) => sum + points, 0);
 }
 
 /** Returns the events in which a rejudge has given or taken a solve. */
