@@ -1,13 +1,11 @@
-/** For the properties of an occasion: random edits through the editor's own functions, and a phone that plays them. */
+/** For the properties of an occasion: random edits through the editor's own functions. */
 
 import { newClue, withChanged, withCopy, withMoved, without } from '../admin/editor/changes';
 import { idOf, insert, itemsOf, mapItems, newId } from '../admin/editor/items';
-import { asList, asText, isObject, type JsonObject, type Value } from '../admin/editor/json';
-import { languagesOf, localized, withLanguages, withTranslation } from '../admin/editor/languages';
-import { DEFAULT_RADIUS_M, pointOf, type Point } from '../admin/editor/places';
+import { asList, isObject, type JsonObject, type Value } from '../admin/editor/json';
+import { languagesOf, withLanguages, withTranslation } from '../admin/editor/languages';
 import { seeded } from '../admin/editor/puzzles/random';
 import { stationsOf } from '../admin/editor/stations';
-import { distance } from '../map/geometry';
 
 export interface Random {
   pick: <T>(list: T[]) => T;
@@ -67,34 +65,4 @@ export function* randomEdits(start: JsonObject, edits: Record<string, Edit>, see
     history += `, ${name} ${clues.indexOf(clue) + 1}`;
     yield { document, history };
   }
-}
-
-/** What a player does for a clue. */
-export interface Guess {
-  scan?: string;
-  answer?: string;
-  position?: Point;
-}
-
-function accepts(document: JsonObject, answer: Value, guess: Guess): boolean {
-  const { kind = 'text', value, station, radius_m = DEFAULT_RADIUS_M } = isObject(answer) ? answer : { value: answer };
-  const code = stationsOf(document).find(({ id }) => id === station)?.code ?? value;
-  const point = pointOf(answer);
-
-  if (kind === 'code') return !!guess.scan && guess.scan === code;
-  if (kind === 'geo') return !!guess.position && !!point && distance(guess.position, point) <= Number(radius_m);
-  return !!guess.answer && guess.answer === asText(value);
-}
-
-/**
- * Plays the clues of a saved hunt in their order, on a phone with a language. `player` gets each clue with the texts
- * that the phone shows. It returns the id of the clue at which the player is stuck, or undefined at the end of the hunt.
- */
-export function stuckAt(document: JsonObject, language: string, player: (clue: JsonObject) => Guess) {
-  const shown = localized(document, language);
-  const stuck = itemsOf(shown, 'clues').find((clue) => {
-    const guess = player(clue);
-    return !asList(clue.answers).some((answer) => accepts(shown, answer, guess));
-  });
-  return stuck && idOf(stuck);
 }

@@ -1,9 +1,10 @@
 /** A party stays right when it is edited: its page and a phone lead through the hunt, or the editor has a warning. */
 
 import { expect, test } from 'vitest';
-import { EDITS, randomEdits, saved, stuckAt, withTask, type Edit } from '../../testing/randomEdits';
+import { JUDGE_TIMEOUT, judged, type Play } from '../../testing/judge';
+import { EDITS, randomEdits, saved, withTask, type Edit } from '../../testing/randomEdits';
 import { withChanged } from '../editor/changes';
-import { idOf, itemsOf, subjectOf } from '../editor/items';
+import { idOf, itemsOf, mapItems, subjectOf } from '../editor/items';
 import { asList, asObject, asText, type JsonObject } from '../editor/json';
 import { languagesOf, withTranslation } from '../editor/languages';
 import { cluesAt, stationsOf } from '../editor/stations';
@@ -65,8 +66,8 @@ function corrected(document: JsonObject): JsonObject {
   return saved(document);
 }
 
-/** Hides the slips as the printed list says, and follows them on paper and with a phone in each language. */
-function expectToLeadThrough(document: JsonObject, history: string) {
+/** Hides the slips as the printed list says, and follows them on paper. It returns the same play for a phone. */
+function expectToLeadThrough(document: JsonObject, history: string): Play {
   const clues = itemsOf(document, 'clues');
   const { start, slips } = slipsOf(document);
   function slipAfter(text: string) {
@@ -86,35 +87,39 @@ function expectToLeadThrough(document: JsonObject, history: string) {
   expect(inHand, history).toEqual([asText(document.ending)]);
   expect(slips, history).toHaveLength(clues.length);
 
-  // A translation means what its original does.
-  const originalOf = (shown: JsonObject) => asText(clues.find(({ id }) => id === shown.id)!.prompt);
-  for (const language of languagesOf(document)) {
-    const stuck = stuckAt(document, language, (shown) =>
-      shown.prompt ? { scan: slipAfter(originalOf(shown)).code } : {},
-    );
-    expect(stuck, history).toBeUndefined();
-  }
-
   for (const { prompt, hints } of clues) {
     for (const hint of asList(hints)) {
       expect(slipAfter(asText(asObject(hint).text)), history).toBe(slipAfter(asText(prompt)));
     }
   }
+
+  // A translation means what its original does.
+  const moves = Object.fromEntries(clues.map((clue) => [idOf(clue), { scan: slipAfter(asText(clue.prompt)).code }]));
+  return { document: mapItems(document, 'clues', (clue) => ({ ...clue, meant: undefined })), moves };
 }
 
-test.each(Object.entries(PARTIES))('a party with %s leads through its clues after random edits', (_, made) => {
-  const party = { ...made, order: 'fixed' }; // the server's default
+const slow = { timeout: JUDGE_TIMEOUT };
+
+test.each(Object.entries(PARTIES))('a party with %s leads through its clues after random edits', slow, (_, made) => {
+  const party = { ...made, id: 'party', order: 'fixed' }; // the server's default
   expect(hidingProblems(party)).toEqual([]);
 
+  const plays = [];
   for (let seed = 1; seed <= 25; seed++) {
     for (const { document, history } of randomEdits(party, edits, seed, 10)) {
       // Without a warning, nothing is corrected.
       const ready = corrected(document);
       expect(hidingProblems(ready), history).toEqual([]);
-      expectToLeadThrough(ready, history);
+      plays.push({ ...expectToLeadThrough(ready, history), history });
 
       const unused = stationsOf(document).filter((station) => cluesAt(document, idOf(station)).length === 0);
       expect(unused, history).toEqual([]);
     }
+  }
+
+  for (const { document, history, error, unsolved, tasks } of judged(plays)) {
+    expect(error, history).toBeUndefined();
+    expect(unsolved, history).toEqual([]);
+    for (const language of languagesOf(document)) expect(Object.values(tasks[language]!), history).not.toContain('');
   }
 });

@@ -5,7 +5,8 @@
 
 import { expect, test } from 'vitest';
 import { onGround, type PlanPoint } from '../../map/picture';
-import { EDITS, randomEdits, saved, stuckAt, withTask, type Edit, type Guess } from '../../testing/randomEdits';
+import { JUDGE_TIMEOUT, judged, type Move, type Play } from '../../testing/judge';
+import { EDITS, randomEdits, saved, withTask, type Edit } from '../../testing/randomEdits';
 import { usesSheets } from '../data/uses';
 import { withChanged } from '../editor/changes';
 import { idOf, itemsOf, newId } from '../editor/items';
@@ -83,25 +84,22 @@ function sheetOf(document: JsonObject, clue: JsonObject): string | undefined {
   return usesSheets(document) ? asText(asObject(shared).code ?? value) : undefined;
 }
 
-function play(document: JsonObject, clue: JsonObject): Guess {
-  const { kind, x, y, picture } = asObject(clue.meta);
-  if (!asText(clue.prompt).includes(asText(picture))) return {};
-
+function moveAt(document: JsonObject, clue: JsonObject): Move {
+  const { kind, x, y } = asObject(clue.meta);
   if (kind === 'question') return { answer: 'oak' };
   if (kind === 'code' || kind === 'shared') return { scan: sheetOf(document, clue) };
   return { position: whereIs(document, { x: Number(x), y: Number(y) }) };
 }
 
-function expectPlayable(document: JsonObject, history: string) {
+/** Returns the play of the clues at which the editor asks for nothing. */
+function playOf(document: JsonObject): Play {
   const asked = unfinished(document);
-  const finished = { ...document, clues: itemsOf(document, 'clues').filter((clue) => !asked.includes(clue)) };
-  for (const language of ['en', 'de']) {
-    expect(
-      stuckAt(finished, language, (clue) => play(document, clue)),
-      `${history}, in ${language}`,
-    ).toBeUndefined();
-  }
+  const clues = itemsOf(document, 'clues').filter((clue) => !asked.includes(clue));
+  const moves = Object.fromEntries(clues.map((clue) => [idOf(clue), moveAt(document, clue)]));
+  return { document: { ...document, clues }, moves };
+}
 
+function expectOwnSheets(document: JsonObject, history: string) {
   // Only a shared station may serve several clues. Any other sheet would solve a clue at another place.
   const ownSheets = itemsOf(document, 'clues')
     .filter(({ meta }) => asObject(meta).kind !== 'shared')
@@ -117,10 +115,12 @@ function finish(document: JsonObject): JsonObject {
   return saved(isPlan(done) ? align(done) : done);
 }
 
+const slow = { timeout: JUDGE_TIMEOUT };
+
 test.each<[string, JsonObject]>([
   ['a street map', { tiles: 'https://example.org/{z}/{x}/{y}.png' }],
   ['a drawing', { image: 'd'.repeat(64) }],
-])('a walk on %s can be played after each random edit, or the editor says what is missing', (_, map) => {
+])('a walk on %s can be played after each random edit, or the editor says what is missing', slow, (_, map) => {
   // These are the clues that the importer makes of a list of stops without coordinates.
   const clues = ['Gate', 'Well', 'Mill'].map((prompt) => ({
     id: prompt.toLowerCase(),
@@ -129,15 +129,41 @@ test.each<[string, JsonObject]>([
     answers: [{ kind: 'code' }],
     meta: { kind: 'checkIn' },
   }));
-  const walk = { occasion: 'walk', languages: ['en'], map, clues };
+  const walk = { id: 'walk', occasion: 'walk', languages: ['en'], map, clues };
 
+  const plays = [];
   for (let seed = 1; seed <= 40; seed++) {
     for (const { document, history } of randomEdits(walk, WALK_EDITS, seed, 25)) {
-      expectPlayable(document, history);
+      expectOwnSheets(document, history);
+      plays.push({ ...playOf(document), history });
 
       const finished = finish(document);
       expect(unfinished(finished), history).toEqual([]);
-      expectPlayable(finished, `${history}, finished`);
+      expectOwnSheets(finished, `${history}, finished`);
+      plays.push({ ...playOf(finished), history: `${history}, finished` });
     }
   }
+
+  const withClues = plays.filter(({ document }) => itemsOf(document, 'clues').length > 0);
+  for (const { document, history, error, unsolved, tasks } of judged(withClues)) {
+    expect(error, history).toBeUndefined();
+    expect(unsolved, history).toEqual([]);
+
+    for (const clue of itemsOf(document, 'clues')) {
+      for (const [language, shown] of Object.entries(tasks)) {
+        expect(shown[idOf(clue)], `${history}, in ${language}`).toContain(asText(asObject(clue.meta).picture));
+      }
+    }
+  }
+});
+
+test('the judge reports a check-in that misses, and the clues that it keeps locked', slow, () => {
+  const gate = { id: 'gate', prompt: 'Gate', answers: [{ kind: 'geo', lat: 47.2, lon: 8.5 }] };
+  const clues = [gate, { id: 'oak', prompt: 'Oak', answers: ['oak'] }];
+  const playAt = (lat: number) => ({
+    document: { id: 'walk', order: 'fixed', clues },
+    moves: { gate: { position: { lat, lon: 8.5 } }, oak: { answer: 'Oak!' } },
+  });
+
+  expect(judged([playAt(47.2), playAt(47.3)]).map(({ unsolved }) => unsolved)).toEqual([[], ['gate', 'oak']]);
 });
