@@ -1,7 +1,9 @@
 /** Reading and changing the rounds and clues of a draft. */
 
 import { newKey } from '../../data/api';
+import { editor as editorText } from '../../i18n/console';
 import { nameClue } from '../data/title';
+import { HIDING_PREFIX } from '../data/uses';
 import { asList, asObject, asText, equal, isObject, moved, type Json, type JsonObject, type Value } from './json';
 
 /** The points of a clue that is added in the editor. */
@@ -20,6 +22,7 @@ export const idOf = (item: JsonObject) => asText(item.id);
 
 /** Names any item. With the document, a clue that has neither a title nor words in its task gets its number. */
 export function titleOf(item: JsonObject, document: JsonObject = {}): string {
+  if (!item.title && idOf(item).startsWith(HIDING_PREFIX)) return editorText.hiding.place.none; // a party's station
   return nameClue(idOf(item), asText(item.title), asText(item.prompt), () => asList(document.clues).indexOf(item));
 }
 

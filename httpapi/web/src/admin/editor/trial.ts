@@ -3,7 +3,9 @@
 import { api as playerApi } from '../../data/api';
 import { editor as editorText } from '../../i18n/console';
 import { api, asApiError, body, type Team } from '../data';
-import { idOf, itemsOf, titleOf } from './items';
+import { isParty } from '../hiding/party';
+import { slipsOf } from '../hiding/slips';
+import { idOf, indexOf, itemsOf, titleOf } from './items';
 import { asList, asObject, asText, type JsonObject } from './json';
 import { pinOf, pointOf, type Point } from './places';
 import { placedStation, stationsOf } from './stations';
@@ -33,6 +35,14 @@ export async function joinTrial(hunt: string): Promise<string> {
 
 /** Returns the sheets of a stored hunt. */
 export function sheetsOf(document: JsonObject): { title: string; code: string }[] {
+  // A party's slip is known by its hiding place. Its clue's name is the riddle, which would say which slip is right.
+  if (isParty(document)) {
+    return slipsOf(document).slips.map(({ spot, clue, code }) => ({
+      title: spot || editorText.hiding.placeOf({ n: indexOf(document, 'clues', idOf(clue)) + 1 }),
+      code,
+    }));
+  }
+
   const ofStations = stationsOf(document).map((station) => ({ title: titleOf(station), code: asText(station.code) }));
   const ofClues = itemsOf(document, 'clues').flatMap((clue) =>
     asList(clue.answers)

@@ -6,6 +6,8 @@ import { openEditor, save, store, stored, type, type HuntDocument } from '../../
 import { saved } from '../../testing/randomEdits';
 import { itemsOf } from '../editor/items';
 import type { JsonObject } from '../editor/json';
+import { sheetsOf } from '../editor/trial';
+import { hidingProblems } from './problems';
 import { stopsFor, texts, writeHunt } from './trail';
 
 /** Opens a party with the fridge, the shoe and the bed at the form of a clue. */
@@ -53,6 +55,34 @@ test('a new task for the same place is confirmed, and a more exact place keeps t
 
   expect(second!.querySelector('img')).not.toBeNull();
   expect(stored().clues![1]!.hints).toHaveLength(2);
+});
+
+test('another name for the same place is confirmed, until the place changes again', async () => {
+  await openClue(2);
+  await type('Hiding place', 'In Dad’s sneaker');
+  expect(field('Task')).toHaveAccessibleDescription(/earlier hiding place/);
+
+  await press('The task and the hints fit this place');
+  await save();
+  expect(hidingProblems(stored() as JsonObject)).toEqual([]);
+
+  await type('Hiding place', 'In the shed');
+  expect(field('Task')).toHaveAccessibleDescription(/earlier hiding place/);
+});
+
+test('Play it yourself names each slip by its place, and never by a riddle or an id', async () => {
+  await openClue(1);
+  await choose('Actions for this clue', 'Duplicate');
+  expect(screen.queryByText(/hiding-fridge/)).toBeNull();
+  await press('Add a clue');
+  await type('Task', 'I spin your socks.');
+  await type('Hiding place', 'In the washing machine');
+  await save();
+
+  const titles = sheetsOf(saved(stored() as JsonObject)).map(({ title }) => title);
+
+  const [fridge, shoe, bed] = [texts.fridge.spot, texts.shoe.spot, texts.bed.spot];
+  expect(titles).toEqual([fridge, 'Place of clue 2', shoe, bed, 'In the washing machine']);
 });
 
 test('a new clue is printed without a place until it has one, and the page leads to the field', async () => {

@@ -2,7 +2,7 @@ import { editor as editorText } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { TextField } from '../editor/forms/fields';
 import { asObject, Cursor } from '../editor/json';
-import { needsConfirmation, withHidingPlace } from './hidingPlace';
+import { leftBehind, needsConfirmation, withHidingPlace, withTextsFitting } from './hidingPlace';
 import { spotOf, stationOf } from './slips';
 
 const words = editorText.hiding.place;
@@ -19,6 +19,11 @@ export default function HidingPlaceField({ hunt, clue }: { hunt: Cursor; clue: C
     <TextField at={spot} label={words.label} placeholder={words.example} hint={words.help}>
       {needsConfirmation(document, shown) && (
         <Button onClick={() => spot.set(spot.value)}>{editorText.review.confirm}</Button>
+      )}
+      {leftBehind(document, shown).fields.length > 0 && (
+        <Button onClick={() => clue.update((latest) => withTextsFitting(asObject(latest), true))}>
+          {words.textsFit}
+        </Button>
       )}
     </TextField>
   );

@@ -3,8 +3,8 @@
 import { editor as editorText } from '../../i18n/console';
 import type { Problem } from '../editor/forms/problems';
 import { itemsOf } from '../editor/items';
-import { asList, asObject, asText, type JsonObject } from '../editor/json';
-import { currentPlaceOf, firstPlaceOf, leadsTo, needsConfirmation } from './hidingPlace';
+import { asText, type JsonObject } from '../editor/json';
+import { leftBehind, needsConfirmation } from './hidingPlace';
 import { hasSlip } from './party';
 import { spotOf, stationOf } from './slips';
 import { texts } from './trail';
@@ -16,10 +16,10 @@ export function hidingProblems(document: JsonObject): Problem[] {
   const clues = itemsOf(document, 'clues').map((clue) => {
     const station = stationOf(document, clue);
     const spot = hasSlip(clue) ? asText(spotOf(clue, station)).trim().toLowerCase() : '';
-    return { clue, station, spot, task: asText(clue.prompt || clue.title) };
+    return { clue, spot, task: asText(clue.prompt || clue.title) };
   });
 
-  return clues.flatMap(({ clue, station, spot, task }, i) => {
+  return clues.flatMap(({ clue, spot, task }, i) => {
     if (!hasSlip(clue)) return [];
     const problems: Problem[] = [];
     const warn = (field: string, detail: string, blank = false) =>
@@ -35,14 +35,8 @@ export function hidingProblems(document: JsonObject): Problem[] {
     else if (needsConfirmation(document, clue)) warn('solution', words.newTask);
 
     // The slip has moved, but what Cairn wrote for its first place may still be there.
-    const left = spot && !currentPlaceOf(station) && firstPlaceOf(station);
-    if (left) {
-      const detail = words.oldPlace({ place: texts[left].name });
-      if (leadsTo(left, clue.prompt)) warn('prompt', detail);
-      for (const [j, hint] of asList(clue.hints).entries()) {
-        if (leadsTo(left, asObject(hint).text)) warn(`hints[${j}].text`, detail);
-      }
-    }
+    const { place, fields } = leftBehind(document, clue);
+    for (const field of fields) warn(field, words.oldPlace({ place: texts[place!].name }));
     return problems;
   });
 }

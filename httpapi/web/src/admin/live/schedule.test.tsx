@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { at, dialog, screen, server } from '../../testing';
+import { at, dialog, screen, server, textOf } from '../../testing';
 import { allowLivePage, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
 
 test.each([
@@ -17,6 +17,23 @@ test.each([
 
   expect(shown()).toContain('A fast team needs about');
   expect(shown().includes('the first team to get a signal wins')).toBe(warns);
+});
+
+test.each([
+  { occasion: 'walk', kind: 'code', says: /Put each sheet at its place before the start. Station sheets/ },
+  { occasion: 'party', kind: 'code', says: /Print the slips under Hide/ },
+  { occasion: 'walk', kind: 'photo', says: /^(?!.*sheet)/ },
+] as const)('the start of a $occasion with a $kind says what to put out', async ({ occasion, kind, says }) => {
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 0 });
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
+  server.allow('POST /v1/hunts:rehearse');
+  allowLivePage();
+  const hunt = oldTown({ state: 'draft', occasion }, { stations: [], clues: [{ id: 'gate', answers: [{ kind }] }] });
+  await openConsole('h/old-town/live', { hunt });
+
+  await press('Start now');
+
+  expect(textOf(screen.getByRole('dialog'))).toMatch(says);
 });
 
 test.each([

@@ -36,6 +36,7 @@ import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
 import { Checkbox, FormDialog, NumberInput, TimeInput, toast } from '../ui';
 import { announce } from './Notices';
+import { SheetsReminder } from './SheetsReminder';
 
 const MAX_MINUTES = 7 * 24 * 60;
 
@@ -172,6 +173,7 @@ export function StartDialog({ onClose }: Props) {
         {clock?.start === 'team' ? t.teamStart : ownStarts ? t.ownStarts : t.help}{' '}
         {!isNaN(from) && !endsFirst && t.replaces({ time: format.time(from) })}
       </p>
+      <SheetsReminder />
       <PackSummary starting />
       {offers}
     </FormDialog>
@@ -199,6 +201,7 @@ export function ScheduleDialog({ onClose }: Props) {
       onClose={onClose}
     >
       <TimeInput label={t.start} hint={t.help} required initial={start} onChange={setChosen} />
+      <SheetsReminder />
       {offers}
     </FormDialog>
   );
