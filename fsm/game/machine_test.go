@@ -148,8 +148,13 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 			t.Fatalf("timeline %+v, %v, want %+v", got, err, timeline[after:])
 		}
 	}
-	if got, err := m.Team(id, h.inc, team.ID); err != nil || !reflect.DeepEqual(*got, want) {
-		t.Fatalf("team %+v, %v, want %+v", got, err, want)
+	shown, err := m.Team(id, h.inc, team.ID)
+	if err == nil && team.Kind == view.Test {
+		// The model forgets what was free, so TestTrialHasTheScoreOfAnOrdinaryTeam checks the score.
+		want.Trial = &view.Trial{Score: deref(shown.Trial).Score, Solves: team.trialSolves()}
+	}
+	if err != nil || !reflect.DeepEqual(*shown, want) {
+		t.Fatalf("team %+v, %v, want %+v", shown, err, want)
 	}
 	history := slices.Clone(team.subs)
 	slices.Reverse(history)

@@ -214,6 +214,16 @@ func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *mo
 	return &s
 }
 
+// trialSolves counts the solves that would be ranked for an ordinary team, in a hunt without dates.
+func (t *modelTeam) trialSolves() (n uint32) {
+	for id := range t.solved {
+		if !t.hunt.current().revokes(id) && t.inDivision(id) {
+			n++
+		}
+	}
+	return n
+}
+
 // valued returns the account under one version, without the charges that do not count.
 func (t *modelTeam) valued(a modelAccount, v modelVersion) modelAccount {
 	solved := map[fsm.ClueID]*modelSolve{}

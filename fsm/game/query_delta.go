@@ -72,6 +72,11 @@ func (h *hunt) deltaOf(t *state.Team, rec *record, before *state.Totals, now fsm
 		return nil
 	}
 
+	// The score of a trial needs the whole journal.
+	if t.Kind == view.Test {
+		return nil
+	}
+
 	// A late penalty depends on the values of dynamic clues, which the partition does not know.
 	own, isPlay := h.playedClues(rec)
 	if !isPlay || t.LastEvent > h.LateAfter(t) {

@@ -169,7 +169,7 @@ func completeDelta() *view.Delta {
 	omitted := []string{
 		"Team.Clues", "Team.Route", "Team.Meta", // see view.Delta
 		"Entry.Adjustment", "Entry.Before", "Entry.GuessedAt", // of the records of staff
-		"Team.VerdictsWithheld", "UnlockedClue.Saved", // such a team has no deltas
+		"Team.VerdictsWithheld", "UnlockedClue.Saved", "Team.Trial", // such a team has no deltas
 
 		// The serving node sets these.
 		"Team.JoinCode", "Hint.Text", "TeamPrize.Title", "TeamPrize.Clue", "TeamPrize.Code", "TeamPrize.Ticket",

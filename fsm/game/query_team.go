@@ -207,6 +207,9 @@ func viewTeam(h *hunt, t *state.Team, v *index.Valuer, logTime, now fsm.Time) *v
 	v.ApplyTo(shown, t)
 	shown.Prizes = h.ViewPrizes(t, "")
 	listClues(&h.Ruleset, t, shown, logTime, now)
+	if t.Kind == view.Test {
+		shown.Trial = viewTrial(h, t, v)
+	}
 	return shown
 }
 

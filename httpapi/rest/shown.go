@@ -25,6 +25,7 @@ type (
 	TeamClock        = show.TeamClock
 	TeamClue         = show.TeamClue
 	TeamPrize        = show.TeamPrize
+	TrialResult      = show.TrialResult
 	WrongAnswerPrice = show.WrongAnswerPrice
 	FallingValue     = show.FallingValue
 )

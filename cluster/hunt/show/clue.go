@@ -188,7 +188,7 @@ type Offer struct {
 
 // clue returns an unlocked clue. Its texts are revealed in stages: the heading with the unlock, the task with the
 // team's arrival, a hint when it is taken, and the text that follows the clue with the solve.
-func clue(c *content.Clue, team fsm.TeamID, progress *view.UnlockedClue, withSolution bool, now fsm.Time) Clue {
+func clue(c *content.Clue, t *view.Team, progress *view.UnlockedClue, withSolution bool, now fsm.Time) Clue {
 	out := Clue{
 		ID:         progress.ID,
 		Round:      c.Round,
@@ -213,7 +213,8 @@ func clue(c *content.Clue, team fsm.TeamID, progress *view.UnlockedClue, withSol
 		NextAttemptAt: cooldownEnd(progress, now),
 		Hints:         []view.Hint{},
 	}
-	if progress.Ranked {
+	solvedInTrial := t.Trial != nil && progress.SolvedAt != 0
+	if progress.Ranked || solvedInTrial {
 		// A judge's part is rounded once, for the value and the bonus together.
 		ofBonus := progress.Withheld.Of(c.Bonus)
 		out.Value -= progress.Withheld.Of(out.Value+c.Bonus) - ofBonus
@@ -239,7 +240,7 @@ func clue(c *content.Clue, team fsm.TeamID, progress *view.UnlockedClue, withSol
 
 	out.addTask(&c.Task, progress)
 	if c.Form.Shuffle {
-		shuffle(out.Choices, team, progress.ID)
+		shuffle(out.Choices, t.ID, progress.ID)
 	}
 	if progress.SolvedAt != 0 {
 		out.After = c.After

@@ -133,7 +133,7 @@ func Show(h *Hunt, t *view.Team, who Viewer, detail Detail, now fsm.Time) *State
 			continue
 		}
 
-		shown := clue(&texts, t.ID, progress, !withheld && h.showsSolution(t, progress, complete), now)
+		shown := clue(&texts, t, progress, !withheld && h.showsSolution(t, progress, complete), now)
 		if withheld {
 			shown.State = withheldState(progress, shown.State)
 			shown.Solved = 0 // it would rise with the team's own right answer

@@ -38,6 +38,10 @@ type Team struct {
 	// and its attempts are 0. It is absent for organizers, who see them at once.
 	VerdictsWithheld bool `json:"verdicts_withheld,omitempty"`
 
+	// Trial is for a test team, whose own play does not count. It is absent in lists, and in the response to a change
+	// of the team.
+	Trial *TrialResult `json:"trial,omitempty"`
+
 	// JoinedAt is when the first phone joined with the team's code, or when the team registered itself.
 	JoinedAt *fsm.Time `json:"joined_at,omitempty"`
 
@@ -70,6 +74,12 @@ type Team struct {
 	Warnings []FieldError `json:"warnings,omitempty"`
 
 	Receipt string `json:"receipt,omitempty"` // in the response to the team's own start; as in a submission
+}
+
+// TrialResult is what an ordinary team would have after the play of a test team, at the hunt's current prices.
+type TrialResult struct {
+	Score  int64  `json:"score"`  // points, after all costs, and with the first-solve bonuses that no team has taken
+	Solves uint32 `json:"solves"` // the number of solves that would be ranked
 }
 
 // TeamClock is the state of a team's play.
@@ -140,6 +150,9 @@ func profile(t *view.Team) Team {
 	}
 	if t.Categories != "" {
 		out.Categories = t.Categories.IDs()
+	}
+	if t.Trial != nil {
+		out.Trial = &TrialResult{Score: t.Trial.Score, Solves: t.Trial.Solves}
 	}
 	if t.Keys != nil {
 		out.Keys = &t.Keys.Balance

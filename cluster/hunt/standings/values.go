@@ -77,6 +77,10 @@ func (v *Values) computeValuation(doc *document.Document, cutoff fsm.Time) *view
 			value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
 		}
 		out.Clues = append(out.Clues, value)
+
+		if bonus := v.NextBonus(c); bonus != 0 {
+			out.NextBonuses = append(out.NextBonuses, view.ClueValue{ID: c.ID, Value: bonus})
+		}
 	}
 	return out
 }
@@ -104,6 +108,14 @@ func (v *Values) Bonus(c *document.Clue, team fsm.TeamID) int64 {
 		return 0
 	}
 	return c.FirstSolves[i]
+}
+
+// NextBonus returns the bonus that the next solve of a clue earns.
+func (v *Values) NextBonus(c *document.Clue) int64 {
+	if taken := len(v.solvesOf(c.ID).First); taken < len(c.FirstSolves) {
+		return c.FirstSolves[taken]
+	}
+	return 0
 }
 
 func (v *Values) size() int {

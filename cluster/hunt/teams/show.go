@@ -66,6 +66,9 @@ func (s *Service) ShowClues(
 		c.Solved = values.Solves(declared.ID)
 		c.Value = declared.Value(c.Solved)
 		c.Bonus = values.Bonus(declared, t.ID)
+		if t.Trial != nil {
+			c.Bonus = values.NextBonus(declared)
+		}
 		return c, true
 	}
 	hunt.Teaser = func(id fsm.ClueID) (title, teaser string, ok bool) {

@@ -148,6 +148,9 @@ type Valuation struct {
 	// after that time. Corrections count whenever they were made.
 	Cutoff fsm.Time    `cbor:"1,keyasint,omitempty"`
 	Clues  []ClueValue `cbor:"2,keyasint,omitempty"` // any other clue is worth its points
+
+	// NextBonuses has, as its Value, the bonus that the next solve of a clue earns. Only a Trial uses it.
+	NextBonuses []ClueValue `cbor:"3,keyasint,omitempty"`
 }
 
 // ClueValue is what a ranked solve of a clue is worth.

@@ -75,6 +75,14 @@ type Team struct {
 
 	// VerdictsWithheld means that the team itself may see only the result of WithoutVerdicts.
 	VerdictsWithheld bool `cbor:"160,keyasint,omitempty"`
+
+	Trial *Trial `cbor:"161,keyasint,omitempty"` // only GetTeam sets it, for a test team
+}
+
+// Trial is the result that an ordinary team would have after the play of a test team.
+type Trial struct {
+	Score  int64  `cbor:"1,keyasint,omitempty"` // after the late penalty
+	Solves uint32 `cbor:"2,keyasint,omitempty"`
 }
 
 // TeamKind is the part that a team has in a hunt. Values are stored: append only.

@@ -22,6 +22,7 @@ type Valuer struct {
 	ended   bool     // play has ended, as far as the cutoff shows
 	changes []int64  // by clue number: the clue's value minus its base points
 	bonuses map[fsm.TeamID]map[uint32]int64
+	next    []view.ClueValue // see view.Valuation.NextBonuses
 	scratch state.Team
 }
 
@@ -46,6 +47,7 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 		ended:   h.EndedBy(min(now, cutoff)),
 		changes: make([]int64, len(h.Scoring.Points)),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
+		next:    valuation.NextBonuses,
 	}
 
 	for _, c := range valuation.Clues {
@@ -62,6 +64,23 @@ func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 		}
 	}
 	return v
+}
+
+// ForTrial returns a Valuer for one test team, whose solves earn the bonuses that no team has taken yet. v may be nil.
+func (v *Valuer) ForTrial(id fsm.TeamID) *Valuer {
+	if v == nil {
+		return nil
+	}
+
+	bonuses := map[uint32]int64{}
+	for _, c := range v.next {
+		if n, known := v.h.Number[c.ID]; known {
+			bonuses[n] = c.Value
+		}
+	}
+	trial := *v
+	trial.bonuses = map[fsm.TeamID]map[uint32]int64{id: bonuses}
+	return &trial
 }
 
 // Award returns the points of a team's solve under the valuation: the stored award, adjusted for the clue's dynamic

@@ -1,6 +1,6 @@
 import { format, t } from '../i18n';
 import { isOpen } from './clues/summary';
-import { useGameState, type Clue, type Hunt, type Team } from './data';
+import { useGameState, type Hunt, type Team } from './data';
 
 type Clock = NonNullable<Team['clock']>;
 
@@ -31,19 +31,9 @@ export function usePlay() {
   const done = finished && clock.state === 'running' && idle;
   const phase = done ? 'ended' : phases[clock.state];
   const awaitsJudge = idle && !state.ending && state.clues.some((clue) => clue.state === 'pending');
-  const team = state.team?.kind === 'test' ? withTrialScore(state.team, state.clues) : state.team!;
+  // Nothing that a test team does counts, so it is shown the result that an ordinary team would have.
+  const team = state.team?.trial ? { ...state.team, ...state.team.trial } : state.team!;
   return { ...state, hunt: state.hunt!, team, clock, finished, awaitsJudge, canBuy, phase };
-}
-
-/**
- * The server ranks no solve of a test team, so that it can never affect a result. The organizer who plays as that team
- * sees what its solves are worth. A team that had ranked solves before it became a test team keeps its real score.
- */
-function withTrialScore(team: Team, clues: Clue[]): Team {
-  if (team.solves > 0) return team;
-
-  const solved = clues.filter(({ state }) => state === 'solved');
-  return { ...team, solves: solved.length, score: solved.reduce((sum, { value }) => sum + value, team.score) };
 }
 
 /** The ids that the editor and the importer generate, which mean nothing to a player. */
