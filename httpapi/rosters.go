@@ -123,13 +123,15 @@ func convertRoster(ctx context.Context, request *rosterRequest, s worker.Streams
 		return nil, err
 	}
 	request.Options.Now = request.Now.Std().In(zone)
+	request.Options.Teams = request.Teams
 
 	list, err := roster.Read(ctx, s.File, s.File.Size(), request.Options)
 	if err != nil {
 		return nil, err
 	}
 	if len(list.Rows) > maxRosterTeams {
-		return nil, errLongRoster
+		return nil, fsm.Errorf(fsm.TooLarge, "the list has more than %d teams; split it, or use cairn team import",
+			maxRosterTeams)
 	}
 
 	if len(request.Teams) >= maxComparedTeams {

@@ -34,7 +34,7 @@ func teamImport(a *command.App) *cobra.Command {
 		Use:   "import HUNT FILE",
 		Short: "Register teams from a file and print their tokens and join codes",
 		Long: `Register teams from a list of entrants: a name on each line, a table as CSV or .xlsx, or an
-IOF XML 3.0 entry list or start list. Unless all headers of a table are known, the command
+IOF XML 3.0 entry list or start list. If a needed column is in doubt, the command
 prints the columns and fails, until --columns says what they are: name, member_of (a team
 with a row for each member), given_name, family_name, division, categories, starts_at,
 time_limit, id or ignore. --dry-run shows what each row became. A team without an ID gets
@@ -105,7 +105,7 @@ func runTeamImport(
 		return err
 	}
 
-	isRevision, err := compareWithTeams(ctx, c, hunt, list, flags)
+	isRevision, err := compareWithTeams(ctx, c, hunt, file, list, flags)
 	if err != nil {
 		return err
 	}

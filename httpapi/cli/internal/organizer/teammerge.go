@@ -18,7 +18,7 @@ import (
 // compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether most rows
 // have such a team, so that the list corrects an earlier list, rather than adding a further class.
 func compareWithTeams(
-	ctx context.Context, c *client.Client, hunt fsm.HuntID, list *rest.TeamImport, flags teamImportFlags,
+	ctx context.Context, c *client.Client, hunt fsm.HuntID, file *teamFile, list *rest.TeamImport, flags teamImportFlags,
 ) (isRevision bool, _ error) {
 	// A list of ids and names cannot register a team twice, and programs import such lists into the largest hunts.
 	isID := func(c rest.ImportColumn) bool { return c.Meaning == schema.ID }
@@ -33,6 +33,16 @@ func compareWithTeams(
 	teams := make([]rest.NewTeam, len(page.Teams))
 	for i := range teams {
 		teams[i] = roster.Entry(&page.Teams[i])
+	}
+
+	// The list is read again, so that its divisions get the teams' spelling.
+	if slices.ContainsFunc(teams, func(t rest.NewTeam) bool { return t.Division != "" }) {
+		file.options.Teams = teams
+		again, err := file.read(ctx)
+		if err != nil {
+			return false, err
+		}
+		*list = *again
 	}
 
 	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
@@ -54,14 +64,16 @@ func compareWithTeams(
 // questionAbout returns what the organizer must say about a row's existing team, or "".
 func questionAbout(row rest.TeamImportRow) string {
 	existing := row.Existing
-	switch {
-	case existing == nil, existing.Certain && existing.Update == nil:
+	if existing == nil || (existing.Certain && existing.Update == nil) {
 		return ""
+	}
+
+	was, now := existing.Team.Division, row.Team.Division
+	switch {
 	case existing.Certain:
 		return fmt.Sprintf("Change %s to %s?", describeEntry(existing.Team), describeEntry(row.Team))
-	case existing.Team.Name == row.Team.Name && existing.Team.Division != "" && row.Team.Division != "":
-		return fmt.Sprintf("Has %s changed division from %s to %s?",
-			row.Team.Name, existing.Team.Division, row.Team.Division)
+	case existing.Team.Name == row.Team.Name && was != "" && now != "" && was != now:
+		return fmt.Sprintf("Has %s changed division from %s to %s?", row.Team.Name, was, now)
 	}
 	return fmt.Sprintf("Is %s the same team as %s?", describeEntry(row.Team), describeEntry(existing.Team))
 }

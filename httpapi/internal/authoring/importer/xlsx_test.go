@@ -329,7 +329,8 @@ func TestFormattedTimeLimits(t *testing.T) {
 		"1.25 as [h]:mm:ss":         "30h0m0s?",
 		"1.25 as h:mm":              "30h0m0s?",
 		"0.00104166666667 as mm:ss": "1m30s?",
-		`12 as 0" hours"`:           "12m?",
+		`12 as 0" hours"`:           "12h",
+		`12 as "Team "0`:            "12m?",
 		"0.0625":                    "0.0625m?",
 	} {
 		file := sheetOf(t, "Team name|Start|Time limit\nOwls|0.625 as h:mm AM/PM|"+cell)

@@ -95,6 +95,7 @@ func (r *rosterReader) detect(d *tables.Layout) {
 		r.findDivision(d)
 		checkClock(d)
 		findID(d)
+		r.settleUnknown(d)
 	}
 
 	for _, meaning := range []schema.Meaning{
@@ -173,6 +174,31 @@ func checkClock(d *tables.Layout) {
 		return c.Share(startPattern.MatchString) < 0.5
 	}))
 	d.Doubt(d.Where(d.With(schema.TimeLimit), func(c tables.Content) bool { return c.Share(decode.HasDigit) < 0.5 }))
+}
+
+// settleUnknown leaves out the columns with unknown names, and asks only about those that may hold what the table
+// lacks: a name, a division, a start or its date, or a time limit.
+func (r *rosterReader) settleUnknown(d *tables.Layout) {
+	hasNames := d.Has(schema.TeamName, schema.MemberOf) || (d.Has(schema.GivenName) && d.Has(schema.FamilyName))
+	for _, i := range d.With(tables.Unknown) {
+		mostly := func(test func(string) bool) bool { return d.Content(i).Share(test) > 0.5 }
+		mentions := func(meanings ...schema.Meaning) bool {
+			return slices.ContainsFunc(decode.Words(d.Columns[i].Header), func(word string) bool {
+				return slices.Contains(meanings, rosterMeanings[word])
+			})
+		}
+
+		switch {
+		case !hasNames, d.Columns[i].Header == "",
+			!d.Has(schema.Division) && (mostly(r.isDivision) || mentions(schema.Division, someClass)),
+			!d.Has(schema.StartsAt) && (mostly(startPattern.MatchString) || mentions(schema.StartsAt)),
+			d.Has(schema.StartsAt) && mostly(datePattern.MatchString),
+			!d.Has(schema.TimeLimit) && mentions(schema.TimeLimit):
+			d.Doubt([]int{i})
+		default:
+			d.Set([]int{i}, schema.Ignore)
+		}
+	}
 }
 
 // ownColumns are the columns of the format that "cairn team import" documents and prints.

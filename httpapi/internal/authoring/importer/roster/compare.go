@@ -44,32 +44,109 @@ func Compare(list *rest.TeamImport, hunt fsm.HuntID, teams []rest.NewTeam) {
 			return
 		}
 		index := indexTeams(teams, paired, m.keys)
+
+		// Where several rows or teams have a key, nothing says which belong together.
+		claims := map[string]int{}
+		for key, teams := range index {
+			claims[key] = len(teams)
+		}
+		for _, row := range list.Rows {
+			if m.certain && isOpen(row) {
+				claims[m.keys(&row.Team)[0]]++
+			}
+		}
+
 		for i := range list.Rows {
 			row := &list.Rows[i]
 			if !isOpen(*row) {
 				continue
 			}
-			if team := index.take(m.keys(&row.Team), paired); team != nil {
-				row.Existing = &rest.ExistingTeam{Team: *team, Certain: m.certain, Update: UpdateOf(team, &row.Team)}
+			keys := m.keys(&row.Team)
+			if team := index.take(keys, paired); team != nil {
+				update := UpdateOf(team, &row.Team)
+				certain := m.certain && (update == nil || claims[keys[0]] <= 2)
+				row.Existing = &rest.ExistingTeam{Team: *team, Certain: certain, Update: update}
 			}
 		}
 	}
 
+	// A team has the id that derives from its row, or the hash of that.
 	byID := func(t *rest.NewTeam) []string { return []string{string(t.ID)} }
 	byDerivedID := func(t *rest.NewTeam) []string { return []string{string(t.ID), string(hashedID(hunt, t.ID))} }
-	byEntry := func(t *rest.NewTeam) []string { return []string{t.Division + "\n" + t.Name} }
-	byBoth := func(t *rest.NewTeam) []string { return []string{string(t.ID) + "\n" + t.Division + "\n" + t.Name} }
-	byWords := func(t *rest.NewTeam) []string { return []string{strings.Join(wordsOf(t.Name), " ")} }
+	entry := func(t *rest.NewTeam) string { return t.Division + "\n" + t.Name }
+	words := func(t *rest.NewTeam) string { return strings.Join(wordsOf(t.Name), " ") }
+	details := listedDetails(list)
 
 	// The name and the division come before a derived id, which a team keeps when it moves to another division.
 	pair(match{keys: byID, certain: true, ownID: true})
-	pair(match{keys: byBoth, certain: true})
-	pair(match{keys: byEntry, certain: true})
+	pair(match{keys: withDetails(byDerivedID, append(slices.Clone(details), entry)), certain: true})
+	for _, m := range narrowed(entry, details, true) {
+		pair(m)
+	}
 	pair(match{keys: byDerivedID, certain: true})
-	pair(match{keys: byWords})
+	for _, m := range narrowed(words, details, false) {
+		pair(m)
+	}
 	pair(match{keys: nearSpellings})
 
 	assignIDs(list, teams)
+}
+
+// detail returns a value of a team in a form that can be compared, or "" if it has none.
+type detail func(*rest.NewTeam) string
+
+// listedDetails returns the details that a list has, by which two pupils with the same name can be told apart.
+func listedDetails(list *rest.TeamImport) []detail {
+	return slices.DeleteFunc([]detail{startOf, categoriesOf, limitOf}, func(d detail) bool {
+		return !slices.ContainsFunc(list.Rows, func(row rest.TeamImportRow) bool { return d(&row.Team) != "" })
+	})
+}
+
+func startOf(t *rest.NewTeam) string {
+	if t.StartsAt == nil {
+		return ""
+	}
+	return t.StartsAt.Std().UTC().Format(time.RFC3339Nano)
+}
+
+func categoriesOf(t *rest.NewTeam) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(t.Categories))), " ")
+}
+
+func limitOf(t *rest.NewTeam) string {
+	if limit, _ := time.ParseDuration(t.TimeLimit); limit != 0 { // an absent limit is 0
+		return limit.String()
+	}
+	return ""
+}
+
+// withDetails appends some details of a team to each of its keys.
+func withDetails(keysOf func(*rest.NewTeam) []string, details []detail) func(*rest.NewTeam) []string {
+	return func(t *rest.NewTeam) []string {
+		keys := keysOf(t)
+		for _, d := range details {
+			for i := range keys {
+				keys[i] += "\n" + d(t)
+			}
+		}
+		return keys
+	}
+}
+
+// narrowed returns the matches by a name: with all details, then with each single detail, and last with none.
+func narrowed(name detail, details []detail, certain bool) (matches []match) {
+	sets := [][]detail{details}
+	if len(details) > 1 {
+		sets = slices.AppendSeq(sets, slices.Chunk(details, 1))
+	}
+	if len(details) > 0 {
+		sets = append(sets, nil)
+	}
+	byName := func(t *rest.NewTeam) []string { return []string{name(t)} }
+	for _, set := range sets {
+		matches = append(matches, match{keys: withDetails(byName, set), certain: certain})
+	}
+	return matches
 }
 
 // hasOwnID reports whether the list gives a row its id.
@@ -89,6 +166,7 @@ func HideIDs(list *rest.TeamImport, hunt fsm.HuntID, teams []rest.NewTeam, solo 
 		taken[teams[i].ID] = true
 	}
 
+	random := map[[2]string][]*fsm.TeamID{} // by division and name
 	for i := range list.Rows {
 		row := &list.Rows[i]
 		isRegistered := row.Existing != nil && row.Existing.Certain
@@ -97,6 +175,20 @@ func HideIDs(list *rest.TeamImport, hunt fsm.HuntID, teams []rest.NewTeam, solo 
 		}
 		if row.Team.ID = hashedID(hunt, row.Team.ID); solo || taken[row.Team.ID] {
 			row.Team.ID = hashedID(hunt, fsm.TeamID(rand.Text()))
+			entry := [2]string{row.Team.Division, row.Team.Name}
+			random[entry] = append(random[entry], &row.Team.ID)
+		}
+	}
+
+	// Compare pairs equal rows with teams in the order of their ids, so each row finds its own join code again.
+	for _, ids := range random {
+		var sorted []fsm.TeamID
+		for _, id := range ids {
+			sorted = append(sorted, *id)
+		}
+		slices.Sort(sorted)
+		for i, id := range ids {
+			*id = sorted[i]
 		}
 	}
 }
@@ -218,17 +310,14 @@ func UpdateOf(team, row *rest.NewTeam) *rest.TeamPatch {
 	if row.Division != "" && row.Division != team.Division {
 		patch.Division = &row.Division
 	}
-
-	sorted := func(ids []string) []string { return slices.Compact(slices.Sorted(slices.Values(ids))) }
-	if len(row.Categories) > 0 && !slices.Equal(sorted(row.Categories), sorted(team.Categories)) {
+	differs := func(d detail) bool { return d(row) != "" && d(row) != d(team) }
+	if differs(categoriesOf) {
 		patch.Categories = &row.Categories
 	}
-
-	if row.StartsAt != nil && (team.StartsAt == nil || *team.StartsAt != *row.StartsAt) {
-		patch.StartsAt = new(row.StartsAt.Std().UTC().Format(time.RFC3339Nano))
+	if differs(startOf) {
+		patch.StartsAt = new(startOf(row))
 	}
-	listed, _ := time.ParseDuration(row.TimeLimit) // an absent limit is 0
-	if own, _ := time.ParseDuration(team.TimeLimit); listed != 0 && listed != own {
+	if differs(limitOf) {
 		patch.TimeLimit = &row.TimeLimit
 	}
 

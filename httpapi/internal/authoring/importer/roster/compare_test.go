@@ -53,3 +53,37 @@ func TestCompare(t *testing.T) {
 		}
 	}
 }
+
+func TestCompareNamesakes(t *testing.T) {
+	teams := []rest.NewTeam{
+		{ID: "a", Name: "Ada", Division: "5a", TimeLimit: "45m0s"},
+		{ID: "b", Name: "Ada", Division: "5a", TimeLimit: "30m0s"},
+	}
+
+	// "=" is certain, "?" is a question, and "+" is a change.
+	for rows, want := range map[string]string{
+		"Ada,5a,30\nAda,5a,45":            "=b =a",
+		"Ada,5a,50\nAda,5a,45":            "=b+ =a",
+		"Ada,5a,50\nAda,5a,60":            "?a+ ?b+",
+		"Ada,5a,50":                       "?a+",
+		"Ada,5b,30\nAda,5b,45":            "?b+ ?a+",
+		"Ada,5a,60\nAda,5a,30\nAda,5a,45": "new =b =a",
+	} {
+		list := readFile(t, []byte("Name,Class,Limit\n"+rows), Options{})
+
+		Compare(list, "h", teams)
+
+		var got []string
+		for _, row := range list.Rows {
+			text := "new"
+			if e := row.Existing; e != nil {
+				text = map[bool]string{true: "=", false: "?"}[e.Certain] + string(e.Team.ID)
+				text += map[bool]string{true: "+"}[e.Update != nil]
+			}
+			got = append(got, text)
+		}
+		if got := strings.Join(got, " "); got != want {
+			t.Errorf("%q: got %s, want %s", rows, got, want)
+		}
+	}
+}

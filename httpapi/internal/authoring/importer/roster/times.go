@@ -1,7 +1,9 @@
 package roster
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -180,28 +182,57 @@ func (c calendar) afterFirstStart(text string) (_ time.Time, ok bool) {
 	return c.firstStart.Add(elapsed), true
 }
 
+// isAtClockChange reports whether a start was written without an offset, as a time that its zone skips or has twice.
+func isAtClockChange(text string, at time.Time) bool {
+	s, ok := splitStart(text)
+	shows := func(t time.Time) bool { return t.Format("15:04") == time.Time{}.Add(s.clock).Format("15:04") }
+	return ok && s.offset == "" && (!shows(at) || shows(at.Add(time.Hour)) || shows(at.Add(-time.Hour)))
+}
+
 var (
-	limitWithColons = regexp.MustCompile(`^(\d{1,6}):([0-5]\d)(?::([0-5]\d))?$`)
-	decimalComma    = regexp.MustCompile(`,(\d\d?)$`)
+	limitWithColons = regexp.MustCompile(`^(\d{1,6}):([0-5]\d)(?::([0-5]\d))?([hm]?)$`)
+	limitInHours    = regexp.MustCompile(`^\d+h[0-5]\d$`)
+	unitWord        = regexp.MustCompile(`\pL+\.?`)
+	// groupedDigits matches "1.000" and "1 30", each of which could be two different numbers.
+	groupedDigits = regexp.MustCompile(`^[1-9]\d*[.,]\d{3}\D*$|\d \d`)
 )
 
-// parseLimit reads minutes, "1:30" as hours and minutes, "60:00" as minutes and seconds, or a duration such as "1h30m".
-// It returns a duration as the API takes it, or else nothing.
+// unitOf returns the unit with which the name of a column ends, as in "Limit (hours)" or "Limit mm:ss", or "".
+func unitOf(header string) (unit string) {
+	for _, word := range slices.Backward(decode.Words(decode.Truncate(header, schema.MaxHeader))) {
+		if limitUnits[word] == "" {
+			break
+		}
+		unit = limitUnits[word]
+	}
+	return unit
+}
+
+// parseLimit reads minutes, "1:30" as hours and minutes, "60:00" as minutes and seconds, or a duration such as "1h30m"
+// or "1,5 hours". unit is that of the column, or "". It returns a duration as the API takes it, or else nothing.
 //
 // A limit is unclear if it could be in minutes or in hours, as 45:00 and 24:00 could. A spreadsheet takes a typed 60:00
 // for hours and shows it as 60:00:00, so that is unclear too.
-func parseLimit(text string) (limit string, unclear bool) {
-	limit = decimalComma.ReplaceAllString(strings.ReplaceAll(text, " ", ""), ".$1")
-	if minutes, found := strings.CutSuffix(limit, "min"); found || decode.IsNumber(limit) {
-		limit = minutes + "m"
+func parseLimit(text, unit string) (limit string, unclear bool) {
+	if text = strings.ToLower(decode.OneLine(text)); groupedDigits.MatchString(text) {
+		return "", false
+	}
+	limit = unitWord.ReplaceAllStringFunc(text, func(word string) string {
+		return cmp.Or(limitUnits[strings.TrimSuffix(word, ".")], word)
+	})
+	limit = strings.ReplaceAll(strings.ReplaceAll(limit, " ", ""), ",", ".")
+	if decode.IsNumber(limit) {
+		limit += cmp.Or(unit, "m")
+	} else if limitInHours.MatchString(limit) {
+		limit += "m"
 	}
 
 	if m := limitWithColons.FindStringSubmatch(limit); m != nil {
-		switch first := decode.Digits(m[1]); {
-		case m[3] == "" && first >= 10 && first < 60, m[3] == "00" && first > 24:
-			return "", true
-		case m[3] == "" && first >= 60:
+		switch first, unit := decode.Digits(m[1]), cmp.Or(m[4], unit); {
+		case m[3] == "" && (unit == "m" || (unit != "h" && first >= 60)):
 			limit = m[1] + "m" + m[2] + "s"
+		case unit != "h" && ((m[3] == "" && first >= 10) || (m[3] == "00" && first > 24)):
+			return "", true
 		default:
 			limit = m[1] + "h" + m[2] + "m" + strconv.Itoa(decode.Digits(m[3])) + "s"
 		}
@@ -220,12 +251,12 @@ func formattedLimit(cell workbook.Cell) (limit string, doubtful bool) {
 	switch {
 	case cell.Elapsed:
 		// A spreadsheet turns a typed 45:00 into 45:00:00, although it was probably meant as minutes.
-		_, unclear := parseLimit(cell.Shown)
+		_, unclear := parseLimit(cell.Shown, "")
 		return cell.Duration.String(), unclear && strings.Count(cell.Shown, ":") == 2
 	case cell.Duration >= day: // the format h:mm shows 30 hours as 6:00
 		return cell.Duration.String(), true
 	case decode.IsNumber(cell.Value) && !decode.IsFigure(cell.Shown): // the format adds a unit, as in "2 h"
-		limit, _ = parseLimit(cell.Shown)
+		limit, _ = parseLimit(cell.Shown, "")
 		return limit, limit == ""
 	}
 	return "", false

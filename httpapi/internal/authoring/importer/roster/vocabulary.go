@@ -56,6 +56,14 @@ var rosterNames = map[schema.Meaning]string{
 		"idade 番号 出席番号 性別 年齢 ふりがな رقم جنس عمر",
 }
 
+// limitUnits has the units of time.ParseDuration, by the words for them.
+var limitUnits = map[string]string{
+	"h": "h", "hh": "h", "hr": "h", "hrs": "h", "hour": "h", "hours": "h", "std": "h", "stunde": "h", "stunden": "h",
+	"hora": "h", "horas": "h", "heure": "h", "heures": "h",
+	"m": "m", "mm": "m", "mn": "m", "min": "m", "mins": "m", "minute": "m", "minutes": "m", "minuten": "m", "minutos": "m",
+	"s": "s", "ss": "s", "sec": "s", "seconds": "s", "sek": "s", "sekunden": "s", "segundos": "s", "secondes": "s",
+}
+
 // fillerWords are left out of the name of a roster's column, in the form that words returns.
 var fillerWords = strings.Fields("what is the of your our s please enter full wie lautet dein euer ihr eures des der " +
 	"cual es tu su el de del la l d du votre ton quel est le di della van het do da")

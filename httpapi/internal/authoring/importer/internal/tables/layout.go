@@ -20,6 +20,8 @@ type Vocabulary struct {
 	Parse func(name string) schema.Header
 	// Detect replaces the preliminary meanings. The organizer is asked about a column that it leaves unknown.
 	Detect func(*Layout)
+	// SparseHeader, if it is set, returns the index of a row that is a header although it has only one known name, or -1.
+	SparseHeader func([]Row) int
 }
 
 // Unknown is the meaning of a column whose name says nothing.
@@ -59,6 +61,12 @@ func (t *Table) findHeader(v Vocabulary) (index, known int) {
 			return i, n
 		case n == 1 && i == 0:
 			index, known = i, n
+		}
+	}
+
+	if v.SparseHeader != nil {
+		if i := v.SparseHeader(t.Rows); i >= 0 {
+			return i, min(t.Rows[i].Filled(), 2) // with further columns, it is as certain as several known names
 		}
 	}
 	return index, known
