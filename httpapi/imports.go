@@ -8,6 +8,7 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer"
@@ -57,6 +58,7 @@ func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, e
 			return nil, err
 		}
 		request.Hunt = session.Hunt().JSON
+		request.Options.IntoLesson = session.Hunt().Document.Occasion == document.Lesson
 	}
 
 	file, err := c.receive(in, maxImport, pipeline.TooLarge(maxImport))

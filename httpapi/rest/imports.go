@@ -44,8 +44,8 @@ type ImportHuntParams struct {
 	HeaderRow string `query:"header_row"`
 	// The numbers of up to 1,000 rows that are left out, separated by commas.
 	Skip string `query:"skip"`
-	// What divides the answers or the options in one cell, such as a comma, or none. By default a semicolon, a bar and
-	// a line break divide answers.
+	// What divides the answers or the options in one cell, such as a comma, or none. By default a semicolon divides
+	// answers, except in brackets. So do a bar and a line break, but they mark the row.
 	Separator string `query:"separator"`
 	// The hunt's occasion, which selects its defaults: party, lesson, photos or walk.
 	Occasion string `query:"occasion"`
@@ -198,10 +198,10 @@ type ImportRow struct {
 	Other map[string][]string `json:"other,omitempty"`
 	// Review is the clue's field review: why the organizer must look at the row. A row that is sent with it keeps it.
 	// Remove it from a row that was corrected, which is then checked again. Three values are more exact than
-	// those of the clue: no_key (a choice has no right option), half_points (the points are a fraction) and
-	// several_parts (the task asks for several things, but each answer counts on its own).
+	// those of the clue: no_key (a choice has no right option), bad_options (a choice has one option, or equal ones)
+	// and several_parts (the task asks for several things, but each answer counts on its own).
 	Review string `json:"review,omitempty"`
-	// Checked is sent for a row that the organizer has confirmed as it is. Its clue gets no review, except for no_key.
+	// Checked is sent for a row that the organizer has confirmed as it is. Only no_key and bad_options remain.
 	Checked bool `json:"checked,omitempty"`
 	// Unsure is a sentence for the organizer that explains Review.
 	Unsure string `json:"unsure,omitempty"`

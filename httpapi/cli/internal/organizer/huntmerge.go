@@ -3,6 +3,7 @@ package organizer
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"slices"
@@ -35,6 +36,12 @@ func importInto(ctx context.Context, a *command.App, c *client.Client, source st
 	if len(hunt.Document) == 0 {
 		return fsm.Errorf(fsm.Forbidden, "only an organizer of hunt %s can import into it", hunt.ID)
 	}
+
+	var stored struct{ Occasion string }
+	if err := json.Unmarshal(hunt.Document, &stored); err != nil {
+		return err
+	}
+	flags.options.IntoLesson = stored.Occasion == document.Lesson
 
 	// An upload reads a file at any offset, which an entry of a zip archive does not allow.
 	dir, err := os.MkdirTemp("", "cairn-import-")

@@ -12,7 +12,7 @@
 //
 // Package roster reads tables of teams. Package schema has what the columns of both kinds of table can mean.
 //
-// An import has three properties, which do not depend on the code of a format:
+// An import has four properties, which do not depend on the code of a format:
 //
 //  1. Nothing is dropped silently. Every source is decoded into a tree that records which nodes
 //     were read, and the others are reported by name. Their values are not, as they may be secret.
@@ -21,6 +21,7 @@
 //  3. The result depends only on the source and the options. Ids derive from ids and titles, so they
 //     survive edits and reordering of the source. Rows with a task are the exception: an update
 //     recognizes them by their content; see package pairing.
+//  4. Each clue is checked against its source with the matcher that will judge the teams, and is marked if it fails.
 //
 // An import asks where it does not know. A table with an unknown header has questions in Result.Table, which
 // Options.Choices answers. A row that may have been misread gets the field review.
@@ -239,7 +240,7 @@ func isList(text string) bool {
 	var unmarked []string
 	for line := range strings.Lines(text[:min(len(text), 8<<10)]) {
 		if decode.IsFilled(line) {
-			unmarked = append(unmarked, lists.WithoutMarker(line))
+			unmarked = append(unmarked, decode.Mask(lists.WithoutMarker(line)))
 		}
 	}
 

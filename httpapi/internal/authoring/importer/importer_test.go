@@ -351,12 +351,12 @@ func TestLimitsAreReported(t *testing.T) {
 		text += fmt.Sprintf("c%d,x,,y\n", i)
 	}
 	r := mustRead(t, text)
-	if len(r.Notes) != 4 || len(r.Notes[3].Items) != rules.MaxClues {
+	if len(r.Notes) != 4 || len(r.Notes[3].Items) != rules.MaxClues-1 {
 		t.Fatalf("got\n%s", report(r))
 	}
 	for _, want := range []string{
 		"title was shortened", "text was cut off", "c1999: not imported, because a hunt has at most",
-		"c9 and 1990 more: not imported: level",
+		"c9 and 1989 more: not imported: level",
 	} {
 		if !strings.Contains(report(r), want) {
 			t.Errorf("no note has %q:\n%s", want, report(r))

@@ -66,7 +66,7 @@ func TestDefaults(t *testing.T) {
 		{Options{Making: build.Quiz, Order: build.FixedOrder}, "text no_answer", true, false, true},
 		{Options{Making: build.Photos}, "photo", false, false, true},
 		{Options{Making: build.Walk}, "geo no_place", true, false, true},
-		{Options{}, "code", false, false, true},
+		{Options{}, "text no_answer", false, false, true},
 		{Options{Occasion: document.Party, DefaultPoints: 10}, "code", true, false, false},
 		{Options{Occasion: document.Lesson}, "text no_answer", false, false, true},
 		{Options{Occasion: document.PhotoHunt}, "photo", false, false, true},
@@ -283,19 +283,5 @@ func TestChoiceWithoutKey(t *testing.T) {
 		if isChoice := len(clue.Choices) == 2; isChoice == (clue.Review == document.ReviewNoAnswer) {
 			t.Errorf("%s should be a choice, or else wait for its answer:\n%s", row, r.Document.YAML())
 		}
-	}
-}
-
-func TestTableSaysWhatCannotBeKept(t *testing.T) {
-	r := mustReadWith(t, "question,answer,points\nCapital of Togo?,Lome,1.5\nCapital of Mali? (0.5 marks),Bamako,1\n"+
-		"Name two colors of the rainbow.,red; green; blue,2", Options{})
-
-	want := "Capital of Togo? = Lome 2p !half_points\nCapital of Mali? (0.5 marks) = Bamako 1p !half_points\n" +
-		"Name two colors of the rainbow. = red; green; blue 2p !several_parts"
-	if got := rowsOf(r); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-	if got, want := r.Notes[0].Item, `"Capital of Togo?"`; got != want {
-		t.Errorf("the note on rounding names %s, want %s", got, want)
 	}
 }

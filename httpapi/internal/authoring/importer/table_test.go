@@ -170,7 +170,7 @@ func TestTablesThatAsk(t *testing.T) {
 		{"Question,Option 1,Option 2,Answer\nq,2,1,2", "D=right_option", "", "[1]"},
 		{"Question,Option 1,Option 2,Correct index\nq,x,y,1", "D=right_index", "", "[y]"},
 		{"Question,Option 1,Option 2,Correct,Gap\nq,x,y,B,\nr,,,,z", "E=answer", "", "[y] z"},
-		{"Question,A,B,C,,\nq,x,y,z,A,B\nr,u,v,w,B,", "E=right_option,F=right_option", "", "[x] [y] [v]"},
+		{"Question,A,B,C,,\nr,u,v,w,B,\nq,x,y,z,A,B", "E=right_option,F=right_option", "", "[v] [x] [y]"},
 
 		{"Which way?,left,right,b\nWhich hand?,this,that,a", quiz, "0", "[right] [this]"},
 		{"Kysymys\tVastaus\nKuka?\tAda", "A=prompt,B=answer", "1", "Ada"},
@@ -248,10 +248,10 @@ func TestDamagedRowsAreMarked(t *testing.T) {
 
 func TestAmbiguousAnswersAreMarked(t *testing.T) {
 	for table, separator := range map[string]string{
-		"Question;Answer\nLegs?;8, eight\nGrams in a kilo?;1,000":                           ",",
-		"Question;Answer\nLegs?;8/eight\nA half?;1/2":                                       "/",
-		"Question,Correct,Wrong 1,Wrong 2\nEven?,2|4,3,5\nLong?,1m|100cm,2m|200cm,3m|300cm": "",
-		"Question,Option 1,Option 2,Answer\nq,x,y,y\nWings?,4,6,2\nr,v,w,v":                 "",
+		"Question;Answer\nLegs?;8, eight\nGrams in a kilo?;1,000":                               ",",
+		"Question;Answer\nLegs?;8/eight\nA half?;1/2":                                           "/",
+		"Question,Correct,Wrong 1,Wrong 2\nWhich are even?,2|4,3,5\nLong?,1m|2ft,2m|6ft,3m|9ft": "",
+		"Question,Option 1,Option 2,Answer\nq,x,y,y\nWings?,4,6,2\nr,v,w,v":                     "",
 	} {
 		r := mustReadWith(t, table, choose(t, schema.WrittenChoices{Separator: separator}))
 		if r.Rows[0].Review != "" || r.Rows[1].Review != document.ReviewGuessedAnswer {

@@ -86,7 +86,7 @@ export function ClueRows({ list, current, onCurrent, hidesPoints, examples, onKi
     const name = editorText.outline.newClue({ n });
     const isLast = isEmpty(row) && n === list.rows.length;
     // A row is incomplete while it is being typed. It says so in few words, which do not move the rows below.
-    const isInProgress = !row.origin && isIncomplete(became);
+    const isInProgress = !row.origin && isIncomplete(became) && became.review !== 'bad_options';
     const doubt = isInProgress ? undefined : became.unsure;
     const hasOptions = !!fields.options?.length && isChoice(list.kindOfAll ?? fields.kind ?? became.kind);
 

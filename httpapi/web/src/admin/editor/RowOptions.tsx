@@ -26,16 +26,16 @@ function optionsOf({ options = [], answers = [] }: ImportRow): Option[] {
 }
 
 /**
- * Returns the fields with which a row becomes a choice. Its typed answer is the right option. Lines below its question
- * are options that were pasted without letters, and need not be typed again.
+ * Returns the fields with which a row becomes a choice. Its typed answer is the right option, unless the import was not
+ * sure of it. Lines below its question are options that were pasted without letters, and need not be typed again.
  */
-export function asChoice({ task, options, answers }: ImportRow): Partial<ImportRow> {
+export function asChoice({ task, options, answers, review, checked }: ImportRow): Partial<ImportRow> {
   if (options?.length) return {};
 
   const right = answers?.[0]?.split(';')[0]!.trim();
   const [, question = task, below = ''] = /^(.*?[?？:]) *\n(.+)/s.exec(task) ?? [];
   const listed = new Set([...below.split('\n').map((line) => line.trim()), right ?? ''].filter(Boolean));
-  const answer = { answers: right ? [right] : undefined };
+  const answer = { answers: right && (!review || checked) ? [right] : undefined };
   if (listed.size < MIN_OPTIONS) return { ...answer, options: [right ?? '', ''] };
   return { ...answer, task: question, options: [...listed] };
 }

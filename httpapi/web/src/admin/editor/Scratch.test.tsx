@@ -463,6 +463,20 @@ test('the lines below a question become its options when its row becomes a choic
   expect(lastRows()).toMatchObject([{ task: 'Which is a fish?', options: ['Cow', 'Cod', 'Cat'], answers: ['Cod'] }]);
 });
 
+test('a guessed answer does not become the right option when its row becomes a choice', async () => {
+  const gas = { line: 1, task: 'Which gas?\nOxygen\nHelium', answers: ['Nitrogen'], review: 'guessed_answer' };
+  server.on('POST /v1/imports', (request) =>
+    simpleImport({ ...request, text: JSON.stringify({ rows: rowsOf(request) ?? [gas] }) }),
+  );
+  await openNewHunt();
+  await paste('1. Which gas?\nOxygen\nHelium\nNitrogen');
+
+  await pick('Kind of clue 1', 'Multiple choice');
+
+  expect(lastRows()).toMatchObject([{ task: 'Which gas?', options: ['Oxygen', 'Helium', 'Nitrogen'] }]);
+  expect(lastRows()![0]).not.toHaveProperty('answers');
+});
+
 test('a choice without a key cannot be confirmed, and no hunt is made until its right option is chosen', async () => {
   const fish = { line: 1, task: 'Which is a fish?', kind: 'choice', options: ['Cod', 'Cow'] };
   server.on('POST /v1/imports', (request) => {

@@ -24,7 +24,7 @@ import { asDraft, withLanguage } from './newHunt';
 import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { isAboutPlace } from './review';
 import { asChoice } from './RowOptions';
-import { isChoice, isEmpty, isIncomplete, type Row } from './rows';
+import { isBrokenChoice, isChoice, isEmpty, isIncomplete, type Row } from './rows';
 import { addTeams, createHunt, validate } from './server';
 import { showsText, SourceSummary, SourceText } from './Sources';
 import { forgetFormDrafts, useFormDraft } from './storage';
@@ -277,7 +277,7 @@ export function Scratch(props: Props) {
  */
 function checkRows({ rows = [] }: Import, document: JsonObject) {
   const i = rows.findIndex(
-    ({ review }) => review === 'no_key' || (document.occasion === 'party' && review && !isAboutPlace(review)),
+    (row) => isBrokenChoice(row) || (document.occasion === 'party' && row.review && !isAboutPlace(row.review)),
   );
   const row = rows[i];
   if (!row) return;

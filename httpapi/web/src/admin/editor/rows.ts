@@ -37,8 +37,12 @@ export const isEmpty = ({ fields }: Row) => !fields.task.trim() && !hasAnswer(fi
 
 export const isChoice = (kind?: string) => kind === 'choice' || kind === 'checkbox';
 
+/** Reports whether a row is a choice that lacks its right option, or options that differ. */
+export const isBrokenChoice = ({ review }: ImportRow) => review === 'no_key' || review === 'bad_options';
+
 /** Reports whether a row is marked because it lacks what its kind needs. With another kind, it may lack nothing. */
-export const isIncomplete = ({ review }: ImportRow) => ['no_answer', 'no_key', 'no_place'].includes(review ?? '');
+export const isIncomplete = (row: ImportRow) =>
+  isBrokenChoice(row) || row.review === 'no_answer' || row.review === 'no_place';
 
 /** A list ends with an empty row, in which the next clue is typed or pasted. */
 export function withEmptyRow(rows: Row[]): Row[] {
@@ -46,9 +50,14 @@ export function withEmptyRow(rows: Row[]): Row[] {
   return last && !last.origin && isEmpty(last) ? rows : [...rows, newRow()];
 }
 
-/** A corrected row is checked again. A guessed pin stays a guess, however, if only the task is changed. */
+/**
+ * A corrected row is checked again. A guessed pin stays a guess, however, if only the task is changed, and so does a
+ * guessed answer if the row only gets another way to enter it.
+ */
 export function corrected(row: Row, changes: Partial<ImportRow>): Row {
-  const keepsMark = 'task' in changes && isAboutPlace(row.fields.review);
+  const { review } = row.fields;
+  const keepsAnswer = !('answers' in changes) && (changes.kind === 'text' || isChoice(changes.kind));
+  const keepsMark = ('task' in changes && isAboutPlace(review)) || (keepsAnswer && review === 'guessed_answer');
   const unmarked = keepsMark ? {} : { review: undefined, unsure: undefined, checked: undefined };
   return { ...row, fields: { ...row.fields, ...unmarked, ...changes } };
 }

@@ -35,24 +35,27 @@ func ParseQuestionType(name string) (kind QuestionType, known bool) {
 
 // readAnswers sets a clue's answers, and its choices if it has options.
 func (c *Clue) readAnswers(r FieldSet) {
+	options := r.options(schema.Option)
+	hasOptions := slices.ContainsFunc(options, decode.IsFilled)
+	wrong := slices.DeleteFunc(r.options(schema.WrongOption), func(s string) bool { return s == "" })
+	key := r.rightOption(len(options))
+	values := r.answers()
+	if len(wrong) > 0 && r.One(schema.Separator) == "" { // an option may well contain a semicolon
+		values = r.each(schema.Answer, "|", "\n")
+	}
+
 	name := r.One(schema.Kind)
 	kind, known := ParseQuestionType(name)
 	if !known && name != "" {
-		c.Note("the kind %s was ignored; the kinds are text, number, code, photo, staff, geo, choice and checkbox",
+		report := c.Lost
+		if hasOptions || len(wrong) > 0 { // they show what the row is
+			report = c.Note
+		}
+		report("the kind %s was ignored; the kinds are text, number, code, photo, staff, geo, choice and checkbox",
 			decode.Quote(strings.ToLower(name)))
 	}
-
-	options := r.options(schema.Option)
-	hasOptions := slices.ContainsFunc(options, decode.IsFilled)
 	isSingle := kind == Unspecified && len(options) > 1 && decode.IsFilled(options[0]) &&
 		!slices.ContainsFunc(options[1:], decode.IsFilled)
-	wrong := slices.DeleteFunc(r.options(schema.WrongOption), func(s string) bool { return s == "" })
-	key := r.rightOption(len(options))
-	values := r.answers(hasOptions || len(wrong) > 0)
-
-	if len(values) > 1 && !hasOptions && r.mayHaveCutAnswer(wrong) {
-		c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
-	}
 
 	// If teams typed "true" or "false", they could try both.
 	if len(values) == 1 && !hasOptions && len(wrong) == 0 && kind == Unspecified {
@@ -77,32 +80,9 @@ func (c *Clue) readAnswers(r FieldSet) {
 		// Quizizz and Blooket list the accepted answers of such a question in the columns of the options. One option is
 		// no choice in any table.
 		values = slices.DeleteFunc(options, func(s string) bool { return s == "" })
-	case hasOptions && key != "":
-		right := OptionsAt(key, options, r.FromZero)
-		if right == nil {
-			right = OptionsWithText(key, options)
-		}
-		c.addChoices(append(options, wrong...), right, kind)
 	case hasOptions:
-		right := OptionsWithText(r.One(schema.Answer), options)
-		if right == nil {
-			right = OptionsAt(r.One(schema.Answer), options, false)
-
-			// In a column of texts, 3 may be a position, or an answer that is missing among the options.
-			if right != nil && decode.IsFigure(r.One(schema.Answer)) {
-				c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
-			}
-		}
-		if right == nil {
-			right = OptionsWithText(strings.Join(r.answers(false), "|"), options)
-		}
-		if len(values) == 0 {
-			options, right = CutMarks(options)
-		}
-		c.addChoices(append(options, wrong...), right, kind)
-
 		// An answer that is none of the options is kept to be typed, because they may be parts of the question.
-		if right != nil {
+		if c.readChoice(r, options, wrong, key, kind) {
 			values = nil
 		}
 	case len(wrong) > 0:
@@ -112,7 +92,7 @@ func (c *Clue) readAnswers(r FieldSet) {
 		for _, value := range values[:min(len(values), maxRightOptions)] {
 			right = append(right, slices.Index(options, value))
 		}
-		c.addChoices(options, right, kind)
+		c.addChoices(r, options, right, kind)
 		values = nil
 	case key != "" && OptionsAt(key, slices.Repeat([]string{"?"}, max(len(options), 1)), r.FromZero) == nil:
 		values = append(values, key) // a question without options, among others that have them
@@ -120,21 +100,49 @@ func (c *Clue) readAnswers(r FieldSet) {
 		c.Note("%s was not accepted as the answer, because it may be the number of a missing option", decode.Quote(key))
 	}
 
-	c.addTypedAnswers(values, kind)
-	if len(values) == 1 && kind == Unspecified && r.One(schema.Separator) == "" && commaInWords.MatchString(values[0]) {
-		c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
-		c.Note("teams must type all of its answer; if the commas separate several answers, use semicolons instead")
-	}
-
-	// Each line is an answer, but what follows a blank line is more likely to explain one.
-	if len(values) > 1 && strings.Contains(r.One(schema.Answer), "\n\n") {
-		c.Review = cmp.Or(c.Review, document.ReviewGuessedAnswer)
-	}
+	c.addTypedAnswers(r, values, kind)
 
 	// A clue of the kind code that has none gets a generated one.
 	if code := r.One(schema.Code); code != "" || (kind == scannedCode && len(c.Answers) == 0) {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Value: code})
 	}
+}
+
+// readChoice makes the clue a choice. It reports whether the column Answer, which may stand beside a key or in its
+// place, names options.
+func (c *Clue) readChoice(r FieldSet, options, wrong []string, key string, kind QuestionType) (answerIsOption bool) {
+	text := strings.Join(r.each(schema.Answer), "\n")
+	written := cmp.Or(key, text)
+	byLabel, byText := OptionsAt(written, options, r.FromZero), OptionsWithText(written, options)
+	if byText == nil && key == "" {
+		byText = OptionsWithText(strings.Join(r.answers(), "\n"), options)
+	}
+
+	// Among the keys B, A and C, the key 2 is no label if an option has that text.
+	isUsualLabel := key != "" && byLabel != nil && r.Lettered != decode.HasDigit(key[:1])
+	right := byText
+	if isUsualLabel || byText == nil {
+		right = byLabel
+	}
+	if written == "" {
+		options, right = CutMarks(options)
+	}
+
+	s := &c.source
+	if s.key = r.listKey; !r.Settled && right != nil {
+		s.key = written
+	}
+	s.byLabel, s.byText = OptionsAt(s.key, options, r.FromZero), OptionsWithText(s.key, options)
+	if s.key == written && s.byText == nil {
+		s.byText = byText
+	}
+	c.addChoices(r, append(options, wrong...), right, kind)
+
+	if answered := OptionsWithText(text, options); key != "" && answered != nil {
+		c.doubt(!slices.Equal(answered, right), document.ReviewGuessedAnswer)
+		return true
+	}
+	return key == "" && right != nil
 }
 
 // options returns the texts of the options with a meaning.
@@ -151,41 +159,44 @@ func (r FieldSet) options(meaning schema.Meaning) []string {
 	return SplitOptions(cells)
 }
 
-// answers returns the texts of the answers. The right option of a choice may well contain a semicolon.
-func (r FieldSet) answers(ofChoice bool) (values []string) {
-	switch separator := r.One(schema.Separator); {
-	case separator == schema.NoSeparator:
-		return r.each(schema.Answer, "")
-	case separator != "":
-		for _, cell := range r.each(schema.Answer, "\n") {
-			values = append(values, splitAt(cell, separator)...)
+// answers returns the texts of the answers, which semicolons or the chosen separator divide.
+func (r FieldSet) answers() (values []string) {
+	separator := r.One(schema.Separator)
+	for _, cell := range r.each(schema.Answer) {
+		switch {
+		case separator == schema.NoSeparator:
+			values = append(values, cell)
+		case strings.HasPrefix(cell, "[") && listElement.MatchString(cell):
+			values = append(values, SplitList(cell)...)
+		default:
+			values = append(values, splitAt(cell, cmp.Or(separator, ";"))...)
 		}
-		return values
-	case ofChoice:
-		return r.each(schema.Answer, "|\n")
 	}
-	return splitAnswers(r.each(schema.Answer, "|\n"))
+	return values
 }
 
-// punctuatedNumber matches a part of a number such as 1,000, 2.5, 3/4 or 9:30.
-var punctuatedNumber = regexp.MustCompile(`\d[,./:]\d`)
-
-// mayHaveCutAnswer reports whether a separator may be a part of the answer: it stands within a number, or the wrong
-// options have it too, as in "6 ft | 1.8 m".
-func (r FieldSet) mayHaveCutAnswer(wrong []string) bool {
-	separators := []string{cmp.Or(r.One(schema.Separator), "|"), "\n"}
-	cell := r.One(schema.Answer)
-	uncut := strings.Join(slices.Concat(wrong, punctuatedNumber.FindAllString(cell, schema.MaxColumns)), "")
-	return slices.ContainsFunc(separators, func(separator string) bool {
-		return strings.Contains(cell, separator) && strings.Contains(uncut, separator)
-	})
-}
-
-// splitAt returns the parts of a text that are not blank.
+// splitAt returns the parts of a text that are not blank. A separator is content if it stands in brackets, begins the
+// text as in ";-)", or separates nothing as in "i++;".
 func splitAt(text, separator string) (parts []string) {
-	for _, part := range strings.SplitN(text, separator, schema.MaxColumns) {
-		if decode.IsFilled(part) {
-			parts = append(parts, strings.TrimSpace(part))
+	text = strings.TrimSpace(text)
+	for part := range decode.Split(text, separator) {
+		if part != "" && len(parts) < schema.MaxColumns {
+			parts = append(parts, part)
+		}
+	}
+	if text != "" && (len(parts) < 2 || strings.HasPrefix(text, separator)) {
+		return []string{text}
+	}
+	return parts
+}
+
+// splitAll returns the parts of some texts between any of the separators.
+func splitAll(texts []string, separators ...string) (parts []string) {
+	for _, text := range texts {
+		if len(separators) > 0 {
+			parts = append(parts, splitAll(splitAt(text, separators[0]), separators[1:]...)...)
+		} else if decode.IsFilled(text) {
+			parts = append(parts, strings.TrimSpace(text))
 		}
 	}
 	return parts
@@ -241,14 +252,11 @@ func neutralOrder(options []string) (order []int) {
 	return order
 }
 
-// commaInWords matches an answer that may be a list of alternatives, as "2, two" is, and "Paris, France" is not.
-var commaInWords = regexp.MustCompile(`^[^{]*\pL[^{]*,[^{]*$|^[^{]*,[^{]*\pL[^{]*$`)
-
 // rightOption returns the key of a row. If each option has a column that says whether it is right, the key lists the
 // numbers of the right ones.
 func (r FieldSet) rightOption(options int) string {
 	if len(r.Cells[schema.RightOption]) != options || options < 2 { // Socrative has a column for each right option
-		return strings.Join(r.each(schema.RightOption, ""), ",")
+		return strings.Join(r.each(schema.RightOption), ",")
 	}
 
 	var numbers []string
@@ -270,26 +278,30 @@ func TruthOf(cell string) (right, known bool) {
 	return right, right || slices.Contains(truths[false], cell)
 }
 
-// splitAnswers separates answers at semicolons and as in "9//nine", except within a flag such as ctf{a;b}.
-func splitAnswers(values []string) (answers []string) {
-	for _, value := range values {
-		if strings.HasPrefix(value, "[") && listElement.MatchString(value) {
-			answers = append(answers, SplitList(value)...)
-			continue
-		}
-		if strings.Contains(value, "{") || strings.Trim(value, "; ") == "" {
-			answers = append(answers, value)
-			continue
-		}
-		answers = append(answers, splitAt(doubleSlash.ReplaceAllString(value, "$1;$2"), ";")...)
+// punctuatedNumber matches a part of a number such as 1,000, 2.5, 3/4 or 9:30.
+var punctuatedNumber = regexp.MustCompile(`\d[,./:]\d`)
+
+// addTypedAnswers adds the answers that a row lists.
+func (c *Clue) addTypedAnswers(r FieldSet, values []string, t QuestionType) {
+	c.source.answers = values
+	if c.Require = answersNeeded(c.source.task, values); c.Require > 0 {
+		c.Note("teams must give %d of its answers, one after another", c.Require)
 	}
-	return answers
-}
 
-// doubleSlash matches two slashes between words or numbers, but not those of https://example.org.
-var doubleSlash = regexp.MustCompile(`([\pL\d]) *// *([\pL\d])`)
+	switch separator := r.One(schema.Separator); {
+	case len(values) == 0, separator == schema.NoSeparator:
+	case separator != "":
+		numbers := punctuatedNumber.FindAllString(r.One(schema.Answer), schema.MaxColumns)
+		c.doubt(strings.Contains(strings.Join(numbers, ""), separator), document.ReviewGuessedAnswer)
+		values = splitAll(values, "\n")
+	case len(values) == 1 && t == Unspecified && len(splitAt(values[0], ",")) > 1 && !decode.IsFigure(values[0]):
+		c.doubt(true, document.ReviewGuessedAnswer)
+		c.Note("teams must type all of its answer; if the commas separate several answers, use semicolons instead")
+	case !r.corrected && !strings.Contains(r.One(schema.Answer), "://"):
+		// These signs divide "blue|azure", but not "ls | wc". The check marks either, because a fragment solves it.
+		values = splitAll(values, "|", "//", "\n")
+	}
 
-func (c *Clue) addTypedAnswers(values []string, t QuestionType) {
 	for _, value := range values {
 		kind := answer.Text
 		switch t {
@@ -344,7 +356,7 @@ func (c *Clue) readNumbers(notation answer.Notation) {
 }
 
 // addChoices makes the clue a choice among the options that are not blank. right has indexes of options.
-func (c *Clue) addChoices(options []string, right []int, t QuestionType) {
+func (c *Clue) addChoices(r FieldSet, options []string, right []int, t QuestionType) {
 	// A choice needs a right option. Without one, the options stay in the prompt, so that they are not lost.
 	if len(right) == 0 {
 		if t != staffTask { // a poll has none
@@ -363,11 +375,17 @@ func (c *Clue) addChoices(options []string, right []int, t QuestionType) {
 		return
 	}
 
-	// A cell with all options may have a separator that is not known, or brackets that remain.
-	firstIsOpen := strings.Count(options[0], "[") > strings.Count(options[0], "]")
-	if len(options) < 2 || firstIsOpen {
-		c.Review = document.ReviewUnclear
+	c.source.options, c.source.right = options, right
+
+	// Kahoot's templates, which have time limits, accept any right option. Other tables may mean either.
+	asked, _ := countAsked(c.source.task)
+	isOpen := t == Unspecified && r.One(schema.Kind) == ""
+	mayNeedAll := isOpen && len(right) > 1 && c.timeLimit == 0
+	if (isOpen && (asksForAll().MatchString(c.source.task) || (asked > 1 && asked == len(right)))) ||
+		(mayNeedAll && asksInPlural.MatchString(c.source.task)) {
+		t = allOptions
 	}
+	c.doubt(mayNeedAll && t != allOptions, document.ReviewGuessedAnswer)
 
 	// Teams see the ids, so those depend only on the position.
 	var ids []string
@@ -414,6 +432,9 @@ func SplitOptions(cells []string) []string {
 	inOneCell := len(cells) == 1
 	if inOneCell {
 		cells = SplitList(cells[0])
+		if !slices.ContainsFunc(cells, func(cell string) bool { return !letteredOption.MatchString(cell) }) {
+			slices.Sort(cells) // each goes where its letter says
+		}
 	}
 
 	cells = withoutPlaceholders(cells)
@@ -461,6 +482,8 @@ func withoutPlaceholders(cells []string) []string {
 var (
 	// optionLabel matches "A) ", "(a) ", "B " or "1. ". A number needs its punctuation, or "1 km" would have a label.
 	optionLabel = regexp.MustCompile(`^\(?(?:([A-Ha-h])(?: ?(?:[).:]|->)\s*|\s+(?:- )?)|(\d)[).:]\s+)`)
+	// letteredOption matches a label that is no initial and no article.
+	letteredOption = regexp.MustCompile(`^\(?[A-Ha-h]\)`)
 	// placeholder matches what people and programs write into a cell that has nothing.
 	placeholder = regexp.MustCompile(`(?i)^(?:[-–—]+|n/a|null|nan)$`)
 	// innerLabel matches the start of the next option in "a) Rome b) Paris".
@@ -517,12 +540,18 @@ func CutMarks(options []string) (bare []string, right []int) {
 	return bare, right
 }
 
-// labeledKey matches a key that repeats its option after the letter, as in "B) Paris".
-var labeledKey = regexp.MustCompile(`^(\pL|\d)[).:]\s+\S`)
+var (
+	// labeledKey captures the label of a key such as "B) Paris", and the start of the text after it.
+	labeledKey = regexp.MustCompile(`^\(?(\pL|\d)(?:[).:]| -)\s+(\S)`)
+	// OnlyLetters matches a key such as "b" or "a and c".
+	OnlyLetters = regexp.MustCompile(`(?i)^\(?[a-h]\)?(?:(?:, ?| and | und | et | y | & )[a-h]\)?)*\.?$`)
+	conjunction = regexp.MustCompile(`(?i)\)? (?:and|und|et|y|&) `)
+)
 
 // OptionsAt returns the indexes of the options that a key such as "2", "B", "Option 2" or "1,3" refers to. It returns
 // nil if the key is anything else, or refers to a blank option.
 func OptionsAt(key string, options []string, fromZero bool) (indexes []int) {
+	key = conjunction.ReplaceAllString(key, ",")
 	if m := labeledKey.FindStringSubmatch(key); m != nil {
 		key = m[1]
 	}
@@ -579,13 +608,15 @@ func OptionsWithText(key string, options []string) (indexes []int) {
 		return []int{i}
 	}
 
-	for _, text := range strings.SplitN(strings.ReplaceAll(key, "\n", "|"), "|", maxRightOptions) {
-		i := find(text)
-		if i < 0 {
-			return nil
+	for _, separator := range []string{"\n", "|", ";", ", "} {
+		indexes = nil
+		texts := splitAt(key, separator)
+		for _, text := range texts[:min(len(texts), maxRightOptions)] {
+			indexes = append(indexes, find(text))
 		}
-		indexes = append(indexes, i)
+		if !slices.Contains(indexes, -1) {
+			return slices.Compact(slices.Sorted(slices.Values(indexes)))
+		}
 	}
-	slices.Sort(indexes)
-	return slices.Compact(indexes)
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io/fs"
-	"math"
 	"path"
 	"slices"
 	"strconv"
@@ -64,7 +63,10 @@ type Clue struct {
 	notes    *decode.Notes
 	Origin   merge.Origin
 
-	timeLimit time.Duration // see applyTimeLimits
+	source       source        // see check
+	timeLimit    time.Duration // see applyTimeLimits
+	statedPoints float64       // as the source has them; see scalePoints
+	statedCosts  []float64     // likewise, of each hint
 
 	row         *rest.ImportRow // from which it was made, in a list or a table
 	needsAnswer bool            // the row is no plain line, even if it has no answer
@@ -76,21 +78,14 @@ type Clue struct {
 // Note records a note about the clue.
 func (c *Clue) Note(format string, args ...any) { c.notes.Add(c.Item, format, args...) }
 
+// Lost is Note for a value of the source that the clue lacks, or has only in part. It marks the clue.
+func (c *Clue) Lost(format string, args ...any) {
+	c.Note(format, args...)
+	c.Review = cmp.Or(c.Review, document.ReviewUnclear)
+}
+
 // Defaulted records that the importer has filled in fields about which the source says nothing; see merge.Origin.
 func (c *Clue) Defaulted(paths ...string) { c.Origin.Defaults = append(c.Origin.Defaults, paths...) }
-
-// Stated returns the text of a numeric field, and records if it is an explicit 0; see merge.Origin.
-func (c *Clue) Stated(path, s string) string {
-	if f, ok := decode.Number(s); ok && f == 0 {
-		c.Origin.Zeros = append(c.Origin.Zeros, path)
-	}
-	return s
-}
-
-// HintCost parses the cost of the hint that is added next.
-func (c *Clue) HintCost(s string) int64 {
-	return c.Integer("the hint's cost", c.Stated(fmt.Sprintf("hints.%d.cost", len(c.Hints)), s))
-}
 
 // NewBuilder starts an import. tree has the attachments, and is nil for a single file.
 func NewBuilder(ctx context.Context, tree fs.FS, o Options) *Builder {
@@ -116,7 +111,7 @@ func NewBuilder(ctx context.Context, tree fs.FS, o Options) *Builder {
 // fallback names a clue that has neither.
 func (b *Builder) NewClue(n *decode.Node, key, title string, fallback decode.ItemName) *Clue {
 	c := &Clue{Key: key, Item: cmp.Or(decode.Named(decode.OneLine(title)), decode.Named(decode.OneLine(key)),
-		fallback), notes: &b.Notes}
+		fallback), notes: &b.Notes, source: source{node: n}}
 	c.ID = fsm.ClueID(b.ClueIDs.Unique(Slug(cmp.Or(key, c.Item.Text), "clue"), ""))
 	c.Title = b.Title(c.Item, title)
 	n.Item = c.Item
@@ -125,6 +120,15 @@ func (b *Builder) NewClue(n *decode.Node, key, title string, fallback decode.Ite
 
 // Add appends a clue to the hunt, if there is room.
 func (b *Builder) Add(c *Clue) {
+	// A format with a field for each answer needs no reader for them, so they are still as they are written.
+	if c.source.answers == nil {
+		for _, a := range c.Answers {
+			if a.Kind == answer.Text {
+				c.source.answers = append(c.source.answers, a.Value)
+			}
+		}
+	}
+
 	if len(b.Clues) == rules.MaxClues {
 		c.Note("not imported, because a hunt has at most %d clues", rules.MaxClues)
 	} else {
@@ -162,21 +166,6 @@ func (b *Builder) Title(item decode.ItemName, s string) string {
 		return short
 	}
 	return s
-}
-
-// Integer parses the whole number in a field, or returns 0 if it is blank or, with a note, malformed.
-func (c *Clue) Integer(field, s string) int64 {
-	f, ok := decode.Number(s)
-	ambiguousComma := strings.Contains(s, ",") && len(s)-strings.Index(s, ",") > 3 // as in 1,000
-	switch {
-	case s == "":
-	case !ok || ambiguousComma:
-		c.Note("%s was left out, because %s is not a plain number", field, decode.Quote(s))
-		return 0
-	case f != math.Round(f):
-		c.Note("%s was rounded to a whole number", field)
-	}
-	return int64(math.Round(f))
 }
 
 // AddHint adds a hint unless its text is blank, and reports whether it did. key is its id in the source, if any.
@@ -240,11 +229,16 @@ func (b *Builder) Finish(format string, err error) (*Result, error) {
 	hasRows := slices.Contains([]string{"text", "rows", "csv", "xlsx"}, format) && b.Doc.FinishClue == ""
 	if hasRows {
 		b.completeRows()
+	} else {
+		b.scalePoints()
 	}
 	b.resolveRequirements()
 
 	doc, err := b.validDocument()
 	if err != nil {
+		return nil, err
+	}
+	if err := b.check(doc); err != nil {
 		return nil, err
 	}
 	if _, err := doc.Rules(rules.Open); err != nil {
@@ -296,7 +290,7 @@ func (b *Builder) resolveRequirements() {
 		for _, name := range c.Requires {
 			switch id := cmp.Or(byKey[name], byTitle[decode.OneLine(name)]); {
 			case id == "":
-				c.Note("the requirement %s was left out, because no clue has that name", decode.Quote(name))
+				c.Lost("the requirement %s was left out, because no clue has that name", decode.Quote(name))
 			case !listed[id]:
 				listed[id] = true
 				all = append(all, document.Condition{Op: rules.Solved, Clue: id})

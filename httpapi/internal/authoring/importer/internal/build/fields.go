@@ -20,6 +20,11 @@ type FieldSet struct {
 	Guessed  bool // the task or the answer may be in another column
 	AsTyped  bool // texts are plain, not Markdown or HTML
 	FromZero bool // the first option has the number 0
+	Lettered bool // most keys in its column are letters
+	Settled  bool // the key is known to be the numbers or letters of options
+
+	corrected bool   // the row was sent back, so only a semicolon separates its answers
+	listKey   string // as a list has it
 }
 
 // One returns the first value with a meaning that is not blank. Others remain unread.
@@ -34,20 +39,14 @@ func (r FieldSet) One(meaning schema.Meaning) string {
 }
 
 // each returns all values with a meaning, split at any of the separators.
-func (r FieldSet) each(meaning schema.Meaning, separators string) (values []string) {
+func (r FieldSet) each(meaning schema.Meaning, separators ...string) (values []string) {
 	for _, f := range r.Cells[meaning] {
 		f.Read = true
 		for _, v := range f.Values() {
-			separates := func(c rune) bool { return strings.ContainsRune(separators, c) }
-			for part := range strings.FieldsFuncSeq(v.Text, separates) {
-				part = strings.TrimSpace(part)
-				if part != "" {
-					values = append(values, part)
-				}
-			}
+			values = append(values, v.Text)
 		}
 	}
-	return values
+	return splitAll(values, separators...)
 }
 
 // markdown returns a cell's text as Markdown.
@@ -74,37 +73,43 @@ func (b *Builder) ApplyFields(c *Clue, p *Place, r FieldSet) {
 	}
 	slices.Sort(c.Origin.Columns)
 
-	for _, text := range r.each(schema.Prompt, "") {
+	for _, text := range r.each(schema.Prompt) {
 		if !r.AsTyped && htmlTag.MatchString(text) {
 			text = b.FromHTML(c.Item, text)
 		}
 		c.Prompt = Paragraphs(c.Prompt, r.markdown(text))
 	}
-	for _, file := range r.each(schema.Picture, "|\n") {
+	c.source.task = decode.Truncate(c.Prompt, maxSearchedTask)
+	if c.row != nil {
+		c.source.task = decode.Truncate(c.row.Task, maxSearchedTask)
+	}
+	for _, file := range r.each(schema.Picture, "|", "\n") {
 		c.Prompt = Paragraphs(c.Prompt, "!"+MarkdownLink("", file))
 	}
-	for _, file := range r.each(schema.Files, "|\n") {
+	for _, file := range r.each(schema.Files, "|", "\n") {
 		b.AddDownload(c, file)
 	}
 
 	c.Solution = b.LinkFiles(c.Item, c.ID, r.markdown(r.One(schema.Solution)))
 	c.Round = cmp.Or(b.Round(r.One(schema.Round)), c.Round)
-	c.Points = c.Integer("points", c.Stated("points", r.One(schema.Points)))
+	c.readPoints(r)
 	c.Attempts.Limit.Value = int(c.Integer("attempts", r.One(schema.Attempts)))
 	c.readTimeLimit(r)
-	c.Tags = r.each(schema.Tags, ",|\n")
-	c.Requires = r.each(schema.Requires, "|\n")
+	c.Tags = r.each(schema.Tags, ",", "|", "\n")
+	c.Requires = r.each(schema.Requires, "|", "\n")
 
 	for i, hint := range r.Cells[schema.Hint] { // the nth cost is that of the nth hint, and the last that of the rest
 		hint.Read = true
 		for _, text := range hint.Values() {
-			var cost int64
+			var cost string
 			if costs := r.Cells[schema.HintCost]; len(costs) > 0 {
 				n := costs[min(i, len(costs)-1)]
 				n.Read = true
-				cost = c.HintCost(n.Str())
+				cost = c.statedCost(n.Str())
 			}
-			c.AddHint("", r.markdown(text.Str()), cost)
+			if amount, _ := c.amount("the hint's cost", cost); c.AddHint("", r.markdown(text.Str()), round(amount)) {
+				c.statedCosts = append(c.statedCosts, amount)
+			}
 		}
 	}
 
@@ -135,7 +140,7 @@ func (c *Clue) readPlace(p *Place, r FieldSet) {
 		if m, ok := decode.Number(strings.TrimSuffix(radius, "m")); ok && m > 0 {
 			p.RadiusM = m
 		} else {
-			c.Note("the radius %s was left out, because it is not a number of meters", decode.Quote(radius))
+			c.Lost("the radius %s was left out, because it is not a number of meters", decode.Quote(radius))
 		}
 	}
 	if len(p.Points)+len(p.Polygons) > 0 {
@@ -157,7 +162,7 @@ func (c *Clue) readPlace(p *Place, r FieldSet) {
 		p.AddPoint(c, lat, lon)
 	} else if text != "" && !p.addWKT(c, text) {
 		if point, err := geo.Parse(decode.Truncate(text, 200), nil); err != nil {
-			c.Note("the position %s was left out: %v", decode.Quote(text), err)
+			c.Lost("the position %s was left out: %v", decode.Quote(text), err)
 		} else {
 			p.Points = append(p.Points, point.Round(CoordinatePlaces))
 		}

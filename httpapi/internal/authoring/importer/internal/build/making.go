@@ -127,8 +127,7 @@ func (b *Builder) positionRevealsAnswers() bool {
 		}
 		questions++
 		for position, option := range c.Choices {
-			isRight := func(a answer.Answer) bool { return slices.Contains(strings.Split(a.Value, ","), option.ID) }
-			if slices.ContainsFunc(c.Answers, isRight) {
+			if isRightChoice(&c.Clue, option) {
 				rightAt[position]++
 			}
 		}
@@ -190,15 +189,12 @@ func (b *Builder) guessMaking() string {
 		}
 	}
 
-	// A trail of riddles may have an answer in each row but the last, which leads to the treasure.
-	last := b.Clues[len(b.Clues)-1]
-	endsWithTreasure := len(last.Answers)+len(last.row.Options) == 0 && !decode.IsQuestion(last.row.Task)
 	switch most := (len(b.Clues) + 1) / 2; {
 	case places >= most:
 		return Walk
 	case photos >= most, answered == 0 && PhotoWords.MatchString(b.Doc.Title+" "+b.Intro):
 		return Photos
-	case answered >= most && !endsWithTreasure:
+	case answered >= most:
 		return Quiz
 	}
 	return Riddles

@@ -19,6 +19,8 @@ type Options struct {
 	Choices schema.Choices
 	// ForMerge means that the result goes to Result.MergeInto, so the hunt has its order and its settings already.
 	ForMerge bool
+	// IntoLesson means that the hunt is a lesson.
+	IntoLesson bool
 
 	// Occasion is the hunt's occasion, which selects its defaults. It may be empty.
 	Occasion string

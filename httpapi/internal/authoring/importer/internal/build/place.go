@@ -37,7 +37,7 @@ func Degrees(lat, lon string) (p geo.Point, ok bool) {
 func (c *Clue) position(lat, lon string) (geo.Point, bool) {
 	p, ok := Degrees(lat, lon)
 	if !ok && lat+lon != "" {
-		c.Note("the position was left out, because it is not a latitude and a longitude in degrees (WGS84)")
+		c.Lost("the position was left out, because it is not a latitude and a longitude in degrees (WGS84)")
 	}
 	return p, ok
 }
@@ -57,7 +57,7 @@ func (b *Builder) AddPlace(c *Clue, p Place) {
 	p.Polygons = slices.DeleteFunc(p.Polygons, func(poly geo.Polygon) bool {
 		err := poly.Validate()
 		if err != nil {
-			c.Note("a polygon was left out, because it %v", err)
+			c.Lost("a polygon was left out, because it %v", err)
 		}
 		return err != nil
 	})

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -84,7 +85,7 @@ func emptyDocument(normalize answer.Normalization) *document.Document {
 
 // fitLimits shortens a clue's texts and lists to their limits.
 func (b *Builder) fitLimits(c *Clue) {
-	c.Truncate(func(field string, limit int) { c.Note("only the first %d %s were imported", limit, field) })
+	c.Truncate(func(field string, limit int) { c.Lost("only the first %d %s were imported", limit, field) })
 	c.ReplaceMarkdown(func(text string) string { return b.finalMarkdown(c.Item, text) })
 }
 
@@ -136,6 +137,7 @@ func (b *Builder) repair(doc *document.Document, clues []*Clue) (*document.Docum
 			if len(c.Answers) == 0 {
 				c.Answers = []answer.Answer{{Kind: answer.Staff}}
 				c.Require = 0
+				c.Review = cmp.Or(c.Review, document.ReviewNoAnswer)
 				c.Defaulted("answers")
 				c.Note("has no usable answer or position, so only staff can award it; give it an answer")
 			}
@@ -163,7 +165,7 @@ func (b *Builder) repair(doc *document.Document, clues []*Clue) (*document.Docum
 			if !repaired[i] && clues[i].remove(m[2], m[3], wholeList) {
 				repaired[i] = true
 				pathInClue := p.Path[len(m[1])+len("clues[]."):]
-				clues[i].Note("left out as invalid: %s %s", pathInClue, p.Detail)
+				clues[i].Lost("left out as invalid: %s %s", pathInClue, p.Detail)
 			}
 		}
 		if len(repaired) == 0 || pass == maxRepairs {

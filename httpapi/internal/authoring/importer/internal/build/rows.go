@@ -67,18 +67,23 @@ func (b *Builder) ConvertRows(text string) error {
 			return decode.Invalid("%s must be one of %s", "kind", strings.Join(Kinds, ", "))
 		}
 		r.Line = cmp.Or(r.Line, i+1)
-		if r.Review == reviewNoKey { // the row gets it again unless it has a key now
+		if r.Review == reviewNoKey || r.Review == reviewBadOptions { // it gets that again unless it was corrected
 			r.Review = ""
 		}
-		if err := b.AddListRow(r); err != nil {
+		if err := b.addWithCells(r, FieldSet{corrected: true}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// AddListRow adds the clue for a row that does not come from a table. It is given cells, as if it did.
-func (b *Builder) AddListRow(r rest.ImportRow) error {
+// AddListRow adds the clue for an item of a list. key is what names its right options there, if anything does.
+func (b *Builder) AddListRow(r rest.ImportRow, key string) error {
+	return b.addWithCells(r, FieldSet{listKey: key})
+}
+
+// addWithCells adds the clue for a row that does not come from a table. It is given cells, as if it did.
+func (b *Builder) addWithCells(r rest.ImportRow, fields FieldSet) error {
 	r.Answers = slices.DeleteFunc(r.Answers, func(s string) bool { return !decode.IsFilled(s) })
 	r.Options = slices.DeleteFunc(r.Options, func(s string) bool { return !decode.IsFilled(s) })
 	if !decode.IsFilled(r.Task) && len(r.Answers)+len(r.Options)+len(r.Other) == 0 {
@@ -86,7 +91,7 @@ func (b *Builder) AddListRow(r rest.ImportRow) error {
 	}
 
 	n := &decode.Node{}
-	fields := FieldSet{Cells: map[schema.Meaning][]*decode.Node{}, AsTyped: true}
+	fields.Cells, fields.AsTyped, fields.Settled = map[schema.Meaning][]*decode.Node{}, true, true
 	put := func(meaning schema.Meaning, values ...string) {
 		for _, value := range values[:min(len(values), schema.MaxColumns)] {
 			cell := &decode.Node{Name: meaning, Text: value}
@@ -133,7 +138,7 @@ func (b *Builder) AddListRow(r rest.ImportRow) error {
 func (b *Builder) AddRow(n *decode.Node, fields FieldSet, item decode.ItemName, r rest.ImportRow) {
 	c := b.NewClue(n, fields.One(schema.ID), fields.One(schema.Title), item)
 	c.row = describeCells(fields, r)
-	c.Review = r.Review
+	c.Review = cmp.Or(storedReviews[r.Review], r.Review)
 
 	// The console shows rows without the numbers of their lines.
 	if c.Item == item && decode.IsFilled(c.row.Task) {
@@ -141,13 +146,13 @@ func (b *Builder) AddRow(n *decode.Node, fields FieldSet, item decode.ItemName, 
 		n.Item = c.Item
 	}
 
-	if points := fields.One(schema.Points); b.Options.Points == 0 && isFraction(points) {
-		c.Review = cmp.Or(c.Review, reviewHalfPoints)
+	if b.Options.Points > 0 {
+		fields.Replace(schema.Points)
 	}
 
 	// In a table, the answer of the kind code is the text of the code. Anywhere else it is the hiding place.
 	kind := cmp.Or(b.Options.Kind, r.Kind)
-	if kind == "" && b.isOpenQuestion(c.row, fields) {
+	if (kind == "" && b.isOpenQuestion(c.row, fields)) || b.needsJudge(kind, c.row, fields) {
 		kind = "open"
 		c.Note("became an open question, which you judge; its answer is shown as the solution")
 	}
@@ -157,7 +162,7 @@ func (b *Builder) AddRow(n *decode.Node, fields FieldSet, item decode.ItemName, 
 	}
 	var unentered []string
 	if needsNoAnswer {
-		unentered = fields.each(schema.Answer, "")
+		unentered = fields.each(schema.Answer)
 		c.row.Answers = unentered
 		fields.Replace(schema.Answer)
 		fields.Replace(schema.Kind)
@@ -186,7 +191,6 @@ func (b *Builder) AddRow(n *decode.Node, fields FieldSet, item decode.ItemName, 
 			c.Defaulted("answers")
 		}
 	}
-	b.Notes.Unread(n, decode.WholeSource)
 }
 
 // isOpenQuestion reports whether the answer of a row is a model, which no team would type word for word.
@@ -201,6 +205,14 @@ func (b *Builder) isOpenQuestion(r *rest.ImportRow, fields FieldSet) bool {
 	}
 	isSentence := strings.Count(r.Answers[0], " ") >= MaxPhraseWords
 	return isSentence && (AsksForExplanation.MatchString(task) || AsksWhy.MatchString(task))
+}
+
+// needsJudge reports whether a question of a lesson needs several typed answers. Teams would learn the verdict on each
+// at once, which would make the whole lesson practice and no test.
+func (b *Builder) needsJudge(kind string, r *rest.ImportRow, fields FieldSet) bool {
+	isTyped := (kind == "" || kind == "text") && len(r.Options) == 0
+	isLesson := b.Options.Occasion == document.Lesson || b.Options.IntoLesson
+	return isLesson && isTyped && answersNeeded(r.Task, fields.answers()) > 0
 }
 
 // describeCells returns r with the content of its cells, without marking them as read.
@@ -222,9 +234,7 @@ func describeCells(fields FieldSet, r rest.ImportRow) *rest.ImportRow {
 	if r.Answers == nil {
 		r.Answers = filled(texts(schema.Answer))
 	}
-	if len(filled(texts(schema.Points))) > 0 {
-		r.Points = new(int64(0)) // the clue has the number
-	}
+	r.Points = nil // until they have been read
 
 	// Blank cells are kept among filled ones, because the nth cost belongs to the nth hint.
 	r.Other = nil
@@ -259,7 +269,7 @@ func (r FieldSet) Replace(meaning schema.Meaning, values ...string) {
 // dropOptions turns a choice into a question whose answers are the texts of the right options.
 func (r FieldSet) dropOptions() {
 	options := r.options(schema.Option)
-	answers := r.each(schema.Answer, "")
+	answers := r.each(schema.Answer)
 	for _, i := range OptionsAt(r.rightOption(len(options)), options, r.FromZero) {
 		answers = append(answers, options[i])
 	}
@@ -268,8 +278,11 @@ func (r FieldSet) dropOptions() {
 		r.Replace(schema.Answer, answers...)
 		r.Replace(schema.RightOption)
 	}
-	r.Replace(schema.Option)
-	r.Replace(schema.WrongOption)
+	for _, cell := range r.Cells[schema.Option] {
+		cell.Read = slices.Contains(answers, cell.Str()) // the others are reported
+	}
+	delete(r.Cells, schema.Option)
+	delete(r.Cells, schema.WrongOption)
 }
 
 // takePlace reads a link in the place of a position, and a place in the place of an answer. It reports whether the
@@ -329,7 +342,7 @@ func (b *Builder) completeRows() {
 		}
 
 		if b.Options.Points > 0 || c.row.Points == nil {
-			c.Points = cmp.Or(int64(b.Options.Points), points)
+			c.Points, c.statedPoints = cmp.Or(int64(b.Options.Points), points), 0
 		}
 		if b.Options.Points == 0 && c.row.Points == nil {
 			c.Defaulted("points")
@@ -338,27 +351,19 @@ func (b *Builder) completeRows() {
 			}
 		}
 		if len(c.Answers) == 0 {
-			b.answerPlainRow(c, 2*answered > len(b.Clues))
+			b.answerPlainRow(c, answered)
 		}
 		c.readNumbers(notation)
-		c.Review = cmp.Or(c.Review, c.suspicion())
 
 		// Some tables have a row for each option of a question.
 		repeatsTask := c.Prompt != "" && c.Title == "" && i > 0 && tasks[i-1] == c.Prompt
 		if repeatsTask && b.Preview != nil && c.HasKind(answer.Text) {
 			c.Review, b.Clues[i-1].Review = document.ReviewUnclear, document.ReviewUnclear
 		}
-		if c.row.Checked {
-			c.Review = ""
-		}
-		if c.lacksKey() {
-			c.Review = reviewNoKey
-		}
-		c.row.Review = c.Review
-		c.Review = cmp.Or(storedReviews[c.Review], c.Review)
 	}
 
 	b.Doc.Intro = b.finalMarkdown(decode.WholeSource, layoutLines(Escape(b.Intro)))
+	b.scalePoints()
 	b.applyOptions()
 }
 
@@ -369,8 +374,7 @@ func (b *Builder) unstatedPoints() int64 {
 		return 0
 	}
 
-	hasFew := func(c *Clue) bool { return c.row.Points != nil && c.Points > 0 && c.Points < DefaultPoints }
-	if b.making == Quiz && slices.ContainsFunc(b.Clues, hasFew) {
+	if b.making == Quiz && slices.ContainsFunc(b.Clues, (*Clue).hasFewPoints) {
 		return 1
 	}
 
@@ -383,14 +387,16 @@ func (b *Builder) unstatedPoints() int64 {
 	return DefaultPoints
 }
 
-// answerPlainRow decides how teams solve a row that has no answer. mostAnswered says that most other rows have one.
-func (b *Builder) answerPlainRow(c *Clue, mostAnswered bool) {
+// answerPlainRow decides how teams solve a row that has no answer. answered counts the rows that have one.
+func (b *Builder) answerPlainRow(c *Clue, answered int) {
 	kind := plainRows[b.making].kind
 	review := plainRows[b.making].review
 
 	// A riddle for a hiding place may well be a question. Among questions with answers, it is one that lacks its own.
-	expectsAnswers := mostAnswered || b.making == Walk
-	if c.needsAnswer || (decode.IsQuestion(c.row.Task) && expectsAnswers) {
+	// So is any row beside them, if riddles are only a guess.
+	expectsAnswers := 2*answered > len(b.Clues) || b.making == Walk
+	mayBeQuiz := b.Options.Making == "" && b.making == Riddles && 3*answered >= len(b.Clues)
+	if c.needsAnswer || mayBeQuiz || (decode.IsQuestion(c.row.Task) && expectsAnswers) {
 		kind = answer.Staff
 		review = document.ReviewNoAnswer
 	}
@@ -408,9 +414,6 @@ func (b *Builder) describeRows(doc *document.Document) (rows []rest.ImportRow) {
 		r := *c.row
 		r.Clue = final.ID
 		r.Points = &final.Points
-		if storedReviews[r.Review] != final.Review || final.Review == "" {
-			r.Review = final.Review
-		}
 		describeAnswers(&r, final)
 		if c.optionsInPrompt && len(r.Options) == 0 { // they would be lost if the row were sent back
 			r.Task = Paragraphs(r.Task, strings.Join(c.row.Options, "\n"))
@@ -441,7 +444,7 @@ func describeAnswers(r *rest.ImportRow, c *document.Clue) {
 			entered = append(entered, a.Value)
 		case answer.Choice:
 			for _, option := range c.Choices {
-				if slices.Contains(strings.Split(a.Value, ","), option.ID) {
+				if slices.Contains(answer.Selection(a.Value), option.ID) {
 					entered = append(entered, option.Text)
 				}
 			}

@@ -31,7 +31,7 @@ func Seconds(cell string) time.Duration {
 func (c *Clue) readTimeLimit(r FieldSet) {
 	text := r.One(schema.TimeLimit)
 	if c.timeLimit = Seconds(text); c.timeLimit == 0 && text != "" {
-		c.Note("the time limit %s was left out, because it is not a number of seconds", decode.Quote(text))
+		c.Lost("the time limit %s was left out, because it is not a number of seconds", decode.Quote(text))
 	}
 }
 

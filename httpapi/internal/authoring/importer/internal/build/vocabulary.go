@@ -83,19 +83,52 @@ var labelInTask = sync.OnceValue(func() *regexp.Regexp {
 // PointsWord is a pattern for the word after a number of points.
 const PointsWord = `(?:points?|pts?|marks?|punkte?|pkt|puntos?|ptos?|punti|pontos?|punten|点|ポイント|نقاط|نقطة)`
 
-// fractionOfPoints matches a remark such as "(1.5 marks)" or "(half a point each)". After the last sentence of a task,
-// the word may be shortened or missing, as in "(0,5 P.)" and "[2.5]".
-var fractionOfPoints = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)[(\[][^()]*(?:\d[.,/]\d\d?|½|half(?: a)?) ?` + PointsWord + `\PL|` +
-		`[.?!]\s*[(\[](?:\d[.,]5|\d?½) ?\pL{0,2}\.?[)\]]$`)
+// pointsRemark captures a remark on points, such as "(1 mark for each name)" or "(half a point)". After the last
+// sentence of a task, the word may be shortened or missing, as in "(0,5 P.)", "[2.5]" and "($200)".
+var pointsRemark = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?im)[(\[]([^()]*(?:\d|½|half(?: a)?) ?` + PointsWord + `(?:[^\pL()\]][^()\]]*)?)[)\]]|` +
+		`[.?!]\s*[(\[]((?:\d[.,]5|\d?½) ?\pL{0,2}\.?|\p{Sc}[\d.,]+)[)\]]$`)
 })
 
+// counts has the words for the numbers from 2.
+var counts = []string{
+	"2 ２ two both zwei beide beiden dos deux 二", "3 ３ three drei tres trois 三", "4 ４ four vier cuatro quatre 四",
+	"5 ５ five fünf cinco cinq 五", "6 six sechs seis", "7 seven sieben siete sept", "8 eight", "9 nine",
+}
+
+// countOf has the number for each of those words, as decode.Words returns it.
+var countOf = func() map[string]int {
+	m := map[string]int{}
+	for i, words := range counts {
+		for _, word := range decode.Words(words) {
+			m[word] = i + 2
+		}
+	}
+	return m
+}()
+
 // asksForSeveral matches a task such as "Name two colors" or "Which three countries". It captures the verb of a task
-// that leaves the selection to the players.
+// that leaves the selection to the players, and the count.
 var asksForSeveral = sync.OnceValue(func() *regexp.Regexp {
+	count := `(` + strings.ReplaceAll(strings.Join(counts, " "), " ", "|") + `)`
 	return regexp.MustCompile(`(?i)(?:^|\PL)(?:(name|list|give|state|identify|mention|write(?: down)?|` +
 		`nenne|nennt|nennen sie|nombra|menciona|cita|escribe|cite[sz]?|nomme[sz]?|donne[sz]?)|` +
-		`which|what|are|choose|select|welche|cuáles|son|quel(?:le)?s|sont) ` +
-		`(?:(?:any|the|all|at least|me|die|mindestens|l[aeo]s) )*(?:[2-9]|two|three|four|five|six|seven|both|` +
-		`zwei|drei|vier|fünf|dos|tres|cuatro|cinco|deux|trois|quatre|cinq) \pL|[2-9２-９二三四五]つ(?:答え|挙げ|書)`)
+		`which|what|are|choose|select|pick|tick|welche|wähle|cuáles|son|elige|quel(?:le)?s|sont|choisis(?:sez)?) ` +
+		`(?:(?:any|the|all|at least|me|die|mindestens|l[aeo]s) )*` + count + `(?: \pL|[.:]?(?:\)|$)|[.:] )|` +
+		count + `つ(?:答え|挙げ|書|選)`)
 })
+
+// countsNoThings matches a number that is not the count of what is asked for, as in "the 2 wheeled vehicle".
+var countsNoThings = regexp.MustCompile(`(?i)(?:\d|two|three|four|five|six|seven|eight|nine) ` +
+	`(?:\pL+ed|letter|digit|word|syllable|dimensional|point|times?|plus|minus|in|as|to|of the letters)\b`)
+
+// asksForAll matches a task that wants every right option or answer. It captures the verb of one that is typed.
+var asksForAll = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\b(?:(name|list|nenne|nombra|cite[sz]?)|select|choose|tick|check|mark|pick|wähle|` +
+		`kreuze|markiere|selecciona|marca|elige|coche[sz]?|sélectionne[sz]?)(?:n sie)? ` +
+		`(?:all|every|alle|tod[ao]s|tous|toutes)\b|that apply|(?:multiple|more than one) (?:correct )?answer|` +
+		`mehrfachauswahl|mehrere antworten|varias respuestas|plusieurs réponses|(?:すべて|全て)選`)
+})
+
+// asksInPlural matches a question such as "Which of these are mammals?"
+var asksInPlural = regexp.MustCompile(`(?i)\b(?:which\b.* are|welche\b.* sind|cuáles|(?:les)?quel(?:le)?s)\b`)

@@ -174,15 +174,15 @@ func (b *Budget) DecodeJSON(text string) (*Node, error) {
 	return top.Children[0], nil
 }
 
-// DecodeCommaList returns a list of the texts between commas. The error is TooLarge.
+// DecodeCommaList returns a list of the texts between commas; see Split. The error is TooLarge.
 func (b *Budget) DecodeCommaList(text string) (*Node, error) {
 	list := &Node{List: true}
-	for part := range strings.SplitSeq(text, ",") {
+	for part := range Split(text, ",") {
 		n, err := b.add(list, "", 0)
 		if err != nil {
 			return nil, err
 		}
-		n.Text = strings.TrimSpace(part)
+		n.Text = part
 	}
 	return list, nil
 }

@@ -117,7 +117,7 @@ func (ns *Notes) addSubject(item ItemName, s subject) {
 	}
 }
 
-// Unread reports the descendants of n that have content but were not read.
+// Unread reports the descendants of n that have content but were not read. Each is reported only once.
 func (ns *Notes) Unread(n *Node, item ItemName) { ns.walk(n, item, "") }
 
 func (ns *Notes) walk(n *Node, item ItemName, path string) {
@@ -132,6 +132,7 @@ func (ns *Notes) walk(n *Node, item ItemName, path string) {
 			ns.walk(c, item, field)
 		case !c.Empty():
 			ns.addSubject(item, subject{field: cmp.Or(c.Label, Named(field))})
+			c.Ignored = true
 		}
 	}
 }

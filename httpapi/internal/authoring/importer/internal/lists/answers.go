@@ -57,11 +57,20 @@ func withoutExplanation(answer string) string {
 
 // cutAnswer returns the task and the answer of an item in a style. Both are empty if it is not written in that style.
 func (it *listItem) cutAnswer(style *regexp.Regexp) (task, answer string) {
-	m := style.FindStringSubmatch(it.text())
-	if m == nil || it.isAnswered() || remark().MatchString(strings.Trim(m[2], "()")) || len(decode.Words(m[2])) == 0 {
+	text, searched := it.text(), it.text()
+	if style == separatorStyles[0] { // the bar in "S(3|4)" separates nothing
+		searched = decode.Mask(text)
+	}
+	m := style.FindStringSubmatchIndex(searched)
+	if m == nil || it.isAnswered() {
 		return "", ""
 	}
-	return strings.TrimSpace(m[1]), m[2]
+
+	task, answer = strings.TrimSpace(text[m[2]:m[3]]), text[m[4]:m[5]]
+	if remark().MatchString(strings.Trim(answer, "()")) || len(decode.Words(answer)) == 0 {
+		return "", ""
+	}
+	return task, answer
 }
 
 // findAnswers moves the answers that have no label out of their tasks.
@@ -141,9 +150,6 @@ func findAnswers(items []*listItem, making string) {
 }
 
 var (
-	// onlyLetters matches an answer such as "b" or "a and c".
-	onlyLetters  = regexp.MustCompile(`(?i)^\(?[a-h]\)?(?:(?:, ?| and | und | et | y | & )[a-h]\)?)*\.?$`)
-	singleLetter = regexp.MustCompile(`(?i)\b[a-h]\b`)
 	// explained captures an answer that an explanation follows, as in "Mars. Its soil is red" and "42 km (26 miles)".
 	explained = regexp.MustCompile(`^(?:(.*?(?:\pL{4}|\d\d))[.!] \p{Lu}\S* \S+ .*|([^()]+) \([^()]+\)\.?)$`)
 	// finalPeriod captures an answer without its Japanese quotes or the period of its sentence, but "U.S.A." has none.
@@ -196,38 +202,28 @@ func (it *listItem) chooseOptions() {
 	}
 }
 
-// keyedOptions returns the indexes of the options that the answer names by their letters, their texts, or both.
+// keyedOptions returns the indexes of the options that the answer names by their labels, their texts, or both. The
+// check of package build marks an answer that could as well name others.
 func (it *listItem) keyedOptions() []int {
 	options := it.row.Options
-	if onlyLetters.MatchString(it.answer) && it.options[0].role == optionLine {
-		return build.OptionsAt(strings.Join(singleLetter.FindAllString(it.answer, -1), ","), options, false)
+	it.key = it.answer
+	byLabel, byText := build.OptionsAt(it.answer, options, false), build.OptionsWithText(it.answer, options)
+
+	// Beside "b)", the answer "b" is a label even if an option is "B", and so is the start of "b) It is Rome".
+	l := parseLine(it.answer)
+	hasText := (l.role == optionLine || l.role == numberedLine) && l.text != "" && len(byLabel) == 1
+	if hasText && !slices.Equal(byText, byLabel) {
+		it.explain(it.answer, it.answerLines...)
+	}
+	isLetter := build.OnlyLetters.MatchString(it.answer) && !slices.Contains(options, it.answer)
+	if byText != nil && !hasText && !(isLetter && it.options[0].role == optionLine) {
+		return byText
 	}
 
-	byText := build.OptionsWithText(it.answer, options)
-	if l := parseLine(it.answer); l.role == optionLine && l.ordinal <= len(options) {
-		byLetter := []int{l.ordinal - 1}
-		if !slices.Equal(byText, byLetter) {
-			it.explain(it.answer, it.answerLines...)
-			it.doubt(!strings.HasPrefix(l.text, options[l.ordinal-1]), document.ReviewGuessedAnswer)
-		}
-		return byLetter
-	}
-
-	// "2" may be a position or a text. Unless the options have numbers, a position may count from 0.
-	byPosition := build.OptionsAt(it.answer, options, false)
-	isNumbered := it.options[0].role == numberedLine
-	if byText == nil {
-		// In "2. Rome", the text may contradict the number.
-		if l := parseLine(it.answer); byPosition != nil && l.role == numberedLine && l.text != "" {
-			it.explain(it.answer, it.answerLines...)
-			it.doubt(true, document.ReviewGuessedAnswer)
-		}
-		it.doubt(byPosition != nil && !isNumbered && decode.HasDigit(it.answer), document.ReviewGuessedAnswer)
-		return byPosition
-	}
-	it.doubt(len(it.answer) == 1 && byPosition != nil && !slices.Equal(byText, byPosition),
+	// Unless the options have numbers, a position may count from 0.
+	it.doubt(byLabel != nil && decode.IsFigure(it.answer) && it.options[0].role != numberedLine,
 		document.ReviewGuessedAnswer)
-	return byText
+	return byLabel
 }
 
 // settleOptions handles a single option, which is none, and options without letters, of which the answer repeats one.
@@ -248,10 +244,9 @@ func (it *listItem) settleOptions() {
 }
 
 // pointsNumber is a number of points, which may be a fraction.
-const pointsNumber = `(\d{1,4}(?:[.,]\d\d?)?|\d{0,4}½)`
+const pointsNumber = `(\d{1,3}(?:[.,]\d{3})+|\d{1,4}(?:[.,]\d\d?)?|\d{0,4}½)`
 
 var (
-	onlyPoints    = pattern(`^`, pointsNumber, `$`)
 	pointsHeading = pattern(`^`, pointsNumber, `[ -]?`, build.PointsWord, `(?: each| items)?:?$`)
 	pointsInTask  = pattern(`\s*[(\[（]`, pointsNumber, ` ?`, build.PointsWord, `\.?(?: each)?[)\]）]|`,
 		`\s*(?:[–—:=|\t]|\B,|,\s|\s-|\.{2,})\s*`, pointsNumber, ` ?`, build.PointsWord, `\.?$|`,
@@ -333,7 +328,7 @@ func (it *listItem) completeRow() {
 	}
 
 	if it.points != "" {
-		build.AddOther(r, schema.Points, strings.Replace(it.points, "½", ".5", 1))
+		build.AddOther(r, schema.Points, it.points)
 	}
 	if lines := r.Other[schema.Solution]; len(lines) > 1 {
 		r.Other[schema.Solution] = []string{strings.Join(lines, "\n")}

@@ -21,6 +21,7 @@ type listItem struct {
 	options     []listLine
 	answer      string
 	answerLines []listLine     // where the answer was found
+	key         string         // the answer, if it names options
 	points      string         // as written, because they may be a fraction
 	hidden      bool           // the answer is a hiding place
 	closed      bool           // a label has ended the task
@@ -130,7 +131,7 @@ func itemStarts(all []listLine, making string) func(i int) bool {
 func continuesOptions(lines []listLine) bool {
 	for _, l := range lines {
 		if l.role != plainLine {
-			return (l.role == optionLine && l.ordinal > 1) || (l.isAnswer() && onlyLetters.MatchString(l.text))
+			return (l.role == optionLine && l.ordinal > 1) || (l.isAnswer() && build.OnlyLetters.MatchString(l.text))
 		}
 	}
 	return false
@@ -152,7 +153,7 @@ func gatherItems(lines []listLine, making string) (items []*listItem, above []li
 
 	for i, l := range lines {
 		switch {
-		case l.role == keyLine && it != nil && len(it.options) > 0 && onlyLetters.MatchString(l.text):
+		case l.role == keyLine && it != nil && len(it.options) > 0 && build.OnlyLetters.MatchString(l.text):
 			it.setAnswer(l.text, l) // "Answers: a, c"
 		case l.role == keyLine && len(items) > 0:
 			it, inKey = nil, true
@@ -242,7 +243,7 @@ func (it *listItem) addLabeled(l listLine) {
 	case l.meaning == schema.Position, l.meaning == hidingPlace && isPlace:
 		build.AddOther(&it.row, schema.Position, l.text)
 		it.use(build.PlaceRole, l)
-	case l.meaning == schema.Points && onlyPoints().MatchString(l.text):
+	case l.meaning == schema.Points && (decode.HasDigit(l.text) || l.text == "½"):
 		it.points = l.text
 		it.use(build.PointsRole, l)
 	case l.meaning == schema.Hint:

@@ -188,7 +188,7 @@ func addRows(b *build.Builder, items []*listItem, lines []listLine) error {
 
 	for _, it := range items {
 		before := len(b.Clues)
-		if err := b.AddListRow(it.row); err != nil {
+		if err := b.AddListRow(it.row, it.key); err != nil {
 			return err
 		}
 		if len(b.Clues) == before { // the item is empty, or the hunt is full

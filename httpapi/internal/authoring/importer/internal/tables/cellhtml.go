@@ -8,6 +8,7 @@ import (
 
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
+	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
 // Programs for quizzes and flash cards export their texts as HTML, and only Anki says so. People type "a<b" and ask
@@ -48,14 +49,52 @@ func (t *Table) hasHTML() (found bool) {
 }
 
 // removeHTML replaces each cell with its text.
-func removeHTML(b *build.Builder, t *Table) {
-	for _, r := range t.Rows {
-		for i, cell := range r.Cells {
+func (t *Table) removeHTML() {
+	for n, r := range t.Rows {
+		markup := slices.Clone(r.Cells)
+		for i, cell := range markup {
 			// Undeclared, a cell such as "<br>" is more likely an option than an empty text.
 			if text := textOfHTML(cell); text != cell && (t.declaresHTML || decode.IsFilled(text)) {
-				r.Cells[i] = text
-				b.Notes.Add(decode.WholeSource, "the HTML in cells became plain text, without its pictures and links")
+				r.Cells[i], t.Rows[n].markup = text, markup
 			}
+		}
+	}
+}
+
+// restoreMarkup gives answers and options their HTML back where that is what a question is about. That is certain if
+// they differ in nothing else, and likely if no task has any HTML, because a program writes all cells alike.
+func (d *Layout) restoreMarkup(b *build.Builder, t *Table) {
+	hadHTML := func(r Row, columns []int) bool {
+		return r.markup != nil && !slices.Equal(r.Pick(columns), Row{Cells: r.markup}.Pick(columns))
+	}
+	tasks, answers := d.With(schema.Prompt), d.With(schema.Option, schema.WrongOption, schema.Answer)
+	byProgram := t.declaresHTML || slices.ContainsFunc(d.Rows, func(r Row) bool { return hadHTML(r, tasks) })
+
+	options := answers
+	if d.Has(schema.Option) {
+		options = d.With(schema.Option, schema.WrongOption)
+	}
+	mergesOptions := func(r Row) bool {
+		written := build.SplitOptions(Row{Cells: r.markup}.Pick(options))
+		var texts []string
+		for _, option := range written {
+			texts = append(texts, strings.TrimSpace(textOfHTML(option)))
+		}
+		return Content{Cells: texts}.Distinct() < Content{Cells: written}.Distinct()
+	}
+
+	for n, r := range d.Rows {
+		if hadHTML(r, answers) {
+			areMerged := mergesOptions(r)
+			d.Rows[n].mayBeHTML = !areMerged && !byProgram
+			for _, i := range answers {
+				if i < len(r.Cells) && (areMerged || !byProgram) {
+					r.Cells[i] = r.markup[i]
+				}
+			}
+		}
+		if r.markup != nil && !slices.Equal(r.Cells, r.markup) {
+			b.Notes.Add(decode.WholeSource, "the HTML in cells became plain text, without its pictures and links")
 		}
 	}
 }

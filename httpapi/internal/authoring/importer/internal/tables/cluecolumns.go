@@ -7,7 +7,6 @@ import (
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
-	"cairn/httpapi/rest"
 )
 
 // This file decides what the columns of a table of clues mean.
@@ -24,14 +23,14 @@ var ClueVocabulary = Vocabulary{Parse: schema.ParseHeader, Detect: func(d *Layou
 	d.settleNames()
 }}
 
-// detectColumns returns a column for each property of a feature. One value shows too little, so only names count.
-func detectColumns(names []string, rows []Row) []rest.ImportColumn {
+// detectColumns returns the layout of the properties of a feature. One value shows too little, so only names count.
+func detectColumns(names []string, rows []Row) *Layout {
 	d := newLayout(Vocabulary{Parse: schema.ParseHeader}, names, rows)
 	d.Set(d.With(schema.SomeLevel, schema.TimeLimit), schema.Ignore)
 	d.settleClue()
 	d.settleNames()
 	d.Set(d.With(Unknown), schema.Ignore)
-	return d.Columns
+	return d
 }
 
 // checkNames takes back the meanings of names that the content contradicts.
@@ -135,7 +134,7 @@ func (d *Layout) findQuiz() (options []int, key int) {
 		}
 
 		// Beside the key, a column may have the answers to the questions without options.
-		v := count(d.Rows, options, keys[0])
+		v := count(d.Rows, d.byLabel(options), keys[0])
 		if v.rows == 0 && d.Columns[keys[0]].Meaning == schema.Answer {
 			continue
 		}
@@ -248,6 +247,7 @@ func count(rows []Row, options []int, key int) (v votes) {
 // A table is consistent, so the reading that fits more rows applies to all.
 func (d *Layout) readAsQuiz(options []int, key int) {
 	d.Set(options, schema.Option)
+	options = d.byLabel(options)
 	v := count(d.Rows, options, key)
 
 	// The templates of Kahoot, Blooket and Quizizz always have numbers.

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"io/fs"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func ConvertWorkbook(b *build.Builder, parts fs.FS) error {
 // convertTable adds a clue for each row.
 func convertTable(b *build.Builder, t *Table) error {
 	if t.declaresHTML || t.hasHTML() {
-		removeHTML(b, t)
+		t.removeHTML()
 	}
 
 	d, err := FindLayout(b.Reader, t, ClueVocabulary, b.Options.Choices)
@@ -56,6 +57,7 @@ func convertTable(b *build.Builder, t *Table) error {
 		d.AddQuestion(schema.AskColumns)
 		return nil
 	}
+	d.restoreMarkup(b, t)
 	return addRows(b, d)
 }
 
@@ -78,10 +80,15 @@ func (d *Layout) separatorsIn(rows []Row) (found []string) {
 
 // addRows adds a clue for each row that is no heading.
 func addRows(b *build.Builder, d *Layout) error {
-	fromZero := d.Has(schema.RightIndex)
+	fromZero := d.Has(schema.RightIndex) || slices.ContainsFunc(d.With(schema.Option), d.isNumberZero)
 	for _, i := range d.With(schema.RightIndex) {
 		d.Columns[i].Meaning = schema.RightOption
 	}
+
+	// A key has only one reading if the organizer has chosen that, or if each option has a column for its verdict.
+	keys := d.With(schema.RightOption)
+	isSettled := len(keys) > 0 && (d.Chosen[keys[0]] || (len(keys) > 1 && len(keys) == len(d.With(schema.Option))))
+	isLettered := len(keys) == 1 && d.Content(keys[0]).Share(decode.HasDigit) <= 0.5
 
 	// Templates number their rows in advance, and may fill in a time limit.
 	var relevant []int
@@ -113,7 +120,7 @@ func addRows(b *build.Builder, d *Layout) error {
 		}
 
 		n := rowNode(b, r, d.Columns)
-		fields := groupFields(n.Children, d.Columns)
+		fields := groupFields(n.Children, d)
 		if own := fields.One(schema.Round); own == "" && round != "" {
 			fields.Replace(schema.Round, round)
 		} else if namedOnce {
@@ -122,14 +129,14 @@ func addRows(b *build.Builder, d *Layout) error {
 
 		fields.Guessed = fields.Guessed || d.isShifted(r, slices.Max(relevant))
 		fields.AsTyped = true
-		fields.FromZero = fromZero
+		fields.FromZero, fields.Settled, fields.Lettered = fromZero, isSettled, isLettered
 		if separator := b.Options.Choices.Separator; separator != "" {
 			fields.Replace(schema.Separator, separator)
 		}
 		review := readFormatting(b, d, i, &fields)
 		lists := r.Pick(d.With(schema.Answer, schema.Hint, schema.Tags))
 		hasJSON := slices.ContainsFunc(lists, StartsWithJSON.MatchString)
-		if hasJSON || schema.Asks(&d.Preview) { // a program may use the provisional result
+		if hasJSON || r.mayBeHTML || schema.Asks(&d.Preview) { // a program may use the provisional result
 			review = document.ReviewUnclear
 		}
 		b.AddRow(n, fields, r.Item, rest.ImportRow{Line: r.Line, Review: review})
@@ -196,17 +203,67 @@ func NewFieldSet(fields []*decode.Node) build.FieldSet {
 var decisive = []schema.Meaning{schema.Prompt, schema.Answer, schema.RightOption, schema.WrongOption}
 
 // groupFields returns the fields by the meanings of their columns.
-func groupFields(fields []*decode.Node, columns []rest.ImportColumn) build.FieldSet {
+func groupFields(fields []*decode.Node, d *Layout) build.FieldSet {
 	r := build.FieldSet{Cells: map[schema.Meaning][]*decode.Node{}}
 	for i, f := range fields {
-		if c := columns[i]; c.Meaning != schema.Ignore {
+		if c := d.Columns[i]; c.Meaning != schema.Ignore {
 			r.Cells[c.Meaning] = append(r.Cells[c.Meaning], f)
 			r.Guessed = r.Guessed || (c.Unsure && slices.Contains(decisive, c.Meaning))
 		} else if c.Unsure {
 			r.Unsure = append(r.Unsure, f)
 		}
 	}
+
+	fields = append(slices.Clip(fields), &decode.Node{}) // for noColumn
+	for _, meaning := range []schema.Meaning{schema.Option, schema.RightOption, schema.Hint, schema.HintCost} {
+		r.Cells[meaning] = nil
+		for _, i := range d.byLabel(d.With(meaning)) {
+			r.Cells[meaning] = append(r.Cells[meaning], fields[min(i, len(fields)-1)])
+		}
+	}
 	return r
+}
+
+// noColumn is the index of a column that is blank in every row.
+const noColumn = math.MaxInt
+
+// byLabel puts each of some columns in the position that the letter or number in its name says. Under A, D and B, the
+// key B thus names the last column, and C names noColumn. Columns without a label of their own fill the gaps.
+func (d *Layout) byLabel(columns []int) (ordered []int) {
+	if len(columns) < 2 {
+		return columns
+	}
+
+	first := 1
+	if slices.ContainsFunc(columns, d.isNumberZero) {
+		first = 0
+	}
+	var unlabeled []int
+	for _, i := range columns {
+		position := d.headers[i].Ordinal - first
+		for len(ordered) <= position {
+			ordered = append(ordered, noColumn)
+		}
+		if position < 0 || ordered[position] != noColumn {
+			unlabeled = append(unlabeled, i)
+		} else {
+			ordered[position] = i
+		}
+	}
+
+	for _, i := range unlabeled {
+		if gap := slices.Index(ordered, noColumn); gap >= 0 {
+			ordered[gap] = i
+		} else {
+			ordered = append(ordered, i)
+		}
+	}
+	return ordered
+}
+
+// isNumberZero reports whether a column has a name such as "Option 0".
+func (d *Layout) isNumberZero(column int) bool {
+	return d.headers[column].Ordinal == 0 && strings.HasSuffix(strings.TrimSpace(d.Names[column]), "0")
 }
 
 // countsFromZero reports whether a table numbers its options from 0, as programs do: a key is 0, and none is too high

@@ -222,7 +222,7 @@ func readFormatting(b *build.Builder, d *Layout, index int, fields *build.FieldS
 // readFormattedChoice finds the right option of a row, if the texts alone do not show it.
 func readFormattedChoice(b *build.Builder, d *Layout, r Row, fields *build.FieldSet) {
 	// The answer 0.5 means the option that shows the same value as 1/2.
-	options := d.With(schema.Option)
+	options := d.byLabel(d.With(schema.Option))
 	for i, column := range d.With(schema.Answer) {
 		hasValue := func(option int) bool { return r.Formatted(option).Value == r.Formatted(column).Value }
 		same := slices.IndexFunc(options, hasValue)
@@ -235,7 +235,7 @@ func readFormattedChoice(b *build.Builder, d *Layout, r Row, fields *build.Field
 	hasKey := starred != nil || slices.ContainsFunc(r.Pick(d.With(schema.Answer, schema.RightOption)), decode.IsFilled)
 	if key := r.boldOptions(options); key != "" && !hasKey {
 		fields.Replace(schema.RightOption, key)
-		fields.FromZero, fields.Guessed = false, true
+		fields.FromZero, fields.Guessed, fields.Settled = false, true, true
 		b.Notes.Add(r.Item, "the bold option was taken for the right one")
 	}
 }

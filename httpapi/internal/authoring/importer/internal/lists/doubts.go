@@ -12,19 +12,17 @@ import (
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
-// A row that was read correctly keeps none of the list's notation, and resembles the other rows. This file marks the
-// items for which that is not so, whatever the reason.
+// Plain text does not say where an item begins and ends. This file marks the items that the chosen layout does not
+// explain: they keep some of the list's notation, or differ from the other items. What an item means is checked in
+// package build, as for every format.
 
 var (
 	// leftoverOptions matches options or further items within a text.
 	leftoverOptions = regexp.MustCompile(`(?s)(?:^|\s)\(?(?:[aA][.):].*\s\(?[bB][.):]|1[.)] .*\s\(?2[.)] )|` +
 		`(?:^|\n)A .*\sB |①`)
-	leftoverLetter = regexp.MustCompile(`\s[a-hA-H]\)\s`)
 	joinedItem     = regexp.MustCompile(`\):?\n|\n\d+ `)
 	leftoverNumber = regexp.MustCompile(`\s\d*[05]$`)
 	leftoverPoints = pattern(`\d\s*`, build.PointsWord, `(?:\PL|$)`)
-	// pointsRemark matches a rule for points that a row cannot keep, such as "(1 mark for each name)".
-	pointsRemark = pattern(`[(\[][^()]*\d\s*`, build.PointsWord, `\PL`)
 	// leftoverMarker captures the number in "3/ What" or "Clue # 3: What".
 	leftoverMarker = regexp.MustCompile(`^[^\pL\d]?(\d{1,3})[^\pL\d]+\pL|^\D{1,30}(\d{1,3})(?: ?[.:)–-]\s|\n)`)
 	// leftoverLabel matches a sentence such as "The answer is a drum."
@@ -69,12 +67,10 @@ func (it *listItem) checkNotation(making string) {
 	task := it.text()
 	isOpen := build.AsksForExplanation.MatchString(task)
 
-	hidesOptions := (it.options == nil && leftoverOptions.MatchString(task+"\n"+it.answer)) ||
-		slices.ContainsFunc(it.options, func(l listLine) bool { return leftoverLetter.MatchString(l.text) })
+	hidesOptions := it.options == nil && leftoverOptions.MatchString(task+"\n"+it.answer)
 	isProse := making == build.Quiz && it.first.role == plainLine && !decode.IsQuestion(task) && !isOpen
 	isForeign := it.isBare() && (isProse || foreignNotation.MatchString(task))
 	it.doubt(it.inKey || hidesOptions || isForeign || (task == "" && it.isAnswered()), document.ReviewUnclear)
-	it.doubt(pointsRemark().MatchString(task+"\n"+it.answer), document.ReviewUnclear)
 
 	// A parenthesis at the end of a line may answer an item that was joined to this one. So may a number begin one.
 	it.doubt(joinedItem.MatchString(task), document.ReviewUnclear)
@@ -140,8 +136,6 @@ func (it *listItem) joinsItems(making string, oneLineEach bool) bool {
 
 // compareItems marks the items that differ from the others.
 func compareItems(items []*listItem, making string) {
-	isLetter := func(it *listItem) bool { return it.options == nil && onlyLetters.MatchString(it.answer) }
-	lettersAnswer := countIf(items, isLetter) > 1
 	manyOptions := most(items, func(it *listItem) bool { return len(it.options) > 2 })
 
 	// The items may be numbered in a way that is not known.
@@ -170,7 +164,6 @@ func compareItems(items []*listItem, making string) {
 			truths, _ := build.TruthOptions(it.options[0].text)
 			it.doubt(truths == nil, document.ReviewUnclear)
 		}
-		it.doubt(lettersAnswer && isLetter(it), document.ReviewGuessedAnswer)
 
 		// Among hiding places, an answer to type is likely one too.
 		it.doubt(i > 0 && items[i-1].hidden && !it.hidden && it.answer != "", document.ReviewGuessedAnswer)
