@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/access"
@@ -119,7 +120,18 @@ func (c *call) parse(params, body any) (err error) {
 		return err
 	}
 
-	return c.DecodeBody(body)
+	if err := c.DecodeBody(body); err != nil {
+		return err
+	}
+	if c.Route.GrantsAccess && c.Route.Keyed {
+		c.identifyGrant(body)
+	}
+	return nil
+}
+
+// identifyGrant lets a retry get the token or the invitation that the request creates; see auth.WithRequest.
+func (c *call) identifyGrant(body any) {
+	c.Ctx = auth.WithRequest(c.Ctx, appendJSON(nil, []any{c.token, c.key, c.R.URL.Path, body}))
 }
 
 // onFlag calls set if a parameter of the query is true.

@@ -3,8 +3,8 @@ package auth
 import (
 	"context"
 	"crypto/hmac"
-	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base32"
 	"encoding/base64"
 	"strings"
 	"time"
@@ -15,8 +15,11 @@ import (
 	"cairn/fsm/controller/catalog"
 )
 
-// The secret of an invitation is invitationPrefix, the id of its token, a period and 128 random bits.
-const invitationPrefix = "cairn_i_"
+// The secret of an invitation is invitationPrefix, the id of its token, a period and 130 random bits.
+const (
+	invitationPrefix = "cairn_i_"
+	invitationChars  = 26
+)
 
 // invitedToken returns the id of the token that an invitation's secret names.
 func invitedToken(secret string) string {
@@ -29,19 +32,20 @@ func invitedToken(secret string) string {
 func (s *Service) Invite(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
 ) (catalog.Token, string, error) {
-	t, _, err := s.Generate(role, hunt, 0, 0)
+	t, text, err := s.issue(ctx, role, hunt, 0, 0)
 	if err != nil {
 		return t, "", err
 	}
 	t.Name = name
-	return s.storeInvitation(ctx, act, t, ttl)
+	return s.storeInvitation(ctx, act, t, text, ttl)
 }
 
-// storeInvitation stores a generated token as an invitation, and returns the secret that replaces the token's.
+// storeInvitation stores a generated token as an invitation, and returns the secret that replaces its text.
 func (s *Service) storeInvitation(
-	ctx context.Context, act audit.Act, t catalog.Token, ttl time.Duration,
+	ctx context.Context, act audit.Act, t catalog.Token, text string, ttl time.Duration,
 ) (catalog.Token, string, error) {
-	secret := invitationPrefix + t.ID + "." + rand.Text()
+	random := sha256.Sum256([]byte(text)) // text has no other use
+	secret := invitationPrefix + t.ID + "." + base32.StdEncoding.EncodeToString(random[:])[:invitationChars]
 	t.Hash = transport.HashToken(secret)
 	t.AcceptBy = fsm.TimeOf(s.clock.Now().Add(ttl))
 	return s.store(ctx, act, t, secret)

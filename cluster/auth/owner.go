@@ -28,7 +28,7 @@ func (s *Service) CreateCreator(ctx context.Context, act audit.Act, in NewCreato
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return catalog.Token{}, "", err
 	}
-	t, text, err := s.Generate(RoleCreator, "", in.TTL, 0)
+	t, text, err := s.issue(ctx, RoleCreator, "", in.TTL, 0)
 	if err != nil {
 		return t, "", err
 	}
@@ -43,7 +43,7 @@ func (s *Service) CreateCreator(ctx context.Context, act audit.Act, in NewCreato
 
 	if in.Invite {
 		t.Expires = 0
-		return s.storeInvitation(ctx, act, t, in.TTL)
+		return s.storeInvitation(ctx, act, t, text, in.TTL)
 	}
 	return s.store(ctx, act, t, text)
 }

@@ -3,7 +3,6 @@ package auth
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/base64"
 	"iter"
 	"slices"
@@ -56,7 +55,23 @@ func newID() string { return strings.ToLower(ulid.Make().String()) }
 func (s *Service) Generate(
 	role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
 ) (t catalog.Token, text string, err error) {
-	id := newID()
+	return s.generate(randomDraw(), role, hunt, ttl, uses)
+}
+
+// issue is Generate for a token that a request creates; see WithRequest.
+func (s *Service) issue(
+	ctx context.Context, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (t catalog.Token, text string, err error) {
+	d, err := s.drawFor(ctx)
+	if err != nil {
+		return t, "", err
+	}
+	return s.generate(d, role, hunt, ttl, uses)
+}
+
+func (s *Service) generate(
+	d draw, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (t catalog.Token, text string, err error) {
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
 		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, creator, judge, display, join", role)
@@ -64,13 +79,11 @@ func (s *Service) Generate(
 		err = fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be restricted to a hunt")
 	case role == RoleJoin:
 		ttl = cmp.Or(ttl, defaultJoinTTL)
-		text, err = s.joinTokenText(id)
+		text, err = s.joinTokenText(d)
 	case uses != 0:
 		err = fsm.Errorf(fsm.Invalid, "only a join token can have a limited number of uses")
 	default:
-		secret := make([]byte, secretBytes)
-		rand.Read(secret)
-		text = rolePrefix[role] + base64.RawURLEncoding.EncodeToString(secret)
+		text = rolePrefix[role] + base64.RawURLEncoding.EncodeToString(d.secret)
 	}
 	if err != nil {
 		return t, "", err
@@ -78,7 +91,7 @@ func (s *Service) Generate(
 
 	now := s.clock.Now()
 	t = catalog.Token{
-		ID:      id,
+		ID:      d.id,
 		Role:    role,
 		Hunt:    hunt,
 		Hash:    transport.HashToken(text),
@@ -93,8 +106,8 @@ func (s *Service) Generate(
 }
 
 // joinTokenText embeds the CA's fingerprint, with which a joining node authenticates the cluster.
-func (s *Service) joinTokenText(id string) (string, error) {
-	return transport.NewJoinToken(id, s.id.Keys.Load().Active().Authority.Fingerprint())
+func (s *Service) joinTokenText(d draw) (string, error) {
+	return transport.JoinToken(d.id, s.id.Keys.Load().Active().Authority.Fingerprint(), d.secret)
 }
 
 // CreateToken generates and stores a token. Its text cannot be retrieved later. It returns
@@ -102,7 +115,7 @@ func (s *Service) joinTokenText(id string) (string, error) {
 func (s *Service) CreateToken(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
 ) (catalog.Token, string, error) {
-	t, text, err := s.Generate(role, hunt, ttl, uses)
+	t, text, err := s.issue(ctx, role, hunt, ttl, uses)
 	if err != nil {
 		return t, "", err
 	}
@@ -113,7 +126,7 @@ func (s *Service) CreateToken(
 func (s *Service) CreateDelegated(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
 ) (catalog.Token, string, error) {
-	t, text, err := s.Generate(role, hunt, ttl, 0)
+	t, text, err := s.issue(ctx, role, hunt, ttl, 0)
 	if err != nil {
 		return t, "", err
 	}

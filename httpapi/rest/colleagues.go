@@ -13,7 +13,7 @@ var (
 		Doc: "The colleague's access ends with the hunt, and with the token that invited them. A hunt can have 50 " +
 			"invited organizers, who can invite only judges.",
 		Errors:   []fsm.Kind{fsm.TooLarge, fsm.Conflict},
-		Statuses: created, Fresh: true, GrantsAccess: true,
+		Statuses: created, Fresh: true, GrantsAccess: true, Keyed: true,
 		Sample: `{"name": "Alan", "role": "judge"}`,
 	})
 	ListColleagues = declare[HuntPath, None, Colleagues](Operation{

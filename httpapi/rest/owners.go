@@ -36,7 +36,7 @@ var (
 		Summary:  "Invite a creator, with a link that works once",
 		Doc:      "The `name` makes a new owner. With the id of an `owner`, the link is a new sign-in for that one.",
 		Errors:   []fsm.Kind{fsm.NotFound, fsm.Conflict, fsm.TooLarge},
-		Statuses: created, GrantsAccess: true,
+		Statuses: created, GrantsAccess: true, Keyed: true,
 		Sample: `{"name": "Ms. Rivera"}`,
 	})
 	AttachInvitation = declare[None, Attachment, Token](Operation{

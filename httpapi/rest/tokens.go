@@ -13,7 +13,7 @@ var (
 		Doc: "The secret cannot be retrieved later. A creator's token needs the `name` of a new owner, or the id of " +
 			"an existing `owner`.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.NotFound},
-		Statuses: created, GrantsAccess: true,
+		Statuses: created, GrantsAccess: true, Keyed: true,
 		Sample: `{"role": "organizer", "ttl": "720h"}`,
 	})
 	ListTokens = declare[Page, None, Tokens](Operation{
@@ -33,7 +33,7 @@ var (
 			"`/admin#token=TOKEN` signs a browser in. A hunt can have 200 judges, whose tokens end with it and " +
 			"with the token that created them.",
 		Errors:   []fsm.Kind{fsm.TooLarge},
-		Statuses: created, Fresh: true, GrantsAccess: true,
+		Statuses: created, Fresh: true, GrantsAccess: true, Keyed: true,
 		Sample: `{"name": "Grace", "ttl": "12h"}`,
 	})
 	ListJudges = declare[HuntPath, None, Judges](Operation{
@@ -54,7 +54,7 @@ var (
 			"private, and nothing else. The link `/h/HUNT/board#token=TOKEN` signs a screen in. A hunt can have " +
 			"200, which end with it and with the token that created them.",
 		Errors:   []fsm.Kind{fsm.TooLarge},
-		Statuses: created, Fresh: true, GrantsAccess: true,
+		Statuses: created, Fresh: true, GrantsAccess: true, Keyed: true,
 		Sample: `{"name": "Assembly hall"}`,
 	})
 	ListDisplays = declare[HuntPath, None, Displays](Operation{

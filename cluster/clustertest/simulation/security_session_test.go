@@ -135,3 +135,44 @@ func TestSessionLastsWhileUsed(t *testing.T) {
 		}
 	})
 }
+
+func TestRetryReturnsTheSameToken(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		type create func(context.Context, *auth.Service) (catalog.Token, string, error)
+		for name, create := range map[string]create{
+			"screen": func(ctx context.Context, a *auth.Service) (catalog.Token, string, error) {
+				return a.CreateDelegated(ctx, noAct, auth.RoleDisplay, s.hunt.ID, "Hall", 0)
+			},
+			"invitation": func(ctx context.Context, a *auth.Service) (catalog.Token, string, error) {
+				return a.Invite(ctx, noAct, auth.RoleJudge, s.hunt.ID, "Ada", time.Hour)
+			},
+			"owner": func(ctx context.Context, a *auth.Service) (catalog.Token, string, error) {
+				return a.CreateCreator(ctx, noAct, auth.NewCreator{Name: "Grace"})
+			},
+		} {
+			send := func(node int, request string) (id, secret string) {
+				time.Sleep(time.Second) // an id begins with its time
+				token, secret, err := create(auth.WithRequest(t.Context(), []byte(name+request)), s.live(node).Auth())
+				if err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+				return token.ID, secret
+			}
+
+			id, secret := send(0, "first")
+			if again, same := send(1, "first"); again != id || same != secret {
+				t.Errorf("%s: the retry of %s has created %s", name, id, again)
+			}
+			if other, its := send(1, "second"); other == id || its == secret {
+				t.Errorf("%s: another request got the same token", name)
+			}
+
+			if err := s.live(0).Auth().RevokeToken(t.Context(), noAct, id); err != nil {
+				t.Fatal(err)
+			}
+			if _, revived := send(2, "first"); revived == secret {
+				t.Errorf("%s: a retry has made a revoked secret valid again", name)
+			}
+		}
+	})
+}

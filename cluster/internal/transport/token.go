@@ -22,6 +22,11 @@ const (
 func NewJoinToken(id, fingerprint string) (string, error) {
 	secret := make([]byte, secretBytes)
 	rand.Read(secret) // never fails
+	return JoinToken(id, fingerprint, secret)
+}
+
+// JoinToken is NewJoinToken with a given secret of 32 bytes.
+func JoinToken(id, fingerprint string, secret []byte) (string, error) {
 	token := joinPrefix + id + "." + fingerprint + "." + tokenEncoding.EncodeToString(secret)
 	if _, _, err := ParseJoinToken(token); err != nil {
 		return "", err
