@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/changes"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
@@ -72,12 +73,13 @@ func (c *call) changedHunt(v *hunts.View, err error) (*rest.Hunt, error) {
 	return c.presentHunt(v), nil
 }
 
-func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
+func createHunt(c *call, p *rest.NewHuntParams, in rest.Document) (*rest.Hunt, error) {
 	doc, err := c.documentJSON(in, document.LatestDefaults)
 	if err != nil {
 		return nil, err
 	}
-	v, created, err := c.game.Hunts.Create(c.Ctx, c.session, doc)
+	names := strings.FieldsFunc(p.Teams, func(r rune) bool { return r == ',' })
+	v, created, err := c.game.Changes.Create(c.Ctx, c.session, changes.Request{Timeout: c.Timeout}, doc, names)
 	if err != nil {
 		return nil, err
 	}

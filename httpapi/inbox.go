@@ -183,18 +183,30 @@ func answerQuestion(c *call, p rest.ItemPath, in rest.NewReply) (*rest.InboxItem
 }
 
 func acceptPhoto(c *call, p rest.ItemPath, in rest.NewAcceptance) (*rest.InboxItem, error) {
-	cmd := game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus, Replaces: decisionTime(in.Replaces)}
-	if in.Points != nil {
-		if *in.Points < 0 {
-			return nil, problem.Invalid("points", "must be at least 0")
-		}
-		cmd.Points, cmd.NoPoints = *in.Points, *in.Points == 0
+	cmd, err := acceptance(&in)
+	if err != nil {
+		return nil, err
 	}
 	return decide(c, p, cmd)
 }
 
+func acceptance(in *rest.NewAcceptance) (game.Decide, error) {
+	cmd := game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus, Replaces: decisionTime(in.Replaces)}
+	if in.Points != nil {
+		if *in.Points < 0 {
+			return cmd, problem.Invalid("points", "must be at least 0")
+		}
+		cmd.Points, cmd.NoPoints = *in.Points, *in.Points == 0
+	}
+	return cmd, nil
+}
+
 func rejectInboxItem(c *call, p rest.ItemPath, in rest.NewRejection) (*rest.InboxItem, error) {
-	return decide(c, p, game.Decide{Action: game.ActionReject, Text: in.Reason, Replaces: decisionTime(in.Replaces)})
+	return decide(c, p, rejection(&in))
+}
+
+func rejection(in *rest.NewRejection) game.Decide {
+	return game.Decide{Action: game.ActionReject, Text: in.Reason, Replaces: decisionTime(in.Replaces)}
 }
 
 // decisionTime returns the time that a request's `replaces` names, or 0.

@@ -30,13 +30,11 @@ func getLatePlay(c *call, _ rest.HuntPath, _ rest.None) (*rest.LatePlay, error) 
 }
 
 func decideLatePlay(c *call, _ rest.TeamPath, in rest.NewLateDecision) (*rest.LateDecision, error) {
-	switch {
-	case len(in.Actions) == 0:
-		return nil, problem.Invalid("actions", "must list the ids of late actions")
-	case in.Decision == "dismiss":
+	if err := checkLateDecision(in); err != nil {
+		return nil, err
+	}
+	if in.Decision == "dismiss" {
 		return &rest.LateDecision{}, c.game.Guesses.DismissLate(c.Ctx, c.session, in.Actions)
-	case in.Decision != "accept":
-		return nil, problem.Invalid("decision", "must be accept or dismiss")
 	}
 
 	accepted, err := c.game.Guesses.AcceptLate(c.Ctx, c.session, in.Actions)
@@ -44,6 +42,16 @@ func decideLatePlay(c *call, _ rest.TeamPath, in rest.NewLateDecision) (*rest.La
 		return nil, err
 	}
 	return &rest.LateDecision{Counted: accepted.Counted, Rejected: accepted.Rejected}, nil
+}
+
+func checkLateDecision(in rest.NewLateDecision) error {
+	switch {
+	case len(in.Actions) == 0:
+		return problem.Invalid("actions", "must list the ids of late actions")
+	case in.Decision != "accept" && in.Decision != "dismiss":
+		return problem.Invalid("decision", "must be accept or dismiss")
+	}
+	return nil
 }
 
 func acceptClaimedTimes(c *call, _ rest.HuntPath, _ rest.None) (*rest.AcceptedClaims, error) {

@@ -37,7 +37,7 @@ func routes(a *api) []route {
 		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
 		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
 		runRoutes, stateRoutes, teamRoutes, tokenRoutes, colleagueRoutes, ssoRoutes, webhookRoutes, lateRoutes,
-		siteRoutes, ownerRoutes, pageRoutes(a),
+		siteRoutes, ownerRoutes, changeRoutes, pageRoutes(a),
 	)
 
 	// A move needs a handler of its own only if its response is more than the command's result.

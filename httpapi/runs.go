@@ -25,6 +25,7 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 		return nil, err
 	}
 	run := editor.NewRun{ID: in.ID, Name: in.Name, StartsAt: startsAt, Key: c.key}
+	run.OpenRegistration = in.OpenRegistration
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
 		return c.game.Archives.CreateRun(ctx, c.session, run)
 	})

@@ -109,7 +109,10 @@ func getStarts(c *call, _ rest.HuntPath, _ rest.None) (*rest.Starts, error) {
 }
 
 func shiftTeams(c *call, _ rest.HuntPath, in rest.Shift) (*rest.Shifted, error) {
-	by, _ := time.ParseDuration(in.By) // Shift rejects zero
+	by, err := teams.ParseShift("by", in.By)
+	if err != nil {
+		return nil, err
+	}
 	moved, err := c.game.Teams.Shift(c.Ctx, c.session, c.key, by)
 	if err != nil {
 		return nil, err

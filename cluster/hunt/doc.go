@@ -31,6 +31,7 @@
 //	media      files, photos, interactive clues, the slideshow and the album
 //	offline    packs for play without a connection
 //	organize   the judges' inbox, rejudging, and the erasure of personal data
+//	changes    several changes of a hunt as one request
 //	archive    export, import and restore of one hunt
 //	webhook    delivers events to other systems
 //

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/changes"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/hunts"
@@ -67,6 +68,7 @@ type Service struct {
 	Inbox      *organize.Inbox
 	Privacy    *organize.Privacy
 	Guesses    *organize.Guesses
+	Changes    *changes.Service
 	Archives   *archive.Service
 	Webhooks   *webhook.Service
 
@@ -129,6 +131,14 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Inbox = organize.NewInbox(e, s.Teams, s.Prizes)
 	s.Privacy = organize.NewPrivacy(e, s.Cache, s.Editor, s.Access, s.Teams, conf.Logger)
 	s.Guesses = organize.NewGuesses(e, s.Cache, s.Editor, s.Standings, conf.Rejected)
+	s.Changes = &changes.Service{
+		Hunts:   s.Hunts,
+		Teams:   s.Teams,
+		Notices: s.Notices,
+		Inbox:   s.Inbox,
+		Privacy: s.Privacy,
+		Guesses: s.Guesses,
+	}
 	s.Archives = archive.New(e, s.Editor, s.Workers, s.Hunts, s.Media, s.Highlights, s.notices)
 	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s

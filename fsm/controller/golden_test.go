@@ -101,6 +101,12 @@ func goldenCommands() []Command {
 		&catalog.EditPauses{
 			Now: now, Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Pause: fsm.Pause{From: 1, Until: 2}, Remove: true,
 		},
+		&catalog.ChangeHunt{
+			Put:    &catalog.PutHunt{Now: now, Hunt: "h", IfVersion: 4, Hash: hash},
+			Freeze: &catalog.SetFreeze{Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, IfVersion: 5},
+			Pauses: &catalog.EditPauses{Now: now, Pause: fsm.Pause{From: 1, Until: 2}},
+			State:  &catalog.SetHuntState{Now: now, Hunt: "h", State: "closed"},
+		},
 		&catalog.DeleteHunt{Now: now, Hunt: "h", Incarnation: 9},
 		&catalog.DeleteHunt{Now: now, Hunt: "h", Incarnation: 9, IfTrashed: now},
 		&catalog.ForgetDeleted{Incarnation: 9},

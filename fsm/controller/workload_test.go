@@ -184,10 +184,14 @@ func (r *random) file(s *State) Command {
 	size := catalog.FileSize{Stored: uint32(len(doc)), Inflated: uint32(r.n(1000))}
 	listing := catalog.Listing{Public: r.often(2), Title: []byte("title"), Starts: r.now}
 	if h, exists := s.Hunt(r.hunt()); exists {
-		return &catalog.PutHunt{
+		put := &catalog.PutHunt{
 			Now: r.now, Hunt: h.ID, Incarnation: h.Incarnation, IfVersion: h.Version,
 			Hash: sha256.Sum256(doc), File: size, Listing: listing,
 		}
+		if r.often(4) {
+			return put
+		}
+		return &catalog.ChangeHunt{Put: put, State: &catalog.SetHuntState{Now: r.now, Hunt: h.ID, State: r.state()}}
 	}
 	return &catalog.CreateHunt{Now: r.now, Hunt: r.hunt(), State: "open", Hash: sha256.Sum256(doc), File: size}
 }

@@ -19,6 +19,7 @@ var gated = map[string][]string{
 	"a reason for a change of a team":  {"game.patched.reason"},
 	"a corrected key":                  {"catalog.Hunt.Correction", "catalog.PutHunt.Correction"},
 	"a mark that needs a confirmation": {"catalog.Listing.Unconfirmed"},
+	"a combined change of a hunt":      {"catalog.ChangeHunt"},
 	"replacing a decision":             {"game.Decide.Replaces"},
 
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},

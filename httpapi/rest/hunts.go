@@ -10,7 +10,7 @@ import (
 
 // Endpoints for hunts.
 var (
-	CreateHunt = declare[None, Document, Hunt](Operation{
+	CreateHunt = declare[*NewHuntParams, Document, Hunt](Operation{
 		ID: "createHunt", Method: "POST", Path: "/v1/hunts", Access: permission.Create,
 		Summary: "Create a hunt; repeating it with the same document has no effect",
 		Doc: "The body is JSON or YAML. Another document under an existing id is a conflict. Upload files " +
@@ -106,6 +106,13 @@ var (
 // Hunt is a hunt's public view. Rounds are those that every team has from the start,
 // and none before it. Organizers get all rounds, and Document.
 type Hunt = show.Overview
+
+// NewHuntParams are the parameters of CreateHunt. They may be nil.
+type NewHuntParams struct {
+	// The names of up to 100 teams to create with the hunt, separated by commas. Their ids are team-1, team-2 and so
+	// on. A repetition adds those that are missing, unless the hunt has been changed.
+	Teams string `query:"teams"`
+}
 
 // RemovePauseParams are the parameters of RemovePause.
 type RemovePauseParams struct {

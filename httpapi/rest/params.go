@@ -120,6 +120,8 @@ type TeamPage struct {
 func paramsOf(t reflect.Type) (params []Param) {
 	if t == reflect.TypeFor[None]() {
 		return nil
+	} else if t.Kind() == reflect.Pointer { // all parameters are optional
+		t = t.Elem()
 	}
 
 	for f := range t.Fields() {
@@ -161,6 +163,10 @@ func (e Endpoint[Params, In, Out]) URL(params Params) string { return URL(e.Oper
 // URL is [Endpoint.URL] for code that is not generic. params is the endpoint's Params, or a pointer to them.
 func URL(op *Operation, params any) string {
 	fields := reflect.Indirect(reflect.ValueOf(params))
+	if !fields.IsValid() { // a nil pointer
+		return op.Path
+	}
+
 	path := op.Path
 	query := url.Values{}
 	for i, p := range op.Params {

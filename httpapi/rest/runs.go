@@ -50,6 +50,8 @@ type NewRun struct {
 	// StartsAt is the run's start, with which all other times move. A hunt without a start counts from when it was
 	// opened. By default, a start in the past moves to now.
 	StartsAt *fsm.Time `json:"starts_at,omitempty"`
+	// OpenRegistration opens the run's registration, with a generated code, if that of the hunt is closed.
+	OpenRegistration bool `json:"open_registration,omitempty"`
 }
 
 // NewCopy is a request to duplicate a hunt.

@@ -64,49 +64,11 @@ func (e *Editor) PutKeys(
 func (e *Editor) put(
 	ctx context.Context, act audit.Act, ifVersion uint64, in completeInput, past PastGuesses,
 ) (*Result, error) {
-	id := in.ID
-	entry, _ := e.meta.State().Hunt(id)
-	p, err := e.prepareEdit(ctx, act, in, entry)
+	p, command, err := e.planPut(ctx, act, ifVersion, in, past)
 	if err != nil {
 		return nil, err
 	}
-
-	// A change of the state raises the version, so the edit fails if the hunt is opened after this check.
-	doc := p.doc
-	if err := checkReviews(entry.State, doc); err != nil && entry.Version == ifVersion {
-		return nil, err
-	}
-	if err := e.checkSchedule(ctx, act, id, "", doc); err != nil {
-		return nil, err
-	}
-	otherRuns, err := e.checkSeriesCodes(ctx, ifVersion, doc)
-	if err != nil {
-		return nil, err
-	}
-
-	p.keys, p.past = p.keyEdit(past, entry.Correction), past
-	var correction []byte
-	if past == JudgeAgain && e.meta.State().Level() >= 7 {
-		correction = p.keys.encode(doc)
-	}
-
-	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, id, p.previous, false))
-	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
-	res, err := e.store(ctx, act, id, p.Stored, p, func(stored storedDocument) controller.Command {
-		return &catalog.PutHunt{
-			Now:         e.meta.Now(),
-			Hunt:        id,
-			Incarnation: entry.Incarnation,
-			IfVersion:   ifVersion,
-			Hash:        stored.hash,
-			File:        stored.file,
-			HasPrizes:   len(doc.Prizes) > 0,
-			Listing:     listing,
-			IfOtherRuns: otherRuns,
-			OnlyContent: onlyContent,
-			Correction:  correction,
-		}
-	})
+	res, err := e.store(ctx, act, in.ID, p.Stored, p, command)
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +88,55 @@ func (e *Editor) put(
 		return nil, err
 	}
 	return &Result{Hunt: h, Advice: p.Advice, Rejudge: rejudged}, nil
+}
+
+// planPut validates an edit, and returns it with a function that makes its *catalog.PutHunt.
+func (e *Editor) planPut(
+	ctx context.Context, act audit.Act, ifVersion uint64, in completeInput, past PastGuesses,
+) (*prepared, func(storedDocument) controller.Command, error) {
+	id := in.ID
+	entry, _ := e.meta.State().Hunt(id)
+	p, err := e.prepareEdit(ctx, act, in, entry)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	// A change of the state raises the version, so the edit fails if the hunt is opened after this check.
+	doc := p.doc
+	if err := checkReviews(entry.State, doc); err != nil && entry.Version == ifVersion {
+		return nil, nil, err
+	}
+	if err := e.checkSchedule(ctx, act, id, "", doc); err != nil {
+		return nil, nil, err
+	}
+	otherRuns, err := e.checkSeriesCodes(ctx, ifVersion, doc)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	p.keys, p.past = p.keyEdit(past, entry.Correction), past
+	var correction []byte
+	if past == JudgeAgain && e.meta.State().Level() >= 7 {
+		correction = p.keys.encode(doc)
+	}
+
+	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, id, p.previous, false))
+	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
+	return p, func(stored storedDocument) controller.Command {
+		return &catalog.PutHunt{
+			Now:         e.meta.Now(),
+			Hunt:        id,
+			Incarnation: entry.Incarnation,
+			IfVersion:   ifVersion,
+			Hash:        stored.hash,
+			File:        stored.file,
+			HasPrizes:   len(doc.Prizes) > 0,
+			Listing:     listing,
+			IfOtherRuns: otherRuns,
+			OnlyContent: onlyContent,
+			Correction:  correction,
+		}
+	}, nil
 }
 
 // prepareEdit is prepare for the hunt with an id, whose entry is empty if it does not exist.
@@ -223,12 +234,19 @@ func (e *Editor) SetState(
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
 
+	cmd, err := e.stateCommand(ctx, id, state, reason)
+	if err != nil {
+		return nil, err
+	}
+	return e.Change(ctx, act, id, cmd)
+}
+
+func (e *Editor) stateCommand(ctx context.Context, id fsm.HuntID, state, reason string) (*catalog.SetHuntState, error) {
 	opened, err := e.keptOpening(ctx, id, state)
 	if err != nil {
 		return nil, err
 	}
-	cmd := &catalog.SetHuntState{Now: e.meta.Now(), Hunt: id, State: state, Reason: reason, Opened: opened}
-	return e.Change(ctx, act, id, cmd)
+	return &catalog.SetHuntState{Now: e.meta.Now(), Hunt: id, State: state, Reason: reason, Opened: opened}, nil
 }
 
 // SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.

@@ -33,17 +33,9 @@ func (e *Editor) store(
 	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte, edit *prepared,
 	command func(storedDocument) controller.Command,
 ) (res controller.Result, rejection error) {
-	sealed, err := compiled.SealDocument(e.cipher, doc)
+	sealed, stored, err := e.seal(doc)
 	if err != nil {
 		return res, err
-	}
-	if len(sealed) > catalog.MaxDocument {
-		return res, catalog.ErrLargeDocument(len(sealed))
-	}
-
-	stored := storedDocument{
-		hash: sha256.Sum256(sealed),
-		file: catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))},
 	}
 	res, rejection = e.commitDocument(ctx, act, id, command(stored), sealed, edit)
 
@@ -61,6 +53,20 @@ func (e *Editor) store(
 		return res, rejection
 	}
 	return e.commit(ctx, act, id, command(storedDocument{hash: entry.Hash}))
+}
+
+// seal returns a document as it is stored.
+func (e *Editor) seal(doc []byte) (sealed []byte, stored storedDocument, err error) {
+	if sealed, err = compiled.SealDocument(e.cipher, doc); err != nil {
+		return nil, stored, err
+	}
+	if len(sealed) > catalog.MaxDocument {
+		return nil, stored, catalog.ErrLargeDocument(len(sealed))
+	}
+	return sealed, storedDocument{
+		hash: sha256.Sum256(sealed),
+		file: catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(doc))},
+	}, nil
 }
 
 // hasHash reports whether store would give a document this hash.
@@ -110,6 +116,11 @@ func (e *Editor) proposeChecked(
 	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
 ) (controller.Result, error) {
 	act.Hunt.ID = hunt
+	return e.meta.Propose(ctx, &controller.Audited{Act: describe(act, cmd), Command: cmd})
+}
+
+// describe returns act with the action and the detail of a command.
+func describe(act audit.Act, cmd controller.Command) audit.Act {
 	switch cmd := cmd.(type) {
 	case *catalog.CreateHunt:
 		act.Action = "hunt.create"
@@ -123,6 +134,12 @@ func (e *Editor) proposeChecked(
 	case *catalog.SetHuntState:
 		act.Action = "hunt.set_state"
 		act.Detail = cmd.State
+	case *catalog.SetFreeze:
+		if act.Action == "" { // only the caller can tell a reveal from a return to the document's freeze
+			act = act.Describe("hunt.freeze", "", audit.Labeled("at", cmd.Freeze.At))
+		}
+	case *catalog.ChangeHunt:
+		act.Action, act.Detail = describeCombined(cmd)
 	case *catalog.EditPauses:
 		act.Action = "hunt.add_pause"
 		if cmd.Remove {
@@ -150,8 +167,7 @@ func (e *Editor) proposeChecked(
 	case *catalog.DeleteHunt:
 		act.Action = "hunt.delete"
 	}
-
-	return e.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+	return act
 }
 
 // describeAdvance returns the action and the detail of a command in the audit log.

@@ -85,7 +85,11 @@ func (e *Editor) compare(ctx context.Context, cmd controller.Command, edit *prep
 		change.Rules = after.Encode()
 		err = standings.CheckChange(ctx, e.engine, h, change)
 	}
-	if pause, ok := cmd.(*catalog.EditPauses); ok && !pause.Remove {
+	pause, _ := cmd.(*catalog.EditPauses)
+	if combined, ok := cmd.(*catalog.ChangeHunt); ok {
+		pause = combined.Pauses
+	}
+	if pause != nil && !pause.Remove {
 		err = standings.WithWarnings(err, h.WarnEarlyStart(pause.Pause.From))
 	}
 	return e.checkKeys(ctx, h, change, edit, standings.AddWarnings(ctx, e.engine, h, before, after, err))

@@ -83,6 +83,19 @@ func (e *Editor) IDOf(ctx context.Context, source []byte) (fsm.HuntID, error) {
 	return head.ID, err
 }
 
+// ParseNew returns the document that a new hunt would get from a source in JSON.
+func (e *Editor) ParseNew(ctx context.Context, source []byte) (*document.Document, error) {
+	id, err := e.IDOf(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	p, err := e.complete(ctx, &completeInput{Source: source, ID: id})
+	if err != nil {
+		return nil, err
+	}
+	return p.doc, nil
+}
+
 // Advice is what the author of a posted document should know about it.
 type Advice struct {
 	Warnings     document.Problems

@@ -22,6 +22,8 @@ type NewRun struct {
 	Name     string     // see document.Document.RunName
 	StartsAt fsm.Time   // by default now, unless the hunt's own start is still to come
 	Key      string     // idempotency key
+
+	OpenRegistration bool // with a generated code, if the hunt's registration is closed
 }
 
 // CreateRun adds a draft with the document of source to its series. Repeating the call with the same key
@@ -38,6 +40,9 @@ func (e *Editor) CreateRun(
 		doc.State = "draft"
 		doc.ForgetPlay()
 		doc.RemovePrizeCodes()
+		if run.OpenRegistration && !doc.OpenRegistration() {
+			doc.Registration, doc.RegistrationCode = document.RegistrationOpen, document.GenerateCode
+		}
 		// The previous class may still be open. With its code, pupils would be graded there.
 		if doc.Occasion == document.Lesson && doc.RegistrationCode != "" {
 			doc.RegistrationCode = document.GenerateCode

@@ -158,10 +158,7 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	if err := session.Require(permission.Organize); err != nil {
 		return nil, err
 	}
-	if _, ok := document.ParseState(state); !ok {
-		return nil, input.Invalid("state", "must be draft, open, paused or closed")
-	}
-	if err := input.CheckReason(reason); err != nil {
+	if err := checkState(state, reason); err != nil {
 		return nil, err
 	}
 
@@ -169,7 +166,18 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	if err != nil {
 		return nil, err
 	}
+	return s.viewInState(ctx, session, h, state), nil
+}
 
+func checkState(state, reason string) error {
+	if _, ok := document.ParseState(state); !ok {
+		return input.Invalid("state", "must be draft, open, paused or closed")
+	}
+	return input.CheckReason(reason)
+}
+
+// viewInState returns the view of a hunt that has just been given a state, with the warnings about that.
+func (s *Service) viewInState(ctx context.Context, session *access.Session, h *compiled.Hunt, state string) *View {
 	view := s.fullView(session, h)
 	if state == "open" && h.Opened == h.Transitioned { // it has left draft, and has been open since
 		view.files = slices.Collect(h.Document.Media())
@@ -185,7 +193,7 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 			view.warn(warnings)
 		}
 	}
-	return view, nil
+	return view
 }
 
 // warnUnfinished returns a warning if teams of a closed hunt have no place for lack of a finish. Closing does not

@@ -5,6 +5,8 @@ package input
 import (
 	"cairn/fsm"
 	"cairn/fsm/message"
+	"errors"
+	"strings"
 )
 
 // FieldError is an Invalid error that names the offending field of a request.
@@ -24,6 +26,15 @@ func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
 // Invalid returns a *FieldError, whose detail is that of message.New.
 func Invalid(path, format string, args ...any) error {
 	return &FieldError{Path: path, Detail: message.New(format, args...)}
+}
+
+// Within returns err with path before the path of its field, if it is a FieldError.
+func Within(path string, err error) error {
+	field, ok := errors.AsType[*FieldError](err)
+	if !ok {
+		return err
+	}
+	return &FieldError{Path: strings.TrimSuffix(path+"."+field.Path, "."), Detail: field.Detail}
 }
 
 // CleanName validates a name and replaces it with its stored form; see StoredName.

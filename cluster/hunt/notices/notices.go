@@ -139,6 +139,27 @@ func (s *Service) Send(
 	return &n, created, nil
 }
 
+// Check returns the error that Send would return for a notice to all teams, and changes nothing. It asks no partition,
+// so that a hunt can be paused whatever their state, and knows only the notices that this node has read.
+func (s *Service) Check(ctx context.Context, session *access.Session, key, text string) error {
+	n := Notice{Text: text}
+	if err := n.clean(); err != nil {
+		return err
+	}
+
+	stored, err := s.store.Read(ctx, session.Ref(), engine.Stale)
+	added := fsm.Notice{Key: key, Body: wire.Marshal(n)}
+	switch {
+	case err != nil, slices.ContainsFunc(stored, func(n fsm.Notice) bool { return n.Key == key }):
+		return nil
+	case len(stored) >= fsm.MaxNotices:
+		return fsm.ErrNoticeLimit
+	case int64(stored.Size()+added.Size()) > session.Hunt().NoticeBudget():
+		return fsm.ErrNoticeBudget
+	}
+	return nil
+}
+
 // checkAudience rejects a mistyped clue or team, whose notice would silently reach no one.
 func (s *Service) checkAudience(ctx context.Context, session *access.Session, n *Notice) error {
 	if n.Clue != "" && session.Hunt().Document.Clue(n.Clue) == nil {

@@ -250,27 +250,9 @@ func (s *Inbox) Decide(
 	if err := session.Require(permission.Judge); err != nil {
 		return nil, err
 	}
-	team, ref, err := view.ParseItemID(id)
-	if err != nil {
+	if err := completeDecision(session, key, id, &cmd); err != nil {
 		return nil, err
 	}
-
-	path := "text"
-	if cmd.Action == game.ActionReject {
-		path = "reason"
-	}
-	if err := cleanMessage(path, &cmd.Text, cmd.Action == game.ActionAnswer); err != nil {
-		return nil, err
-	}
-	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
-		return nil, input.Invalid("bonus", "must be from 0 to %d", rules.MaxPoints)
-	}
-
-	points := audit.Flag(cmd.Points != 0 || cmd.NoPoints, fmt.Sprint(cmd.Points))
-	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus), audit.Labeled("points", points))
-	cmd.Envelope = session.ForTeam(team).Envelope(key, auditActions[cmd.Action], detail)
-	cmd.Item = ref
-	cmd.Judge = judgeOf(session)
 	item, err := s.propose(ctx, session, &cmd)
 
 	// The team's prize has waited for this decision, and so have those of later solvers.
@@ -278,6 +260,32 @@ func (s *Inbox) Decide(
 		s.prizes.SettleClue(ctx, session.Hunt(), item.Clue)
 	}
 	return item, err
+}
+
+// completeDecision validates a decision, and fills in its envelope, item and judge.
+func completeDecision(session *access.Session, key, id string, cmd *game.Decide) error {
+	team, ref, err := view.ParseItemID(id)
+	if err != nil {
+		return err
+	}
+
+	path := "text"
+	if cmd.Action == game.ActionReject {
+		path = "reason"
+	}
+	if err := cleanMessage(path, &cmd.Text, cmd.Action == game.ActionAnswer); err != nil {
+		return err
+	}
+	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
+		return input.Invalid("bonus", "must be from 0 to %d", rules.MaxPoints)
+	}
+
+	points := audit.Flag(cmd.Points != 0 || cmd.NoPoints, fmt.Sprint(cmd.Points))
+	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus), audit.Labeled("points", points))
+	cmd.Envelope = session.ForTeam(team).Envelope(key, auditActions[cmd.Action], detail)
+	cmd.Item = ref
+	cmd.Judge = judgeOf(session)
+	return nil
 }
 
 // Hide hides a photo, or with undo shows it again, once per idempotency key; see game.HidePhoto. It needs

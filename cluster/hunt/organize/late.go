@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -53,6 +54,27 @@ func (s *Guesses) AcceptLate(ctx context.Context, session *access.Session, ids [
 		}
 	}
 	return out, s.decideLate(ctx, session, "team.accept_late", &game.DecideLate{IDs: ids, Accepted: true})
+}
+
+// CheckLate returns the error that accepting or dismissing some late actions would get, and changes nothing. It needs
+// permission.Organize and a fresh session.
+func (s *Guesses) CheckLate(ctx context.Context, session *access.Session, late LateActions, accept bool) error {
+	if err := session.Require(permission.Organize); err != nil {
+		return err
+	}
+	plan, err := s.planLate(ctx, session, game.PlanLatePlay{Team: late.Team, IDs: late.Actions})
+	if err != nil || !accept {
+		return err
+	}
+	if err := s.matchPlan(ctx, session, late.Team, plan); err != nil {
+		return err
+	}
+
+	plans := []game.PreviewTeam{{Team: late.Team, Commands: plan, Late: true}}
+	if err := standings.TryCommands(ctx, s.engine, session.Hunt(), plans); fsm.KindOf(err) != fsm.TooLarge {
+		return err
+	}
+	return nil // too much for a trial, but the actions are accepted one by one
 }
 
 // countedBy returns the number of late actions that a command of game.PlanLatePlay accepts.

@@ -53,27 +53,30 @@ func CheckChange(ctx context.Context, e engine.Engine, h *compiled.Hunt, change 
 
 // CheckCommand is CheckChange for one command on a team.
 func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team fsm.TeamID, cmd game.Command) error {
+	return CheckCommands(ctx, e, h, []game.PreviewTeam{{Team: team, Commands: []game.PlannedCommand{game.Plan(cmd)}}})
+}
+
+// CheckCommands is CheckChange for commands on different teams.
+func CheckCommands(ctx context.Context, e engine.Engine, h *compiled.Hunt, plans []game.PreviewTeam) error {
 	limited, cancel := limitComparison(ctx)
 	defer cancel()
 
 	// Most commands leave the team's own row as it is, as when a runner who has not started gets another start. The
 	// team is therefore compared alone first, which needs no other partition and is as fast in a hunt of any size.
-	plans := []game.PreviewTeam{{Team: team, Commands: []game.PlannedCommand{game.Plan(cmd)}}}
-	change := Change{Teams: plans, losses: true}
-	q := change.query(h)
-	q.Only = team
-	own := call.PartitionOf(limited, e, engine.Key{Hunt: h.Ref(), Team: team}, engine.Strong)
-	page, err := comparePage(limited, own, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}, q)
-	if fsm.KindOf(err) == fsm.NotFound { // a partition without teams may not know the hunt either
-		return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
-	} else if err != nil {
+	pages, err := compareAlone(limited, e, h, plans)
+	if err != nil {
 		return afterFailedRead(err)
 	}
 
-	alone := page.Teams[0]
-	needsValues := h.Summary.Dynamic && !alone.Before.Row.Unlisted
-	losesNothing := page.Losses == game.Losses{}
-	if alone.After == nil && losesNothing && !needsValues {
+	var mayMatter, becomesListed bool
+	for _, page := range pages {
+		alone := page.Teams[0]
+		needsValues := h.Summary.Dynamic && !alone.Before.Row.Unlisted
+		mayMatter = mayMatter || alone.After != nil || page.Losses != game.Losses{} || needsValues
+		// A test team can bring the first result.
+		becomesListed = becomesListed || (alone.After != nil && !alone.After.Row.Unlisted)
+	}
+	if !mayMatter {
 		return nil
 	}
 
@@ -81,11 +84,59 @@ func CheckCommand(ctx context.Context, e engine.Engine, h *compiled.Hunt, team f
 	if err != nil {
 		return afterFailedRead(err)
 	}
-	becomesListed := alone.After != nil && !alone.After.Row.Unlisted // a test team can bring the first result
 	if !play.Exists && !becomesListed {
 		return nil
 	}
-	return checkPlay(limited, e, h, change, play)
+	return checkPlay(limited, e, h, Change{Teams: plans}, play)
+}
+
+// TryCommands returns the rejection that any of the plans would get if it came alone, and changes nothing.
+func TryCommands(ctx context.Context, e engine.Engine, h *compiled.Hunt, plans []game.PreviewTeam) error {
+	_, err := compareAlone(ctx, e, h, plans)
+	return err
+}
+
+// maxComparedAlone is how many teams compareAlone reads at a time.
+const maxComparedAlone = 64
+
+// compareAlone returns the effect of each plan on its own team.
+func compareAlone(
+	ctx context.Context, e engine.Engine, h *compiled.Hunt, plans []game.PreviewTeam,
+) ([]game.Comparison, error) {
+	pages := make([]game.Comparison, len(plans))
+	reads, ctx := engine.NewGroup(ctx)
+	reads.SetLimit(maxComparedAlone)
+	for i, plan := range plans {
+		reads.Go(ctx, func() (err error) {
+			q := Change{Teams: plans[i : i+1], losses: true}.query(h)
+			q.Only = plan.Team
+			own := call.PartitionOf(ctx, e, engine.Key{Hunt: h.Ref(), Team: plan.Team}, engine.Strong)
+			pages[i], err = comparePage(ctx, own, view.Scope{Hunt: h.Ref(), Now: e.Metadata().Now()}, q)
+			if fsm.KindOf(err) == fsm.NotFound { // a partition without teams may not know the hunt either
+				return fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, plan.Team)
+			}
+			return err
+		})
+	}
+	return pages, reads.Wait(ctx)
+}
+
+// JoinChecks combines the checks of a request's parts. It returns the first rejection, or else one error that asks for
+// all confirmations, because confirming the request confirms each part.
+func JoinChecks(checks ...error) (joined error) {
+	for _, err := range checks {
+		asks, ok := errors.AsType[*show.ResultsChangeError](err)
+		switch {
+		case err == nil:
+		case !ok:
+			return err
+		case joined == nil:
+			joined = err
+		default:
+			joined = WithWarnings(joined, []message.Message{asks.Err.Message()})
+		}
+	}
+	return joined
 }
 
 // limitComparison leaves the request enough time to commit the change, or to report that its effect is unknown.

@@ -29,10 +29,29 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 	if err := session.Require(permission.Organize); err != nil {
 		return 0, err
 	}
-	if by == 0 || by.Abs() > game.MaxShift {
-		return 0, input.Invalid("by", "must be a duration such as 30m or -1h, of at most a year and not zero")
+	if err := session.Refresh(ctx); err != nil {
+		return 0, err
 	}
-	if err := s.checkShift(ctx, session, by); err != nil {
+	if err := s.CheckShift(ctx, session, session.Hunt(), by); err != nil {
+		return 0, err
+	}
+	return s.ShiftChecked(ctx, session, key, by)
+}
+
+// ParseShift returns the distance of a shift, which is the field of a request at path.
+func ParseShift(path, text string) (time.Duration, error) {
+	by, _ := time.ParseDuration(text) // 0 after an error
+	if by == 0 || by.Abs() > game.MaxShift {
+		return 0, input.Invalid(path, "must be a duration such as 30m or -1h, of at most a year and not zero")
+	}
+	return by, nil
+}
+
+// ShiftChecked is Shift for a distance that has passed CheckShift.
+func (s *Service) ShiftChecked(
+	ctx context.Context, session *access.Session, key string, by time.Duration,
+) (int, error) {
+	if err := session.Require(permission.Organize); err != nil {
 		return 0, err
 	}
 

@@ -109,17 +109,15 @@ func (s *Service) warnPatchedClock(ctx context.Context, session *access.Session,
 	return warnOwnClock(session.Hunt(), kind, startsAt, limit)
 }
 
-// checkShift rejects an unconfirmed shift that moves a start to before the hunt.
-func (s *Service) checkShift(ctx context.Context, session *access.Session, by time.Duration) error {
+// CheckShift rejects an unconfirmed shift that moves a start to before that of h, which the session's hunt is or is
+// about to become.
+func (s *Service) CheckShift(ctx context.Context, session *access.Session, h *compiled.Hunt, by time.Duration) error {
 	if by > 0 || session.Act().Confirmed {
 		return nil
-	}
-	if err := session.Refresh(ctx); err != nil {
-		return err
 	}
 	starts, err := s.hunts.Starts(ctx, session)
 	if err != nil || starts.Teams == 0 {
 		return err
 	}
-	return standings.WithWarnings(nil, session.Hunt().WarnEarlyStart(starts.First+fsm.Time(by.Microseconds())))
+	return standings.WithWarnings(nil, h.WarnEarlyStart(starts.First+fsm.Time(by.Microseconds())))
 }

@@ -14,8 +14,8 @@ type Command interface {
 
 // Commands has a value of each type of Command.
 var Commands = []command.Command{
-	// The life of a hunt: hunts.go and trash.go.
-	&CreateHunt{}, &PutHunt{}, &SetHuntState{}, &EditPauses{}, &SetFreeze{},
+	// The life of a hunt: hunts.go, changehunt.go and trash.go.
+	&CreateHunt{}, &PutHunt{}, &SetHuntState{}, &EditPauses{}, &SetFreeze{}, &ChangeHunt{},
 	&TrashHunt{}, &DeleteHunt{}, &ForgetDeleted{},
 
 	// What the nodes record about a hunt: layout.go and storage.go.

@@ -34,6 +34,10 @@ func (cat *Catalog) NewFile(c command.Command) (file File, payer string) {
 		return File{c.Hash, int64(c.File.Stored)}, h.Tenant()
 	case *PutHunt:
 		return File{c.Hash, int64(c.File.Stored)}, cat.Tenant(c.Hunt)
+	case *ChangeHunt:
+		if c.Put != nil {
+			return cat.NewFile(c.Put)
+		}
 	case *RestoreHunt:
 		return File{c.Hunt.Hash, int64(c.File.Stored)}, ""
 	}

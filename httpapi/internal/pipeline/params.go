@@ -25,6 +25,10 @@ func (c *Call) DecodeParams(v any) error {
 
 	// Route.Params has an entry for each field of the struct, in the same order.
 	fields := reflect.ValueOf(v).Elem()
+	if fields.Kind() == reflect.Pointer && len(c.Route.Params) > 0 {
+		fields.Set(reflect.New(fields.Type().Elem()))
+		fields = fields.Elem()
+	}
 	for i := range c.Route.Params {
 		p := &c.Route.Params[i]
 		text := cmp.Or(query.Get(p.Name), p.Default)

@@ -45,7 +45,7 @@ var queryValues = map[string][]string{
 
 	"page_token": nil, "time_zone": nil, "verbose": nil, "reason": nil, "course": nil, "q": nil, "claimed_at": nil,
 	"making": nil, "occasion": nil, "order": nil, "language": nil, "kind": nil, "yes": nil, "no": nil,
-	"sheet": nil, "header_row": nil, "skip": nil, "separator": nil, "first_start": nil,
+	"sheet": nil, "header_row": nil, "skip": nil, "separator": nil, "first_start": nil, "teams": nil,
 }
 
 // pathValues replace the value of a parameter in the path of one operation.

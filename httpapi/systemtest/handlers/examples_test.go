@@ -98,6 +98,7 @@ GET H/inbox/$PHOTO
 POST H/inbox/$PHOTO/reject {"reason": "We cannot see the statue."}
 POST H/inbox/$PHOTO/reopen
 POST H/inbox/$PHOTO/accept {"bonus": 5, "text": "Very lifelike."}
+POST H/inbox:decide {"decisions": [{"item": "$PHOTO", "accept": {"bonus": 5, "text": "Very lifelike."}}]}
 POST H/inbox/$PHOTO/hide
 POST H/inbox/$PHOTO/unhide
 POST T/adjustments > ADJUSTMENT
@@ -120,6 +121,7 @@ GET H/leaderboard/history
 GET H/stats
 -GET H/results?format=iof
 GET /audit?hunt=old-town&action=inbox
+POST H/changes
 POST H/state
 POST H/freeze {}
 POST H/reveal
